@@ -32,7 +32,7 @@ export const LIMITS: readonly (readonly [string, string, string])[] = [
   ["services/update/roll", "node/releases/manifest", "a simulation runs a roll as a node does"],
   [
     "state/volume",
-    "9p state/disk state/log state/chunks state/operation state/store state/record state/guard state/ingest",
+    "9p state/disk state/log state/chunks state/operation state/store state/record state/guard state/ingest state/external",
     "Automerge in the main isolate would cost an idle node memory",
   ],
   ["mesh/home mesh/remote_trees/exports", "9p policies", "idle nodes and commands load it without the mesh"],
@@ -72,5 +72,6 @@ export const SIDE_DOORS: readonly string[] = `
   translators/sdk/script/places.ts servers/volume/absent_contents.ts state/volume/cache/cache_settings.ts
   servers/volume/append_chunks.ts state/store/file_use.ts state/store/ino_at.ts state/store/sqlite_files.ts state/volume/for_worker.ts
   servers/computed/lengths.ts servers/volume/history/moments.ts state/store/absent_rows.ts translators/manifest/manifest.ts
+  state/chunks/chunk_index.ts state/external/leaves.ts state/store/thin_rows.ts state/volume/thin_jobs.ts
   translators/recipe/exclusion.ts translators/recipe/glob.ts translators/recipe/naming.ts`
   .trim().split(/\s+/);

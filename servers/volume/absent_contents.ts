@@ -1,4 +1,4 @@
-import type { Call } from "../../9p/mod.ts";
+import type { Call, Later } from "../../9p/mod.ts";
 import type { Contents } from "./contents.ts";
 import type { VolumeStore } from "./store.ts";
 
@@ -30,8 +30,21 @@ export function readAfterFetch(
   thrown: unknown,
   call: Call,
 ): Promise<Uint8Array> {
+  const content = store.thin?.isOn && failed.content();
+  // A small or newly written file can share chunks with a file of a thin folder.
+  const takingBack = content && store.thin.takeBack(content, call.signal);
+  if (takingBack) return takingBack.then(() => readAgain(store, failed, call));
   if (!isAbsent(store, failed)) throw thrown;
   return read(store, failed, thrown, call.signal);
+}
+
+function readAgain(store: VolumeStore, failed: FailedRead, call: Call): Later<Uint8Array> {
+  const into = new Uint8Array(failed.count);
+  try {
+    return into.subarray(0, failed.read(into));
+  } catch (thrown) {
+    return read(store, failed, thrown, call.signal);
+  }
 }
 
 async function read(
@@ -60,8 +73,8 @@ function isAbsent(store: VolumeStore, { content, offset, count }: FailedRead): b
 }
 
 /**
- * Fetches the absent chunks around a write or truncation, which settling will need. Undefined if none is
- * absent.
+ * Fetches the absent chunks around a write or truncation, which settling will need. A file that is
+ * only in a thin folder is copied into the volume first. Undefined if there is nothing to wait for.
  */
 export function fetchAround(
   store: VolumeStore,
@@ -70,9 +83,11 @@ export function fetchAround(
   call: Call,
 ): Promise<void> | undefined {
   // Most volumes have no absent chunks, and most files are new.
-  if (!store.hasAbsent) return undefined;
+  if (!store.hasAbsent && !store.thin?.isOn) return undefined;
   const content = contents.settledContent(store);
   if (content === null || contents.isRewritten) return undefined;
+  const takingBack = store.thin?.isOn && store.thin.takeBack(content, call.signal);
+  if (takingBack) return takingBack;
   const from = Math.max(0, Math.min(start, contents.size) - AROUND_BYTES);
   const to = end + AROUND_BYTES;
   return store.lacks(content, from, to, true) ? store.fetch(content, from, to, call.signal, true) : undefined;

@@ -20,7 +20,10 @@ export async function appendChunks(
   const { offset } = chunks;
   const contents = inode.contents!;
   const writer = { call, hasFetched: false };
-  for (let waits; (waits = readyToWrite(store, contents, [offset, offset], writer));) await waits;
+  // A thin folder's file must not be taken back while it is being sent.
+  const ready = () =>
+    chunks.source ? store.behind() : readyToWrite(store, contents, [offset, offset], writer);
+  for (let waits; (waits = ready());) await waits;
   if (contents.size !== offset) {
     throw new NineError("ESTALE", `${place.path} was changed while it was filled`);
   }

@@ -1,6 +1,7 @@
 import type { Lent, Whence } from "../../9p/mod.ts";
 import { Extents, type ExtentSource, type Logged, type Span } from "../../state/operation/mod.ts";
 import type { StoredContent, VolumeStore } from "./store.ts";
+import { NO_SPOOL } from "../../state/ingest/mod.ts";
 
 /** A file that is still being written gets a version after this many bytes or changes. */
 const VERSION_BYTES = 256 * 1024 * 1024;
@@ -62,6 +63,11 @@ export class Contents {
   /** Whether it has changes for which no version was requested yet. */
   get isBeingWritten(): boolean {
     return this.#changesSince > 0;
+  }
+
+  /** Whether a thin folder has sent chunks that are in no version yet. */
+  get isInThinFolder(): boolean {
+    return this.#changes[1]?.segment === NO_SPOOL;
   }
 
   /** Whether it was truncated to nothing, so that the next version needs no byte of the settled one. */

@@ -82,6 +82,19 @@ export interface VolumeStore {
     /** A promise that a writer of contents must wait for while the bound is reached. */
     roomToWrite(call: { readonly signal: AbortSignal }, isSmallEdit: boolean): Promise<void> | undefined;
   };
+  /** See `ThinVolume` in state/volume. */
+  readonly thin?: {
+    readonly isOn: boolean;
+    readonly reads: {
+      read(
+        content: Uint8Array,
+        offset: number,
+        count: number,
+        signal: AbortSignal,
+      ): Promise<Uint8Array> | undefined;
+    };
+    takeBack(content: Uint8Array, signal: AbortSignal): Promise<void> | undefined;
+  };
   /** The name of the node behind each author of versions. Empty if the volume has no other replica. */
   nodeNames?(): ReadonlyMap<string, string>;
   /** Resolves when the index has all operations so far. */

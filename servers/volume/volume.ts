@@ -30,6 +30,7 @@ import type { VolumeStore } from "./store.ts";
 import { Tree, type VolumeOptions } from "./tree/tree.ts";
 import { dropCapability, getxattr, listxattr, setxattr } from "./xattr.ts";
 import { checkGuard } from "./rename_guard.ts";
+import { awaitVersion, readThin } from "./thin_contents.ts";
 
 export type { VolumeOptions } from "./tree/tree.ts";
 
@@ -296,8 +297,31 @@ function handleOf(flags: number, changed: boolean): Handle {
   return { append: (flags & O.APPEND) !== 0, writes: canWrite(flags), syncs, changed };
 }
 
-function read(store: VolumeStore, { inode }: Place, offset: number, into: Uint8Array, call: Call) {
-  const contents = inode.contents!;
+function read(
+  store: VolumeStore,
+  place: Place,
+  offset: number,
+  into: Uint8Array,
+  call: Call,
+): number | Promise<Uint8Array> {
+  const contents = place.inode.contents!;
+  if (store.thin?.isOn && contents.isInThinFolder) {
+    const own = new Uint8Array(into.byteLength);
+    return awaitVersion(store, contents).then(async () => {
+      const got = await read(store, place, offset, own, call);
+      return typeof got === "number" ? own.subarray(0, got) : got;
+    });
+  }
+  if (store.thin?.isOn && contents.changes === 0) {
+    const reading = readThin(
+      store,
+      contents.settledContent(store),
+      contents.size,
+      [offset, into.byteLength],
+      call,
+    );
+    if (reading) return reading;
+  }
   try {
     return contents.read(store, offset, into);
   } catch (thrown) {

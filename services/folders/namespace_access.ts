@@ -13,6 +13,8 @@ import type { Volumes } from "../volumes/volumes.ts";
 import { appendChunks } from "../../servers/volume/append_chunks.ts";
 import { absentChunks, arrival, awaitedContents, piecesOf, sameBlocks } from "./stored_blocks.ts";
 import { fetchAround } from "../../servers/volume/absent_contents.ts";
+import { checkThin } from "./check_thin.ts";
+import { STORED_BYTES_MAX } from "../../state/store/thin_rows.ts";
 
 type Node = Awaited<ReturnType<Namespace["walkPath"]>>;
 
@@ -139,6 +141,8 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     const content = store.hasAbsent && settled(node);
     return !!content && store.lacks(content, 0, decodeDescriptor(content).size);
   };
+  const isThinFile = (node: object) =>
+    store.thin.isOn && (placeOf(node)?.inode.contents?.size ?? 0) > STORED_BYTES_MAX;
   const open = (content: Uint8Array) => store.contents.open(decodeDescriptor(content));
   return {
     id: String(store.index.meta("volume")),
@@ -157,11 +161,17 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     spools: store.spools,
     takesSpool: (bytes) => store.takesWholeFiles && store.space().free > bytes + SPARE_BYTES,
     cache: store.cache,
-    lacks,
-    isAbsent: (node) => store.hasAbsent && store.index.meta("contents") === "on-demand" && lacks(node),
+    thin: store.thin,
+    thinRows: () => store.index.thin,
+    checkThin: () => checkThin(store),
+    inoOf: (node) => placeOf(node)!.inode.ino,
+    settledContent: (node) => settled(node)?.slice() ?? null,
+    lacks: (node) => isThinFile(node) || lacks(node),
+    isAbsent: (node) =>
+      isThinFile(node) || store.hasAbsent && store.index.meta("contents") === "on-demand" && lacks(node),
     isArriving: () => store.isArriving,
     awaited(node) {
-      const content = store.isArriving && settled(node);
+      const content = store.isArriving && !isThinFile(node) && settled(node);
       if (!content) return undefined;
       return awaitedContents(store, placeOf(node)!.inode.ino, content.slice(), () => opening.isClosed);
     },

@@ -18,6 +18,8 @@ import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
 import { type FolderHost, namespaceAccess, openingOf, volumeAt } from "./namespace_access.ts";
 import { folderIn } from "./edits.ts";
+import { checkThin } from "./check_thin.ts";
+import type { VolumeStore } from "../../state/volume/mod.ts";
 
 export interface NodeFoldersOptions extends FolderHost {
   readonly home: string;
@@ -33,7 +35,9 @@ export interface NodeFoldersOptions extends FolderHost {
 }
 
 const USAGE =
-  "add FOLDER PATH [receive-only|send-only], or rm, pause, resume, wait, scan, reread, confirm or revert and a FOLDER";
+  "add FOLDER PATH [both|receive-only|send-only [thin|ordinary]], check-thin FOLDER PATH, or rm, pause, resume, wait, scan, reread, confirm or revert and a FOLDER";
+/** Without a mode, a folder keeps the one that it has. */
+const MODES = [undefined, "thin", "ordinary"];
 const PREFIX = "folder-";
 
 /** The plain folders of a node: those of lux9.yaml, and those that other services start. */
@@ -104,6 +108,24 @@ export class NodeFolders {
     if (volume !== undefined) await this.#options.vaults.checkFolder?.(volume, { folder, direction });
   }
 
+  /** Throws if a folder cannot become thin, or ordinary again. One that keeps its mode passes. */
+  async checkMode(
+    { folder, path, thin = false }: FolderEntry,
+    declared: readonly FolderEntry[],
+  ): Promise<void> {
+    const before = declared.find((entry) => entry.folder === folder && entry.path === path);
+    if (thin === (before?.thin ?? false)) return;
+    const store = await this.#storeAt(path);
+    if (thin) return checkThin(store);
+    const root = store?.thin.roots().find((root) => root.folder === folder);
+    if (root) await store!.thin.run("checkDetach", [root.number]);
+  }
+
+  async #storeAt(path: string): Promise<VolumeStore | undefined> {
+    const volume = await volumeAt(this.#options, path);
+    return volume === undefined ? undefined : await unless(["ENOENT"], this.#options.volumes.store(volume));
+  }
+
   /** Starts, stops and restarts the folders of lux9.yaml that differ. */
   declare(entries: readonly FolderEntry[]): Promise<void> {
     return this.#serial.run(async () => {
@@ -127,8 +149,7 @@ export class NodeFolders {
 
   async #notePaused(name: string, { folder, path }: FolderEntry): Promise<void> {
     try {
-      const volume = await volumeAt(this.#options, path);
-      const store = volume && await unless(["ENOENT"], this.#options.volumes.store(volume));
+      const store = await this.#storeAt(path);
       if (store) await this.#engine.notePaused(name, openingOf(store));
     } catch (thrown) {
       this.#options.onTrouble(folder, path, reasonOf(thrown));
@@ -152,11 +173,12 @@ export class NodeFolders {
   rows(): Promise<FolderRow[]> {
     return Promise.all(
       [...this.#declared.values()].map(async (
-        { entry: { folder, path, direction = "both" }, running, failure },
+        { entry: { folder, path, direction = "both", thin }, running, failure },
       ) => ({
         folder,
         path,
         direction,
+        ...thin && { thin },
         ...await running?.status() ?? idleStatus(failure === undefined ? "paused" : "failing", failure),
       })),
     );
@@ -208,9 +230,10 @@ export class NodeFolders {
   /** Carries out a line of `/folders.ctl`. */
   async command(line: string, call: Call): Promise<void> {
     const [verb, folder, ...rest] = splitWords(line);
-    if (verb === "add" && rest.length >= 1 && rest.length <= 2) {
-      return await this.#add(folder, rest[0], rest[1]);
+    if (verb === "add" && rest.length >= 1 && rest.length <= 3 && MODES.includes(rest[2])) {
+      return await this.#add(folder, rest[0], rest[1], rest[2]);
     }
+    if (verb === "check-thin" && rest.length === 1) return checkThin(await this.#storeAt(rest[0]));
     if (folder === undefined || rest.length > 0) throw new NineError("EINVAL", `The lines are: ${USAGE}`);
     const entry = this.#declared.values().find(({ entry }) => entry.folder === folder)?.entry;
     const running = this.#running.get(folder);
@@ -237,7 +260,12 @@ export class NodeFolders {
     await orAborted(orders[verb as keyof typeof orders](), call.signal);
   }
 
-  async #add(folder: string, path: string, direction: string | undefined): Promise<void> {
+  async #add(
+    folder: string,
+    path: string,
+    direction: string | undefined,
+    mode: string | undefined,
+  ): Promise<void> {
     const entries = [...this.#declared.values()].map(({ entry }) => entry);
     const before = entries.find((entry) => entry.folder === folder);
     if (before && before.path !== path) {
@@ -251,10 +279,13 @@ export class NodeFolders {
       checkFolder(folder);
       await this.#checkPath(path);
     }
+    // On a disk without a free block, lux9.yaml could not be written.
+    if (mode === "thin") (await this.#storeAt(path))?.makeRoom();
     await this.#edit("add", folder, {
       folder,
       path,
       direction: direction === "both" ? undefined : direction,
+      ...mode && { thin: mode === "thin" || undefined },
     });
   }
 

@@ -126,6 +126,7 @@ export const folders = declareService({
           try {
             (await all.get()).checkPlace(folder, entries.slice(0, i).map((other) => other.folder));
             await (await all.get()).checkNoVault(entries[i], declared);
+            await (await all.get()).checkMode(entries[i], declared);
           } catch (thrown) {
             throw refusal(next, ["folders", i], thrown);
           }
@@ -144,8 +145,12 @@ export const folders = declareService({
   },
 });
 
-function describe({ folder, path, direction = "both", paused }: FolderEntry): string {
-  const settings = [...direction === "both" ? [] : [direction], ...paused ? ["paused"] : []];
+function describe({ folder, path, direction = "both", paused, thin }: FolderEntry): string {
+  const settings = [
+    ...direction === "both" ? [] : [direction],
+    ...thin ? ["thin"] : [],
+    ...paused ? ["paused"] : [],
+  ];
   return `the folder ${folder} with ${path}${settings.length > 0 ? ` (${settings.join(", ")})` : ""}`;
 }
 

@@ -39,7 +39,9 @@ export async function absentChunks(
   block: number,
   signal: AbortSignal,
 ): Promise<ChunkAt[] | undefined> {
-  if (content === null || !store.lacks(content, block * BLOCK_BYTES, (block + 1) * BLOCK_BYTES)) {
+  if (content === null) return undefined;
+  const range = [block * BLOCK_BYTES, (block + 1) * BLOCK_BYTES] as const;
+  if (store.thin.isOn ? store.thin.reads.isStored(content, ...range) : !store.lacks(content, ...range)) {
     return undefined;
   }
   const list = () => [...leavesOf(store, decodeDescriptor(content), block).take(PIECES_MAX + 1)];
@@ -104,7 +106,7 @@ export async function arrival(
     const content = contentOf();
     if (content === null || !store.hasAbsent || store.index.meta("contents") === "on-demand") return;
     const { size } = decodeDescriptor(content);
-    if (size <= LONG_BYTES) return;
+    if (size <= LONG_BYTES || store.thin.isOn) return;
     if (!store.isHurried) {
       // Otherwise each retry would copy all that has arrived.
       if (store.isExchanging || !store.lacks(content, size - 1, size)) return;

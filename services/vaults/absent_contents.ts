@@ -34,6 +34,10 @@ export function passFrom(store: VolumeStore, signal: AbortSignal): JobHost["pass
 
 /** Whether the contents that a vault lacks after an update are only history. */
 export async function lacksOnlyHistory(store: VolumeStore, lacking: Head["lacking"]): Promise<boolean> {
+  // The replica believes that it has these, so the file or the disk of a thin folder was missing.
+  const isUnread = (piece: Head["lacking"][number]) =>
+    store.contents.lacking({ ...piece, id: Uint8Array.fromHex(piece.id) }).next().done;
+  if (store.thin.isOn && (store.thin.away().length > 0 || lacking.some(isUnread))) return false;
   if (!store.hasAbsent) return true;
   // A cache lacks most contents, and has offered those that it could get.
   const ids = store.cache.isBounded ? new Set(lacking.map(({ id }) => id)) : undefined;

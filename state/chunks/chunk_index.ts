@@ -34,3 +34,11 @@ export interface PlacedChunk extends ChunkPlace {
 export interface PackContents {
   inPack(pack: number): Iterable<PlacedChunk>;
 }
+
+/**
+ * Whether a chunk's bytes are in a file of a thin folder. `pack` is then the negated number of that file, and `offset`
+ * the position in it.
+ */
+export function isExternal({ pack }: Pick<ChunkPlace, "pack">): boolean {
+  return pack < 0;
+}

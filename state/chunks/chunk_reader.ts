@@ -1,7 +1,7 @@
 import { VerifiedChunks } from "./verified_chunks.ts";
 import { Errno, errnoOf, NineError, reasonOf, unlessSync } from "../../os/mod.ts";
 import { chunkIds, chunkSum, type IdOf, isSameId } from "./chunk_id.ts";
-import type { ChunkIndex, ChunkPlace } from "./chunk_index.ts";
+import { type ChunkIndex, type ChunkPlace, isExternal } from "./chunk_index.ts";
 import { CHUNK_MAX } from "./cut.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { List } from "./list.ts";
@@ -21,6 +21,8 @@ export interface ChunkReaderOptions {
   readonly checked?: VerifiedChunks;
   /** Called when a chunk is found damaged, or missing for no known reason, before the read throws. */
   onDamaged?(): void;
+  /** Reads and verifies the chunks that are in thin folders. Without it, reading one throws EIO. */
+  readonly external?: { read(id: Uint8Array, place: ChunkPlace, into: Uint8Array): void };
 }
 
 /** A list, with the places of those of its chunks that were looked up so far. */
@@ -37,6 +39,7 @@ export class ChunkReader {
   readonly #index: Pick<ChunkIndex, "find" | "isAbsent">;
   readonly #idOf: IdOf;
   readonly #onDamaged: (() => void) | undefined;
+  readonly #external: ChunkReaderOptions["external"];
   /** Cached lists by id, least recently used first. */
   readonly #lists = new Map<string, KnownList>();
   #listsBytes = 0;
@@ -44,7 +47,10 @@ export class ChunkReader {
   /** Incremented whenever cached places may be stale. */
   generation = 0;
 
-  constructor({ packs, index, key, checked = new VerifiedChunks(), onDamaged }: ChunkReaderOptions) {
+  constructor(
+    { packs, index, key, checked = new VerifiedChunks(), onDamaged, external }: ChunkReaderOptions,
+  ) {
+    this.#external = external;
     this.#onDamaged = onDamaged;
     this.packs = packs;
     this.windows = new PackWindows(packs);
@@ -67,6 +73,7 @@ export class ChunkReader {
   chunk(id: Uint8Array, anew = false): Uint8Array {
     const place = this.place(id);
     const bytes = new Uint8Array(place.length);
+    if (isExternal(place)) return this.#readExternal(id, place, bytes);
     this.packs.read(place.pack, place.offset, bytes);
     if (anew || !this.checked.has(place)) this.#checkId(id, place, bytes);
     return bytes;
@@ -251,9 +258,18 @@ export class ChunkReader {
   readPart(id: Uint8Array, place: ChunkPlace, from: number, into: Uint8Array): void {
     if (this.#scratch.length === 0) this.#scratch = new Uint8Array(CHUNK_MAX);
     const whole = this.#scratch.subarray(0, place.length);
-    this.packs.read(place.pack, place.offset, whole);
-    this.check(id, place, whole);
+    if (isExternal(place)) this.#readExternal(id, place, whole);
+    else {
+      this.packs.read(place.pack, place.offset, whole);
+      this.check(id, place, whole);
+    }
     into.set(whole.subarray(from, from + into.length));
+  }
+
+  #readExternal(id: Uint8Array, place: ChunkPlace, into: Uint8Array): Uint8Array {
+    if (this.#external === undefined) throw new NineError("EIO", `Chunk ${id.toHex()} is in a thin folder`);
+    this.#external.read(id, place, into);
+    return into;
   }
 }
 
@@ -353,7 +369,7 @@ export class Content {
   }
 
   #span(place: ChunkPlace, length: number, within: number, count: number, spans: number[]): boolean {
-    if (place.length !== length || !this.#reader.checked.has(place)) return false;
+    if (place.length !== length || isExternal(place) || !this.#reader.checked.has(place)) return false;
     const address = this.#reader.windows.address(place.pack, place.offset + within, count);
     if (address === undefined) return false;
     spans.push(address, count);
@@ -466,6 +482,7 @@ export class Content {
     if (place.length !== length) {
       throw new NineError("EIO", `Chunk ${id.toHex()} has ${place.length} bytes instead of ${length}`);
     }
+    if (isExternal(place)) return reader.readPart(id, place, within, into.subarray(from, to));
     const isChecked = reader.checked.has(place);
     if (!isChecked && to - from < length) return reader.readPart(id, place, within, into.subarray(from, to));
     const offset = place.offset + within;

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { CHUNK_MAX, CHUNK_MIN, type GearTable, gearTable } from "./cut.ts";
 import { VerifiedChunks } from "./verified_chunks.ts";
 import { chunkIds, chunkSum, type IdOf } from "./chunk_id.ts";
-import type { ChunkIndex, ChunkPlace } from "./chunk_index.ts";
+import { type ChunkIndex, type ChunkPlace, isExternal } from "./chunk_index.ts";
 import { Cutter } from "./cutter.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { ListBuilder } from "./list.ts";
@@ -78,6 +78,8 @@ export class ChunkStore implements ChunkSink {
 
   #holds(place: ChunkPlace, bytes: Uint8Array): boolean {
     if (place.length !== bytes.length || place.keyId !== 0) return false;
+    // A new version must not rely on a thin folder's file, which may be removed next, as by `mv` into a mount.
+    if (isExternal(place)) return false;
     if (this.checked.has(place)) return true;
     if (this.#scratch.length === 0) this.#scratch = new Uint8Array(CHUNK_MAX);
     const found = this.#scratch.subarray(0, bytes.length);

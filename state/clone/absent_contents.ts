@@ -1,9 +1,10 @@
 import type { DatabaseSync } from "node:sqlite";
 import { decodeDescriptor } from "../chunks/mod.ts";
 import { mergedContents } from "../collect/mod.ts";
-import { AbsentRows, fileContents, PURGED } from "../store/mod.ts";
+import { AbsentRows, fileContents, metaOf, PURGED } from "../store/mod.ts";
 import { ARRIVING_BYTES } from "../store/absent_rows.ts";
 import { MERGE_BYTES_MAX } from "../tree/mod.ts";
+import { isThin, STORED_BYTES_MAX } from "../store/thin_rows.ts";
 
 const DEFERRED_BYTES_MIN = 4 * 1024 * 1024;
 /** A session gets at most 128 chunks in each round trip. */
@@ -11,7 +12,7 @@ const DEFERRED_MEAN_BYTES_MIN = 8 * 1024;
 
 /**
  * Marks all contents of a clone without packs as absent. Those that text merges need are marked to be fetched
- * without waiting for a read.
+ * without waiting for a read, as are the small files of a thin volume.
  */
 export function noteContents(db: DatabaseSync): void {
   const absent = new AbsentRows(db);
@@ -20,7 +21,8 @@ export function noteContents(db: DatabaseSync): void {
     const { id, depth, size } = decodeDescriptor(descriptor);
     if (id !== undefined && purged.get(id) === undefined) absent.add({ id, depth, size }, isLater);
   };
-  for (const content of fileContents(db)) note(content, true);
+  const wantedBytesMax = isThin(db) && metaOf(db, "contents") !== "on-demand" ? STORED_BYTES_MAX : 0;
+  for (const content of fileContents(db)) note(content, decodeDescriptor(content).size > wantedBytesMax);
   for (const { size, descriptor } of mergedContents(db)) note(descriptor, size > MERGE_BYTES_MAX);
 }
 

@@ -7,7 +7,7 @@ import { NineError } from "../../os/mod.ts";
 import { type Disk, realDisk } from "../disk/mod.ts";
 import { DATABASE, DatabaseGuard, fileIdentity, PACKS } from "../guard/mod.ts";
 import { copyKey, KEY_BYTES } from "../record/mod.ts";
-import { metaOf, openDatabase, RowsReader, run, type Value } from "../store/mod.ts";
+import { FORMAT, formatOf, metaOf, openDatabase, RowsReader, run, type Value } from "../store/mod.ts";
 import { cloningFolder, FRAME, type Frame, lockFolder } from "../volume/mod.ts";
 import { hasContents, isWorthDeferring, noteArriving, noteContents } from "./absent_contents.ts";
 import { type LackingFiles, lackingFiles, markAbsent } from "./lacking_contents.ts";
@@ -33,6 +33,7 @@ import { isKeyInUse, secretIn } from "../identity/mod.ts";
 import { RowsCheck } from "./rows_check.ts";
 import { type Holder, Swarm } from "./swarm.ts";
 import { listDirectory } from "../../os/libc/mod.ts";
+import { setThin } from "../store/thin_rows.ts";
 
 /** The connection to the source replica, on which an exchange is open. */
 export interface Source {
@@ -341,6 +342,9 @@ export class Clone implements Disposable {
     });
     db.prepare("INSERT OR REPLACE INTO meta(key, value) VALUES('place', ?)")
       .run(isSecond ? "" : fileIdentity(join(this.#work, DATABASE)));
+    // Otherwise exchanges would fill the packs until the thin folder is added.
+    const isForThin = this.#defersContents && this.mayDeferContents === "always";
+    if (isForThin && formatOf(db) === FORMAT) setThin(db, true);
     if (!this.#getsPacks) noteContents(db);
     if (this.#defersContents) noteArriving(db);
     run(db, "COMMIT");

@@ -21,6 +21,7 @@ import { dropFromHistory, excessOf } from "./history_bound.ts";
 import { LiveIds } from "./live_ids.ts";
 import { Purge } from "./purge.ts";
 import type { PurgeReport, Question, Retention, UsageReport } from "../volume/mod.ts";
+import { isThin } from "../store/thin_rows.ts";
 
 const DAY_SEC = 24 * 3600;
 /** A pack is rewritten if less than this fraction of it is live. */
@@ -38,6 +39,16 @@ const ROWS_MIN = 32;
 const IS_ERASING = "isErasing";
 
 /**
+ * Deletes the rows of up to `rowsMax` dead chunks in thin folders, and the files that were kept only for those.
+ * `isErased` is false if such a file had to stay.
+ */
+export type ExternalSweep = (
+  isLive: (id: Uint8Array) => boolean,
+  rowsMax: number,
+  isErasing: boolean,
+) => { isMore: boolean; isErased: boolean };
+
+/**
  * The garbage collector: it thins out old history, then frees unreferenced chunks. It runs between
  * transactions.
  */
@@ -49,8 +60,17 @@ export class Collector {
   /** How many rows each step of a round may change. */
   #rowsMax = Infinity;
   #isMore = false;
+  #isExternalErased = true;
+  readonly #sweepExternal: ExternalSweep | undefined;
 
-  constructor(db: DatabaseSync, chunks: ChunkRowsWriter, contents: ContentWriter, fetched: FetchedChunks) {
+  constructor(
+    db: DatabaseSync,
+    chunks: ChunkRowsWriter,
+    contents: ContentWriter,
+    fetched: FetchedChunks,
+    sweepExternal?: ExternalSweep,
+  ) {
+    this.#sweepExternal = sweepExternal;
     this.#fetched = fetched;
     this.#db = db;
     this.#chunks = chunks;
@@ -223,6 +243,9 @@ export class Collector {
     const isLive = (id: Uint8Array) => live.has(id);
     if (this.#chunks.hasAbsent) transaction(this.#db, () => this.#chunks.absent.keepOnly(isLive));
     const isErasing = this.#isErasing();
+    const external = this.#sweepExternal?.(isLive, this.#rowsMax, isErasing);
+    this.#isMore ||= external?.isMore ?? false;
+    this.#isExternalErased = external?.isErased ?? true;
     const changed: number[] = [];
     let rowsLeft = this.#rowsMax;
     for (const pack of packs.list()) {
@@ -254,7 +277,10 @@ export class Collector {
     this.#isMore = false;
     const rows = rowsOf<{ pack: number; bytes: number }>(
       this.#db,
-      "SELECT pack, sum(length) AS bytes FROM chunk NOT INDEXED GROUP BY pack",
+      // Most chunks of a thin volume are in no pack.
+      `SELECT pack, sum(length) AS bytes FROM chunk ${
+        isThin(this.#db) ? "WHERE pack > 0" : "NOT INDEXED"
+      } GROUP BY pack`,
     );
     const used = new Map(Array.from(rows, ({ pack, bytes }) => [pack, bytes]));
     const changed = packs.list().filter((pack) => (used.get(pack) ?? 0) < packs.allocated(pack) * USED_MIN);
@@ -276,7 +302,7 @@ export class Collector {
     const { packs } = this.#contents.store;
     const orphans = orphanPacks(packs, this.#chunks);
     const isErasing = this.#isErasing();
-    let isFreed = !this.#isMore;
+    let isFreed = !this.#isMore && (!isErasing || this.#isExternalErased);
     for (const pack of changed) {
       if (orphans.includes(pack)) {
         packs.remove(pack);

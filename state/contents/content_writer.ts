@@ -24,7 +24,8 @@ import { Extents, type ExtentSource, type Span } from "../operation/mod.ts";
 import type { NodeRow } from "../store/mod.ts";
 import { PACKS } from "../guard/mod.ts";
 import { NewChunks } from "./new_chunks.ts";
-import { entriesOf } from "../ingest/mod.ts";
+import { entriesOf, NO_SPOOL } from "../ingest/mod.ts";
+import { type ExternalReader, type ExternalRows, isExternal } from "../external/mod.ts";
 
 /** Bytes taken from the log at once. */
 const STEP = 1 << 20;
@@ -41,13 +42,27 @@ export class ContentWriter {
   /** The files that could not be settled for lack of space, and the bytes that each needs. */
   readonly waiting = new Map<number, number>();
   #wroteChunks = false;
+  readonly #thin: { readonly external: ExternalReader; readonly rows: ExternalRows } | undefined;
 
-  constructor(disk: Disk, log: LogReader, index: ChunkIndex, key: Uint8Array) {
+  constructor(
+    disk: Disk,
+    log: LogReader,
+    index: ChunkIndex,
+    key: Uint8Array,
+    thin?: { external: ExternalReader; rows: ExternalRows },
+  ) {
+    this.#thin = thin;
     this.#log = log;
     this.room = new RoomBudget(() => disk.room?.());
     const packs = new PackWriter(disk, PACKS);
     this.store = new ChunkStore({ packs, index, key });
-    this.reader = new ChunkReader({ packs, index, key, checked: this.store.checked });
+    this.reader = new ChunkReader({
+      packs,
+      index,
+      key,
+      checked: this.store.checked,
+      external: thin?.external,
+    });
   }
 
   /**
@@ -61,7 +76,7 @@ export class ContentWriter {
     this.#wroteChunks = true;
     const { store, room } = this;
     const copied = extents.written.reduce(
-      (sum, { start, end, segment }) => segment < 0 ? sum : sum + end - start,
+      (sum, { start, end, segment }) => segment <= NO_SPOOL ? sum : sum + end - start,
       0,
     );
     const chunks = new NewChunks({
@@ -86,6 +101,7 @@ export class ContentWriter {
       throw thrown;
     }
     chunks.addToIndex();
+    if (spans[0]?.chunks?.source) this.#thin?.rows.enter(spans, content, encodeDescriptor(now));
     this.waiting.delete(ino);
     return { content: now.size === 0 ? null : encodeDescriptor(now), size: now.size };
   }
@@ -119,6 +135,10 @@ export class ContentWriter {
       const bytes = room && room.length >= place.length
         ? room.subarray(0, place.length)
         : new Uint8Array(place.length);
+      if (isExternal(place)) {
+        this.#thin!.external.read(id, place, bytes);
+        return bytes;
+      }
       this.store.packs.read(place.pack, place.offset, bytes);
       return place.sum === chunkSum(id, bytes) ? bytes : this.reader.chunk(id, true);
     } catch {
@@ -174,7 +194,7 @@ export class ContentWriter {
       let offset = position;
       for (const { length, id, sum } of entriesOf(table)) {
         builder.add(length, id);
-        if (id === undefined) continue;
+        if (id === undefined || spool === NO_SPOOL) continue;
         chunks.putSpooled(spool, { id, offset, length, sum });
         offset += length;
       }

@@ -2,6 +2,7 @@ import { type ChunkReader, decodeDescriptor } from "../chunks/mod.ts";
 import type { AbsentRows, IndexWriter } from "../store/mod.ts";
 import { ARRIVING_BYTES } from "../store/absent_rows.ts";
 import type { Piece } from "../sync/mod.ts";
+import { STORED_BYTES_MAX } from "../store/thin_rows.ts";
 
 const STEP_BYTES = 4 * 1024 * 1024;
 /** Bounds one search, since a few chunks can make up a sparse file of any size. */
@@ -17,18 +18,24 @@ export class ArrivingContents {
   /** Where the first incomplete file last lacked a chunk. */
   #gap = { ino: 0, offset: 0 };
 
-  constructor(readonly index: IndexWriter, readonly absent: AbsentRows, readonly reader: ChunkReader) {}
+  constructor(
+    readonly index: IndexWriter,
+    readonly absent: AbsentRows,
+    readonly reader: ChunkReader,
+    readonly isThin: () => boolean = () => false,
+  ) {}
 
   get isActive(): boolean {
     return this.index.meta(ARRIVING_BYTES) !== undefined;
   }
 
-  /** The top chunks of the current files that are incomplete. */
+  /** The top chunks of the current files that are incomplete. A thin folder fetches its large files itself. */
   *incomplete(): Generator<Piece> {
     let areAllComplete = true;
+    const bytesMax = this.isThin() ? STORED_BYTES_MAX : Infinity;
     for (const { ino, content } of this.absent.filesAfter(this.#completeUpTo)) {
       const { id, depth, size } = decodeDescriptor(content);
-      const top = id && { id, depth, size };
+      const top = size <= bytesMax && id && { id, depth, size };
       if (top && (areAllComplete && this.#findsNextGap(ino, top) || this.#lacks(top, 0, size))) {
         areAllComplete = false;
         yield top;

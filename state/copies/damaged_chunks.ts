@@ -3,6 +3,7 @@ import type { IndexWriter } from "../store/mod.ts";
 import type { Piece } from "../sync/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import type { DocumentKeeper } from "../documents/mod.ts";
+import { isExternal } from "../external/mod.ts";
 
 export interface DamagedPiecesOptions {
   readonly index: IndexWriter;
@@ -32,6 +33,9 @@ export function* damagedPieces(
     if (seen.has(name) || left <= 0) return;
     seen.add(name);
     if (reader.isAbsent(piece.id)) return;
+    const place = store.index.find(piece.id);
+    // A thin folder's disk may only be unplugged, and reads turn to peers by themselves.
+    if (place && isExternal(place)) return;
     try {
       if (piece.depth === 0) {
         reader.chunk(piece.id);

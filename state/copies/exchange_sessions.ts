@@ -184,6 +184,7 @@ export class ExchangeSessions {
       isBrief,
       yields,
       isOrdered: wish.isVault,
+      fetchesLarge: peer === undefined && !wish.isVault,
       take: (records, absent) => this.#options.take(records, absent, wish.replays),
       ...isDry ? {} : { contents },
     });

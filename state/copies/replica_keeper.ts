@@ -26,7 +26,10 @@ const FOUND = "found";
 
 /** How this replica presents itself in one exchange. `contents` changes its choice permanently. */
 export type CopyOptions =
-  & Pick<ReplicaStoreOptions, "name" | "heals" | "isBrief" | "take" | "peer" | "yields" | "isOrdered">
+  & Pick<
+    ReplicaStoreOptions,
+    "name" | "heals" | "isBrief" | "take" | "peer" | "yields" | "isOrdered" | "fetchesLarge"
+  >
   & { readonly contents?: ContentsChoice };
 
 /** The parts of the Keeper that this class uses. The Keeper owns all transactions. */
@@ -37,6 +40,7 @@ export interface ReplicaKeeperOptions extends ReplicaParts {
   /** Turns pending writes into versions, in a transaction of its own. */
   settleAll(): void;
   isBounded(): boolean;
+  isThin(): boolean;
   /** Runs `act` in a transaction that becomes a point in the volume's history. */
   within(act: () => void): void;
   /** Makes the index show what the tree shows for these nodes. `held` lists the open files. */
@@ -57,7 +61,12 @@ export class ReplicaKeeper {
   constructor(options: ReplicaKeeperOptions) {
     this.#options = options;
     this.#putOff = new PutOffContents(options.contents.reader);
-    this.#arriving = new ArrivingContents(options.index, options.absent, options.contents.reader);
+    this.#arriving = new ArrivingContents(
+      options.index,
+      options.absent,
+      options.contents.reader,
+      options.isThin,
+    );
   }
 
   /** The paths of the remembered text merges since the total was `count`. */
@@ -91,6 +100,7 @@ export class ReplicaKeeper {
       documents: this.#options.documents(),
       folderChunks: this.#options.folderChunks,
       isOnDemand: (choice ?? before) === "on-demand",
+      isThin: this.#options.isThin(),
       durable: beShared,
       putOff: this.#putOff,
       arriving: this.#arriving,
@@ -193,6 +203,11 @@ export class ReplicaKeeper {
       this.#arriving.endIfComplete();
     });
     return refused;
+  }
+
+  /** Call within a transaction when the volume has become thin, since a first copy then awaits only its small files. */
+  endArrivalIfComplete(): void {
+    this.#arriving.endIfComplete();
   }
 
   /** Notes for `lux9 status` that a peer has records which this replica wrote and lost. */

@@ -31,6 +31,7 @@ import { type DocumentKeeper, numbersOf } from "../documents/mod.ts";
 import type { ArrivingContents } from "./arriving_contents.ts";
 import { damagedPieces } from "./damaged_chunks.ts";
 import type { PutOffContents } from "./put_off_contents.ts";
+import { STORED_BYTES_MAX } from "../store/thin_rows.ts";
 
 /** An estimate of a record's size in the database. */
 const RECORD_ROWS_BYTES = 1024;
@@ -74,6 +75,10 @@ export interface ReplicaStoreOptions extends ReplicaParts {
   readonly isBrief?: boolean;
   /** Fetch contents only when they are read, unless a merge needs them. */
   readonly isOnDemand: boolean;
+  /** Large contents are left to the thin folders, which fetch them as they write their files. */
+  readonly isThin?: boolean;
+  /** The peer cannot be asked after this exchange, as with `lux9 sync`. So a thin volume takes large contents now. */
+  readonly fetchesLarge?: boolean;
   /** Large contents may follow their records. */
   readonly yields?: boolean;
   /** Missing contents are requested file by file. */
@@ -187,8 +192,9 @@ export class ReplicaStore implements SyncStore, Disposable {
     }
   }
 
-  putsOff({ isNeeded }: Stored): boolean {
-    return this.#options.isOnDemand && !isNeeded;
+  putsOff({ isNeeded, size }: Stored): boolean {
+    const { isOnDemand, isThin = false, fetchesLarge } = this.#options;
+    return isOnDemand && !isNeeded || isThin && !fetchesLarge && size > STORED_BYTES_MAX;
   }
 
   hasChunk(id: Uint8Array): boolean {
@@ -219,7 +225,9 @@ export class ReplicaStore implements SyncStore, Disposable {
   }
 
   *lacking(): Generator<Piece> {
-    const { absent, heals, isOnDemand, arriving } = this.#options;
+    const { absent, heals, isOnDemand, arriving, isThin, fetchesLarge } = this.#options;
+    // In a thin volume, old versions of large files would fill the space that the user has freed by deleting them.
+    const withLater = !isOnDemand && !isThin;
     if (heals) {
       this.#damaged.clear();
       for (const piece of damagedPieces(this.#options, DAMAGED_MAX)) {
@@ -230,15 +238,18 @@ export class ReplicaStore implements SyncStore, Disposable {
     const ordered = this.nowMs ? this.#options.putOff.take(this, arriving.isActive) : [];
     if (ordered === undefined) return;
     if (arriving.isActive && !isOnDemand) yield* arriving.incomplete();
-    yield* ordered;
-    for (const content of this.#options.isOrdered ? absent.contentsIfMany(!isOnDemand) : []) {
+    if (!isThin) yield* ordered;
+    for (const { content } of isThin && fetchesLarge && !isOnDemand ? absent.filesAfter(0) : []) {
+      yield* this.#options.contents.reader.lacking(decodeDescriptor(content));
+    }
+    for (const content of this.#options.isOrdered ? absent.contentsIfMany(withLater) : []) {
       for (const piece of this.#options.contents.reader.lacking(decodeDescriptor(content))) {
-        if (!isOnDemand || absent.isWanted(piece.id)) yield piece;
+        if (withLater || absent.isWanted(piece.id)) yield piece;
       }
     }
     // Includes chunks that arrived for a cancelled read. They are not requested again, but are entered with
     // the rest.
-    yield* absent.all(!isOnDemand);
+    yield* absent.all(withLater);
   }
 
   /** Releases the chunks that were protected for this exchange. */

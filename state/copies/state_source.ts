@@ -7,6 +7,8 @@ import { packRows } from "../store/mod.ts";
 import { CLONED, EXCHANGE_FORMAT, EXCHANGED_COLUMNS, type ExchangedTable } from "./exchange_format.ts";
 import { STATE_TABLES } from "./rejoin.ts";
 import { newPackMessage, packHead, type PackPlace, STATE, stateMessage } from "./state_messages.ts";
+import { isThin } from "../store/thin_rows.ts";
+import { externalPackMessages, layOutExternalPacks } from "./external_packs.ts";
 
 /** The entries of `meta` that a clone inherits. Never its author, signing key or place. */
 export const CLONED_META = [
@@ -42,8 +44,12 @@ export class StateSource implements Disposable {
   readonly #folder: string;
   #packs: PackEnd[] = [];
   #isOpen = true;
+  #hasExternalPacks = false;
+  readonly #readChunk: (id: Uint8Array) => Uint8Array | undefined;
 
-  constructor(folder: string) {
+  /** `readChunk` serves the contents of thin folders. */
+  constructor(folder: string, readChunk: (id: Uint8Array) => Uint8Array | undefined = () => undefined) {
+    this.#readChunk = readChunk;
     this.#folder = folder;
     this.#db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
     // The first read fixes the transaction's snapshot.
@@ -52,13 +58,16 @@ export class StateSource implements Disposable {
 
   /** All rows that a clone needs. With `isWhole`, `contents` sends the packs afterwards. */
   *clone(isWhole: boolean): Generator<Uint8Array> {
+    this.#hasExternalPacks = isWhole && isThin(this.#db);
+    if (this.#hasExternalPacks) layOutExternalPacks(this.#db);
     if (isWhole) {
       this.#packs = this.#db.prepare(
         "SELECT pack, max(offset + length) AS bytes FROM chunk GROUP BY pack ORDER BY pack",
       ).all() as unknown as PackEnd[];
     }
     yield* this.rows(CLONED, this.#packs.reduce((sum, { bytes }) => sum + bytes, 0), isWhole);
-    this[Symbol.dispose]();
+    if (this.#hasExternalPacks) this.#db.exec("COMMIT");
+    else this[Symbol.dispose]();
   }
 
   /** The packs from that position on, and the end message. */
@@ -66,7 +75,14 @@ export class StateSource implements Disposable {
     using files = new Packs(realDisk(this.#folder), PACKS);
     for (const { pack, bytes } of this.#packs) {
       if (pack < from.pack) continue;
-      for (let offset = pack === from.pack ? from.offset : 0; offset < bytes; offset += PACK_BYTES) {
+      const start = pack === from.pack ? from.offset : 0;
+      const external = this.#hasExternalPacks &&
+        externalPackMessages(this.#db, { pack, offset: start }, this.#readChunk);
+      if (external) {
+        yield* external;
+        continue;
+      }
+      for (let offset = start; offset < bytes; offset += PACK_BYTES) {
         const piece = newPackMessage({ pack, offset }, Math.min(PACK_BYTES, bytes - offset));
         try {
           files.read(pack, offset, piece.bytes);

@@ -24,13 +24,14 @@ export function bytesOf(table: Uint8Array): number {
 }
 
 /** The operation as a growth of the file, which carries the table, and a write for each run between holes. */
-export function spansOf({ offset, spool, position, table }: AppendChunks, logged: Logged): Span[] {
-  const chunks = { offset, spool, position, table: table.slice() };
-  const runs: (Logged & { start: number; end: number })[] = [];
+export function spansOf({ offset, spool, position, table, source }: AppendChunks, logged: Logged): Span[] {
+  const chunks = { offset, spool, position, table: table.slice(), ...source && { source } };
+  const runs: (Logged & { start: number; end: number; lost?: string })[] = [];
   for (const { length, id } of entriesOf(table)) {
     if (id !== undefined) {
       if (runs.at(-1)?.end !== offset) {
         runs.push({ number: logged.number, segment: spool, position, start: offset, end: offset });
+        if (source) runs.at(-1)!.lost = "The file is still being read from a thin folder: try again";
       }
       runs.at(-1)!.end += length;
       position += length;

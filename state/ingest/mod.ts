@@ -7,3 +7,4 @@ export { bytesOf, entriesOf, spansOf, type TableEntry } from "./chunk_table.ts";
 export { type Chunks, SpoolWriter } from "./spool_writer.ts";
 export { type LentSpool, LentSpools } from "./lent_spools.ts";
 export { BackgroundSpoolWriter } from "./background_spool_writer.ts";
+export { type ChunkSource, NO_SPOOL, TableWriter } from "./table_writer.ts";

@@ -3,8 +3,8 @@ import type { DiskFile } from "../disk/mod.ts";
 import { type AppendChunks, Packer } from "../operation/mod.ts";
 import { packEntry } from "./chunk_table.ts";
 
-/** A part of a file that lies in a spool. */
-export type Chunks = Pick<AppendChunks, "spool" | "position" | "table">;
+/** A part of a file that lies in a spool, or in a thin folder. */
+export type Chunks = Pick<AppendChunks, "spool" | "position" | "table" | "source">;
 
 /** The disk gets each stretch of this size at once, so that the sync has little left to do. */
 const WRITEBACK_BYTES = 4 << 20;

@@ -28,6 +28,9 @@ export function encode(operation: Operation): Encoded {
       packer.integer(operation.ino).integer(operation.offset).integer(operation.spool).integer(
         operation.position,
       ).bytes(operation.table);
+      if (operation.source) {
+        packer.integer(operation.source.root).text(operation.source.path).text(operation.source.stamp);
+      }
       break;
     case "link":
       packer.integer(operation.ino).integer(operation.parent).integer(operation.eid).text(operation.name);
@@ -105,6 +108,7 @@ export function decode(type: number, payload: Uint8Array): Operation {
         spool: from.integer(),
         position: from.integer(),
         table: tableOf(from),
+        ...from.left > 0 && { source: { root: from.integer(), path: from.text(), stamp: from.text() } },
       };
     case RECORD_TYPES.link:
       return {

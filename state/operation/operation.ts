@@ -62,6 +62,8 @@ export interface AppendChunks extends Of<"chunks"> {
   readonly spool: number;
   readonly position: number;
   readonly table: Uint8Array;
+  /** In the thin format: no spool has the bytes. They are in this file of a thin folder, at the same offsets. */
+  readonly source?: { readonly root: number; readonly path: string; readonly stamp: string };
 }
 
 /** Adds a hard link to a file. */

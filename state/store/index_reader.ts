@@ -12,6 +12,7 @@ import { ARRIVING_BYTES } from "./absent_rows.ts";
 import { countLacking, headsOf } from "./copies/sync_state.ts";
 import { unseenFiles } from "./copies/unseen_files.ts";
 import { formatOf } from "./schema.ts";
+import { isThin, ThinRows } from "./thin_rows.ts";
 
 /**
  * Up to this many names, conflicts are counted at every call. Above it, counting takes at most
@@ -37,6 +38,7 @@ export class IndexReader implements Disposable {
   readonly #unsettled: StatementSync;
   #conflicts = { files: [] as readonly ConflictRow[], untilMs: 0 };
   readonly chunks: ChunkRows;
+  readonly thin: ThinRows;
   readonly past: PastReader;
   readonly changes: ChangeReader;
   /** The number of the last operation that this view holds. */
@@ -63,6 +65,7 @@ export class IndexReader implements Disposable {
     this.#meta = db.prepare("SELECT value FROM meta WHERE key = ?");
     this.#unsettled = db.prepare("SELECT number FROM unsettled WHERE ino = ?");
     this.chunks = new ChunkRows(db);
+    this.thin = new ThinRows(db);
     this.past = new PastReader(db);
     this.changes = new ChangeReader(db);
     db.exec("BEGIN");
@@ -131,6 +134,16 @@ export class IndexReader implements Disposable {
   /** The number of absent chunks, not counting those that wait to be fetched on demand. */
   lacking(): number {
     return countLacking(this.#db);
+  }
+
+  /** Like `lacking`, without the large contents of a thin volume, which exchanges do not fetch. */
+  wanted(): number {
+    if (!this.isThin) return this.lacking();
+    return this.#db.prepare("SELECT count(*) AS count FROM absent WHERE later = 0").get()!.count as number;
+  }
+
+  get isThin(): boolean {
+    return isThin(this.#db);
   }
 
   /** The size of a first copy whose contents are still arriving; undefined for any other volume. */

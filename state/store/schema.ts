@@ -10,6 +10,12 @@ import { run, transaction } from "./queries.ts";
 export const FORMAT = 8;
 
 /**
+ * The format of a volume while it has a thin folder. It is no step of `FORMAT`, which installed keepers compare before a
+ * rollback. The next format for all volumes must therefore be 10.
+ */
+export const THIN_FORMAT = 9;
+
+/**
  * The oldest format that this version can serve without migrating it. An update on trial must leave the volumes readable for the
  * version before it. So code for a new format must also work on the last released one, and its migration runs while the volume is
  * served.
@@ -218,10 +224,10 @@ export function openDatabase(path: string): DatabaseSync {
 
 function migrate(db: DatabaseSync, path: string): void {
   let format = formatOf(db);
-  if (format > FORMAT) {
+  if (format > Math.max(FORMAT, THIN_FORMAT)) {
     throw new NineError(
       "EINVAL",
-      `${path} has format ${format} of a newer lux9; this version supports formats up to ${FORMAT}: use the newer version`,
+      `${path} has format ${format} of a newer lux9; this version supports formats up to ${THIN_FORMAT}: use the newer version`,
     );
   }
   for (const target = formatInUse(); format < target; format++) {

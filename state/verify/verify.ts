@@ -26,6 +26,8 @@ import {
 import type { NodeId } from "../tree/mod.ts";
 import { DocumentsCheck } from "./documents_check.ts";
 import { type DatabaseRead, readDatabase } from "./read_database.ts";
+import { ExternalReader } from "../external/mod.ts";
+import { isThin } from "../store/thin_rows.ts";
 
 export interface Verified {
   readonly files: number;
@@ -95,10 +97,10 @@ function verified(
     db.exec("BEGIN");
     const format = formatOf(db);
     if (
-      SAME_TABLES <= format && format <= FORMAT ||
+      SAME_TABLES <= format && format <= FORMAT || isThin(db) ||
       what === "everything" && OLDEST <= format && format < FORMAT
     ) {
-      found = new Verification(db, disk, what, problems, onProgress, format).run();
+      found = new Verification(db, disk, what, problems, onProgress, format, folder).run();
     } else if (format > 0 && format < FORMAT) found = { ...none, problems, olderFormat: format };
     else {
       const reason = `The database has format ${format}; this version reads formats 1 to ${FORMAT}`;
@@ -148,12 +150,14 @@ class Verification {
     readonly problems: string[],
     readonly onProgress: OnProgress | undefined,
     readonly format: number,
+    folder: string,
   ) {
     const key = metaOf(this.db, "key") as Uint8Array | undefined;
     this.#chunks = new ChunkReader({
       packs: new Packs(disk, PACKS),
       index: new ChunkRows(db),
       key: key ?? new Uint8Array(32),
+      external: key && new ExternalReader(db, folder, key),
     });
   }
 

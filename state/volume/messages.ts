@@ -6,6 +6,7 @@ import type { LeftFile } from "../operation/mod.ts";
 import type { SyncedFolder } from "./folder_file.ts";
 import type { Frame } from "./exchange_port.ts";
 import type { Question, Reports } from "./reports.ts";
+import type { ThinStep, ThinStepResult } from "./thin_jobs.ts";
 
 /** A replica repeats its statement after this many seconds, so that its peers know that it still exists. */
 export const STATEMENT_SEC = 24 * 3600;
@@ -117,6 +118,9 @@ export const COPY_DAYS = 180;
 
 /** The state Worker's methods. The failure of one concerns only its caller. */
 export interface StateCalls {
+  runThinStep(step: ThinStep): ThinStepResult;
+  /** The verified bytes of those chunks that are in packs or in thin folders. */
+  readChunks(ids: readonly Uint8Array[]): (Uint8Array | undefined)[];
   report(question: Question): Reports[keyof Reports];
   runEvictionStep(step: EvictionStep): Promise<EvictionResults[keyof EvictionResults]>;
 }

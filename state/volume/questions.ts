@@ -3,8 +3,9 @@ import type { EvictionResults, EvictionStep, StateCalls } from "./messages.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Reports } from "./reports.ts";
 import type { StateWorker } from "./supervision/state_worker.ts";
+import type { ThinStep, ThinStepResult } from "./thin_jobs.ts";
 
-/** Calls to the state Worker: queries that scan a volume's whole history, and the steps of an eviction. */
+/** Calls to the state Worker: queries that scan a volume's whole history, and the work for evictions and thin folders. */
 export class Questions {
   /** One channel serves all Workers of the volume, since a call starts a Worker if there is none. */
   readonly #channel: CallChannel;
@@ -24,6 +25,14 @@ export class Questions {
 
   async evicting<Step extends EvictionStep>(step: Step): Promise<EvictionResults[Step["do"]]> {
     return await this.#worker().runEvictionStep(step) as EvictionResults[Step["do"]];
+  }
+
+  async runThinStep(step: ThinStep): Promise<ThinStepResult> {
+    return await this.#worker().runThinStep(step);
+  }
+
+  async readChunks(ids: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+    return await this.#worker().readChunks(ids);
   }
 
   /** Refuses new calls. Pending ones still get their answers. */

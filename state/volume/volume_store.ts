@@ -34,6 +34,7 @@ import { bytesOf, LentSpools } from "../ingest/mod.ts";
 import { ContentCache } from "./cache/content_cache.ts";
 import { SyncedFolders } from "./cache/synced_folders.ts";
 import { UsedPacks } from "./cache/used_packs.ts";
+import { ThinVolume } from "./thin/thin_volume.ts";
 
 /** The operations that a receive-only replica accepts. `settle` and `forget` finish earlier ones. */
 const CHANGES_NO_FILE = new Set<Operation["kind"]>(["receive", "settle", "forget", "snapshot", "unsnapshot"]);
@@ -62,6 +63,7 @@ export class VolumeStore {
   readonly contents: ChunkReader;
   readonly cache: ContentCache;
   readonly syncedFolders: SyncedFolders;
+  readonly thin: ThinVolume;
   readonly #packs: UsedPacks;
   readonly log: Log;
   /** The number of the last operation before this opening. */
@@ -90,7 +92,7 @@ export class VolumeStore {
   readonly #view: IndexView;
   readonly #listener: WorkerListener;
   #isReceiveOnly: boolean | undefined;
-  #retention: Retention;
+  #bounds: Bounds;
   #nextIno: number;
   #nextEid: number;
 
@@ -116,7 +118,7 @@ export class VolumeStore {
     this.state = state;
     this.#space = space;
     this.#view = new IndexView(folder, () => state.worker !== undefined);
-    this.#retention = retentionOf(options.retention);
+    this.#bounds = options.retention ?? {};
     this.#questions = new Questions(state);
     this.#writer = new LogWriter(log, space, options.spoolAfterBytes);
     const openWrites = this.openWrites = new OpenWrites({
@@ -220,10 +222,23 @@ export class VolumeStore {
       space,
       endSegment: () => log.endSegment(),
       shrink: (settles) => this.#shrinker.shrink(settles),
-      begin: (purged) => state.say({ kind: "collect", retention: this.#retention, purged }),
+      begin: (purged) => state.say({ kind: "collect", retention: this.retention, purged }),
       beginCompacting: () => state.say({ kind: "compact" }),
-      isBoundedBySize: () => this.#retention.bytesMax !== undefined,
+      isBoundedBySize: () => typeof this.#bounds.bytesMax === "number",
     });
+    this.thin = new ThinVolume({
+      space,
+      reader: this.contents,
+      questions: this.#questions,
+      onDemand: this.#onDemand,
+      collections: this.#collections,
+      index: () => this.index,
+      isOn: () => this.#view.isThin,
+      renew: () => this.#listener.renew(),
+      historyBytesMax: () => this.retention.bytesMax,
+      onTrouble: (message) => options.onTrouble?.(message),
+    });
+    renewed.subscribe(() => this.thin.renewed());
     this.#listener = new WorkerListener({
       state,
       space,
@@ -281,7 +296,7 @@ export class VolumeStore {
         "This copy is receive-only: change the file on another node, or run lux9 subscribe VOLUME --no-receive-only",
       );
     }
-    if (operation.kind === "chunks") this.spools.use(operation.spool);
+    if (operation.kind === "chunks" && !operation.source) this.spools.use(operation.spool);
     const logged = this.#writer.append(operation);
     if (operation.kind === "file") this.#progress.lastFile = logged.number;
     if (operation.kind === "write" || operation.kind === "file") this.cache.add(operation.bytes.byteLength);
@@ -421,12 +436,13 @@ export class VolumeStore {
   }
 
   get retention(): Retention {
-    return this.#retention;
+    const { bytesMax = this.thin.historyBytes, ...days } = this.#bounds;
+    return { ...RETENTION, ...days, ...typeof bytesMax === "number" && { bytesMax } };
   }
 
   /** Sets the bounds on history. */
   retain(bounds: Bounds): void {
-    this.#retention = retentionOf(bounds);
+    this.#bounds = bounds;
     this.#collections.changed();
   }
 
@@ -527,7 +543,7 @@ export class VolumeStore {
       trouble: this.#progress.stuck?.message,
       isFull: this.isFull,
       waitingBytes: this.#space.waiting.values().reduce((sum, bytes) => sum + bytes, 0),
-      retention: this.#retention,
+      retention: this.retention,
       cache: this.cache.status(),
     });
   }
@@ -576,6 +592,7 @@ export class VolumeStore {
     this.spools.close();
     this.cache.close();
     this.syncedFolders.close();
+    this.thin.close();
     this.#questions.close();
     this.#incoming.close();
     this.#collections.close();
@@ -597,10 +614,6 @@ export class VolumeStore {
   get isAhead(): boolean {
     return this.#incoming.isAhead;
   }
-}
-
-function retentionOf({ bytesMax, ...days }: Bounds = {}): Retention {
-  return { ...RETENTION, ...days, ...typeof bytesMax === "number" && { bytesMax } };
 }
 
 /** Rounds up to an even number. The main isolate assigns even numbers, and the Worker odd ones. */

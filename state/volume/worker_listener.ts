@@ -110,7 +110,7 @@ export class WorkerListener implements StateWorkerListener {
       if (view.index.authors().length > 1 || incoming.isAhead) incoming.missed();
       view.reopen();
       this.#isSuccessorDue = true;
-      this.#renew();
+      this.renew();
       contents.forgetPlaces();
     });
     progress.wake();
@@ -171,11 +171,11 @@ export class WorkerListener implements StateWorkerListener {
     if (message.kind === "moved") {
       collections.moved(message.isMore);
       for (const problem of message.problems) options.onTrouble?.(problem);
-      this.#renew();
+      this.renew();
       for (const pack of message.packs) contents.forgetPack(pack);
       state.say({ kind: "forgotten", packs: message.packs });
     } else if (message.kind === "renew") {
-      this.#renew();
+      this.renew();
       state.say({ kind: "renewed" });
     } else if (message.kind === "collected") {
       collections.done(message.isFreed);
@@ -210,14 +210,14 @@ export class WorkerListener implements StateWorkerListener {
     } else if (message.kind === "exchange") {
       exchanges.get(message.id)?.push(message.frame);
     } else if (message.kind === "demanded") {
-      this.#renew();
+      this.renew();
       onDemand.took(message);
     } else if (message.kind === "exchangeTook") {
       exchanges.get(message.id)?.took(message.bytes);
     } else if (message.kind === "exchangeEnded") {
       exchanges.get(message.id)?.end();
       // Damaged chunks may have been fetched again, to a new place.
-      this.#renew();
+      this.renew();
       contents.forgetPlaces();
       exchanges.remove(message.id);
     } else if (message.kind === "applied") {
@@ -230,7 +230,7 @@ export class WorkerListener implements StateWorkerListener {
     // An earlier message may have renewed the index after the merge, so the Worker says where that began.
     const { missedFrom } = incoming;
     const from = missedFrom ?? Math.min(message.mergedFrom ?? Infinity, view.index.seq);
-    this.#renew();
+    this.renew();
     const missed = missedFrom === undefined
       ? []
       : [...view.index.changes.files({ from, to: view.index.seq })].flat();
@@ -251,7 +251,7 @@ export class WorkerListener implements StateWorkerListener {
     const { state, events, progress, idleWatch, shrinker } = this.parts;
     progress.unstuck();
     for (const { ino, number, reason } of message.lost) events.lost.emit(ino, number, reason);
-    this.#renew();
+    this.renew();
     idleWatch.worked();
     this.#noteWaiting(message.waiting);
     shrinker.applied(message.needless, message.pinned);
@@ -268,7 +268,8 @@ export class WorkerListener implements StateWorkerListener {
     }
   }
 
-  #renew(): void {
+  /** Moves the index to the latest commit. */
+  renew(): void {
     const { events, view, gate } = this.parts;
     view.renew();
     events.renewed.emit();
@@ -281,7 +282,7 @@ export class WorkerListener implements StateWorkerListener {
   /** The successor has made durable what the dead Worker committed, so clients may build on it. */
   #succeeded(): void {
     this.#isSuccessorDue = false;
-    this.#readingIndex(() => this.#renew());
+    this.#readingIndex(() => this.renew());
     this.parts.incoming.resume();
     this.parts.progress.wake();
   }

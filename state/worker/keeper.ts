@@ -30,6 +30,8 @@ import { Evictor } from "./evictor.ts";
 import { GarbageCollection } from "./garbage_collection.ts";
 import { finishMigration } from "./migrations.ts";
 import { addRoot, nameVolume } from "./new_volume.ts";
+import { ExternalReader, ExternalRows } from "../external/mod.ts";
+import { ThinKeeper } from "../thin/mod.ts";
 
 /**
  * Applies logged operations to the database, and moves their contents into packs. It is the only writer of
@@ -53,6 +55,7 @@ export class Keeper implements Disposable {
   readonly folderChunks: FolderChunks;
   readonly garbage: GarbageCollection;
   readonly evictor: Evictor;
+  readonly thin: ThinKeeper;
   readonly #fetched: FetchedChunks;
   readonly #collector: Collector;
   readonly #checkpoints: Checkpoints;
@@ -107,7 +110,12 @@ export class Keeper implements Disposable {
       },
     );
     const chunks = new ChunkRowsWriter(this.#db);
-    this.#contents = new ContentWriter(disk, this.#log, chunks, this.#index.meta("key") as Uint8Array);
+    const key = this.#index.meta("key") as Uint8Array;
+    const thin = {
+      external: new ExternalReader(this.#db, folder, key),
+      rows: new ExternalRows(this.#db, chunks),
+    };
+    this.#contents = new ContentWriter(disk, this.#log, chunks, key, thin);
     undone.defer(() => this.#contents.close());
     this.#contents.store.packs.fit(options.cacheBytes);
     this.#transactions = new Transactions({
@@ -147,6 +155,7 @@ export class Keeper implements Disposable {
       nowSec: () => surroundings.nowSec(),
       settleAll: () => this.#settleAll(),
       isBounded: () => this.#options.cacheBytes !== undefined,
+      isThin: () => this.thin.isOn,
       within: (act) => this.#within(act),
       write: (act) => this.#transactions.write(act),
       rights: () => this.#rights,
@@ -161,7 +170,20 @@ export class Keeper implements Disposable {
       },
     });
     chunks.found.subscribe((row) => this.copy.noteFound(row));
-    this.#collector = new Collector(this.#db, chunks, this.#contents, this.#fetched);
+    this.thin = new ThinKeeper({
+      ...thin,
+      db: this.#db,
+      index: this.#index,
+      contents: this.#contents,
+      write: (act) => {
+        this.#fetched.flushWithoutSync();
+        this.#within(act);
+        this.#contents.reader.forgetPlaces();
+      },
+      makeDurable: () => this.makeDurable(),
+      onThin: () => this.copy.endArrivalIfComplete(),
+    });
+    this.#collector = new Collector(this.#db, chunks, this.#contents, this.#fetched, this.thin.sweep);
     this.evictor = new Evictor({
       db: this.#db,
       index: this.#index,

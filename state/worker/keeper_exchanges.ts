@@ -34,9 +34,9 @@ export function keeperExchanges(
 ): ExchangeSessions {
   /** Runs `act`, then captures this replica's state at a moment when it includes all local changes. */
   const stateAfter = (act: (keeper: Keeper) => void) =>
-    exclusiveWork.run((keeper) => {
-      act(keeper);
-      return new StateSource(folder());
+    exclusiveWork.run((current) => {
+      act(current);
+      return new StateSource(folder(), (id) => keeper().copy.demandStore.chunk(id));
     });
 
   /** The key of the last peer that had records which this replica wrote and lost. */
@@ -63,6 +63,8 @@ export function keeperExchanges(
   };
 
   const evict = async (seq: number) => {
+    // A thin volume stores little, and needs its lists to read from its folders.
+    if (keeper().thin.isOn) return;
     let began: { readonly keeper: Keeper; readonly step: () => boolean } | undefined;
     const step = (keeper: Keeper) => {
       if (began?.keeper !== keeper) began = { keeper, step: keeper.evictor.evicting(seq) };

@@ -59,6 +59,15 @@ const exchanges = keeperExchanges({
 const calls: StateCalls = {
   report: (question) => currentKeeper().garbage.report(question),
   runEvictionStep: (step) => runEvictionStep(step, currentKeeper(), exclusiveWork),
+  runThinStep(step) {
+    const current = currentKeeper();
+    const wasThin = current.thin.isOn;
+    const result = current.thin.run(step);
+    // Running exchanges would go on fetching large contents into the packs.
+    if (current.thin.isOn && !wasThin) exchanges.end();
+    return { ...result, isCheckpointDue: current.isCheckpointDue };
+  },
+  readChunks: (ids) => ids.map((id) => currentKeeper().copy.demandStore.chunk(id)),
 };
 const channel = new CallChannel({
   post: (message, transfer) => scope.postMessage(message, transfer),

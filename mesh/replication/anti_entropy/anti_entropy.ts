@@ -356,7 +356,7 @@ export class AntiEntropy implements Disposable {
     const before = { has: this.#has, lacking: this.#lacking, written: this.#written };
     this.#seq = index.seq;
     this.#has = index.heads();
-    this.#lacking = index.lacking();
+    this.#lacking = index.wanted();
     this.#written = overlay?.written();
     this.#isOnDemand = index.meta("contents") === "on-demand";
     // Records that `lux9 sync` has brought count as local too.

@@ -18,6 +18,7 @@ import { checkRootAname } from "../../../lib/aname.ts";
 import { readAfterFetch } from "../absent_contents.ts";
 import { attrOf } from "../tree/inode.ts";
 import type { StoredContent, VolumeStore } from "../store.ts";
+import { readThin } from "../thin_contents.ts";
 
 /** Matches the start of a time used as a name. */
 const TIME = /^\d{4}-\d\d-\d\d/;
@@ -143,8 +144,10 @@ export function snapshots(
       return undefined;
     },
     read(node, _handle, offset, into, call) {
-      const { content } = node.row!;
+      const { content, size } = node.row!;
       if (content === null) return 0;
+      const reading = readThin(store, content, size, [offset, into.byteLength], call);
+      if (reading) return reading;
       node.content ??= store.openContent(content);
       try {
         return node.content.read(offset, into);

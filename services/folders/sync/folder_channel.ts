@@ -1,6 +1,9 @@
 import { CallChannel, type CallChannelOptions, invoke } from "../../../lib/supervisor/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 
+/** A target with this suffix is the `ThinSide` of the folder. */
+export const THIN_TARGET = "/thin";
+
 const TRANSFER_BYTES_MIN = 65_536;
 
 /**

@@ -12,7 +12,7 @@ import {
   STOP_MS,
   WorkerThread,
 } from "../../../lib/supervisor/mod.ts";
-import { folderChannel } from "./folder_channel.ts";
+import { folderChannel, THIN_TARGET } from "./folder_channel.ts";
 import type { FolderSync, SyncOptions } from "./engine/folder_sync.ts";
 import { indexFilesIn, isRetired, openingsFile, removeIndexFile, retireIndexFile } from "./index_files.ts";
 import type { TreeAccess, VolumeAccess } from "./tree/tree_access.ts";
@@ -202,7 +202,12 @@ export class FolderRunner {
     };
     const calls = folderChannel(
       (message, transfer) => thread.post(message, transfer),
-      (name) => name === "" ? main : this.#started.get(name)?.tree,
+      (name) => {
+        if (name.endsWith(THIN_TARGET)) {
+          return this.#started.get(name.slice(0, -THIN_TARGET.length))?.tree.thin;
+        }
+        return name === "" ? main : this.#started.get(name)?.tree;
+      },
     );
     const thread = new WorkerThread<CallMessage, CallMessage>(new URL("./worker.ts", import.meta.url), {
       name: "folders",

@@ -10,6 +10,8 @@ export interface FolderSpec {
   /** The absolute path in the tree. */
   readonly path: string;
   readonly direction?: Direction;
+  /** The volume reads large files from the folder, and keeps no copy of them. */
+  readonly thin?: boolean;
   /**
    * `folder` and `path` are single names in their directories, usually of a file, and either may be missing. The losing
    * side of a conflict stays beside its name, and is not copied.

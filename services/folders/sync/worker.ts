@@ -1,11 +1,12 @@
 /** The Worker that syncs all folders of a node. It does their disk work, and reaches the tree through the main isolate. */
 import { type CallChannel, type CallMessage, supervised } from "../../../lib/supervisor/mod.ts";
 import type { WorkerScope } from "../../../os/mod.ts";
-import { folderChannel } from "./folder_channel.ts";
+import { folderChannel, THIN_TARGET } from "./folder_channel.ts";
 import { Watches } from "./disk/watches.ts";
 import { FolderSync, type SyncOptions } from "./engine/folder_sync.ts";
 import type { MainCalls } from "./folder_runner.ts";
 import type { TreeCalls } from "./tree/tree_side.ts";
+import type { ThinSide } from "./tree/thin_side.ts";
 
 supervised();
 
@@ -18,7 +19,8 @@ const worker = {
   start(options: SyncOptions): void {
     const { name } = options;
     const onTrouble = (trouble: string | undefined) => void main.troubled(name, trouble).catch(() => {});
-    syncs.set(name, new FolderSync(options, calls.remote<TreeCalls>(name), watches, onTrouble));
+    const thin = calls.remote<ThinSide>(name + THIN_TARGET);
+    syncs.set(name, new FolderSync(options, calls.remote<TreeCalls>(name), thin, watches, onTrouble));
   },
   async stop(name: string): Promise<void> {
     const sync = syncs.get(name);

@@ -386,7 +386,8 @@ export class Backup {
       const lacking = this.file.memory.head?.lacking.length ?? 0;
       // A full list stands for more contents, which only a checkpoint finds.
       const isListed = lacking < LACKING_MAX ||
-        job.volume.isWhole && (job.audit !== undefined || this.#hasOfferedAll);
+        job.volume.isWhole && (job.audit !== undefined || this.#hasOfferedAll) &&
+          !(job.volume.isThin && this.file.memory.hasUnreadable);
       this.#hasOfferedAll = lacking === 0 ||
         isListed && mode !== "read" && await lacksOnlyHistory(store, this.file.memory.head!.lacking);
       this.#settled = JSON.stringify([await heads(), job.members]);

@@ -295,6 +295,13 @@ export class Caches {
   }
 
   async #checkFormat(store: VolumeStore): Promise<void> {
+    if (store.thin.isOn) {
+      throw new NineError(
+        "EINVAL",
+        "A volume with a thin folder keeps no copy of large files, so it takes no cache limit. " +
+          "To limit its history, use lux9 volume retention",
+      );
+    }
     // The Worker migrates a volume that has rested since the update.
     if (!store.takesWholeFiles) await store.collect();
     if (store.takesWholeFiles) return;

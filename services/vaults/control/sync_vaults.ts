@@ -28,8 +28,15 @@ export async function syncVaults(
       (name) => vaults.caches.retry(name).then(() => vaults.host.flush(name, signal)),
     );
     try {
+      const store = await backup.replica();
+      const heads = store?.index.heads();
       const { incidents, gaps } = await backup.sync(heals ? { audit: Infinity } : usual);
-      return { backup, incidents, gaps: [...before, ...gaps] };
+      // A thin folder fetches the vault's new files only now, and the user may unplug the vault next.
+      const hasNews = store?.thin.isOn && store.index.heads() !== heads;
+      const folders = hasNews && before.length === 0
+        ? await vaults.host.flush(backup.file.volume, signal)
+        : before;
+      return { backup, incidents, gaps: [...folders, ...gaps] };
     } catch (thrown) {
       return { backup, incidents: [], gaps: before, trouble: troubleOf(thrown) };
     }

@@ -16,6 +16,7 @@ import { claimsAfterCheckpoint } from "./claims.ts";
 import type { Piece } from "../../../state/sync/mod.ts";
 import { FULL_BYTES, type OpenVault, type StoredChunks } from "../objects/mod.ts";
 import type { Archiver } from "./archiver.ts";
+import { ExternalReaderOfVolume } from "../../../state/external/mod.ts";
 
 export interface Source {
   readonly replica: Replica;
@@ -23,7 +24,8 @@ export interface Source {
   /** The key that it signs records with, and its name in claims. */
   readonly key: string;
   readonly incarnation: string;
-  /** Given if it is not whole. */
+  readonly isThin?: boolean;
+  /** Given if it is thin, or not whole. */
   readonly pass?: Pass;
   /** Given from format 3 on. */
   readonly archiver?: Archiver;
@@ -63,6 +65,7 @@ export async function writeCheckpoint(vault: OpenVault, source: Source): Promise
   // A cache must go on evicting, and `pass` finds the chunks that have left.
   if (pass) clone[Symbol.dispose]();
   using packs = new Packs(readingDisk(source.folder), PACKS);
+  using external = source.isThin ? new ExternalReaderOfVolume(source.folder) : undefined;
   const claims = {
     hasOwn: claimOf(vault.head, incarnation) !== undefined,
     others: vault.head.claims?.filter(({ by }) => by !== incarnation) ?? [],
@@ -72,6 +75,7 @@ export async function writeCheckpoint(vault: OpenVault, source: Source): Promise
     chunks,
     live,
     packs,
+    external,
     idOf: chunkIds(rows.chunkKey),
     pass,
     claims,

@@ -12,6 +12,7 @@ import { ARCHIVED, type LiveChunk, type LiveChunks } from "./live_chunks.ts";
 import type { Pass } from "./uploads.ts";
 import { NineError } from "../../../os/mod.ts";
 import { idOfKey, type OpenVault, partsOf, type StoredChunks } from "../objects/mod.ts";
+import type { ExternalReaderOfVolume } from "../../../state/external/mod.ts";
 
 /** Smaller packs are stored again together, and so are packs that are less than half in use. */
 const SMALL_BYTES = 512 * 1024;
@@ -23,6 +24,8 @@ export interface CheckpointChunksOptions {
   readonly live: LiveChunks;
   /** The replica's. */
   readonly packs: Packs;
+  /** Given if the replica has thin folders. */
+  readonly external?: ExternalReaderOfVolume;
   readonly idOf: IdOf;
   /** Given if the replica is not whole. */
   readonly pass: Pass | undefined;
@@ -216,8 +219,9 @@ export class CheckpointChunks {
   /** The bytes are valid until the next call. */
   #local(chunk: LiveChunk | undefined): Uint8Array | undefined {
     if (!chunk?.pack) return undefined;
-    const { packs, idOf, pass } = this.#options;
+    const { packs, external, idOf, pass } = this.#options;
     const bytes = this.#scratch.subarray(0, chunk.length);
+    if (!chunk.sum && external?.read(chunk.id, bytes)) return bytes;
     try {
       packs.read(chunk.pack, chunk.offset!, bytes);
     } catch {
@@ -225,7 +229,7 @@ export class CheckpointChunks {
       return undefined;
     } finally {
       // An open pack would keep its space after an eviction.
-      if (pass) packs.close();
+      if (pass && !external) packs.close();
     }
     return chunk.sum === chunkSum(chunk.id, bytes) || isSameId(idOf(bytes), chunk.id) ? bytes : undefined;
   }

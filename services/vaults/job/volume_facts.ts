@@ -13,6 +13,7 @@ export function volumeFacts(store: VolumeStore, name: string): UpdateJob["volume
     folder,
     key: copyKey(index.meta("secret") as Uint8Array).publicKey.toHex(),
     isWhole: index.meta("contents") !== "on-demand",
+    isThin: store.thin.isOn,
     incarnation: incarnationOf(store),
     isBounded: store.cache.isBounded,
     thinned: Number(index.meta("thinned") ?? 0),

@@ -1,5 +1,5 @@
 import { DatabaseSync } from "node:sqlite";
-import { formatInUse, formatOf } from "../schema.ts";
+import { formatInUse, formatOf, THIN_FORMAT } from "../schema.ts";
 import { metaOf } from "../queries.ts";
 
 /** The facts that decide whether a database can be served read-only, without starting its Worker. */
@@ -15,7 +15,7 @@ export interface DatabaseState {
 /** Reads those facts. Undefined if the database has another format, or its creation was interrupted. */
 export function databaseStateOf(path: string): DatabaseState | undefined {
   using db = new DatabaseSync(path, { readOnly: true });
-  if (formatOf(db) !== formatInUse()) return undefined;
+  if (![formatInUse(), THIN_FORMAT].includes(formatOf(db))) return undefined;
   const { applied, place, isAnyLeft } = db.prepare(SQL).get() as Record<string, number | string | null>;
   if (typeof applied !== "number" || typeof place !== "string") return undefined;
   return { applied, place, isAnyLeft: isAnyLeft !== 0 };

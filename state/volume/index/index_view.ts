@@ -8,8 +8,9 @@ export class IndexView {
   #index: IndexReader | undefined;
   /** Whether the index is open as immutable, which allows no writer. */
   #isFrozen = false;
-  /** Caches `hasAbsent` until the next renewal. */
+  /** These are cached until the next renewal. */
   #hasAbsent: boolean | undefined;
+  #isThin: boolean | undefined;
 
   constructor(readonly folder: string, readonly hasWorker: () => boolean) {}
 
@@ -30,9 +31,14 @@ export class IndexView {
     return this.#hasAbsent ??= this.index.chunks.hasAbsent;
   }
 
+  get isThin(): boolean {
+    return this.#isThin ??= this.index.isThin;
+  }
+
   renew(): void {
     this.index.renew();
     this.#hasAbsent = undefined;
+    this.#isThin = undefined;
   }
 
   /** Closes an immutable index if the disk has room again. */

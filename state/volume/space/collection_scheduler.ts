@@ -110,12 +110,16 @@ export class CollectionScheduler {
 
   /** An unfinished upload was removed. History does not keep it, so collecting gives its room back. */
   partRemoved(): void {
-    if (this.#afterPart !== undefined || this.#isClosed || !this.#options.space.isLow) return;
+    if (this.#options.space.isLow) this.collectSoon();
+  }
+
+  collectSoon(): void {
+    if (this.#afterPart !== undefined || this.#isClosed) return;
     this.#afterPart = setTimeout(() => {
       this.#afterPart = undefined;
       // Failures are already reported through `onTrouble`.
       if (this.#running === undefined) this.#run(true, undefined).catch(() => {});
-      else this.partRemoved();
+      else this.collectSoon();
     }, Math.max(AFTER_PART_MS, this.#tookMs));
   }
 
@@ -209,7 +213,7 @@ export class CollectionScheduler {
 function notErased(): NineError {
   return new NineError(
     "EBUSY",
-    "Not all bytes are erased yet: a clone, vault or verify is reading the volume, or the disk has no room even for this. " +
+    "Not all bytes are erased yet: a clone, vault or verify is reading the volume, a thin folder's disk is missing, or the disk has no room even for this. " +
       "Purge again later",
   );
 }

@@ -34,16 +34,17 @@ export class OwnHolding {
 
   /** The holding by the last count. An outdated count never sets `hasAll`. */
   now(): Holding {
-    const { index, hasAbsent } = this.#store;
+    const { index, hasAbsent, thin } = this.#store;
     const missing = hasAbsent ? this.#counted?.missing : NOTHING;
     return {
       has: index.heads(),
-      contents: index.meta("contents") === "on-demand" ? "on-demand" : "whole",
+      // A program can destroy the contents of a thin replica, so no cache of any release may evict to it.
+      contents: index.meta("contents") === "on-demand" || thin.isOn ? "on-demand" : "whole",
       unsent: this.#store.unrecorded?.() ?? NOTHING,
       ...missing !== undefined && { missing },
       ...this.#store.isReceiveOnly && { isReceiveOnly: true },
       ...this.#store.cache.isBounded && { isBounded: true },
-      hasAll: missing?.files === 0 && this.#isCounted,
+      hasAll: missing?.files === 0 && this.#isCounted && thin.away().length === 0,
     };
   }
 

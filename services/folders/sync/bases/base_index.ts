@@ -1,6 +1,6 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { killPoint } from "../../../../lib/supervisor/mod.ts";
-import { childOf, split } from "../entry.ts";
+import { BLOCK_BYTES, childOf, split } from "../entry.ts";
 import type { Kind, Side } from "../types.ts";
 
 /** A name as it was when both sides last agreed. A side that differs from it has changed. */
@@ -61,7 +61,8 @@ export class BaseIndex implements Disposable {
   #totals: { files: number; bytes: number } | undefined;
   #holds: Map<string, Hold> | undefined;
 
-  constructor(readonly file: string) {
+  /** `onChange` is called when the base of a large file at or below a path may have changed. */
+  constructor(readonly file: string, readonly onChange: (path: string) => void = () => {}) {
     this.#db = new DatabaseSync(file);
     try {
       // Errors of `exec` have no `errcode`.
@@ -127,7 +128,9 @@ export class BaseIndex implements Disposable {
     const values = [folder.stamp, tree.stamp, folder.id, tree.id, kind, size, rest];
     const totals = this.#totals;
     const row = [...split(path), ...values];
-    if (this.#write("INSERT OR IGNORE INTO bases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", ...row) === 0) {
+    const isNew = this.#write("INSERT OR IGNORE INTO bases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", ...row) > 0;
+    if (kind !== "directory" && (!isNew || size > BLOCK_BYTES)) this.onChange(path);
+    if (!isNew) {
       this.#write("REPLACE INTO bases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", ...row);
     } else if (totals) {
       // A first scan is asked for its progress again and again.
@@ -158,12 +161,26 @@ export class BaseIndex implements Disposable {
     return (rows as unknown as [string, string][]).map(([dir, name]) => childOf(dir, name));
   }
 
+  /** The regular files above a size, at or below a path. */
+  filesLargerThan(bytes: number, path: string): string[] {
+    const select = `SELECT dir, name FROM bases WHERE kind = 'file' AND size > ${bytes}`;
+    const rows = path === ""
+      ? this.#prepared(select).all()
+      : this.#prepared(`${select} AND ${BELOW} UNION ALL ${select} AND dir = ?2 AND name = ?3`).all(
+        path,
+        ...split(path),
+      );
+    return (rows as unknown as [string, string][]).map(([dir, name]) => childOf(dir, name));
+  }
+
   forget(path: string): void {
+    this.onChange(path);
     this.#write("DELETE FROM bases WHERE dir = ? AND name = ?", ...split(path));
     this.#write(`DELETE FROM bases WHERE ${BELOW}`, path);
   }
 
   forgetAll(): void {
+    this.onChange("");
     this.#write("DELETE FROM bases");
   }
 
@@ -187,6 +204,7 @@ export class BaseIndex implements Disposable {
   }
 
   move(from: string, to: string): void {
+    this.onChange(from);
     this.forget(to);
     this.#write(
       "UPDATE bases SET dir = ?, name = ? WHERE dir = ? AND name = ?",

@@ -218,9 +218,9 @@ export class Disk implements Disposable {
     return file.readBlock(0, Math.min(file.entry.size, bytesMax));
   }
 
-  /** Creates a regular file that only its owner can read. */
-  create(path: string): LocalFile {
-    const flags = OPEN.RDWR | OPEN.CREAT | OPEN.EXCL | OPEN.CLOEXEC;
+  /** Creates a regular file that only its owner can read. If it `mayExist`, an existing one is opened instead. */
+  create(path: string, { mayExist = false } = {}): LocalFile {
+    const flags = OPEN.RDWR | OPEN.CREAT | (mayExist ? OPEN.NOFOLLOW : OPEN.EXCL) | OPEN.CLOEXEC;
     const fd = this.change(path, "Create", (fd, name) => c.openat(fd, component(name), flags, 0o600));
     return new LocalFile(opened(fd, `Create ${path}`), path);
   }

@@ -11,6 +11,7 @@ import { type LocalFile, openForWriting } from "./local_file.ts";
 const TEMPORARY = /^\.lux9-(part-[0-9a-f]{24}|[0-9a-f]{8}(-journal|-wal|-shm)?|(new|old)-[\w-]{16}.*)$/s;
 /** Removed files that are still open, on NFS and FUSE. */
 const HIDDEN = /^\.(nfs[0-9a-f]{24}|fuse_hidden[0-9a-f]{16})$/;
+const PARTIAL = "-partial-";
 const PRINT_LENGTH = 8;
 /** A removed file is watched for this long, and at most so many of them. */
 const GRACE_MS = 1000;
@@ -38,9 +39,13 @@ interface Removed {
 export class Replacer {
   /** This copy of the volume, for conflict names. */
   author = "" as Author;
+  /** The unfinished files at a `partialPath`. */
+  readonly partials = new Set<string>();
   readonly #tag: string;
   readonly #root: string;
   readonly #staged = new Set<string>();
+  /** The ids of files that have a further link only for history. */
+  readonly #linkedForHistory = new Set<string>();
   #removed: Removed[] = [];
   #timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -55,6 +60,15 @@ export class Replacer {
     const staged = childOf(split(path)[0], `.lux9-new-${this.#tag}${random()}`);
     this.#staged.add(staged);
     return staged;
+  }
+
+  /**
+   * The temporary path for a long transfer into a thin folder, whose volume stores nothing to resume from. It is the same
+   * for every attempt, and the file outlasts a failure or a restart.
+   */
+  partialPath(path: string): string {
+    const [dir, name] = split(path);
+    return childOf(dir, `.lux9-new-${this.#tag}${PARTIAL}${hashOf(name)}`);
   }
 
   discard(disk: Disk, staged: string): void {
@@ -101,6 +115,11 @@ export class Replacer {
     this.#settle(disk, aside, path);
   }
 
+  /** Call before replacing or removing a file whose old version a thin folder keeps by a hard link. */
+  noteLinkForHistory({ id }: Entry): void {
+    this.#linkedForHistory.add(id);
+  }
+
   /** Renames a file or directory to a conflict name, and returns the new path. Programs that have it open go on writing to it. */
   setAside(disk: Disk, path: string, of = path): string {
     const to = this.conflictPath(of);
@@ -116,9 +135,25 @@ export class Replacer {
   /** Finishes what an interrupted run left under a temporary name. */
   recover(disk: Disk, path: string): void {
     const [dir, name] = split(path);
+    if (name.startsWith(`.lux9-new-${this.#tag}${PARTIAL}`)) {
+      this.partials.add(path);
+      return;
+    }
     if (name.startsWith(`.lux9-new-${this.#tag}`) && !this.#staged.has(path)) disk.remove(path);
     if (name.startsWith(`.lux9-old-${this.#tag}`)) {
       this.#settle(disk, path, childOf(dir, parseAside(name).name));
+    }
+  }
+
+  /** Removes the partial files of all paths except those that are still being tried. */
+  dropPartials(disk: Disk, retried: () => readonly string[]): void {
+    if (this.partials.size === 0) return;
+    for (
+      const partial of this.partials.difference(new Set(retried().map((path) => this.partialPath(path))))
+    ) {
+      this.partials.delete(partial);
+      // The next scan finds a file that stays.
+      attempt(() => disk.remove(partial));
     }
   }
 
@@ -190,12 +225,15 @@ export class Replacer {
       const isOpen = file.isOpenForWriting();
       const entry = file.stat();
       // Writes by another name are not lost.
-      if (entry.nlink > 0) return true;
+      if (entry.nlink > Number(this.#linkedForHistory.has(entry.id))) return true;
       if (isOpen && !isLast) return false;
       if (printOf(entry) !== print) this.#rescue(file, entry, path);
       return true;
     });
-    if (isDone || isLast) file[Symbol.dispose]();
+    if (isDone || isLast) {
+      this.#linkedForHistory.delete(file.entry.id);
+      file[Symbol.dispose]();
+    }
     return isDone === true;
   }
 

@@ -34,7 +34,7 @@ async function isTreeUnchanged(pass: Pass, name: Name): Promise<boolean> {
   const seen = await seeTree(pass, name);
   const base = name.base!;
   // Reading new contents would stop the pass until they have arrived. Equal bytes with other cuts count as an edit.
-  if (seen.hashes === undefined && base.size > LONG_BYTES && base.content) {
+  if (seen.hashes === undefined && (base.size > LONG_BYTES || pass.options.thin.isOn) && base.content) {
     const content = await pass.options.tree.contentOf(seen.entry);
     if (content) return content.toBase64() === base.content;
   }
@@ -112,6 +112,7 @@ async function remove(pass: Pass, name: Name, side: Side): Promise<void> {
     return pass.send({ op: "remove", path, expected }, () => index.forget(path), stays);
   }
   try {
+    await pass.options.thin.keep(pass.options, path, entry);
     if (entry.kind === "directory") disk.remove(path, true);
     else replacer.remove(disk, path, entry);
   } catch (thrown) {

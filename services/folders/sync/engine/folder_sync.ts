@@ -22,6 +22,9 @@ import { chunkIds, gearTable } from "../../../../state/chunks/mod.ts";
 import { ContentChecks } from "../bases/content_checks.ts";
 import { shellWord } from "../../../../lib/text/shell_word.ts";
 import { forgetRemovedHolds } from "./held_files.ts";
+import type { Remote } from "../../../../lib/supervisor/mod.ts";
+import { ThinFolder } from "../thin/thin_folder.ts";
+import type { ThinSide } from "../tree/thin_side.ts";
 
 export interface SyncOptions extends Omit<FolderSpec, "admit" | "isBackedUp"> {
   readonly hasAdmit: boolean;
@@ -59,6 +62,7 @@ export class FolderSync implements Watcher {
   readonly #only: string | undefined;
   readonly #replacer: Replacer;
   readonly #sides: Sides;
+  readonly #thin: ThinFolder;
   readonly #backlog = new Backlog();
   readonly #contentChecks = new ContentChecks();
   readonly #jobs = new LongJobs((path) => this.#mark(path, Look.TREE, 0));
@@ -92,6 +96,7 @@ export class FolderSync implements Watcher {
   constructor(
     options: SyncOptions,
     tree: TreeCalls,
+    thinSide: Remote<ThinSide>,
     watches: Watches,
     onTrouble: (trouble: string | undefined) => void,
   ) {
@@ -110,6 +115,15 @@ export class FolderSync implements Watcher {
       tree,
       signal: this.#stopping.signal,
       watch: (disk) => watches.add(this, disk.directory(""), ""),
+      onStep: () => void this.#steps++,
+    });
+    this.#thin = new ThinFolder({
+      staysThin: options.thin ?? false,
+      volume: thinSide,
+      tree,
+      backlog: this.#backlog,
+      replacer: this.#replacer,
+      signal: this.#stopping.signal,
       onStep: () => void this.#steps++,
     });
     this.#mark("", Look.ALL, 0);
@@ -252,11 +266,15 @@ export class FolderSync implements Watcher {
       const advice = `lux9 folder confirm ${folder} deletes them ${
         side === "tree" ? "everywhere" : "here too"
       }`;
+      const limit = this.#thin.isOn && side === "tree"
+        ? ". The folder is thin, so files above 1 MiB come back only if another node or a vault has them"
+        : "";
       return {
         state: "held",
-        reason: `${files} deleted ${where}: ${advice}, lux9 folder revert brings them back`,
+        reason: `${files} deleted ${where}: ${advice}, lux9 folder revert brings them back${limit}`,
       };
     }
+    if (this.#thin.trouble) return { state: "failing", reason: this.#thin.trouble };
     const unconfirmed = this.#unconfirmed();
     if (unconfirmed) {
       const { question, paths } = unconfirmed;
@@ -344,6 +362,7 @@ export class FolderSync implements Watcher {
       if (!(error instanceof Missing)) this.#closeIndex();
       this.#backlog.clear();
       this.#marks.add("", Look.ALL);
+      await this.#thin.interrupted();
     }
     await this.#jobs.keepOnly((path) => this.#backlog.isRetried(path));
     this.#running = undefined;
@@ -356,6 +375,7 @@ export class FolderSync implements Watcher {
     this.#dueMs = this.#failure
       ? nowMs + Math.max(backOffMs(AFTER_FAILURE, this.#failure.count), this.#restedMs - nowMs)
       : Math.min(this.#dueMs, retryMs, this.#deletionsDueMs, this.#scanDueMs);
+    if (this.#thin.trouble) this.#dueMs = Math.min(this.#dueMs, this.#restedMs + AFTER_FAILURE.lastMs);
     if (this.#waiters.values().some(({ rounds }) => rounds === 0)) this.#dueMs = nowMs;
     this.#arm();
     const trouble = this.#troubled()?.reason;
@@ -368,7 +388,7 @@ export class FolderSync implements Watcher {
   }
 
   async #round(): Promise<void> {
-    const index = this.#index ??= new BaseIndex(this.#options.indexFile);
+    const index = this.#index ??= new BaseIndex(this.#options.indexFile, (path) => this.#thin.changed(path));
     const opened = await this.#sides.open(index);
     using disk = opened.disk;
     this.#replacer.author = opened.author;
@@ -384,6 +404,11 @@ export class FolderSync implements Watcher {
       this.#backlog.clear();
       this.#marks.add("", Look.ALL);
     }
+    await this.#thin.begin(
+      { disk, index },
+      `${opened.opening.id} ${opened.identity}`,
+      opened.isThin && !this.#only,
+    );
     for (const order of this.#orders.splice(0)) await order(index);
     if (performance.now() >= this.#scanDueMs) this.#marks.add("", Look.ALL);
     if (this.#contentChecks.prepare(disk, index)) this.#marks.add("", Look.FOLDER_BELOW);
@@ -395,13 +420,19 @@ export class FolderSync implements Watcher {
     await this.#pass(disk, index, new Map());
     endFirstSync(index, this.#backlog);
     if (isFull) noteJournalsSeen(index);
+    this.#replacer.dropPartials(disk, () => this.#backlog.pathsOf("retry"));
     if (isFull || this.#isUnwatched && !wasUnwatched) {
       this.#scanDueMs = performance.now() + (this.#isUnwatched ? UNWATCHED_SCAN_MS : SCAN_MS);
     }
     const deleting = await this.#dueDeletions(index);
-    if (deleting.size === 0) return;
-    await this.#pass(disk, index, deleting);
-    if (this.#backlog.pathsOf("deletion").length > 0) this.#deletionsDueMs = performance.now() + DELETION_MS;
+    if (deleting.size > 0) {
+      await this.#pass(disk, index, deleting);
+      if (this.#backlog.pathsOf("deletion").length > 0) {
+        this.#deletionsDueMs = performance.now() + DELETION_MS;
+      }
+    }
+    if (isFull) this.#thin.changed("");
+    await this.#thin.finish({ disk, index });
   }
 
   async #pass(disk: Disk, index: BaseIndex, deleting: ReadonlyMap<string, Deletion>): Promise<void> {
@@ -429,6 +460,7 @@ export class FolderSync implements Watcher {
       replacer: this.#replacer,
       only: this.#only,
       jobs: this.#jobs,
+      thin: this.#thin,
       keys: this.#keys!,
       signal: this.#stopping.signal,
       mark: (path, look) => this.#mark(path, look, 0),

@@ -1,11 +1,17 @@
 /** Reads a folder's file into the volume. Each byte is read, cut, hashed and written once. */
 import { Cutter } from "../../../../state/chunks/mod.ts";
-import type { Chunks, SpoolWriter } from "../../../../state/ingest/mod.ts";
+import {
+  type Chunks,
+  type ChunkSource,
+  type SpoolWriter,
+  TableWriter,
+} from "../../../../state/ingest/mod.ts";
 import { Errno, withoutStack } from "../../../../os/mod.ts";
 import { BlockHashes, isHashOfZeros } from "../block_hashes.ts";
 import { BLOCK_BYTES, blockCount, changedMeanwhile, hashOf } from "../entry.ts";
 import type { Entry } from "../types.ts";
 import type { Pass, Spool } from "./pass.ts";
+import { c } from "../../../../os/libc/mod.ts";
 
 /**
  * Each spool of a large file becomes a version of its hidden part, which other nodes fetch meanwhile. They walk all chunks
@@ -35,15 +41,58 @@ export async function addToSpool(
   return { chunks: writer.take(), hashes: hashes.joined };
 }
 
-/** Fills a temporary file in the tree, and returns its name. */
+/** Cuts and hashes a file of a thin folder. `onFull` takes the tables of a large file, except for the last one. */
+export async function listChunks(
+  pass: Pass,
+  source: ChunkSource,
+  entry: Entry,
+  onFull?: (chunks: Chunks) => Promise<void>,
+): Promise<{ chunks: Chunks; hashes: string }> {
+  const writer = new TableWriter(source);
+  const { cutter, hashes } = cutterFor(pass, entry, () => writer);
+  using file = pass.options.disk.open(source.path);
+  // The version must not survive a power cut that its bytes do not. A file system that cannot sync is still read.
+  const synced = c.fdatasyncInThread(file.fd);
+  try {
+    let listed = 0;
+    for await (const block of blocksOfFile(pass, source.path, entry)) {
+      if (onFull && writer.bytes >= spoolBytesAfter(listed)) {
+        listed += writer.bytes;
+        await onFull(writer.take());
+      }
+      cutter.write(block);
+    }
+    cutter.finish();
+  } finally {
+    await synced;
+  }
+  return { chunks: writer.take(), hashes: hashes.joined };
+}
+
+function spoolBytesAfter(bytes: number): number {
+  return Math.min(Math.max(SPOOL_BYTES_MIN, bytes / 4), SPOOL_BYTES_MAX);
+}
+
+/** Fills a temporary file in the tree, and returns its name. With a `source`, the bytes stay in the folder. */
 export async function fillPart(
   pass: Pass,
   path: string,
   entry: Entry,
+  source?: ChunkSource,
 ): Promise<{ part: string; hashes: string }> {
   const { tree } = pass.options;
   const part = await tree.beginPart(path, entry.size);
   try {
+    if (source) {
+      const { chunks, hashes } = await listChunks(
+        pass,
+        source,
+        entry,
+        (full) => tree.appendToPart(part, full, true),
+      );
+      await tree.appendToPart(part, chunks, false);
+      return { part, hashes };
+    }
     const writer = await pass.openSpool(entry.size);
     const blocks = blocksOfFile(pass, path, entry);
     return {
@@ -81,7 +130,7 @@ async function bySpools(
     for await (const block of blocks) {
       if (writer.bytes >= Math.min(bytesMax, writer.bytesMax)) {
         spooled += writer.bytes;
-        bytesMax = Math.min(Math.max(SPOOL_BYTES_MIN, spooled / 4), SPOOL_BYTES_MAX);
+        bytesMax = spoolBytesAfter(spooled);
         await append(true);
         const next = await pass.openSpool(Math.min(bytesMax, entry.size - spooled));
         if (next === undefined) throw withoutStack(Errno.ENOSPC, "The volume's disk is full");
@@ -122,7 +171,7 @@ async function byWrites(
 function cutterFor(
   { options: { keys: { gear, idOf } } }: Pass,
   { size }: Entry,
-  writer: () => SpoolWriter,
+  writer: () => Pick<SpoolWriter, "chunk" | "hole">,
 ): { cutter: Cutter; hashes: BlockHashes } {
   const hashes = new BlockHashes(size, idOf);
   const cutter = new Cutter(gear, {

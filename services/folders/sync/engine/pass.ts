@@ -11,11 +11,12 @@ import type { BaseIndex } from "../bases/base_index.ts";
 import type { GearTable, IdOf } from "../../../../state/chunks/mod.ts";
 import type { Marks } from "../pending/marks.ts";
 import { LONG_BYTES, type LongJob, type LongJobs } from "../pending/long_jobs.ts";
-import { BackgroundSpoolWriter, type LentSpool, SpoolWriter } from "../../../../state/ingest/mod.ts";
+import { BackgroundSpoolWriter, bytesOf, type LentSpool, SpoolWriter } from "../../../../state/ingest/mod.ts";
 import { type DiskFile, realDisk } from "../../../../state/disk/mod.ts";
 import { orAborted } from "../../../../lib/async/or_aborted.ts";
 import { BLOCK_BYTES, CACHE_FULL, changedMeanwhile, NOT_ARRIVED } from "../entry.ts";
 import { appendSendNotes, removeSendNotes, type SendNote } from "../bases/send_notes.ts";
+import type { ThinFolder } from "../thin/thin_folder.ts";
 
 export interface PassOptions {
   readonly disk: Disk;
@@ -24,6 +25,7 @@ export interface PassOptions {
   readonly backlog: Backlog;
   readonly replacer: Replacer;
   readonly jobs: LongJobs;
+  readonly thin: ThinFolder;
   /** The volume cuts and names chunks by these. */
   readonly keys: { readonly gear: GearTable; readonly idOf: IdOf };
   readonly direction: Direction;
@@ -81,6 +83,8 @@ export class Pass {
     failed?(error: NineError): void;
   }[] = [];
   #sendBytes = 0;
+  /** The size of the queued files whose bytes stay in a thin folder. */
+  #chunkBytes = 0;
   readonly #notes: SendNote[] = [];
   #hasWrittenNotes = false;
   #spool: SpoolWriter | undefined;
@@ -110,6 +114,9 @@ export class Pass {
   ): void {
     this.#sends.push({ change, done, failed });
     if (change.op === "put" && "bytes" in change.source) this.#sendBytes += change.source.bytes.length;
+    if (change.op === "put" && "chunks" in change.source && change.source.chunks.source) {
+      this.#chunkBytes += bytesOf(change.source.chunks.table);
+    }
   }
 
   /** Changes the tree at once, after the queued changes. */
@@ -250,7 +257,7 @@ export class Pass {
     await this.breathe();
     if (
       this.#sends.length >= BATCH_FILES || this.#sendBytes >= BATCH_BYTES ||
-      (this.#spool?.bytes ?? 0) >= SPOOL_BYTES
+      (this.#spool?.bytes ?? 0) + this.#chunkBytes >= SPOOL_BYTES
     ) await this.#startSends();
     if (this.#staged.length >= STAGED_FILES || this.#stagedBytes >= STAGED_BYTES) await this.drainStaged();
     if (performance.now() > this.#commitDueMs) await this.commit();
@@ -265,6 +272,7 @@ export class Pass {
     const sends = this.#sends;
     this.#sends = [];
     this.#sendBytes = 0;
+    this.#chunkBytes = 0;
     this.#sending = undefined;
     using spool = this.#spool;
     this.#spool = undefined;
@@ -323,6 +331,7 @@ export class Pass {
     index.commit();
     if (this.#hasWrittenNotes) removeSendNotes(index);
     this.#hasWrittenNotes = false;
+    if (!this.options.signal.aborted) await this.options.thin.refer(this.options);
     // On a slow disk, commits must not take most of a long pass.
     this.#commitDueMs = performance.now() + Math.max(COMMIT_MS, 10 * (performance.now() - startMs));
   }

@@ -1,6 +1,6 @@
 import { AT, c } from "../../../../os/libc/mod.ts";
 import { EMPTY } from "../../../../servers/host/libc/mod.ts";
-import { Errno, errnoOf } from "../../../../os/mod.ts";
+import { Errno, errnoOf, NineError } from "../../../../os/mod.ts";
 import { attempt, Disk } from "../disk/disk.ts";
 import { type LocalFile, racyMs } from "../disk/local_file.ts";
 import { BLOCK_BYTES, blockCount, changedMeanwhile, split } from "../entry.ts";
@@ -13,7 +13,7 @@ import { UnfitName } from "../pending/backlog.ts";
 import { isSteady, type Name, recorded, sameBlocks, type Seen, withBytes } from "./seen.ts";
 import { blocksOf, hashPieces, isHashOfZeros } from "../block_hashes.ts";
 import { LONG_BYTES } from "../pending/long_jobs.ts";
-import { treeBlock } from "./tree_block.ts";
+import { resumedBlocks, treeBlock } from "./tree_block.ts";
 
 /** A file under its temporary name. */
 interface Written {
@@ -79,6 +79,12 @@ export async function stageFile(
   // The other names of a file are linked to its first copy, so that has to be finished.
   const isLong = name.isAlone && remote.entry.size > LONG_BYTES && remote.entry.nlink === 1;
   const { staged, entry, xattrs, hashes, content } = linked ?? await (isLong ? copyBeside() : copy(pass));
+  try {
+    if (local) await pass.options.thin.keep(pass.options, path, local.entry, content);
+  } catch (thrown) {
+    replacer.discard(disk, staged);
+    throw thrown;
+  }
   function place(): void {
     named(pass, path, entry.id, () => replacer.place(disk, staged, entry, path, local?.entry));
     pass.touched.add(split(path)[0]);
@@ -134,7 +140,7 @@ async function write(
   local: Seen | undefined,
   attributes: Required<Attributes>,
 ): Promise<Written> {
-  const { disk } = pass.options;
+  const { disk, thin, replacer } = pass.options;
   if (remote.isAbsent) remote = await withBytes(pass, name, remote);
   const { bytes, entry: { kind, size } } = remote;
   if (kind === "symlink") {
@@ -153,11 +159,23 @@ async function write(
   if (bytes) pass.reserve(size);
   using old = local && disk.open(name.path);
   if (old && old.entry.id !== local!.entry.id) throw changedMeanwhile(name.path);
-  using file = disk.create(staged);
+  const partial = thin.isOn && size > LONG_BYTES ? replacer.partialPath(name.path) : undefined;
+  if (partial) replacer.partials.add(partial);
+  using file = disk.create(partial ?? staged, { mayExist: partial !== undefined });
+  if (file.entry.nlink > 1) throw new NineError("EMLINK", `${partial} has another name: remove it`);
   if (old) c.fchownat(file.fd, EMPTY, old.owner.uid, old.owner.gid, AT.EMPTY_PATH);
-  else disk.inheritOwner(staged);
+  else disk.inheritOwner(file.path);
   if (bytes) file.writeBlock(0, bytes);
-  const copied = bytes ? { hashes: remote.hashes! } : await writeBlocks(pass, name, remote, file, old);
+  const copied = bytes
+    ? { hashes: remote.hashes! }
+    : await writeBlocks(pass, name, remote, file, old).catch((thrown) => {
+      // An unfinished file must not keep the disk full.
+      if (partial && (errnoOf(thrown) === Errno.ENOSPC || file.stat().size === 0)) {
+        attempt(() => disk.remove(partial));
+      }
+      throw thrown;
+    });
+  if (partial) disk.rename(partial, staged, 0);
   const hasXattrs = attributes.xattrs.length > 0;
   file.setAttributes({ ...attributes, xattrs: hasXattrs ? attributes.xattrs : undefined });
   return { ...copied, staged, entry: file.stat(), xattrs: hasXattrs ? file.xattrs() : [] };
@@ -175,11 +193,13 @@ async function writeBlocks(
   const { entry, entry: { size } } = remote;
   const count = blockCount(size);
   const { content, same } = await sameBlocks(pass, old && base, entry);
+  const resumed = await resumedBlocks(pass, name.path, entry, file);
+  const sharedBlocks = same.subarray(resumed.length).reduce((sum, one) => sum + one, 0);
   // With reflinks only the changed blocks need room, so the old file's are checked as they are copied.
-  pass.reserve(size - same.reduce((sum, one) => sum + one, 0) * BLOCK_BYTES);
+  pass.reserve(size - (resumed.length + sharedBlocks) * BLOCK_BYTES);
   file.truncate(size);
   const before = blocksOf(base?.hashes);
-  let hashes = "";
+  let hashes = resumed.join("");
   let ahead: { block: number; bytes: ReturnType<Pass["readBlock"]> } | undefined;
 
   const fetch = (block: number) => {
@@ -188,7 +208,7 @@ async function writeBlocks(
     bytes.catch(() => {});
     return { block, bytes };
   };
-  for (let block = 0; block < count; block++) {
+  for (let block = resumed.length; block < count; block++) {
     const start = block * BLOCK_BYTES;
     let hash = same[block] ? before[block] : undefined;
     if (hash !== undefined && !isHashOfZeros(hash)) {

@@ -118,6 +118,11 @@ async function compareWithTree(pass: Pass, name: Name, local: Seen): Promise<voi
   let remote = await seeTree(pass, name);
   const hasLocalChange = local.hashes !== base?.hashes;
   const { size } = remote.entry;
+  // A thin folder would fetch the new contents twice: to compare them, and to copy them.
+  if (pass.options.thin.isOn && !hasLocalChange && remote.hashes === undefined && base?.content) {
+    const content = await pass.options.tree.contentOf(remote.entry);
+    if (content && content.toBase64() !== base.content) return await receiveFile(pass, name, remote, local);
+  }
   // A large file is read only if it may be equal, or a mix of the base and the folder's file.
   if (size === local.entry.size || hasLocalChange && base && size <= Math.max(base.size, local.entry.size)) {
     remote = { ...remote, hashes: await treeHashes(pass, name, remote) };

@@ -28,7 +28,9 @@ async function recover(pass: Pass, { path, base }: SendNote): Promise<void> {
   if (entry.kind === "file" && entry.size !== base.size) return;
   const name = { path, folder: undefined, tree: entry, base };
   const seen = await seeTree(pass, name);
-  if (await treeHashes(pass, name, seen) !== base.hashes) return;
+  // In a thin folder, a later edit may have destroyed the bytes that were sent.
+  const isSent = await pass.options.thin.hasSent(path, entry, base.folder.mtime);
+  if (!isSent && await treeHashes(pass, name, seen) !== base.hashes) return;
   // The stamp stays empty, so that the walk finds attributes that others have changed since.
   index.set(path, { ...base, tree: { ...base.tree, id: seen.entry.id, version: seen.entry.version } });
 }

@@ -28,6 +28,7 @@ export async function replaceUnreadable(
   const { entry, isAbsent } = remote;
   const isAsBase = base?.tree.id === entry.id && base.tree.version === entry.version;
   const mayReplace = backlog.released.has(path) ||
+    await pass.options.thin.hasSent(path, entry, local.entry.mtime) ||
     !isAbsent && (isAsBase || entry.size === local.entry.size && await isInFolder(pass, path, entry));
   if (!mayReplace) throw new Unconfirmed("replace unreadable", failure.message);
   // A patch would need the old contents.

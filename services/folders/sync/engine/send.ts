@@ -7,7 +7,7 @@ import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import { hashBlocks, type Name, recorded, type Seen } from "./seen.ts";
 import { hasCuts } from "../block_hashes.ts";
-import { addToSpool, fillPart } from "./ingest.ts";
+import { addToSpool, fillPart, listChunks } from "./ingest.ts";
 import { LONG_BYTES } from "../pending/long_jobs.ts";
 
 const decoder = new TextDecoder();
@@ -40,7 +40,7 @@ export async function prepareSend(
   local: Seen,
   remote: Seen | undefined,
 ): Promise<OutgoingFile> {
-  const { index, tree, disk } = pass.options;
+  const { index, tree, disk, thin } = pass.options;
   const { attributes: wanted, record } = attributesFor(local, "folder", remote, base);
   const attributes = wanted.mode === remote?.entry.mode
     ? wanted
@@ -67,8 +67,17 @@ export async function prepareSend(
   const link = local.entry.nlink > 1 ? await otherName(pass, path, local) : undefined;
   if (link) return put(link);
   if (kind === "symlink") return put({ target: decoder.decode(local.bytes) });
-  // In place, the patch would also change the file's other names.
-  const blocks = remote?.entry.nlink === 1 && remote.hashes === base?.hashes ? local.changed : undefined;
+  const source = isAlone ? thin.sourceOf(disk, path, local.entry) : undefined;
+  if (source && size <= LONG_BYTES) {
+    const listed = await listChunks(pass, source, local.entry);
+    hashes = listed.hashes;
+    return put({ chunks: listed.chunks });
+  }
+  // In place, the patch would also change the file's other names. In a thin folder, the old bytes around it are gone.
+  const blocks = local.changed && !source && !await thin.hasRows(path) && remote?.entry.nlink === 1 &&
+      remote.hashes === base?.hashes
+    ? local.changed
+    : undefined;
   const isSmallEdit = blocks
     ? blocks.size <= SMALL_PATCH_BLOCKS
     : remote !== undefined && size <= BLOCK_BYTES;
@@ -86,7 +95,7 @@ export async function prepareSend(
   if (local.bytes && !waitsForRoom) return put({ bytes: local.bytes });
   // The part's directory may be among the queued changes.
   await pass.drainSends();
-  const fill = (own: Pass) => fillPart(own, path, local.entry);
+  const fill = (own: Pass) => fillPart(own, path, local.entry, source);
   const inputs = `${local.entry.stamp} ${local.isRacy}`;
   const filled = await (waitsForRoom || mayBeLong && size > LONG_BYTES
     ? pass.long({

@@ -2,10 +2,11 @@ import { Buffer } from "node:buffer";
 import { isSameId } from "../../../../state/chunks/mod.ts";
 import { unless } from "../../../../os/mod.ts";
 import { attempt } from "../disk/disk.ts";
-import { BLOCK_BYTES, blockCount } from "../entry.ts";
+import { BLOCK_BYTES, blockCount, hashOf } from "../entry.ts";
 import type { ChunkAt } from "../tree/tree_access.ts";
 import type { Entry, Loaded } from "../types.ts";
 import type { Pass } from "./pass.ts";
+import type { LocalFile } from "../disk/local_file.ts";
 
 /** Reads a block of the tree's file. An absent one is not fetched if the folder's file has chunks with the same ids. */
 export async function treeBlock(
@@ -19,6 +20,31 @@ export async function treeBlock(
     await pass.options.tree.absentChunks(path, entry, block);
   const bytes = chunks && attempt(() => fromFolder(pass, path, chunks, block * BLOCK_BYTES, entry.size));
   return bytes ? [bytes, []] : await pass.readBlock(path, entry, block, into);
+}
+
+/** The hashes of the leading blocks that an interrupted transfer has left correctly in `partial`. It cuts off the rest. */
+export async function resumedBlocks(
+  pass: Pass,
+  path: string,
+  entry: Entry,
+  partial: LocalFile,
+): Promise<string[]> {
+  const hashes: string[] = [];
+  if (partial.entry.size === 0) return hashes;
+  // While the source is away, this fails at once, and spares each retry from reading all that has arrived.
+  await pass.readBlock(path, entry, blockCount(entry.size) - 1);
+  for (let block = 0; block < blockCount(entry.size); block++) {
+    const chunks = await pass.options.tree.absentChunks(path, entry, block);
+    const right = chunks
+      ? attempt(() => fromFolder(pass, partial.path, chunks, block * BLOCK_BYTES, entry.size))
+      : (await pass.readBlock(path, entry, block))[0];
+    const found = attempt(() => partial.readBlock(block, entry.size));
+    if (!right || !found || Buffer.compare(right, found) !== 0) break;
+    hashes.push(hashOf(right));
+    await pass.breathe(BLOCK_BYTES);
+  }
+  partial.truncate(hashes.length * BLOCK_BYTES);
+  return hashes;
 }
 
 /** Whether the folder's file is known to have the bytes of a file that the volume lacks in part or in full. */

@@ -31,9 +31,16 @@ export interface VolumeAccess {
     VolumeStore["cache"],
     "marginBytes" | "isFull" | "roomBytes" | "troubles" | "roomToWrite" | "reserve"
   >;
+  readonly thin: VolumeStore["thin"];
+  thinRows(): VolumeStore["index"]["thin"];
+  /** Throws if the volume cannot have a thin folder. */
+  checkThin(): void;
+  inoOf(node: object): number;
+  /** The descriptor of a file that has no unsettled writes. */
+  settledContent(node: object): Uint8Array | null;
   /** Whether some of the file's contents are not on this node, for whatever reason. */
   lacks(node: object): boolean;
-  /** Whether reading the file would fetch contents on demand. */
+  /** Whether reading the file would fetch contents on demand, or take them from a thin folder. */
   isAbsent(node: object): boolean;
   /** Whether the contents of a first copy are still on their way. */
   isArriving(): boolean;

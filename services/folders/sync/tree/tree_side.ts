@@ -13,6 +13,8 @@ import { type TreeChange, TreeWriter } from "./tree_writer.ts";
 import { holdsRules } from "../ignore/ignore_rules.ts";
 import { AwaitedFiles } from "./awaited_files.ts";
 import { CacheRoom } from "./cache_room.ts";
+import { ThinSide } from "./thin_side.ts";
+import { LONG_BYTES } from "../pending/long_jobs.ts";
 
 /** The error for one file of a batch. */
 export interface Failure {
@@ -30,10 +32,11 @@ export interface TreeRoot {
   readonly key: Uint8Array;
   readonly original: Original | undefined;
   readonly opening: VolumeAccess["opening"];
+  readonly isThin: boolean;
 }
 
 /** The methods that the engine calls, from its Worker. */
-export type TreeCalls = Omit<TreeSide, "watch" | "close" | "room" | "awaited">;
+export type TreeCalls = Omit<TreeSide, "watch" | "close" | "room" | "awaited" | "thin">;
 
 const LISTED_MAX = 256;
 /** Each pause costs a switch of threads, which takes milliseconds where the cores are busy. */
@@ -42,6 +45,7 @@ const SLICE_MS = 5;
 /** A folder's path in the tree, in batches. It runs in the main isolate, in slices. Paths are relative to the folder. */
 export class TreeSide {
   readonly room: CacheRoom;
+  readonly thin: ThinSide;
   readonly awaited = new AwaitedFiles();
   readonly #spec: FolderSpec;
   readonly #files: TreeFiles;
@@ -52,6 +56,7 @@ export class TreeSide {
     this.#spec = spec;
     this.#files = new TreeFiles(spec, access);
     this.room = new CacheRoom(this.#files);
+    this.thin = new ThinSide(this.#files);
     this.#writer = new TreeWriter(spec.name, this.#files);
   }
 
@@ -78,7 +83,14 @@ export class TreeSide {
     });
     const { volume } = this.#files;
     const { author, key, original, opening } = volume;
-    return { identity: `${volume.id} ${author} ${id}`, author, key, original, opening };
+    return {
+      identity: `${volume.id} ${author} ${id}`,
+      author,
+      key,
+      original,
+      opening,
+      isThin: volume.thin.isOn,
+    };
   }
 
   /** Removes the temporary files of an interrupted run on its way. */
@@ -124,18 +136,22 @@ export class TreeSide {
 
   /** Reads attributes, and contents of at most one block. Absent ones only if it `fetches`. */
   async load(dir: string, names: readonly string[], { fetches = true } = {}): Promise<(Loaded | Failure)[]> {
+    const { volume } = this.#files;
     const all: (Loaded | Failure)[] = [];
+    const expected = { inPass: [] as Uint8Array[], inLongJobs: [] as Uint8Array[] };
     const slice = new Slice(SLICE_MS);
     using held = await this.#files.directory(dir);
     for (const name of names) {
       const path = childOf(dir, name);
-      all.push(
-        await this.#files.using(held.node, path, (node, attr) => this.#load(path, node, attr, fetches)).catch(
-          failureOf,
-        ),
-      );
+      const load = (node: object, attr: Attr) => {
+        const content = attr.size > BLOCK_BYTES && volume.thin.isOn && volume.settledContent(node);
+        if (content) (attr.size > LONG_BYTES ? expected.inLongJobs : expected.inPass).push(content);
+        return this.#load(path, node, attr, fetches);
+      };
+      all.push(await this.#files.using(held.node, path, load).catch(failureOf));
       await slice.breathe();
     }
+    for (const contents of Object.values(expected)) volume.thin.reads.expect(contents);
     return all;
   }
 
@@ -206,7 +222,7 @@ export class TreeSide {
   }
 
   /** Names the contents of `entry`, for a later `sameBlocks`. */
-  contentOf(entry: Entry): Promise<Uint8Array | undefined> {
+  contentOf(entry: Pick<Entry, "id" | "version">): Promise<Uint8Array | undefined> {
     return this.#files.volume.contentOf(Number(entry.id), entry.version!);
   }
 
@@ -391,6 +407,7 @@ export class TreeSide {
 
   async close(): Promise<void> {
     this.awaited.clear();
+    this.thin.setPresent(false);
     await this.dropUnfinished();
     this.#files.close();
   }

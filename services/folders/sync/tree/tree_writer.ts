@@ -252,7 +252,8 @@ export class TreeWriter {
   }
 
   async #append(part: Part, chunks: Chunks, isMore: boolean): Promise<void> {
-    await this.#announceWrite(part);
+    // A thin folder's later tables go without it, since a write would make the volume copy the earlier chunks.
+    if (!chunks.source || part.size === 0) await this.#announceWrite(part);
     await this.#files.volume.appendChunks(part.node, { ...chunks, offset: part.size, isMore });
     part.size += bytesOf(chunks.table);
   }

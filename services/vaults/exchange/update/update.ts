@@ -203,7 +203,7 @@ class Update implements AsyncDisposable {
         replica,
         archiver,
         forgetsDamaged: this.job.prunes?.forgetsDamaged,
-        ...!volume.isWhole && { pass },
+        ...(!volume.isWhole || volume.isThin) && { pass },
       });
       if (damage !== undefined && vault.head.damaged === undefined && vault.head.lacking.length === 0) {
         await this.host.notice(`${damage}. That is repaired now`);
@@ -511,7 +511,13 @@ class Update implements AsyncDisposable {
     let isMerged = false;
     const merge = async () => {
       isMerged = true;
-      await mergeState(vault, host.replica, `${job.work}/merge`, job.volume.isWhole, unmerged).catch(
+      await mergeState(
+        vault,
+        host.replica,
+        `${job.work}/merge`,
+        job.volume.isWhole && !job.volume.isThin,
+        unmerged,
+      ).catch(
         (thrown) => {
           if (!(thrown instanceof Damaged)) throw thrown;
         },

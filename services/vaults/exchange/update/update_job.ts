@@ -14,6 +14,8 @@ export interface UpdateJob {
     /** Its name in claims. */
     readonly incarnation: string;
     readonly isWhole: boolean;
+    /** It reads large files from thin folders. */
+    readonly isThin?: boolean;
     readonly isBounded: boolean;
     /** Grows when it deletes history. */
     readonly thinned: number;

@@ -1,0 +1,77 @@
+import { Slice } from "../../../../lib/async/turns.ts";
+import type { ThinFile } from "../../../../state/store/thin_rows.ts";
+import type { KeptContents, SyncedFile } from "../../../../state/volume/thin_jobs.ts";
+import type { TreeFiles } from "./tree_files.ts";
+
+/** The calls by which a thin folder tells its volume which files it has. It runs in the main isolate. See `ThinJobs`. */
+export class ThinSide {
+  readonly #files: TreeFiles;
+  #present: Set<string> | undefined;
+
+  constructor(files: TreeFiles) {
+    this.#files = files;
+  }
+
+  async attach(signal: AbortSignal): Promise<number | undefined> {
+    const { volume, root, spec: { folder, thin = false } } = this.#files;
+    if (thin) volume.checkThin();
+    // The index must have the folder's directory.
+    await volume.recorded();
+    const number = await volume.thin.attach(folder, volume.inoOf(root), thin, signal);
+    if (number === undefined && volume.thin.isOn && volume.thin.roots().length === 0) {
+      await this.detach(number, signal);
+    }
+    return number;
+  }
+
+  detach(root: number | undefined, signal: AbortSignal): Promise<void> {
+    return this.#files.volume.thin.detach(root, signal);
+  }
+
+  /** Whether the volume can count on the folder's files. */
+  setPresent(isPresent: boolean): void {
+    const { folder } = this.#files.spec;
+    this.#present?.delete(folder);
+    this.#present = isPresent ? this.#files.volume.thin.present.add(folder) : undefined;
+  }
+
+  refer(files: readonly SyncedFile[], signal: AbortSignal): Promise<void> {
+    return this.#files.volume.thin.refer(files, signal);
+  }
+
+  forget(numbers: readonly number[], signal: AbortSignal): Promise<void> {
+    return this.#files.volume.thin.run("forget", [numbers], signal);
+  }
+
+  keep(
+    root: number,
+    path: string,
+    successor: Uint8Array | undefined,
+    signal: AbortSignal,
+  ): Promise<KeptContents> {
+    return this.#files.volume.thin.keep(root, path, successor, signal);
+  }
+
+  compact(): Promise<void> {
+    return this.#files.volume.thin.compact();
+  }
+
+  /** The volume's rows for these paths, and those of the paths that have rows below them. */
+  async filesAt(
+    root: number,
+    paths: readonly string[],
+  ): Promise<{ files: ThinFile[]; directories: string[] }> {
+    const found = { files: [] as ThinFile[], directories: [] as string[] };
+    const slice = new Slice();
+    for (const path of paths) {
+      found.files.push(...this.#files.volume.thinRows().filesAt(root, path));
+      if (this.filesBelow(root, path, 1).length > 0) found.directories.push(path);
+      await slice.breathe();
+    }
+    return found;
+  }
+
+  filesBelow(root: number, dir: string, max: number, after?: ThinFile): ThinFile[] {
+    return this.#files.volume.thinRows().filesBelow(root, dir, max, after);
+  }
+}
