@@ -19,6 +19,6 @@ export function adviseIfFull(thrown: unknown, local?: string): void {
   // This process's own write has failed, or the message names another cause, such as a vault's disk.
   if (!(thrown instanceof NineError) || !/no space left|volume/i.test(thrown.message)) return;
   note(
-    "If a volume's disk is full: lux9 du shows what history takes, and lux9 volume purge PATH --yes or lux9 volume gc NAME frees space. For a served folder, free space on its own disk",
+    "If a volume's disk is full: lux9 advise says what frees space, such as lux9 folder add FOLDER --thin for a synced folder, or lux9 volume purge PATH for history. For a served folder, free space on its own disk",
   );
 }

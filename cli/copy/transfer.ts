@@ -18,6 +18,12 @@ import { DatabaseCopies } from "./database_copies.ts";
 const loadStreamTree = (): Promise<typeof import("./stream_tree.ts")> =>
   import(import.meta.resolve("./stream_tree.ts"));
 
+const loadSpace = (): Promise<typeof import("../space/transfer_space.ts")> =>
+  import(import.meta.resolve("../space/transfer_space.ts"));
+
+/** A smaller file fails as soon as a check for space would. */
+const CHECKED_BYTES_MIN = 4 * 1024 * 1024;
+
 /** The path of the standard input as a source. */
 export const INPUT_PATH = "/-";
 
@@ -83,6 +89,9 @@ export async function transfer(source: Place, target: Place, options: TransferOp
     );
   }
   if (options.dryRun) return await previewCopy(source, target, { ...options, recursive });
+  if (options.tree && (isDirectory || await isLargeAndNew(attr?.size, target))) {
+    await (await loadSpace()).checkTransfer(options.tree, source, target);
+  }
   using size = isDirectory ? new TreeSize(() => source) : undefined;
   await shown(async (common) => {
     const how = {
@@ -120,6 +129,12 @@ export async function transfer(source: Place, target: Place, options: TransferOp
   });
 }
 
+/** Replacing a file has its own check for space. The copy itself reports a target that cannot be looked at. */
+async function isLargeAndNew(size: number | undefined, { side, path }: Place): Promise<boolean> {
+  return (size ?? 0) >= CHECKED_BYTES_MIN &&
+    await side.stat(path, false).then((found) => !found, () => false);
+}
+
 /** Like `transfer`. If the last failure is vague, it prints the node's reason. `inTree` names the sides that are of `tree`. */
 export async function transferWithReason(
   tree: Tree,
@@ -150,7 +165,8 @@ export async function transferWithReason(
 }
 
 /** Moves across file systems by copying and removing, with the same progress. */
-export async function moveByCopy(source: Place, target: Place): Promise<void> {
+export async function moveByCopy(tree: Tree, source: Place, target: Place): Promise<void> {
+  await (await loadSpace()).checkTransfer(tree, source, target);
   await shown(async (common) => {
     if (await moveTree(source, target, common)) return;
     throw new Exit(

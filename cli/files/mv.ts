@@ -88,7 +88,7 @@ async function move(
     await onPath(to, () => tree.rename(from, to), `${from} to ${to}`);
   } catch (thrown) {
     if (errnoOf(thrown) !== Errno.EXDEV) throw thrown;
-    await moveByCopy(...places);
+    await moveByCopy(tree, ...places);
   }
   if (verbose) printCopied(from, to);
 }

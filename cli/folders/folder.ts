@@ -13,8 +13,9 @@ import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { basename } from "node:path";
 import { runAttached } from "../command_line/attached.ts";
 import { freePath, meshSyncWords } from "./default_place.ts";
-import { checkThin, THIN_HELP, thinOption } from "./thin.ts";
+import { THIN_HELP, thinOption } from "./thin.ts";
 import { wantsSharing } from "./wants_sharing.ts";
+import { checkFolder } from "./folder_space.ts";
 
 interface AddOptions extends Where {
   receiveOnly?: boolean;
@@ -144,7 +145,7 @@ async function add(
     }
   }
   const wanted = { folder, path: resolvePath(path), direction, thin };
-  if (thin) await checkThin(tree, folder, wanted.path);
+  wanted.thin = await checkFolder(tree, wanted);
   if (wait) await syncFolder(tree, wanted);
   else await addFolder(tree, wanted);
 }

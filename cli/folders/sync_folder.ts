@@ -1,7 +1,7 @@
 import { remoteSide, type Tree } from "../../9p/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
-import { folderGap } from "../../lib/stages/mod.ts";
+import { folderGap, gapText } from "../../lib/stages/mod.ts";
 import { Exit } from "../exit.ts";
 import { interruptible } from "../interrupt.ts";
 import { plural, print, shellWord, visible, warn } from "../output.ts";
@@ -13,6 +13,8 @@ import { Pace } from "../terminal/pace.ts";
 import { TreeSize } from "../copy/tree_size.ts";
 import { machineSide } from "../copy/machine_side.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
+import { folderAdvice, fullDiskAdvice, FullDiskWatch } from "./full_disk_watch.ts";
+import { peerGaps } from "./peer_gaps.ts";
 
 const LOOK_MS = 500;
 const SETTLE_MS = 2000;
@@ -54,11 +56,15 @@ export async function syncFolder(
 export async function showArrival(tree: Tree, folder: string, bytesAll: number): Promise<void> {
   const pace = new Pace();
   let bytesBefore = 0;
+  let disk: FullDiskWatch | undefined;
   await interruptible(() => GOES_ON, async (signal) => {
     for (;;) {
       const row = (await foldersOf(tree)).find((row) => row.folder === folder);
       if (row?.state !== "syncing" || row.files > 0 && !row.awaitedBytes && !row.copyingBytes) return;
       tellProgress(pace, row, bytesAll);
+      disk ??= new FullDiskWatch(tree, folderAdvice(row));
+      const full = await disk.look(markOf(row));
+      if (full !== undefined) throw new Exit("failed", full);
       // The command should end soon after the last file.
       const isNearEnd = row.files > 0 && bytesAll - row.bytes < 2 * (row.bytes - bytesBefore);
       if (!isNearEnd) bytesBefore = row.bytes;
@@ -66,6 +72,11 @@ export async function showArrival(tree: Tree, folder: string, bytesAll: number):
       signal.throwIfAborted();
     }
   });
+}
+
+/** Changes while the folder makes progress. */
+function markOf({ files, bytes, copyingBytes, awaitedBytes }: FolderRow): string {
+  return [files, bytes, copyingBytes, awaitedBytes].join();
 }
 
 function tellProgress(pace: Pace, { files, bytes, copyingBytes = 0 }: FolderRow, bytesAll: number): void {
@@ -91,10 +102,15 @@ export async function orderAndReport(
     using remote = first && new TreeSize(() => ({ side: remoteSide(tree), path: first.path }), ".lux9ignore");
     const ordered = giveOrder(tree, verb, folder).finally(() => over.abort());
     const pace = new Pace();
+    const disk = new FullDiskWatch(tree, folderAdvice(first ?? { folder }));
+    let full: string | undefined;
     const showing = (async () => {
       while (await pause(LOOK_MS, over.signal), !over.signal.aborted) {
         const row = await rowOf();
         if (row) tellProgress(pace, row, Math.max(local.bytes ?? 0, remote?.bytes ?? 0));
+        if (!row || full !== undefined) continue;
+        full = await disk.look(markOf(row));
+        if (full !== undefined) warn(full);
       }
     })();
     await orAborted(Promise.all([ordered, showing]), signal).finally(() => over.abort());
@@ -112,12 +128,20 @@ export async function orderAndReport(
   if (row.state !== "synced" && row.state !== "syncing") {
     const isListed = row.state === "incomplete";
     const what = isListed && !row.unconfirmed
-      ? `Everything but ${plural(row.problems.count, "name")} is in sync. The node goes on trying`
+      ? `${plural(row.problems.count, "name")} could not be synced. The node goes on trying`
       : row.reason;
+    const advice = await fullDiskAdvice(tree, row);
+    if (advice !== undefined) warn(advice);
     if (!isListed) throw new Exit("failed", visible(what ?? row.state));
     warn(what!);
   }
-  const state = row.state === "synced" && row.unsynced.count === 0 ? "is in sync" : "syncs";
+  const gaps = await peerGaps(tree, row.path);
+  for (const gap of gaps) {
+    warn(visible(`The nodes may have different files, as ${gapText(gap)}: see lux9 folder ls there`));
+  }
+  const state = row.state === "synced" && row.unsynced.count === 0 && gaps.length === 0
+    ? "is in sync"
+    : "syncs";
   print(`${visible(folder)} ${state} with ${visible(row.path)}: ${amountOf(row)}`);
   return row;
 }

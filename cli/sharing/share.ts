@@ -8,7 +8,7 @@ import { machineSide } from "../copy/machine_side.ts";
 import { Exit } from "../exit.ts";
 import { foldersOf } from "../folders/folder_files.ts";
 import { syncFolder } from "../folders/sync_folder.ts";
-import { checkThin, THIN_HELP, thinOption } from "../folders/thin.ts";
+import { THIN_HELP, thinOption } from "../folders/thin.ts";
 import {
   homeForPlacement,
   isCommitted,
@@ -30,6 +30,9 @@ import type { MeshStatus } from "../../services/mesh/mod.ts";
 import { announceLosses } from "../announce_losses.ts";
 import { volumeNameOf } from "../folders/default_place.ts";
 import { findMember, findShare } from "../../lib/text/mesh_names.ts";
+import { checkFolder } from "../folders/folder_space.ts";
+import { checkSpace } from "../folders/check_space.ts";
+import { whereWords } from "../command_line/where_words.ts";
 
 interface Options extends Where {
   with?: string;
@@ -147,12 +150,10 @@ async function shareSynced(tree: Tree, folder: string, options: Options): Promis
   }
   const name = own?.name ?? options.as ?? volumeNameOf(folder);
   const path = synced?.path ?? `/vol/${name}`;
-  const { thin } = options;
-  if (thin) await checkThin(tree, folder, path);
+  // An attempt that failed has left its volume empty.
+  const left = volumes.find((one) => one.name === name);
   if (!own) {
     if (!statIfThere(folder)?.isDirectory) throw new Exit("failed", `${visible(folder)} is not a folder`);
-    // An attempt that failed has left its volume empty.
-    const left = volumes.find((one) => one.name === name);
     if (
       left &&
       (!left.at.includes(`/vol/${name}`) || (await Array.fromAsync(tree.list(`/vol/${name}`))).length > 0)
@@ -160,9 +161,10 @@ async function shareSynced(tree: Tree, folder: string, options: Options): Promis
       throw new Exit("failed", `This node already has a volume ${name}: choose another name with --as`);
     }
     await checkName(tree, name, folder, "--sync");
-    if (!left) await order(tree, ["volume", "create", name], "/ctl");
   }
   const direction = options.sendOnly ? "send-only" : synced?.direction ?? "both";
+  const thin = await checkFolder(tree, { folder, path, direction, thin: options.thin }, { volume: name });
+  if (!left) await order(tree, ["volume", "create", name], "/ctl");
   await syncFolder(
     tree,
     { folder, path, direction, thin },
@@ -178,7 +180,11 @@ async function shareAsPlacement(folder: string, options: Options): Promise<void>
   await using tree = await reach({ home });
   await checkTerms(tree, options);
   const begun = readPlacements(home).find((one) => one.folder === folder);
-  if (!begun || !isCommitted(begun)) await checkName(tree, as ?? begun?.name ?? volumeNameOf(folder), folder);
+  if (!begun || !isCommitted(begun)) {
+    const name = as ?? begun?.name ?? volumeNameOf(folder);
+    await checkName(tree, name, folder);
+    await checkCopy(tree, name, folder, options);
+  }
   const terms = nodes !== undefined || readOnly || require ? { with: nodes, readOnly, require } : undefined;
   const placement = await replaceFolder(tree, {
     home,
@@ -208,6 +214,20 @@ async function checkTerms(tree: Tree, { with: nodes }: Options): Promise<void> {
     );
   }
   for (const node of nodes?.split(",") ?? []) findMember(members, node);
+}
+
+/** Checks that a folder fits into the new volume `name`. */
+async function checkCopy(tree: Tree, name: string, folder: string, options: Options): Promise<void> {
+  const words = ["lux9", "share", folder, "--sync", "--thin"];
+  for (const option of ["as", "with", "require"] as const) {
+    if (options[option] !== undefined) words.push(`--${option}`, options[option]);
+  }
+  if (options.readOnly) words.push("--read-only");
+  await checkSpace(tree, { volume: name, folder, direction: "once" }, {
+    // A synced folder would share the files that --local keeps on this node.
+    path: options.local ? undefined : `/vol/${name}`,
+    thinCommand: words.map(shellWord).join(" ") + whereWords(options),
+  });
 }
 
 /** A second volume of the same name would never exchange with the first. */
@@ -281,6 +301,7 @@ async function importFolder(tree: Tree, folder: string, options: Options): Promi
     throw new Exit("failed", `${visible(folder)} is not a folder: name one, or a volume without a slash`);
   }
   const source = { side: machine, path: realFolder(path) };
+  await checkCopy(tree, name, source.path, options);
   await order(tree, ["volume", "create", name], "/ctl");
   await keepLocal(tree, name, local);
   await transfer(source, { side: remoteSide(tree), path: `/vol/${name}` }, { archive: true });

@@ -4,7 +4,7 @@ import type { Command } from "../command_line/command.ts";
 import { Errno, errnoOf, type Tree } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
 import { showArrival, syncFolder } from "../folders/sync_folder.ts";
-import { checkThin, THIN_HELP, thinOption } from "../folders/thin.ts";
+import { THIN_HELP, thinOption } from "../folders/thin.ts";
 import { homeOf } from "../home.ts";
 import {
   checkAdoptable,
@@ -30,6 +30,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
 import { Pace } from "../terminal/pace.ts";
 import { announceLosses } from "../announce_losses.ts";
+import { joinPath } from "../../os/mod.ts";
+import { checkSubscription, warnOfLateSize } from "./subscription_space.ts";
+import { checkSubfolder, splitSubfolder } from "./subfolder.ts";
+import { folderAdvice, FullDiskWatch } from "../folders/full_disk_watch.ts";
 
 interface Options extends Where {
   at?: string;
@@ -58,7 +62,7 @@ const OFFERED_MS = 60_000;
 
 export function define(command: Command): void {
   withWhere(command)
-    .argument("<volume>", "a volume that the mesh shares")
+    .argument("<volume>", "a volume that the mesh shares; with --sync also VOLUME/SUBFOLDER")
     .option("--at <path>", "where to mount it (default: /vol/NAME)")
     .option("--as <name>", "the name of the volume here")
     .addOption(
@@ -82,7 +86,8 @@ changes when they are back. ^C stops waiting; the node goes on copying. With
 put beside the shared ones as FILE.before. --in-place does the same with a
 folder of this machine, which stays as DIR.before. With --sync, the folder and
 the volume each get the files of the other, and follow each other from then on.
-Files appear in the folder as they arrive.
+Files appear in the folder as they arrive. With VOLUME/SUBFOLDER, only that
+subfolder is synced, and the rest of the volume is fetched on demand.
 
 ${THIN_HELP}
 
@@ -96,6 +101,7 @@ Examples:
   lux9 subscribe photos --receive-only
   lux9 subscribe notes --as team-notes --at /notes
   lux9 subscribe Documents --sync ~/Documents
+  lux9 subscribe Photos/2026 --sync ~/Photos --thin
   lux9 subscribe Documents --in-place ~/Documents
   lux9 subscribe data --merge`)
     .action(subscribe);
@@ -116,8 +122,9 @@ async function subscribe(volume: string, options: Options): Promise<void> {
 }
 
 /** After an interruption, the same command goes on where it was. */
-async function subscribeOn(tree: Tree, volume: string, options: Options): Promise<void> {
-  const { at, as, contents, merge, local, receiveOnly, inPlace: folder } = options;
+async function subscribeOn(tree: Tree, typed: string, options: Options): Promise<void> {
+  const { volume, inside } = splitSubfolder(typed, options);
+  const { at, as, merge, local, receiveOnly, inPlace: folder } = options;
   const home = options.addr === undefined ? homeOf(options.home) : undefined;
   const shared = await announced(tree, volume);
   const here = shared?.here;
@@ -125,6 +132,8 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
   const volumes = await volumesOf(tree);
   const others = volumes.filter((one) => one.volume !== shared?.volume);
   const copy = volumes.find((one) => one.name === name && one.volume === shared?.volume);
+  // A copy that is here already keeps its contents.
+  const contents = options.contents ?? (inside !== "/" && !here && !copy ? "on-demand" : undefined);
   const idOf = (name: string) => others.find((one) => one.name === name)?.volume;
   const shown = folder === undefined
     ? undefined
@@ -164,8 +173,23 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
   const displaced = placementOf(home, idOf(name));
   // A merge compares contents, so it needs the complete copy.
   const namesFirst = options.sync !== undefined && own === undefined && displaced === undefined;
-  const { thin } = options;
-  if (thin) await checkThin(tree, realFolder(options.sync!), at ?? here?.at[0] ?? `/vol/${name}`);
+  const direction = shared?.access === "read" || isReceiveOnly ? "receive-only" : "both";
+  const synced = options.sync === undefined ? undefined : realFolder(options.sync);
+  let { thin } = options;
+  // In the other cases the node refuses the subscription.
+  if (shared?.access !== undefined && (goesOn || here === undefined)) {
+    if (!copy) await checkSubfolder(tree, { of: "shared", volume, path: inside });
+    const path = joinPath(at ?? here?.at[0] ?? `/vol/${name}`, inside);
+    thin = await checkSubscription(tree, {
+      volume: name,
+      shared: volume,
+      inside,
+      isOnDemand: (contents ?? copy?.contents) === "on-demand",
+      isComplete: copy?.contents === "whole" && here?.state === "whole",
+      synced: synced === undefined ? undefined : { folder: synced, path, direction, thin },
+      adopted: shown === undefined && direction === "both" ? folder : undefined,
+    }, options);
+  }
   // A first copy that began as an ordinary one may never fit, so it begins again.
   const beginsAgain = thin && namesFirst && !copy;
   if (!goesOn || beginsAgain) {
@@ -183,7 +207,10 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
   }
   await keepLocal(tree, name, local);
   if (contents !== undefined && goesOn && !copy) await orderMesh(tree, ["contents", volume, contents]);
-  const { at: places, state, bytesAll = 0 } = await arrived(tree, volume, { namesFirst });
+  const { at: places, state, bytesAll = 0 } = await arrived(tree, volume, {
+    namesFirst,
+    onSize: (bytes) => warnOfLateSize(tree, volume, bytes, { folder: synced, thin }),
+  });
   const isAsBefore = !goesOn && copy?.contents === contents;
   if (contents !== undefined && copy && !isAsBefore) await switchContents(tree, volume, contents, options);
   print(`The volume ${visible(volume)} is at ${places.map(shellWord).join(" ")}`);
@@ -195,16 +222,15 @@ async function subscribeOn(tree: Tree, volume: string, options: Options): Promis
 
   const toTakeUp = own ?? displaced?.volume;
   if (toTakeUp !== undefined) await takeUpVolume(tree, home, toTakeUp, name);
-  if (options.sync !== undefined) {
-    const direction = shared?.access === "read" || isReceiveOnly ? "receive-only" : "both";
-    const synced = realFolder(options.sync);
-    await syncFolder(tree, { folder: synced, path: places[0], direction, thin }, {
+  if (synced !== undefined) {
+    await checkSubfolder(tree, { of: "own", volume: name, path: inside });
+    await syncFolder(tree, { folder: synced, path: joinPath(places[0], inside), direction, thin }, {
       awaitsPeers: true,
       async meanwhile() {
         if (state === "whole") return;
         // The folder's progress is much cheaper to ask for, and the mesh's status explains a transfer that has stopped.
         await showArrival(tree, synced, bytesAll);
-        await arrived(tree, volume);
+        await arrived(tree, volume, { advice: folderAdvice({ folder: synced, thin }) });
       },
     });
   }
@@ -248,7 +274,7 @@ async function switchContents(tree: Tree, volume: string, contents: string, { ye
   await orderMesh(tree, words);
   let left = "";
   let movedMs = performance.now();
-  await watch(tree, volume, ({ missing, copies, isPaused }) => {
+  await watch(tree, volume, onDemandAdvice(volume), ({ missing, copies, isPaused }) => {
     if (missing?.files === 0) return true;
     if (isPaused && missing !== undefined) throw pausedError(volume);
     const now = missing && `${plural(missing.files, "file")} (${bytesText(missing.bytes)})` || "some files";
@@ -264,13 +290,28 @@ async function switchContents(tree: Tree, volume: string, contents: string, { ye
   print(`All contents of ${visible(volume)} are here`);
 }
 
+interface ArrivalOptions {
+  readonly namesFirst?: boolean;
+  /** For a disk that fills. */
+  readonly advice?: string;
+  /** Called once, with the bytes that are yet to come. */
+  onSize?(bytes: number): Promise<void>;
+}
+
 /** Waits until the copy is complete or, with `namesFirst`, until it is open. */
-function arrived(tree: Tree, volume: string, { namesFirst = false } = {}): Promise<Here> {
+function arrived(
+  tree: Tree,
+  volume: string,
+  { namesFirst = false, advice = onDemandAdvice(volume), onSize }: ArrivalOptions,
+): Promise<Here> {
   const told = new Set<string>();
   const pace = new Pace();
   const startMs = performance.now();
-  return watch(tree, volume, (here) => {
+  let isSizeKnown = false;
+  return watch(tree, volume, advice, async (here) => {
     const { state, contents, bytes = 0, bytesAll = 0, reason, isPaused } = here;
+    if (bytesAll > 0 && !isSizeKnown) await onSize?.(bytesAll - bytes);
+    isSizeKnown ||= bytesAll > 0;
     const isOpen = contents !== undefined;
     if (state === "whole" || namesFirst && isOpen) return here;
     // A copy that is here already is `arriving` while it is being opened.
@@ -291,20 +332,32 @@ function pausedError(volume: string): Exit {
   );
 }
 
-/** Looks at the copy until `look` returns something. */
+function onDemandAdvice(volume: string): string {
+  return `To fetch files only when they are read: lux9 subscribe ${shellWord(volume)} --contents on-demand`;
+}
+
+/** Looks at the copy until `look` returns something. If a full disk stops the copy, it exits with `advice`. */
 async function watch<T>(
   tree: Tree,
   volume: string,
-  look: (here: Here) => T | undefined,
+  advice: string,
+  look: (here: Here) => T | undefined | Promise<T | undefined>,
 ): Promise<T> {
   return await interruptible(() => "The node goes on copying: see lux9 mesh status", async (signal) => {
+    let disk: FullDiskWatch | undefined;
+    let bytesMost = 0;
     for (;;) {
       const { here } = (await meshStatusOf(tree)).volumes.find(({ name }) => name === volume) ?? {};
       if (here === undefined || here.state === "alone") {
         throw new Exit("failed", `The volume ${volume} is not shared with this node any more`);
       }
-      const found = look(here);
+      const found = await look(here);
       if (found !== undefined) return found;
+      disk ??= new FullDiskWatch(tree, advice, here.name);
+      // An attempt that begins again is no progress.
+      bytesMost = Math.max(bytesMost, here.bytes ?? 0);
+      const full = await disk.look(`${bytesMost} ${here.missing?.bytes}`);
+      if (full !== undefined) throw new Exit("failed", full);
       const isCounting = here.state === "arriving" && here.contents !== undefined;
       await sleep(isCounting ? COUNTING_LOOK_MS : LOOK_MS, undefined, { signal });
     }

@@ -26,6 +26,9 @@ interface Options extends WhereAndJson, BucketOptions {
   withoutMesh?: boolean;
 }
 
+const loadSpace = (): Promise<typeof import("../folders/check_space.ts")> =>
+  import(import.meta.resolve("../folders/check_space.ts"));
+
 const KEEP_BOTH_KEYS =
   "The vault may not have the new paper key. Keep the old paper too: lux9 vault check shows which key opens it";
 
@@ -83,8 +86,18 @@ async function add(
   const vault = vaultArgument(name);
   const withSettings = vaultWithSettings(name, where);
   await withNode(where, async (tree) => {
-    const tryVault = (volume: string) =>
-      askVaults<VaultPlan>(tree, { do: "plan", volume, vault: withSettings, isNewKey: newKey });
+    const tryVault = async (volume: string) => {
+      const plan = await askVaults<VaultPlan>(tree, {
+        do: "plan",
+        volume,
+        vault: withSettings,
+        isNewKey: newKey,
+      });
+      if (plan.isEmpty && vault.path !== undefined) {
+        await (await loadSpace()).checkSpace(tree, { volume, vault: vault.path });
+      }
+      return plan;
+    };
     const volume = what.includes("/")
       ? await volumeForFolder(tree, what, vault.path, { json, thin, tryVault })
       : what;

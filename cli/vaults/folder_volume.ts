@@ -10,6 +10,7 @@ import { checkThin, THIN_PRICE } from "../folders/thin.ts";
 import { realFolder } from "../mount/mounts.ts";
 import { note, print, shellWord, visible } from "../output.ts";
 import { inVolume } from "../paths/volume_path.ts";
+import { checkFolder } from "../folders/folder_space.ts";
 
 /**
  * The volume that the folder is synced with, or else a new one, which it syncs with the folder. `vault` is the path of a vault that
@@ -65,7 +66,9 @@ export async function volumeForFolder(
   }
   const volume = await freeName(tree, volumeNameOf(folder).slice(0, 60) || "folder");
   const path = `/vol/${volume}`;
-  if (thin) await checkThin(tree, folder, path);
+  thin = await checkFolder(tree, { folder, path, direction: "both", thin }, { volume, vault }, {
+    isQuiet: json,
+  });
   await order(tree, ["volume", "create", volume], "/ctl");
   try {
     await tryVault?.(volume);

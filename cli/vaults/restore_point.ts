@@ -19,6 +19,12 @@ import { momentText } from "../text/field_text.ts";
 import { choosePoint } from "./choose_point.ts";
 import { type PointsOptions, withPoints } from "./open_points.ts";
 import { marksOf, pointRow } from "./point_text.ts";
+import { restoreShortage } from "../../services/vaults/archive/restore_shortage.ts";
+import { diskAt } from "../../services/space/disk_space.ts";
+import { allocatedAt } from "../../services/space/local_files.ts";
+import { reportShortage } from "../space/report_shortage.ts";
+import { homeOf } from "../home.ts";
+import { volumeFolder } from "../../node/home/mod.ts";
 
 const NAMES_SHOWN = 10;
 
@@ -53,6 +59,7 @@ export function restorePoint(
     if (options.dryRun) {
       return would([`restore ${describe(point)} to ${options.to ?? `the new volume ${name}`}`], options.json);
     }
+    await checkFits(points, entries, name, options);
     const pace = new Pace();
     const extractTo = async (side: CopySide, folder: string) => {
       const extracted = await extractPoint(points, entries, {
@@ -75,6 +82,25 @@ export function restorePoint(
     using machine = machineSide();
     await extractTo(machine, await Deno.realPath(options.to));
   });
+}
+
+async function checkFits(
+  points: RestorePoints,
+  entries: ReadonlyMap<string, Uint8Array>,
+  volume: string,
+  { to, home, addr }: PointOptions,
+): Promise<void> {
+  const isVolume = to === undefined;
+  if (isVolume && addr !== undefined) return;
+  const folder = to ?? volumeFolder(homeOf(home), volume);
+  const shortage = await restoreShortage(entries, (id) => points.chunk(id), {
+    disk: diskAt(folder, { usesReserve: !isVolume }),
+    isVolume,
+    begunBytes: () => allocatedAt(folder),
+  });
+  reportShortage(shortage, [
+    "lux9 vault restore with --path PATH restores a part, and with --to FOLDER it writes to another disk",
+  ]);
 }
 
 /** The entries at and below a path of the volume. An SQLite database comes with its journals. */

@@ -17,6 +17,11 @@ import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { interruptible } from "../interrupt.ts";
 import { Pace } from "../terminal/pace.ts";
+import { diskAt } from "../../services/space/disk_space.ts";
+import { needOn } from "../../services/space/shortage.ts";
+import { checkNeeds, thisCommandWith } from "../space/report_shortage.ts";
+import { allocatedAt } from "../../services/space/local_files.ts";
+import { cloningFolder } from "../../state/volume/copies/cloning_folder.ts";
 
 interface Options {
   home?: string;
@@ -72,16 +77,27 @@ async function clone(
     const end = await theirs.end(name);
     prepareHome(home);
     Deno.mkdirSync(`${home}/volumes`, { recursive: true, mode: 0o700 });
+    const isResumed = existsSync(cloningFolder(folder));
+    let isChecked = false;
     const pace = new Pace();
     const { files, bytes, damaged, lacking } = await receiveClone(folder, end, {
       contents,
       keyFile: keyFileOf(home),
       signal,
-      onProgress: ({ rows, bytes, bytesAll, isChecking }) =>
+      onProgress: ({ rows, bytes, bytesAll, isChecking }) => {
+        // The first message tells the size, and no contents are requested before this returns.
+        if (!isChecked && bytesAll > 0) {
+          isChecked = true;
+          checkFits(folder, bytesAll);
+        }
         progress.tell(
           isChecking ? "checking the received copy" : `${rows} rows, ${pace.text(bytes, bytesAll)}`,
-        ),
+        );
+      },
     }).catch((thrown) => {
+      if (thrown instanceof Exit && !signal.aborted && !isResumed) {
+        Deno.removeSync(cloningFolder(folder), { recursive: true });
+      }
       if (errnoOf(thrown) !== Errno.ENOSPC) throw thrown;
       throw new NineError("ENOSPC", `${reasonOf(thrown)}: ${restText(as, on, "after you free disk space ")}`);
     });
@@ -104,6 +120,14 @@ async function clone(
     }
     if (lacking !== undefined && lacking.count > 0) throw new Exit("failed", lackingText(lacking, damaged));
   });
+}
+
+function checkFits(folder: string, bytesAll: number): void {
+  const bytes = bytesAll - allocatedAt(cloningFolder(folder));
+  checkNeeds(
+    [needOn(diskAt(folder), bytes, bytes)],
+    `To fetch files only when they are read: ${thisCommandWith("--contents", "on-demand")}`,
+  );
 }
 
 const MADE = "Stopped: the new copy is ready, and lux9 sync fetches what it lacks";

@@ -12,8 +12,13 @@ import { exportTree } from "./archive/volume_export.ts";
 import { interruptible } from "../interrupt.ts";
 import { TreeSize } from "../copy/tree_size.ts";
 import { Pace } from "../terminal/pace.ts";
-import { remoteSide } from "../../9p/mod.ts";
+import { remoteSide, type Tree } from "../../9p/mod.ts";
 import { flushFolders } from "../folders/flush_folders.ts";
+import { diskAt } from "../../services/space/disk_space.ts";
+import { needOn } from "../../services/space/shortage.ts";
+import { checkNeeds } from "../space/report_shortage.ts";
+import { askSize } from "../../services/space/volume_size.ts";
+import { fstatSync } from "node:fs";
 
 interface Options extends Where {
   snapshot?: string;
@@ -41,6 +46,7 @@ async function run(name: string, { snapshot, ...where }: Options): Promise<void>
   const { snapshots } = await volumeOf(tree, name);
   if (snapshot !== undefined) checkSnapshot(name, snapshot, snapshots);
   const isFlushed = snapshot !== undefined || await flushFolders(tree, name);
+  if (fstatSync(1).isFile()) await checkFits(tree, name, snapshot);
   const moment = snapshot ?? `export-${new Date().toISOString().slice(0, 23).replaceAll(":", ".")}`;
   if (snapshot === undefined) await order(tree, ["snapshot", "create", name, moment], "/ctl");
   let failed = 0;
@@ -67,4 +73,14 @@ async function run(name: string, { snapshot, ...where }: Options): Promise<void>
     }
   });
   if (failed > 0 || !isFlushed) throw new Exit("failed", "");
+}
+
+/** For an archive that goes straight into a file. A snapshot may be smaller than the present files. */
+async function checkFits(tree: Tree, volume: string, snapshot: string | undefined): Promise<void> {
+  const disk = diskAt(Deno.readLinkSync("/proc/self/fd/1"), { usesReserve: true });
+  const question = { of: "own", volume, path: "/" } as const;
+  const bytes = (await askSize(tree, question))?.bytes ?? 0;
+  if (bytes <= disk.freeBytes) return;
+  const exact = snapshot === undefined ? await askSize(tree, { ...question, isExact: true }) : undefined;
+  checkNeeds([needOn(disk, bytes, exact?.denseBytes ?? 0)]);
 }

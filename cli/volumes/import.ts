@@ -16,6 +16,10 @@ import { interruptible } from "../interrupt.ts";
 import { DRY_RUN, refuse } from "../command_line/dry_run.ts";
 import { previewImport } from "./archive/preview_import.ts";
 import { VOLUME_NAME } from "../../node/home/mod.ts";
+import { diskAt } from "../../services/space/disk_space.ts";
+import { needOn } from "../../services/space/shortage.ts";
+import { checkNeeds } from "../space/report_shortage.ts";
+import { localHomeOf } from "../../services/space/copy_space.ts";
 
 interface Options extends Where {
   over?: boolean;
@@ -67,6 +71,9 @@ async function run(name: string, { over, encoding, ...where }: Options): Promise
   const reader = new TarReader(await decompressed(input), names);
   await reader.peek();
   let found = (await volumesOf(tree)).find((one) => one.name === name);
+  const home = bytesAll > 0 && !where.dryRun && !found?.cache?.bytesMax ? await localHomeOf(tree) : undefined;
+  // Only unpacking the archive would tell how much of it is headers, zeros and duplicates.
+  if (home !== undefined) checkNeeds([needOn(diskAt(`${home}/volumes/${name}`), bytesAll, 0)]);
   if (found === undefined) {
     if (where.dryRun) {
       if (!VOLUME_NAME.test(name)) {

@@ -11,10 +11,11 @@ import { inVolume } from "../paths/volume_path.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
-import { joinPath, reasonOf, unless } from "../../os/mod.ts";
+import { isWithin, joinPath, reasonOf, unless } from "../../os/mod.ts";
 import { pastOf } from "../../faces/restore/mod.ts";
 import { vaultsOf } from "../vaults/client.ts";
 import type { VaultRow } from "../../services/vaults/mod.ts";
+import { type FolderRow, foldersOf } from "../folders/folder_files.ts";
 
 interface Options extends Where {
   yes?: boolean;
@@ -82,7 +83,9 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
         "If an earlier purge left bytes of it, they are erased now",
     );
   }
-  const unreached = unreachedBy(report, await volumeOf(tree, volume.name), path, whereWords(where));
+  const folders = await unless(["EACCES"], foldersOf(tree)) ?? [];
+  const synced = folders.find((one) => isWithin(path, one.path) || isWithin(one.path, path));
+  const unreached = unreachedBy(report, await volumeOf(tree, volume.name), path, whereWords(where), synced);
   for (const former of formerPaths) {
     const command = `lux9 volume purge ${shellWord(joinPath(volume.at[0], former))}${whereWords(where)}`;
     unreached.unshift(`files that were removed or replaced under a former path: run ${command}`);
@@ -139,13 +142,24 @@ function unreachedBy(
   { name, copies, waitingBytes }: VolumeStatus,
   path: string,
   on: string,
+  synced: FolderRow | undefined,
 ): string[] {
   const { currentFiles, openFiles, snapshots, sharedBytes, mergeBytes } = report;
   const others = copies.filter(({ isThis }) => !isThis).map(({ name, key }) => name || key);
+  const them = currentFiles > 1 ? "them" : "it";
+  const everywhere = others.length > 0 ? ", also on all other nodes" : "";
+  let current = `only to destroy ${them} too${everywhere}, run lux9 rm -r ${
+    shellWord(path)
+  }${on}, and purge again`;
+  if (synced) {
+    // A user who purges on a full disk would follow a command that deletes the originals.
+    current = `removing ${them} from the volume would delete ${them} in ${synced.folder}${everywhere}`;
+    if (!synced.thin) {
+      current += `. To free space instead: lux9 folder add ${shellWord(synced.folder)} --thin${on}`;
+    }
+  }
   return [
-    currentFiles > 0 &&
-    `${plural(currentFiles, "current file")}: only to destroy ${currentFiles > 1 ? "them" : "it"} too, ` +
-      `run lux9 rm -r ${shellWord(path)}${on}, and purge again`,
+    currentFiles > 0 && `${plural(currentFiles, "current file")}: ${current}`,
     openFiles > 0 &&
     `${plural(openFiles, "removed file")} that a program has open: purge again when it has ended`,
     ...snapshots.map((snapshot) =>

@@ -67,7 +67,7 @@ export function errorResponse(thrown: unknown): Response {
   let message = reasonOf(thrown);
   // A reply of 9P carries only the number.
   if (code === "ENOSPC" && !message.includes("lux9 ")) {
-    message += "; if a volume's disk is full, lux9 volume purge PATH or lux9 volume gc NAME frees space";
+    message += "; if a volume's disk is full, lux9 advise says what frees space";
   }
   if (!isOurs && !isHonos && code !== "EINTR") {
     logFault(thrown);

@@ -20,7 +20,15 @@ import { certificatesOf } from "./certificates_of.ts";
 import { isShort } from "./checks/disk_filling.ts";
 import { type DiskSample, withSample } from "./disk_samples.ts";
 import { lossPerDay } from "./disk_trend.ts";
-import type { Crashes, DiskHealth, Health, MeshHealth, QuorumHealth, TokenHealth } from "./health.ts";
+import type {
+  Crashes,
+  DiskHealth,
+  Health,
+  MeshHealth,
+  QuorumHealth,
+  TokenHealth,
+  VolumeHealth,
+} from "./health.ts";
 import type { GaugedStore, VolumeGauge } from "./volume_gauge.ts";
 import type { VotersStatus } from "../../mesh/consensus/agreed/mod.ts";
 import { metadataOf } from "./metadata_of.ts";
@@ -46,6 +54,7 @@ export interface Gauged {
     })[]
   >;
   foldersOf(volume: string): Promise<FolderFacts[]>;
+  secondCopiesOf(volume: string, at: readonly string[]): Promise<VolumeHealth["secondCopies"]>;
   hasLocalFiles(volume: string): Promise<boolean>;
   contentsOn(volume: string, member: string): CopyFacts["contents"];
   mesh(): RunningMesh | undefined;
@@ -129,6 +138,7 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
           rolledBackMs: Number(store.index.meta("rolledBack") ?? 0) * 1000 || undefined,
           ...!store.isFull && store.hasStuckWrites?.() && { hasStuckWrites: true },
           ...await node.hasLocalFiles(name) && { hasLocalFiles: true },
+          ...!isQuick && isShort(disk) && { secondCopies: await node.secondCopiesOf(name, at) },
           gaps,
           keptBy: [...facts.keptBy ?? [], ...vaults.map(({ vault }) => vault)],
           otherCopies: facts.otherCopies + good.length,

@@ -91,6 +91,12 @@ export const advice = declareService({
           vaults: async (isQuick) => isQuick ? vaults.rows() : await vaults.report(),
           hasLocalFiles: (volume) => volumes.hasLocalFiles(volume),
           foldersOf: folders.facts,
+          async secondCopiesOf(volume, at) {
+            const { secondCopies }: typeof import("../space/second_copies.ts") = await import(
+              import.meta.resolve("../space/second_copies.ts")
+            );
+            return await secondCopies(await volumes.store(volume), at, folders.declared());
+          },
           contentsOn: mesh.contentsOn,
           translatorDifferences: publishers.differences,
           unseenNotes: translators.computed.unseenNotes,

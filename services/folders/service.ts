@@ -88,6 +88,7 @@ export const folders = declareService({
       declared.length === 0 ? [] : await (await load()).foldersInVolume(host, volume, declared);
     return {
       facts,
+      declared: () => declared,
       vaults,
       /** Waits until a volume has the changes of its connected copies and of its folders. Returns the stages that failed. */
       async flush(volume: string, signal: AbortSignal): Promise<Gap[]> {

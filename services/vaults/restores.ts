@@ -201,7 +201,9 @@ export class Restores {
       return {
         problems: [
           needsBound
-            ? "It does not fit this node's disk: make room, or add --cache SIZE, which leaves the contents in the vault"
+            ? `${
+              reasonOf(thrown)
+            }. To need less, add --cache SIZE, which leaves the contents in the vault, or --to FOLDER on another disk`
             : reasonOf(thrown),
         ],
       };

@@ -6,8 +6,10 @@ import { NineError } from "../../os/mod.ts";
 const RESERVE_BYTES = 64 * 1024 * 1024;
 const RESERVE_PART = 1 / 20;
 
-const ADVICE = "removed files stay in history; lux9 du shows its size, " +
-  "and lux9 volume purge PATH or lux9 volume gc NAME frees space";
+/** Only the finding `disk-filling` knows what takes the space. */
+const ADVICE =
+  "lux9 advise says what frees space: lux9 folder add FOLDER --thin for a synced folder's second copy, " +
+  "or lux9 volume purge PATH and lux9 volume gc NAME for history";
 
 /** The status text while writes are refused to protect the reserve. */
 export const DISK_FULL = `disk full: ${ADVICE}`;

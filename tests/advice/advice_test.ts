@@ -293,7 +293,7 @@ Deno.test(
       assert.match(new TextDecoder().decode(listed.stdout), /\/film$/m);
       await lux9("get", "/data/disk.img", `${disk}/first`, "--home", home);
       const { err } = await lux9("get", "/data/disk.img", `${disk}/second`, "--home", home);
-      assert.match(err, /The target's disk is full/);
+      assert.match(err, /The copy does not fit/);
       assert.doesNotMatch(err, /volume/);
       for (const name of ["film", "first"]) await Deno.remove(`${disk}/${name}`);
       await gone(client, full.id);

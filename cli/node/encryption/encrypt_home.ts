@@ -22,6 +22,10 @@ import { writeKeyFile } from "./key_file.ts";
 import type { Method, MethodName } from "./method.ts";
 import { MASTER_KEY_BYTES } from "./recovery_key.ts";
 import { type KeyOptions, newSecret } from "./secret_source.ts";
+import { diskAt } from "../../../services/space/disk_space.ts";
+import { needOn } from "../../../services/space/shortage.ts";
+import { checkNeeds } from "../../space/report_shortage.ts";
+import { allocatedAt } from "../../../services/space/local_files.ts";
 
 const RENAME_EXCHANGE = 2;
 const LIST_FILES =
@@ -53,6 +57,9 @@ export async function encryptHome(
   try {
     const container = containerBeside(home);
     await discardUnfinished(home, container);
+    // The plain files are erased only after their copy is checked.
+    const bytes = allocatedAt(home);
+    checkNeeds([needOn(diskAt(container, { usesReserve: true }), bytes, bytes)]);
     const secret = await newSecret(options);
     checkOutside(secret.source, [path, home]);
     const master = randomBytes(MASTER_KEY_BYTES);

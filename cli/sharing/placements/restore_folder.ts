@@ -19,6 +19,7 @@ import {
   renameDurably,
 } from "./placements.ts";
 import type { VolumeStatus } from "../../../services/mesh/mod.ts";
+import { checkTransfer } from "../../space/transfer_space.ts";
 
 /** The folder of a volume, by the volume's name here or in the mesh, and the share if there still is one. */
 export async function placementToRestore(
@@ -66,6 +67,7 @@ async function copyOut(tree: Tree, placement: Placement): Promise<void> {
   const path = await Deno.makeTempDir({ dir: dirname(folder), prefix: `${name}.restoring-` });
   try {
     using machine = machineSide();
+    await checkTransfer(tree, source, { side: machine, path });
     // One line for each attribute: a user who restores a server's volume loses the owner of every file.
     const lost = new Map<string, number>();
     const onLost = (_path: string, what: string) => void lost.set(what, (lost.get(what) ?? 0) + 1);

@@ -101,7 +101,11 @@ export async function fetchFirstCopy(
       } catch (thrown) {
         signal.throwIfAborted();
         const isFull = errnoOf(thrown) === Errno.ENOSPC;
-        onReason(isFull ? "The disk of this node is full: make room" : `${node}: ${reasonOf(thrown)}`);
+        onReason(
+          isFull
+            ? "The disk of this node is full: lux9 advise says what frees space, and lux9 subscribe --contents on-demand needs less"
+            : `${node}: ${reasonOf(thrown)}`,
+        );
         if (errnoOf(thrown) !== Errno.ETIMEDOUT) continue;
         onTrouble(node, reasonOf(thrown));
         stallMs = backOffMs({ firstMs: STALL_MS, lastMs: STALL_MS_MAX }, ++stalls + 1);

@@ -121,10 +121,10 @@ export class MeshVolume {
     this.#there = new Set(there.map(({ key }) => key));
     for (const [stream, key] of [...this.#streams]) {
       const hasGone = before.has(key) && !this.#there.has(key);
-      if (hasGone || !this.#mayHave(key)) stream.close();
+      if (hasGone || !this.mayHave(key)) stream.close();
     }
     this.#allow();
-    const allowed = there.filter(({ key }) => this.#mayHave(key));
+    const allowed = there.filter(({ key }) => this.mayHave(key));
     this.#heldCopies.only(allowed.flatMap(({ key, isLegacy }) => isLegacy ? [key] : []));
     this.#dialled = new Set(allowed.flatMap(({ key, isLegacy }) => isLegacy ? [] : [key]));
     // A holder that this node's policies deny keeps its place, because the other holders count it.
@@ -135,7 +135,7 @@ export class MeshVolume {
   /** Serves a stream that a member has opened, until it ends. */
   async meet({ key, name }: Member, stream: Duplex): Promise<void> {
     const { mesh, isPaused } = this.#options;
-    if (!this.#mayHave(key)) {
+    if (!this.mayHave(key)) {
       const isTold = isPaused() && this.#isAllowed(key) && !mesh.peer(key)?.isLegacy;
       return isTold ? await refuseAsPaused(stream, this.#antiEntropy.volume) : stream.close();
     }
@@ -319,7 +319,8 @@ export class MeshVolume {
     this.#antiEntropy.allow(volumeRights(kept.membership, shared, kept.key));
   }
 
-  #mayHave(key: Key): boolean {
+  /** Whether this node would give the volume to a member now. */
+  mayHave(key: Key): boolean {
     return !this.#options.isPaused() && this.#isAllowed(key);
   }
 
@@ -335,7 +336,7 @@ export class MeshVolume {
   async #connect(key: Key, signal: AbortSignal): Promise<Duplex> {
     const { mesh, id } = this.#options;
     const stream = await mesh.connect(key, `sync ${id}`, signal);
-    if (this.#mayHave(key)) return this.#tracked(key, stream);
+    if (this.mayHave(key)) return this.#tracked(key, stream);
     stream.close();
     throw new NineError("EACCES", `${mesh.nameOf(key)} may not have the volume any more`);
   }

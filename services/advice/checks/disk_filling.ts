@@ -72,6 +72,19 @@ function remedyFor(health: Health): Problem["remedy"] {
       effect: `Keeps less of ${bounded.name} on this node. Nothing is deleted.`,
     };
   }
+  const [second] = largestFirst(health, "contentBytes").flatMap(({ secondCopies = [] }) => secondCopies).sort(
+    (a, b) => b.bytes - a.bytes,
+  );
+  if (second && second.bytes >= missing) {
+    return {
+      argv: ["lux9", "folder", "add", second.folder, "--thin"],
+      effect:
+        `Frees up to ${
+          bytesText(second.bytes)
+        }, the volume's second copy of the large files in that folder. ` +
+        "If you then overwrite or delete such a file, its older version survives only where a peer or vault has it.",
+    };
+  }
   const [{ name = "", historyBytes = 0 } = {}] = largestFirst(health, "historyBytes");
   if (historyBytes >= missing) {
     const megabytes = Math.floor(Math.max(0, Math.min(historyBytes / 2, historyBytes - 2 * missing)) / 1e6);

@@ -23,6 +23,8 @@ import { accessTo } from "../../../mesh/membership/mod.ts";
 export interface VaultPlan {
   /** Neither the vault nor this home has a paper key yet. */
   readonly needsKey: boolean;
+  /** The vault has nothing of the volume yet. */
+  readonly isEmpty?: boolean;
   /** For a new key: the volumes that keep their keys, and are missing from this node's list of vaults. */
   readonly others?: OtherVolumes;
 }
@@ -58,6 +60,7 @@ export async function planVault(
     const others = isNewKey ? await otherVolumesIn(vaults, store, file, signal) : undefined;
     return {
       others,
+      isEmpty: heads.length === 0 && !isKnown,
       needsKey: heads.length === 0 && !isKnown && await homePaper(vaults.host.folder) === undefined,
     };
   } finally {

@@ -17,6 +17,7 @@ import {
 } from "../objects/mod.ts";
 import { resumeRestore } from "./restore_progress.ts";
 import { dirname } from "node:path";
+import { checkRestoreFits } from "./check_restore_fits.ts";
 
 /** A problem is one line, which may go to the log. `lacking` has all names. */
 const NAMED_MAX = 20;
@@ -81,6 +82,7 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
     throw new NineError("EINVAL", "The vault has another volume in this one's place");
   }
   await using vault = new OpenVault(new Objects(store, job.work), opened.head);
+  if (!job.readsAll && !job.isOnDemand) await checkRestoreFits(vault, job.into);
   const { contents, checked } = await resumeRestore(
     vault,
     job.into,
@@ -98,7 +100,10 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
       errnoOf(thrown) === Errno.EIO && isNearlyFull(job.into);
     if (!isFull) throw thrown;
     await removeReplica(job.into);
-    throw new NineError("ENOSPC", "The volume does not fit this node's disk: make room there");
+    throw new NineError(
+      "ENOSPC",
+      "The volume does not fit this node's disk: make room there",
+    );
   });
   const volume = replica.index.meta("volume");
   const { contentBytes } = replica.index.counts();

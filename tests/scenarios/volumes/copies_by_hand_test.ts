@@ -169,11 +169,16 @@ Deno.test("copies: a clone that fills the disk says how it goes on, its remains 
     await run("mount", "--bind", a, readOnly);
     try {
       await run("mount", "-o", "remount,ro,bind", readOnly);
-      const small = `${disk}/h`;
+      // A file system that may compress gets only a warning beforehand.
+      for (const each of ["lower", "upper", "work", "merged"]) await Deno.mkdir(`${disk}/${each}`);
+      const layers = `lowerdir=${disk}/lower,upperdir=${disk}/upper,workdir=${disk}/work`;
+      await run("mount", "-t", "overlay", "-o", layers, "lux9-copies", `${disk}/merged`);
+      const small = `${disk}/merged/h`;
       const rest = `lux9 volume rm data --home ${small} --yes`;
       const said = await fails(
         1,
         ["volume", "clone", a, "data", "--home", small],
+        /may not fit/,
         /ENOSPC/,
         /after you free disk space/,
       );

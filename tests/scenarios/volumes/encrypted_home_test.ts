@@ -147,7 +147,7 @@ onDisk(
     await Deno.symlink("../outside", `${home}/lux9.yaml`);
 
     await Deno.writeFile(`${home}/data/large`, new Uint8Array(25 << 20).fill(1));
-    await fails(encrypt, /No space left on device\n.*The home is unchanged/);
+    await fails(encrypt, /The copy does not fit.*Nothing was copied/);
     assert.ok(!exists(`${home}.encrypted`));
     await Deno.remove(`${home}/data/large`);
 

@@ -55,8 +55,12 @@ export class Sides {
     const isNew = index.meta("folder") === undefined;
     const treeRoot = await tree.open(isNew).catch((thrown) => {
       if (![Errno.ENOENT, Errno.ENOTDIR].some((one) => one === errnoOf(thrown))) throw thrown;
+      const folder = shellWord(this.#options.folder);
+      const advice = isSingle
+        ? ""
+        : `. If that was renamed to NEW, run lux9 folder rm ${folder} && lux9 folder add ${folder} NEW`;
       throw new Missing(
-        `${reasonOf(thrown)}. The folder keeps its files, and syncs again when ${path} is back`,
+        `${reasonOf(thrown)}. The folder keeps its files, and syncs again when ${path} is back${advice}`,
       );
     });
     const { identity } = treeRoot;

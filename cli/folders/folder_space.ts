@@ -1,0 +1,47 @@
+import type { Tree } from "../../9p/mod.ts";
+import { volumesOf } from "../../faces/client/control/mod.ts";
+import { unless, unlessSync } from "../../os/mod.ts";
+import type { MeshStatus } from "../../services/mesh/mod.ts";
+import type { PlannedCopy } from "../../services/space/copy_space.ts";
+import { foldersOf, type WantedFolder } from "./folder_files.ts";
+import { checkThin } from "./thin.ts";
+import { inVolume } from "../paths/volume_path.ts";
+import { checkSpace, type SpaceOptions } from "./check_space.ts";
+
+/**
+ * The checks before a folder is added, which change nothing. `plan` describes a volume that is not here yet.
+ * Returns whether the folder is to be thin, or undefined to leave that as it is.
+ */
+export async function checkFolder(
+  tree: Tree,
+  { folder, path, direction, thin }: WantedFolder,
+  plan?: PlannedCopy,
+  options: SpaceOptions = {},
+): Promise<boolean | undefined> {
+  if (thin) await checkThin(tree, folder, path);
+  const before = (await foldersOf(tree)).find((one) => one.folder === folder);
+  // No copy starts then, except for a thin folder that becomes ordinary, which the node checks.
+  if (before && (before.direction === direction || before.direction === "both" || before.path !== path)) {
+    return thin;
+  }
+  plan ??= await planAt(tree, path);
+  if (plan === undefined) return thin;
+  return await checkSpace(tree, { ...plan, folder, direction, thin: thin ?? before?.thin }, {
+    ...options,
+    path,
+  });
+}
+
+/** Undefined for a path outside the volumes, which the node refuses. */
+export async function planAt(tree: Tree, path: string): Promise<PlannedCopy | undefined> {
+  const volumes = await volumesOf(tree);
+  const found = unlessSync(["EINVAL"], () => inVolume(volumes, path));
+  if (found === undefined) return undefined;
+  const { volume: { name, contents }, inside } = found;
+  if (contents !== "on-demand") return { volume: name, inside };
+  const mesh: Partial<MeshStatus> = JSON.parse(
+    await unless(["ENOENT"], tree.readText("/mesh/status.json")) ?? "{}",
+  );
+  const shared = mesh.volumes?.find(({ here }) => here?.name === name)?.name ?? name;
+  return { volume: name, inside, shared, isOnDemand: true };
+}

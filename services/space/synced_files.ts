@@ -1,0 +1,29 @@
+import { type Stats, statSync } from "node:fs";
+import { Disk } from "../folders/sync/disk/disk.ts";
+import type { IgnoreRules } from "../folders/sync/ignore/ignore_rules.ts";
+import { rulesIn, syncthingRulesIn } from "../folders/sync/ignore/rule_files.ts";
+import { unlessSync } from "../../os/mod.ts";
+import { type LocalFile, localFiles, type NameFilter } from "./local_files.ts";
+
+/** The files that a synced folder would send: none that is ignored, on another file system, or in the node's home. */
+export function* syncedFiles(folder: string, home: string): Generator<LocalFile> {
+  using disk = unlessSync(["ENOENT", "ENOTDIR", "EACCES"], () => new Disk(folder));
+  if (disk === undefined) return;
+  const { dev } = statSync(folder);
+  const homes = [home, home.replace(/(\.encrypted)\/open\/home$/, "$1")].map((path) => statSync(path));
+  const isForeign = (stat: Stats) =>
+    stat.isDirectory() &&
+    (stat.dev !== dev || homes.some((one) => one.dev === stat.dev && one.ino === stat.ino));
+  const filterOf = (
+    rules: IgnoreRules | undefined,
+    held: ReturnType<typeof syncthingRulesIn>,
+  ): NameFilter => ({
+    enter(dir, listed) {
+      const names = new Set(listed);
+      return filterOf(rulesIn(disk, dir, names, rules), [...held, ...syncthingRulesIn(disk, dir, names)]);
+    },
+    skips: (below, stat) =>
+      isForeign(stat) || rules?.ignores(below, stat.isDirectory()) || held.some((one) => one.excludes(below)),
+  });
+  yield* localFiles(folder, filterOf(undefined, []));
+}
