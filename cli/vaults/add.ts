@@ -24,6 +24,7 @@ interface Options extends WhereAndJson, BucketOptions {
   newKey?: boolean;
   thin?: boolean;
   withoutMesh?: boolean;
+  renewLocks?: boolean;
 }
 
 const loadSpace = (): Promise<typeof import("../folders/check_space.ts")> =>
@@ -39,6 +40,8 @@ export function defineAdd(command: Command): void {
     .option("--key <file>", "use this paper key, also to open a vault that another home made; - asks for it")
     .addOption(new Option("--new-key", "make a new paper key, which replaces the vault's").conflicts("key"))
     .option("--single-writer", "accept a bucket without conditional writes, to which no other node may write")
+    .option("--renew-locks", "keep renewing a bucket's Object Lock, which otherwise runs out")
+    .option("--no-renew-locks", "stop renewing it")
     .option("--without-mesh", "keep using the vault of a mesh that no longer exists")
     .addOption(thinOption("for a folder: "))
     .option("--json", "as JSON")
@@ -64,10 +67,13 @@ Examples:
 async function add(
   what: string,
   name: string,
-  { key, newKey, withoutMesh, thin, json, ...where }: Options,
+  { key, newKey, withoutMesh, renewLocks, thin, json, ...where }: Options,
 ): Promise<void> {
   if (thin && !what.includes("/")) {
     throw new Exit("usage", "--thin is for a folder: write its path with a slash, such as ./Photos");
+  }
+  if (renewLocks !== undefined && !name.startsWith("s3://")) {
+    throw new Exit("usage", "--renew-locks and --no-renew-locks are for a vault named s3://BUCKET/PREFIX");
   }
   dryRunNeeds("--new-key", newKey, where);
   if (where.dryRun) {
@@ -119,6 +125,7 @@ async function add(
       recipient,
       paperKey: given,
       isWithoutMesh: withoutMesh,
+      renewsLocks: renewLocks,
     }).catch((thrown) => {
       if (newKey) warn(KEEP_BOTH_KEYS);
       throw thrown;
@@ -139,6 +146,9 @@ async function add(
     if (!json && !made && !given && !mayBeUnseen) {
       print(`It opens with the paper key ${visible(row.paperKey!)}, which was printed earlier`);
     } else if (!json && made) print(`lux9 vault ls calls this paper key ${visible(row.paperKey!)}`);
+    if (renewLocks && !row.objectLock?.isRenewed) {
+      throw new Exit("failed", "The node runs a version that renews no locks: upgrade and restart it");
+    }
   });
 }
 

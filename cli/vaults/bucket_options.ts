@@ -38,7 +38,7 @@ export function vaultWithSettings(
     region,
     isVirtualHost: virtualHost,
     isSingleWriter: singleWriter,
-    keys: id ? { id, secret } : undefined,
+    keys: id ? { id, secret, token: Deno.env.get("AWS_SESSION_TOKEN") || undefined } : undefined,
   };
   return { ...vaultArgument(name), settings };
 }

@@ -58,7 +58,7 @@ export function reportSynced(rows: readonly Synced[], { isQuiet }: { isQuiet?: b
     const isComplete = isDone && gaps.every(({ state }) => state === "unknown");
     if (isComplete && !isQuiet) print(`${about} is up to date${gaps.length > 0 ? " with this node" : ""}`);
     else if (isDone && !isQuiet) print(`${about} may lack changes, and has the rest`);
-    hasFailed ||= !isComplete;
+    hasFailed ||= !isComplete || risks.some(({ kind }) => kind === "object-lock");
   }
   if (hasFailed) throw new Exit("failed", "");
 }
@@ -84,7 +84,10 @@ async function list({ json, ...where }: WhereAndJson): Promise<void> {
   for (const [vault, requests] of new Map(vaults.map(({ vault, requests }) => [vault, requests]))) {
     if (requests !== undefined) print(visible(`${vault}: requests since the node's start: ${requests}`));
   }
-  for (const { volume, vault, reason, incident, upgrade, gaps = [], claims = [], risks = [] } of vaults) {
+  for (
+    const { volume, vault, reason, incident, upgrade, objectLock, gaps = [], claims = [], risks = [] }
+      of vaults
+  ) {
     for (const { id, node, time, isThis } of claims) {
       const text = isThis
         ? "it has the contents that leave this node, so it is no backup of them"
@@ -97,6 +100,7 @@ async function list({ json, ...where }: WhereAndJson): Promise<void> {
     for (const gap of gaps) print(visible(`${volume} in ${vault}: ${gapText(gap)}`));
     if (reason) print(visible(`${volume} in ${vault}: ${reason}`));
     for (const { text } of risks) print(visible(`${volume} in ${vault}: ${text}`));
+    if (objectLock) print(visible(`${volume} in ${vault}: ${objectLock.text}`));
     if (upgrade) print(visible(`${volume} in ${vault}: ${upgrade}`));
     if (incident) print(visible(`${volume} in ${vault}, ${momentText(incident.time)}: ${incident.text}`));
   }

@@ -262,7 +262,7 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
   const text = measured?.hasLocalFiles
     ? `${stored}, without the local folders that ${commandOf("volume", "local", volume)} lists`
     : stored;
-  return line("ok", [text, reason, row.upgrade].filter(Boolean).join(". "));
+  return line("ok", [text, reason, row.upgrade, row.objectLock?.text].filter(Boolean).join(". "));
 }
 
 function stateText({ state, reason }: Gap): string {

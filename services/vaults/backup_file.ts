@@ -19,6 +19,9 @@ const BACKUP = z.object({
   folder: z.string().regex(FOLDER),
   /** Removed by the user. The file stays, so that the node does not find the vault again by itself. */
   isRemoved: z.boolean().optional(),
+  /** In a bucket: this node renews the Object Lock, and has last extended it to this time. */
+  renewsLocks: z.boolean().optional(),
+  lockedUntilMs: z.number().optional(),
   memory: MEMORY,
   /** The memories of other disks that take turns at this path, the latest first. */
   otherDisks: z.array(MEMORY).optional(),

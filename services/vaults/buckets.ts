@@ -43,7 +43,7 @@ export class Buckets {
   async connect(place: BucketPlace, signal: AbortSignal): Promise<VaultStore> {
     const { BucketStore } = await load();
     return new BucketStore(
-      await this.#client(place),
+      await this.client(place),
       signal,
       (one) => this.released = Promise.all([this.released, one]).then(() => {}),
     );
@@ -57,7 +57,7 @@ export class Buckets {
     signal: AbortSignal,
   ): Promise<string[]> {
     const { deleteProbes, deleteVersions, earlierHeads } = await load();
-    const s3 = await this.#client(place);
+    const s3 = await this.client(place);
     let refusal = await deleteProbes(s3, signal);
     if (after !== "add") {
       refusal = await deleteVersions(
@@ -79,7 +79,7 @@ export class Buckets {
     return this.#limit ??= new UploadLimit(this.bandwidth);
   }
 
-  async #client({ bucket }: BucketPlace): Promise<S3> {
+  async client({ bucket }: BucketPlace): Promise<S3> {
     const [{ S3 }, all, limit] = await Promise.all([
       load(),
       this.#read(),
@@ -168,10 +168,17 @@ export class Buckets {
   }
 }
 
+/** Also drops a session token from the settings if the keys work only without it. */
 async function checkReachable(s3: S3, signal: AbortSignal): Promise<void> {
   try {
     await s3.list("lux9-", signal, { folders: true });
   } catch (thrown) {
+    const { id, secret, token } = s3.settings.keys;
+    if (token && errnoOf(thrown) !== Errno.EHOSTUNREACH) {
+      // The shell may have a token of other keys, as from a login at another provider.
+      s3.settings.keys = { id, secret };
+      return await checkReachable(s3, signal).catch(() => Promise.reject(thrown));
+    }
     if (errnoOf(thrown) !== Errno.EHOSTUNREACH) throw thrown;
     throw new NineError("EHOSTUNREACH", `${reasonOf(thrown)}. ${await proxyAdvice()}`);
   }

@@ -39,12 +39,14 @@ export interface VaultRow {
   readonly incident?: { readonly time: string; readonly text: string };
   /** This node is a guest and the vault is somebody else's, so its purges and its retention do not apply there. */
   readonly isGuest?: boolean;
+  /** For a bucket that locks each new object for some days. */
+  readonly objectLock?: { readonly days: number; readonly isRenewed: boolean; readonly text: string };
   readonly risks?: readonly VaultRisk[];
 }
 
 /** A reason not to rely on a vault, even if it has all changes. */
 export interface VaultRisk {
-  readonly kind: "guest-key" | "unprotected";
+  readonly kind: "guest-key" | "unprotected" | "object-lock";
   readonly text: string;
   readonly command: string;
 }

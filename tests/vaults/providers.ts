@@ -14,7 +14,7 @@ import { until } from "../support/slowness.ts";
 export const KEYS = { id: `GK${"1a".repeat(12)}`, secret: "2b".repeat(32) };
 const START_MS = 60_000;
 const VERSIONING = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
-const OBJECT_LOCK = "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>" +
+export const OBJECT_LOCK = "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>" +
   "<Rule><DefaultRetention><Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>";
 
 export function installed(program: "minio" | "garage"): Ability {
@@ -32,6 +32,7 @@ export async function startMinio(stack: AsyncDisposableStack): Promise<string> {
     `HOME=${folder}`,
     `MINIO_ROOT_USER=${KEYS.id}`,
     `MINIO_ROOT_PASSWORD=${KEYS.secret}`,
+    "MINIO_API_OBJECT_MAX_VERSIONS=60",
     "MINIO_UPDATE=off",
     "MINIO_BROWSER=off",
   ];

@@ -5,7 +5,7 @@ import { BucketStore, S3 } from "../../services/vaults/bucket/mod.ts";
 import { folderName } from "../../services/vaults/store/mod.ts";
 import { run } from "../interop/command.ts";
 import { skipUnless } from "../support/skip.ts";
-import { installed, KEYS, startGarage, startMinio } from "./providers.ts";
+import { installed, KEYS, OBJECT_LOCK, startGarage, startMinio } from "./providers.ts";
 import { startNode, type VaultNode } from "./vault_node.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 
@@ -79,6 +79,48 @@ Deno.test("a vault in MinIO", { ignore: !skipUnless("a vault in MinIO", installe
     assert.equal(await groupsAfterSweep(0), "abc");
     assert.equal(await groupsAfterSweep(2), "ac");
     assert.equal(await groupsAfterSweep(8), "a");
+  });
+
+  await t.step(
+    "a state that has reached the limit of versions takes updates again, and stays below it",
+    async () => {
+      const folder = folderName("1".repeat(32));
+      const update = async (client: S3) => {
+        const released = Promise.withResolvers<void>();
+        const store = new BucketStore(client, NEVER, released.resolve);
+        await store.lock(folder, "create");
+        store.close();
+        await released.promise;
+      };
+      await update(s3);
+      const { bytes } = (await s3.get(`${folder}/state`, NEVER))!;
+      await assert.rejects(async () => {
+        for (let i = 0; i < 100; i++) await s3.put(`${folder}/state`, bytes, NEVER);
+      }, /version/i);
+      const restarted = new S3(s3.settings);
+      for (let i = 0; i < 40; i++) await update(restarted);
+    },
+  );
+
+  await t.step("locks are renewed on request, and a longer one stays", async () => {
+    const locked = new S3({ ...s3.settings, bucket: "s3://locked/renewed" });
+    const add = ["add", "data", locked.settings.bucket, "--endpoint", endpoint, ...node.key];
+    assert.match(await vault(node, 0, ...add), /runs out 1 day after.*--renew-locks/);
+    const keys = await locked.list("", NEVER);
+    const ends = () =>
+      Array.fromAsync(keys, async (key) => {
+        const { bytes } = await locked.setting("retention", { key }, NEVER);
+        return Date.parse(/Date>(.*?)</.exec(new TextDecoder().decode(bytes))![1]);
+      });
+    for (const days of [30, 1]) {
+      const xml = OBJECT_LOCK.replace("<Days>1", `<Days>${days}`);
+      assert.equal((await locked.setting("object-lock", { xml }, NEVER)).status, 200);
+      assert.doesNotMatch(await vault(node, 0, ...add, ...days === 30 ? ["--renew-locks"] : []), /runs out/);
+      if (days === 30) assert.ok(Math.min(...await ends()) > Date.now() + 29 * 86_400_000);
+    }
+    const unlocked = ["add", "data", "s3://versioned/unlocked", "--endpoint", endpoint];
+    assert.match(await vault(node, 1, ...unlocked, "--renew-locks"), /locks no new objects/);
+    assert.equal(await vault(node, 0, ...unlocked, "--no-renew-locks"), "");
   });
 
   await t.step("under Object Lock, each command says what stays, in the provider's words", async () => {

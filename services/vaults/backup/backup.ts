@@ -16,6 +16,7 @@ import { hasAllContents, lacksOnlyHistory, passFrom } from "../absent_contents.t
 import { changedDisk } from "../changed_disk.ts";
 import { readinessOf, upgradeRefusal } from "../format_upgrade.ts";
 import { knownPapers, retirePaper } from "../home_paper.ts";
+import { ObjectLocks } from "./object_locks.ts";
 import { Schedule } from "./schedule.ts";
 import { VaultAccess } from "./vault_access.ts";
 import { hasLongerRetention, hasUnstoredChanges } from "./unstored.ts";
@@ -55,6 +56,7 @@ export type Request =
 /** Keeps one volume and one vault equal. */
 export class Backup {
   readonly access: VaultAccess;
+  readonly locks: ObjectLocks;
   readonly #turn = new Serial();
   readonly #evicting = new Serial();
   readonly #saving = new Serial();
@@ -95,6 +97,7 @@ export class Backup {
     readonly onStored: () => void,
   ) {
     this.access = new VaultAccess(host, this, homeSecret);
+    this.locks = new ObjectLocks(host.buckets, this, this.#stop.signal);
   }
 
   get name(): string {
@@ -133,6 +136,7 @@ export class Backup {
     // The run reports a volume that does not open.
     const last = await this.#volume().then(({ log }) => log.last, () => 0);
     const incidents = await this.#run({ audit: AUDIT_OBJECTS, checkpoints: "to free", ...request });
+    await this.locks.keepNow();
     if (this.access.isGuestOfNode) await this.#awaitUpload();
     if (!this.#hasChanges()) return { incidents, gaps: [] };
     if (!this.access.mayWrite()) {
@@ -235,7 +239,7 @@ export class Backup {
       await within(LAST_MS, this.#run().catch(() => {}));
     }
     this.#stop.abort(new NineError("EINTR", "The node has stopped using the vault"));
-    await Promise.all([this.#turn.idle, this.reader.ended]);
+    await Promise.all([this.#turn.idle, this.reader.ended, this.locks.running]);
     this.#store?.forget();
   }
 
@@ -259,7 +263,7 @@ export class Backup {
 
   row(): VaultRow {
     const store = this.#store?.store;
-    return backupRow(this.host, this.file, {
+    const row = backupRow(this.host, this.file, {
       store,
       hasChanges: this.#hasChanges(),
       hasOfferedAll: this.#hasOfferedAll,
@@ -268,6 +272,7 @@ export class Backup {
       bytes: this.#bytes,
       trouble: this.#trouble,
     });
+    return this.locks.addTo(row);
   }
 
   /** Gives a member that is online some time to store a guest's changes. */
@@ -306,6 +311,7 @@ export class Backup {
         const before = incompleteness(this.file, this.#hasOfferedAll);
         await this.#update(request, incidents);
         this.#trouble = undefined;
+        if (request === undefined) void this.locks.keep();
         const incomplete = incompleteness(this.file, this.#hasOfferedAll);
         if (incomplete && !before) this.#report(Errno.EIO, incomplete.reason);
         return incidents;

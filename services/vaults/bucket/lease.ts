@@ -3,6 +3,7 @@ import { NineError } from "../../../os/mod.ts";
 import type { S3 } from "./s3.ts";
 import { packState, type State } from "../store/mod.ts";
 import { type Found, readState } from "./state.ts";
+import { limitStateVersions } from "./versions.ts";
 
 const LEASE_MS = 60_000;
 const RELEASE_MS = 5000;
@@ -64,6 +65,8 @@ export class Lease {
     const { s3, folder } = this;
     const { isSingleWriter } = s3.settings;
     return this.#turn.run(async () => {
+      // A release has little time.
+      if (changes.untilMs !== 0) await limitStateVersions(s3, folder, signal);
       const nonce = crypto.randomUUID();
       // Without conditions, this still catches all but a close race.
       if (

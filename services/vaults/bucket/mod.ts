@@ -5,6 +5,7 @@
  */
 export { BucketStore } from "./bucket_store.ts";
 export { deleteProbes, hasConditionalWrites, isSameBucket } from "./probe.ts";
+export { lockRuleOf, renewLocks } from "./object_lock.ts";
 export { S3 } from "./s3.ts";
 export { deleteVersions, earlierHeads } from "./versions.ts";
 export { type BandwidthSettings, UploadLimit } from "./upload_limit.ts";

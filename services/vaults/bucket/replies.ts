@@ -66,8 +66,10 @@ export function refusesCondition(reply: Reply): boolean {
 
 /** The provider's own error, without the keys, which some providers repeat. */
 export function quoted({ status, field }: Reply, { keys }: BucketSettings): string {
-  return [status, field("Code"), field("Message")].filter(Boolean).join(" ").replaceAll(keys.secret, "…")
-    .replaceAll(keys.id, "…");
+  const text = [status, field("Code"), field("Message")].filter(Boolean).join(" ");
+  // The message may have been cut in the middle of a long token.
+  const [beforeToken] = keys.token ? text.split(keys.token.slice(0, 16)) : [text];
+  return beforeToken.replaceAll(keys.secret, "…").replaceAll(keys.id, "…");
 }
 
 export function failureOf(reply: Reply, settings: BucketSettings): NineError {
@@ -87,6 +89,14 @@ export function failureOf(reply: Reply, settings: BucketSettings): NineError {
     return new NineError(
       "EIO",
       `The provider has archived objects of the vault (${said}): restore them there, and end that lifecycle rule`,
+    );
+  }
+  // Amazon answers ExpiredToken and InvalidToken with 400.
+  if (settings.keys.token && (status === 401 || status === 403 || field("Code")?.includes("Token"))) {
+    return new NineError(
+      "EACCES",
+      `${endpoint} refuses the temporary keys (${said}): they have expired, or may not list, read, write and delete. ` +
+        "lux9 vault add and restore take others from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_SESSION_TOKEN",
     );
   }
   if (status === 401 || status === 403) {

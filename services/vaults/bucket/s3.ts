@@ -129,6 +129,15 @@ export class S3 {
     this.#checked(reply);
   }
 
+  /** Reads a setting of the bucket or of one object, or sets it to `xml`. The caller judges the reply. */
+  setting(name: string, { key, xml }: { key?: string; xml?: string }, signal: AbortSignal): Promise<Reply> {
+    const query = { [name]: "" };
+    if (xml === undefined) return this.#send({ method: "GET", key, query }, signal);
+    const body = new TextEncoder().encode(xml);
+    const headers = { "content-md5": createHash("md5").update(body).digest("base64") };
+    return this.#send({ method: "PUT", key, query, body, headers }, signal);
+  }
+
   /** All versions of the keys that begin with `start`, without it. */
   async versions(start: string, signal: AbortSignal): Promise<Version[]> {
     const prefix = this.#prefix + start;
@@ -276,7 +285,7 @@ export class S3 {
   async #sign(
     { method, key, query, headers, body = new Uint8Array() }: Request,
   ): ReturnType<AwsV4Signer["sign"]> {
-    const { id: accessKeyId, secret: secretAccessKey } = this.settings.keys;
+    const { id: accessKeyId, secret: secretAccessKey, token: sessionToken } = this.settings.keys;
     // The path is sent as it is signed. Garage refuses a bare = that was signed as %3D.
     const path = key === undefined ? "" : (this.#prefix + key).split("/").map(encodeURIComponent).join("/");
     const url = new URL(`${this.#base}/${path}`);
@@ -291,6 +300,7 @@ export class S3 {
       headers: { ...headers, "x-amz-content-sha256": hash },
       accessKeyId,
       secretAccessKey,
+      sessionToken,
       service: "s3",
       region: this.#region,
       cache: this.#signingKeys,

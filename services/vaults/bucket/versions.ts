@@ -5,6 +5,40 @@ import type { S3, Version } from "./s3.ts";
 const DELETES_MAX = 8;
 /** The owner has this long to undo, at the provider, what somebody else has deleted or overwritten. */
 const UNDO_MS = 7 * 86_400_000;
+const DAY_MS = 86_400_000;
+/** The versions of a state are thinned after this many writes, or after the second number if the bucket has refused that. */
+const THINNING_WRITES = { usual: 8, refused: 300 };
+const RECENT_STATES = 4;
+
+/** For each client and folder, the writes of the state that are left until its versions are thinned. */
+const writesLeft = new WeakMap<S3, Map<string, number>>();
+
+/**
+ * Call before a write of a folder's state. Some providers allow only 1,000 versions of one object, and each update adds three.
+ * It needs no lease, so it also frees a bucket that is at its limit.
+ */
+export async function limitStateVersions(s3: S3, folder: string, signal: AbortSignal): Promise<void> {
+  const counts = writesLeft.getOrInsertComputed(s3, () => new Map());
+  const left = counts.get(folder) ?? 0;
+  counts.set(folder, left - 1);
+  if (left > 0) return;
+  // Only `state` and `spare` begin with an s. `vault add` has warned of a bucket that refuses this.
+  const refusal = await deleteVersions(s3, `${folder}/s`, (all) => surplusStates(all, s3.nowMs), signal);
+  counts.set(folder, refusal === undefined ? THINNING_WRITES.usual : THINNING_WRITES.refused);
+}
+
+/** All hidden versions but the newest few, the last of each day of the past week, and the last from before it. */
+export function surplusStates(all: Version[], nowMs: number): Version[] {
+  const dayOf = ({ timeMs }: Version) => nowMs - timeMs > UNDO_MS ? 0 : Math.floor(timeMs / DAY_MS);
+  return [...Map.groupBy(all.filter(({ isMarker }) => !isMarker), ({ key }) => key).values()].flatMap(
+    (versions) => {
+      versions.sort((a, b) => b.timeMs - a.timeMs);
+      return versions.filter((version, i) =>
+        i >= RECENT_STATES && !version.isLatest && dayOf(version) === dayOf(versions[i - 1])
+      );
+    },
+  );
+}
 
 /**
  * Deletes the chosen versions of the keys that begin with `start`. Returns the provider's error if some stay, as under

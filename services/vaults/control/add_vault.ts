@@ -19,6 +19,9 @@ import { homePaper, isRetiredPaper, setHomePaper } from "../home_paper.ts";
 import type { VaultParts } from "./vault_parts.ts";
 import { accessTo } from "../../../mesh/membership/mod.ts";
 
+const TEMPORARY_KEYS =
+  "The keys are temporary (AWS_SESSION_TOKEN), so backups stop when they expire. Run lux9 vault add again with keys that last";
+
 /** The answer to `plan`, which precedes `add`. */
 export interface VaultPlan {
   /** Neither the vault nor this home has a paper key yet. */
@@ -85,7 +88,7 @@ function checkMayCreate({ host }: VaultParts, volume: string): void {
 /** `recipient` belongs to a paper key that the user has seen. Without `paperKey` it is new. */
 export async function addVault(
   vaults: VaultParts,
-  { volume, vault, recipient, paperKey, isWithoutMesh }: Command<"add">,
+  { volume, vault, recipient, paperKey, isWithoutMesh, renewsLocks }: Command<"add">,
   folder?: string,
 ): Promise<VaultRow & { incidents: string[] }> {
   const { backup, isNew } = await vaults.backups.turn.run(async () => {
@@ -108,7 +111,7 @@ export async function addVault(
   const change = { kind: "new-key", volume, vault: backup.name } as const;
   if ((isNewKey || isOtherKey) && !isNew) await vaults.guard.check(change);
   try {
-    if (isOtherKey) await backup.access.checkMayAdminister(vaults.stopped);
+    if (isOtherKey || renewsLocks) await backup.access.checkMayAdminister(vaults.stopped);
     if (isNewKey) await setHomePaper(vaults.host.folder, recipient);
     const paper = recipient ?? await homePaper(vaults.host.folder);
     const before = await vaults.host.flush(volume, vaults.stopped);
@@ -132,6 +135,10 @@ export async function addVault(
     if (isNew && wasThere) incidents.push(...await replaceOldAddresses(vaults, backup));
     const { place, folder } = backup.file;
     if ("bucket" in place) {
+      await backup.locks.configure(renewsLocks);
+      const { objectLock } = backup.row();
+      if (objectLock?.isRenewed === false) incidents.push(objectLock.text);
+      if ((await vaults.host.buckets.client(place)).settings.keys.token) incidents.push(TEMPORARY_KEYS);
       const isRekeyed = wasThere &&
         (isNewKey || former !== undefined && former.paper !== backup.file.memory.head?.paper);
       incidents.push(

@@ -1,0 +1,99 @@
+import { counted } from "../../../lib/text/counted.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import { NineError, reasonOf } from "../../../os/mod.ts";
+import type { BackupFile } from "../backup_file.ts";
+import type { Buckets } from "../buckets.ts";
+import type { VaultRow } from "../vault_row.ts";
+
+const load = (): Promise<typeof import("../bucket/mod.ts")> =>
+  import(import.meta.resolve("../bucket/mod.ts"));
+
+const DAY_MS = 86_400_000;
+const RETRY_MS = 3_600_000;
+/** Locks are renewed after this part of their period. The rest is the time for which the node may be off. */
+const RENEWAL_PART = 1 / 3;
+
+interface LockedBackup {
+  readonly file: BackupFile;
+  save(changes: Partial<BackupFile>): Promise<void>;
+}
+
+/** Watches the Object Lock of one backup in a bucket, and renews it if the user has asked for that. It runs beside the updates. */
+export class ObjectLocks {
+  /** Never rejects. */
+  running: Promise<void> | undefined;
+  #days: number | undefined;
+  #trouble: string | undefined;
+  /** By the provider's clock. */
+  #dueMs = 0;
+
+  constructor(
+    readonly buckets: Pick<Buckets, "client">,
+    readonly backup: LockedBackup,
+    readonly signal: AbortSignal,
+  ) {}
+
+  /** Call after an update. It sends requests only when they are due. */
+  keep(): Promise<void> {
+    return this.running ??= this.#keep().catch((thrown) => {
+      this.#trouble = reasonOf(thrown);
+    }).finally(() => this.running = undefined);
+  }
+
+  /** For a command, which does not wait out the pause after a failure. */
+  async keepNow(): Promise<void> {
+    if (this.running) return await this.running;
+    if (this.#trouble && this.backup.file.renewsLocks) this.#dueMs = 0;
+    await this.keep();
+  }
+
+  /** Turns the renewal on or off, or with undefined only looks at the bucket again. */
+  async configure(renewsLocks: boolean | undefined): Promise<void> {
+    if (renewsLocks !== undefined) await this.backup.save({ renewsLocks });
+    await this.running;
+    this.#dueMs = 0;
+    await this.keep();
+  }
+
+  addTo(row: VaultRow): VaultRow {
+    const days = this.#days;
+    const isRenewed = this.backup.file.renewsLocks === true;
+    const add = `lux9 vault add ${shellWord(row.volume)} ${shellWord(row.vault)}`;
+    if (isRenewed && this.#trouble) {
+      const text =
+        `Its Object Lock was not renewed (${this.#trouble}). The bucket needs a default retention, and the keys must ` +
+        `be allowed to read that and to read and set each object's. To stop trying: ${add} --no-renew-locks`;
+      const command = `lux9 vault sync ${shellWord(row.volume)}`;
+      return { ...row, risks: [...row.risks ?? [], { kind: "object-lock", text, command }] };
+    }
+    if (days === undefined) return row;
+    const text = isRenewed
+      ? `This node renews its Object Lock of ${counted(days, "day")}`
+      : `Its Object Lock runs out ${
+        counted(days, "day")
+      } after each upload, even for data that the backup still needs. ` +
+        `To renew it: ${add} --renew-locks`;
+    return { ...row, objectLock: { days, isRenewed, text } };
+  }
+
+  async #keep(): Promise<void> {
+    const { place, folder, renewsLocks, lockedUntilMs = 0 } = this.backup.file;
+    if (!("bucket" in place)) return;
+    const s3 = await this.buckets.client(place);
+    const { nowMs } = s3;
+    if (nowMs < this.#dueMs) return;
+    this.#dueMs = nowMs + (renewsLocks ? RETRY_MS : DAY_MS);
+    const { lockRuleOf, renewLocks } = await load();
+    const rule = await lockRuleOf(s3, this.signal);
+    this.#days = rule?.days;
+    if (!renewsLocks) return;
+    if (!rule) throw new NineError("ENOENT", "the bucket locks no new objects");
+    const periodMs = rule.days * DAY_MS;
+    // After the bucket's period was shortened, newer objects have locks that end before `lockedUntilMs`.
+    if (Math.abs(nowMs + periodMs - lockedUntilMs) > periodMs * RENEWAL_PART) {
+      await renewLocks(s3, folder, rule, this.signal);
+      await this.backup.save({ lockedUntilMs: nowMs + periodMs });
+    }
+    this.#trouble = undefined;
+  }
+}
