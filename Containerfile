@@ -14,6 +14,6 @@ ENV HOME=/home/lux9
 WORKDIR /home/lux9
 VOLUME /home/lux9
 # For the mesh.
-EXPOSE 5641
+EXPOSE 5641/tcp 5641/udp
 ENTRYPOINT ["lux9"]
 CMD ["up"]

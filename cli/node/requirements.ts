@@ -61,7 +61,7 @@ export const REQUIREMENTS: readonly Requirement[] = [
   {
     name: "confinement",
     feature: "isolation of servers, devices, /net, js and installed translators",
-    needs: "Landlock (Linux 5.13, with landlock in lsm=), and vm.memfd_noexec below 2",
+    needs: "Landlock (Linux 5.13, built with it, and with landlock in lsm=), and vm.memfd_noexec below 2",
     otherwise:
       "Only wasmtime isolates translators. Without Landlock, a server starts only if withoutLandlock in " +
       "lux9.yaml names it. With vm.memfd_noexec=2, none starts",

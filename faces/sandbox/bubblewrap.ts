@@ -26,7 +26,10 @@ export function withAdvice(thrown: unknown, read: (path: string) => string = rea
   if (![Errno.EPERM, Errno.EACCES, Errno.ENOSPC, Errno.EINVAL].some((one) => one === errno)) return thrown;
   const setting = SETTINGS.find(([name, forbids]) => read(`/proc/sys/${name.replace(".", "/")}`) === forbids);
   const advice = setting
-    ? `This machine forbids user namespaces. Allow them with: sudo sysctl ${setting[0]}=${setting[2]}`
+    ? `This machine forbids user namespaces. Allow them, also after a reboot, with: sudo sysctl ${
+      setting[0]
+    }=${setting[2]} | ` +
+      "sudo tee -a /etc/sysctl.d/99-user-namespaces.conf"
     : "A sandbox needs user namespaces and mounts in them. Docker allows both with --device /dev/fuse --security-opt " +
       "seccomp=unconfined --security-opt apparmor=unconfined --security-opt systempaths=unconfined; a systemd unit must " +
       "not have RestrictNamespaces=";

@@ -143,7 +143,7 @@ Deno.test("a ban on user namespaces is explained by the setting that causes it",
   const advice = (values: Record<string, string>) => `${withAdvice(refusal, (path) => values[path] ?? "")}`;
   assert.match(
     advice({ "/proc/sys/kernel/apparmor_restrict_unprivileged_userns": "1" }),
-    /sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0/,
+    /sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0 \| sudo tee -a \/etc\/sysctl.d\//,
   );
   assert.match(advice({ "/proc/sys/user/max_user_namespaces": "0" }), /user.max_user_namespaces=15000/);
   assert.match(advice({}), /Docker/);

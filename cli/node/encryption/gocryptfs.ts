@@ -1,4 +1,5 @@
 /** Encryption by the FUSE file system gocryptfs, called as its Documentation/CLI_ABI.md says. */
+import { withAppArmorAdvice } from "../../../lib/apparmor_advice.ts";
 import { closeInheritedOnExec } from "../../../os/libc/mod.ts";
 import { Exit } from "../../exit.ts";
 import { fuseMissing } from "../../mount/fuse_missing.ts";
@@ -39,5 +40,5 @@ async function call(master: Uint8Array, ...args: string[]): Promise<boolean> {
   closeInheritedOnExec();
   const { code, text } = await runDaemon(findTool("gocryptfs")!, ["-q", ...args], recoveryKeyText(master));
   if (code === 0 || code === PASSWORD_INCORRECT) return code === 0;
-  throw new Exit("failed", `gocryptfs failed with exit code ${code}: ${text}`);
+  throw new Exit("failed", `gocryptfs failed with exit code ${code}: ${withAppArmorAdvice(text)}`);
 }

@@ -1,5 +1,6 @@
 /** Mounts a FUSE file system: by mount(2) as root, else by fusermount3, as libfuse's lib/mount.c does. */
 import { bytesOfPath, NineError } from "../../../9p/mod.ts";
+import { withAppArmorAdvice } from "../../../lib/apparmor_advice.ts";
 import {
   AF_UNIX,
   c,
@@ -64,7 +65,7 @@ async function byFusermount(point: MountPoint, options: string): Promise<number>
       env: { _FUSE_COMMFD: `${theirs}` },
       stdin: "null",
     }).output();
-    if (!success) throw new NineError("EPERM", new TextDecoder().decode(stderr).trim());
+    if (!success) throw new NineError("EPERM", withAppArmorAdvice(new TextDecoder().decode(stderr).trim()));
     return receiveDescriptor(ours);
   } finally {
     c.close(ours);

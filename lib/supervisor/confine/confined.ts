@@ -7,7 +7,7 @@ import { addCapabilities, capabilitiesFor } from "./capabilities.ts";
 import { checked } from "./descriptors.ts";
 import { type Confinement, type Fences, fencesOf } from "./fences.ts";
 import { checkGrants, checkRules } from "./grants.ts";
-import { addLandlock, landlockAbi, type PathRule } from "./landlock.ts";
+import { addLandlock, isLandlockTurnedOff, landlockAbi, type PathRule } from "./landlock.ts";
 import { aboveChannel, addSending, Launch } from "./launch.ts";
 import { CHANNEL, Steps, words } from "./launcher.ts";
 import { Limiter, statusOf } from "./limiter.ts";
@@ -134,10 +134,13 @@ function checkKernel({ name, grants = {}, withoutLandlock }: ConfinedOptions, la
     );
   }
   if (landlockAbi === 0 && !withoutLandlock) {
+    const remedy = isLandlockTurnedOff()
+      ? "It is only turned off: boot with lsm= set to the list in /sys/kernel/security/lsm and landlock"
+      : "No boot option turns it on: that needs Linux 5.13 or later, built with CONFIG_SECURITY_LANDLOCK";
     throw new NineError(
       "EOPNOTSUPP",
-      `This kernel has no Landlock, so the server ${name} could use all your files. Boot Linux 5.13 or later with ` +
-        `landlock in lsm=. Or, if you trust this server, add \`withoutLandlock: [${name}]\` to lux9.yaml and run lux9 apply`,
+      `This kernel has no Landlock, so the server ${name} could use all your files. ${remedy}. ` +
+        `Or, if you trust this server, add \`withoutLandlock: [${name}]\` to lux9.yaml and run lux9 apply`,
     );
   }
 }

@@ -1,5 +1,6 @@
 /** Landlock, by <linux/landlock.h>. */
-import { AT, c, OPEN } from "../../../os/libc/mod.ts";
+import { AT, c, errno, OPEN } from "../../../os/libc/mod.ts";
+import { Errno } from "../../../os/mod.ts";
 import { type Steps, words } from "./launcher.ts";
 import { numberOf } from "./syscalls.ts";
 
@@ -52,6 +53,11 @@ export interface PathRule {
 export function landlockAbi(): number {
   const CREATE_RULESET_VERSION = 1;
   return Math.max(0, c.syscall(numberOf("landlock_create_ruleset")!, 0, 0, CREATE_RULESET_VERSION));
+}
+
+/** landlock_create_ruleset(2): EOPNOTSUPP means that Landlock "is supported by the kernel but disabled at boot time". */
+export function isLandlockTurnedOff(): boolean {
+  return landlockAbi() === 0 && errno() === Errno.EOPNOTSUPP;
 }
 
 /** Steps that refuse all that this ABI can refuse, except for `rules`. `free` are the launcher's two lowest free descriptors. */
