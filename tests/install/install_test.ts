@@ -43,7 +43,8 @@ Deno.test("lux9 as npm installs it", async (t) => {
     // The README's own line, which has to stay within the user's folder.
     const [line] = /^npm install .*/m.exec(await Deno.readTextFile(join(ROOT, "README.md")))!;
     assert.match(line, / --prefix ~\/\.local /);
-    await run(["sh", "-c", line], { cwd: checkout, env: installed });
+    // This is the default of npm 12, which npm 11 also understands.
+    await run(["sh", "-c", line], { cwd: checkout, env: { ...installed, npm_config_allow_git: "none" } });
     await Deno.remove(checkout, { recursive: true });
 
     const home = await newFolder(path("home"), user);
