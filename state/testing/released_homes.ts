@@ -58,14 +58,16 @@ export function withKilledMeshHome(act: (home: string) => Promise<void>): Promis
  *
  * That of 7e362c35 also has the volume `photos` with a cache limit. Its `cover` is pinned, and its `film` is only in the vault
  * s3://tests/used, whose objects are in `bucket`. The node will look for that vault at `endpoint`. The filler `rights.reserve` is left out.
+ *
+ * That of 48337fb4 has the same, with vaults of format 3, and the guest `visitor`, who may read only the volume `trip`.
  */
 export function withUsedHome(
-  release: "16372cea" | "7e362c35",
+  release: "16372cea" | "7e362c35" | "48337fb4",
   endpoint: string,
   act: (folder: string) => Promise<void>,
 ): Promise<void> {
   return withUnpacked(`used_home_of_${release}`, (folder) => {
-    if (release === "7e362c35") {
+    if (release !== "16372cea") {
       const path = `${folder}/home/vaults/buckets`;
       const [bucket] = JSON.parse(Deno.readTextFileSync(path));
       Deno.writeTextFileSync(path, JSON.stringify([{ ...bucket, endpoint }]));

@@ -8,7 +8,14 @@ import { FORMAT } from "../../state/store/mod.ts";
 import { amount } from "../support/amount.ts";
 import { mustRun } from "../interop/command.ts";
 import { inFolder } from "../support/lux9_command.ts";
-import { BUCKET_RELEASE, launchCommandOf, releaseMissing, unpackRelease, VAULT_RELEASE } from "./program.ts";
+import {
+  BUCKET_RELEASE,
+  GUEST_RELEASE,
+  launchCommandOf,
+  releaseMissing,
+  unpackRelease,
+  VAULT_RELEASE,
+} from "./program.ts";
 import { RULE_SET } from "../../mesh/membership/rules/membership.ts";
 import { FORMAT as VAULT_FORMAT } from "../../services/vaults/head/mod.ts";
 import { knownRuleSet, knownVaultFormat } from "../../node/releases/manifest/mod.ts";
@@ -36,8 +43,8 @@ Deno.test("the rule set of membership and the format of vaults can be read as te
   assert.equal(await knownRuleSet(PROGRAM_ROOT), RULE_SET);
 });
 
-// The later release asks for the same paths, so it is checked only with `--all`.
-for (const release of [VAULT_RELEASE, BUCKET_RELEASE].slice(0, amount(1, 2))) {
+// The later releases ask for the same paths, so they are checked only with `--all`.
+for (const release of [VAULT_RELEASE, BUCKET_RELEASE, GUEST_RELEASE].slice(0, amount(1, 3))) {
   Deno.test(`${release} can use this tree`, (t) => checkContract(t, release));
 }
 

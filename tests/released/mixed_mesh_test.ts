@@ -6,7 +6,14 @@ import { Files } from "../mesh/files.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
 import { until } from "../support/slowness.ts";
-import { BUCKET_RELEASE, MESH_RELEASE, releaseMissing, unpackRelease, VAULT_RELEASE } from "./program.ts";
+import {
+  BUCKET_RELEASE,
+  GUEST_RELEASE,
+  MESH_RELEASE,
+  releaseMissing,
+  unpackRelease,
+  VAULT_RELEASE,
+} from "./program.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 
 const WAIT_MS = 30_000;
@@ -20,6 +27,7 @@ interface Mix {
 
 /** The first always runs, and the others only with `--all`. */
 const MIXES: readonly Mix[] = [
+  { oldRelease: BUCKET_RELEASE, lastRelease: GUEST_RELEASE, format: 8 },
   { oldRelease: VAULT_RELEASE, lastRelease: BUCKET_RELEASE, format: 8 },
   { oldRelease: MESH_RELEASE, lastRelease: VAULT_RELEASE, format: 7 },
 ];

@@ -3,11 +3,11 @@ import { withUsedHome } from "../../state/testing/released_homes.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
-import { BUCKET_RELEASE, VAULT_RELEASE } from "./program.ts";
+import { BUCKET_RELEASE, GUEST_RELEASE, VAULT_RELEASE } from "./program.ts";
 
 const NUMBERS = Array.from({ length: 30_000 }, (_, i) => `${i + 1}\n`).join("");
 
-for (const release of [VAULT_RELEASE, BUCKET_RELEASE] as const) {
+for (const release of [VAULT_RELEASE, BUCKET_RELEASE, GUEST_RELEASE] as const) {
   Deno.test(`the data of ${release} opens whole`, (t) =>
     withUsedHome(release, `http://127.0.0.1:${freePort()}`, (folder) => checkUsedHome(t, release, folder)));
 }
@@ -57,5 +57,19 @@ async function checkUsedHome(t: Deno.TestContext, release: string, folder: strin
       pins: ["/cover"],
     });
     assert.equal(await lux9("cat", "/vol/photos/cover"), "".padEnd(1000, "cover\n"));
+  });
+
+  if (release === BUCKET_RELEASE) return;
+  await t.step("a restore point of its vault has the files of that time", async () => {
+    const how = ["--key", `${folder}/paper-key`, "--at", "then", "--to", `${folder}/then`];
+    await lux9("vault", "restore", "data", `${folder}/usb`, ...how);
+    const texts = ["garden.md", "gone.md"].map((name) =>
+      Deno.readTextFileSync(`${folder}/then/plans/${name}`)
+    );
+    assert.deepEqual(texts, ["one\n", "gone\n"]);
+  });
+
+  await t.step("its guest is still limited to one volume", async () => {
+    assert.match(await lux9("mesh", "status"), /^visitor +guest of trip /m);
   });
 }

@@ -7,6 +7,7 @@ import { LAUNCHER } from "../../os/mod.ts";
 import { mustRun, run, which } from "../interop/command.ts";
 import {
   BUCKET_RELEASE,
+  GUEST_RELEASE,
   launchCommandOf,
   releaseMissing,
   unpackRelease,
@@ -26,7 +27,9 @@ async function whyNot(release: string): Promise<string | undefined> {
   return await releaseMissing(release);
 }
 
-for (const [release, version] of [[VAULT_RELEASE, "0.1.0"], [BUCKET_RELEASE, "0.2.0"]]) {
+for (
+  const [release, version] of [[VAULT_RELEASE, "0.1.0"], [BUCKET_RELEASE, "0.2.0"], [GUEST_RELEASE, "0.3.0"]]
+) {
   Deno.test(`${release} updates itself to today's bundle`, (t) => checkUpdate(t, release, version));
 }
 

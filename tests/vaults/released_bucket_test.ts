@@ -6,14 +6,18 @@ import { lux9 as tryLux9, ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 import { skipUnless } from "../support/skip.ts";
 import { KEYS, S3_SERVER, S3Server } from "./s3_server.ts";
-import { BUCKET_RELEASE } from "../released/program.ts";
+import { BUCKET_RELEASE, GUEST_RELEASE } from "../released/program.ts";
 
-const NAME = `a volume of ${BUCKET_RELEASE} with a cache limit goes on with its bucket`;
 const BUCKET = "s3://tests/used";
 
-Deno.test(NAME, { ignore: !skipUnless(NAME, S3_SERVER) }, async () => {
+for (const release of [BUCKET_RELEASE, GUEST_RELEASE] as const) {
+  const name = `a volume of ${release} with a cache limit goes on with its bucket`;
+  Deno.test(name, { ignore: !skipUnless(name, S3_SERVER) }, () => checkBucket(release));
+}
+
+async function checkBucket(release: typeof BUCKET_RELEASE | typeof GUEST_RELEASE): Promise<void> {
   await using server = await S3Server.start();
-  await withUsedHome(BUCKET_RELEASE, server.endpoint, async (folder) => {
+  await withUsedHome(release, server.endpoint, async (folder) => {
     await upload(`${folder}/bucket`, server.endpoint);
     await using node = await TestNode.start({
       home: `${folder}/home`,
@@ -45,7 +49,7 @@ Deno.test(NAME, { ignore: !skipUnless(NAME, S3_SERVER) }, async () => {
     assert.doesNotMatch((await s3.list("", new AbortController().signal)).join(" "), /\.head/);
     assert.match(await lux9("vault", "check", "data", BUCKET, ...key), /can be restored/);
   });
-});
+}
 
 async function upload(folder: string, endpoint: string): Promise<S3> {
   const s3 = new S3({ bucket: BUCKET, endpoint, keys: KEYS, writer: "test" });
