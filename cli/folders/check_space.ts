@@ -27,7 +27,7 @@ export async function checkSpace(
   options: SpaceOptions = {},
 ): Promise<boolean | undefined> {
   const { path, thinCommand, ways = [], isQuiet } = options;
-  const shortage = await shortageFor(tree, plan, tellReading);
+  const shortage = await shortageFor(tree, plan, { onProgress: tellReading });
   if (shortage === undefined) return plan.thin;
   if (plan.thin || path === undefined || !await fitsThin(tree, plan, path)) {
     reportShortage(shortage, ways);
@@ -47,7 +47,7 @@ export async function checkSpace(
 
 async function fitsThin(tree: Tree, plan: PlannedCopy, path: string): Promise<boolean> {
   const direction = plan.direction === "once" ? "both" : plan.direction;
-  if (await shortageFor(tree, { ...plan, direction, thin: true }, tellReading)) return false;
+  if (await shortageFor(tree, { ...plan, direction, thin: true }, { readsFiles: false })) return false;
   // Whatever the node's reason against a thin folder is, none is offered then.
   return await checkThin(tree, plan.folder!, path).then(() => true, () => false);
 }

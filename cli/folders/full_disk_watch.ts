@@ -40,7 +40,7 @@ export async function fullDiskAdvice(tree: Tree, row: FolderRow): Promise<string
   const home = failures > 0 ? await localHomeOf(tree) : undefined;
   const plan = home && await planAt(tree, path);
   if (!plan) return undefined;
-  const { disk } = await shortageFor(tree, { ...plan, folder, direction, thin }) ?? {};
+  const { disk } = await shortageFor(tree, { ...plan, folder, direction, thin }, { readsFiles: false }) ?? {};
   if (disk === undefined) return undefined;
   const advice = disk.device === diskAt(`${home}/volumes/${plan.volume}`).device
     ? folderAdvice(row)

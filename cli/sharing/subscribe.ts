@@ -187,6 +187,7 @@ async function subscribeOn(tree: Tree, typed: string, options: Options): Promise
       isOnDemand: (contents ?? copy?.contents) === "on-demand",
       isComplete: copy?.contents === "whole" && here?.state === "whole",
       synced: synced === undefined ? undefined : { folder: synced, path, direction, thin },
+      isWholeFirst: !namesFirst,
       adopted: shown === undefined && direction === "both" ? folder : undefined,
     }, options);
   }

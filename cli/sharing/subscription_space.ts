@@ -14,6 +14,8 @@ import { reportShortage } from "../space/report_shortage.ts";
 interface Subscription extends Required<Pick<PlannedCopy, "volume" | "shared" | "inside" | "isOnDemand">> {
   /** The copy is here with all contents. */
   readonly isComplete: boolean;
+  /** All contents come before the folder is added, as for a merge. A thin folder does not help with that. */
+  readonly isWholeFirst: boolean;
   /** The folder of `--sync`, and the one of `--in-place` if its files are yet to be copied. */
   readonly synced: WantedFolder | undefined;
   readonly adopted: string | undefined;
@@ -33,6 +35,7 @@ export async function checkSubscription(
     ? []
     : [`To fetch files only when they are read: ${command(shared, "--contents", "on-demand")}`];
   if (synced) {
+    if (subscription.isWholeFirst) await checkSpace(tree, plan, { ways });
     const subfolder = `${shared}${inside.replace(/\/$/, "")}/SUBFOLDER`;
     ways.push(`To sync only a part: ${command(subfolder, "--sync", synced.folder)}`);
     return await checkFolder(tree, synced, plan, { ways });

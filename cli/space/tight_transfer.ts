@@ -32,7 +32,7 @@ export async function checkTightTransfer(tree: Tree, transfer: TightTransfer): P
       direction: "once",
     } as const;
     const way = "To see the space that the volumes and their history take: lux9 du";
-    return reportShortage(await shortageFor(tree, plan, tellReading), [way]);
+    return reportShortage(await shortageFor(tree, plan, { onProgress: tellReading }), [way]);
   }
   // Within a volume, a copy shares all its contents.
   if (place && files && placeOf(source)?.volume === place.volume) return;

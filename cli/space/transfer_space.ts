@@ -1,8 +1,10 @@
 /** The check for space of `put`, `get`, `cp`, and the commands that copy as they do. */
 import { S } from "../../9p/client_only.ts";
 import type { Place, Tree } from "../../9p/mod.ts";
-import { joinPath } from "../../os/mod.ts";
+import { isWithin, joinPath } from "../../os/mod.ts";
 import { allocatedAt } from "../../services/space/local_files.ts";
+import { statfsSync } from "node:fs";
+import { readMounts } from "../../servers/host/mounts/mount_table.ts";
 
 const loadTight = (): Promise<typeof import("./tight_transfer.ts")> =>
   import(import.meta.resolve("./tight_transfer.ts"));
@@ -29,11 +31,18 @@ export async function checkTransfer(tree: Tree, source: Place, target: Place): P
   const isThere = await side.stat(target.path, true).catch(() => undefined);
   const parent = isThere ? target.path : joinPath(target.path, "..");
   const freeBytes = await (side.freeBytes ?? side.diskFreeBytes)?.(parent);
-  if (freeBytes === undefined) return;
+  if (freeBytes === undefined || "bulk" in source.side && usedBytesAround(source.path) < freeBytes) return;
   const files = "bulk" in source.side ? undefined : await listFiles(source, freeBytes);
   const bytes = files?.reduce((sum, { size }) => sum + size, 0) ?? allocatedAt(source.path);
   if (bytes <= freeBytes) return;
   await (await loadTight()).checkTightTransfer(tree, { source, target, files, bytes, freeBytes });
+}
+
+/** The used space of a path's whole disk, which often saves walking the path. */
+function usedBytesAround(path: string): number {
+  const { blocks, bfree, bsize } = statfsSync(path);
+  const hasOtherDisks = readMounts().some((mount) => mount.path !== path && isWithin(mount.path, path));
+  return blocks === 0 || hasOtherDisks ? Infinity : (blocks - bfree) * bsize;
 }
 
 async function listFiles({ side, path: top }: Place, freeBytes: number): Promise<ListedFile[]> {

@@ -64,6 +64,8 @@ export interface VolumeHealth {
   readonly isOnOtherDisk?: boolean;
   /** Only while the disk is short of space, as counting it wakes the volume's Worker. */
   readonly historyBytes?: number;
+  /** Also only then, for a thin volume: the part of `contentBytes` that is in the home. */
+  readonly packBytes?: number;
   /** Also only then: the ordinary synced folders, and the bytes that each would free as a thin one. */
   readonly secondCopies?: readonly { readonly folder: string; readonly bytes: number }[];
   /** Vaults, and the other holders of a shared volume, or else the copies that `lux9 sync` still waits for. Those with a lasting gap do not count. */

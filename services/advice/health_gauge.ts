@@ -139,6 +139,8 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
           ...!store.isFull && store.hasStuckWrites?.() && { hasStuckWrites: true },
           ...await node.hasLocalFiles(name) && { hasLocalFiles: true },
           ...!isQuick && isShort(disk) && { secondCopies: await node.secondCopiesOf(name, at) },
+          ...!isQuick && isShort(disk) && store.index.isThin &&
+            { packBytes: Number(store.status().packBytes) },
           gaps,
           keptBy: [...facts.keptBy ?? [], ...vaults.map(({ vault }) => vault)],
           otherCopies: facts.otherCopies + good.length,

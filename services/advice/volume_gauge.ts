@@ -8,7 +8,7 @@ import type { VolumeHealth } from "./health.ts";
 
 export type GaugedStore = Pick<
   VolumeStore,
-  "cache" | "hasStuckWrites" | "index" | "isFull" | "lag" | "report" | "state" | "syncedFolders"
+  "cache" | "hasStuckWrites" | "index" | "isFull" | "lag" | "report" | "state" | "status" | "syncedFolders"
 >;
 type Membership = RunningMesh["kept"];
 

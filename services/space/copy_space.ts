@@ -34,6 +34,12 @@ export interface PlannedCopy {
   readonly vault?: string;
 }
 
+interface ShortageOptions {
+  /** False for a caller that need not know whether a shortage is certain. */
+  readonly readsFiles?: boolean;
+  onProgress?(readBytes: number): void;
+}
+
 /** The node's home, if the node runs on this machine. Otherwise its disks cannot be looked at. */
 export async function localHomeOf(tree: Tree): Promise<string | undefined> {
   const text = await unless(["ENOENT", "EACCES"], tree.readText("/status.json"));
@@ -51,7 +57,7 @@ export async function localHomeOf(tree: Tree): Promise<string | undefined> {
 export async function shortageFor(
   tree: Tree,
   plan: PlannedCopy,
-  onProgress?: (readBytes: number) => void,
+  { onProgress, readsFiles = true }: ShortageOptions = {},
 ): Promise<Shortage | undefined> {
   const home = await localHomeOf(tree);
   if (home === undefined) return undefined;
@@ -64,7 +70,7 @@ export async function shortageFor(
   if (shortageOf(needsOf(plan, quick, files)) === undefined) return undefined;
 
   const needs = needsOf(plan, await sidesOf(tree, plan, home, true), files);
-  for (const need of needs) {
+  for (const need of readsFiles ? needs : []) {
     const { disk, unread } = need;
     if (shortageOf(needs)?.isCertain !== false) break;
     const onDisk = needs.filter((other) => other.disk.device === disk.device);

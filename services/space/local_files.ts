@@ -1,4 +1,4 @@
-import { lstatSync, readdirSync, realpathSync, type Stats, statSync } from "node:fs";
+import { readdirSync } from "node:fs";
 
 /** A regular file of this machine. */
 export interface LocalFile {
@@ -15,14 +15,14 @@ export interface LocalFile {
 export interface NameFilter {
   /** The filter for a directory that has these names. */
   enter(dir: string, names: readonly string[]): NameFilter;
-  skips(below: string, stat: Stats): boolean;
+  skips(below: string, stat: Deno.FileInfo): boolean;
 }
 
 /** The files at or below a path. It leaves out names that it cannot read, which the copy itself reports. */
 export function* localFiles(top: string, filter?: NameFilter): Generator<LocalFile> {
-  const stat = orNothing(() => statSync(top));
-  if (stat?.isFile()) yield fileOf(top, "", stat);
-  if (stat?.isDirectory()) yield* filesBelow(realpathSync(top), "", filter);
+  const stat = orNothing(() => Deno.statSync(top));
+  if (stat?.isFile) yield fileOf(top, "", stat);
+  if (stat?.isDirectory) yield* filesBelow(Deno.realPathSync(top), "", filter);
 }
 
 function* filesBelow(top: string, dir: string, above: NameFilter | undefined): Generator<LocalFile> {
@@ -31,10 +31,10 @@ function* filesBelow(top: string, dir: string, above: NameFilter | undefined): G
   if (above && !filter) return;
   for (const name of names) {
     const below = dir === "" ? name : `${dir}/${name}`;
-    const stat = orNothing(() => lstatSync(`${top}/${below}`));
+    const stat = orNothing(() => Deno.lstatSync(`${top}/${below}`));
     if (stat === undefined || filter?.skips(below, stat)) continue;
-    if (stat.isDirectory()) yield* filesBelow(top, below, filter);
-    else if (stat.isFile()) yield fileOf(`${top}/${below}`, below, stat);
+    if (stat.isDirectory) yield* filesBelow(top, below, filter);
+    else if (stat.isFile) yield fileOf(`${top}/${below}`, below, stat);
   }
 }
 
@@ -43,8 +43,8 @@ export function allocatedAt(path: string): number {
   return localFiles(path).reduce((sum, file) => sum + file.allocatedBytes / file.links, 0);
 }
 
-function fileOf(path: string, below: string, { size, blocks, nlink }: Stats): LocalFile {
-  return { path, below, size, allocatedBytes: Math.min(size, blocks * 512), links: nlink || 1 };
+function fileOf(path: string, below: string, { size, blocks, nlink }: Deno.FileInfo): LocalFile {
+  return { path, below, size, allocatedBytes: Math.min(size, blocks! * 512), links: nlink || 1 };
 }
 
 function orNothing<T>(read: () => T): T | undefined {

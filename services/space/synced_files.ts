@@ -1,4 +1,3 @@
-import { type Stats, statSync } from "node:fs";
 import { Disk } from "../folders/sync/disk/disk.ts";
 import type { IgnoreRules } from "../folders/sync/ignore/ignore_rules.ts";
 import { rulesIn, syncthingRulesIn } from "../folders/sync/ignore/rule_files.ts";
@@ -9,10 +8,10 @@ import { type LocalFile, localFiles, type NameFilter } from "./local_files.ts";
 export function* syncedFiles(folder: string, home: string): Generator<LocalFile> {
   using disk = unlessSync(["ENOENT", "ENOTDIR", "EACCES"], () => new Disk(folder));
   if (disk === undefined) return;
-  const { dev } = statSync(folder);
-  const homes = [home, home.replace(/(\.encrypted)\/open\/home$/, "$1")].map((path) => statSync(path));
-  const isForeign = (stat: Stats) =>
-    stat.isDirectory() &&
+  const { dev } = Deno.statSync(folder);
+  const homes = [home, home.replace(/(\.encrypted)\/open\/home$/, "$1")].map((path) => Deno.statSync(path));
+  const isForeign = (stat: Deno.FileInfo) =>
+    stat.isDirectory &&
     (stat.dev !== dev || homes.some((one) => one.dev === stat.dev && one.ino === stat.ino));
   const filterOf = (
     rules: IgnoreRules | undefined,
@@ -23,7 +22,7 @@ export function* syncedFiles(folder: string, home: string): Generator<LocalFile>
       return filterOf(rulesIn(disk, dir, names, rules), [...held, ...syncthingRulesIn(disk, dir, names)]);
     },
     skips: (below, stat) =>
-      isForeign(stat) || rules?.ignores(below, stat.isDirectory()) || held.some((one) => one.excludes(below)),
+      isForeign(stat) || rules?.ignores(below, stat.isDirectory) || held.some((one) => one.excludes(below)),
   });
   yield* localFiles(folder, filterOf(undefined, []));
 }

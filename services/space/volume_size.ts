@@ -3,9 +3,7 @@ import { crc32 } from "node:zlib";
 import type { Tree } from "../../9p/mod.ts";
 import { ask } from "../../faces/client/control/mod.ts";
 import { unless } from "../../os/mod.ts";
-
-/** A thin folder stores files of up to this size twice. */
-const THIN_BYTES_MIN = 1024 * 1024;
+import { isInGit, STORED_BYTES_MAX } from "../../state/store/thin_rows.ts";
 
 export interface VolumeSize {
   readonly isDirectory: boolean;
@@ -66,5 +64,5 @@ export function fileKey(below: string, size: number): number {
 
 /** Databases are stored twice too. An estimate knows them only by their usual names. */
 export function mayBeThin(below: string, size: number): boolean {
-  return size > THIN_BYTES_MIN && !/(^|\/)\.git\/|\.(db|sqlite3?)$/.test(below);
+  return size > STORED_BYTES_MAX && !isInGit(below) && !/\.(db|sqlite3?)$/.test(below);
 }

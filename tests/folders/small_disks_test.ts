@@ -67,7 +67,10 @@ async function smallDisks(t: Deno.TestContext): Promise<void> {
   await lab.allMeet();
 
   await t.step("a folder that does not fit the home is refused", async () => {
-    await refused(beta, card, "share", source, "--sync", "--as", "other");
+    assert.match(
+      await refused(beta, card, "share", source, "--sync", "--as", "other"),
+      /To use one: lux9 .*share .* --thin$/m,
+    );
     await refused(beta, card, "share", source, "--as", "other");
     await refused(beta, card, "folder", "add", source, "/data/in");
     await refused(beta, card, "vault", "add", source, `${top}/vault`);
@@ -165,5 +168,12 @@ async function smallDisks(t: Deno.TestContext): Promise<void> {
     const { code, err } = await waiting;
     assert.deepEqual([code, /is full, and the node goes on.*on-demand/.test(err)], [1, true], err);
     await beta.run("subscribe", "more", "--contents", "on-demand");
+    Deno.removeSync(`${card}/other`);
+  });
+
+  await t.step("a folder that was refused fits as a thin one, and --thin keeps a direction", async () => {
+    await beta.run("folder", "add", source, "/data/in", "--send-only", "--thin");
+    assert.match(await beta.run("folder", "add", source, "--thin"), /is in sync.*\nThe folder is thin/);
+    assert.match(await beta.run("folder", "ls", source), /synced, send-only, thin/);
   });
 }

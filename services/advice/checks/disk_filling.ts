@@ -112,5 +112,7 @@ function remedyFor(health: Health): Problem["remedy"] {
 }
 
 function largestFirst({ volumes }: Health, by: "contentBytes" | "historyBytes"): Health["volumes"] {
-  return volumes.filter((one) => one[by] && !one.isOnOtherDisk).sort((a, b) => b[by]! - a[by]!);
+  // The contents that a thin volume reads from its folders take no space in the home.
+  const inHome = volumes.map((one) => ({ ...one, contentBytes: one.packBytes ?? one.contentBytes }));
+  return inHome.filter((one) => one[by] && !one.isOnOtherDisk).sort((a, b) => b[by]! - a[by]!);
 }
