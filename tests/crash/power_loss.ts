@@ -13,10 +13,12 @@ import { parseArgs } from "node:util";
 import { anySeed, Random } from "../fuzz/random.ts";
 import { cannotRecord, recordRun } from "./record_run.ts";
 import { RecordedRun } from "./recorded_run.ts";
+import { ThinRun } from "./thin_run.ts";
 import type { Step } from "./trace.ts";
 
 const MOMENTS_A_RUN = 20;
 const IMAGES_A_MOMENT = 2;
+const THIN_IMAGES_A_RUN = 50;
 /** A volume begins anew after so many runs. */
 const RUNS_A_VOLUME = 6;
 
@@ -82,6 +84,22 @@ export async function powerLoss(options: PowerLossOptions): Promise<PowerLossOut
   return outcome;
 }
 
+/** The same for a volume with a thin folder, of which no version may be lost. Returns how many images had the thin format. */
+export async function thinPowerLoss({ seed, count, log = () => {} }: PowerLossOptions): Promise<number> {
+  const random = new Random(seed);
+  let thin = 0;
+  for (let images = 0; images < count;) {
+    const run = await ThinRun.record(random.below(2 ** 31));
+    const length = Math.min(count - images, THIN_IMAGES_A_RUN);
+    for (const moment of Array.from({ length }, () => momentIn(run.steps, random)).sort((a, b) => a - b)) {
+      if (await run.check(moment, random.below(2 ** 31))) thin++;
+    }
+    await Deno.remove(run.folder, { recursive: true });
+    log(`${images += length} images with a thin folder, ${thin} of which had the thin format: none lacked a version`);
+  }
+  return thin;
+}
+
 /** Half of all moments are next to something other than a write. */
 function momentIn(steps: readonly Step[], random: Random): number {
   const any = random.below(steps.length + 1);
@@ -115,6 +133,7 @@ if (import.meta.main) {
   } else {
     console.log(`--seed ${seed} --count ${values.count}`);
     await powerLoss({ seed, count: Number(values.count), log: console.log });
+    await thinPowerLoss({ seed, count: Math.ceil(Number(values.count) / 4), log: console.log });
   }
   Deno.exit(0);
 }

@@ -111,7 +111,7 @@ export class RecordedRun {
 }
 
 /** Whether it is more than that something was lost which was not synced. */
-function isDamage(trouble: string): boolean {
+export function isDamage(trouble: string): boolean {
   return !LOST.some((lost) => lost.test(trouble));
 }
 

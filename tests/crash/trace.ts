@@ -151,17 +151,22 @@ function* steps(
       return yield { kind: "punch", path, offset, length, ms };
     }
     case "link":
+    case "linkat":
     case "rename": {
+      if (hasRelativePath(name, args)) break;
       const [path, to] = stringsOf(args).map((path) => within(path, options.root));
       if (path === undefined && to === undefined) return;
       if (path === undefined || to === undefined) break;
-      return yield { kind: name, path, to, ms };
+      return yield { kind: name === "rename" ? name : "link", path, to, ms };
     }
     case "unlink":
-    case "mkdir": {
+    case "unlinkat":
+    case "mkdir":
+    case "mkdirat": {
+      if (hasRelativePath(name, args)) break;
       const path = within(stringsOf(args)[0], options.root);
       if (path === undefined) return;
-      return yield { kind: name === "unlink" ? "remove" : "makeFolder", path, ms };
+      return yield { kind: name.startsWith("unlink") ? "remove" : "makeFolder", path, ms };
     }
     case "mmap":
       // What is written to shared memory no trace has. That of the database holds nothing that outlives a process.
@@ -182,6 +187,10 @@ function* steps(
   if (paths.some((path) => within(path, options.root) !== undefined)) {
     throw new Error(`${line.slice(0, 400)}: it changes the folder in a way that is not understood`);
   }
+}
+
+function hasRelativePath(call: string, args: string): boolean {
+  return call.endsWith("at") && stringsOf(args).some((path) => !path.startsWith("/"));
 }
 
 function syncedPath(line: string, { root }: TraceOptions): string | undefined {

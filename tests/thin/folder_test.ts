@@ -1,0 +1,178 @@
+/** Thin folders on one node. A change through the tree stands for one from a peer. */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import * as fs from "node:fs";
+import { DatabaseSync } from "node:sqlite";
+import { crc32 } from "node:zlib";
+import { O } from "../../9p/mod.ts";
+import { order } from "../../faces/client/control/mod.ts";
+import { versionsOf } from "../../faces/client/history/mod.ts";
+import { KEPT_DIRECTORY } from "../../state/store/thin_rows.ts";
+import { settle, SyncedFolder } from "../folders/synced_folder.ts";
+import { assertBytes } from "../support/assert_bytes.ts";
+import { until } from "../support/slowness.ts";
+import { startNode } from "../vaults/vault_node.ts";
+
+const PHOTO_BYTES = 3_000_000;
+
+function isStoredIn(folder: string, bytes: Buffer): boolean {
+  const sample = bytes.subarray(2_000_000, 2_000_032);
+  return fs.readdirSync(folder, { recursive: true, withFileTypes: true }).some((entry) => {
+    // Closing a database's file in this process would release the node's lock on it.
+    if (!entry.isFile() || entry.name.includes(".sqlite")) return false;
+    const path = `${entry.parentPath}/${entry.name}`;
+    return fs.existsSync(path) && fs.readFileSync(path).includes(sample);
+  });
+}
+
+Deno.test("thin folders", async (t) => {
+  await using stack = new AsyncDisposableStack();
+  const top = stack.adopt(Deno.realPathSync(Deno.makeTempDirSync()), (path) => fs.rmSync(path, { recursive: true }));
+  const node = stack.use(await startNode());
+  const { client, on } = node;
+  const volume = `${node.home}/volumes/data`;
+  const has = async (path: string, bytes: Uint8Array) => assertBytes(await client.readFile(path), bytes, path);
+  const lacks = (path: string) => assert.rejects(client.readFile(path), /Input\/output error/);
+  const latest = async (path: string) => `/snap/data/${(await versionsOf(client, path)).versions[0].at}`;
+  async function make(f: SyncedFolder, kind: "thin" | "ordinary"): Promise<void> {
+    await order(client, ["add", f.folder, f.path, "both", kind], "/folders.ctl");
+    await settle(f);
+  }
+  let count = 0;
+  async function withPhoto(kind: "thin" | "ordinary" = "thin", photo = randomBytes(PHOTO_BYTES)) {
+    const f = new SyncedFolder(node, `${top}/${++count}`, `/data/${count}`);
+    f.write("a", photo);
+    f.write("note", "text");
+    await make(f, kind);
+    return { f, photo, path: `${f.path}/a` };
+  }
+
+  await t.step("a large file is read from the folder, also after a rename or from a duplicate", async () => {
+    const { f, photo, path } = await withPhoto();
+    await has(path, photo);
+    fs.renameSync(f.at("a"), f.at("b"));
+    f.write("c", photo);
+    await f.order("wait");
+    await has(`${f.path}/b`, photo);
+    f.write("b", randomBytes(PHOTO_BYTES));
+    await f.order("wait");
+    await has(`${f.path}/c`, photo);
+    assert.ok(!isStoredIn(volume, photo));
+  });
+
+  await t.step("an edit that keeps the size, the time and the CRC is not served as the old version", async () => {
+    const seal = (bytes: Buffer) => (bytes.writeUInt32LE(crc32(bytes.subarray(0, 96)), 96), bytes);
+    const { f, photo, path } = await withPhoto("thin", seal(randomBytes(PHOTO_BYTES)));
+    const sec = fs.statSync(f.at("a")).mtimeMs / 1000;
+    await f.whilePaused(async () => {
+      f.write("a", seal(photo.fill(0, 0, 96)));
+      fs.utimesSync(f.at("a"), sec, sec);
+      await lacks(path);
+    });
+    await has(path, photo);
+  });
+
+  await t.step("small files, databases and .git keep their history", async () => {
+    const { f } = await withPhoto();
+    const db = new DatabaseSync(f.at("db"));
+    db.exec(`CREATE TABLE t(x); INSERT INTO t VALUES(randomblob(${PHOTO_BYTES}))`);
+    db.close();
+    f.write("small", randomBytes(1 << 20));
+    f.write(".git/large", randomBytes(PHOTO_BYTES));
+    await f.order("wait");
+    for (const name of ["db", "small", ".git/large", "a"]) {
+      const [bytes, version] = [fs.readFileSync(f.at(name)), await latest(`${f.path}/${name}`)];
+      fs.rmSync(f.at(name));
+      await f.order("wait");
+      await (name === "a" ? lacks(version) : has(version, bytes));
+    }
+  });
+
+  await t.step("copies elsewhere in the volume outlive the folder's file", async () => {
+    const earlier = randomBytes(PHOTO_BYTES);
+    await client.writeFile("/data/earlier", earlier);
+    const [first, second, third] = [await withPhoto("thin", earlier), await withPhoto(), await withPhoto()];
+    await client.writeFile("/data/later", second.photo);
+    await client.rename(third.path, "/data/moved");
+    await third.f.order("wait");
+    for (const { f } of [first, second, third]) {
+      await f.order("scan");
+      f.write("a", "overwritten");
+      await f.order("wait");
+    }
+    await has("/data/earlier", earlier);
+    await has("/data/later", second.photo);
+    await has("/data/moved", third.photo);
+  });
+
+  await t.step("a write through the tree does not depend on the folder's file", async () => {
+    const { f, photo, path } = await withPhoto();
+    await f.whilePaused(async () => {
+      {
+        await using file = await client.open(path, O.WRONLY);
+        await file.write(0, new Uint8Array(10));
+      }
+      fs.rmSync(f.at("a"));
+      await has(path, photo.fill(0, 0, 10));
+    });
+    assertBytes(fs.readFileSync(f.at("a")), photo);
+  });
+
+  await t.step("what Lux9 replaces or deletes stays in history until it is purged", async () => {
+    const { f, photo, path } = await withPhoto();
+    const next = randomBytes(PHOTO_BYTES);
+    const first = await latest(path);
+    await client.writeFile(path, next);
+    await f.order("wait");
+    const second = await latest(path);
+    await client.remove(path);
+    await f.has({ note: "text" });
+    await on("volume", "gc", "data");
+    await has(first, photo);
+    await has(second, next);
+    assert.ok(isStoredIn(`${volume}/${KEPT_DIRECTORY}`, photo));
+    await on("volume", "purge", "data", "--yes");
+    assert.ok(!isStoredIn(volume, photo) && !isStoredIn(volume, next));
+  });
+
+  await t.step("a folder that is away loses nothing", async () => {
+    const { f, photo, path } = await withPhoto();
+    fs.renameSync(f.folder, `${top}/aside`);
+    await until("the folder is missing", async () => (await f.order("scan").catch(() => f.status())).state === "missing");
+    await lacks(path);
+    await on("volume", "gc", "data");
+    fs.renameSync(`${top}/aside`, f.folder);
+    await has(path, photo);
+    await f.order("scan");
+    await settle(f);
+  });
+
+  await t.step("an ordinary folder becomes thin, and ordinary again", async () => {
+    const { f, photo, path } = await withPhoto("ordinary");
+    assert.ok(isStoredIn(volume, photo));
+    await make(f, "thin");
+    await until("the copy is freed", () => !isStoredIn(`${volume}/packs`, photo));
+    await make(f, "ordinary");
+    const version = await latest(path);
+    f.write("a", "overwritten");
+    await f.order("wait");
+    await has(version, photo);
+  });
+
+  await t.step("a clone gets the files, and later ones by lux9 sync", async () => {
+    const { f, photo, path } = await withPhoto();
+    await using other = await startNode();
+    await other.on("volume", "clone", node.home, "data", "--as", "clone");
+    const there = path.replace("/data", "/vol/clone");
+    assertBytes(await other.client.readFile(there), photo);
+    const [ours, theirs] = [randomBytes(PHOTO_BYTES), randomBytes(PHOTO_BYTES)];
+    f.write("a", ours);
+    await f.order("wait");
+    await other.client.writeFile(`${there}2`, theirs);
+    await other.on("sync", node.home);
+    await f.order("wait");
+    assertBytes(await other.client.readFile(there), ours);
+    assertBytes(fs.readFileSync(f.at("a2")), theirs);
+    await on("volume", "verify", "data");
+  });
+});
