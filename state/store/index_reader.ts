@@ -111,6 +111,12 @@ export class IndexReader implements Disposable {
     return headsOf(this.#db);
   }
 
+  /** The entries of a directory whose names are `prefix` and a hexadecimal number. */
+  numberedNames(parent: number, prefix: string): { name: string; ino: number }[] {
+    return this.#db.prepare("SELECT name, ino FROM edge WHERE parent = ? AND name > ? AND name < ?")
+      .all(parent, prefix, `${prefix}g`) as { name: string; ino: number }[];
+  }
+
   conflicts(): number {
     return this.conflictFiles().length;
   }

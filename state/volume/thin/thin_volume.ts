@@ -2,8 +2,9 @@ import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import { type ChunkReader, decodeDescriptor } from "../../chunks/mod.ts";
 import { roomAt } from "../../disk/mod.ts";
+import { type Author, conflictName } from "../../entries/mod.ts";
 import type { IndexReader } from "../../store/mod.ts";
-import { THIN_HISTORY_BYTES, type ThinRoot } from "../../store/thin_rows.ts";
+import { THIN_HISTORY_BYTES, type ThinFile, type ThinRoot } from "../../store/thin_rows.ts";
 import type { OnDemand } from "../copies/on_demand.ts";
 import type { Questions } from "../questions.ts";
 import type { CollectionScheduler } from "../space/collection_scheduler.ts";
@@ -18,6 +19,7 @@ const RELEASED_BYTES_MAX = 1 << 30;
 const COMPACT_AGAIN_MS = 5000;
 /** Garbage is collected when history has grown by this part of its limit. */
 const GROWN_PART = 1 / 8;
+const CONFLICT_HASH_LENGTH = 8;
 
 export interface ThinVolumeOptions {
   readonly reader: ChunkReader;
@@ -132,6 +134,19 @@ export class ThinVolume {
       this.#options.collections.collectSoon();
     }
     return kept;
+  }
+
+  /** The conflict files of this author, beside a file that is gone, whose contents went with that file. */
+  lostConflicts({ root, path, content }: ThinFile, author: Author): string[] {
+    const index = this.#options.index();
+    const dirs = path.split("/");
+    const prefix = conflictName(dirs.pop()!, author, "", CONFLICT_HASH_LENGTH);
+    let parent = this.roots().find(({ number }) => number === root)?.ino;
+    for (const name of dirs) parent &&= index.edge(parent, name)?.ino;
+    return (parent ? index.numberedNames(parent, prefix) : []).filter(({ ino }) =>
+      index.node(ino)?.content?.toHex() === content.toHex() &&
+      !this.#options.reader.lacking(decodeDescriptor(content)).next().done
+    ).map(({ name }) => [...dirs, name].join("/")).filter((conflict) => conflict !== path);
   }
 
   /** A promise that a write to these contents must wait for. An acknowledged write must not depend on a folder's file. */

@@ -202,7 +202,10 @@ export class ThinFolder {
     const check = async (files: readonly ThinFile[]) => {
       const { gone = [], unknown = [] } = Object.groupBy(files, (file) => this.#stateOf(opened, file));
       undecided.push(...unknown.map(({ path }) => path));
-      if (gone.length > 0) await this.#working(volume.forget(gone.map(({ number }) => number), signal));
+      if (gone.length === 0) return;
+      for (const path of await this.#working(volume.forget(gone, signal))) {
+        await this.#dropConflict(opened, path);
+      }
     };
     opened.disk.release();
     for (let at = 0; at < paths.length; at += BATCH_FILES) {
@@ -217,6 +220,18 @@ export class ThinFolder {
     }
     for (const path of paths) this.#toCheck.delete(path);
     for (const path of undecided) this.#toCheck.add(path);
+  }
+
+  /**
+   * The user has overwritten or deleted a version of their own, before the folder learned that it lost a conflict. Nobody
+   * has its contents, so its conflict file would keep all folders and backups incomplete.
+   */
+  async #dropConflict({ index }: Opened, path: string): Promise<void> {
+    if (index.get(path)) return;
+    const { tree } = this.#options;
+    const lacking = await tree.loadLacking(path).catch(() => undefined);
+    // If this fails, the folder reports the file as unreadable.
+    if (lacking) await tree.apply([{ op: "remove", path, expected: lacking.entry.stamp }]);
   }
 
   #stateOf({ disk, index }: Opened, file: ThinFile): "there" | "gone" | "unknown" {

@@ -39,8 +39,11 @@ export class ThinSide {
     return this.#files.volume.thin.refer(files, signal);
   }
 
-  forget(numbers: readonly number[], signal: AbortSignal): Promise<void> {
-    return this.#files.volume.thin.run("forget", [numbers], signal);
+  /** Returns the paths of this node's conflict files that have lost their contents with these files. */
+  async forget(files: readonly ThinFile[], signal: AbortSignal): Promise<string[]> {
+    const { thin, author } = this.#files.volume;
+    await thin.run("forget", [files.map(({ number }) => number)], signal);
+    return files.flatMap((file) => thin.lostConflicts(file, author));
   }
 
   keep(
