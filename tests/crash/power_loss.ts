@@ -95,7 +95,10 @@ export async function thinPowerLoss({ seed, count, log = () => {} }: PowerLossOp
       if (await run.check(moment, random.below(2 ** 31))) thin++;
     }
     await Deno.remove(run.folder, { recursive: true });
-    log(`${images += length} images with a thin folder, ${thin} of which had the thin format: none lacked a version`);
+    log(
+      `${images +=
+        length} images with a thin folder, ${thin} of which had the thin format: none lacked a version`,
+    );
   }
   return thin;
 }

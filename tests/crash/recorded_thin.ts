@@ -33,7 +33,14 @@ async function record(top: string, random: Random): Promise<void> {
 
   const root = (await thin.attach(folder, dir, true, signal))!;
   for (const path of PHOTOS.map(String)) {
-    await thin.refer([{ root, path, stamp: "", content: contentOf(path), isStoredTwice: false, mayFreeCopy: true }], signal);
+    await thin.refer([{
+      root,
+      path,
+      stamp: "",
+      content: contentOf(path),
+      isStoredTwice: false,
+      mayFreeCopy: true,
+    }], signal);
     await thin.compact();
   }
   for (const path of PHOTOS.map(String).filter(() => !random.once(4))) {

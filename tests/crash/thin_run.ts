@@ -29,8 +29,12 @@ export class ThinRun {
     await node.close();
     const disk = new CutDisk(live);
     const program = [Deno.execPath(), "run", "-A", "--no-check", `${import.meta.dirname}/recorded_thin.ts`];
-    await mustRun("strace", [...straceArgs(`${folder}/trace`), ...program, live, String(seed)], { timeoutMs: 300_000 });
-    return new ThinRun(folder, [...readTrace(Deno.readFileSync(`${folder}/trace`), { root: live, marks: "" })], disk);
+    await mustRun("strace", [...straceArgs(`${folder}/trace`), ...program, live, String(seed)], {
+      timeoutMs: 300_000,
+    });
+    return new ThinRun(folder, [
+      ...readTrace(Deno.readFileSync(`${folder}/trace`), { root: live, marks: "" }),
+    ], disk);
   }
 
   /** Call with ascending moments. Returns whether the volume was thin at that moment. */
@@ -47,7 +51,10 @@ export class ThinRun {
       assert.deepEqual(node.troubles.filter(isDamage), []);
       return node.store.thin.isOn;
     } catch (cause) {
-      throw new Error(`After step ${moment} of ${this.steps.length} in ${this.folder}, with the seed ${seed}`, { cause });
+      throw new Error(
+        `After step ${moment} of ${this.steps.length} in ${this.folder}, with the seed ${seed}`,
+        { cause },
+      );
     } finally {
       await node.close();
     }

@@ -15,7 +15,7 @@ import { GUEST_RELEASE, releaseMissing, unpackRelease } from "../released/progra
 import { assertBytes } from "../support/assert_bytes.ts";
 import { until, within } from "../support/slowness.ts";
 import { addOnCard, LoopDisk, loopDisksMissing } from "./loop_disk.ts";
-import { listingOf } from "./photo_model.ts";
+import { below, listingOf } from "./photo_model.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 
 const MB = 1_000_000;
@@ -28,7 +28,9 @@ async function stateOf(node: LabNode): Promise<string> {
 
 async function untilEqual(one: string, other: string): Promise<void> {
   const differs = async () => (await run("diff", ["-rq", "-x", KEPT_DIRECTORY, one, other])).stdout;
-  await until(`${other} is equal`, async () => await differs() === "", 60_000).catch(async () => assert.fail(await differs()));
+  await until(`${other} is equal`, async () => await differs() === "", 60_000).catch(async () =>
+    assert.fail(await differs())
+  );
 }
 
 function usedBytes({ at }: LoopDisk): number {
@@ -44,7 +46,8 @@ interopTest("thin folders on real disks", missing, async (t) => {
   const { node: alpha, card: full } = await addOnCard(stack, lab, "alpha", 150, { launcher: release });
   const { node: beta, card } = await addOnCard(stack, lab, "beta", 40);
   const [source, target] = [full, large].map(({ at }) => `${at}/photos`);
-  const join = async (node: LabNode) => node.run("join", (await alpha.run("invite")).trim(), "--name", node.name);
+  const join = async (node: LabNode) =>
+    node.run("join", (await alpha.run("invite")).trim(), "--name", node.name);
   fs.mkdirSync(source);
   for (let i = 0; i < 10; i++) fs.writeFileSync(`${source}/${i}.jpg`, randomBytes(4 * MB));
   fs.writeFileSync(`${source}/film`, randomBytes(50 * MB));
@@ -66,13 +69,17 @@ interopTest("thin folders on real disks", missing, async (t) => {
     await join(beta);
     await limitRate(lab.network, 100);
     const subscribing = beta.try("subscribe", "photos", "--sync", target, "--thin");
-    const arrived = () => fs.globSync(`${target}/.lux9-*`).map((path) => (fs.statSync(path, { throwIfNoEntry: false })?.blocks ?? 0) * 512);
+    const arrived = () =>
+      fs.globSync(`${target}/.lux9-*`).map((path) =>
+        (fs.statSync(path, { throwIfNoEntry: false })?.blocks ?? 0) * 512
+      );
     await until("half of the film is there", () => Math.max(...arrived()) > 25 * MB, 60_000);
     await beta.stop("SIGKILL");
     await subscribing;
     await removeRateLimit(lab.network);
     const lacking = 90 * MB - 4 * MB * fs.globSync(`${target}/*.jpg`).length;
-    const sent = () => Number(/eth0:(?: +\d+){8} +(\d+)/.exec(fs.readFileSync(`/proc/${alpha.node.pid}/net/dev`, "utf8"))![1]);
+    const sent = () =>
+      Number(/eth0:(?: +\d+){8} +(\d+)/.exec(fs.readFileSync(`/proc/${alpha.node.pid}/net/dev`, "utf8"))![1]);
     const before = sent();
     await beta.start();
     await untilEqual(source, target);
@@ -86,11 +93,50 @@ interopTest("thin folders on real disks", missing, async (t) => {
     await old.run("subscribe", "photos", "--sync", `${top}/of-old`);
     fs.appendFileSync(`${top}/of-old/1.jpg`, "more");
     for (const folder of [source, target]) await untilEqual(`${top}/of-old`, folder);
-    fs.writeFileSync(`${top}/key`, /AGE-SECRET\S+/.exec(await beta.run("vault", "add", "photos", `${top}/vault`))![0]);
-    await old.run("vault", "restore", "photos", `${top}/vault`, "--key", `${top}/key`, "--to", `${top}/restored`);
+    fs.writeFileSync(
+      `${top}/key`,
+      /AGE-SECRET\S+/.exec(await beta.run("vault", "add", "photos", `${top}/vault`))![0],
+    );
+    await old.run(
+      "vault",
+      "restore",
+      "photos",
+      `${top}/vault`,
+      "--key",
+      `${top}/key`,
+      "--to",
+      `${top}/restored`,
+    );
     assert.deepEqual(listingOf(`${top}/restored`), listingOf(source));
     await beta.run("vault", "rm", "photos", `${top}/vault`);
   });
+
+  await t.step(
+    "a version that is overwritten after it has lost a conflict leaves no unreadable file",
+    async () => {
+      await using tree = await alpha.tree();
+      const save = (folder: string) => fs.writeFileSync(`${folder}/3.jpg`, randomBytes(2 * MB));
+      const conflicts = async () => (await alpha.run("ls", "/vol/photos")).match(/conflict/g)?.length;
+      await tree.writeFile("/mesh/ctl", "pause");
+      for (const [node, folder] of [[alpha, source], [beta, target]] as const) {
+        save(folder);
+        await node.run("folder", "scan", folder);
+      }
+      await alpha.run("folder", "pause", source);
+      save(source);
+      const latest = [source, target].map((folder) => listingOf(folder)["3.jpg"]);
+      await tree.writeFile("/mesh/ctl", "resume");
+      await until("the conflict is known", async () => await conflicts() === 1, 30_000);
+      await alpha.run("folder", "resume", source);
+      await untilEqual(source, target);
+      await until(
+        "both are synced",
+        async () => await stateOf(alpha) + await stateOf(beta) === "synced synced ",
+        20_000,
+      );
+      assert.deepEqual(Object.values(below(listingOf(source), "3.jpg")).sort(), latest.sort());
+    },
+  );
 
   await t.step("a change waits for room, and says so", async () => {
     await large.fill();
@@ -102,24 +148,29 @@ interopTest("thin folders on real disks", missing, async (t) => {
     await untilEqual(source, target);
   });
 
-  await t.step("an old version that is larger than the card stays in the folder, until it expires", async () => {
-    const film = fs.readFileSync(`${source}/film`);
-    await beta.run("snapshot", "create", "photos", "before");
-    fs.rmSync(`${source}/film`);
-    await untilEqual(source, target);
-    assert.ok(roomAt(card.at).free > 5 * MB);
-    await using tree = await beta.tree();
-    assertBytes(await tree.readFile("/snap/photos/before/film"), film);
-    await beta.run("snapshot", "rm", "photos", "before");
-    // Every replica has to see the deletion first.
-    await until("the history's limit frees it", async () => {
-      await beta.run("volume", "gc", "photos");
-      return usedBytes(large) < 60 * MB;
-    }, 20_000);
-  });
+  await t.step(
+    "an old version that is larger than the card stays in the folder, until it expires",
+    async () => {
+      const film = fs.readFileSync(`${source}/film`);
+      await beta.run("snapshot", "create", "photos", "before");
+      fs.rmSync(`${source}/film`);
+      await untilEqual(source, target);
+      assert.ok(roomAt(card.at).free > 5 * MB);
+      await using tree = await beta.tree();
+      assertBytes(await tree.readFile("/snap/photos/before/film"), film);
+      await beta.run("snapshot", "rm", "photos", "before");
+      // Every replica has to see the deletion first.
+      await until("the history's limit frees it", async () => {
+        await beta.run("volume", "gc", "photos");
+        return usedBytes(large) < 60 * MB;
+      }, 20_000);
+    },
+  );
 });
 
-const exfatMissing = ["mkfs.exfat", "mount.exfat-fuse"].every((program) => which(program)) ? undefined : "needs exfat-fuse and exfatprogs";
+const exfatMissing = ["mkfs.exfat", "mount.exfat-fuse"].every((program) => which(program))
+  ? undefined
+  : "needs exfat-fuse and exfatprogs";
 
 interopTest("a thin folder on exFAT", missing ?? exfatMissing, async (t) => {
   await using lab = await Lab.start([]);

@@ -27,11 +27,15 @@ function isStoredIn(folder: string, bytes: Buffer): boolean {
 
 Deno.test("thin folders", async (t) => {
   await using stack = new AsyncDisposableStack();
-  const top = stack.adopt(Deno.realPathSync(Deno.makeTempDirSync()), (path) => fs.rmSync(path, { recursive: true }));
+  const top = stack.adopt(
+    Deno.realPathSync(Deno.makeTempDirSync()),
+    (path) => fs.rmSync(path, { recursive: true }),
+  );
   const node = stack.use(await startNode());
   const { client, on } = node;
   const volume = `${node.home}/volumes/data`;
-  const has = async (path: string, bytes: Uint8Array) => assertBytes(await client.readFile(path), bytes, path);
+  const has = async (path: string, bytes: Uint8Array) =>
+    assertBytes(await client.readFile(path), bytes, path);
   const lacks = (path: string) => assert.rejects(client.readFile(path), /Input\/output error/);
   const latest = async (path: string) => `/snap/data/${(await versionsOf(client, path)).versions[0].at}`;
   async function make(f: SyncedFolder, kind: "thin" | "ordinary"): Promise<void> {
@@ -60,17 +64,20 @@ Deno.test("thin folders", async (t) => {
     assert.ok(!isStoredIn(volume, photo));
   });
 
-  await t.step("an edit that keeps the size, the time and the CRC is not served as the old version", async () => {
-    const seal = (bytes: Buffer) => (bytes.writeUInt32LE(crc32(bytes.subarray(0, 96)), 96), bytes);
-    const { f, photo, path } = await withPhoto("thin", seal(randomBytes(PHOTO_BYTES)));
-    const sec = fs.statSync(f.at("a")).mtimeMs / 1000;
-    await f.whilePaused(async () => {
-      f.write("a", seal(photo.fill(0, 0, 96)));
-      fs.utimesSync(f.at("a"), sec, sec);
-      await lacks(path);
-    });
-    await has(path, photo);
-  });
+  await t.step(
+    "an edit that keeps the size, the time and the CRC is not served as the old version",
+    async () => {
+      const seal = (bytes: Buffer) => (bytes.writeUInt32LE(crc32(bytes.subarray(0, 96)), 96), bytes);
+      const { f, photo, path } = await withPhoto("thin", seal(randomBytes(PHOTO_BYTES)));
+      const sec = fs.statSync(f.at("a")).mtimeMs / 1000;
+      await f.whilePaused(async () => {
+        f.write("a", seal(photo.fill(0, 0, 96)));
+        fs.utimesSync(f.at("a"), sec, sec);
+        await lacks(path);
+      });
+      await has(path, photo);
+    },
+  );
 
   await t.step("small files, databases and .git keep their history", async () => {
     const { f } = await withPhoto();
@@ -81,7 +88,8 @@ Deno.test("thin folders", async (t) => {
     f.write(".git/large", randomBytes(PHOTO_BYTES));
     await f.order("wait");
     for (const name of ["db", "small", ".git/large", "a"]) {
-      const [bytes, version] = [fs.readFileSync(f.at(name)), await latest(`${f.path}/${name}`)];
+      const bytes = fs.readFileSync(f.at(name));
+      const version = await latest(`${f.path}/${name}`);
       fs.rmSync(f.at(name));
       await f.order("wait");
       await (name === "a" ? lacks(version) : has(version, bytes));
@@ -91,7 +99,9 @@ Deno.test("thin folders", async (t) => {
   await t.step("copies elsewhere in the volume outlive the folder's file", async () => {
     const earlier = randomBytes(PHOTO_BYTES);
     await client.writeFile("/data/earlier", earlier);
-    const [first, second, third] = [await withPhoto("thin", earlier), await withPhoto(), await withPhoto()];
+    const first = await withPhoto("thin", earlier);
+    const second = await withPhoto();
+    const third = await withPhoto();
     await client.writeFile("/data/later", second.photo);
     await client.rename(third.path, "/data/moved");
     await third.f.order("wait");
@@ -138,7 +148,10 @@ Deno.test("thin folders", async (t) => {
   await t.step("a folder that is away loses nothing", async () => {
     const { f, photo, path } = await withPhoto();
     fs.renameSync(f.folder, `${top}/aside`);
-    await until("the folder is missing", async () => (await f.order("scan").catch(() => f.status())).state === "missing");
+    await until(
+      "the folder is missing",
+      async () => (await f.order("scan").catch(() => f.status())).state === "missing",
+    );
     await lacks(path);
     await on("volume", "gc", "data");
     fs.renameSync(`${top}/aside`, f.folder);
@@ -165,7 +178,8 @@ Deno.test("thin folders", async (t) => {
     await other.on("volume", "clone", node.home, "data", "--as", "clone");
     const there = path.replace("/data", "/vol/clone");
     assertBytes(await other.client.readFile(there), photo);
-    const [ours, theirs] = [randomBytes(PHOTO_BYTES), randomBytes(PHOTO_BYTES)];
+    const ours = randomBytes(PHOTO_BYTES);
+    const theirs = randomBytes(PHOTO_BYTES);
     f.write("a", ours);
     await f.order("wait");
     await other.client.writeFile(`${there}2`, theirs);

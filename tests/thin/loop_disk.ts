@@ -10,7 +10,9 @@ const WITHOUT_FLUSH = Uint32Array.of(2);
 
 export async function loopDisksMissing(): Promise<string | undefined> {
   const canMake = Deno.uid() === 0 && which("mkfs.ext4") && which("losetup");
-  return canMake && (await run("losetup", ["-f"])).code === 0 ? undefined : "needs root, loop devices and mkfs.ext4";
+  return canMake && (await run("losetup", ["-f"])).code === 0
+    ? undefined
+    : "needs root, loop devices and mkfs.ext4";
 }
 
 /** A real ext4 file system, which can fill, be unplugged and lose power. */

@@ -173,13 +173,23 @@ class Run extends AsyncDisposableStack {
     const to = `${this.#top}/restored`;
     await this.#vault("restore", "--to", to, ...words);
     const listing = listingOf(to);
-    for (const [path, digest] of Object.entries(listing)) this.#model.assertWritten(digest, `The restored ${path}`);
+    for (const [path, digest] of Object.entries(listing)) {
+      this.#model.assertWritten(digest, `The restored ${path}`);
+    }
     Deno.removeSync(to, { recursive: true });
     return listing;
   }
 
   #vault(verb: string, ...words: string[]): Promise<string> {
-    return this.#machines[0].node.run("vault", verb, "photos", `${this.#top}/vault`, "--key", `${this.#top}/key`, ...words);
+    return this.#machines[0].node.run(
+      "vault",
+      verb,
+      "photos",
+      `${this.#top}/vault`,
+      "--key",
+      `${this.#top}/key`,
+      ...words,
+    );
   }
 }
 

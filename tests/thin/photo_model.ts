@@ -8,7 +8,17 @@ import { noise } from "../support/noise.ts";
 /** Everybody edits this file at any time, so the model knows its versions, but not which one wins. */
 export const CONTESTED = "contested.jpg";
 const MIB = 1 << 20;
-const ACTIONS = { create: 4, edit: 6, overwrite: 2, append: 2, truncate: 1, rename: 4, copy: 2, remove: 3, contest: 2 };
+const ACTIONS = {
+  create: 4,
+  edit: 6,
+  overwrite: 2,
+  append: 2,
+  truncate: 1,
+  rename: 4,
+  copy: 2,
+  remove: 3,
+  contest: 2,
+};
 const NAMES = 5;
 
 /** The digests of files, by path. */
@@ -17,7 +27,9 @@ export type Listing = Record<string, string>;
 export function listingOf(folder: string): Listing {
   const paths = fs.readdirSync(folder, { recursive: true, encoding: "utf8" })
     .filter((path) => !path.startsWith(".lux9-00000000") && fs.statSync(`${folder}/${path}`).isFile());
-  return Object.fromEntries(paths.map((path) => [path, hash("sha256", fs.readFileSync(`${folder}/${path}`))]));
+  return Object.fromEntries(
+    paths.map((path) => [path, hash("sha256", fs.readFileSync(`${folder}/${path}`))]),
+  );
 }
 
 export function below(listing: Listing, prefix: string): Listing {

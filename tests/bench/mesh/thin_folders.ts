@@ -60,11 +60,25 @@ async function space(): Promise<void> {
     const said = await command(alpha, "vault", "add", source, `${top}/vault`);
     fs.writeFileSync(`${top}/key`, /AGE-SECRET\S+/.exec(said)![0]);
   });
-  await command(beta, "vault", "restore", "photos", `${top}/vault`, "--key", `${top}/key`, "--to", `${top}/restored`);
+  await command(
+    beta,
+    "vault",
+    "restore",
+    "photos",
+    `${top}/vault`,
+    "--key",
+    `${top}/key`,
+    "--to",
+    `${top}/restored`,
+  );
   for (const copy of [target, `${top}/restored`]) await mustRun("diff", ["-r", source, copy], LONG);
   for (const [i, { node, card }] of machines.entries()) {
     const percent = (100 * bytes / roomAt(card.at).bytes).toFixed(0);
-    console.log(`${node.name}: the photos fill ${percent} % of the disk, and the peak was ${(peaks[i] / bytes).toFixed(3)} times their size`);
+    console.log(
+      `${node.name}: the photos fill ${percent} % of the disk, and the peak was ${
+        (peaks[i] / bytes).toFixed(3)
+      } times their size`,
+    );
   }
   console.log("diff finds no difference in the synced and the restored folder");
 }
@@ -79,7 +93,11 @@ async function speed(): Promise<void> {
     const flags = kind === "thin" ? ["--thin"] : [];
     const { name, folder } = await makeFiles(`photos${turn}`, lab.network.folder, 128, PHOTO_BYTES);
     await measure(`${kind} share`, lab, () => command(alpha, "share", folder, "--sync", ...flags));
-    await measure(`${kind} subscribe`, lab, () => command(beta, "subscribe", name, "--sync", `${folder}-copy`, ...flags));
+    await measure(
+      `${kind} subscribe`,
+      lab,
+      () => command(beta, "subscribe", name, "--sync", `${folder}-copy`, ...flags),
+    );
     await mustRun("diff", ["-r", folder, `${folder}-copy`], LONG);
   }
 }
@@ -90,20 +108,28 @@ async function scale(): Promise<void> {
   const sides = [];
   for (const [i, count] of [2000, 20_000].entries()) {
     const { folder } = await makeFiles(`files${count}`, lab.network.folder, count, MIB + 4096);
-    await measure(`${count} files`, lab, () => command(lab.nodes[i], "folder", "add", folder, "/data/files", "--thin"));
+    await measure(
+      `${count} files`,
+      lab,
+      () => command(lab.nodes[i], "folder", "add", folder, "/data/files", "--thin"),
+    );
     sides.push({ node: lab.nodes[i], folder, count, costs: [] as Cost[] });
   }
   for (let round = 0; round < 5 * Number(options.rounds); round++) {
     for (const { node, folder, costs } of sides) {
       await using tree = await node.tree();
-      costs.push(await costOf([node], async () => {
-        fs.writeFileSync(pathOfFile(folder, round), randomFillSync(new Uint8Array(100)), { flag: "r+" });
-        await orderFolder(tree, ["wait", folder]);
-      }));
+      costs.push(
+        await costOf([node], async () => {
+          fs.writeFileSync(pathOfFile(folder, round), randomFillSync(new Uint8Array(100)), { flag: "r+" });
+          await orderFolder(tree, ["wait", folder]);
+        }),
+      );
     }
   }
   for (const { count, costs } of sides) {
-    const [ms, cpuMs] = (["ms", "cpuMs"] as const).map((key) => Math.round(median(costs.map((cost) => cost[key]))));
+    const [ms, cpuMs] = (["ms", "cpuMs"] as const).map((key) =>
+      Math.round(median(costs.map((cost) => cost[key])))
+    );
     console.log(`one edit among ${count} files: ${ms} ms, processor ${cpuMs} ms`);
   }
 }
@@ -131,8 +157,14 @@ async function measure(what: string, { nodes }: Lab, act: () => Promise<unknown>
   // Resets the peak of resident memory: proc_pid_clear_refs(5).
   for (const proc of procs) fs.writeFileSync(`${proc}/clear_refs`, "5");
   const { ms, cpuMs } = await costOf(nodes, act);
-  const megabytes = procs.map((proc) => Math.round(parseInt(fs.readFileSync(`${proc}/status`, "utf8").split("VmHWM:")[1]) * 1024 / 1e6));
-  console.log(`${what}: ${(ms / 1000).toFixed(1)} s, processor ${(cpuMs / 1000).toFixed(1)} s, ${megabytes.join(" and ")} MB`);
+  const megabytes = procs.map((proc) =>
+    Math.round(parseInt(fs.readFileSync(`${proc}/status`, "utf8").split("VmHWM:")[1]) * 1024 / 1e6)
+  );
+  console.log(
+    `${what}: ${(ms / 1000).toFixed(1)} s, processor ${(cpuMs / 1000).toFixed(1)} s, ${
+      megabytes.join(" and ")
+    } MB`,
+  );
 }
 
 /** A command waits for the whole folder, which may take longer than a lab allows. */
