@@ -23,6 +23,8 @@ export interface PythonTools {
 
 /** Wheels for Linux are taken too, without their native code: PyYAML and MarkupSafe, for example, then use their Python code. */
 const PLATFORMS = ["any", "manylinux2014_x86_64", "manylinux_2_28_x86_64"];
+/** A part of the cache's key. Change it when the same list would give other packages. */
+const SELECTION = "2";
 /** Native code, type stubs, tests, and the files in which pip names this machine. */
 const LEFT_OUT = /\.(so(\.\d+)*|pyi|pyc)$|^bin\/|(^|\/)tests\/|\.dist-info\/(RECORD|direct_url\.json)$/;
 const COMPILING_MS_MAX = 3_600_000;
@@ -56,14 +58,15 @@ async function packagesOf(
 ): Promise<PythonFiles> {
   const requirements = await unless(["ENOENT"], Deno.readTextFile(list));
   if (requirements === undefined) return {};
-  const json = await buildOnce(cache, [PYTHON_VERSION, list, requirements], async (work) => {
+  const json = await buildOnce(cache, [PYTHON_VERSION, SELECTION, list, requirements], async (work) => {
     onStep?.(`Fetching the packages of ${REQUIREMENTS}`);
     const platforms = PLATFORMS.map((name) => `--platform=${name}`);
     await pipInstall(
       `the packages of ${list}`,
-      [`--python-version=${PYTHON_VERSION}`, ...platforms, "-r", list],
+      [...platforms, "-r", list],
       work,
       run,
+      PYTHON_VERSION,
     );
     const paths = (await readdir(work, { recursive: true, withFileTypes: true }))
       .filter((entry) => entry.isFile())

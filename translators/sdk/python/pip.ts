@@ -4,15 +4,31 @@ import type { Tool } from "../languages.ts";
 import type { RunTool } from "../script/bundle.ts";
 
 /** As `python3 -m pip`, but without the current folder in the path: the user's script may be called csv.py. */
-const COMMAND = [
-  "python3",
-  "-c",
-  "import sys; sys.path = [p for p in sys.path if p]; import runpy; runpy.run_module('pip', run_name='__main__')",
-] as const;
+function pipCommand(prelude = ""): [string, ...string[]] {
+  const lines = [
+    "import sys; sys.path = [p for p in sys.path if p]",
+    prelude,
+    "import runpy; runpy.run_module('pip', run_name='__main__')",
+  ];
+  return ["python3", "-c", lines.join("\n")];
+}
+
+/**
+ * Even with `--python-version`, pip judges a dependency such as `legacy-cgi; python_version >= "3.13"` by the machine's Python.
+ * It has no option for that. A pip with other internals goes on as it is.
+ */
+function markersFor(version: string): string {
+  return `try:
+    from pip._vendor.packaging import markers
+    own = markers.default_environment
+    markers.default_environment = lambda: {**own(), "python_version": "${version}", "python_full_version": "${version}.0"}
+except (ImportError, AttributeError):
+    pass`;
+}
 
 const PIP: Tool = {
   name: "pip",
-  probe: [...COMMAND, "--version"],
+  probe: [...pipCommand(), "--version"],
   answer: /^pip (\S+)/,
   tested: "23",
   install: "on Debian, apt-get install python3 python3-pip",
@@ -24,6 +40,7 @@ export async function pipInstall(
   args: readonly string[],
   target: string,
   run: RunTool,
+  pythonVersion?: string,
 ): Promise<void> {
   const { found } = await findTool(PIP);
   if (!found) {
@@ -35,8 +52,10 @@ export async function pipInstall(
     "--no-warn-conflicts",
     "--only-binary=:all:",
     `--target=${target}`,
+    ...pythonVersion ? [`--python-version=${pythonVersion}`] : [],
   ];
-  const code = await run([...COMMAND, "install", ...flags, ...args], {
+  const command = pipCommand(pythonVersion && markersFor(pythonVersion));
+  const code = await run([...command, "install", ...flags, ...args], {
     PIP_DISABLE_PIP_VERSION_CHECK: "1",
     PIP_ROOT_USER_ACTION: "ignore",
     // These settings of a user's would refuse --target.
