@@ -40,7 +40,7 @@ export async function renewLocks(
   signal: AbortSignal,
 ): Promise<void> {
   const untilMs = Math.floor((s3.nowMs + days * DAY_MS) / 1000) * 1000;
-  const xml = `<Retention xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><Mode>${mode}</Mode>` +
+  const xml = `<Retention><Mode>${mode}</Mode>` +
     `<RetainUntilDate>${new Date(untilMs).toISOString()}</RetainUntilDate></Retention>`;
   await mapConcurrently(await s3.list(`${folder}/`, signal), RENEWALS_MAX, async (name) => {
     const key = `${folder}/${name}`;
