@@ -3,7 +3,7 @@ import type { TreeAccess, VolumeAccess } from "./sync/mod.ts";
 import { namesOf, type Namespace } from "../../namespace/mod.ts";
 import { Place } from "../../servers/volume/mod.ts";
 import { decodeDescriptor } from "../../state/chunks/mod.ts";
-import { ownAuthor } from "../../state/store/mod.ts";
+import { ownAuthor, ROOT_INO } from "../../state/store/mod.ts";
 import { mergeText } from "../../state/text/mod.ts";
 import { MERGE_BYTES_MAX, MergeRules } from "../../state/tree/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
@@ -104,6 +104,7 @@ export async function foldersInVolume(
     const node = await namespace.walkPath(path, call).catch(() => undefined);
     const place = node && volumeNameOf(volumes, node) === volume && backingOf(node)?.inner;
     if (place instanceof Place) found.push({ folder, path: place.isRoot ? "" : place.path });
+    else if (place && isVolumeRoot(node)) found.push({ folder, path: "" });
   }
   return found;
 }
@@ -119,6 +120,12 @@ export function openingOf(store: VolumeStore): Opening {
 function volumeNameOf(volumes: Volumes, node: Node): string | undefined {
   const origin = backingOf(node)?.mount?.source.origin;
   return volumes.served().find((name) => origin?.kind === "store" && origin.store === volumeStore(name));
+}
+
+/** The root of a volume that opens at its first use, as /data does, is no `Place`. */
+function isVolumeRoot(node: Node): boolean {
+  const { mount, inner } = backingOf(node) ?? {};
+  return inner !== undefined && mount?.source.server.parent(inner) === inner;
 }
 
 function backingOf(node: Node) {
@@ -164,7 +171,16 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
     thin: store.thin,
     thinRows: () => store.index.thin,
     checkThin: () => checkThin(store),
-    inoOf: (node) => placeOf(node)!.inode.ino,
+    inoOf(node) {
+      const ino = isVolumeRoot(node as Node) ? ROOT_INO : placeOf(node)?.inode.ino;
+      if (ino === undefined) {
+        throw new NineError(
+          "EINVAL",
+          "A thin folder needs a directory that the volume stores, not a local one",
+        );
+      }
+      return ino;
+    },
     settledContent: (node) => settled(node)?.slice() ?? null,
     lacks: (node) => isThinFile(node) || lacks(node),
     isAbsent: (node) =>
