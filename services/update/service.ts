@@ -74,6 +74,7 @@ export const update = declareService({
       text: async (call: Call) => text(await load(call)),
     });
 
+    volumes.thinChanged.subscribe(() => loaded.value?.renewWayBack().catch(onTrouble));
     stir();
     return {
       files: {

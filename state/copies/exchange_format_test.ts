@@ -5,6 +5,7 @@ import { columnsOf, FORMAT, openDatabase } from "../store/mod.ts";
 import { agreedColumns, CLONED, EXCHANGED_COLUMNS } from "./exchange_format.ts";
 import { parseHead } from "./state_messages.ts";
 import { StateSource } from "./state_source.ts";
+import { THIN_FORMAT } from "../store/schema.ts";
 
 Deno.test("exchange format: the database has every exchanged column, and a row of only those can be inserted", () => {
   using db = openDatabase(":memory:");
@@ -24,7 +25,7 @@ Deno.test("exchange format: a later storage format sends the same head to a new 
     db.exec(`
       INSERT INTO meta VALUES('volume', '${"0".repeat(32)}');
       ALTER TABLE chunk ADD COLUMN later INTEGER;
-      PRAGMA user_version = ${FORMAT + 1}`);
+      PRAGMA user_version = ${Math.max(FORMAT, THIN_FORMAT) + 1}`);
     using source = new StateSource(folder);
     const head = parseHead(source.clone(false).next().value);
     assert.equal(head.format, 7);

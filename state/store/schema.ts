@@ -224,10 +224,11 @@ export function openDatabase(path: string): DatabaseSync {
 
 function migrate(db: DatabaseSync, path: string): void {
   let format = formatOf(db);
-  if (format > Math.max(FORMAT, THIN_FORMAT)) {
+  const formatMax = Math.max(FORMAT, THIN_FORMAT);
+  if (format > formatMax) {
     throw new NineError(
       "EINVAL",
-      `${path} has format ${format} of a newer lux9; this version supports formats up to ${THIN_FORMAT}: use the newer version`,
+      `${path} has format ${format} of a newer lux9; this version supports formats up to ${formatMax}: use the newer version`,
     );
   }
   for (const target = formatInUse(); format < target; format++) {

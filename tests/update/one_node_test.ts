@@ -6,7 +6,7 @@ import { FORMAT, formatOf } from "../../state/store/mod.ts";
 import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 import { until } from "../support/slowness.ts";
-import { FAULTS, MIGRATION, type Patches, writeTestRelease } from "./test_release.ts";
+import { FAULTS, MIGRATION, NEXT_FORMAT, type Patches, writeTestRelease } from "./test_release.ts";
 import { dial, statusWhen } from "./updates.ts";
 
 const YAML = `update:
@@ -106,10 +106,10 @@ Deno.test("a node ends on a version that works, and says what happened", (t) =>
 
     await t.step("a confirmed release migrates, and then a rollback is refused", async () => {
       await run("update", "roll", "9.1.2", "--wait");
-      await until("the volume is migrated", () => format() === FORMAT + 1, 20_000);
+      await until("the volume is migrated", () => format() === NEXT_FORMAT, 20_000);
       const { code, err } = await lux9("update", "rollback", "--home", home);
       assert.equal(code, 1);
-      assert.match(err, new RegExp(`9\\.1\\.2 has migrated its volumes to storage format ${FORMAT + 1}`));
+      assert.match(err, new RegExp(`9\\.1\\.2 has migrated its volumes to storage format ${NEXT_FORMAT}`));
     });
 
     await t.step("a withdrawn version shows in the status, and no rollback leads to it", async () => {

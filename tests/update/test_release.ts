@@ -1,6 +1,7 @@
 /** Releases of a few small files that run this checkout under another version, so that making and spreading them costs nothing. */
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
+import { FORMAT, THIN_FORMAT } from "../../state/store/schema.ts";
 
 const CHECKOUT = new URL("../../", import.meta.url);
 
@@ -20,11 +21,17 @@ export const FAULTS = {
   },
 } as const satisfies Record<string, Patches>;
 
-/** Raises the storage format by one. */
+export const NEXT_FORMAT = Math.max(FORMAT, THIN_FORMAT) + 1;
+
+/** Raises the storage format to `NEXT_FORMAT`. */
 export const MIGRATION: Patches = {
   "state/store/schema.ts": (source) =>
-    replaced(source, /^\];$/m, '"CREATE TABLE later(id INTEGER)",\n];')
-      .replace(/FORMAT = (\d+);/, (_, format) => `FORMAT = ${Number(format) + 1};`),
+    replaced(
+      source,
+      /^\];$/m,
+      `${'"SELECT 1",'.repeat(NEXT_FORMAT - FORMAT - 1)} "CREATE TABLE later(id INTEGER)",\n];`,
+    )
+      .replace(/FORMAT = \d+;/, `FORMAT = ${NEXT_FORMAT};`),
 };
 
 /** Writes a release for `lux9 release publish`. It takes Deno and its caches from the environment of its keeper. */

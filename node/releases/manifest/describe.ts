@@ -42,6 +42,12 @@ export async function knownVaultFormat(folder: string): Promise<number> {
   return Number(/^export const FORMAT = (\d+);$/m.exec(source ?? "")?.[1] ?? 1);
 }
 
+/** Whether a release opens volumes that have thin folders. */
+export async function knowsThinFolders(folder: string): Promise<boolean> {
+  const source = await unless(["ENOENT"], Deno.readTextFile(`${folder}/state/store/schema.ts`));
+  return /^export const THIN_FORMAT = \d+;$/m.test(source ?? "");
+}
+
 async function constant(folder: string, path: string, pattern: RegExp): Promise<string> {
   const info = await unless(["ENOENT", "ENOTDIR"], Deno.stat(`${folder}/${path}`));
   if (!info?.isFile || info.size > SOURCE_BYTES_MAX) throw notARelease(`it has no ${path}`);

@@ -5,7 +5,13 @@
  * @module
  */
 export { type Channel, channelRelease, STABLE_LAG_HOURS } from "./channel.ts";
-export { describeRelease, knownRuleSet, knownVaultFormat, releaseFacts } from "./describe.ts";
+export {
+  describeRelease,
+  knownRuleSet,
+  knownVaultFormat,
+  knowsThinFolders,
+  releaseFacts,
+} from "./describe.ts";
 export {
   BYTES_MAX,
   differences,

@@ -1,7 +1,8 @@
 /** Whether a home uses something that an older program cannot read. The keeper loads neither mesh nor vaults, so it reads their files. */
 import { z } from "zod";
 import { unless } from "../../../os/mod.ts";
-import { knownRuleSet, knownVaultFormat } from "../manifest/mod.ts";
+import { knownRuleSet, knownVaultFormat, knowsThinFolders } from "../manifest/mod.ts";
+import { thinVolumes } from "./thin_volumes.ts";
 
 /** The part of `BackupFile` that matters here. */
 const LINK = z.object({
@@ -14,6 +15,10 @@ const LINK = z.object({
 export async function whyOutgrown(home: string, program: string): Promise<string | undefined> {
   if (await knownRuleSet(program) < await usedRuleSet(home)) {
     return "does not know rules that this mesh uses, such as guests, renamed nodes or a share's new owner";
+  }
+  const [thin] = await knowsThinFolders(program) ? [] : await thinVolumes(home);
+  if (thin !== undefined) {
+    return `cannot open the volume ${thin}, which has a thin folder (lux9 folder add FOLDER --no-thin makes it ordinary)`;
   }
   const known = await knownVaultFormat(program);
   const newer = (await activeLinks(home)).find(({ memory }) => (memory.head?.format ?? 0) > known);

@@ -5,7 +5,9 @@ import { VERSION_TEXT } from "../manifest/mod.ts";
 import { STATE, type VersionsState } from "./state.ts";
 
 /** Marks an entry of `withdrawn.json` that is no admin's withdrawal. Only that file keeps 0.2.0 from going back. */
-const OUTGROWN = "only on this node: ";
+const OUTGROWN = "for now, and only on this node: ";
+/** 0.3.0 ignores the entries with its own prefix, and judges by itself. It knows nothing of thin folders, so the prefixes differ. */
+const FORMER_OUTGROWN = "only on this node: ";
 
 /**
  * `versions/` of a home:
@@ -83,7 +85,9 @@ export class VersionsFolder {
   /** The reasons by version. Throws if the file is unreadable for another reason than damage. */
   async withdrawals(): Promise<Record<string, string>> {
     const all = Object.entries(await this.#readWithdrawn());
-    return Object.fromEntries(all.filter(([, reason]) => !reason.startsWith(OUTGROWN)));
+    return Object.fromEntries(
+      all.filter(([, reason]) => !reason.startsWith(OUTGROWN) && !reason.startsWith(FORMER_OUTGROWN)),
+    );
   }
 
   /** Sets the versions that cannot run this home any more, with the reasons. */

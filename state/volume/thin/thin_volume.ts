@@ -1,5 +1,5 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
-import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf, Subscribers } from "../../../os/mod.ts";
 import { type ChunkReader, decodeDescriptor } from "../../chunks/mod.ts";
 import { roomAt } from "../../disk/mod.ts";
 import { type Author, conflictName } from "../../entries/mod.ts";
@@ -41,6 +41,8 @@ export class ThinVolume {
   readonly reads: ThinReads;
   /** The thin folders that are being synced, and whose disks are there. */
   readonly present: Set<string> = new Set();
+  /** A folder has become thin or ordinary, so the storage format may have changed. The change waits for the listeners. */
+  readonly changed: Subscribers = new Subscribers();
   readonly #options: ThinVolumeOptions;
   readonly #closing = new AbortController();
   #lastJob = 0;
@@ -97,7 +99,10 @@ export class ThinVolume {
     const isKnown = this.roots().some((root) => root.folder === folder);
     const root = await this.run("attach", [folder, ino, becomesThin], signal);
     // The database file itself must have the format before the log has an operation that needs it.
-    if (root !== undefined && !isKnown) await this.#options.collections.catchUp(false);
+    if (root !== undefined && !isKnown) {
+      await this.#options.collections.catchUp(false);
+      await this.changed.emitAndWait();
+    }
     return root;
   }
 
@@ -108,6 +113,7 @@ export class ThinVolume {
     }
     await this.run("detach", [root], signal);
     await this.#options.collections.catchUp(false);
+    await this.changed.emitAndWait();
   }
 
   async refer(files: readonly SyncedFile[], signal: AbortSignal): Promise<void> {
