@@ -15,7 +15,8 @@ export function define(command: Command): void {
     .option("--json", "as JSON")
     .details(`
 It shows the bytes that contents take on this node's disk. Equal contents count once: as current if a file has them
-now, or else for snapshots, or else as history.
+now, or else for snapshots, or else as history. The large files of a thin folder take no space in the volume, and
+are in the column "in folder".
 
 Examples:
   lux9 du
@@ -36,8 +37,9 @@ async function du(given: string[], { json, ...options }: WhereAndJson): Promise<
     shown.push({ path, volume: volume.name, ...await usageOf(tree, volume.name, inside) });
   }
   if (json) return printJson(shown);
-  const rows = [["current", "history", "snapshots", "path"], ...shown.flatMap(rowsOf)];
-  printTable(rows, [0, 1, 2]);
+  const hasThin = shown.some(({ inFolders }) => inFolders !== undefined);
+  const heads = ["current", "history", "snapshots", ...hasThin ? ["in folder"] : []];
+  printTable([[...heads, "path"], ...shown.flatMap((one) => rowsOf(one, heads.length))], [...heads.keys()]);
   for (const { volume, forCopies = 0 } of shown) {
     if (forCopies > 0) {
       note(`${volume} also keeps ${bytesText(forCopies)} to merge the changes of other copies`);
@@ -45,9 +47,9 @@ async function du(given: string[], { json, ...options }: WhereAndJson): Promise<
   }
 }
 
-function rowsOf({ path, entries, more, absent, ...total }: Shown): string[][] {
-  const row = ({ current, history, snapshots }: Usage, text: string) => [
-    ...[current, history, snapshots].map(bytesText),
+function rowsOf({ path, entries, more, absent, ...total }: Shown, columns: number): string[][] {
+  const row = ({ current, history, snapshots, inFolders = 0 }: Usage, text: string) => [
+    ...[current, history, snapshots, inFolders].slice(0, columns).map(bytesText),
     text,
   ];
   const folder = visible(path.replace(/\/$/, ""));
@@ -55,7 +57,7 @@ function rowsOf({ path, entries, more, absent, ...total }: Shown): string[][] {
     ...entries.map((one) =>
       row(one, `${folder}/${visible(one.name)}${one.isFolder ? "/" : ""}${one.isRemoved ? " (removed)" : ""}`)
     ),
-    ...more > 0 ? [["", "", "", `and ${plural(more, "smaller name")}`]] : [],
+    ...more > 0 ? [[...Array(columns).fill(""), `and ${plural(more, "smaller name")}`]] : [],
     row(total, visible(path)),
     ...absent ? [row(absent, `${visible(path)} (not on this node)`)] : [],
   ];

@@ -3,9 +3,9 @@ import type { Command } from "../command_line/command.ts";
 import { exists, LAUNCHER, resolvePath, unless } from "../../os/mod.ts";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { Exit } from "../exit.ts";
-import { addFolder, type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
+import { addFolder, folderOf, type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
 import { amountOf, checkComplete, noteLines, orderAndReport, syncFolder } from "./sync_folder.ts";
-import { realFolder } from "../mount/mounts.ts";
+import { defineRemove } from "./remove_folder.ts";
 import { print, printJson, printTable, shellWord, visible, warn } from "../output.ts";
 import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
 import type { Tree } from "../../9p/mod.ts";
@@ -26,7 +26,6 @@ interface AddOptions extends Where {
 
 /** The commands that remove or replace, for their dry runs. */
 const EFFECTS: Readonly<Record<string, string>> = {
-  rm: "end the sync",
   confirm: "carry out any held deletion or other change that waits for a confirmation",
   revert: "undo any held deletion and changes against the direction",
 };
@@ -34,11 +33,7 @@ const EFFECTS: Readonly<Record<string, string>> = {
 const COMMANDS: readonly SubcommandRow[] = [
   ["add", "keep a folder in sync with a path of a volume", defineAdd],
   ["ls", "list the folders, and what is not in sync", defineList],
-  [
-    "rm",
-    "stop syncing a folder; all files stay",
-    onFolder("rm", "", remove),
-  ],
+  ["rm", "stop syncing a folder; all files stay", defineRemove],
   [
     "pause",
     "stop syncing a folder for now",
@@ -134,6 +129,7 @@ async function add(
   if (sendOnly) direction = "send-only";
   path ??= before?.path;
   if (path === undefined) {
+    checkNotMovedThin(folder, synced);
     warnOfMoves(folder, synced);
     const mounts: { path: string }[] = JSON.parse(await tree.readText("/ns.json"));
     path = freePath(`/data/${basename(folder)}`, [...mounts, ...synced].map((one) => one.path));
@@ -150,13 +146,30 @@ async function add(
   else await addFolder(tree, wanted);
 }
 
+/** Without its path, a moved thin folder would be added a second time, and its volume would stay without the large files. */
+function checkNotMovedThin(folder: string, synced: readonly FolderRow[]): void {
+  const gone = synced.find((one) =>
+    one.thin && basename(one.folder) === basename(folder) && !exists(one.folder)
+  );
+  if (gone === undefined) return;
+  const commands = `lux9 folder rm ${shellWord(gone.folder)} --force && lux9 folder add ${
+    shellWord(folder)
+  } ${shellWord(gone.path)} --thin`;
+  throw new Exit(
+    "usage",
+    visible(
+      `The thin folder ${gone.folder} is missing. If this is another folder, give a PATH. If you moved it here: ${commands}`,
+    ),
+  );
+}
+
 /** A moved folder that is added without its path would look in sync, but get no changes from its former volume. */
 function warnOfMoves(folder: string, synced: readonly FolderRow[]): void {
   for (const gone of synced.filter((one) => !exists(one.folder))) {
     const commands = [
       `lux9 folder rm ${shellWord(folder)}`,
-      `lux9 folder rm ${shellWord(gone.folder)}`,
-      `lux9 folder add ${shellWord(folder)} ${shellWord(gone.path)}`,
+      `lux9 folder rm ${shellWord(gone.folder)}${gone.thin ? " --force" : ""}`,
+      `lux9 folder add ${shellWord(folder)} ${shellWord(gone.path)}${gone.thin ? " --thin" : ""}`,
     ];
     warn(
       visible(
@@ -235,15 +248,6 @@ function detailsOf(
   ];
 }
 
-async function remove(tree: Tree, folder: string): Promise<void> {
-  const gone = exists(folder) ? undefined : (await foldersOf(tree)).find((one) => one.folder === folder);
-  await orderFolder(tree, ["rm", folder]);
-  print(visible(`${folder} is not synced any more. It and the volume keep their files`));
-  if (gone) {
-    warn(visible(`If you moved it to NEW, continue with: lux9 folder add NEW ${shellWord(gone.path)}`));
-  }
-}
-
 function edit(verb: string, outcome: (folder: string) => string): (command: Command) => void {
   return onFolder(verb, "", async (tree, folder) => {
     await orderFolder(tree, [verb, folder]);
@@ -281,11 +285,4 @@ function onFolder(verb: string, help: string, act: (tree: Tree, folder: string) 
         ]);
       });
   };
-}
-
-/** The folder as the node has it. lux9.yaml may name it through a symlink. */
-async function folderOf(tree: Tree, given: string): Promise<string> {
-  const real = realFolder(given);
-  const known = (await foldersOf(tree)).map(({ folder }) => folder);
-  return known.find((folder) => folder === resolvePath(given) || realFolder(folder) === real) ?? real;
 }

@@ -1,7 +1,11 @@
 import type { Tree } from "../../9p/mod.ts";
 import type { FolderRow } from "../../services/folders/settings.ts";
-import { unless } from "../../os/mod.ts";
-import { order } from "../../faces/client/control/mod.ts";
+import { resolvePath, unless, unlessSync } from "../../os/mod.ts";
+import { order, volumesOf, type VolumeStatus } from "../../faces/client/control/mod.ts";
+import { THIN_SNAPSHOTS } from "../../lib/text/thin_snapshots.ts";
+import { note, plural, warn } from "../output.ts";
+import { inVolume } from "../paths/volume_path.ts";
+import { realFolder } from "../mount/mounts.ts";
 
 export type { FolderRow };
 
@@ -18,8 +22,32 @@ export function orderFolder(tree: Tree, words: readonly string[]): Promise<void>
 export type WantedFolder = Pick<FolderRow, "folder" | "path" | "direction" | "thin">;
 
 /** Adds a folder or changes its settings, and does not wait for its files. */
-export function addFolder(tree: Tree, { folder, path, direction, thin }: WantedFolder): Promise<void> {
+export async function addFolder(tree: Tree, { folder, path, direction, thin }: WantedFolder): Promise<void> {
   const words = ["add", folder, path, direction];
   if (thin !== undefined) words.push(thin ? "thin" : "ordinary");
-  return orderFolder(tree, words);
+  const before = thin ? await volumeAt(tree, path) : undefined;
+  await orderFolder(tree, words);
+  if (before === undefined || before.folderBytes !== undefined) return;
+  if (before.snapshots.length > 0) {
+    warn(`${before.name} has ${plural(before.snapshots.length, "snapshot")}. ${THIN_SNAPSHOTS}`);
+  }
+  if (!before.cache?.bytesMax) return;
+  note(`The cache limit of ${before.name} has ended, since a thin folder needs none`);
+  if ((await volumeAt(tree, path))?.contents === "on-demand") {
+    warn(
+      "The volume's files outside this folder are still fetched on demand, and now stay once they are read",
+    );
+  }
+}
+
+async function volumeAt(tree: Tree, path: string): Promise<VolumeStatus | undefined> {
+  const volumes = await volumesOf(tree);
+  return unlessSync(["EINVAL"], () => inVolume(volumes, path).volume);
+}
+
+/** The folder as the node has it. lux9.yaml may name it through a symlink. */
+export async function folderOf(tree: Tree, given: string): Promise<string> {
+  const real = realFolder(given);
+  const known = (await foldersOf(tree)).map(({ folder }) => folder);
+  return known.find((folder) => folder === resolvePath(given) || realFolder(folder) === real) ?? real;
 }

@@ -1,9 +1,10 @@
 import type { Command } from "../command_line/command.ts";
-import { order } from "../../faces/client/control/mod.ts";
+import { order, volumeOf } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { flushFolders } from "../folders/flush_folders.ts";
-import { print } from "../output.ts";
+import { print, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
+import { THIN_SNAPSHOTS } from "../../lib/text/thin_snapshots.ts";
 
 export function defineCreate(command: Command): void {
   withWhere(command)
@@ -18,5 +19,6 @@ async function create(volume: string, name: string, where: Where): Promise<void>
   const isFlushed = await flushFolders(tree, volume);
   await order(tree, ["snapshot", "create", volume, name], "/ctl");
   print(`The snapshot is at /snap/${volume}/${name}`);
+  if ((await volumeOf(tree, volume)).folderBytes !== undefined) warn(THIN_SNAPSHOTS);
   if (!isFlushed) throw new Exit("failed", "");
 }

@@ -19,7 +19,8 @@ Examples:
   lux9 cat /data/notes.md@1042        prints the version with that number
 
 It lists the versions of the file and of earlier files with the same path. The path of a removed file works too.
-Where the volume has other copies, each line ends with the node that wrote the version.`)
+Where the volume has other copies, each line ends with the node that wrote the version.
+A version that is "not kept on this node", as with a thin folder, can be read only if a peer or vault has it.`)
     .action(history);
 }
 
@@ -41,13 +42,14 @@ async function history(given: string, { json, ...options }: WhereAndJson): Promi
   });
   if (json) return printJson(versions);
   const rows = versions.map((
-    { version, time, by, size, node },
+    { version, time, by, size, node, isAbsent },
   ) => [
     String(version),
     momentText(time),
     visible(by),
     bytesText(size),
     ...node === undefined ? [] : [`on ${visible(node)}`],
+    ...isAbsent ? ["(not kept on this node)"] : [],
   ]);
   printTable(rows, [0, 3]);
   if (more) warn(`There are more versions, older than these ${versions.length}`);

@@ -4,7 +4,7 @@ import { whereWords } from "../command_line/where_words.ts";
 import { insideOf, restoreSnapshot, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { momentText } from "../text/field_text.ts";
-import { plural, print, printedWord, printLines, visible } from "../output.ts";
+import { plural, print, printedWord, printLines, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";
 import { treePath } from "../paths/locate.ts";
@@ -49,7 +49,7 @@ async function restore(
 ): Promise<void> {
   if (given === "") throw new Exit("usage", "The path is empty: leave it out to restore the whole volume");
   await using tree = await reach(where);
-  const { at, snapshots } = await volumeOf(tree, volume);
+  const { at, snapshots, folderBytes } = await volumeOf(tree, volume);
   const moment = await findMoment(tree, volume, name, snapshots);
   const path = given && await pathIn(tree, volume, moment, given, where);
   if (where.dryRun) {
@@ -74,6 +74,11 @@ async function restore(
     ? `the snapshot ${visible(name)}`
     : `the history of ${momentText(moment)}`;
   print(`${what} is restored from ${source}`);
+  if (folderBytes !== undefined) {
+    warn(
+      "Large files that were deleted in the thin folder come back only if a peer or vault has them: lux9 folder ls names the others",
+    );
+  }
   if (
     !await tree.stat(`/snap/${volume}/${before}/${inside}`, { follow: false }).then(() => true, () => false)
   ) {

@@ -37,7 +37,12 @@ export async function orderIfKept(
 
 /** Warns of contents that a detached copy lacks and can no longer fetch. `shared` is its status before detaching. */
 export function warnOfMissing(shared: VolumeStatus | undefined, remedy: string): void {
-  const { name, missing, evictsTo } = shared?.here ?? {};
+  const { name, missing, evictsTo, isThin } = shared?.here ?? {};
+  if (isThin) {
+    warn(
+      "Its folder is thin, so a file above 1 MiB that you overwrite or delete now keeps its older version only in a vault",
+    );
+  }
   if (evictsTo === "vault") {
     return warn(
       `It has a bound, so its vault may now have the only copy of contents: lux9 vault add ${name} DIR makes a backup`,

@@ -43,6 +43,8 @@ function hereText(here: Here): string {
     ...copies.filter((copy) => needsVault(copy, here)).map(({ node }) =>
       `${node} needs the vault for evicted contents`
     ),
+    ...here.isThin ? ["thin"] : [],
+    ...copies.filter(({ isThin }) => isThin).map(({ node }) => `thin on ${node}`),
     ...here.isReceiveOnly ? ["receive-only"] : [],
     ...copies.filter(({ isReceiveOnly }) => isReceiveOnly).map(({ node }) => `receive-only on ${node}`),
     ...isEqual ? copies.filter(({ isPaused }) => isPaused).map(({ node }) => `paused on ${node}`) : [],

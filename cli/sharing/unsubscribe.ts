@@ -68,6 +68,7 @@ async function unsubscribe(volume: string, { drop, yes, restore, ...where }: Opt
     else await orderMesh(tree, words);
     print(`The copy of ${visible(name)} here is ${drop ? "deleted" : "on its own from now on"}`);
     if (!drop) return warnOfMissing(shared, `lux9 subscribe ${name} --contents whole`);
+    if (shared?.here?.isThin) print("Its thin folder keeps its files");
     const placement = placementOf(home, shared?.volume);
     if (placement === undefined) return;
     await removeShownFolder(home!, placement);

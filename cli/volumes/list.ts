@@ -17,12 +17,18 @@ async function list({ json, ...where }: WhereAndJson): Promise<void> {
   const volumes = await volumesOf(tree);
   if (json) return printJson(volumes);
   if (volumes.length === 0) return print("The node has no volumes: lux9 volume create NAME makes one");
-  const lines = volumes.map(({ name, at, files, contentBytes, cache, trouble }) => [
+  const lines = volumes.map(({ name, at, files, contentBytes, folderBytes, cache, trouble }) => [
     name,
     at.map(visible).join(" "),
     `${files} files`,
     bytesText(contentBytes),
-    visible([cache && cacheText(cache), trouble].filter(Boolean).join("; ")),
+    visible(
+      [
+        folderBytes !== undefined && `and ${bytesText(folderBytes)} in thin folders`,
+        cache && cacheText(cache),
+        trouble,
+      ].filter(Boolean).join("; "),
+    ),
   ]);
   printTable(lines, [2, 3]);
 }

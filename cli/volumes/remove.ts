@@ -17,6 +17,7 @@ import { volumesOf } from "../../faces/client/control/mod.ts";
 import { hasBound } from "./has_bound.ts";
 import { announceLosses } from "../announce_losses.ts";
 import { reasonOf, unless } from "../../os/mod.ts";
+import { KEPT_DIRECTORY } from "../../state/store/thin_rows.ts";
 
 interface Options extends Where {
   yes?: boolean;
@@ -61,6 +62,14 @@ async function remove(name: string, { yes, ...where }: Options): Promise<void> {
 async function announce(volume: string, where: Where): Promise<void> {
   // The steps that follow report a node that should be there.
   await using tree = await reach(where).catch(() => undefined);
+  // The removal itself reports a missing right.
+  const open = tree &&
+    (await unless(["ENOENT", "EACCES"], volumesOf(tree)))?.find(({ name }) => name === volume);
+  if (open?.folderBytes !== undefined) {
+    note(
+      `The thin folder of ${volume} keeps its files. If it has a directory ${KEPT_DIRECTORY} with old versions, delete that afterwards`,
+    );
+  }
   if (tree && await unless(["ENOENT", "EACCES"], tree.stat("/mesh"))) {
     await announceLosses(tree, { kind: "remove-volume", volume });
   }

@@ -51,7 +51,12 @@ async function retention(name: string, options: Options): Promise<void> {
   }
   if (options.reset) words.unshift("reset");
   if (words.length > 0) await order(tree, ["volume", "retention", name, ...words], "/ctl");
-  const { retention, cache } = await volumeOf(tree, name);
+  const { retention, cache, folderBytes } = await volumeOf(tree, name);
+  if (folderBytes !== undefined && !options.json && options.size === undefined) {
+    note(
+      "The volume has a thin folder. Unless you set a size, its history may grow by a tenth of that folder's disk",
+    );
+  }
   if (cache?.bytesMax && typeof retention.bytesMax === "number") {
     note(
       "The size counts only contents on this node. Those that have left its cache are limited by the days",

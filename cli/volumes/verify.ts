@@ -41,7 +41,9 @@ async function check(name: string, { home, json }: Options): Promise<void> {
         bytesText(bytes)
       }`,
     );
-    if (absent > 0) {
+    if (found.absentOfCurrent !== undefined) {
+      explainThin(found.absentOfCurrent, absent, found.problems.length > 0);
+    } else if (absent > 0) {
       const isBounded = hasBound(volumeFolder(homeOf(home), name));
       const [are, them] = absent === 1 ? ["is", "it"] : ["are", "them"];
       print(
@@ -66,4 +68,27 @@ async function check(name: string, { home, json }: Options): Promise<void> {
     );
   }
   if (found.problems.length > 0) throw new Exit("failed", "");
+}
+
+function explainThin(ofCurrent: number, absent: number, hasProblems: boolean): void {
+  if (ofCurrent > 0) {
+    print(
+      `The volume and its thin folder lack ${
+        plural(ofCurrent, "chunk")
+      } of current files: see lux9 folder ls`,
+    );
+  }
+  if (absent > ofCurrent) {
+    print(
+      `This node does not keep ${
+        plural(absent - ofCurrent, "chunk")
+      } of earlier versions, which is normal with a thin folder. ` +
+        "lux9 history marks those versions",
+    );
+  }
+  if (hasProblems) {
+    print(
+      "Large files are read from the thin folder. If it is unplugged or was just changed, run lux9 folder scan FOLDER and verify again",
+    );
+  }
 }

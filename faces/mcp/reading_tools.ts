@@ -74,7 +74,7 @@ export const READING_TOOLS: readonly Tool[] = [
   ),
   tool(
     "history",
-    "List the versions of a file in a volume, newest first. Read a version's `source` for its contents.",
+    "List the versions of a file in a volume, newest first. Read a version's `source` for its contents. One with `isAbsent` is not kept on this node, and may be lost.",
     { path: TreePath },
     async ({ path }, { files }) => {
       const { versions, more } = await historyOf(files.tree, path);

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { NineError } from "../../os/mod.ts";
+import { NineError, unless } from "../../os/mod.ts";
 import type { FileInfo, Files } from "../files/mod.ts";
 
 /** A name that differs. The side that lacks it is absent. */
@@ -84,6 +84,16 @@ export async function isEqual(
   if (a.type !== b.type || a.mode !== b.mode || a.target !== b.target) return false;
   if (a.type !== "file" || isSameVersion(a, b)) return true;
   if (a.size !== b.size) return false;
+  // A version whose contents are lost differs. The restore then names it, and the rest of a folder can still be compared.
+  return await unless(["EIO"], hasSameBytes(tree, a, b, signal)) ?? false;
+}
+
+async function hasSameBytes(
+  tree: Files["tree"],
+  a: FileInfo,
+  b: FileInfo,
+  signal?: AbortSignal,
+): Promise<boolean> {
   await using one = await tree.open(a.path);
   await using other = await tree.open(b.path);
   for (let at = 0;;) {

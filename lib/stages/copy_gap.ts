@@ -6,7 +6,7 @@ const STALE_MS = 7 * 86_400_000;
 /** The last news of another copy of a volume: on a `node` of the mesh, or in the home `name`. */
 export interface CopyFacts extends Pick<Gap, "name" | "node"> {
   /** `lacking`: it wants all contents, and this node has evicted some. */
-  readonly contents: "whole" | "on-demand" | "bounded" | "lacking" | undefined;
+  readonly contents: "whole" | "thin" | "thin-incomplete" | "on-demand" | "bounded" | "lacking" | undefined;
   /** The age of the news, if the copy lacked records by it. */
   readonly behindMs?: number;
 }
@@ -16,6 +16,9 @@ export function copyGap({ contents, behindMs = 0, ...named }: CopyFacts): Gap | 
   const copy = { stage: "copy", ...named } as const;
   if (contents === "on-demand") return { ...copy, state: "on-demand" };
   if (contents === "bounded") return { ...copy, state: "incomplete", reason: "it has a bound" };
+  if (contents === "thin-incomplete") {
+    return { ...copy, state: "incomplete", reason: "its thin folder is not being synced, or lacks files" };
+  }
   if (contents === "lacking") {
     return { ...copy, state: "incomplete", reason: "it needs the vault for evicted contents" };
   }

@@ -50,6 +50,10 @@ export interface VolumeHealth {
   /** Of files and directories. */
   readonly names: number;
   readonly contentBytes: number;
+  /** The contents that are only in thin folders. */
+  readonly folderBytes?: number;
+  /** The thin folders that it reads from although they are no longer synced, with their paths in the tree. */
+  readonly detachedFolders?: readonly { readonly folder: string; readonly path?: string }[];
   /** Only with a bound or a pin. `vault` takes the contents that leave. */
   readonly cache?: CacheStatus & { readonly vault?: string };
   /** It is bounded, and its synced folders have all files that it has evicted. */
@@ -64,8 +68,6 @@ export interface VolumeHealth {
   readonly isOnOtherDisk?: boolean;
   /** Only while the disk is short of space, as counting it wakes the volume's Worker. */
   readonly historyBytes?: number;
-  /** Also only then, for a thin volume: the part of `contentBytes` that is in the home. */
-  readonly packBytes?: number;
   /** Also only then: the ordinary synced folders, and the bytes that each would free as a thin one. */
   readonly secondCopies?: readonly { readonly folder: string; readonly bytes: number }[];
   /** Vaults, and the other holders of a shared volume, or else the copies that `lux9 sync` still waits for. Those with a lasting gap do not count. */

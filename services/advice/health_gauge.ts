@@ -110,7 +110,9 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
           ? gauge.measureQuickly(at[0], mesh?.kept)
           : await gauge.measure(at[0], mesh?.kept, isShort(disk));
         if (facts === undefined) return [];
-        const folders = await (isQuick ? within(QUICK_MS, node.foldersOf(name)) : node.foldersOf(name)) ?? [];
+        const known = await (isQuick ? within(QUICK_MS, node.foldersOf(name)) : node.foldersOf(name));
+        const folders = known ?? [];
+        const thin = known && facts.folderBytes !== undefined ? gauge.thinHealth(at[0], known) : undefined;
         const vaults = allVaults.filter(({ volume }) => volume === name).map((one) => ({
           ...one,
           gap: vaultGap(one),
@@ -118,7 +120,12 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
         const good = vaults.filter(({ time, gap, sameAs }) =>
           time && !sameAs && !(gap && needsAttention(gap))
         );
-        const gaps = [...folders.map(folderGap), ...facts.gaps, ...vaults.map(({ gap }) => gap)].flatMap((
+        const gaps = [
+          ...folders.map(folderGap),
+          ...thin?.gaps ?? [],
+          ...facts.gaps,
+          ...vaults.map(({ gap }) => gap),
+        ].flatMap((
           gap,
         ) => gap ?? []);
         const device = statSync(join(home, "volumes", name), { throwIfNoEntry: false })?.dev;
@@ -133,14 +140,13 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
           at,
           ...facts,
           ...place,
+          ...thin,
           ...cache,
           ...hasAllInFolders && { hasAllInFolders },
           rolledBackMs: Number(store.index.meta("rolledBack") ?? 0) * 1000 || undefined,
           ...!store.isFull && store.hasStuckWrites?.() && { hasStuckWrites: true },
           ...await node.hasLocalFiles(name) && { hasLocalFiles: true },
           ...!isQuick && isShort(disk) && { secondCopies: await node.secondCopiesOf(name, at) },
-          ...!isQuick && isShort(disk) && store.index.isThin &&
-            { packBytes: Number(store.status().packBytes) },
           gaps,
           keptBy: [...facts.keptBy ?? [], ...vaults.map(({ vault }) => vault)],
           otherCopies: facts.otherCopies + good.length,

@@ -1,14 +1,16 @@
 import { within } from "../../lib/async/pause.ts";
 import type { RunningMesh } from "../../mesh/runtime/mod.ts";
-import { type CopyFacts, copyGap, type Gap } from "../../lib/stages/mod.ts";
-import { type IndexReader, ROOT_INO } from "../../state/store/mod.ts";
+import { type CopyFacts, copyGap, type FolderFacts, type Gap } from "../../lib/stages/mod.ts";
+import type { IndexReader } from "../../state/store/mod.ts";
 import { COPY_DAYS, type VolumeStore } from "../../state/volume/mod.ts";
 import { DAY_MS } from "./checks/check.ts";
 import type { VolumeHealth } from "./health.ts";
+import { namesTo } from "./names_to.ts";
+import { thinHealth } from "./thin_health.ts";
 
 export type GaugedStore = Pick<
   VolumeStore,
-  "cache" | "hasStuckWrites" | "index" | "isFull" | "lag" | "report" | "state" | "status" | "syncedFolders"
+  "cache" | "hasStuckWrites" | "index" | "isFull" | "lag" | "report" | "state" | "syncedFolders" | "thin"
 >;
 type Membership = RunningMesh["kept"];
 
@@ -21,8 +23,6 @@ const COUNTED_NAMES_MAX = 100_000;
 const QUICK_NAMES_MAX = 10_000;
 const PAUSE_FACTOR = 100;
 const HISTORY_MS = 2000;
-/** A bound for a damaged index. */
-const DEPTH_MAX = 1000;
 /** `lux9 sync` names a copy by its home or address. A mesh uses the member's name, which has none of these characters. */
 const HOME_OR_ADDRESS = /[:!/]/;
 
@@ -30,7 +30,7 @@ const HOME_OR_ADDRESS = /[:!/]/;
 export class VolumeGauge {
   /** The members that have a claim in a vault. One that is away may have got its bound after its last news. */
   claimants: readonly string[] = [];
-  #counts: Pick<VolumeHealth, "names" | "contentBytes"> | undefined;
+  #counts: Pick<VolumeHealth, "names" | "contentBytes" | "folderBytes"> | undefined;
   #conflicts: Pick<VolumeHealth, "conflicts" | "oldestConflicts"> | undefined;
   #countedUntilMs = 0;
   #history: { contentBytes: number; untilMs: number; bytes: Promise<number | undefined> } | undefined;
@@ -66,14 +66,18 @@ export class VolumeGauge {
     return this.#counts && this.#conflicts && { ...this.#counts, ...this.#copies(mesh), ...this.#conflicts };
   }
 
-  #count(): Pick<VolumeHealth, "names" | "contentBytes"> {
+  thinHealth(place: string | undefined, folders: readonly FolderFacts[]): ReturnType<typeof thinHealth> {
+    return thinHealth(this.store, place, folders);
+  }
+
+  #count(): Pick<VolumeHealth, "names" | "contentBytes" | "folderBytes"> {
     const beganMs = performance.now();
     if (this.#counts && beganMs < this.#countedUntilMs) return this.#counts;
-    const { names, contentBytes } = this.store.index.counts();
+    const { names, contentBytes, folderBytes } = this.store.index.counts();
     if (names > COUNTED_NAMES_MAX) {
       this.#countedUntilMs = beganMs + (performance.now() - beganMs) * PAUSE_FACTOR;
     }
-    return this.#counts = { names, contentBytes };
+    return this.#counts = { names, contentBytes, ...folderBytes !== undefined && { folderBytes } };
   }
 
   #copies(mesh: Membership | undefined): Pick<VolumeHealth, "otherCopies" | "gaps" | "shared" | "keptBy"> {
@@ -171,15 +175,4 @@ function conflictsOf(
       { path: [place.replace(/\/$/, ""), ...namesTo(index, parent), name].join("/"), writtenMs }
     )),
   };
-}
-
-function namesTo(index: IndexReader, directory: number): string[] {
-  const names: string[] = [];
-  for (let ino = directory; ino !== ROOT_INO && names.length < DEPTH_MAX;) {
-    const [edge] = index.changes.namesOf(ino, index.seq);
-    if (edge === undefined) break;
-    names.unshift(edge.name);
-    ino = edge.parent;
-  }
-  return names;
 }

@@ -1,9 +1,10 @@
 import { NineError } from "../../os/mod.ts";
 import { HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
+import type { MeshVolume } from "../../mesh/replication/shares/mod.ts";
 
 /** Throws if a folder of this volume cannot become thin now. `store` is undefined for a volume that does not exist yet. */
-export function checkThin(store: VolumeStore | undefined): void {
+export function checkThin(store: VolumeStore | undefined, { endsLimit = false } = {}): void {
   if (store?.thin.isOn) return;
   if (Deno.env.get(HELD_FORMAT_VARIABLE)) {
     throw new NineError(
@@ -12,10 +13,28 @@ export function checkThin(store: VolumeStore | undefined): void {
         "try again after lux9 update status shows it confirmed",
     );
   }
-  if (store?.cache.isBounded) {
+  if (store?.cache.isBounded && !endsLimit) {
     throw new NineError(
       "EINVAL",
-      "The volume has a cache limit, which a thin folder cannot have: lux9 volume cache VOLUME none ends the limit",
+      "The volume has a cache limit, which a thin folder cannot have: lux9 folder add FOLDER PATH --thin replaces the limit",
     );
   }
+}
+
+/** Throws if another node's cache evicts to this copy, and would have nowhere to evict to once it is thin. */
+export async function checkNoDependents(
+  copy: Pick<MeshVolume, "store" | "otherCopies"> | undefined,
+): Promise<void> {
+  if (copy === undefined || copy.store.thin.isOn || copy.store.index.meta("contents") === "on-demand") return;
+  const others = await copy.otherCopies();
+  const dependent = others.find(({ needsWholeCopy, hasUnknownBound }) => needsWholeCopy || hasUnknownBound);
+  if (dependent === undefined || others.some(({ isWhole }) => isWhole)) return;
+  const { node, hasUnknownBound } = dependent;
+  const remedy = hasUnknownBound
+    ? "Its version does not say whether it has a vault. First upgrade Lux9 there, or end that limit"
+    : "First make the folder there thin, which ends that limit, or add a vault there and set the limit again";
+  throw new NineError(
+    "EBUSY",
+    `The cache limit on ${node} needs a vault or a node that stores all contents. With a thin folder here, ${node} could stop syncing. ${remedy}`,
+  );
 }

@@ -18,8 +18,17 @@ import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
 import { type FolderHost, namespaceAccess, openingOf, volumeAt } from "./namespace_access.ts";
 import { folderIn } from "./edits.ts";
-import { checkThin } from "./check_thin.ts";
+import { checkNoDependents, checkThin } from "./check_thin.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
+import type { MeshVolume } from "../../mesh/replication/shares/mod.ts";
+import { pause } from "../../lib/async/pause.ts";
+import {
+  checkTakeBack,
+  findThinSource,
+  forgetFiles,
+  removalRefusal,
+  type ThinSource,
+} from "./thin_removal.ts";
 
 export interface NodeFoldersOptions extends FolderHost {
   readonly home: string;
@@ -28,16 +37,22 @@ export interface NodeFoldersOptions extends FolderHost {
   readonly vaults: {
     checkFolder?(volume: string, folder: Pick<FolderFacts, "folder" | "direction">): Promise<void>;
     hasVault?(volume: string): boolean;
+    replaceLimit?(volume: string, makeThin: () => Promise<void>): Promise<void>;
   };
+  /** Undefined unless the mesh exchanges the volume now. */
+  copyOf(volume: string): Pick<MeshVolume, "store" | "otherCopies"> | undefined;
   /** Waits for the changes that the connected copies of a volume have. */
   catchUp(volume: string, signal: AbortSignal): Promise<Gap[]>;
   onTrouble(folder: string, path: string, trouble: string): void;
 }
 
 const USAGE =
-  "add FOLDER PATH [both|receive-only|send-only [thin|ordinary]], check-thin FOLDER PATH, or rm, pause, resume, wait, scan, reread, confirm or revert and a FOLDER";
+  "add FOLDER PATH [both|receive-only|send-only [thin|ordinary]], check-thin FOLDER PATH, rm or check-rm FOLDER [force|forget], or pause, resume, wait, scan, reread, confirm or revert and a FOLDER";
 /** Without a mode, a folder keeps the one that it has. */
 const MODES = [undefined, "thin", "ordinary"];
+/** A volume takes the files of a thin folder back by default. With `force` it goes on reading them there, and with `forget` it gives them up. */
+const REMOVALS = [undefined, "force", "forget"];
+const LOOK_MS = 50;
 const PREFIX = "folder-";
 
 /** The plain folders of a node: those of lux9.yaml, and those that other services start. */
@@ -116,9 +131,40 @@ export class NodeFolders {
     const before = declared.find((entry) => entry.folder === folder && entry.path === path);
     if (thin === (before?.thin ?? false)) return;
     const store = await this.#storeAt(path);
-    if (thin) return checkThin(store);
+    if (thin) return await this.#checkThin(path);
     const root = store?.thin.roots().find((root) => root.folder === folder);
     if (root) await store!.thin.run("checkDetach", [root.number]);
+  }
+
+  async #checkThin(path: string, { endsLimit = false } = {}): Promise<void> {
+    checkThin(await this.#storeAt(path), { endsLimit });
+    const volume = await volumeAt(this.#options, path);
+    if (volume !== undefined) await checkNoDependents(this.#options.copyOf(volume));
+  }
+
+  /** Warns of the thin folders that an edit of lux9.yaml removes while their volumes still read from them. */
+  async removalWarnings(next: readonly FolderEntry[], declared: readonly FolderEntry[]): Promise<string[]> {
+    const warnings: string[] = [];
+    for (
+      const { folder, path } of declared.filter((entry) => !next.some((one) => nameOf(one) === nameOf(entry)))
+    ) {
+      const source = await this.#thinSource(folder, path);
+      if (source === undefined) continue;
+      warnings.push(
+        `the volume ${source.volume} has its large files only in ${folder}: lux9 folder rm copies them into the volume`,
+      );
+    }
+    return warnings;
+  }
+
+  async #thinSource(folder: string, path: string | undefined): Promise<ThinSource | undefined> {
+    const { volumes } = this.#options;
+    const volume = path && await volumeAt(this.#options, path);
+    return await findThinSource(volumes, volume ? [volume] : volumes.served(), folder);
+  }
+
+  #entryOf(folder: string): FolderEntry | undefined {
+    return this.#declared.values().find(({ entry }) => entry.folder === folder)?.entry;
   }
 
   async #storeAt(path: string): Promise<VolumeStore | undefined> {
@@ -233,12 +279,19 @@ export class NodeFolders {
     if (verb === "add" && rest.length >= 1 && rest.length <= 3 && MODES.includes(rest[2])) {
       return await this.#add(folder, rest[0], rest[1], rest[2]);
     }
-    if (verb === "check-thin" && rest.length === 1) return checkThin(await this.#storeAt(rest[0]));
+    if (verb === "check-thin" && rest.length === 1) {
+      return await this.#checkThin(rest[0], { endsLimit: true });
+    }
+    if (
+      (verb === "rm" || verb === "check-rm") && folder !== undefined && rest.length <= 1 &&
+      REMOVALS.includes(rest[0])
+    ) {
+      return await this.#remove(folder, rest[0], verb === "check-rm", call.signal);
+    }
     if (folder === undefined || rest.length > 0) throw new NineError("EINVAL", `The lines are: ${USAGE}`);
-    const entry = this.#declared.values().find(({ entry }) => entry.folder === folder)?.entry;
+    const entry = this.#entryOf(folder);
     const running = this.#running.get(folder);
     const edits = {
-      rm: undefined,
       pause: { ...entry, paused: true },
       resume: { ...entry, paused: undefined },
     };
@@ -252,12 +305,64 @@ export class NodeFolders {
     if (!Object.hasOwn({ ...edits, ...orders }, verb)) {
       throw new NineError("EINVAL", `The lines are: ${USAGE}`);
     }
-    if (!entry && (!running || verb in edits)) {
-      throw new NineError("ENOENT", `${folder} is not synced: lux9 folder ls lists the folders that are`);
-    }
+    if (!entry && (!running || verb in edits)) throw notSynced(folder);
     if (verb in edits) return await this.#edit(verb, folder, edits[verb as keyof typeof edits]);
     if (!running) throw new NineError("EBUSY", `${folder} is not running: lux9 folder resume continues`);
     await orAborted(orders[verb as keyof typeof orders](), call.signal);
+  }
+
+  async #remove(
+    folder: string,
+    how: string | undefined,
+    isCheck: boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const entry = this.#entryOf(folder);
+    const source = how === "force" ? undefined : await this.#thinSource(folder, entry?.path);
+    if (!entry && !source) throw notSynced(folder);
+    if (source && how === "forget") {
+      await this.#checkRefetchFits(source);
+      if (!isCheck) await this.#detach(source, true, signal);
+    } else if (source) {
+      try {
+        await checkTakeBack(source);
+        if (!isCheck) await this.#detach(source, false, signal);
+      } catch (thrown) {
+        throw removalRefusal(source, entry?.path, thrown);
+      }
+    }
+    if (entry && !isCheck) await this.#edit("rm", folder, undefined);
+  }
+
+  /** A whole copy fetches the contents that it has given up from peers and vaults, which must not fill its disk. */
+  async #checkRefetchFits({ volume, store, root }: ThinSource): Promise<void> {
+    const hasSource = this.#options.copyOf(volume) || this.#options.vaults.hasVault?.(volume);
+    if (!hasSource || store.index.meta("contents") === "on-demand") return;
+    if (await unless(["ENOSPC"], store.thin.run("checkDetach", [root]).then(() => true))) return;
+    throw new NineError(
+      "ENOSPC",
+      `The volume ${volume} would fetch the folder's files from peers or vaults, and its disk has no room for them. ` +
+        "First sync them to a new folder with lux9 folder add NEW PATH --thin, or stop syncing with --force and delete the volume",
+    );
+  }
+
+  /** The folder is paused meanwhile, since it would free the volume's copies again. */
+  async #detach(source: ThinSource, forgets: boolean, signal: AbortSignal): Promise<void> {
+    const { folder, store, root } = source;
+    const running = this.#entryOf(folder) && this.#running.get(folder);
+    if (running) {
+      if (!forgets) await flushFolder({ ...running.spec, running }, signal);
+      await this.#edit("pause", folder, { paused: true });
+    }
+    try {
+      // A folder that was becoming ordinary may have finished.
+      if (!store.thin.roots().some(({ number }) => number === root)) return;
+      if (forgets) await forgetFiles(source, signal);
+      await store.thin.detach(root, signal);
+    } catch (thrown) {
+      if (running && this.#entryOf(folder)) await this.#edit("resume", folder, { paused: undefined });
+      throw thrown;
+    }
   }
 
   async #add(
@@ -279,14 +384,38 @@ export class NodeFolders {
       checkFolder(folder);
       await this.#checkPath(path);
     }
+    // The edit checks this too, but its refusal would name a line of lux9.yaml that the user has not written.
+    if (mode === "thin") await this.#checkThin(path, { endsLimit: true });
+    else if (mode) await this.checkMode({ folder, path }, entries);
+    const store = mode === "thin" ? await this.#storeAt(path) : undefined;
     // On a disk without a free block, lux9.yaml could not be written.
-    if (mode === "thin") (await this.#storeAt(path))?.makeRoom();
-    await this.#edit("add", folder, {
-      folder,
-      path,
-      direction: direction === "both" ? undefined : direction,
-      ...mode && { thin: mode === "thin" || undefined },
+    store?.makeRoom();
+    const edit = () =>
+      this.#edit("add", folder, {
+        folder,
+        path,
+        direction: direction === "both" ? undefined : direction,
+        ...mode && { thin: mode === "thin" || undefined },
+      });
+    if (!store?.cache.isBounded) return await edit();
+    await this.#options.vaults.replaceLimit!((await volumeAt(this.#options, path))!, async () => {
+      await edit();
+      if (await this.#becomesThin(folder, store)) return;
+      await this.#edit("add", folder, before && { direction: before.direction, thin: before.thin });
+      throw new NineError(
+        "EAGAIN",
+        `${folder} is paused, missing or failing, so the volume keeps its cache limit: see lux9 folder ls`,
+      );
     });
+  }
+
+  /** Waits until the volume knows a folder as thin. False if the folder cannot start. */
+  async #becomesThin(folder: string, store: VolumeStore): Promise<boolean> {
+    for (;; await pause(LOOK_MS)) {
+      if (store.thin.roots().some((root) => root.folder === folder)) return true;
+      const running = this.#running.get(folder);
+      if (running === undefined || running.trouble) return false;
+    }
   }
 
   /** The part of the path that exists must be a directory of a volume. */
@@ -318,6 +447,10 @@ export class NodeFolders {
     await Promise.all([...this.#running.values()].map((running) => running.stop()));
     await this.#engine.close();
   }
+}
+
+function notSynced(folder: string): NineError {
+  return new NineError("ENOENT", `${folder} is not synced: lux9 folder ls lists the folders that are`);
 }
 
 function nameOf({ folder, path }: FolderEntry): string {

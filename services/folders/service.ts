@@ -40,6 +40,7 @@ export const folders = declareService({
         call,
         configuration,
         catchUp,
+        copyOf: needs.mesh.copyOf,
         vaults,
         volumes: needs.volumes.volumes,
         mergeGlobs: () => node.config.merge,
@@ -132,10 +133,11 @@ export const folders = declareService({
             throw refusal(next, ["folders", i], thrown);
           }
         }
+        const warnings = await all.value?.removalWarnings(entries, declared) ?? [];
         return listChanges("folders", declared.map(describe), entries.map(describe), [
           "sync",
           "stop syncing",
-        ]);
+        ]).concat(warnings.map((text) => ({ key: "folders", action: "change", text: `warning: ${text}` })));
       },
       apply,
       async stop() {

@@ -171,6 +171,12 @@ function judge(copy: Copy, here: Here, isKept: boolean): Judgement {
     return { level: levelBehind(gap), text: `waits, as ${gapText(gap)}`, isPending };
   }
   const isAtRest = hasSameRecords && gaps.length === 0 && !here.unsent?.files && !copy.unsent?.files;
+  if (copy.isThin && isAtRest && copy.lacksFiles) {
+    return pending(
+      "unknown",
+      "is thin there, and its folder is not synced or lacks files: see lux9 status there",
+    );
+  }
   if (contents === "on-demand" && isAtRest && state !== "equal" && missing?.files) {
     if (copy.hasAllInFolders) return { level: "ok", text: "has a bound there, and its folder has all files" };
     return { level: isKept ? "ok" : "unknown", text: "is kept on demand there, and lacks contents" };
@@ -192,6 +198,7 @@ function judge(copy: Copy, here: Here, isKept: boolean): Judgement {
     const text = "has arrived, but that node is too old to report its folders: upgrade Lux9 there";
     return { level: "unknown", text, isSent: !copy.isOutdated };
   }
+  if (copy.isThin) return { level: "ok", text: "is in sync, in a thin folder" };
   return {
     level: "ok",
     text: contents === "on-demand" ? "is in sync, with contents on demand" : "is in sync",

@@ -195,7 +195,10 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
       } compares the contents`
       : "";
     const warning = row.ignoreWarning ? `. ${row.ignoreWarning}` : "";
-    return { ...line, text: `in sync with ${path}, ${size}${doubt}${kept}${warning}` };
+    return {
+      ...line,
+      text: `in sync with ${path}, ${row.thin ? "thin, " : ""}${size}${doubt}${kept}${warning}`,
+    };
   }
   if (level === "working") return { ...line, text: `syncing, ${size} so far`, progress: { bytes } };
   if (state === "paused") return { ...line, text: "paused", command: commandOf("folder", "resume", name) };
@@ -240,7 +243,10 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
   }
   const measured = health?.volumes.find(({ name }) => name === volume);
   // A bounded copy passes absent contents on, and its update fails if it cannot.
-  if (!measured?.cache?.bytesMax && measured?.gaps?.some(({ stage }) => stage === "volume")) {
+  if (
+    !measured?.cache?.bytesMax &&
+    measured?.gaps?.some(({ stage, state }) => stage === "volume" && state === "on-demand")
+  ) {
     return line("unknown", "may lack contents, as this node fetches them on demand");
   }
   if (incident && now.getTime() - Date.parse(incident.time) < INCIDENT_MS) {

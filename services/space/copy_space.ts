@@ -106,7 +106,7 @@ async function sidesOf(tree: Tree, plan: PlannedCopy, home: string, isExact: boo
   const status = existsSync(folder) ? (await volumesOf(tree)).find(({ name }) => name === volume) : undefined;
   const isMeasured = status !== undefined && (isExact || direction !== "once");
   const own = isMeasured && await askSize(tree, { of: "own", volume, path, isExact }) ||
-    { ...NO_SIZE, storedBytes: status?.contentBytes ?? 0 };
+    { ...NO_SIZE, storedBytes: (status?.contentBytes ?? 0) + (status?.folderBytes ?? 0) };
   const whole =
     shared !== undefined && await askSize(tree, { of: "shared", volume: shared, path, isExact }) || own;
   const isBounded = status?.cache?.bytesMax !== undefined;

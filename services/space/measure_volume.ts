@@ -20,10 +20,12 @@ const LAG_MS = 1000;
 /** Walks a directory in the volume's index, in slices. An exact measurement also wakes the volume's Worker. */
 export async function measureVolume(store: VolumeStore, path: string, isExact: boolean): Promise<VolumeSize> {
   await within(LAG_MS, Promise.resolve(store.lag()));
+  const { contentBytes, folderBytes = 0 } = store.index.counts();
   const size = {
     ...NO_SIZE,
     keys: [] as number[],
-    storedBytes: store.index.counts().contentBytes,
+    // Another copy or a vault gets the contents of thin folders too.
+    storedBytes: contentBytes + folderBytes,
     isPartial: store.hasAbsent,
   };
   const ino = inoAt(store.index, path);
@@ -45,8 +47,8 @@ export async function measureVolume(store: VolumeStore, path: string, isExact: b
     size.keyedBytes += file.size;
   });
   if (isExact) {
-    const { current } = await store.report("usage", namesOf(path)) as UsageReport;
-    size.distinctBytes = Math.min(size.bytes, Math.max(0, current - ignoredBytes));
+    const { current, inFolders = 0 } = await store.report("usage", namesOf(path)) as UsageReport;
+    size.distinctBytes = Math.min(size.bytes, Math.max(0, current + inFolders - ignoredBytes));
     size.denseBytes = Math.max(size.denseBytes, size.distinctBytes);
   }
   return size;

@@ -10,8 +10,8 @@ const PASSED_AT_ONCE = 32;
 const SLOW_FAILURE_MS = 2000;
 const FILES_AT_ONCE = 500;
 
-export function hasAllContents({ index }: VolumeStore): boolean {
-  return index.meta("contents") !== "on-demand" && index.lacking() === 0;
+export function hasAllContents({ index, thin }: VolumeStore): boolean {
+  return index.meta("contents") !== "on-demand" && index.lacking() === 0 && thin.away().length === 0;
 }
 
 /** For one update. It waits only once for a source that is away, and then stores the rest. */

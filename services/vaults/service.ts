@@ -90,6 +90,7 @@ export const vaults = declareService({
     };
     needs.folders.vaults.checkFolder = async (...args) =>
       await (await loaded.settled())?.checkFolder(...args);
+    needs.folders.vaults.replaceLimit = async (...args) => await (await load()).caches.replaceByThin(...args);
     needs.folders.vaults.hasVault = (volume) =>
       loaded.value?.backups.active.some(({ file }) => file.volume === volume) === true;
     try {

@@ -1,4 +1,4 @@
-import { decodeDescriptor } from "../chunks/mod.ts";
+import { type ChunkPlace, decodeDescriptor } from "../chunks/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import { LiveIds } from "./live_ids.ts";
 import type { ChunkRowsWriter } from "../store/mod.ts";
@@ -20,7 +20,7 @@ export class ContentTally {
   }
 
   /** Returns the size of the content's chunks that are stored here and were not counted before. */
-  add(content: Uint8Array | null): number {
+  add(content: Uint8Array | null, onCounted?: (place: ChunkPlace) => void): number {
     if (content === null || content.length === 0) return 0;
     const { reader, store } = this.#contents;
     let bytes = 0;
@@ -28,6 +28,7 @@ export class ContentTally {
       if (this.#ids.has(id) || this.#counted?.has(id)) continue;
       this.#ids.add(id);
       const place = store.index.find(id);
+      if (place) onCounted?.(place);
       if (place) bytes += place.length;
       else this.absentBytes += store.index.absentBytes?.(id) ?? 0;
     }

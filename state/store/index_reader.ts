@@ -232,12 +232,16 @@ export class IndexReader implements Disposable {
   }
 
   /** The totals of the volume, and the number of its last record. */
-  counts(): Record<"files" | "names" | "chunks" | "contentBytes" | "record", number> {
+  counts(): Record<"files" | "names" | "chunks" | "contentBytes" | "record", number> & {
+    folderBytes?: number;
+  } {
     const counts = this.#db.prepare(
       "SELECT (SELECT count(*) FROM node) AS files, (SELECT count(*) FROM edge) AS names, " +
         "count(*) AS chunks, coalesce(sum(length), 0) AS contentBytes FROM chunk",
     ).get() as Record<"files" | "names" | "chunks" | "contentBytes", number>;
-    return { ...counts, record: Number(this.meta("seq")) };
+    if (!this.isThin) return { ...counts, record: this.seq };
+    const folderBytes = this.thin.folderBytes();
+    return { ...counts, contentBytes: counts.contentBytes - folderBytes, folderBytes, record: this.seq };
   }
 
   /** The journal record that this view shows. */

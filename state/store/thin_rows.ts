@@ -4,6 +4,8 @@ import { run } from "./queries.ts";
 import { FORMAT, formatOf, THIN_FORMAT } from "./schema.ts";
 import { statementsOf } from "./statements.ts";
 
+export { THIN_FORMAT };
+
 /** Files up to this size are stored in the volume, even if they are in a thin folder. */
 export const STORED_BYTES_MAX = 1 << 20;
 /** In a thin folder, this directory holds old versions that do not fit beside the volume. No release syncs such a name. */
@@ -101,6 +103,11 @@ export class ThinRows {
     return this.#sql.file.get(number) as ThinFile | undefined;
   }
 
+  /** The size of the chunks that are only in the user's own files. */
+  folderBytes(): number {
+    return this.#sql.folderBytes.get()!.bytes as number;
+  }
+
   /** A path has several rows while its file is being replaced. */
   filesAt(root: number, path: string): ThinFile[] {
     return this.#sql.filesAt.all(root, path) as unknown as ThinFile[];
@@ -127,6 +134,9 @@ export class ThinRows {
 
 const SQL = {
   roots: "SELECT * FROM thin_root",
+  // The plus makes it one scan of the table, instead of a look-up for each chunk.
+  folderBytes: "SELECT total(length) AS bytes FROM chunk WHERE +pack < 0 AND " +
+    `-pack NOT IN (SELECT number FROM thin_file WHERE path GLOB '${KEPT_DIRECTORY}/*')`,
   file: "SELECT * FROM thin_file WHERE number = ?",
   filesAt: "SELECT * FROM thin_file WHERE root = ? AND path = ?",
   filesBelow: "SELECT * FROM thin_file WHERE root = ? AND (path, number) > (?, ?) AND path < ? " +

@@ -27,7 +27,7 @@ import type { NodeId } from "../tree/mod.ts";
 import { DocumentsCheck } from "./documents_check.ts";
 import { type DatabaseRead, readDatabase } from "./read_database.ts";
 import { ExternalReader } from "../external/mod.ts";
-import { isThin } from "../store/thin_rows.ts";
+import { isThin, THIN_FORMAT } from "../store/thin_rows.ts";
 
 export interface Verified {
   readonly files: number;
@@ -39,6 +39,8 @@ export interface Verified {
    * damage.
    */
   readonly absent: number;
+  /** Only for a thin volume: how many of the absent chunks belong to current files. */
+  readonly absentOfCurrent?: number;
   /**
    * The volume's format, if an older version wrote it. Its pages, files, names and contents are checked. Its
    * documents are checked only after a node has migrated it.
@@ -103,7 +105,9 @@ function verified(
       found = new Verification(db, disk, what, problems, onProgress, format, folder).run();
     } else if (format > 0 && format < FORMAT) found = { ...none, problems, olderFormat: format };
     else {
-      const reason = `The database has format ${format}; this version reads formats 1 to ${FORMAT}`;
+      const reason = `The database has format ${format}; this version reads formats 1 to ${
+        Math.max(FORMAT, THIN_FORMAT)
+      }`;
       found = { ...none, problems: [reason, ...problems] };
     }
   } catch (thrown) {
@@ -142,6 +146,7 @@ class Verification {
   readonly #absent = new Set<string>();
   #bytes = 0;
   #names = 0;
+  #absentOfCurrent = 0;
 
   constructor(
     readonly db: DatabaseSync,
@@ -194,6 +199,7 @@ class Verification {
       chunks: this.#seen.size,
       bytes: this.#bytes,
       absent: this.#absent.size,
+      ...this.format === THIN_FORMAT && { absentOfCurrent: this.#absentOfCurrent },
       ...isOlder ? { olderFormat: this.format } : {},
       problems: this.problems,
     };
@@ -240,6 +246,7 @@ class Verification {
         this.#content(row, `file ${ino}`);
       });
     }
+    this.#absentOfCurrent = this.#absent.size;
     if (!this.#files.has(ROOT_INO)) this.#problem("There is no root directory");
   }
 

@@ -1,5 +1,7 @@
 /** Bytes of stored contents. Each chunk counts once: as current, or else for snapshots, or else as history. */
 export interface Usage {
+  /** Only in a thin volume: the contents that it reads from its folders. They are in no other figure. */
+  inFolders?: number;
   current: number;
   snapshots: number;
   history: number;

@@ -14,6 +14,9 @@ const Version = z.object({
   source: z.string().describe("The path at which this version is read or listed"),
   by: z.string().optional(),
   size: z.int().openapi({ format: "int64" }).optional(),
+  isAbsent: z.boolean().optional().describe(
+    "Its contents are not kept on this node. A peer or vault may have them",
+  ),
 }).openapi("Version");
 
 const History = z.object({

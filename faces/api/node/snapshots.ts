@@ -3,6 +3,7 @@ import { insideOf, order, restoreSnapshot, volumeOf } from "../../client/control
 import { type Api, json, jsonBody, TreePath } from "../schemas.ts";
 import { load } from "./lazy.ts";
 import { Word } from "./word.ts";
+import { THIN_SNAPSHOTS } from "../../../lib/text/thin_snapshots.ts";
 
 const tags = ["snapshots"];
 const path = "/api/v1/volumes/{volume}/snapshots/{name}";
@@ -25,6 +26,7 @@ const CREATE = createRoute({
   operationId: "createSnapshot",
   tags,
   summary: "Make a snapshot",
+  description: `In a volume that has folderBytes: ${THIN_SNAPSHOTS}`,
   request: { params },
   responses: { 201: { description: "It is at /snap/VOLUME/NAME" } },
 });

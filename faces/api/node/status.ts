@@ -12,6 +12,7 @@ const Volume = z.looseObject({
   at: z.array(z.string()).describe("Where it is mounted"),
   files: count.optional(),
   contentBytes: count.optional(),
+  folderBytes: count.optional().describe("The contents that are only in thin folders"),
   trouble: z.string().optional(),
 }).openapi("Volume");
 

@@ -16,7 +16,9 @@ export interface VolumeStatus {
   readonly files: number;
   /** Bytes of contents that are kept. */
   readonly contentBytes: number;
-  /** Bytes of the files that hold them. */
+  /** Only in a thin volume: the bytes that it reads from its folders. They are not in `contentBytes`. */
+  readonly folderBytes?: number;
+  /** Bytes of the files that hold the kept contents. */
   readonly packBytes: number;
   readonly snapshots: readonly { readonly name: string; readonly time: string; readonly by: string }[];
   /** Whether contents from other replicas are fetched at once or on demand. */

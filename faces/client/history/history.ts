@@ -6,7 +6,7 @@ import { isRefusal, isWithout, versionsOf } from "./versions.ts";
 export interface History {
   readonly type: "file" | "directory";
   /** Newest first. `source` is the path below `/snap` where the version can be read. */
-  readonly versions: { time: string; source: string; by?: string; size?: number }[];
+  readonly versions: { time: string; source: string; by?: string; size?: number; isAbsent?: boolean }[];
   /** There are older ones. */
   readonly more: boolean;
 }
@@ -21,10 +21,11 @@ export async function historyOf(tree: Tree, path: string): Promise<History> {
     const { volume, versions: found, more } = await versionsOf(tree, path);
     // Only the owner without a scope reaches @diff, and versions by their number.
     await tree.stat(`/snap/${volume}/@diff`);
-    const versions = found.map(({ time, by, size, at }) => ({
+    const versions = found.map(({ time, by, size, at, isAbsent }) => ({
       time,
       by,
       size,
+      ...isAbsent && { isAbsent },
       source: `/snap/${volume}/${at}`,
     }));
     return { type: "file", versions, more };

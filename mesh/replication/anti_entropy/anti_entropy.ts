@@ -211,16 +211,21 @@ export class AntiEntropy implements Disposable {
     const leads = this.#options.self.key < peer.key;
     const told = this.#heads();
     const connection: PeerConnection = new PeerConnection({
-      ...this.#options.overlay && { hello: { has: told, isOnDemand: this.#isOnDemand } },
+      ...this.#options.overlay &&
+        { hello: { has: told, isOnDemand: this.#isOnDemand, ...this.survey.traits } },
       link,
       store: this.#options.store,
       volume: this.volume,
       isFirst: leads,
       has: () => this.#heads(),
       holding: () => this.survey.answer(),
-      contents: () => this.#isOnDemand ? "on-demand" : "whole",
-      onHas: (has, contents) => {
-        if (contents) this.survey.choices.note(peer.key, contents);
+      choice: () => {
+        const { traits } = this.survey;
+        return { contents: this.#isOnDemand || traits.isThin ? "on-demand" : "whole", ...traits };
+      },
+      onHas: (news) => {
+        const { has, contents } = news;
+        if (contents) this.survey.choices.note(peer.key, contents, news, "hasAll" in news);
         this.#schedule.used(peer.key, performance.now());
         // Hints leave out what a third peer promised to tell, so this may be the first news.
         if (met.has !== has) this.#heard(met, { has, told: [], lacks: false, isQuiet: true });
@@ -291,7 +296,9 @@ export class AntiEntropy implements Disposable {
     const nowMs = performance.now();
     const isHeld = origin.isHeld === true || overlay === undefined || hello.has === undefined;
     this.#holders.dials.greeted(peer.key);
-    if (hello.has !== undefined) this.survey.choices.note(peer.key, hello.isOnDemand ? "on-demand" : "whole");
+    if (hello.has !== undefined) {
+      this.survey.choices.note(peer.key, hello.isOnDemand ? "on-demand" : "whole", hello);
+    }
     if (!isHeld) {
       const isAtOnce = connections.some(({ isGone }) => !isGone) && opening?.isDialled === !isDialled &&
         nowMs < opening.atMs + AT_ONCE_MS;

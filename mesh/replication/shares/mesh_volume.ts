@@ -175,7 +175,7 @@ export class MeshVolume {
     if (this.#antiEntropy.isClosed) return { copies: [] };
     // Nothing is awaited from here on, so the status is consistent.
     const peers = this.#antiEntropy.peers();
-    const { contents, unsent, missing, has, hasAll, hasAllInFolders, folders } =
+    const { contents, unsent, missing, has, hasAll, hasAllInFolders, folders, isThin } =
       this.#antiEntropy.survey.holding;
     const copies = others.map(({ key, name }): CopyStatus => {
       const met = peers.find(({ peer }) => peer.key === key);
@@ -195,7 +195,8 @@ export class MeshVolume {
     const connected = copies.filter(({ state }) => state !== "away");
     return {
       copies,
-      contents,
+      contents: isThin ? "whole" : contents,
+      ...isThin && { isThin },
       unsent,
       conflicts: this.store.index.conflicts(),
       ...missing && { missing },
@@ -220,14 +221,24 @@ export class MeshVolume {
   }
 
   /** Asks the other holders which contents they keep. One that has never said so counts as whole, which is the default. */
-  async otherCopies(): Promise<{ node: string; isWhole: boolean; needsWholeCopy: boolean }[]> {
+  async otherCopies(): Promise<
+    { node: string; isWhole: boolean; isThin: boolean; needsWholeCopy: boolean; hasUnknownBound: boolean }[]
+  > {
     await this.#antiEntropy.survey.run();
     const peers = this.#antiEntropy.peers();
-    return this.#otherHolders().map(({ key, name }) => ({
-      node: name,
-      isWhole: this.#antiEntropy.survey.choices.of(key) !== "on-demand",
-      needsWholeCopy: peers.find(({ peer }) => peer.key === key)?.holding?.needsWholeCopy === true,
-    }));
+    const { choices } = this.#antiEntropy.survey;
+    return this.#otherHolders().map(({ key, name }) => {
+      const choice = choices.of(key) ?? "whole";
+      const holding = peers.find(({ peer }) => peer.key === key)?.holding;
+      return {
+        node: name,
+        isWhole: choice === "whole",
+        isThin: choice === "thin" || choice === "thin-incomplete",
+        needsWholeCopy: choices.needsWholeCopy(key),
+        // Versions up to 0.3.0 do not say where they evict to.
+        hasUnknownBound: holding?.isBounded === true && holding.needsWholeCopy === undefined,
+      };
+    });
   }
 
   #otherHolders(): { readonly key: Key; readonly name: string }[] {
@@ -378,6 +389,8 @@ function connectedStatus(
     ...equalMs !== undefined && { equalAt: new Date(equalMs).toISOString() },
     ...reason !== undefined && { reason },
     ...holding && { contents: holding.contents, unsent: holding.unsent },
+    ...holding?.isThin && { contents: "whole", isThin: true },
+    ...holding?.lacksFiles && { lacksFiles: true },
     ...holding?.missing && { missing: holding.missing },
     ...holding?.isBounded && { isBounded: true },
     ...holding?.hasAllInFolders && { hasAllInFolders: true },

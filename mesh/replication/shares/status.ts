@@ -34,6 +34,10 @@ export interface CopyStatus {
   readonly isBounded?: boolean;
   /** It is bounded, and its synced folders have all files that it has evicted. */
   readonly hasAllInFolders?: boolean;
+  /** It is whole, but has large files only in thin folders, and may lack their older versions. */
+  readonly isThin?: boolean;
+  /** It is thin, and a folder there is away or lacks files that are not on their way. */
+  readonly lacksFiles?: boolean;
   /** That node refuses local changes. */
   readonly isReceiveOnly?: boolean;
   readonly reason?: string;
@@ -85,6 +89,8 @@ export interface VolumeStatus {
     readonly evictsTo?: "vault" | "copy";
     /** It is bounded, and its synced folders have all files that it has evicted. */
     readonly hasAllInFolders?: boolean;
+    /** It is whole, but has large files only in thin folders, and may lack their older versions. */
+    readonly isThin?: boolean;
     /** Local changes are refused. */
     readonly isReceiveOnly?: boolean;
     /** The traffic with each member since this node started, first copies included. */

@@ -11,6 +11,8 @@ import {
 import type { Place } from "../tree/place.ts";
 import type { Tree } from "../tree/tree.ts";
 import { filesOf, lineageOf } from "./lineage.ts";
+import { Slice } from "../../../lib/async/turns.ts";
+import { STORED_BYTES_MAX } from "../../../state/store/thin_rows.ts";
 
 /**
  * The read-only, unlisted attribute that holds a file's versions as JSON. With `/PATH` appended, it holds the
@@ -31,6 +33,10 @@ const FILES_MAX = 1000;
 /** A smaller version under a hidden name is whole, as the text that a folder had before a merge. */
 const PART_BYTES_MIN = 1 << 20;
 
+/** A version is searched for absent chunks in steps of this size. A huge sparse file gets larger steps. */
+const STEP_BYTES = 64 << 20;
+const STEPS_MAX = 16_384;
+
 export interface FileVersion {
   /** The version's number. Later versions have higher ones. */
   readonly version: number;
@@ -45,6 +51,8 @@ export interface FileVersion {
   readonly size: number;
   /** The name under which it can be read in the volume's directory of snapshots. */
   readonly at: string;
+  /** A version above 1 MiB whose contents are not all on this node. A peer or vault may have them. */
+  readonly isAbsent?: boolean;
 }
 
 /** The attribute's JSON. */
@@ -78,7 +86,7 @@ export function historyOf(tree: Tree, place: Place, before: number, call: Call):
   return shownHistory(tree, place, before, call);
 }
 
-function shownHistory(tree: Tree, place: Place, before: number, { user }: Call): Uint8Array {
+function shownHistory(tree: Tree, place: Place, before: number, { user }: Call): Later<Uint8Array> {
   const { inode } = place;
   const files = place.removed ? new Map() : filesFor(tree.store.index, namesTo(place), user);
   // Include all versions of this file, whatever names it had.
@@ -116,9 +124,32 @@ export async function historyBelow(
   return encodeVersions(tree, found);
 }
 
-function encodeVersions({ name }: Tree, found: Omit<FileVersions, "volume">): Uint8Array {
-  const all: FileVersions = { volume: name, ...found };
-  return new TextEncoder().encode(JSON.stringify(all));
+function encodeVersions({ name, store }: Tree, found: Omit<FileVersions, "volume">): Later<Uint8Array> {
+  const encode = (versions: readonly FileVersion[]) => {
+    const all: FileVersions = { volume: name, ...found, versions };
+    return new TextEncoder().encode(JSON.stringify(all));
+  };
+  // A copy on demand lacks most versions, and has left them with another holder.
+  const mayHaveLost = store.hasAbsent && (store.thin?.isOn || store.index.meta("contents") !== "on-demand");
+  return mayHaveLost ? markAbsent(store, found.versions).then(encode) : encode(found.versions);
+}
+
+async function markAbsent(store: Tree["store"], versions: readonly FileVersion[]): Promise<FileVersion[]> {
+  const slice = new Slice();
+  const marked: FileVersion[] = [];
+  for (const one of versions) {
+    const { at, version, size } = one;
+    const ino = parseInt(at.slice(1));
+    const content = size > STORED_BYTES_MAX && store.index.past.version(ino, version)?.content;
+    const step = Math.max(STEP_BYTES, Math.ceil(size / STEPS_MAX));
+    let isAbsent = false;
+    for (let start = 0; content && start < size && !isAbsent; start += step) {
+      isAbsent = store.lacks(content, start, start + step);
+      await slice.breathe();
+    }
+    marked.push(isAbsent ? { ...one, isAbsent } : one);
+  }
+  return marked;
 }
 
 export function namesTo(place: Place): string[] {

@@ -112,7 +112,5 @@ function remedyFor(health: Health): Problem["remedy"] {
 }
 
 function largestFirst({ volumes }: Health, by: "contentBytes" | "historyBytes"): Health["volumes"] {
-  // The contents that a thin volume reads from its folders take no space in the home.
-  const inHome = volumes.map((one) => ({ ...one, contentBytes: one.packBytes ?? one.contentBytes }));
-  return inHome.filter((one) => one[by] && !one.isOnOtherDisk).sort((a, b) => b[by]! - a[by]!);
+  return volumes.filter((one) => one[by] && !one.isOnOtherDisk).sort((a, b) => b[by]! - a[by]!);
 }

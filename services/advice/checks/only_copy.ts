@@ -9,7 +9,8 @@ export const onlyCopy: Check = {
   sources: ["/health.json"],
   find: ({ health }) =>
     health.volumes.flatMap((volume) => {
-      const { name, names, contentBytes, otherCopies, shared, cache } = volume;
+      const { name, names, otherCopies, shared, cache } = volume;
+      const contentBytes = volume.contentBytes + (volume.folderBytes ?? 0);
       const gaps = volume.gaps.filter(({ stage }) => stage !== "folder");
       const isWhole = !gaps.some(({ stage }) => stage === "volume");
       if (names === 0 || isWhole && contentBytes === 0 || otherCopies + Number(isWhole) >= 2) return [];
@@ -23,7 +24,9 @@ export const onlyCopy: Check = {
         evidence: gaps.length > 0
           ? [`${size} in ${health.home}`, ...gaps.map((gap) => capitalized(gapText(gap)))]
           : [
-            `${size}, and is stored only in ${health.home}`,
+            `${size}, and is stored only in ${health.home}${
+              volume.folderBytes ? " and its thin folder" : ""
+            }`,
             ...shared ? ["It is shared, but no other node has subscribed to it"] : [],
           ],
         remedy: repairFor(volume) ?? remedyFor(volume, health),
@@ -60,6 +63,12 @@ function vaultSync(name: string): Problem["remedy"] {
 function repairFor({ name, shared, gaps }: VolumeHealth): Problem["remedy"] | undefined {
   const partial = gaps.find(({ state }) => state === "on-demand");
   const effect = "Fetches all contents, and keeps them from then on.";
+  if (gaps.some(({ stage, state }) => stage === "volume" && state === "incomplete")) {
+    return {
+      argv: ["lux9", "folder", "ls"],
+      effect: "Shows whether the thin folder is synced, and how to bring a missing one back.",
+    };
+  }
   if (partial?.stage !== "volume" && gaps.some(({ stage }) => stage === "vault")) {
     return vaultSync(name);
   }

@@ -268,7 +268,7 @@ export class Backup {
       hasChanges: this.#hasChanges(),
       hasOfferedAll: this.#hasOfferedAll,
       isSettled: this.#settled !== undefined,
-      takesEvicted: store !== undefined && this.hasContentsOf(store),
+      takesEvicted: store !== undefined && !store.thin.isOn && this.hasContentsOf(store),
       bytes: this.#bytes,
       trouble: this.#trouble,
     });

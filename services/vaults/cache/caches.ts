@@ -10,6 +10,8 @@ import { type Destination, Evictor } from "./evictor.ts";
 import { checkKeepsSyncing } from "./check_keeps_syncing.ts";
 import { checkRoomFor, fetchFromFolders, fetchPins, hasCurrentFiles, keepPins } from "./pins.ts";
 import { successorOf } from "./successor.ts";
+import { ROOT_INO } from "../../../state/store/mod.ts";
+import { STORED_BYTES_MAX } from "../../../state/store/thin_rows.ts";
 
 const PINS_MAX = 1000;
 
@@ -126,6 +128,8 @@ export class Caches {
       turn.run(async () => {
         const claimed = this.#backupsOf(volume).filter(({ isClaimed }) => isClaimed);
         if (!store.cache.isBounded && claimed.length === 0) return;
+        // A thin volume fetches no large contents. Its claim stays while the vault has history that it lacks.
+        if (store.thin.isOn && !store.cache.isBounded) return;
         await checkRoomFor(store, "/", signal);
         await store.cache.configure({ bytesMax: undefined, vault: undefined });
         await this.#choose(volume, store, "whole");
@@ -147,6 +151,31 @@ export class Caches {
       }),
       signal,
     );
+  }
+
+  /** Ends the bound without fetching large files. `makeThin` makes a folder of the volume thin; if it fails, the bound stays. */
+  async replaceByThin(volume: string, makeThin: () => Promise<void>): Promise<void> {
+    const { evictor: { store, signal }, turn } = await this.#watch(volume);
+    await turn.run(async () => {
+      const { bytesMax, vault, pins } = store.cache.settings;
+      await checkRoomFor(store, "/", signal, STORED_BYTES_MAX);
+      await store.cache.configure({ bytesMax: undefined, vault: undefined });
+      try {
+        await makeThin();
+      } catch (thrown) {
+        if (!store.thin.isOn) await store.cache.configure({ bytesMax, vault });
+        throw thrown;
+      }
+      // The files outside a subfolder may not fit, so they stay on demand.
+      if (!store.thin.roots().some(({ ino }) => ino === ROOT_INO)) return;
+      // A pin would fetch large files into the volume.
+      if (pins.length > 0) await store.cache.configure({ pins: [] });
+      await this.#choose(volume, store, "whole");
+      await fetchFromFolders(store, signal, STORED_BYTES_MAX);
+      // These two mark the small contents that are still absent, so that exchanges fetch them.
+      await store.collect();
+      await store.thin.run("protect", [], signal);
+    });
   }
 
   /** Adds a pin and waits for its files, or removes one. */

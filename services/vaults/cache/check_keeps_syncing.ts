@@ -4,8 +4,10 @@ import { NineError } from "../../../os/mod.ts";
 /** Another node's copy of a shared volume, by its last news. */
 export interface OtherCopy {
   readonly node: string;
+  /** False for a thin copy, since no cache evicts to one. */
   readonly isWhole: boolean;
-  /** It has a bound and no vault. Only a connected node that is newer than 0.3.0 says so. */
+  readonly isThin?: boolean;
+  /** It has a bound and no vault. Only a node that is newer than 0.3.0 says so. */
   readonly needsWholeCopy: boolean;
 }
 
@@ -32,6 +34,10 @@ export function checkKeepsSyncing(volume: string, hasVault: boolean, others: rea
     `This bound would stop ${volume} from syncing: its contents could leave only to a vault or to a node that keeps all of them, and there is neither. ` +
       `First run lux9 vault add ${name} VAULT, or keep all contents on ${
         others.map(({ node }) => node).join(" or ")
+      }${
+        others.some(({ isThin }) => isThin)
+          ? ". A thin copy does not count, but this one can be thin too: lux9 folder add FOLDER --thin"
+          : ""
       }`,
   );
 }

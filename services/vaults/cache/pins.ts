@@ -64,10 +64,15 @@ export async function fetchPins(
 }
 
 /** Throws ENOSPC if the files below a path would fill the disk, and ENOENT if there is no such path. */
-export async function checkRoomFor(store: VolumeStore, path: string, signal: AbortSignal): Promise<void> {
+export async function checkRoomFor(
+  store: VolumeStore,
+  path: string,
+  signal: AbortSignal,
+  fileBytesMax = Infinity,
+): Promise<void> {
   let bytes = 0;
   for await (const files of lackingBelow(store, path, signal)) {
-    bytes += files.reduce((sum, { size }) => sum + size, 0);
+    bytes += files.filter(({ size }) => size <= fileBytesMax).reduce((sum, { size }) => sum + size, 0);
   }
   const { free } = store.space();
   if (bytes > free + store.cache.bytes) {
@@ -81,10 +86,14 @@ export async function checkRoomFor(store: VolumeStore, path: string, signal: Abo
 }
 
 /** Stores all absent contents that the volume's synced folders have. */
-export async function fetchFromFolders(store: VolumeStore, signal: AbortSignal): Promise<void> {
+export async function fetchFromFolders(
+  store: VolumeStore,
+  signal: AbortSignal,
+  fileBytesMax = Infinity,
+): Promise<void> {
   if (!await store.syncedFolders.refresh()) return;
   for await (const files of lackingBelow(store, "/", signal)) {
-    for (const file of files) {
+    for (const file of files.filter(({ size }) => size <= fileBytesMax)) {
       for await (const at of lackingSteps(store, file, signal)) {
         if (!await store.fetchFromFolders(file.content!, at, at + STEP_BYTES)) break;
       }

@@ -11,8 +11,9 @@ import { shareOf } from "../places.ts";
 import { folderName } from "../store/mod.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import type { HolderChange, Loss } from "./changes.ts";
-import { type Holders, lossesOf, type VaultHolder } from "./losses.ts";
+import { copyHolder, type Holders, lossesOf, type VaultHolder } from "./losses.ts";
 import { remainingAccess } from "./remaining_access.ts";
+import type { VolumeStore } from "../../../state/volume/mod.ts";
 
 /** How long a change waits for the vaults' latest claims. After that, those of the last contact count. */
 const REFRESH_MS = 3000;
@@ -80,14 +81,22 @@ export class LastCopyGuard {
     const members = mesh?.kept.members ?? [];
     const self = mesh?.kept.self?.name ?? "this node";
     const copy = local === undefined ? undefined : this.host.copyOf(local);
+    // A thin copy is whole only while its folder is there, so its last news is not enough.
+    const isRemoval = change.kind !== "mesh" ||
+      ["unsubscribe", "contents"].includes(change.words[0]) && change.words[1] === share?.name;
+    if (isRemoval && members.some(({ key, name }) => copyHolder(name, copy?.contentsOn(key)).isThin)) {
+      await copy!.otherCopies();
+    }
     const copies = members
       .filter((member) => member.name !== self && share?.holders.has(member.key) && accessTo(share, member))
-      .map(({ key, name }) => ({ node: name, isWhole: (copy?.contentsOn(key) ?? "whole") === "whole" }));
+      .map(({ key, name }) => copyHolder(name, copy?.contentsOn(key)));
     if (local !== undefined && this.host.volumes.has(local)) {
       // A volume that does not open holds nothing.
+      const store = await this.host.volumes.store(local).catch(() => undefined);
       copies.push({
         node: self,
-        isWhole: await this.host.volumes.store(local).then(hasAllContents, () => false),
+        isWhole: store !== undefined && (hasAllContents(store) || await this.#isThinAndComplete(store)),
+        isThin: store?.thin.isOn,
       });
     }
     const vaultNodes = members.filter(({ isVault }) => isVault);
@@ -125,7 +134,7 @@ export class LastCopyGuard {
     // A volume that does not open just now may still depend on the vault. Its claim there tells.
     const hasEvicted = store === undefined
       ? backup.isClaimed && await this.#failsToOpen(backup.file.volume)
-      : backup.hasContentsOf(store);
+      : backup.hasContentsOf(store) && !await this.#isThinAndComplete(store);
     let relation: VaultHolder["relation"];
     if (dropped && dropped !== backup) {
       const result = await compareStores(dropped, backup, this.stop);
@@ -159,6 +168,11 @@ export class LastCopyGuard {
       successor: successorOf(backup, this.backups())?.name,
       isInFolders: await store.syncedFolders.haveAll(REFRESH_MS),
     };
+  }
+
+  /** A thin copy never fetches its history back, so no change may wait for that. */
+  async #isThinAndComplete(store: VolumeStore): Promise<boolean> {
+    return store.thin.isOn && store.thin.away().length === 0 && await hasCurrentFiles(store, this.stop);
   }
 
   async #failsToOpen(volume: string): Promise<boolean> {

@@ -5,9 +5,11 @@
  *    files are in another one, or all on this node.
  * 2. Taking rights from another node is never refused, since that node may be stolen. Nor is a pause, which loses nothing.
  * 3. Every other change that leaves contents without a known holder gets a warning.
+ * 4. A thin copy holds the current files while its folder is there, but not their history.
  */
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import type { HolderChange, Loss } from "./changes.ts";
+import type { CopyFacts } from "../../../lib/stages/mod.ts";
 
 /** Who has the contents of one volume, as far as this node knows. */
 export interface Holders {
@@ -16,10 +18,16 @@ export interface Holders {
   readonly self: string;
   readonly share?: { readonly name: string; readonly sharer: string; readonly require?: string };
   /** This node's copy is among them if it has one. */
-  readonly copies: readonly { readonly node: string; readonly isWhole: boolean }[];
+  readonly copies: readonly CopyHolder[];
   readonly vaults: readonly VaultHolder[];
   /** The vault nodes of the mesh whose claims this node cannot read. */
   readonly unreadVaults: readonly string[];
+}
+
+export interface CopyHolder {
+  readonly node: string;
+  readonly isWhole: boolean;
+  readonly isThin?: boolean;
 }
 
 export interface VaultHolder {
@@ -51,6 +59,15 @@ interface Cut {
   readonly nodes: readonly string[];
   readonly mayRefuse: boolean;
   readonly isTemporary?: boolean;
+}
+
+/** Another node's copy. One that has never said what it keeps counts as whole, which is the default. */
+export function copyHolder(node: string, contents: CopyFacts["contents"] = "whole"): CopyHolder {
+  return {
+    node,
+    isWhole: contents === "whole" || contents === "thin",
+    isThin: contents === "thin" || contents === "thin-incomplete",
+  };
 }
 
 /** What a change would make unreachable of one volume. */
@@ -135,7 +152,8 @@ function lossesByCut({ nodes, mayRefuse, isTemporary }: Cut, holders: Holders): 
   const { volume, self, copies, vaults, unreadVaults } = holders;
   const areParted = (one: string, other: string) => nodes.includes(one) || nodes.includes(other);
   const whole = copies.filter(({ isWhole }) => isWhole).map(({ node }) => node);
-  const hasAllHere = whole.includes(self) || vaults.some(({ isNode, isComplete }) => !isNode && isComplete);
+  const hasAllHere = copies.some(({ node, isWhole, isThin }) => node === self && isWhole && !isThin) ||
+    vaults.some(({ isNode, isComplete }) => !isNode && isComplete);
   const losses: Loss[] = [];
   for (const vault of vaults.filter(({ isNode }) => isNode)) {
     if (vault.hasEvicted && areParted(self, vault.name)) {
@@ -206,7 +224,8 @@ function lossesWithoutVault(vault: VaultHolder, drops: boolean, holders: Holders
         `lux9 vault sync ${shellWord(volume)} completes it. Without --drop, this command deletes nothing`,
     )];
   }
-  if (copies.some(({ isWhole }) => isWhole) || others.some(({ isComplete }) => isComplete)) return [];
+  if (others.some(({ isComplete }) => isComplete)) return [];
+  if (copies.some(({ isWhole }) => isWhole)) return lossesOfHistory(vault.name, volume, copies);
   return [
     warning(
       `${vault.name} may have the only copy of contents of ${volume}: no node or other vault is known to have them all`,
@@ -218,24 +237,38 @@ function lossesWithoutVault(vault: VaultHolder, drops: boolean, holders: Holders
 export function lossesWithoutCopy(holders: Sources): Loss[] {
   const { self, copies, vaults } = holders;
   const others = copies.filter(({ node }) => node !== self);
-  const isKept = others.some(({ isWhole }) => isWhole) ||
-    vaults.some(({ isNode, isComplete }) => isNode && isComplete);
+  const isKept = vaults.some(({ isNode, isComplete }) => isNode && isComplete);
   if (isKept || others.length === 0 || others.length === copies.length) return [];
+  if (others.some(({ isWhole }) => isWhole)) return lossesOfHistory(self, holders.volume, others);
   return [strandedLoss([self], others.map(({ node }) => node), holders)];
+}
+
+/** Warns if all whole copies that remain without `holder` are thin. */
+function lossesOfHistory(holder: string, volume: string, remaining: readonly CopyHolder[]): Loss[] {
+  const whole = remaining.filter(({ isWhole }) => isWhole);
+  if (whole.some(({ isThin }) => !isThin)) return [];
+  const nodes = whole.map(({ node }) => node).join(" and ");
+  return [warning(
+    `${holder} may have the only copy of earlier versions and deleted files of ${volume}. ` +
+      `The volume is thin on ${nodes}, where files above 1 MiB are only in the synced folder`,
+  )];
 }
 
 function strandedLoss(
   sources: readonly string[],
   stranded: readonly string[],
-  { volume, share }: Sources,
+  { volume, share, copies }: Sources,
 ): Loss {
+  const areThin = stranded.every((name) => copies.some(({ node, isThin }) => node === name && isThin));
+  const remedy = areThin
+    ? "The thin folder there is not being synced, or lacks files: see lux9 status there"
+    : `While they are connected, lux9 subscribe ${
+      shellWord(share?.name ?? volume)
+    } --contents whole there fetches them`;
   return warning(
     `${sources.join(" and ")} may have the only copy of contents of ${volume}, which become unreachable for ${
       stranded.join(" and ")
-    }. ` +
-      `While they are connected, lux9 subscribe ${
-        shellWord(share?.name ?? volume)
-      } --contents whole there fetches them`,
+    }. ${remedy}`,
   );
 }
 

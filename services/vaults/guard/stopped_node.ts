@@ -7,7 +7,7 @@ import { unless } from "../../../os/mod.ts";
 import { backupName, readBackup } from "../backup_file.ts";
 import { folderName } from "../store/mod.ts";
 import type { Loss } from "./changes.ts";
-import { lossesWithoutCopy } from "./losses.ts";
+import { copyHolder, lossesWithoutCopy } from "./losses.ts";
 
 /** What other nodes would lose with this home's copy of a volume. The home must be in a mesh. */
 export async function removalLossesAtRest(home: string, volume: string): Promise<Loss[]> {
@@ -28,7 +28,7 @@ export async function removalLossesAtRest(home: string, volume: string): Promise
     volume,
     self: self.name,
     share,
-    copies: holders.map(({ key, name }) => ({ node: name, isWhole: choices.of(key) !== "on-demand" })),
+    copies: holders.map(({ key, name }) => copyHolder(name, choices.of(key))),
     vaults: await Promise.all(vaults),
   });
 }

@@ -10,7 +10,7 @@ import { preview } from "../parts/preview.ts";
 
 interface History {
   readonly type: "file" | "directory";
-  readonly versions: { time: string; source: string; by?: string; size?: number }[];
+  readonly versions: { time: string; source: string; by?: string; size?: number; isAbsent?: boolean }[];
   readonly more: boolean;
 }
 interface Difference {
@@ -69,11 +69,12 @@ export const view: View = async ({ path, signal }) => {
   async function show(): Promise<void> {
     const signal = next();
     const { versions, type } = history;
-    const { time, source, by, size } = versions[back()];
+    const { time, source, by, size, isAbsent } = versions[back()];
     const details = [
       `Version ${slider.valueAsNumber + 1} of ${versions.length}`,
       by && `by ${visible(by)}`,
       size !== undefined && sizeText(size),
+isAbsent && "not kept on this node",
     ].filter(Boolean).join(" · ");
     slider.ariaValueText = `${details}, ${timeText(time)}`;
     fill(about, h("h2", {}, timeText(time)), span("muted", details));

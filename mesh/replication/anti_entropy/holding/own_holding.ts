@@ -40,6 +40,7 @@ export class OwnHolding {
       has: index.heads(),
       // A program can destroy the contents of a thin replica, so no cache of any release may evict to it.
       contents: index.meta("contents") === "on-demand" || thin.isOn ? "on-demand" : "whole",
+      ...thin.isOn && index.meta("contents") !== "on-demand" && { isThin: true },
       unsent: this.#store.unrecorded?.() ?? NOTHING,
       ...missing !== undefined && { missing },
       ...this.#store.isReceiveOnly && { isReceiveOnly: true },

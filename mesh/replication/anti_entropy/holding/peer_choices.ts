@@ -2,36 +2,70 @@ import { readFileSync } from "node:fs";
 import { z } from "zod";
 import { isPresent, replaceFileSync } from "../../../../os/mod.ts";
 import type { ContentsChoice } from "../../../../state/worker/mod.ts";
+import type { Traits } from "../wire/peer_frames.ts";
 
-const schema = z.record(z.string(), z.enum(["whole", "on-demand"]));
+const KINDS = ["thin", "thin-incomplete", "needs-whole-copy"] as const;
+type Kind = typeof KINDS[number];
 
-/** Whether each other holder is whole or on demand. It is stored in the replica's folder, for holders that are away. */
+/** Whether each other holder is whole, thin or on demand. It is stored in the replica's folder, for holders that are away. */
 export class PeerChoices {
-  readonly #folder: string;
-  readonly #file: string;
-  readonly #choices: Record<string, ContentsChoice> = {};
-  #isSaved = true;
+  readonly #choices: MemberFile<ContentsChoice>;
+  /** In a file of its own, so that 0.3.0 still reads the choices after a rollback. */
+  readonly #kinds: MemberFile<Kind>;
 
   constructor(folder: string) {
-    this.#folder = folder;
-    this.#file = `${folder}/holders.json`;
+    this.#choices = new MemberFile(folder, "holders.json", ["whole", "on-demand"]);
+    this.#kinds = new MemberFile(folder, "holder-kinds.json", KINDS);
+  }
+
+  of(member: string): ContentsChoice | "thin" | "thin-incomplete" | undefined {
+    const kind = this.#kinds.get(member);
+    return kind === "thin" || kind === "thin-incomplete" ? kind : this.#choices.get(member);
+  }
+
+  needsWholeCopy(member: string): boolean {
+    return this.#kinds.get(member) === "needs-whole-copy";
+  }
+
+  /** Only an answer makes a thin holder incomplete, since a node that starts greets its peers before it has opened its folders. */
+  note(
+    member: string,
+    contents: ContentsChoice,
+    { isThin, lacksFiles, needsWholeCopy }: Traits = {},
+    isAnswer = false,
+  ): void {
+    this.#choices.set(member, isThin ? "on-demand" : contents);
+    if (!isThin) return this.#kinds.set(member, needsWholeCopy ? "needs-whole-copy" : undefined);
+    const isIncomplete = lacksFiles && (isAnswer || this.of(member) === "thin-incomplete");
+    this.#kinds.set(member, isIncomplete ? "thin-incomplete" : "thin");
+  }
+}
+
+/** A JSON file with one word for each member. */
+class MemberFile<Word extends string> {
+  readonly #words: Record<string, Word | undefined> = {};
+  #isSaved = true;
+
+  constructor(readonly folder: string, readonly name: string, allowed: readonly Word[]) {
     try {
-      this.#choices = schema.parse(JSON.parse(readFileSync(this.#file, "utf8")));
+      this.#words = z.record(z.string(), z.literal(allowed)).parse(
+        JSON.parse(readFileSync(`${folder}/${name}`, "utf8")),
+      );
     } catch {
-      // The choices are unknown until the holders are met again.
+      // The words are unknown until the holders are met again.
     }
   }
 
-  of(member: string): ContentsChoice | undefined {
-    return this.#choices[member];
+  get(member: string): Word | undefined {
+    return this.#words[member];
   }
 
-  note(member: string, contents: ContentsChoice): void {
-    if (this.#choices[member] === contents && this.#isSaved) return;
-    this.#choices[member] = contents;
+  set(member: string, word: Word | undefined): void {
+    if (this.#words[member] === word && this.#isSaved) return;
+    this.#words[member] = word;
     try {
       // The folder of a volume that was removed meanwhile must not be made again.
-      if (isPresent(this.#folder)) replaceFileSync(this.#file, JSON.stringify(this.#choices));
+      if (isPresent(this.folder)) replaceFileSync(`${this.folder}/${this.name}`, JSON.stringify(this.#words));
       this.#isSaved = true;
     } catch {
       // As on a full disk. The next news tries again.

@@ -2,7 +2,7 @@ import type { VolumeStore } from "../../../../state/volume/mod.ts";
 import { NineError } from "../../../../os/mod.ts";
 import type { ConnectedPeers } from "../connected_peers.ts";
 import type { Holders } from "./holders.ts";
-import { type Holding, VECTOR_MAX } from "../wire/peer_frames.ts";
+import { type Holding, type Traits, VECTOR_MAX } from "../wire/peer_frames.ts";
 import type { HoldingQuestions } from "../wire/holding_questions.ts";
 import { pause, within } from "../../../../lib/async/pause.ts";
 import { realClock } from "../../../../lib/time/real_clock.ts";
@@ -61,12 +61,23 @@ export class Survey {
       needsWholeCopy: this.#options.store.cache.settings.vault === undefined,
       hasAllInFolders: this.#hasAllInFolders,
     };
+    const { thin } = this.#options.store;
+    const isAway = thin.isOn && (thin.away().length > 0 || folders?.gaps.includes("missing"));
+    const lacksFiles = isAway || !!own.missing?.files && !folders?.gaps.includes("behind");
     return {
       ...own,
+      ...own.isThin && { lacksFiles },
       ...folders && { folders },
       ...bound,
-      ...(isDamaged() || isDenied()) && { hasAll: false },
+      ...(isDamaged() || isDenied() || isAway) && { hasAll: false },
     };
+  }
+
+  get traits(): Traits {
+    const { thin, cache } = this.#options.store;
+    if (this.own.isClosed || !thin.isOn && !cache.isBounded) return {};
+    const { isThin, lacksFiles, needsWholeCopy } = this.holding;
+    return { isThin, lacksFiles, needsWholeCopy };
   }
 
   /** The state of each connected peer, by its answer to the last `run`. */
@@ -163,8 +174,12 @@ export class Survey {
       const { store } = this.#options;
       await within(SURVEY_MS, Promise.resolve(store.lag()));
       const answers: Holding[] = [];
-      const isKept = ({ hasAll, has, contents }: Holding) =>
-        !this.own.isClosed && hasAll && (contents === "whole" || !needsWhole) && has === store.index.heads();
+      // A thin folder with unread changes may have lost files that its volume still counts on.
+      const isUnsure = ({ isThin, folders }: Holding) =>
+        isThin && folders?.gaps.some((gap) => gap === "behind" || gap === "unknown");
+      const isKept = (one: Holding) =>
+        !this.own.isClosed && one.hasAll && !isUnsure(one) && (one.contents === "whole" || !needsWhole) &&
+        one.has === store.index.heads();
       await this.#askUntil(this.#options.holders.sources(), KEPT_MS, async (questions) => {
         const answer = await questions.askAnew();
         answers.push(answer);

@@ -9,7 +9,7 @@ Deno.test("a passive survey dials no holder", async () => {
     dials: { waitedMs: () => 0 },
     reach: (key: string) => dialled.push(key),
   };
-  const store = { folder: "/nonexistent", index: { heads: () => "" } };
+  const store = { folder: "/nonexistent", index: { heads: () => "" }, cache: { isBounded: false } };
   const survey = new Survey({ store, met: new ConnectedPeers(), holders } as unknown as SurveyOptions);
   survey.own.count = () => Promise.resolve();
   await survey.run(true);

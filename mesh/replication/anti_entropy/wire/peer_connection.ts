@@ -20,8 +20,10 @@ import {
   type PeerHello,
   type PeerKnown,
   type PeerOpen,
+  type PeerQuestion,
   type PeerTree,
   questionSchema,
+  type Traits,
   treeSchema,
 } from "./peer_frames.ts";
 import type { PeerLink } from "./peer_link.ts";
@@ -81,15 +83,15 @@ export interface PeerConnectionOptions {
   /** True on exactly one side, which opens the channels with odd numbers. */
   readonly isFirst: boolean;
   /** The optional fields of this side's hello. */
-  readonly hello?: Pick<PeerHello, "has" | "isOnDemand">;
+  readonly hello?: Pick<PeerHello, "has" | "isOnDemand"> & Traits;
   /** This replica's current heads. */
   has(): string;
-  contents(): Holding["contents"];
+  choice(): Pick<Holding, "contents"> & Traits;
   /** Answers a peer's `question`. */
   holding(): Promise<Holding>;
   onHello(hello: PeerHello): void;
-  /** Called with the heads and the choice of contents in a peer's question or answer. */
-  onHas(has: string, contents: Holding["contents"] | undefined): void;
+  /** Called with a peer's question or answer. */
+  onHas(news: PeerQuestion | Holding): void;
   /** Called for a hint. */
   onKnown(known: PeerKnown): void;
   /** Called when the peer asks for the digest of this tree, or sends its own. */
@@ -185,9 +187,9 @@ export class PeerConnection {
   }
 
   #newQuestions(): HoldingQuestions {
-    const { link, has, holding, contents } = this.#options;
+    const { link, has, holding, choice } = this.#options;
     return new HoldingQuestions({
-      ask: (number) => this.#post(PEER.question, 0, { number, has: has(), contents: contents() }),
+      ask: (number) => this.#post(PEER.question, 0, { number, has: has(), ...choice() }),
       answer: (answer) => link.sendJson(PEER.answer, 0, answer),
       own: holding,
     });
@@ -210,14 +212,14 @@ export class PeerConnection {
     if (kind === PEER.open) return this.#opened(channel, parseJson(openSchema, frame));
     if (kind === PEER.question && this.#questions !== undefined) {
       const question = parseJson(questionSchema, frame);
-      this.#options.onHas(question.has, question.contents);
+      this.#options.onHas(question);
       this.#questions.heardQuestion(question).catch(() => this.close());
       return;
     }
     if (kind === PEER.answer && this.#questions !== undefined) {
       const answer = parseJson(answerSchema, frame);
       this.#questions.heardAnswer(answer);
-      return this.#options.onHas(answer.has, answer.contents);
+      return this.#options.onHas(answer);
     }
     // A channel that has ended here may still have messages in flight.
     if (kind === PEER.message) return;

@@ -50,6 +50,15 @@ const has = z.string().regex(/^[0-9]{1,15}-[0-9a-f]{32}$/);
 /** Key prefixes of the peers that have these heads, or will hear of them from the sender. */
 const told = z.array(z.string().regex(/^[0-9a-f]{16}$/)).max(TOLD_MAX).default([]);
 
+/** How a replica keeps its contents, beyond being whole or on demand. Versions up to 0.3.0 send none of this. */
+const traits = z.object({
+  /** It keeps all current files, the large ones in thin folders. Its `contents` are `on-demand`, so that no cache evicts to it. */
+  isThin: z.boolean().optional(),
+  /** It is thin, and a folder is away or lacks files that are not on their way. */
+  lacksFiles: z.boolean().optional(),
+  /** It is bounded and has no vault, so it evicts only to a whole copy. */
+  needsWholeCopy: z.boolean().optional(),
+});
 const helloSchema = z.object({
   protocol: z.number().int(),
   volume: z.string().min(1).max(64),
@@ -61,6 +70,7 @@ const helloSchema = z.object({
   has: has.optional(),
   /** The sender fetches contents only when they are read. */
   isOnDemand: z.boolean().optional(),
+  ...traits.shape,
   /** The sender has paused the volume, and closes the stream. */
   isPaused: z.boolean().optional(),
 });
@@ -127,8 +137,7 @@ const holding = z.object({
   /** It has the contents of all current files, and is not about to evict them. */
   hasAll: z.boolean(),
   isBounded: z.boolean().optional(),
-  /** It is bounded and has no vault, so it evicts only to a whole copy. */
-  needsWholeCopy: z.boolean().optional(),
+  ...traits.shape,
   /** It is bounded, and can send all evicted files from its synced folders. */
   hasAllInFolders: z.boolean().optional(),
   /** It refuses local changes. */
@@ -145,13 +154,18 @@ const holding = z.object({
   /** The number of records of each author. Absent if there are too many authors. */
   vector: z.array(z.tuple([z.string().max(64), count])).max(VECTOR_MAX).optional(),
 });
-export const questionSchema = z.object({ number: count, has, contents: holding.shape.contents.optional() });
+export const questionSchema = traits.extend({
+  number: count,
+  has,
+  contents: holding.shape.contents.optional(),
+});
 export const answerSchema = holding.extend({ number: count });
 
 /** A number of files, and their bytes. */
 export type Amount = z.infer<typeof amount>;
 /** Which records and contents a replica has. */
 export type Holding = z.infer<typeof holding>;
+export type Traits = z.infer<typeof traits>;
 export type PeerQuestion = z.infer<typeof questionSchema>;
 export type PeerAnswer = z.infer<typeof answerSchema>;
 export type PeerTree = z.infer<typeof treeSchema>;

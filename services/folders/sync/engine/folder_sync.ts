@@ -110,6 +110,7 @@ export class FolderSync implements Watcher {
     this.#sides = new Sides({
       folder,
       path: options.path,
+      thin: options.thin,
       isSingle,
       root: this.#root,
       tree,

@@ -132,6 +132,10 @@ async function compareWithTree(pass: Pass, name: Name, local: Seen): Promise<voi
   if (base && addsNothing(remote, local, base.hashes) || !base && remote.entry.size === 0) {
     return await sendFile(pass, name, local, remote);
   }
+  // A revert must not move a file aside for the version that it has overwritten, unless somebody still has that one.
+  if (pass.options.thin.isOn && pass.options.direction === "receive-only" && remote.hashes === undefined) {
+    await treeHashes(pass, name, remote);
+  }
   if (!await merge(pass, name, local, remote)) await conflict(pass, name);
 }
 

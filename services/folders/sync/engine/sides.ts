@@ -25,7 +25,7 @@ export class Missing extends NineError {
   }
 }
 
-export interface SidesOptions extends Pick<FolderSpec, "folder" | "path" | "isSingle"> {
+export interface SidesOptions extends Pick<FolderSpec, "folder" | "path" | "isSingle" | "thin"> {
   /** The directory on the machine. */
   readonly root: string;
   readonly tree: TreeCalls;
@@ -115,7 +115,7 @@ export class Sides {
   }
 
   #openDisk(mayCreate: boolean): Disk {
-    const { root, folder, path, isSingle } = this.#options;
+    const { root, folder, path, isSingle, thin } = this.#options;
     try {
       if (mayCreate || this.acceptsOther) Deno.mkdirSync(root, { recursive: isSingle });
     } catch {
@@ -127,9 +127,9 @@ export class Sides {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
       const advice = isSingle
         ? ""
-        : `. If you moved it to NEW, run lux9 folder rm ${shellWord(folder)} && lux9 folder add NEW ${
-          shellWord(path)
-        }`;
+        : `. If you moved it to NEW, run lux9 folder rm ${shellWord(folder)}${
+          thin ? " --force" : ""
+        } && lux9 folder add NEW ${shellWord(path)}${thin ? " --thin" : ""}`;
       throw new Missing(`${root} is not there: is its disk mounted? Nothing is deleted${advice}`);
     }
   }

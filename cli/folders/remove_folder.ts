@@ -1,0 +1,95 @@
+import { Option } from "commander";
+import type { Tree } from "../../9p/mod.ts";
+import { exists } from "../../os/mod.ts";
+import type { Command } from "../command_line/command.ts";
+import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { volumesOf } from "../../faces/client/control/mod.ts";
+import { print, shellWord, visible, warn } from "../output.ts";
+import { reach, type Where, withWhere } from "../reach.ts";
+import { progress } from "../terminal/mod.ts";
+import { folderOf, type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
+
+interface Options extends Where {
+  force?: boolean;
+  forget?: boolean;
+}
+
+export function defineRemove(command: Command): void {
+  withWhere(command)
+    .argument("<folder>", "a synced folder")
+    .addOption(
+      new Option("--force", "for a thin folder: leave its large files only in the folder").conflicts(
+        "forget",
+      ),
+    )
+    .option("--forget", "for a thin folder that is gone for good: give up its large files")
+    .option(...DRY_RUN)
+    .details(`
+The volume of a thin folder first gets its own copy of the large files. If they
+do not fit, or the folder is missing, the command fails. With --force the volume
+goes on reading them from the folder, as needed after a move. With --forget it
+keeps their names, and fetches their contents from a peer or vault if it can.
+
+Examples:
+  lux9 folder rm ~/notes`)
+    .action(remove);
+}
+
+async function remove(given: string, { force, forget, ...where }: Options): Promise<void> {
+  await using tree = await reach(where);
+  const folder = await folderOf(tree, given);
+  const row = (await foldersOf(tree)).find((one) => one.folder === folder);
+  const how = [...force ? ["force"] : [], ...forget ? ["forget"] : []];
+  if (where.dryRun) return await preview(tree, folder, row, how);
+  // Without a row, the command works only for a thin folder that has left lux9.yaml.
+  const isThin = row === undefined || row.thin;
+  if (isThin && how.length === 0) progress.tell("Copying the large files into the volume");
+  await orderFolder(tree, ["rm", folder, ...how]);
+  let outcome = "It and the volume keep their files";
+  if (isThin && force) {
+    outcome =
+      "The volume has no copy of its files above 1 MiB, and loses those that you change or delete there";
+  }
+  if (isThin && forget) {
+    outcome = "The volume has given up its files above 1 MiB, except for those that a peer or vault has";
+  }
+  print(visible(`${folder} is not synced any more. ${outcome}`));
+  if (row && !forget && !exists(folder)) {
+    warn(
+      visible(
+        `If you moved it to NEW, continue with: lux9 folder add NEW ${shellWord(row.path)}${
+          row.thin ? " --thin" : ""
+        }`,
+      ),
+    );
+  }
+}
+
+async function preview(
+  tree: Tree,
+  folder: string,
+  row: FolderRow | undefined,
+  how: readonly string[],
+): Promise<void> {
+  const isThin = row
+    ? row.thin
+    : (await volumesOf(tree)).some(({ folderBytes }) => folderBytes !== undefined);
+  if (!row && !isThin) refuse(`${folder} is not synced: see lux9 folder ls`);
+  const steps: string[] = [];
+  if (isThin) {
+    await orderFolder(tree, ["check-rm", folder, ...how]);
+    steps.push(
+      how.length === 0
+        ? `copy the large files of ${folder} into the volume`
+        : `leave the volume without a copy of the large files of ${folder}`,
+    );
+  }
+  if (row) {
+    steps.push(
+      `end the sync between ${folder} and ${row.path}. It is ${row.state}${
+        row.reason ? `: ${row.reason}` : ""
+      }`,
+    );
+  }
+  would(steps);
+}
