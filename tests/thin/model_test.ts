@@ -12,9 +12,9 @@ import { amount } from "../support/amount.ts";
 import { seeds } from "../support/seeds.ts";
 import { until } from "../support/slowness.ts";
 import { addOnCard, LoopDisk, loopDisksMissing } from "./loop_disk.ts";
-import { below, CONTESTED, type Listing, listingOf, PhotoModel } from "./photo_model.ts";
+import { CONTESTED, type Listing, listingOf, PhotoModel } from "./photo_model.ts";
 
-const STEPS = { work: 50, rest: 12, read: 10, backUp: 3, kill: 2, cutPower: 2, start: 8, unplug: 3, plug: 8 };
+const STEPS = { work: 50, rest: 12, read: 10, backUp: 3, kill: 4, cutPower: 3, start: 12, unplug: 4, plug: 12 };
 const NAMES = ["alpha", "beta", "gamma"];
 const missing = await loopDisksMissing() ?? await networkMissing();
 
@@ -84,7 +84,9 @@ class Run extends AsyncDisposableStack {
 
   async step(round: number): Promise<void> {
     const { random } = this;
-    const kind = random.weighted(STEPS);
+    // The first round has no crashes, so its result is known exactly.
+    const kind = random.weighted(round === 0 ? { ...STEPS, kill: 0, cutPower: 0 } : STEPS);
+    this.#model.hasCrashed ||= kind === "kill" || kind === "cutPower";
     const i = kind === "backUp" ? 0 : random.below(NAMES.length);
     const machine = this.#machines[i];
     const { node, card, disk, folder } = machine;
@@ -125,7 +127,6 @@ class Run extends AsyncDisposableStack {
     for (const { node, folder } of this.#machines) {
       await using tree = await node.tree();
       for (const [path, digest] of Object.entries(listingOf(folder))) {
-        this.#model.assertWritten(digest, `${folder}/${path}`);
         assert.equal(hash("sha256", await tree.readFile(`/vol/photos/${path}`)), digest, path);
       }
       await node.run("volume", "verify", "photos");
@@ -146,7 +147,7 @@ class Run extends AsyncDisposableStack {
     assert.ok(rows.every(({ state }) => state === "synced"), JSON.stringify(rows, null, 1));
     const listings = this.#machines.map(({ folder }) => listingOf(folder));
     for (const listing of listings) assert.deepEqual(listing, listings[0]);
-    assert.deepEqual(below(listings[0], "album"), this.#model.listing);
+    this.#model.assertHas(listings[0], "album");
   }
 
   /** A version may be lost or out of reach, but never wrong. */
@@ -165,7 +166,7 @@ class Run extends AsyncDisposableStack {
   async #backUp(album: string): Promise<string> {
     const { code, err } = await this.#machines[0].node.try("vault", "sync");
     if (code !== 0) return err;
-    assert.deepEqual(below(await this.#restore(), album), below(this.#model.listing, album));
+    this.#model.assertHas(await this.#restore(), album);
     return "confirmed";
   }
 

@@ -38,6 +38,8 @@ export function below(listing: Listing, prefix: string): Listing {
 
 /** Each album has one user at a time, so its files are known exactly. */
 export class PhotoModel {
+  /** A folder's index may lag after a crash, so that an old version comes back, and a new one becomes a conflict file. */
+  hasCrashed = false;
   readonly #files = new Map<string, Uint8Array>();
   /** The digests of all contents that any file has ever had. A file that is being created is empty. */
   readonly #written = new Set([hash("sha256", "")]);
@@ -46,6 +48,15 @@ export class PhotoModel {
 
   get listing(): Listing {
     return Object.fromEntries([...this.#files].map(([path, bytes]) => [path, hash("sha256", bytes)]));
+  }
+
+  /** Checks the albums whose names begin with `prefix`. */
+  assertHas(listing: Listing, prefix: string): void {
+    for (const [path, digest] of Object.entries(listing)) this.assertWritten(digest, path);
+    if (!this.hasCrashed) return assert.deepEqual(below(listing, prefix), below(this.listing, prefix));
+    for (const [path, digest] of Object.entries(below(this.listing, prefix))) {
+      assert.ok(Object.values(below(listing, path)).includes(digest), `${path} is lost`);
+    }
   }
 
   assertWritten(digest: string, what: string): void {
@@ -58,7 +69,9 @@ export class PhotoModel {
     const paths = [...this.#files.keys()].filter((path) => path.startsWith(album));
     const other = `${album}${random.below(NAMES)}.jpg`;
     const path = paths.length > 0 ? random.pick(paths) : other;
-    const old = this.#files.get(path)!;
+    if (paths.length === 0 || !fs.existsSync(`${folder}/${path}`)) action = "create";
+    const old = action === "create" ? new Uint8Array() : fs.readFileSync(`${folder}/${path}`);
+    this.assertWritten(hash("sha256", old), path);
     const fresh = (length: number) => noise(length, random.below(2 ** 30));
     const write = (offset: number, bytes: Uint8Array) => {
       writeDurably(`${folder}/${path}`, "r+", bytes, offset);
@@ -82,7 +95,7 @@ export class PhotoModel {
         const length = Math.max(8192, old.length - random.below(MIB));
         fs.truncateSync(`${folder}/${path}`, length);
         sync(`${folder}/${path}`);
-        this.#set(path, old.slice(0, length));
+        this.#set(path, old.subarray(0, length));
       },
       rename: () => {
         fs.renameSync(`${folder}/${path}`, `${folder}/${other}`);
@@ -99,7 +112,6 @@ export class PhotoModel {
         this.#files.delete(CONTESTED);
       },
     };
-    if (paths.length === 0) action = "create";
     actions[action]();
     for (const dir of [folder, `${folder}/${album}`]) sync(dir);
     return `${action} ${path} ${other}`;
