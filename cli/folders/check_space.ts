@@ -1,4 +1,5 @@
 import type { Tree } from "../../9p/mod.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { type PlannedCopy, shortageFor } from "../../services/space/copy_space.ts";
 import { shortageText } from "../../services/space/shortage.ts";
 import { checkThin, THIN_PRICE } from "./thin.ts";
@@ -29,8 +30,24 @@ export async function checkSpace(
   const { path, thinCommand, ways = [], isQuiet } = options;
   const shortage = await shortageFor(tree, plan, { onProgress: tellReading });
   if (shortage === undefined) return plan.thin;
-  if (plan.thin || path === undefined || !await fitsThin(tree, plan, path)) {
+  // Whatever the node's reason against a thin folder is, none is offered then.
+  if (
+    plan.thin || path === undefined ||
+    !await checkThin(tree, plan.folder!, path).then(() => true, () => false)
+  ) {
     reportShortage(shortage, ways);
+    return plan.thin;
+  }
+  const direction = plan.direction === "once" ? "both" : plan.direction;
+  const ifThin = await shortageFor(tree, { ...plan, direction, thin: true }, { readsFiles: false });
+  if (ifThin) {
+    const isLess = ifThin.disk.device === shortage.disk.device && ifThin.bytes < shortage.bytes;
+    const less =
+      `A thin folder keeps no second copy of large files, and needs only up to ${
+        bytesText(ifThin.bytes)
+      } there. ` +
+      `Once that much is free: ${thinCommand ?? thisCommandWith("--thin")}`;
+    reportShortage(shortage, isLess ? [less, ...ways] : ways);
     return plan.thin;
   }
   const offer = `A thin folder would fit, as it keeps no second copy. ${THIN_PRICE}`;
@@ -43,11 +60,4 @@ export async function checkSpace(
     reportShortage(shortage, ways);
   } else reportShortage(shortage, [offer, `To use one: ${thinCommand ?? thisCommandWith("--thin")}`]);
   return plan.thin;
-}
-
-async function fitsThin(tree: Tree, plan: PlannedCopy, path: string): Promise<boolean> {
-  const direction = plan.direction === "once" ? "both" : plan.direction;
-  if (await shortageFor(tree, { ...plan, direction, thin: true }, { readsFiles: false })) return false;
-  // Whatever the node's reason against a thin folder is, none is offered then.
-  return await checkThin(tree, plan.folder!, path).then(() => true, () => false);
 }

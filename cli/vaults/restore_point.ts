@@ -6,7 +6,7 @@ import { bytesText } from "../../lib/text/bytes_text.ts";
 import { syncFileSystem } from "../../os/libc/mod.ts";
 import { joinPath } from "../../os/mod.ts";
 import type { Point } from "../../services/vaults/head/mod.ts";
-import { type Extracted, extractPoint, type RestorePoints } from "../../services/vaults/points/mod.ts";
+import { ContentsLost, type Extracted, extractPoint, type RestorePoints } from "../../services/vaults/points/mod.ts";
 import { COMPANIONS } from "../../state/store/sqlite_files.ts";
 import { would } from "../command_line/dry_run.ts";
 import { machineSide } from "../copy/machine_side.ts";
@@ -172,6 +172,11 @@ function report({ points, all, point, vault, folder, extracted }: Outcome, { jso
     printJson([{ volume, vault, ...pointRow(point), files, bytes, at: [folder], problems, incidents }]);
   } else {
     for (const line of [...incidents, ...problems]) warn(visible(line));
+    if (problems.some((line) => line.includes(new ContentsLost().message))) {
+      warn(
+        "Another restore point may have such a file: list them with lux9 vault history, and choose one with --at",
+      );
+    }
     const left = failures.length > 0 ? `; ${plural(failures.length, "name")} could not be restored` : "";
     print(
       visible(

@@ -15,6 +15,8 @@ import { askSize, fileKey, mayBeThin, NO_SIZE, type VolumeSize } from "./volume_
 /** Lists of chunks and the index take this part of the contents' size, and so many bytes for each file. */
 const INDEX_PART = 0.01;
 const FILE_BYTES = 2048;
+/** A new volume's ballast, and the logs of its first copy. */
+const VOLUME_BYTES = 8 * 1024 * 1024;
 
 /** The copies that a command is about to start. All of them go into or out of one volume. */
 export interface PlannedCopy {
@@ -98,6 +100,7 @@ interface Sides {
   /** An interrupted first copy has stored so much. */
   readonly begunBytes: number;
   readonly isExact: boolean;
+  readonly isNew: boolean;
 }
 
 async function sidesOf(tree: Tree, plan: PlannedCopy, home: string, isExact: boolean): Promise<Sides> {
@@ -117,6 +120,7 @@ async function sidesOf(tree: Tree, plan: PlannedCopy, home: string, isExact: boo
     isBounded,
     begunBytes: allocatedAt(cloningFolder(folder)),
     isExact,
+    isNew: status === undefined,
   };
 }
 
@@ -145,6 +149,7 @@ function needsOf(plan: PlannedCopy, sides: Sides, files: readonly LocalFile[]): 
   };
 
   const needs: OpenNeed[] = [];
+  if (sides.isNew) needs.push(needOn(disk, VOLUME_BYTES, 0));
   if (!isBounded) {
     needs.push(fetchingNeed(plan, sides));
     needs.push(storing(disk, thin ? sent.filter(({ below, size }) => !mayBeThin(below, size)) : sent));

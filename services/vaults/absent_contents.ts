@@ -20,11 +20,10 @@ export function passFrom(store: VolumeStore, signal: AbortSignal): JobHost["pass
   return async (ids) => {
     const found: (Uint8Array | undefined)[] = [];
     while (found.length < ids.length && !isGivenUp) {
+      const some = ids.slice(found.length, found.length + PASSED_AT_ONCE);
+      await store.thin.awaitFetched(some, signal);
       const beganMs = performance.now();
-      const { chunks, failure } = await store.pass(
-        ids.slice(found.length, found.length + PASSED_AT_ONCE),
-        signal,
-      );
+      const { chunks, failure } = await store.pass(some, signal);
       found.push(...chunks);
       isGivenUp = failure !== undefined && performance.now() - beganMs > SLOW_FAILURE_MS;
     }

@@ -8,7 +8,7 @@ const RESERVE_PART = 1 / 20;
 
 /** Only the finding `disk-filling` knows what takes the space. */
 const ADVICE =
-  "lux9 advise says what frees space: lux9 folder add FOLDER --thin for a synced folder's second copy, " +
+  "lux9 advise says what frees space: lux9 folder add FOLDER --thin for a synced folder that is not thin yet, " +
   "or lux9 volume purge PATH and lux9 volume gc NAME for history";
 
 /** The status text while writes are refused to protect the reserve. */

@@ -14,7 +14,17 @@ import { until } from "../support/slowness.ts";
 import { addOnCard, LoopDisk, loopDisksMissing } from "./loop_disk.ts";
 import { CONTESTED, type Listing, listingOf, PhotoModel } from "./photo_model.ts";
 
-const STEPS = { work: 50, rest: 12, read: 10, backUp: 3, kill: 4, cutPower: 3, start: 12, unplug: 4, plug: 12 };
+const STEPS = {
+  work: 50,
+  rest: 12,
+  read: 10,
+  backUp: 3,
+  kill: 4,
+  cutPower: 3,
+  start: 12,
+  unplug: 4,
+  plug: 12,
+};
 const NAMES = ["alpha", "beta", "gamma"];
 const missing = await loopDisksMissing() ?? await networkMissing();
 
@@ -38,7 +48,7 @@ Deno.test({
           for (let step = 0; step < amount(50, 80); step++) await run.step(round);
           await run.converge();
         }
-        console.log(`Seed ${seed}: ${await run.restoreAll()} restore points, ${run.reads} reads`);
+        console.log(`Seed ${seed}: ${await run.restoreAll()}, ${run.reads} reads`);
       } catch (thrown) {
         throw new Error(`Seed ${seed}:\n${run.log.join("\n")}`, { cause: thrown });
       }
@@ -52,6 +62,7 @@ class Run extends AsyncDisposableStack {
   readonly #machines: Machine[] = [];
   readonly #model: PhotoModel;
   readonly #top: string;
+  readonly #confirmed = new Map<string, Listing>();
 
   constructor(readonly lab: Lab, readonly random: Random) {
     super();
@@ -134,12 +145,18 @@ class Run extends AsyncDisposableStack {
     assert.equal(await this.#backUp("album"), "confirmed");
   }
 
-  /** Returns the number of restore points. */
-  async restoreAll(): Promise<number> {
-    const points: { id: string }[] = JSON.parse(await this.#vault("history", "--json"));
-    for (const { id } of points) await this.#restore("--at", id);
-    assert.ok(points.length > 1 && this.reads > 0);
-    return points.length;
+  /** A point that nobody was told of may lack a file that was overwritten during its upload, if the restore says so. */
+  async restoreAll(): Promise<string> {
+    const points: { id: string }[] = JSON.parse((await this.#vault("history", "--json")).out);
+    let partial = 0;
+    for (const id of new Set([...this.#confirmed.keys(), ...points.map(({ id }) => id)])) {
+      const { code, listing, files } = await this.#restore("--at", id);
+      if (this.#confirmed.has(id)) assert.deepEqual(listing, this.#confirmed.get(id));
+      if (code === 0) assert.equal(Object.keys(listing).length, files);
+      else partial++;
+    }
+    assert.ok(this.#confirmed.size > 1 && this.reads > 0);
+    return `${points.length} restore points (${this.#confirmed.size} confirmed, ${partial} partial)`;
   }
 
   async #assertEqual(): Promise<void> {
@@ -166,23 +183,26 @@ class Run extends AsyncDisposableStack {
   async #backUp(album: string): Promise<string> {
     const { code, err } = await this.#machines[0].node.try("vault", "sync");
     if (code !== 0) return err;
-    this.#model.assertHas(await this.#restore(), album);
+    const { id, listing, problems } = await this.#restore();
+    assert.deepEqual(problems, []);
+    this.#model.assertHas(listing, album);
+    this.#confirmed.set(id, listing);
     return "confirmed";
   }
 
-  async #restore(...words: string[]): Promise<Listing> {
+  async #restore(...words: string[]) {
     const to = `${this.#top}/restored`;
-    await this.#vault("restore", "--to", to, ...words);
+    const { code, out } = await this.#vault("restore", "--to", to, "--json", ...words);
     const listing = listingOf(to);
     for (const [path, digest] of Object.entries(listing)) {
       this.#model.assertWritten(digest, `The restored ${path}`);
     }
     Deno.removeSync(to, { recursive: true });
-    return listing;
+    return { ...JSON.parse(out)[0], code, listing };
   }
 
-  #vault(verb: string, ...words: string[]): Promise<string> {
-    return this.#machines[0].node.run(
+  #vault(verb: string, ...words: string[]) {
+    return this.#machines[0].node.try(
       "vault",
       verb,
       "photos",

@@ -168,9 +168,14 @@ export class ReplicaTree implements Disposable {
 
   /**
    * Gives the vault those chunks of the contents that it lacks and the replica has. These are few: texts that the replica merged
-   * itself, which are in no record, and files that were written after the records had left.
+   * itself, which are in no record, and files that were written after the records had left. `pass` gets chunks that are
+   * not in the packs.
    */
-  async upload(contents: Iterable<Uint8Array>, vault: OpenVault): Promise<void> {
+  async upload(
+    contents: Iterable<Uint8Array>,
+    vault: OpenVault,
+    pass?: (ids: Uint8Array[]) => Promise<readonly (Uint8Array | undefined)[]>,
+  ): Promise<void> {
     const entered = new Set<string>();
     for (const content of contents) {
       const stored = await vault.chunks();
@@ -178,7 +183,10 @@ export class ReplicaTree implements Disposable {
         const { id, depth, size } = pieces.pop()!;
         if (id === undefined || depth > 0 && entered.has(keyOf(id))) continue;
         const isStored = stored.has(id);
-        const bytes = isStored && depth === 0 ? undefined : this.chunk(id);
+        if (isStored && depth === 0) continue;
+        const bytes = this.chunk(id) ?? (await pass?.([id]))?.[0];
+        // Nobody has this version whole, and asking for each of its other chunks would take long.
+        if (bytes === undefined && pass) break;
         if (bytes === undefined) continue;
         if (depth > 0) {
           entered.add(keyOf(id));

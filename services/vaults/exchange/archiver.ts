@@ -21,6 +21,7 @@ import { type ArchiveClock, type Head, type Memory, partsOfArchive, type Point }
 import { Damaged, Objects, OpenVault } from "../objects/mod.ts";
 import { adoptPacks } from "./adopt_packs.ts";
 import { recoverPoints, UNKNOWN_HOLDER } from "./recover_points.ts";
+import type { Pass } from "./uploads.ts";
 
 /** On a fuller disk the table stays in memory. */
 const FREE_BYTES_MIN = 64 * 1024 * 1024;
@@ -40,6 +41,8 @@ export interface ArchiverOptions {
   readonly memory: Memory;
   /** No point expires, and the replica's purges do not apply. */
   readonly onlyAdds?: boolean;
+  /** Given if the replica is thin, and so has no large contents in its packs. */
+  readonly pass?: Pass;
   nowMs(): number;
   remember(changes: Partial<Memory>): Promise<void>;
   notice(text: string): Promise<void>;
@@ -166,7 +169,7 @@ export class Archiver implements Disposable {
       }
       base = { seq, point: table.nextNumber - 1 };
     }
-    if (!bringsContents) await tree.upload(table.contents(first), this.vault);
+    if (!bringsContents) await tree.upload(table.contents(first), this.vault, this.options.pass);
     this.#recorded = {
       incarnation,
       seq: tree.seq,

@@ -5,3 +5,4 @@
  */
 export { type Extracted, extractPoint } from "./extract.ts";
 export { RestorePoints } from "./restore_points.ts";
+export { ContentsLost } from "./file_contents.ts";

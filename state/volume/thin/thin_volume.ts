@@ -1,8 +1,8 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { pause } from "../../../lib/async/pause.ts";
 import { Errno, errnoOf, NineError, reasonOf, Subscribers } from "../../../os/mod.ts";
 import { type ChunkReader, decodeDescriptor } from "../../chunks/mod.ts";
 import { roomAt } from "../../disk/mod.ts";
-import { type Author, conflictName } from "../../entries/mod.ts";
 import type { IndexReader } from "../../store/mod.ts";
 import { THIN_HISTORY_BYTES, type ThinFile, type ThinRoot } from "../../store/thin_rows.ts";
 import type { OnDemand } from "../copies/on_demand.ts";
@@ -19,7 +19,10 @@ const RELEASED_BYTES_MAX = 1 << 30;
 const COMPACT_AGAIN_MS = 5000;
 /** Garbage is collected when history has grown by this part of its limit. */
 const GROWN_PART = 1 / 8;
-const CONFLICT_HASH_LENGTH = 8;
+/** A folder counts as fetching for this long after its last chunk. */
+const FETCHING_MS = 3000;
+const AWAITED_MS_MAX = 20_000;
+const LOOK_MS = 100;
 
 export interface ThinVolumeOptions {
   readonly reader: ChunkReader;
@@ -48,6 +51,7 @@ export class ThinVolume {
   #lastJob = 0;
   #releasedBytes = 0;
   #keptBytes = 0;
+  #fetchedMs = -Infinity;
   /** The contents that are known to have no external chunks, or are being taken back. */
   readonly #takenBack = new Map<string, Promise<void> | undefined>();
   #protectedSeq: number | undefined;
@@ -63,7 +67,11 @@ export class ThinVolume {
       signal,
       find: (id) => (signal.throwIfAborted(), index().chunks.find(id)),
       readHere: (ids) => questions.readChunks(ids),
-      readElsewhere: (ids) => onDemand.pass(ids, signal),
+      readElsewhere: async (ids) => {
+        const answer = await onDemand.pass(ids, signal);
+        if (answer.chunks.some(Boolean)) this.#fetchedMs = performance.now();
+        return answer;
+      },
       fetchLists: (content) => this.#fetchLists(content),
       areFoldersPresent: () => this.away().length === 0,
     });
@@ -142,11 +150,20 @@ export class ThinVolume {
     return kept;
   }
 
-  /** The conflict files of this author, beside a file that is gone, whose contents went with that file. */
-  lostConflicts({ root, path, content }: ThinFile, author: Author): string[] {
+  /** Gives a folder that is fetching files some time, so that a backup does not download these chunks a second time. */
+  async awaitFetched(ids: readonly Uint8Array[], signal: AbortSignal): Promise<void> {
+    const untilMs = performance.now() + AWAITED_MS_MAX;
+    while (
+      !signal.aborted && !this.#closing.signal.aborted &&
+      performance.now() < Math.min(untilMs, this.#fetchedMs + FETCHING_MS) &&
+      ids.some((id) => !this.#options.index().chunks.find(id))
+    ) await pause(LOOK_MS, signal);
+  }
+
+  /** The conflict files with this prefix, beside a file that is gone, whose contents went with that file. */
+  lostConflicts({ root, path, content }: ThinFile, prefix: string): string[] {
     const index = this.#options.index();
-    const dirs = path.split("/");
-    const prefix = conflictName(dirs.pop()!, author, "", CONFLICT_HASH_LENGTH);
+    const dirs = path.split("/").slice(0, -1);
     let parent = this.roots().find(({ number }) => number === root)?.ino;
     for (const name of dirs) parent &&= index.edge(parent, name)?.ino;
     return (parent ? index.numberedNames(parent, prefix) : []).filter(({ ino }) =>

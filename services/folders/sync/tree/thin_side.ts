@@ -1,7 +1,11 @@
 import { Slice } from "../../../../lib/async/turns.ts";
+import { conflictName } from "../../../../state/entries/mod.ts";
 import type { ThinFile } from "../../../../state/store/thin_rows.ts";
 import type { KeptContents, SyncedFile } from "../../../../state/volume/thin_jobs.ts";
+import { split } from "../entry.ts";
 import type { TreeFiles } from "./tree_files.ts";
+
+const CONFLICT_HASH_LENGTH = 8;
 
 /** The calls by which a thin folder tells its volume which files it has. It runs in the main isolate. See `ThinJobs`. */
 export class ThinSide {
@@ -43,7 +47,9 @@ export class ThinSide {
   async forget(files: readonly ThinFile[], signal: AbortSignal): Promise<string[]> {
     const { thin, author } = this.#files.volume;
     await thin.run("forget", [files.map(({ number }) => number)], signal);
-    return files.flatMap((file) => thin.lostConflicts(file, author));
+    return files.flatMap((file) =>
+      thin.lostConflicts(file, conflictName(split(file.path)[1], author, "", CONFLICT_HASH_LENGTH))
+    );
   }
 
   keep(

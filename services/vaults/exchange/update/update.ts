@@ -273,6 +273,7 @@ class Update implements AsyncDisposable {
     // A new disk in the place of a lost one begins its own history.
     if (this.#isRebuilt && await vault.isEmpty()) vault.head = { ...vault.head, archive: undefined };
     const archiver = this.#archiver = await Archiver.open(vault, {
+      ...job.volume.isThin && { pass: host.pass },
       folder: job.volume.folder,
       work: job.work,
       node: job.node,
@@ -529,7 +530,7 @@ class Update implements AsyncDisposable {
       const outcome = await runSession(vault, vault.head, host.replica, {
         stores: this.#mayWrite,
         peer,
-        ...this.#isCache && { pass: host.pass },
+        ...(this.#isCache || job.volume.isThin) && { pass: host.pass },
       })
         .catch((thrown): Outcome => {
           // The checkpoint may still have the changes of a damaged bundle.
