@@ -6,7 +6,12 @@ import { bytesText } from "../../lib/text/bytes_text.ts";
 import { syncFileSystem } from "../../os/libc/mod.ts";
 import { joinPath } from "../../os/mod.ts";
 import type { Point } from "../../services/vaults/head/mod.ts";
-import { ContentsLost, type Extracted, extractPoint, type RestorePoints } from "../../services/vaults/points/mod.ts";
+import {
+  ContentsLost,
+  type Extracted,
+  extractPoint,
+  type RestorePoints,
+} from "../../services/vaults/points/mod.ts";
 import { COMPANIONS } from "../../state/store/sqlite_files.ts";
 import { would } from "../command_line/dry_run.ts";
 import { machineSide } from "../copy/machine_side.ts";

@@ -11,7 +11,7 @@ import type { SyncedFolder } from "../../state/volume/for_worker.ts";
 import { volumeStore } from "../../node/policies/origins.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 import { appendChunks } from "../../servers/volume/append_chunks.ts";
-import { absentChunks, arrival, awaitedContents, piecesOf, sameBlocks } from "./stored_blocks.ts";
+import { absentChunks, arrival, awaitedContents, dataBytes, piecesOf, sameBlocks } from "./stored_blocks.ts";
 import { fetchAround } from "../../servers/volume/absent_contents.ts";
 import { checkThin } from "./check_thin.ts";
 import { STORED_BYTES_MAX } from "../../state/store/thin_rows.ts";
@@ -191,6 +191,7 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
       if (!content) return undefined;
       return awaitedContents(store, placeOf(node)!.inode.ino, content.slice(), () => opening.isClosed);
     },
+    dataBytes: (node, signal) => dataBytes(store, settled(node)?.slice(), signal),
     absentChunks: (node, block, signal) => absentChunks(store, settled(node), block, signal),
     fetchAround(node, range, signal) {
       const contents = placeOf(node)?.inode.contents;

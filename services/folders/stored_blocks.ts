@@ -50,6 +50,29 @@ export async function absentChunks(
   return leaves.flatMap(({ id, size, offset }) => id ? [{ id: id.slice(), length: size, offset }] : []);
 }
 
+export async function dataBytes(
+  store: VolumeStore,
+  content: Uint8Array | undefined,
+  signal: AbortSignal,
+): Promise<number> {
+  if (content === undefined) return Infinity;
+  const descriptor = decodeDescriptor(content);
+  const slice = new Slice();
+  const count = async () => {
+    let bytes = 0;
+    for (let block = 0; block * BLOCK_BYTES < descriptor.size; block++) {
+      if (leavesOf(store, descriptor, block).some(({ id }) => id)) bytes += BLOCK_BYTES;
+      await slice.breathe();
+      signal.throwIfAborted();
+    }
+    return bytes;
+  };
+  // The lists may have to be fetched first.
+  return await count().catch(() => store.fetch(content, 0, 0, signal, true).then(count)).catch(() =>
+    Infinity
+  );
+}
+
 /** The chunks and holes that reach into a block. */
 function* leavesOf(
   store: VolumeStore,

@@ -46,6 +46,26 @@ export function* keep(
   return kept;
 }
 
+/** Removes an old version if other files have all that is needed of it, as after a restore. */
+export function* releaseKept(parts: ThinParts, kept: ThinFile): Steps {
+  const { rows, write, makeDurable } = parts;
+  const needed = rows.externalChunksOf(kept.number);
+  const hasDuplicate = ({ id }: Leaf) =>
+    rows.chunks.find(id)?.pack !== -kept.number || rows.spares(id).some(({ file }) => file !== kept.number);
+  if (!needed.every((leaf) => hasDuplicate(leaf) && !rows.isPinned(leaf.id))) return;
+  for (const batch of batchesOf(needed)) {
+    let areMoved = false;
+    write(() => areMoved = batch.every((leaf) => movesToDuplicate(parts, kept, leaf)));
+    if (!areMoved) return;
+    yield;
+  }
+  // Between the steps, a duplicate may have left and relied on this file.
+  if (rows.file(kept.number)?.path !== kept.path || rows.chunksIn(kept.number, 1).length > 0) return;
+  if (needed.length > 0) makeDurable();
+  if (!removeKept(parts, kept)) return;
+  write(() => rows.forget(kept.number, 1));
+}
+
 /** Makes another file the chunk's place if one has it, and otherwise the file that leaves. */
 function movesToDuplicate({ rows, external }: ThinParts, leaving: ThinFile, leaf: Leaf): boolean {
   const place = rows.chunks.find(leaf.id);

@@ -3,6 +3,7 @@ import { type Leaf, leavesOf } from "../external/mod.ts";
 import { isKept, type ThinFile } from "../store/thin_rows.ts";
 import type { SyncedFile } from "../volume/thin_jobs.ts";
 import { roomAt } from "../disk/mod.ts";
+import { releaseKept } from "./keep.ts";
 import { STEP_CHUNKS, type Steps, type ThinParts } from "./parts.ts";
 import { pinChanged } from "./pins.ts";
 import { storeChunks } from "./take_back.ts";
@@ -33,6 +34,7 @@ export function* refer(parts: ThinParts, files: readonly SyncedFile[]): Steps {
   }
   for (const file of files) {
     if (file.isStoredTwice && hasLists(parts, file)) yield* storeFile(parts, file);
+    for (const kept of parts.rows.filesWith(file.content).filter(isKept)) yield* releaseKept(parts, kept);
   }
 }
 

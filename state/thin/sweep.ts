@@ -2,7 +2,7 @@ import { rowsOf, transaction } from "../store/mod.ts";
 import { KEPT_DIRECTORY, OWN_ROOT } from "../store/thin_rows.ts";
 import type { ExternalSweep } from "../collect/mod.ts";
 import { statIfThere, unlessSync } from "../../os/mod.ts";
-import { removeKept } from "./keep.ts";
+import { releaseKept } from "./keep.ts";
 import { bytesIn, type ThinParts } from "./parts.ts";
 import { renewPins } from "./pins.ts";
 import { storeChunks } from "./take_back.ts";
@@ -40,12 +40,17 @@ export function sweep(
 
 /** Removes the old versions that history no longer needs. Returns false if unneeded bytes had to stay. */
 function removeExpired(parts: ThinParts, isErasing: boolean): boolean {
-  const { rows, external, write, makeDurable } = parts;
+  const { rows, external, makeDurable } = parts;
   let isErased = true;
   // A power cut must not bring back a version whose file is gone.
   makeDurable();
   for (const root of [OWN_ROOT, ...rows.roots().map(({ number }) => number)]) {
     for (const file of rows.filesBelow(root, KEPT_DIRECTORY, ALL)) {
+      const isReleased = () => {
+        releaseKept(parts, file).toArray();
+        return rows.file(file.number) === undefined;
+      };
+      if (isReleased()) continue;
       const needed = rows.externalChunksOf(file.number);
       if (needed.length > 0) {
         // The rest of a file that is needed only in part may be purged contents.
@@ -53,9 +58,7 @@ function removeExpired(parts: ThinParts, isErasing: boolean): boolean {
         if (!size || size <= bytesIn(needed)) continue;
         unlessSync(["ENOSPC"], () => storeChunks(parts, needed).toArray());
       }
-      if (rows.externalChunksOf(file.number).length === 0 && removeKept(parts, file)) {
-        write(() => rows.forget(file.number, ALL));
-      } else isErased = false;
+      if (!isReleased()) isErased = false;
     }
   }
   return isErased;

@@ -138,6 +138,13 @@ interopTest("thin folders on real disks", missing, async (t) => {
     },
   );
 
+  await t.step("a sparse file needs room only for its data", async () => {
+    fs.writeFileSync(`${source}/sparse`, randomBytes(2 * MB));
+    fs.truncateSync(`${source}/sparse`, 200 * MB);
+    await untilEqual(source, target);
+    fs.rmSync(`${source}/sparse`);
+  });
+
   await t.step("a change waits for room, and says so", async () => {
     await large.fill();
     const old = fs.readFileSync(`${target}/2.jpg`);

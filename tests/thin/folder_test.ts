@@ -145,6 +145,30 @@ Deno.test("thin folders", async (t) => {
     assert.ok(!isStoredIn(volume, photo) && !isStoredIn(volume, next));
   });
 
+  await t.step("an old version leaves the disk once the folder has all that is needed of it", async () => {
+    const { f, photo, path } = await withPhoto();
+    const { ino } = fs.statSync(f.at("a"));
+    await on("snapshot", "create", "data", "before");
+    await client.remove(path);
+    await f.has({ note: "text" });
+    await on("snapshot", "restore", "data", "before", path.slice("/data".length));
+    await settle(f);
+    assert.equal(fs.statSync(f.at("a")).ino, ino);
+    assertBytes(fs.readFileSync(f.at("a")), photo);
+    assert.ok(!fs.existsSync(`${volume}/${KEPT_DIRECTORY}`));
+    await on("snapshot", "rm", "data", "before");
+
+    await client.remove(path);
+    await f.has({ note: "text" });
+    f.write("part", photo.subarray(0, 1_500_000));
+    await settle(f);
+    await on("volume", "retention", "data", "--size", "1kB");
+    await on("volume", "gc", "data");
+    await on("volume", "retention", "data", "--size", "1GB");
+    assert.ok(!fs.existsSync(`${volume}/${KEPT_DIRECTORY}`));
+    await has(`${f.path}/part`, photo.subarray(0, 1_500_000));
+  });
+
   await t.step("a folder that is away loses nothing", async () => {
     const { f, photo, path } = await withPhoto();
     fs.renameSync(f.folder, `${top}/aside`);

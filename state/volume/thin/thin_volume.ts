@@ -4,7 +4,7 @@ import { Errno, errnoOf, NineError, reasonOf, Subscribers } from "../../../os/mo
 import { type ChunkReader, decodeDescriptor } from "../../chunks/mod.ts";
 import { roomAt } from "../../disk/mod.ts";
 import type { IndexReader } from "../../store/mod.ts";
-import { THIN_HISTORY_BYTES, type ThinFile, type ThinRoot } from "../../store/thin_rows.ts";
+import { isKept, THIN_HISTORY_BYTES, type ThinFile, type ThinRoot } from "../../store/thin_rows.ts";
 import type { OnDemand } from "../copies/on_demand.ts";
 import type { Questions } from "../questions.ts";
 import type { CollectionScheduler } from "../space/collection_scheduler.ts";
@@ -158,6 +158,13 @@ export class ThinVolume {
       performance.now() < Math.min(untilMs, this.#fetchedMs + FETCHING_MS) &&
       ids.some((id) => !this.#options.index().chunks.find(id))
     ) await pause(LOOK_MS, signal);
+  }
+
+  /** The machine's paths of the old versions that were kept with these contents. */
+  keptWith(content: Uint8Array): string[] {
+    return this.#options.index().thin.filesWith(content).filter(isKept).map(({ root, path }) =>
+      `${this.roots().find(({ number }) => number === root)?.folder ?? this.#options.space.folder}/${path}`
+    );
   }
 
   /** The conflict files with this prefix, beside a file that is gone, whose contents went with that file. */

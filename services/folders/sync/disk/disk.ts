@@ -250,6 +250,13 @@ export class Disk implements Disposable {
     this.#between(from, path, "Link", (source, name, fd, to) => c.linkat(source, name, fd, to, 0));
   }
 
+  /** Links to a file outside the folder, and returns whether that has worked. */
+  linkOutside(file: string, path: string): boolean {
+    const [dir, name] = split(path);
+    const fd = this.directory(dir);
+    return c.linkat(AT.FDCWD, cPath(file, 1), fd, component(name), 0) === 0;
+  }
+
   /** `flags` are those of renameat2(2). */
   rename(from: string, path: string, flags: number): void {
     this.#between(

@@ -13,7 +13,7 @@ import { UnfitName } from "../pending/backlog.ts";
 import { isSteady, type Name, recorded, sameBlocks, type Seen, withBytes } from "./seen.ts";
 import { blocksOf, hashPieces, isHashOfZeros } from "../block_hashes.ts";
 import { LONG_BYTES } from "../pending/long_jobs.ts";
-import { resumedBlocks, treeBlock } from "./tree_block.ts";
+import { equalBlocks, resumedBlocks, treeBlock } from "./tree_block.ts";
 
 /** A file under its temporary name. */
 interface Written {
@@ -156,6 +156,8 @@ async function write(
     if (entry === undefined) throw changedMeanwhile(name.path);
     return { staged, entry, xattrs: [], hashes: remote.hashes! };
   }
+  const revived = !bytes && await reviveKept(pass, name.path, staged, remote.entry, attributes);
+  if (revived) return revived;
   if (bytes) pass.reserve(size);
   using old = local && disk.open(name.path);
   if (old && old.entry.id !== local!.entry.id) throw changedMeanwhile(name.path);
@@ -181,6 +183,36 @@ async function write(
   return { ...copied, staged, entry: file.stat(), xattrs: hasXattrs ? file.xattrs() : [] };
 }
 
+/** Brings back a file that a thin folder has kept as an old version, so that undoing a deletion needs no room. */
+async function reviveKept(
+  pass: Pass,
+  path: string,
+  staged: string,
+  entry: Entry,
+  attributes: Required<Attributes>,
+): Promise<Written | undefined> {
+  const { disk, thin } = pass.options;
+  const kept = await thin.keptCopyOf(entry);
+  if (!kept || !disk.linkOutside(kept.file, staged)) return undefined;
+  using file = attempt(() => disk.open(staged));
+  // With a third name, two of the user's files would become one.
+  const mayBeEqual = file?.entry.kind === "file" && file.entry.nlink === 2 && file.entry.size === entry.size;
+  const hashes = mayBeEqual ? await equalBlocks(pass, path, entry, file) : [];
+  if (
+    !file || hashes.length < blockCount(entry.size) || !attempt(() => (file.setAttributes(attributes), true))
+  ) {
+    disk.remove(staged);
+    return undefined;
+  }
+  return {
+    staged,
+    entry: file.stat(),
+    xattrs: file.xattrs(),
+    hashes: hashes.join(""),
+    content: kept.content,
+  };
+}
+
 /** Takes unchanged blocks from the old file, and the others from the tree. */
 async function writeBlocks(
   pass: Pass,
@@ -196,7 +228,10 @@ async function writeBlocks(
   const resumed = await resumedBlocks(pass, name.path, entry, file);
   const sharedBlocks = same.subarray(resumed.length).reduce((sum, one) => sum + one, 0);
   // With reflinks only the changed blocks need room, so the old file's are checked as they are copied.
-  pass.reserve(size - (resumed.length + sharedBlocks) * BLOCK_BYTES);
+  const newBytes = size - (resumed.length + sharedBlocks) * BLOCK_BYTES;
+  if (!attempt(() => (pass.reserve(newBytes), true))) {
+    pass.reserve(Math.min(newBytes, await pass.options.tree.dataBytes(name.path)));
+  }
   file.truncate(size);
   const before = blocksOf(base?.hashes);
   let hashes = resumed.join("");

@@ -29,10 +29,22 @@ export async function resumedBlocks(
   entry: Entry,
   partial: LocalFile,
 ): Promise<string[]> {
-  const hashes: string[] = [];
-  if (partial.entry.size === 0) return hashes;
+  if (partial.entry.size === 0) return [];
   // While the source is away, this fails at once, and spares each retry from reading all that has arrived.
   await pass.readBlock(path, entry, blockCount(entry.size) - 1);
+  const hashes = await equalBlocks(pass, path, entry, partial);
+  partial.truncate(hashes.length * BLOCK_BYTES);
+  return hashes;
+}
+
+/** The hashes of the leading blocks in which a temporary file equals the tree's file. */
+export async function equalBlocks(
+  pass: Pass,
+  path: string,
+  entry: Entry,
+  partial: LocalFile,
+): Promise<string[]> {
+  const hashes: string[] = [];
   for (let block = 0; block < blockCount(entry.size); block++) {
     const chunks = await pass.options.tree.absentChunks(path, entry, block);
     const right = chunks
@@ -43,7 +55,6 @@ export async function resumedBlocks(
     hashes.push(hashOf(right));
     await pass.breathe(BLOCK_BYTES);
   }
-  partial.truncate(hashes.length * BLOCK_BYTES);
   return hashes;
 }
 

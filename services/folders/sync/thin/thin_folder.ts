@@ -147,6 +147,15 @@ export class ThinFolder {
     if (isLinked) replacer.noteLinkForHistory(entry);
   }
 
+  /** An old version on this machine that had the contents of the tree's file. */
+  async keptCopyOf(inTree: Entry): Promise<{ file: string; content: string } | undefined> {
+    const { tree, volume } = this.#options;
+    const content = this.isOn && inTree.size > STORED_BYTES_MAX && await tree.contentOf(inTree);
+    if (!content) return undefined;
+    const [file] = await volume.keptWith(content);
+    return file === undefined ? undefined : { file, content: content.toBase64() };
+  }
+
   /** Whether the volume reads from the file at this path. */
   async hasRows(path: string): Promise<boolean> {
     return this.isOn && (await this.#options.volume.filesAt(this.#root!, [path])).files.length > 0;

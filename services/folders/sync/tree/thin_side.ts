@@ -61,6 +61,10 @@ export class ThinSide {
     return this.#files.volume.thin.keep(root, path, successor, signal);
   }
 
+  keptWith(content: Uint8Array): string[] {
+    return this.#files.volume.thin.keptWith(content);
+  }
+
   compact(): Promise<void> {
     return this.#files.volume.thin.compact();
   }

@@ -32,6 +32,8 @@ export interface VolumeAccess {
     "marginBytes" | "isFull" | "roomBytes" | "troubles" | "roomToWrite" | "reserve"
   >;
   readonly thin: VolumeStore["thin"];
+  /** The size of the blocks that are not all holes. Infinity if that is not known. */
+  dataBytes(node: object, signal: AbortSignal): Promise<number>;
   thinRows(): VolumeStore["index"]["thin"];
   /** Throws if the volume cannot have a thin folder. */
   checkThin(): void;

@@ -210,6 +210,12 @@ export class TreeSide {
     });
   }
 
+  /** The room that a copy of the file takes, which is less than its size if it has holes. */
+  dataBytes(path: string): Promise<number> {
+    const { volume, call } = this.#files;
+    return this.#files.at(path, (node) => volume.dataBytes(node, call.signal));
+  }
+
   /** Undefined if the volume has the block, or the file has changed. */
   absentChunks(path: string, entry: Entry, block: number): Promise<ChunkAt[] | undefined> {
     return this.#files.at(path, (node, attr) => {
