@@ -16,6 +16,7 @@ import { freePath, meshSyncWords } from "./default_place.ts";
 import { THIN_HELP, thinOption } from "./thin.ts";
 import { wantsSharing } from "./wants_sharing.ts";
 import { checkFolder } from "./folder_space.ts";
+import { addFlags } from "../../services/folders/sync/add_flags.ts";
 
 interface AddOptions extends Where {
   receiveOnly?: boolean;
@@ -154,7 +155,7 @@ function checkNotMovedThin(folder: string, synced: readonly FolderRow[]): void {
   if (gone === undefined) return;
   const commands = `lux9 folder rm ${shellWord(gone.folder)} --force && lux9 folder add ${
     shellWord(folder)
-  } ${shellWord(gone.path)} --thin`;
+  } ${shellWord(gone.path)}${addFlags(gone)}`;
   throw new Exit(
     "usage",
     visible(
@@ -169,7 +170,7 @@ function warnOfMoves(folder: string, synced: readonly FolderRow[]): void {
     const commands = [
       `lux9 folder rm ${shellWord(folder)}`,
       `lux9 folder rm ${shellWord(gone.folder)}${gone.thin ? " --force" : ""}`,
-      `lux9 folder add ${shellWord(folder)} ${shellWord(gone.path)}${gone.thin ? " --thin" : ""}`,
+      `lux9 folder add ${shellWord(folder)} ${shellWord(gone.path)}${addFlags(gone)}`,
     ];
     warn(
       visible(

@@ -8,6 +8,7 @@ import { print, shellWord, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
 import { folderOf, type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
+import { addFlags } from "../../services/folders/sync/add_flags.ts";
 
 interface Options extends Where {
   force?: boolean;
@@ -57,9 +58,7 @@ async function remove(given: string, { force, forget, ...where }: Options): Prom
   if (row && !forget && !exists(folder)) {
     warn(
       visible(
-        `If you moved it to NEW, continue with: lux9 folder add NEW ${shellWord(row.path)}${
-          row.thin ? " --thin" : ""
-        }`,
+        `If you moved it to NEW, continue with: lux9 folder add NEW ${shellWord(row.path)}${addFlags(row)}`,
       ),
     );
   }

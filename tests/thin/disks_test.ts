@@ -165,12 +165,16 @@ interopTest("thin folders on real disks", missing, async (t) => {
       assert.ok(roomAt(card.at).free > 5 * MB);
       await using tree = await beta.tree();
       assertBytes(await tree.readFile("/snap/photos/before/film"), film);
+      await large.fill();
+      fs.writeFileSync(`${source}/new.jpg`, randomBytes(4 * MB));
+      await until(
+        "the advice names history",
+        async () => /full.*volume purge.*snapshots/.test(await stateOf(beta)),
+        30_000,
+      );
       await beta.run("snapshot", "rm", "photos", "before");
-      // Every replica has to see the deletion first.
-      await until("the history's limit frees it", async () => {
-        await beta.run("volume", "gc", "photos");
-        return usedBytes(large) < 60 * MB;
-      }, 20_000);
+      // No command frees the film: it is larger than the limit of history.
+      await untilEqual(source, target);
     },
   );
 });

@@ -57,3 +57,5 @@ export function changedMeanwhile(path: string): NineError {
 
 /** A patch of up to this many blocks is a small edit. A database changes its first block with every commit. */
 export const SMALL_PATCH_BLOCKS = 2;
+
+export const FOLDER_FULL = "The folder's disk is full";

@@ -101,7 +101,12 @@ export class CollectionScheduler {
 
   /** Call when the volume or its retention has changed. */
   changed(): void {
-    if (this.#afterChange !== undefined || this.#isClosed || !this.#options.isBoundedBySize()) return;
+    if (this.#options.isBoundedBySize()) this.collectLater();
+  }
+
+  /** Collects after a pause, which keeps the cost low however often this is called. */
+  collectLater(): void {
+    if (this.#afterChange !== undefined || this.#isClosed) return;
     this.#afterChange = setTimeout(() => {
       this.#afterChange = undefined;
       this.#runScheduled();

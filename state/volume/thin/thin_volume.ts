@@ -4,7 +4,14 @@ import { Errno, errnoOf, NineError, reasonOf, Subscribers } from "../../../os/mo
 import { type ChunkReader, decodeDescriptor } from "../../chunks/mod.ts";
 import { roomAt } from "../../disk/mod.ts";
 import type { IndexReader } from "../../store/mod.ts";
-import { isKept, THIN_HISTORY_BYTES, type ThinFile, type ThinRoot } from "../../store/thin_rows.ts";
+import {
+  isKept,
+  KEPT_DIRECTORY,
+  OWN_ROOT,
+  THIN_HISTORY_BYTES,
+  type ThinFile,
+  type ThinRoot,
+} from "../../store/thin_rows.ts";
 import type { OnDemand } from "../copies/on_demand.ts";
 import type { Questions } from "../questions.ts";
 import type { CollectionScheduler } from "../space/collection_scheduler.ts";
@@ -23,6 +30,7 @@ const GROWN_PART = 1 / 8;
 const FETCHING_MS = 3000;
 const AWAITED_MS_MAX = 20_000;
 const LOOK_MS = 100;
+const COUNTED_FILES_MAX = 2000;
 
 export interface ThinVolumeOptions {
   readonly reader: ChunkReader;
@@ -146,6 +154,8 @@ export class ThinVolume {
     if (this.#keptBytes > (this.#options.historyBytesMax() ?? Infinity) * GROWN_PART) {
       this.#keptBytes = 0;
       this.#options.collections.collectSoon();
+      // A deleted file stays until the other replicas have seen its deletion.
+      this.#options.collections.collectLater();
     }
     return kept;
   }
@@ -158,6 +168,15 @@ export class ThinVolume {
       performance.now() < Math.min(untilMs, this.#fetchedMs + FETCHING_MS) &&
       ids.some((id) => !this.#options.index().chunks.find(id))
     ) await pause(LOOK_MS, signal);
+  }
+
+  /** Call while a folder's disk is full. Has expired versions removed, and returns the size of the old versions in files. */
+  lacksRoom(root: number): number {
+    const kept = [root, OWN_ROOT].flatMap((one) =>
+      this.#options.index().thin.filesBelow(one, KEPT_DIRECTORY, COUNTED_FILES_MAX)
+    );
+    if (kept.length > 0) this.#options.collections.collectLater();
+    return kept.reduce((bytes, { content }) => bytes + decodeDescriptor(content).size, 0);
   }
 
   /** The machine's paths of the old versions that were kept with these contents. */

@@ -110,6 +110,7 @@ export class FolderSync implements Watcher {
     this.#sides = new Sides({
       folder,
       path: options.path,
+      direction: options.direction,
       thin: options.thin,
       isSingle,
       root: this.#root,
@@ -228,7 +229,7 @@ export class FolderSync implements Watcher {
       failures,
       skippedMounts: mounts.length > 0 ? mounts : undefined,
       unconfirmed: this.#unconfirmed()?.paths.length,
-      notice: this.#sides.notice,
+      notice: this.#thin.advice ?? this.#sides.notice,
       ignoreWarning: this.#options.direction === "receive-only"
         ? undefined
         : this.#backlog.leftovers.warning(this.#options.path),
@@ -297,7 +298,9 @@ export class FolderSync implements Watcher {
     if (count === 0) return undefined;
     return {
       state: "incomplete",
-      reason: `${first.path}: ${first.reason}${count > 1 ? `, and ${count - 1} more` : ""}`,
+      reason: `${first.path}: ${first.reason}${count > 1 ? `, and ${count - 1} more` : ""}${
+        this.#thin.advice ? `. ${this.#thin.advice}` : ""
+      }`,
     };
   }
 

@@ -14,7 +14,7 @@ import { LONG_BYTES, type LongJob, type LongJobs } from "../pending/long_jobs.ts
 import { BackgroundSpoolWriter, bytesOf, type LentSpool, SpoolWriter } from "../../../../state/ingest/mod.ts";
 import { type DiskFile, realDisk } from "../../../../state/disk/mod.ts";
 import { orAborted } from "../../../../lib/async/or_aborted.ts";
-import { BLOCK_BYTES, CACHE_FULL, changedMeanwhile, NOT_ARRIVED } from "../entry.ts";
+import { BLOCK_BYTES, CACHE_FULL, changedMeanwhile, FOLDER_FULL, NOT_ARRIVED } from "../entry.ts";
 import { appendSendNotes, removeSendNotes, type SendNote } from "../bases/send_notes.ts";
 import type { ThinFolder } from "../thin/thin_folder.ts";
 
@@ -192,7 +192,7 @@ export class Pass {
   reserve(bytes: number): void {
     const needed = bytes + 4096;
     if (needed > this.#room) this.#room = Math.min(this.options.disk.room(), Math.max(needed, BATCH_BYTES));
-    if (needed > this.#room) throw withoutStack(Errno.ENOSPC, "The folder's disk is full");
+    if (needed > this.#room) throw withoutStack(Errno.ENOSPC, FOLDER_FULL);
     this.#room -= needed;
   }
 

@@ -11,6 +11,7 @@ import { BaseIndex } from "../bases/base_index.ts";
 import { fitToCopy, noteSigns, recognise } from "./recognise.ts";
 import { removeSendNotes } from "../bases/send_notes.ts";
 import { followRenumbering, idDifference } from "../bases/renumber.ts";
+import { addFlags } from "../add_flags.ts";
 
 const SLICE_MS = 10;
 const COPIED_FOLDER = "The folder is a copy of the one that was synced, as after a move to another disk. " +
@@ -25,7 +26,8 @@ export class Missing extends NineError {
   }
 }
 
-export interface SidesOptions extends Pick<FolderSpec, "folder" | "path" | "isSingle" | "thin"> {
+export interface SidesOptions
+  extends Pick<FolderSpec, "direction" | "folder" | "path" | "isSingle" | "thin"> {
   /** The directory on the machine. */
   readonly root: string;
   readonly tree: TreeCalls;
@@ -58,7 +60,9 @@ export class Sides {
       const folder = shellWord(this.#options.folder);
       const advice = isSingle
         ? ""
-        : `. If that was renamed to NEW, run lux9 folder rm ${folder} && lux9 folder add ${folder} NEW`;
+        : `. If that was renamed to NEW, run lux9 folder rm ${folder} && lux9 folder add ${folder} NEW${
+          addFlags(this.#options)
+        }`;
       throw new Missing(
         `${reasonOf(thrown)}. The folder keeps its files, and syncs again when ${path} is back${advice}`,
       );
@@ -129,7 +133,7 @@ export class Sides {
         ? ""
         : `. If you moved it to NEW, run lux9 folder rm ${shellWord(folder)}${
           thin ? " --force" : ""
-        } && lux9 folder add NEW ${shellWord(path)}${thin ? " --thin" : ""}`;
+        } && lux9 folder add NEW ${shellWord(path)}${addFlags(this.#options)}`;
       throw new Missing(`${root} is not there: is its disk mounted? Nothing is deleted${advice}`);
     }
   }

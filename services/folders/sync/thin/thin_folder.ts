@@ -13,7 +13,7 @@ import type { SyncedFile } from "../../../../state/volume/thin_jobs.ts";
 import type { Base, BaseIndex } from "../bases/base_index.ts";
 import { attempt, type Disk } from "../disk/disk.ts";
 import type { Replacer } from "../disk/replacer.ts";
-import { parseTime } from "../entry.ts";
+import { FOLDER_FULL, parseTime } from "../entry.ts";
 import type { Backlog } from "../pending/backlog.ts";
 import type { ThinSide } from "../tree/thin_side.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
@@ -46,6 +46,8 @@ interface Opened {
 export class ThinFolder {
   /** Why the volume's knowledge is out of date, or why the folder cannot become ordinary. */
   trouble: string | undefined;
+  /** How to make room for the changes that wait for it. */
+  advice: string | undefined;
   readonly #options: ThinFolderOptions;
   /** The volume's number for the folder. Undefined for an ordinary folder. */
   #root: number | undefined;
@@ -101,6 +103,8 @@ export class ThinFolder {
     for (const path of heldBack.symmetricDifference(this.#heldBack)) this.changed(path);
     this.#heldBack = heldBack;
     this.trouble = undefined;
+    const isFull = backlog.notes("problems").first.some(({ reason }) => reason === FOLDER_FULL);
+    this.advice = isFull && staysThin ? await volume.lacksRoom(this.#root!) : undefined;
     // In this order, so that the chunks of a renamed or edited file are never without a source.
     await this.refer(opened);
     await this.#unlessFull(async () => {

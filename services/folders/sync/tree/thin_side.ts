@@ -1,4 +1,6 @@
 import { Slice } from "../../../../lib/async/turns.ts";
+import { bytesText } from "../../../../lib/text/bytes_text.ts";
+import { shellWord } from "../../../../lib/text/shell_word.ts";
 import { conflictName } from "../../../../state/entries/mod.ts";
 import type { ThinFile } from "../../../../state/store/thin_rows.ts";
 import type { KeptContents, SyncedFile } from "../../../../state/volume/thin_jobs.ts";
@@ -59,6 +61,18 @@ export class ThinSide {
     signal: AbortSignal,
   ): Promise<KeptContents> {
     return this.#files.volume.thin.keep(root, path, successor, signal);
+  }
+
+  /** Call while the folder's disk is full. Returns advice if old versions take room. */
+  lacksRoom(root: number): string | undefined {
+    const bytes = this.#files.volume.thin.lacksRoom(root);
+    if (bytes === 0) return undefined;
+    return `Files that other nodes deleted or replaced still take at least ${
+      bytesText(bytes)
+    } here as history. ` +
+      `To free that: lux9 volume purge ${
+        shellWord(this.#files.spec.path)
+      }, and remove the snapshots that have them`;
   }
 
   keptWith(content: Uint8Array): string[] {
