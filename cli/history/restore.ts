@@ -76,7 +76,7 @@ async function restore(
   print(`${what} is restored from ${source}`);
   if (folderBytes !== undefined) {
     warn(
-      "Large files that were deleted in the thin folder come back only if a peer or vault has them: lux9 folder ls names the others",
+      "Large files that were deleted in the thin folder come back only if a peer or vault has them: lux9 folder ls names the others, which you then remove with lux9 rm",
     );
   }
   if (

@@ -24,6 +24,7 @@ import { type Change, changesTo, databaseOf, removedFrom, type Source, sourceOf 
 import { listRecent } from "./recent.ts";
 import { historyOf } from "../../faces/client/history/mod.ts";
 import { explainChoice } from "./explain_choice.ts";
+import { removeLostFiles } from "./lost_files.ts";
 
 interface Options extends WhereAndJson {
   readonly to?: string;
@@ -34,6 +35,8 @@ interface Options extends WhereAndJson {
 
 /** The output of `--json`. */
 interface Report {
+  /** Files of a thin folder whose contents no connected node or vault has. */
+  readonly notRestored?: readonly string[];
   readonly path: string;
   readonly changes: readonly { readonly action: Change["action"]; readonly path: string }[];
   readonly undo?: string;
@@ -118,6 +121,15 @@ async function run(given: string | undefined, when: string | undefined, typed: O
   for (const file of options.dryRun ? [] : await scanLinks(tree, report.path)) {
     note(visible(`The linked file waits for your approval: lux9 link approve ${shellWord(file)}`));
   }
+  if (report.notRestored === undefined) return;
+  for (const path of report.notRestored) note(visible(`Not restored: ${path}`));
+  throw new Exit(
+    "failed",
+    `The folder is thin, and no connected node or vault has ${
+      plural(report.notRestored.length, "large file")
+    } of it. ` +
+      "If one that is away has them, connect it and run this command again",
+  );
 }
 
 async function inPlace(
@@ -159,7 +171,14 @@ async function inPlace(
     if (changes.length > 1) note(visible(`A part may be restored. To undo this: ${undo}`));
     throw thrown;
   }
-  return { path, changes, undo };
+  const created = changes.filter(({ action }) => action === "create").map(({ path }) => path);
+  const unread = await removeLostFiles(files, volume, created);
+  return {
+    path,
+    changes: changes.filter(({ path }) => !unread.has(path)),
+    undo,
+    ...unread.size > 0 && { notRestored: [...unread] },
+  };
 }
 
 /** The copy goes into the tree or to this machine, and never replaces a file. */

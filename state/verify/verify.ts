@@ -372,7 +372,8 @@ class Verification {
   }
 
   #problem(text: string): void {
-    if (this.problems.length < PROBLEMS_MAX) this.problems.push(text);
+    // Every chunk of a thin folder's file fails with the same words.
+    if (this.problems.length < PROBLEMS_MAX && this.problems.at(-1) !== text) this.problems.push(text);
   }
 }
 

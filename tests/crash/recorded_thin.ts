@@ -28,7 +28,7 @@ async function record(top: string, random: Random): Promise<void> {
   const inoOf = (dir: number, name: string) => store.index.edge(dir, name)!.ino;
   const dir = inoOf(ROOT_INO, "photos");
   const contentOf = (path: string) => store.index.node(inoOf(dir, path))!.content!;
-  for (const i of PHOTOS) fs.writeSync(fs.openSync(`${folder}/${i}`, "w"), photo(i), { position: 0 });
+  for (const i of PHOTOS) fs.writeSync(fs.openSync(`${folder}/${i}`, "w"), photo(i), 0, undefined, 0);
   syncNames();
 
   const root = (await thin.attach(folder, dir, true, signal))!;

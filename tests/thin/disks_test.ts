@@ -108,7 +108,6 @@ interopTest("thin folders on real disks", missing, async (t) => {
       `${top}/restored`,
     );
     assert.deepEqual(listingOf(`${top}/restored`), listingOf(source));
-    await beta.run("vault", "rm", "photos", `${top}/vault`);
   });
 
   await t.step(
@@ -138,19 +137,33 @@ interopTest("thin folders on real disks", missing, async (t) => {
     },
   );
 
-  await t.step("a sparse file needs room only for its data", async () => {
+  await t.step("a sparse file needs room only for its data, and a hard link none", async () => {
     fs.writeFileSync(`${source}/sparse`, randomBytes(2 * MB));
     fs.truncateSync(`${source}/sparse`, 200 * MB);
+    fs.linkSync(`${source}/4.jpg`, `${source}/link`);
     await untilEqual(source, target);
+    assert.equal(fs.statSync(`${target}/link`).nlink, 2);
     fs.rmSync(`${source}/sparse`);
   });
 
-  await t.step("a change waits for room, and says so", async () => {
+  await t.step("a change waits for room and says so, and the vault gets it meanwhile", async () => {
     await large.fill();
     const old = fs.readFileSync(`${target}/2.jpg`);
     fs.writeFileSync(`${source}/2.jpg`, randomBytes(4 * MB));
     await until("the change waits", async () => /2\.jpg.*full/.test(await stateOf(beta)), 30_000);
     assertBytes(fs.readFileSync(`${target}/2.jpg`), old);
+    await beta.try("vault", "sync");
+    await beta.run(
+      "vault",
+      "restore",
+      "photos",
+      `${top}/vault`,
+      "--key",
+      `${top}/key`,
+      "--to",
+      `${top}/later`,
+    );
+    assert.deepEqual(listingOf(`${top}/later`), listingOf(source));
     fs.rmSync(`${large.at}/filler`);
     await untilEqual(source, target);
   });

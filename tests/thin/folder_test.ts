@@ -43,7 +43,7 @@ Deno.test("thin folders", async (t) => {
     await settle(f);
   }
   let count = 0;
-  async function withPhoto(kind: "thin" | "ordinary" = "thin", photo = randomBytes(PHOTO_BYTES)) {
+  async function withPhoto(kind: "thin" | "ordinary" = "thin", photo: Buffer = randomBytes(PHOTO_BYTES)) {
     const f = new SyncedFolder(node, `${top}/${++count}`, `/data/${count}`);
     f.write("a", photo);
     f.write("note", "text");
@@ -169,6 +169,18 @@ Deno.test("thin folders", async (t) => {
     await has(`${f.path}/part`, photo.subarray(0, 1_500_000));
   });
 
+  await t.step("a restore of a directory leaves out the files that nobody has, and says so", async () => {
+    const { f } = await withPhoto();
+    f.write("dir/large", randomBytes(PHOTO_BYTES));
+    f.write("dir/small", "text");
+    await settle(f);
+    fs.rmSync(f.at("dir"), { recursive: true });
+    await settle(f);
+    await node.fails(/Not restored: .*dir\/large/, "restore", `${f.path}/dir`);
+    await settle(f);
+    assert.deepEqual(fs.readdirSync(f.at("dir")), ["small"]);
+  });
+
   await t.step("a folder that is away loses nothing", async () => {
     const { f, photo, path } = await withPhoto();
     fs.renameSync(f.folder, `${top}/aside`);
@@ -212,5 +224,28 @@ Deno.test("thin folders", async (t) => {
     assertBytes(await other.client.readFile(there), ours);
     assertBytes(fs.readFileSync(f.at("a2")), theirs);
     await on("volume", "verify", "data");
+  });
+
+  await t.step(
+    "a file that was ignored and then deleted fails a backup only until it is removed",
+    async () => {
+      const { f, path } = await withPhoto();
+      f.write(".lux9ignore", "a");
+      await settle(f);
+      fs.rmSync(f.at("a"));
+      await node.fails(/ignored.*lux9 rm/, "vault", "add", "data", node.usb, ...node.key);
+      await client.remove(path);
+      await on("vault", "sync");
+    },
+  );
+
+  await t.step("a new machine fills a thin folder from the vault", async () => {
+    const { f, photo } = await withPhoto();
+    await on("vault", "sync");
+    await using other = await startNode();
+    await other.on("vault", "restore", node.usb, ...node.key, "--as", "again", "--cache", "100MB");
+    await other.on("folder", "add", `${top}/new`, "/vol/again", "--thin");
+    assertBytes(fs.readFileSync(`${f.path.replace("/data", `${top}/new`)}/a`), photo);
+    assert.ok(!isStoredIn(`${other.home}/volumes/again`, photo));
   });
 });

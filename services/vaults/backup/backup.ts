@@ -312,7 +312,7 @@ export class Backup {
         await this.#update(request, incidents);
         this.#trouble = undefined;
         if (request === undefined) void this.locks.keep();
-        const incomplete = incompleteness(this.file, this.#hasOfferedAll);
+        const incomplete = incompleteness(this.file, this.#hasOfferedAll, this.#store?.store.thin.isOn);
         if (incomplete && !before) this.#report(Errno.EIO, incomplete.reason);
         return incidents;
       } catch (thrown) {

@@ -43,7 +43,9 @@ export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState
   const lacks = head?.lacking.length
     ? "The vault lacks contents of earlier versions, which this node does not have either"
     : undefined;
-  const failure = trouble?.state === "failed" ? trouble : incompleteness(file, hasOfferedAll);
+  const failure = trouble?.state === "failed"
+    ? trouble
+    : incompleteness(file, hasOfferedAll, store?.thin.isOn);
   const risks = guestRisks(host, file);
   return {
     volume,
@@ -84,11 +86,15 @@ export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState
 export function incompleteness(
   file: BackupFile,
   hasOfferedAll: boolean,
+  isThin = false,
 ): { state: "failed"; reason: string } | undefined {
   const { volume, memory: { head, hasUnreadable } } = file;
   if (!head?.lacking.length || !hasUnreadable && hasOfferedAll) return;
   const reason = head.damaged
     ? "The vault has lost contents that have left this node: lux9 vault check names the files. Replace each with lux9 put, or remove it with lux9 rm"
+    : isThin
+    ? "The vault lacks files that a thin folder does not have as they were synced: see lux9 folder ls, and run lux9 vault sync again. " +
+      "If that lasts, lux9 vault check names them. One that you have ignored, and then changed or deleted, needs lux9 rm"
     : hasUnreadable
     ? `The vault lacks contents that are damaged on this node, and has the rest: lux9 volume verify ${volume} names them`
     : "The vault lacks contents that this node cannot give it: connect the vault that has them, run lux9 vault sync on a node with all contents, or fetch them. " +

@@ -13,7 +13,7 @@ import { bundledCheckout } from "../../../tools/test/bundled_checkout.ts";
 import { cpuMsOf } from "../../../tools/test/surroundings.ts";
 import { mustRun, run } from "../../interop/command.ts";
 import { Lab, type LabNode } from "../../mesh/lab.ts";
-import { addOnCard } from "../../thin/loop_disk.ts";
+import { addOnCard, type LoopDisk } from "../../thin/loop_disk.ts";
 import { limitRate } from "../far_link.ts";
 import { untilIdle } from "../idle.ts";
 import { median } from "../report.ts";
@@ -40,7 +40,7 @@ async function space(): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const top = lab.network.folder;
   const bytes = Number(options.gibibytes) * 1024 * MIB;
-  const machines = [];
+  const machines: { node: LabNode; card: LoopDisk }[] = [];
   for (const name of HOSTS) machines.push(await addOnCard(stack, lab, name, bytes / MIB / FULL, options));
   const [alpha, beta] = lab.nodes;
   const [source, target] = machines.map(({ card }) => `${card.at}/photos`);

@@ -328,6 +328,7 @@ export class FolderSync implements Watcher {
 
   #mark(path: string, look: number, afterMs: number): void {
     this.#marks.add(path, look);
+    this.#thin.marked(path);
     if (this.#noticedMs.next === Infinity) this.#noticedMs.next = performance.now();
     if (!this.#failure) this.#schedule(afterMs);
     else if (this.#dueMs === Infinity) this.#schedule(AFTER_FAILURE.firstMs);

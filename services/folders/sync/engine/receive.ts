@@ -276,11 +276,15 @@ async function linkOtherName(
   staged: string,
   remote: Seen,
 ): Promise<Written | undefined> {
-  const { index, disk } = pass.options;
+  const { index, disk, tree } = pass.options;
   await pass.drainStaged();
   for (const other of index.pathsOf("tree", remote.entry.id)) {
     const base = other === path ? undefined : index.get(other);
-    if (base?.kind !== "file" || base.tree.version !== remote.entry.version) continue;
+    if (base?.kind !== "file") continue;
+    // A link that another node has made gives the file a new version.
+    const hasSameContents = base.tree.version === remote.entry.version ||
+      base.content !== undefined && base.content === (await tree.contentOf(remote.entry))?.toBase64();
+    if (!hasSameContents) continue;
     const isAsBefore = (now: Entry | undefined): now is Entry =>
       now?.id === base.folder.id && now.size === base.size && now.mtime === base.folder.mtime;
     const before = disk.find(other);

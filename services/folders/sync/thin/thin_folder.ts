@@ -56,6 +56,8 @@ export class ThinFolder {
   /** The paths at or below which files may be new to the volume, and those at which files may be gone. */
   readonly #toRefer = new Set<string>();
   readonly #toCheck = new Set<string>();
+  /** The files that the volume reads from, although they are no longer synced. */
+  readonly #ignored = new Set<string>();
   /** The paths that differ from their bases, and whose changes are held back. */
   #heldBack = new Set<string>();
 
@@ -73,6 +75,13 @@ export class ThinFolder {
     if (!this.isOn) return;
     this.#toRefer.add(path);
     this.#toCheck.add(path);
+  }
+
+  /** Call when a path is to be looked at, or with "" the whole folder. An ignored file has no base that could change. */
+  marked(path: string): void {
+    for (const one of path === "" ? this.#ignored : [path]) {
+      if (this.#ignored.delete(one)) this.#toCheck.add(one);
+    }
   }
 
   /** Call before each round. A folder that has just become thin frees the volume's copy here, so that the round has room. */
@@ -253,6 +262,7 @@ export class ThinFolder {
     if (found.entry?.kind !== "file") return "gone";
     if (isKept(file)) return "there";
     const base = index.get(file.path);
+    if (base === undefined) this.#ignored.add(file.path);
     const isOtherVersion = base?.content !== undefined && stampOfBase(base) === file.stamp &&
       base.content !== file.content.toBase64();
     const hasStamp = stampOf(found.entry) === file.stamp;
