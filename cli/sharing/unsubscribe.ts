@@ -56,7 +56,11 @@ async function unsubscribe(volume: string, { drop, yes, restore, ...where }: Opt
     } else await announceLosses(tree, { kind: "mesh", words: ["unsubscribe", name, ...options] });
     const shared = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
     if (where.dryRun) {
-      if (!shared?.here) refuse(`This node has no copy of a shared volume ${name}: see lux9 mesh status`);
+      if (!shared?.here) {
+        refuse(
+          `This node has no copy of a shared volume ${name}: see lux9 mesh status. One that it has unsubscribed from is deleted by lux9 volume rm`,
+        );
+      }
       const shown = drop && !restore ? placementOf(home, shared.volume) : undefined;
       return would([
         `${drop ? "delete" : "stop syncing"} the copy of ${name} here`,

@@ -28,6 +28,8 @@ export function noteContents(db: DatabaseSync): void {
 
 /** Marks a whole clone without packs as one whose contents follow in sessions. */
 export function noteArriving(db: DatabaseSync): void {
+  // A clone for a thin subfolder is on demand, so its contents would never come.
+  if (metaOf(db, "contents") === "on-demand") return;
   const bytes = new AbsentRows(db).filesAfter(0).reduce((sum, { size }) => sum + size, 0);
   db.prepare("INSERT INTO meta(key, value) VALUES(?, ?)").run(ARRIVING_BYTES, bytes);
 }

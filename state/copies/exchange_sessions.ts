@@ -13,7 +13,7 @@ import {
   unpackMessage,
 } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
-import { FRAME } from "../volume/for_worker.ts";
+import { FRAME, LEFT_EXCHANGE } from "../volume/for_worker.ts";
 import type { FromWorker, ToWorker } from "../volume/mod.ts";
 import type { Conflict, RemoteState } from "../documents/mod.ts";
 import type { Rejoin } from "./rejoin.ts";
@@ -142,7 +142,7 @@ export class ExchangeSessions {
     for (const exchange of [...this.#open.values()]) {
       if (exchange.id === but) continue;
       exchange.session?.cut();
-      this.#end(exchange, { failed: "This copy left the exchange: try again" });
+      this.#end(exchange, { failed: LEFT_EXCHANGE });
     }
   }
 

@@ -167,3 +167,6 @@ export class ExchangePort {
     signal.throwIfAborted();
   }
 }
+
+/** The failure of an exchange that the volume has ended for a reason of its own. */
+export const LEFT_EXCHANGE = "This copy left the exchange: try again";

@@ -15,6 +15,7 @@ export {
   FRAME,
   type Frame,
   FrameReader,
+  LEFT_EXCHANGE,
   packFrame,
 } from "./exchange_port.ts";
 export {

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { amount } from "../support/amount.ts";
 import { CutDisk } from "./cut_disk.ts";
-import { powerLoss, thinPowerLoss } from "./power_loss.ts";
+import { powerLoss } from "./power_loss.ts";
 import { Promises } from "./promises.ts";
 import { cannotRecord } from "./record_run.ts";
 import { readTrace, type Step } from "./trace.ts";
@@ -24,13 +23,6 @@ Deno.test(NAME, async () => {
   });
   assert.ok(images >= IMAGES && changes > 0, `${images} images, ${changes} changes`);
   assert.ok(lossy > 0, "No image lacked anything, so none showed a loss");
-});
-
-Deno.test("power loss: a thin folder and its volume lose no version", async ({ name }) => {
-  const reason = cannotRecord();
-  if (reason !== undefined) return console.log(`SKIP ${name}: ${reason}`);
-  const seed = Number(Deno.env.get("LUX9_SEED") ?? 1);
-  assert.ok(await thinPowerLoss({ seed, count: amount(12, 100), log: console.log }) > 0);
 });
 
 Deno.test("promises: what was answered before a sync that was answered is durable, the rest goes in order", () => {

@@ -137,6 +137,18 @@ interopTest("thin folders on real disks", missing, async (t) => {
     },
   );
 
+  await t.step("a subfolder is synced alone", async () => {
+    fs.mkdirSync(`${source}/sub`);
+    fs.writeFileSync(`${source}/sub/small`, randomBytes(200_000));
+    fs.writeFileSync(`${source}/sub/large`, randomBytes(2 * MB));
+    await untilEqual(source, target);
+    await lab.network.add("gamma");
+    const gamma = await lab.add("gamma");
+    await join(gamma);
+    await gamma.run("subscribe", "photos/sub", "--sync", `${top}/sub`, "--thin");
+    assert.deepEqual(listingOf(`${top}/sub`), listingOf(`${source}/sub`));
+  });
+
   await t.step("a sparse file needs room only for its data, and a hard link none", async () => {
     fs.writeFileSync(`${source}/sparse`, randomBytes(2 * MB));
     fs.truncateSync(`${source}/sparse`, 200 * MB);

@@ -10,6 +10,7 @@ import { versionsOf } from "../../faces/client/history/mod.ts";
 import { KEPT_DIRECTORY } from "../../state/store/thin_rows.ts";
 import { settle, SyncedFolder } from "../folders/synced_folder.ts";
 import { assertBytes } from "../support/assert_bytes.ts";
+import { lux9 } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { startNode } from "../vaults/vault_node.ts";
 
@@ -238,6 +239,19 @@ Deno.test("thin folders", async (t) => {
       await on("vault", "sync");
     },
   );
+
+  await t.step("a check warns of a snapshot whose file was overwritten before its backup", async () => {
+    fs.renameSync(node.usb, `${node.usb}-away`);
+    const { f } = await withPhoto();
+    await on("snapshot", "create", "data", "unsaved");
+    f.write("a", "overwritten");
+    await settle(f);
+    fs.renameSync(`${node.usb}-away`, node.usb);
+    await on("vault", "sync");
+    const { code, err } = await lux9("vault", "check", node.usb, ...node.key, "--home", node.home);
+    assert.match(err, /never got some earlier versions/);
+    assert.equal(code, 0);
+  });
 
   await t.step("a new machine fills a thin folder from the vault", async () => {
     const { f, photo } = await withPhoto();

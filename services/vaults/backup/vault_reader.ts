@@ -1,6 +1,6 @@
 import { Serial } from "../../../lib/async/serial.ts";
-import { NineError } from "../../../os/mod.ts";
-import type { VolumeStore } from "../../../state/volume/mod.ts";
+import { NineError, reasonOf } from "../../../os/mod.ts";
+import { LEFT_EXCHANGE, type VolumeStore } from "../../../state/volume/mod.ts";
 import { type Known, type ReadJob, runJob, type SpareWorker } from "../job/mod.ts";
 import type { VaultStore } from "../store/mod.ts";
 
@@ -40,6 +40,17 @@ export class VaultReader {
 
   /** Calls `attempt` while the vault is one of the replica's peers. Throws if the vault cannot be read. */
   async fetch(attempt: () => Promise<boolean>): Promise<boolean> {
+    try {
+      return await this.#fetch(attempt);
+    } catch (thrown) {
+      // A volume ends its exchanges when it becomes thin or whole, which is no failure of the vault.
+      if (!reasonOf(thrown).includes(LEFT_EXCHANGE)) throw thrown;
+      this.forgetFailure();
+      return await this.#fetch(attempt);
+    }
+  }
+
+  async #fetch(attempt: () => Promise<boolean>): Promise<boolean> {
     await this.#ready();
     // The question tells a vault that lacks the contents from a job that has failed. One that is just ending may still answer it once.
     for (let tries = 0; tries < 2; tries++) {

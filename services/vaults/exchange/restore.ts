@@ -126,6 +126,12 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
     vault.objects.damageText,
   ].filter((each) => typeof each === "string");
   const isHarmless = !job.readsAll && vault.head.archive !== undefined && await isCoveredBySpares(vault);
+  const warnings = isHarmless ? damage.map((text) => `${text}. A spare was used, so nothing is lost`) : [];
+  if (job.readsAll && lacking.count === 0 && vault.head.lacking.length > 0) {
+    warnings.push(
+      "The vault has all current files, but never got some earlier versions. A snapshot or an older restore point may lack those files",
+    );
+  }
   return {
     ...describedBy(opened),
     files,
@@ -133,7 +139,7 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
     lacking,
     damaged: [...vault.objects.damage.keys()],
     ...problem !== undefined && { time: opened.head.checkpoint!.time },
-    warnings: isHarmless ? damage.map((text) => `${text}. A spare was used, so nothing is lost`) : [],
+    warnings,
     problems: [
       loss,
       regression(opened.head, job.seen),

@@ -261,7 +261,9 @@ function strandedLoss(
 ): Loss {
   const areThin = stranded.every((name) => copies.some(({ node, isThin }) => node === name && isThin));
   const remedy = areThin
-    ? "The thin folder there is not being synced, or lacks files: see lux9 status there"
+    ? `The thin folder on ${
+      stranded.join(" and ")
+    } is not being synced, or lacks files: see lux9 status there`
     : `While they are connected, lux9 subscribe ${
       shellWord(share?.name ?? volume)
     } --contents whole there fetches them`;

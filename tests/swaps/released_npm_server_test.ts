@@ -4,7 +4,7 @@ import { mustRun } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder, ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
-import { GUEST_RELEASE, releaseMissing, unpackRelease } from "./program.ts";
+import { GUEST_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
 
 const SOURCE = `import { files } from "lux9";
 import leven from "npm:leven@4.1.0";
