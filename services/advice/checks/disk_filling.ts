@@ -90,7 +90,10 @@ function remedyFor(health: Health): Problem["remedy"] {
     const megabytes = Math.floor(Math.max(0, Math.min(historyBytes / 2, historyBytes - 2 * missing)) / 1e6);
     return {
       argv: ["lux9", "volume", "retention", name, "--size", `${megabytes}MB`],
-      effect: `Deletes the oldest versions in ${name} for good. Current files and snapshots stay.`,
+      effect: `Deletes the oldest versions in ${name} for good. Current files and snapshots stay.` +
+        (megabytes === 0
+          ? " The volume then keeps no history, so raise the limit again once there is room."
+          : ""),
     };
   }
   const { home, disk: { mount, bytes, freeBytes } } = health;

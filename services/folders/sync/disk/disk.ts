@@ -298,10 +298,10 @@ export class Disk implements Disposable {
   }
 
   /** The bytes that may be written. The end of the disk is left to the user's programs and to volumes. */
-  room(): number {
+  room(reserves = 1): number {
     if (c.fstatfs(this.#open[0].fd, statfs) !== 0) throw failure(errno(), `Look at ${this.root}`);
     const [size, blocks, , free] = [...statfs.subarray(1, 5)].map(Number);
-    return blocks === 0 ? Infinity : size * free - Math.min(RESERVE_BYTES_MAX, size * blocks / 20);
+    return blocks === 0 ? Infinity : size * free - reserves * Math.min(RESERVE_BYTES_MAX, size * blocks / 20);
   }
 
   /** Makes these files and directories durable. For many, one sync of the file system costs less. */

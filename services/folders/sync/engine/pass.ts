@@ -58,6 +58,8 @@ export interface Staged {
 
 export type Spool = BackgroundSpoolWriter & { readonly bytesMax: number };
 
+/** A large file leaves this many times the reserve free. */
+const THIN_RESERVES = 1.5;
 const BATCH_FILES = 512;
 const BATCH_BYTES = 4 << 20;
 /** Each batch of staged files costs a sync of the disk. */
@@ -191,6 +193,10 @@ export class Pass {
   /** Throws ENOSPC unless a file of this size fits. */
   reserve(bytes: number): void {
     const needed = bytes + 4096;
+    // The disk of a thin folder is often nearly full. Its volume must keep room for deletions and small files.
+    if (this.options.thin.isOn && bytes > BLOCK_BYTES && needed > this.options.disk.room(THIN_RESERVES)) {
+      throw withoutStack(Errno.ENOSPC, FOLDER_FULL);
+    }
     if (needed > this.#room) this.#room = Math.min(this.options.disk.room(), Math.max(needed, BATCH_BYTES));
     if (needed > this.#room) throw withoutStack(Errno.ENOSPC, FOLDER_FULL);
     this.#room -= needed;
