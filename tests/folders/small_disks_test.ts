@@ -51,7 +51,7 @@ async function smallDisks(t: Deno.TestContext): Promise<void> {
   await using lab = await Lab.start([]);
   const { network, network: { folder: top } } = lab;
   await using disks = new AsyncDisposableStack();
-  const card = await mountDisk(disks, `${top}/beta`, 56);
+  const card = await mountDisk(disks, `${top}/beta`, 61);
   const stick = await mountDisk(disks, `${top}/stick`, 14);
   for (const name of ["alpha", "beta"]) await network.add(name);
   const alpha = await lab.add("alpha");
