@@ -152,7 +152,8 @@ export class VolumeStore {
     this.#exchanges = new ExchangePorts(state, log, this.#progress, openWrites);
     this.syncedFolders = new SyncedFolders({
       state,
-      find: () => options.findFolders?.(),
+      // A thin volume knows where its folders have each chunk, and need not search them.
+      find: () => this.thin.isOn ? undefined : options.findFolders?.(),
       index: () => this.index,
       lacks: ({ content, size }) => content !== null && this.lacks(content, 0, size),
     });

@@ -50,6 +50,10 @@ const exchanges = keeperExchanges({
   folder: () => volume.folder,
   exclusiveWork,
   post: (message) => {
+    if (message.kind === "demanded") {
+      const buffers = new Set(message.passed?.flatMap((bytes) => bytes ? [bytes.buffer as ArrayBuffer] : []));
+      return scope.postMessage(message, [...buffers]);
+    }
     // The Worker never reads a frame again, so its buffer is transferred instead of copied.
     const payload = message.kind === "exchange" ? message.frame.payload : undefined;
     const isWhole = payload?.byteLength === payload?.buffer.byteLength;

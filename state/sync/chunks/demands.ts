@@ -60,7 +60,12 @@ export class Demands {
 
   /** Gets chunks without storing them. The answer has those that are here or on a peer. */
   pass(id: number, ids: readonly Uint8Array[]): void {
-    this.#passing.set(id, { ids, found: new Map(ids.map((id) => [nameOf(id), this.#store.chunk(id)])) });
+    // Each chunk of the answer has a buffer of its own, which its receiver may take.
+    const copyOf = (bytes: Uint8Array | undefined) => bytes && new Uint8Array(bytes);
+    this.#passing.set(id, {
+      ids,
+      found: new Map(ids.map((id) => [nameOf(id), copyOf(this.#store.chunk(id))])),
+    });
     this.#advance();
   }
 
@@ -92,12 +97,11 @@ export class Demands {
   }
 
   #put(id: Uint8Array, bytes: Uint8Array): boolean {
-    const takers = [...this.#passing.values()].filter(({ found }) =>
-      found.has(nameOf(id)) && !found.get(nameOf(id))
-    );
+    const name = nameOf(id);
+    const takers = [...this.#passing.values()].filter(({ found }) => found.has(name) && !found.get(name));
     if (takers.length === 0) return this.#store.putChunk(id, bytes);
     if (!this.#store.matches?.(id, bytes)) return false;
-    for (const { found } of takers) found.set(nameOf(id), new Uint8Array(bytes));
+    for (const { found } of takers) found.set(name, new Uint8Array(bytes));
     return true;
   }
 
@@ -226,5 +230,5 @@ export class Peer {
 }
 
 function nameOf(id: Uint8Array): string {
-  return String.fromCharCode(...id);
+  return id.toHex();
 }
