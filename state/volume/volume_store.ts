@@ -158,6 +158,7 @@ export class VolumeStore {
       lacks: ({ content, size }) => content !== null && this.lacks(content, 0, size),
     });
     this.#onDemand = new OnDemand({
+      lag: () => this.lag(),
       hasFolders: () => this.syncedFolders.refresh(),
       say: (message) => state.say(message),
       isCarried: () => this.#exchanges.isAny,

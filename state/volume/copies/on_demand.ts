@@ -1,6 +1,7 @@
 import { NineError, reasonOf } from "../../../os/mod.ts";
 import type { FromWorker, ToWorker } from "../messages.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { within } from "../../../lib/async/pause.ts";
 
 /** Fetches are aligned blocks of this size, small enough to cross a slow link before the timeout. */
 const FETCH_BYTES = 2 * 1024 * 1024;
@@ -40,7 +41,11 @@ export interface FetchSearch {
 /** The peers that were asked lack the contents, or there are none. */
 class NotFound extends NineError {}
 
+const LAG_MS = 2000;
+
 export interface OnDemandOptions {
+  /** Resolves when the index has the changes so far. */
+  lag?(): Promise<void> | undefined;
   say(message: ToWorker): void;
   /** Whether an exchange is open, so that there is a peer to ask. */
   isCarried(): boolean;
@@ -84,7 +89,12 @@ export class OnDemand {
       const fetched = this.#fetched(wanted);
       if (isSequential && this.#usesVault) this.#fetchAhead(wanted);
       return fetched;
-    }, signal);
+    }, signal).catch(async (thrown) => {
+      if (signal.aborted || !await this.#options.hasFolders?.()) throw thrown;
+      // The Worker finds a folder's file by the index, which may not have had a recent rename.
+      await within(LAG_MS, Promise.resolve(this.#options.lag?.()));
+      if (!await orAborted(this.fromFolders(wanted), signal)) throw thrown;
+    });
   }
 
   /** The bytes of chunks from anywhere, without storing them. `failure` is set if a source could not be asked. */
