@@ -74,7 +74,7 @@ export const view: View = async ({ path, signal }) => {
       `Version ${slider.valueAsNumber + 1} of ${versions.length}`,
       by && `by ${visible(by)}`,
       size !== undefined && sizeText(size),
-isAbsent && "not kept on this node",
+      isAbsent && "not kept on this node",
     ].filter(Boolean).join(" · ");
     slider.ariaValueText = `${details}, ${timeText(time)}`;
     fill(about, h("h2", {}, timeText(time)), span("muted", details));
