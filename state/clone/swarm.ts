@@ -1,6 +1,6 @@
 import { type IdOf, isSameId } from "../chunks/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import { Peer } from "../sync/mod.ts";
+import { chunkName, Peer } from "../sync/mod.ts";
 import type { ClonedChunk } from "./cloned_packs.ts";
 
 /** Chunks that arrive out of order wait in memory, up to these bounds. */
@@ -43,7 +43,7 @@ export class Swarm {
     this.#put = put;
     const putChunk = (id: Uint8Array, bytes: Uint8Array) => {
       if (!isSameId(idOf(bytes), id)) return false;
-      const slot = this.#window.get(String.fromCharCode(...id));
+      const slot = this.#window.get(chunkName(id));
       if (slot !== undefined && slot.chunk.length !== bytes.length) return false;
       if (slot !== undefined) slot.bytes = bytes;
       return true;
@@ -75,7 +75,7 @@ export class Swarm {
     while (this.#windowBytes < WINDOW_BYTES && this.#window.size < WINDOW_CHUNKS) {
       const { done, value: chunk } = this.#chunks.next();
       if (done) break;
-      this.#window.set(String.fromCharCode(...chunk.id), { chunk });
+      this.#window.set(chunkName(chunk.id), { chunk });
       this.#windowBytes += chunk.length;
     }
     if (this.#window.size === 0) return true;

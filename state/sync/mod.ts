@@ -11,7 +11,7 @@ export {
   type RegisteredCopy,
 } from "./acknowledged.ts";
 export { contentsIn } from "./chunks/contents.ts";
-export { type Demand, Demands, type DemandStore, Peer, type Unmet } from "./chunks/demands.ts";
+export { chunkName, type Demand, Demands, type DemandStore, Peer, type Unmet } from "./chunks/demands.ts";
 export { Fetching } from "./chunks/fetching.ts";
 export { Serving } from "./chunks/serving.ts";
 export { checkAll, type Checked, type CheckOptions, type Split } from "./record_check.ts";

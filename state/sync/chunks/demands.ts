@@ -64,7 +64,7 @@ export class Demands {
     const copyOf = (bytes: Uint8Array | undefined) => bytes && new Uint8Array(bytes);
     this.#passing.set(id, {
       ids,
-      found: new Map(ids.map((id) => [nameOf(id), copyOf(this.#store.chunk(id))])),
+      found: new Map(ids.map((id) => [chunkName(id), copyOf(this.#store.chunk(id))])),
     });
     this.#advance();
   }
@@ -97,7 +97,7 @@ export class Demands {
   }
 
   #put(id: Uint8Array, bytes: Uint8Array): boolean {
-    const name = nameOf(id);
+    const name = chunkName(id);
     const takers = [...this.#passing.values()].filter(({ found }) => found.has(name) && !found.get(name));
     if (takers.length === 0) return this.#store.putChunk(id, bytes);
     if (!this.#store.matches?.(id, bytes)) return false;
@@ -113,10 +113,14 @@ export class Demands {
       this.#answer(id, unmet);
     }
     for (const [id, { ids, found }] of [...this.#passing]) {
-      const areAsked = ids.filter((id) => !found.get(nameOf(id))).map((id) => this.#ask(id));
+      const areAsked = ids.filter((id) => !found.get(chunkName(id))).map((id) => this.#ask(id));
       if (areAsked.includes(true)) continue;
       this.#passing.delete(id);
-      this.#answer(id, areAsked.length > 0 ? "nowhere" : undefined, ids.map((id) => found.get(nameOf(id))));
+      this.#answer(
+        id,
+        areAsked.length > 0 ? "nowhere" : undefined,
+        ids.map((id) => found.get(chunkName(id))),
+      );
     }
     // A peer that lacked a chunk just now may have it by the next demand.
     if (this.#waiting.size + this.#passing.size === 0) {
@@ -141,7 +145,7 @@ export class Demands {
 
   /** False if every peer lacks the chunk. */
   #ask(id: Uint8Array): boolean {
-    const name = nameOf(id);
+    const name = chunkName(id);
     const able = [...this.#peers].filter((peer) => !peer.missing.has(name));
     if (able.some((peer) => peer.isAsked(name))) return true;
     const first = able.filter((peer) => !this.#last.has(peer));
@@ -187,7 +191,7 @@ export class Peer {
   }
 
   ask(id: Uint8Array): void {
-    this.#asked.add(nameOf(id));
+    this.#asked.add(chunkName(id));
     this.#toAsk.push(id);
     this.#events?.onNews();
   }
@@ -212,7 +216,7 @@ export class Peer {
     }
     if (message.kind !== "chunks") throw new Malformed(`${message.kind} arrived instead of chunks`);
     for (const { id, bytes } of message.chunks) {
-      const name = nameOf(id);
+      const name = chunkName(id);
       if (!this.#asked.delete(name)) throw new Malformed("A chunk arrived that was not requested");
       if (bytes && !this.#store.putChunk(id, bytes)) {
         throw new Malformed(`A damaged chunk of ${bytes.length} bytes arrived`);
@@ -229,6 +233,7 @@ export class Peer {
   }
 }
 
-function nameOf(id: Uint8Array): string {
+/** The key of a chunk in the sets of a `Peer`. */
+export function chunkName(id: Uint8Array): string {
   return id.toHex();
 }
