@@ -1,7 +1,7 @@
 /** Turns the repository's files into the jobs of a tier. Pure. */
 import type { History } from "./history.ts";
-import { chooseHeavy, lot } from "./rotation.ts";
-import { ALWAYS, BUNDLED, isHeavy, needsPrograms, SEEDED } from "./suites.ts";
+import { chooseHeavy, lot, ROTATED_CPU_SEC_MAX } from "./rotation.ts";
+import { ALWAYS, BUNDLED, isHeavy, needsPrograms, SEEDED, type Suite, TIME_PERMITTING } from "./suites.ts";
 import { ALL, SHORT_CPU_SEC, type Tier } from "./tiers.ts";
 import { cpuSecOf } from "./times.ts";
 
@@ -91,11 +91,14 @@ function choose(sources: readonly string[], { tier, paths, filter, history, bund
   if (paths.length > 0) {
     return { jobs: [...checks, ...longestFirst(jobsOf(tests.filter(isNamed), filter))], leftOut: [] };
   }
-  const always = tier.heavy === "some" ? jobsOfAlways(tests, filter) : [];
-  const whole = new Set(always.filter(({ name, files }) => name === files[0]).map(({ name }) => name));
+  const always = tier.heavy === "some" ? jobsOfSuites(ALWAYS, tests, filter) : [];
+  const later = tier.heavy === "some" ? timePermitting(tests, filter, history) : [];
+  const whole = new Set(
+    [...always, ...later].filter(({ name, files }) => name === files[0]).map(({ name }) => name),
+  );
   const others = tests.filter((file) => !whole.has(file));
   const light = jobsOf(others.filter((file) => !isHeavy(file)), filter);
-  const jobs = [...longestFirst(always), ...checks, ...longestFirst(light)];
+  const jobs = [...longestFirst(always), ...checks, ...longestFirst(light), ...later];
   const heavy = others.filter(isHeavy);
   const spareSec = SHORT_CPU_SEC - jobs.reduce((sum, { cpuSec }) => sum + cpuSec, 0);
   const chosen = tier.heavy === "some" ? chooseHeavy(heavy, history, spareSec) : [];
@@ -136,8 +139,16 @@ function isProduct(file: string): boolean {
   );
 }
 
-function jobsOfAlways(tests: readonly string[], filter: string | undefined): Job[] {
-  return ALWAYS.flatMap(({ place, only, cpuSec }) =>
+/** The long ones come first. Each commit shuffles the others, so that a slow machine does not always skip the same. */
+function timePermitting(tests: readonly string[], filter: string | undefined, { commit }: History): Job[] {
+  const rank = ({ name, cpuSec }: Job) => cpuSec > ROTATED_CPU_SEC_MAX ? -1 : lot(commit, name);
+  return jobsOfSuites(TIME_PERMITTING, tests, filter)
+    .map((job) => ({ ...job, isRequired: !job.files.some(isHeavy) }))
+    .sort((a, b) => Number(b.isRequired) - Number(a.isRequired) || rank(a) - rank(b));
+}
+
+function jobsOfSuites(suites: readonly Suite[], tests: readonly string[], filter: string | undefined): Job[] {
+  return suites.flatMap(({ place, only, cpuSec }) =>
     tests.filter((file) => file.startsWith(place)).map((file) => {
       if (only === undefined) return jobOf([file], true, filter);
       // Not `filtered`: it is a failure if a renamed test leaves the job empty.

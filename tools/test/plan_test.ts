@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { sourceFiles } from "../source_files.ts";
 import { type Job, partOf, plan } from "./plan.ts";
 import { chooseHeavy, ROTATED_CPU_SEC_MAX } from "./rotation.ts";
-import { ALWAYS, isHeavy, PLACES } from "./suites.ts";
+import { ALWAYS, isHeavy, PLACES, TIME_PERMITTING } from "./suites.ts";
 import { ALL, QUICK, SHORT, SHORT_CPU_SEC, type Tier } from "./tiers.ts";
 import { cpuSecOf } from "./times.ts";
 
@@ -39,6 +39,17 @@ Deno.test("plan: the short tier keeps its size however many suites there are, an
     required.toSorted(),
     TESTS.filter((file) => !isHeavy(file) || ALWAYS.some(({ place }) => file.startsWith(place))),
   );
+});
+
+Deno.test("plan: the required jobs of the short tier fit two cores at half the recorded speed, and come first", () => {
+  const { jobs } = planOf(SHORT);
+  const required = jobs.filter(({ isRequired }) => isRequired);
+  const cpuSec = required.reduce((sum, job) => sum + job.cpuSec, 0);
+  assert.ok(cpuSec * 1000 < SHORT.budgetMs, `they take ${cpuSec} s`);
+  assert.deepEqual(jobs.slice(0, required.length), required);
+  for (const { place } of TIME_PERMITTING) {
+    assert.ok(filesOf(jobs).some((file) => file.startsWith(place)), place);
+  }
 });
 
 Deno.test("plan: --all runs a feature's test from source and bundled", () => {

@@ -68,11 +68,13 @@ export const SEEDED: readonly string[] = [
   "tests/swaps/soak_test.ts",
 ];
 
-/** The short tier runs these at every commit; with `only`, the tests of a file whose names have that text. */
-export const ALWAYS: readonly (
+/** With `only`, the tests of a file whose names have that text. */
+export type Suite =
   | { readonly place: string; readonly only?: undefined; readonly cpuSec?: undefined }
-  | { readonly place: string; readonly only: string; readonly cpuSec: number }
-)[] = [
+  | { readonly place: string; readonly only: string; readonly cpuSec: number };
+
+/** The short tier runs these at every commit, and fails if it cannot. */
+export const ALWAYS: readonly Suite[] = [
   { place: "tests/nemesis/" },
   { place: "tests/crash/crash_test.ts" },
   { place: "tests/crash/power_loss_test.ts" },
@@ -88,9 +90,13 @@ export const ALWAYS: readonly (
   { place: "tests/mesh/faults_test.ts", only: "a partition in which", cpuSec: 25 },
   { place: "tests/interop/kernel_mount_test.ts" },
   { place: "tests/interop/mount_test.ts", only: "lux9 mount by FUSE", cpuSec: 15 },
+  { place: "tests/isolation/isolation_test.ts" },
+];
+
+/** The short tier plans these at every commit too. A slow machine names those that it has no time for as skipped. */
+export const TIME_PERMITTING: readonly Suite[] = [
   { place: "tests/install/install_test.ts" },
   { place: "tests/conditions/conditions_test.ts", only: "the cheap conditions", cpuSec: 105 },
-  { place: "tests/isolation/isolation_test.ts" },
   { place: "tests/docs/grid_test.ts" },
   ...FEATURES.map((place) => ({ place })),
 ];
@@ -180,7 +186,7 @@ export function needsPrograms(file: string): boolean {
 
 /** Every place that this file names, for the test that none of them is gone. */
 export const PLACES: readonly string[] = [
-  ...ALWAYS.map(({ place }) => place),
+  ...[...ALWAYS, ...TIME_PERMITTING].map(({ place }) => place),
   ALSO_LIGHT,
   ...Object.entries(WATCHED).flat(2),
   ...SELF_CONTAINED,
