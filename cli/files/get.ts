@@ -73,5 +73,5 @@ async function get(paths: string[], options: Where & TransferOptions): Promise<v
 
 async function checkPrintable(tree: Tree, path: string): Promise<void> {
   if (!hasDatabaseSize((await tree.stat(path, { follow: true })).size)) return;
-  await (await loadDatabases()).checkStandsAlone({ side: remoteSide(tree), path });
+  await (await loadDatabases()).checkStandsAlone({ side: remoteSide(tree), path }, tree);
 }

@@ -18,7 +18,7 @@ const SIGURG = 23;
  * program may hold none. A write lease is granted only if the file is open nowhere else, and only to its owner.
  */
 export function useOf(fd: number): Use {
-  if (isLocked(fd)) return "open";
+  if (isLockedAgainst(fd, "write")) return "open";
   if (setLease(fd, "write")) {
     setLease(fd, "none");
     return "idle";
@@ -37,9 +37,11 @@ export function isOnNetwork(fd: number): boolean {
   return c.fstatfs(fd, statfs) === 0 && NETWORK_MAGICS.includes(Number(statfs[0] & 0xffff_ffffn));
 }
 
-function isLocked(fd: number): boolean {
-  // `struct flock` begins with the type. Zeros in the other fields mean the whole file.
+/** Whether another lock would prevent one of this type. The length 0 means the rest of the file. */
+export function isLockedAgainst(fd: number, type: "read" | "write", { start = 0, length = 0 } = {}): boolean {
+  // `struct flock` begins with the type, and has the range at byte 8.
   const lock = new Uint8Array(new ArrayBuffer(32));
-  lock[0] = LOCK_TYPES.write;
+  lock[0] = LOCK_TYPES[type];
+  new BigInt64Array(lock.buffer, 8).set([BigInt(start), BigInt(length)]);
   return c.fcntlLock(fd, F_OFD_GETLK, lock) === 0 && lock[0] !== LOCK_TYPES.none;
 }

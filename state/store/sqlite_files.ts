@@ -14,6 +14,9 @@ export const HEAD_BYTES = 20;
 /** The size of every database is a multiple of this. */
 export const PAGE_BYTES_MIN = 512;
 
+/** SQLite has a write lock on these bytes while it changes the database file itself (SHARED_FIRST and SHARED_SIZE in its os.h). */
+export const EXCLUSIVE_LOCK = { start: 0x4000_0002, length: 510 } as const;
+
 const DATABASE_MAGIC = [...new TextEncoder().encode("SQLite format 3\0")];
 const JOURNAL_MAGIC = [0xd9, 0xd5, 0x05, 0xf9, 0x20, 0xa1, 0x63, 0xd7];
 /** The fourth byte tells the byte order of checksums. */

@@ -8,6 +8,8 @@ import { interopTest } from "../interop/interop_test_case.ts";
 import { until } from "../support/slowness.ts";
 import { add, Connection, crash, CREATE, rowsIn, sql } from "./sqlite_user.ts";
 import { FolderNode, numbered, settle, type SyncedFolder } from "./synced_folder.ts";
+import { copyDatabase } from "../../cli/copy/databases/copy_database.ts";
+import { machineSide } from "../../cli/copy/machine_side.ts";
 
 const missing = which("sqlite3") ? undefined : "needs the package sqlite3";
 
@@ -40,6 +42,28 @@ interopTest("a database and its journals are one in plain folders", missing, asy
     await have([f, g], [255]);
     assert.deepEqual([...locks, ...others].filter((name) => exists(g.at(name))), others);
     assert.equal((await f.status()).deletions.tree, 14);
+  });
+
+  await t.step("half of a transaction without a journal is neither synced nor copied", async () => {
+    const [f, g] = await pair({}, "delete");
+    await using writer = new Connection(f.at("db"));
+    await writer.run(`pragma journal_mode=memory; pragma cache_size=1; begin; ${add(2000)}`);
+    // A writer gets two seconds of rest before its file is sent.
+    await new Promise((resolve) => setTimeout(resolve, 3500));
+    await until("the wait is shown", async () => /is writing it/.test(JSON.stringify(await f.status())));
+    assert.ok(Deno.statSync(g.at("db")).size < Deno.statSync(f.at("db")).size);
+    using side = machineSide();
+    await assert.rejects(
+      copyDatabase({ side, path: f.at("db") }, { side, path: g.at("copy") }, {}, undefined),
+      /without a journal/,
+    );
+    await writer.run("commit;");
+    await have([f, g], [2050]);
+
+    // A browser keeps the lock between its transactions.
+    await writer.run(`pragma journal_mode=delete; pragma locking_mode=exclusive; ${add(1)}`);
+    await settle(f, g);
+    assert.deepEqual(await rowsIn(g.at("")), [2051]);
   });
 
   await t.step("a change waits for a program that only reads", async () => {

@@ -4,6 +4,7 @@ import { NineError, unless } from "../../../os/mod.ts";
 import { splitCompanion } from "../../../state/store/sqlite_files.ts";
 import {
   checkClosed,
+  checkCommitted,
   checkNoStrayJournal,
   companionsOf,
   type DatabaseFiles,
@@ -90,9 +91,10 @@ export async function moveDatabase(source: Place, target: Place, tree: Tree): Pr
 }
 
 /** Throws if one stream of the file's bytes would lack commits, or have half of one. */
-export async function checkStandsAlone(source: Place): Promise<void> {
-  const { journal } = await databaseFiles(await followLinks(source));
-  if (journal === undefined) return;
+export async function checkStandsAlone(source: Place, tree: Tree): Promise<void> {
+  const database = await databaseFiles(await followLinks(source));
+  const { journal } = database;
+  if (journal === undefined) return await checkCommitted(database, tree);
   throw new NineError(
     "EBUSY",
     `This SQLite database is incomplete without ${journal}: give a file as the target, to copy both`,
@@ -106,6 +108,7 @@ async function copyAtRest(
   options: CopyOptions,
   tree: Tree | undefined,
 ): Promise<boolean> {
+  await checkCommitted(from, tree);
   const { side } = target;
   const staged = { side, path: besidePath(target.path) };
   const companions = companionsOf(from);

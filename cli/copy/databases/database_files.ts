@@ -2,11 +2,17 @@
 import { besidePath } from "../../../9p/client/copy/mod.ts";
 import { O, S } from "../../../9p/client_only.ts";
 import type { CopyAttr, Place, Tree } from "../../../9p/mod.ts";
-import { useOf } from "../../../os/libc/file_use.ts";
+import { isLockedAgainst, useOf } from "../../../os/libc/file_use.ts";
 import { c, errno, failure, OPEN } from "../../../os/libc/mod.ts";
 import { Errno, joinPath, NineError, unless } from "../../../os/mod.ts";
 import { WRITING_XATTR } from "../../../state/store/file_use.ts";
-import { COMPANIONS, HEAD_BYTES, isHot, journalModeOf } from "../../../state/store/sqlite_files.ts";
+import {
+  COMPANIONS,
+  EXCLUSIVE_LOCK,
+  HEAD_BYTES,
+  isHot,
+  journalModeOf,
+} from "../../../state/store/sqlite_files.ts";
 
 const LINKS_MAX = 40;
 
@@ -68,7 +74,7 @@ export async function isOpen(
   if (!isDatabase || !files.has("")) return false;
   return place.side.isRemote
     ? tree !== undefined && await isOpenInTree(tree, place.path)
-    : isOpenHere(place.path);
+    : askHere(place.path, (fd) => useOf(fd) === "open");
 }
 
 export async function checkClosed(database: DatabaseFiles, tree: Tree | undefined): Promise<void> {
@@ -76,6 +82,22 @@ export async function checkClosed(database: DatabaseFiles, tree: Tree | undefine
   throw new NineError(
     "EBUSY",
     `The SQLite database ${database.place.path} is open: close its programs first`,
+  );
+}
+
+/** With `journal_mode=MEMORY` or `OFF`, only the writer's lock shows that the file may have half of a transaction. */
+export async function checkCommitted(
+  { place: { side, path }, files, isDatabase }: DatabaseFiles,
+  tree: Tree | undefined,
+): Promise<void> {
+  if (!isDatabase || files.has("-journal") || files.has("-wal")) return;
+  const isLocked = side.isRemote
+    ? tree !== undefined && await isExclusiveInTree(tree, path)
+    : askHere(path, (fd) => isLockedAgainst(fd, "read", EXCLUSIVE_LOCK));
+  if (!isLocked) return;
+  throw new NineError(
+    "EBUSY",
+    `A program is writing the SQLite database ${path} without a journal, so a copy could be corrupt: wait, or close that program`,
   );
 }
 
@@ -135,14 +157,21 @@ async function isOpenInTree(tree: Tree, path: string): Promise<boolean> {
   return signs.some((sign) => sign.status === "fulfilled" && sign.value !== undefined);
 }
 
-function isOpenHere(path: string): boolean {
+async function isExclusiveInTree(tree: Tree, path: string): Promise<boolean> {
+  await using file = await tree.open(path, O.RDONLY);
+  const wanted = { type: "read", ...EXCLUSIVE_LOCK, procId: 0, clientId: "copy" } as const;
+  // Not every server has locks.
+  return await file.getlock(wanted).then((lock) => lock !== undefined, () => false);
+}
+
+function askHere(path: string, ask: (fd: number) => boolean): boolean {
   const fd = c.open(new TextEncoder().encode(`${path}\0`), OPEN.RDONLY | OPEN.CLOEXEC, 0);
   if (fd < 0) {
     // A file that is gone or write-only can still be replaced.
     if (errno() === Errno.ENOENT || errno() === Errno.EACCES) return false;
     throw failure(errno(), `Open ${path}`);
   }
-  const use = useOf(fd);
+  const answer = ask(fd);
   c.close(fd);
-  return use === "open";
+  return answer;
 }

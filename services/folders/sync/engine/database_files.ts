@@ -2,6 +2,7 @@ import { isName } from "../../../../state/entries/mod.ts";
 import {
   type Companion,
   COMPANIONS,
+  EXCLUSIVE_LOCK,
   HEAD_BYTES,
   isHot,
   journalModeOf,
@@ -13,7 +14,7 @@ import type { Side } from "../types.ts";
 import { isStampProof } from "../bases/content_checks.ts";
 import type { Pass } from "./pass.ts";
 import { type Name, readLocal, type Seen, seeTree, treeHashes } from "./seen.ts";
-import type { Use } from "../../../../os/libc/file_use.ts";
+import { isLockedAgainst, type Use } from "../../../../os/libc/file_use.ts";
 import type { Disk } from "../disk/disk.ts";
 
 /** One of the names of an SQLite database. In a list of them, the database itself comes first. */
@@ -66,6 +67,19 @@ export function databaseUse(disk: Disk, paths: readonly string[]): Use {
   });
   if (uses.includes("open")) return "open";
   return uses.includes("unknown") ? "unknown" : "idle";
+}
+
+/**
+ * Whether a program may be in the middle of a transaction that has no journal on disk, as with `journal_mode=MEMORY`. With a
+ * journal the lock tells nothing, since browsers keep theirs between transactions.
+ */
+export function isWrittenWithoutJournal(
+  disk: Disk,
+  [database, ...journals]: readonly DatabaseName[],
+): boolean {
+  if (!database.folder || journals.some(({ folder, suffix }) => folder && suffix !== "-shm")) return false;
+  using file = disk.open(database.path);
+  return isLockedAgainst(file.fd, "read", EXCLUSIVE_LOCK);
 }
 
 /** Whether the folder's file is a database that is not known to be closed. */

@@ -51,7 +51,7 @@ export async function checkRulesAccepted(
   );
 }
 
-/** Whoever adds a folder accepts the rules that its volume has then. Without them, it would send private files. */
+/** A user who adds a folder accepts the rules that its volume has then. Without them, it would send private files. */
 export function beginFirstSync(index: BaseIndex): void {
   index.setMeta(FIRST_SYNC, "running");
 }

@@ -11,6 +11,7 @@ import {
   databaseUse,
   findDatabase,
   headOf,
+  isWrittenWithoutJournal,
   readDatabase,
 } from "./database_files.ts";
 import { mayDelete } from "./deletion.ts";
@@ -113,13 +114,17 @@ async function reconcileFiles(pass: Pass, names: readonly DatabaseName[], ignore
   }
 }
 
-/** Postpones a database that is in a transaction with a rollback journal, or whose stamps might not show a write. */
+/** Postpones a database that is in a transaction without a write-ahead log, or whose stamps might not show a write. */
 async function waitsForProgram(
   pass: Pass,
   names: readonly DatabaseName[],
   isOpen: boolean,
 ): Promise<boolean> {
   const [{ path }] = names;
+  if (isOpen && isWrittenWithoutJournal(pass.options.disk, names)) {
+    waitForWriter(pass, path);
+    return true;
+  }
   for (const name of names) {
     const { folder, suffix } = name;
     if (!folder || suffix === "-shm") continue;
