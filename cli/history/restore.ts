@@ -4,7 +4,7 @@ import { whereWords } from "../command_line/where_words.ts";
 import { insideOf, restoreSnapshot, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { momentText } from "../text/field_text.ts";
-import { plural, print, printedWord, printLines, visible, warn } from "../output.ts";
+import { plural, print, printedWord, printLines, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";
 import { treePath } from "../paths/locate.ts";
@@ -15,6 +15,9 @@ import { lineOf } from "./diff.ts";
 import { checkSnapshotContents, differencesOf } from "../../faces/client/history/mod.ts";
 import { onPath } from "../on_path.ts";
 import { isWithin } from "../../os/mod.ts";
+import { Files } from "../../faces/files/mod.ts";
+import { removeLostSince } from "../../faces/restore/mod.ts";
+import { lostFilesFailure } from "../restore/lost_files.ts";
 
 export function defineRestore(command: Command): void {
   withWhere(command)
@@ -74,11 +77,17 @@ async function restore(
     ? `the snapshot ${visible(name)}`
     : `the history of ${momentText(moment)}`;
   print(`${what} is restored from ${source}`);
-  if (folderBytes !== undefined) {
-    warn(
-      "Large files that were deleted in the thin folder come back only if a peer or vault has them: lux9 folder ls names the others, which you then remove with lux9 rm",
-    );
-  }
+  await printUndo(tree, { volume, before, inside, path }, where);
+  if (folderBytes === undefined || where.force) return;
+  const lost = await removeLostSince(new Files(tree), volume, before, `/${inside}`);
+  if (lost.size > 0) throw lostFilesFailure([...lost]);
+}
+
+async function printUndo(
+  tree: Tree,
+  { volume, before, inside, path }: { volume: string; before: string; inside: string; path?: string },
+  where: Where,
+): Promise<void> {
   if (
     !await tree.stat(`/snap/${volume}/${before}/${inside}`, { follow: false }).then(() => true, () => false)
   ) {
@@ -87,7 +96,9 @@ async function restore(
   // Without the path, it would also take back later work in the rest of the volume.
   const words = [before, ...inside === "" ? [] : [path!.replace(/^-/, "./-")]].map(printedWord).join(" ");
   print(visible(`To undo this: lux9 snapshot restore ${volume} ${words}${whereWords(where)}`));
-  print(`That also takes back later changes of ${inside === "" ? "the whole volume" : what}`);
+  print(
+    `That also takes back later changes of ${inside === "" ? "the whole volume" : visible(`/${inside}`)}`,
+  );
 }
 
 /** A path that the snapshot has is one of the volume. Any other may be one of this machine. */

@@ -19,12 +19,12 @@ import { applyChanges } from "./apply.ts";
 import { awaitFolders, scanLinks } from "./await_folders.ts";
 import { checkNotIgnored } from "./check_not_ignored.ts";
 import { checkContents, checkDatabases, checkLinkTarget } from "./checks.ts";
-import { type Past, pastOf } from "../../faces/restore/mod.ts";
+import { type Past, pastOf, removeLostFiles } from "../../faces/restore/mod.ts";
 import { type Change, changesTo, databaseOf, removedFrom, type Source, sourceOf } from "./plan.ts";
 import { listRecent } from "./recent.ts";
 import { historyOf } from "../../faces/client/history/mod.ts";
 import { explainChoice } from "./explain_choice.ts";
-import { removeLostFiles } from "./lost_files.ts";
+import { lostFilesFailure } from "./lost_files.ts";
 
 interface Options extends WhereAndJson {
   readonly to?: string;
@@ -121,15 +121,7 @@ async function run(given: string | undefined, when: string | undefined, typed: O
   for (const file of options.dryRun ? [] : await scanLinks(tree, report.path)) {
     note(visible(`The linked file waits for your approval: lux9 link approve ${shellWord(file)}`));
   }
-  if (report.notRestored === undefined) return;
-  for (const path of report.notRestored) note(visible(`Not restored: ${path}`));
-  throw new Exit(
-    "failed",
-    `The folder is thin, and no connected node or vault has ${
-      plural(report.notRestored.length, "large file")
-    } of it. ` +
-      "If one that is away has them, connect it and run this command again",
-  );
+  if (report.notRestored) throw lostFilesFailure(report.notRestored);
 }
 
 async function inPlace(

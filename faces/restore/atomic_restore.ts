@@ -5,6 +5,7 @@ import { checkSnapshotContents } from "../client/history/mod.ts";
 import type { Files } from "../files/mod.ts";
 import { pastOf, pathAt, resolveMoments } from "./past.ts";
 import { checkNoJournal, latestVersion, type Restore, restore, type Restored } from "./restore.ts";
+import { LOST_REASON, removeLostSince } from "./lost_files.ts";
 
 /** A restore that the node makes in one step. Paths begin at the volume's root, and are empty for the root. */
 interface AtomicRestore {
@@ -43,8 +44,10 @@ export async function restoreAsOwner(files: Files, request: Restore): Promise<Re
   if (base !== undefined && base !== before) return await restore(files, request);
 
   await restoreAtomically(tree, plan, snapshot);
-  if (before === undefined) return { skipped: [] };
-  return { skipped: [], undo: { path, source: before, base: await latestVersion(files, path) } };
+  const lost = await removeLostSince(files, plan.volume, plan.present, plan.inside || "/");
+  const skipped = Array.from(lost, (path) => ({ path, reason: LOST_REASON }));
+  if (before === undefined) return { skipped };
+  return { skipped, undo: { path, source: before, base: await latestVersion(files, path) } };
 }
 
 /** Has the node restore a path, which copies no contents. The node insists on a snapshot, which is removed again. */
@@ -64,14 +67,20 @@ export async function restoreAtomically(
 async function planAtomicRestore(
   files: Files,
   { path, source }: Restore,
-): Promise<AtomicRestore | undefined> {
+): Promise<AtomicRestore & { present: string } | undefined> {
   const [, volume, name] = namesOf(source);
   if (!WHOLE_TREE.test(name)) return undefined;
   const past = await unless(["EOPNOTSUPP", "ENODATA"], pastOf(files, path));
   if (past?.volume !== volume) return undefined;
   const [moment] = await resolveMoments(files.tree, past, [{ name, time: "" }]);
   if (pathAt(past, moment) !== source) return undefined;
-  return { volume, moment: name, inside: past.inside, formerInside: moment.inside };
+  return {
+    volume,
+    moment: name,
+    inside: past.inside,
+    formerInside: moment.inside,
+    present: past.moments[0].name,
+  };
 }
 
 /** Makes the writes to files that are still open a version in the history. Taking a snapshot has that effect. */

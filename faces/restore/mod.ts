@@ -17,3 +17,4 @@ export {
   resolveMoments,
   stepsOf,
 } from "./past.ts";
+export { removeLostFiles, removeLostSince } from "./lost_files.ts";

@@ -13,6 +13,8 @@ import { assertBytes } from "../support/assert_bytes.ts";
 import { lux9 } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { startNode } from "../vaults/vault_node.ts";
+import { Files } from "../../faces/files/mod.ts";
+import { restoreAsOwner } from "../../faces/restore/mod.ts";
 
 const PHOTO_BYTES = 3_000_000;
 
@@ -175,11 +177,30 @@ Deno.test("thin folders", async (t) => {
     f.write("dir/large", randomBytes(PHOTO_BYTES));
     f.write("dir/small", "text");
     await settle(f);
-    fs.rmSync(f.at("dir"), { recursive: true });
-    await settle(f);
-    await node.fails(/Not restored: .*dir\/large/, "restore", `${f.path}/dir`);
-    await settle(f);
-    assert.deepEqual(fs.readdirSync(f.at("dir")), ["small"]);
+    await on("snapshot", "create", "data", "whole");
+    const path = `${f.path}/dir`;
+    const inside = path.slice("/data".length);
+    const asWebPage = async () => {
+      const { skipped } = await restoreAsOwner(new Files(client), {
+        path,
+        source: `/snap/data/whole${inside}`,
+      });
+      assert.deepEqual(skipped.map(({ path }) => path), [`${path}/large`]);
+    };
+    for (
+      const restore of [
+        () => node.fails(/Not restored: .*dir\/large/, "restore", path),
+        () => node.fails(/Not restored: .*dir\/large/, "snapshot", "restore", "data", "whole", inside),
+        asWebPage,
+      ]
+    ) {
+      fs.rmSync(f.at("dir"), { recursive: true });
+      await settle(f);
+      await restore();
+      await settle(f);
+      assert.deepEqual(fs.readdirSync(f.at("dir")), ["small"]);
+    }
+    await on("snapshot", "rm", "data", "whole");
   });
 
   await t.step("a folder that is away loses nothing", async () => {

@@ -1,4 +1,4 @@
-/** What the users of a shared folder have done, kept without any code of Lux9. */
+/** A record of the users' changes to a shared folder, kept without any code of Lux9. */
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import * as fs from "node:fs";

@@ -1,4 +1,4 @@
-/** What the commands of one node say about a thin folder. */
+/** The commands of one node tell the truth about a thin folder. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
