@@ -30,7 +30,9 @@ type Answer = (id: number, unmet?: Unmet, passed?: readonly (Uint8Array | undefi
 
 interface Passing {
   readonly ids: readonly Uint8Array[];
-  readonly found: Map<string, Uint8Array | undefined>;
+  /** Both by the chunk's name. */
+  readonly found: Map<string, Uint8Array>;
+  readonly wanted: Map<string, Uint8Array>;
 }
 
 /** Why a demand failed: no peer is connected (`nobody`), or no connected peer has the chunk (`nowhere`). */
@@ -60,12 +62,14 @@ export class Demands {
 
   /** Gets chunks without storing them. The answer has those that are here or on a peer. */
   pass(id: number, ids: readonly Uint8Array[]): void {
-    // Each chunk of the answer has a buffer of its own, which its receiver may take.
-    const copyOf = (bytes: Uint8Array | undefined) => bytes && new Uint8Array(bytes);
-    this.#passing.set(id, {
-      ids,
-      found: new Map(ids.map((id) => [chunkName(id), copyOf(this.#store.chunk(id))])),
-    });
+    const passing: Passing = { ids, found: new Map(), wanted: new Map() };
+    for (const chunk of ids) {
+      const bytes = this.#store.chunk(chunk);
+      // Each chunk of the answer has a buffer of its own, which its receiver may take.
+      if (bytes) passing.found.set(chunkName(chunk), new Uint8Array(bytes));
+      else passing.wanted.set(chunkName(chunk), chunk);
+    }
+    this.#passing.set(id, passing);
     this.#advance();
   }
 
@@ -98,10 +102,13 @@ export class Demands {
 
   #put(id: Uint8Array, bytes: Uint8Array): boolean {
     const name = chunkName(id);
-    const takers = [...this.#passing.values()].filter(({ found }) => found.has(name) && !found.get(name));
+    const takers = [...this.#passing.values()].filter(({ wanted }) => wanted.has(name));
     if (takers.length === 0) return this.#store.putChunk(id, bytes);
     if (!this.#store.matches?.(id, bytes)) return false;
-    for (const { found } of takers) found.set(name, new Uint8Array(bytes));
+    for (const { found, wanted } of takers) {
+      found.set(name, new Uint8Array(bytes));
+      wanted.delete(name);
+    }
     return true;
   }
 
@@ -112,13 +119,12 @@ export class Demands {
       this.#waiting.delete(id);
       this.#answer(id, unmet);
     }
-    for (const [id, { ids, found }] of [...this.#passing]) {
-      const areAsked = ids.filter((id) => !found.get(chunkName(id))).map((id) => this.#ask(id));
-      if (areAsked.includes(true)) continue;
+    for (const [id, { ids, found, wanted }] of [...this.#passing]) {
+      if (this.#askForAny(wanted)) continue;
       this.#passing.delete(id);
       this.#answer(
         id,
-        areAsked.length > 0 ? "nowhere" : undefined,
+        wanted.size > 0 ? "nowhere" : undefined,
         ids.map((id) => found.get(chunkName(id))),
       );
     }
@@ -143,9 +149,18 @@ export class Demands {
     return lacking.length > 0 ? "waits" : undefined;
   }
 
+  /** Requests as many of the chunks as the peers have room for. False if no peer has any of them. */
+  #askForAny(wanted: ReadonlyMap<string, Uint8Array>): boolean {
+    let isWaiting = false;
+    for (const [name, id] of wanted) {
+      isWaiting = this.#ask(id, name) || isWaiting;
+      if (isWaiting && !this.#peers.values().some((peer) => peer.hasRoom)) break;
+    }
+    return isWaiting;
+  }
+
   /** False if every peer lacks the chunk. */
-  #ask(id: Uint8Array): boolean {
-    const name = chunkName(id);
+  #ask(id: Uint8Array, name = chunkName(id)): boolean {
     const able = [...this.#peers].filter((peer) => !peer.missing.has(name));
     if (able.some((peer) => peer.isAsked(name))) return true;
     const first = able.filter((peer) => !this.#last.has(peer));

@@ -6,10 +6,11 @@ import { type ChunkPlace, type ChunkReader, decodeDescriptor } from "../../chunk
 import { type Leaf, leavesOf } from "../../external/leaves.ts";
 
 const BLOCK_BYTES = 1 << 20;
-const AHEAD_BLOCKS_MAX = 8;
+/** Enough to keep a fast link busy while the folder waits for its disk. */
+const AHEAD_BLOCKS_MAX = 20;
 /** If a block takes longer, fewer are requested ahead, so that none times out on a slow link. */
 const SLOW_MS = 3000;
-const BUFFER_BYTES = 16 << 20;
+const BUFFER_BYTES = 28 << 20;
 const IDLE_MS = 2000;
 /** The most files whose reading position, or whose successor, is remembered. */
 const FILES_MAX = 1024;
