@@ -30,6 +30,7 @@ import { allocatedAt } from "../../services/space/local_files.ts";
 import { reportShortage } from "../space/report_shortage.ts";
 import { homeOf } from "../home.ts";
 import { volumeFolder } from "../../node/home/mod.ts";
+import { forgetReplacedPacks } from "../../services/vaults/objects/mod.ts";
 
 const NAMES_SHOWN = 10;
 
@@ -75,6 +76,7 @@ export function restorePoint(
         onProgress: (bytes, bytesAll) => progress.tell(pace.text(bytes, bytesAll)),
       }).finally(() => progress.end());
       if (options.to !== undefined) await syncFileSystem(folder);
+      if (points.vault.objects.damage.size > 0) await forgetReplacedPacks(points.vault);
       report({ points, all, point, vault, folder, extracted }, options);
     };
     if (options.to === undefined) {

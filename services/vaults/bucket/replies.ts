@@ -1,7 +1,7 @@
 /** The replies of S3: https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html */
 import { SaxesParser } from "saxes";
 import { NineError } from "../../../os/mod.ts";
-import { type BucketSettings, Outage } from "../store/mod.ts";
+import { BUCKET_FULL, type BucketSettings, Outage } from "../store/mod.ts";
 
 /** Above a page of 1,000 keys of the greatest length. */
 export const XML_BYTES_MAX = 2 * 1024 * 1024;
@@ -9,6 +9,8 @@ const DEPTH_MAX = 8;
 /** These come with the status 400. The second is how Wasabi throttles. */
 const TRANSIENT_CODES = ["RequestTimeout", "RequestRateLimitExceeded"];
 const FULL = /quota|storage.?full|insufficient.?storage|cap.?exceeded|no (free|writable) volumes/i;
+/** Backblaze has daily caps on downloads and on transactions, and reports them in the same words as its cap on storage. */
+const TRAFFIC = /download|bandwidth|egress|transaction/i;
 
 export interface Reply {
   readonly status: number;
@@ -76,8 +78,15 @@ export function failureOf(reply: Reply, settings: BucketSettings): NineError {
   const { status, headers, field } = reply;
   const { endpoint } = settings;
   const said = quoted(reply, settings);
+  if (isFull(reply) && TRAFFIC.test(said)) {
+    return new NineError(
+      "EACCES",
+      `The account at ${endpoint} has reached its cap on downloads or requests (${said}): ` +
+        "raise the cap there or wait until it is reset, and try again",
+    );
+  }
   if (isFull(reply)) {
-    return new NineError("ENOSPC", `The bucket is full (${said}): make room, or raise its quota`);
+    return new NineError("ENOSPC", `${BUCKET_FULL} (${said}): make room, or raise its quota`);
   }
   if (field("Code") === "NoSuchBucket") {
     return new NineError(

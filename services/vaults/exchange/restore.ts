@@ -1,4 +1,4 @@
-import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import { fileCountIn, lackingIn } from "../../../state/clone/mod.ts";
 import { type LackingFiles, verify } from "../../../state/worker/mod.ts";
 import { identityOf, type Opened } from "../format/mod.ts";
@@ -8,16 +8,18 @@ import { checkContents } from "./check_contents.ts";
 import { roomAt, RoomBudget } from "../../../state/disk/mod.ts";
 import {
   findHead,
+  forgetReplacedPacks,
   type FoundHead,
   FULL_BYTES,
-  idOfKey,
   type LockedStore,
   Objects,
   OpenVault,
+  replacedPacks,
 } from "../objects/mod.ts";
 import { resumeRestore } from "./restore_progress.ts";
 import { dirname } from "node:path";
 import { checkRestoreFits } from "./check_restore_fits.ts";
+import { BUCKET_FULL } from "../store/mod.ts";
 
 /** A problem is one line, which may go to the log. `lacking` has all names. */
 const NAMED_MAX = 20;
@@ -96,7 +98,8 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
     replays: true,
   }).catch(async (thrown) => {
     // The replica reports a full disk as a failed exchange, with advice for a volume that does not exist yet.
-    const isFull = errnoOf(thrown) === Errno.ENOSPC ||
+    // A provider may also refuse to read while its bucket is over the quota.
+    const isFull = errnoOf(thrown) === Errno.ENOSPC && !reasonOf(thrown).startsWith(BUCKET_FULL) ||
       errnoOf(thrown) === Errno.EIO && isNearlyFull(job.into);
     if (!isFull) throw thrown;
     await removeReplica(job.into);
@@ -172,27 +175,6 @@ async function isCoveredBySpares(vault: OpenVault): Promise<boolean> {
   );
   return new Set([...covered.flat().map(({ name }) => name), ...await replacedPacks(vault, damage)])
     .isSupersetOf(damage);
-}
-
-/** A claim keeps a damaged pack in the catalog after its repair. That is no damage if other packs have all its chunks. */
-async function forgetReplacedPacks(vault: OpenVault): Promise<void> {
-  for (const name of await replacedPacks(vault, new Set(vault.head.damaged))) {
-    vault.objects.damage.delete(name);
-  }
-}
-
-/** Those of these packs whose chunks are all in sound packs too. */
-async function replacedPacks(
-  vault: OpenVault,
-  known: Pick<ReadonlySet<string>, "has" | "size">,
-): Promise<string[]> {
-  const chunks = await vault.chunks();
-  if (known.size === 0 || chunks.catalog.parts.some(({ name }) => vault.objects.damage.has(name))) return [];
-  const replaced: string[] = [];
-  for await (const pack of chunks.catalog.listings((name) => known.has(name))) {
-    if (pack.chunks.every(({ id }) => chunks.placesOf(idOfKey(id)).length > 0)) replaced.push(pack.ref.name);
-  }
-  return replaced;
 }
 
 /** The user of a bound has said that the contents take too much room. */

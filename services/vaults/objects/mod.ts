@@ -9,3 +9,4 @@ export { Damaged, FULL_BYTES, type LockedStore, Objects } from "./objects.ts";
 export { OpenPacks } from "./open_packs.ts";
 export { findHead, type FoundHead, OpenVault } from "./open_vault.ts";
 export { idOfKey, keyOf, partsOf, StoredChunks } from "./stored_chunks.ts";
+export { forgetReplacedPacks, replacedPacks } from "./replaced_packs.ts";

@@ -52,3 +52,6 @@ export function patientReader(
     remove: refuse,
   };
 }
+
+/** The start of the error for a full bucket, which has the same errno as a full local disk. */
+export const BUCKET_FULL = "The bucket is full";
