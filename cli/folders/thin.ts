@@ -1,4 +1,4 @@
-/** What the commands that take `--thin` have in common. */
+/** The option `--thin`, with its help and its checks. */
 import { Option } from "commander";
 import type { Tree } from "../../9p/mod.ts";
 import { orderFolder } from "./folder_files.ts";

@@ -140,6 +140,7 @@ async function add(
         ),
       );
     }
+    if (row.sameDisk) warn(visible(`${row.vault}: ${row.sameDisk}`));
     if (row.upgrade) note(visible(row.upgrade));
     reportSynced([row], { isQuiet: json });
     const mayBeUnseen = row.isGuest || row.risks?.some(({ kind }) => kind === "guest-key");

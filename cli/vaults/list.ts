@@ -70,11 +70,11 @@ async function list({ json, ...where }: WhereAndJson): Promise<void> {
   if (vaults.length === 0) return print("This node uses no vault: lux9 vault add VOLUME DIR makes one");
   printTable([
     ["VOLUME", "VAULT", "STATE", "AS OF", "PAPER KEY"],
-    ...vaults.map(({ volume, vault, state, hasChanges, time, paperKey }) =>
+    ...vaults.map(({ volume, vault, state, hasChanges, isGone, time, paperKey }) =>
       [
         volume,
         vault,
-        state === "away" && hasChanges ? "away, behind" : state,
+        isGone ? "gone" : state === "away" && hasChanges ? "away, behind" : state,
         time ? momentText(time) : "-",
         paperKey ?? "-",
       ]
@@ -84,10 +84,8 @@ async function list({ json, ...where }: WhereAndJson): Promise<void> {
   for (const [vault, requests] of new Map(vaults.map(({ vault, requests }) => [vault, requests]))) {
     if (requests !== undefined) print(visible(`${vault}: requests since the node's start: ${requests}`));
   }
-  for (
-    const { volume, vault, reason, incident, upgrade, objectLock, gaps = [], claims = [], risks = [] }
-      of vaults
-  ) {
+  for (const row of vaults) {
+    const { volume, vault, reason, incident, upgrade, objectLock, gaps = [], claims = [], risks = [] } = row;
     for (const { id, node, time, isThis } of claims) {
       const text = isThis
         ? "it has the contents that leave this node, so it is no backup of them"
@@ -98,7 +96,9 @@ async function list({ json, ...where }: WhereAndJson): Promise<void> {
       print(visible(`${volume} in ${vault}: ${text}`));
     }
     for (const gap of gaps) print(visible(`${volume} in ${vault}: ${gapText(gap)}`));
-    if (reason) print(visible(`${volume} in ${vault}: ${reason}`));
+    for (const text of new Set([reason, row.warning, row.sameDisk])) {
+      if (text) print(visible(`${volume} in ${vault}: ${text}`));
+    }
     for (const { text } of risks) print(visible(`${volume} in ${vault}: ${text}`));
     if (objectLock) print(visible(`${volume} in ${vault}: ${objectLock.text}`));
     if (upgrade) print(visible(`${volume} in ${vault}: ${upgrade}`));

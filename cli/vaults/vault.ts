@@ -12,7 +12,7 @@ export function define(command: Command): void {
   command.details(`
 A vault stores volumes and can read neither names nor contents. It is a folder, as on a USB disk, a bucket of S3, or a node that was
 invited with --role vault. Nodes that are never online together exchange their changes through it. The vault and the
-paper key are enough to get a volume back.
+paper key are enough to get a volume back. In the place of a volume, each command takes the path of a backed-up folder.
 
 Examples:
   lux9 vault add data /media/usb/backup
@@ -30,4 +30,22 @@ Examples:
     ["upgrade", "give an older vault restore points", defineUpgrade],
     ["rm", "stop using a vault", defineRemove],
   ]);
+  command.hook("preAction", (_, chosen) => acceptFolder(chosen as Command));
+}
+
+/** Replaces a folder's path in the first argument with the name of its volume. `add` does that itself. */
+async function acceptFolder(command: Command): Promise<void> {
+  const { processedArgs, registeredArguments } = command;
+  const [first] = processedArgs;
+  const verb = command.name();
+  if (verb === "add" || registeredArguments[0]?.name() !== "volume" || !/\/|^\.\.?$/.test(first ?? "")) {
+    return;
+  }
+  // With the volume left out, the first argument is the vault.
+  const isShort = processedArgs.at(-1) === undefined;
+  if (isShort && (verb !== "check" || first.startsWith("s3://"))) return;
+  const { volumeOfFolder }: typeof import("./folder_argument.ts") = await import(
+    import.meta.resolve("./folder_argument.ts")
+  );
+  processedArgs[0] = await volumeOfFolder(verb, first, command.opts(), isShort);
 }

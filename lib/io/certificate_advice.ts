@@ -1,4 +1,4 @@
-/** What helps if `reason`, the cause of a failed request, is about the server's certificate. The names are those of rustls. */
+/** The advice if `reason`, the cause of a failed request, is about the server's certificate. The names are those of rustls. */
 export function certificateAdvice(reason: string): string | undefined {
   if (!/invalid peer certificate/i.test(reason)) return undefined;
   if (/CaUsedAsEndEntity/.test(reason)) {

@@ -226,8 +226,13 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
     ...level === "working" && { progress: { bytes: bytes ?? 0 } },
   });
   if (row.sameAs) return { ...line("attention", reason!), command: commandOf("vault", "rm", volume, vault) };
+  if (row.isGone) {
+    return { ...line("attention", reason!), command: commandOf("vault", "add", volume, vault) };
+  }
   const own = vaultGap({ ...row, hasChanges: row.hasChanges || time === undefined });
-  if (own && own.state !== "behind") return line(levelOf(own), stateText(own));
+  if (own && own.state !== "behind") {
+    return line(levelOf(own), [stateText(own), row.warning].filter(Boolean).join(". "));
+  }
   if (gaps.length > 0) {
     return line(
       worst(gaps.map(levelBehind)),
@@ -259,7 +264,8 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
     if (row.takesEvicted) {
       return { ...line("attention", `${state}, so evicted contents cannot be read from it`), isSent: true };
     }
-    return line("ok", `${state}, and nothing has changed since its last backup`);
+    const text = `${state}, and nothing has changed since its last backup`;
+    return row.warning ? { ...line("ok", `${text}. ${row.warning}`), isWarning: true } : line("ok", text);
   }
   // A version that was replaced before its contents arrived leaves a gap in history, which no sync fills.
   const stored = row.takesEvicted && !measured?.hasAllInFolders
@@ -268,7 +274,10 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
   const text = measured?.hasLocalFiles
     ? `${stored}, without the local folders that ${commandOf("volume", "local", volume)} lists`
     : stored;
-  return line("ok", [text, reason, row.upgrade, row.objectLock?.text].filter(Boolean).join(". "));
+  return line(
+    "ok",
+    [text, reason, row.upgrade, row.objectLock?.text, row.sameDisk].filter(Boolean).join(". "),
+  );
 }
 
 function stateText({ state, reason }: Gap): string {

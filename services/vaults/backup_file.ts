@@ -22,6 +22,10 @@ const BACKUP = z.object({
   /** In a bucket: this node renews the Object Lock, and has last extended it to this time. */
   renewsLocks: z.boolean().optional(),
   lockedUntilMs: z.number().optional(),
+  /** When the vault was last reached, to within a day. Seconds since 1970. */
+  seen: z.number().optional(),
+  /** For a folder: its mount point, the file systems that have had it there, and whether the last has the volume's files too. */
+  disk: z.object({ mount: z.string(), ids: z.array(z.string()), hasFiles: z.boolean() }).optional(),
   memory: MEMORY,
   /** The memories of other disks that take turns at this path, the latest first. */
   otherDisks: z.array(MEMORY).optional(),

@@ -1,7 +1,8 @@
-import { basename, dirname, join, relative } from "node:path";
+import { dirname, join, relative } from "node:path";
 import type { FolderFacts } from "../../lib/stages/mod.ts";
 import { isWithin, NineError } from "../../os/mod.ts";
 import { IGNORE_FILE, IgnoreRules } from "../folders/sync/mod.ts";
+import { realPath } from "./backup/file_system.ts";
 
 /** Refuses a vault's folder that a synced folder would send to the volume. Each update would cause a larger one. */
 export async function checkNotSynced(
@@ -23,11 +24,6 @@ export async function checkNotSynced(
         `keep the vault outside that folder, or name it in ${IGNORE_FILE}`,
     );
   }
-}
-
-/** The last names need not exist yet. */
-function realPath(path: string): Promise<string> {
-  return Deno.realPath(path).catch(async () => join(await realPath(dirname(path)), basename(path)));
 }
 
 /** A synced folder sends neither ignored names nor other file systems. */

@@ -140,8 +140,8 @@ export class NodeVaults implements VaultParts {
   get summary(): string | undefined {
     const isRecent = (time: string) => Date.now() - Date.parse(time) < WEEK_MS;
     const [first, ...others] = this.rows().flatMap(
-      ({ volume, vault, state, reason, hasChanges, time, incident, risks }) => {
-        const text = state === "failed"
+      ({ volume, vault, state, reason, hasChanges, time, incident, risks, isGone }) => {
+        const text = state === "failed" || isGone
           ? reason
           : incident && isRecent(incident.time)
           ? incident.text

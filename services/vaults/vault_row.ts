@@ -41,6 +41,12 @@ export interface VaultRow {
   readonly isGuest?: boolean;
   /** For a bucket that locks each new object for some days. */
   readonly objectLock?: { readonly days: number; readonly isRenewed: boolean; readonly text: string };
+  /** Its disk is there, but the backup was deleted or moved. */
+  readonly isGone?: boolean;
+  /** A sentence if one disk has both the vault and the files. */
+  readonly sameDisk?: string;
+  /** For a vault that is away: a reason to look after it, which fails no command. */
+  readonly warning?: string;
   readonly risks?: readonly VaultRisk[];
 }
 

@@ -14,7 +14,7 @@ const STEP_ROWS_MIN = 16;
 /** A changed row may put three pages into SQLite's log, and a step may use half of the free space for that. */
 const ROW_BYTES = 2 * 3 * 4096;
 
-/** What a step may still do, and what it has done. */
+/** The remaining budget of a step, and its result so far. */
 interface Step {
   rowsLeft: number;
   readsLeft: number;

@@ -12,6 +12,9 @@ interface Mask {
 
 /** Pages show this folder in place of a test's temporary folder. */
 export const SHOWN_HOME = "/home/ada";
+/** The tests put a folder in the place of a page's backup disk, and Lux9 rightly warns of that. */
+const SAME_DISK = /^.*: It is on the same disk as the files.*\n|\. It is on the same disk as the files.*/gm;
+
 /** An invitation to a mesh. A page may shorten it with `…`. */
 export const SHOWN_INVITATION = /lux9a(?:[a-z2-7]*…[a-z2-7]*|[a-z2-7]{100,})/;
 
@@ -59,7 +62,7 @@ export function matches(shown: string, printed: string): boolean {
     })`;
     end = found.index + found[0].length;
   }
-  return new RegExp(`^${pattern}${literal(shown.slice(end))}$`).test(printed);
+  return new RegExp(`^${pattern}${literal(shown.slice(end))}$`).test(printed.replace(SAME_DISK, ""));
 }
 
 function literal(text: string): string {

@@ -92,11 +92,10 @@ Deno.test("from a folder to a vault", async (t) => {
     },
   );
 
-  await t.step("an unplugged vault is away at once, and no copy of later changes", async () => {
+  await t.step("a vault that was moved is away at once, and no longer counts as a copy", async () => {
+    assert.ok(!(await idsOf(node.client)).includes("only-copy:data"));
     renameSync(usb, `${usb}-away`);
     assert.equal(await vaultState(), "away");
-    assert.ok(!(await idsOf(node.client)).includes("only-copy:data"));
-    await node.write("/data/later", "later");
     assert.ok((await idsOf(node.client)).includes("only-copy:data"));
   });
 });

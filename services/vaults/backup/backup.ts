@@ -21,6 +21,7 @@ import { Schedule } from "./schedule.ts";
 import { VaultAccess } from "./vault_access.ts";
 import { hasLongerRetention, hasUnstoredChanges } from "./unstored.ts";
 import { backupRow, incompleteness, type Trouble, troubleOf } from "./backup_row.ts";
+import { sighting, VaultAbsent, withDisk } from "./vault_disk.ts";
 
 /** An audit lists all objects, and reads a few. */
 const AUDIT_MS = 86_400_000;
@@ -86,6 +87,7 @@ export class Backup {
   #auditMs = -Infinity;
   #bytes: number | undefined;
   #trouble: Trouble | undefined;
+  #absence: VaultAbsent["absence"] | undefined;
 
   /** `work` is its folder in the home, and `homeSecret` opens vaults without a mesh. */
   constructor(
@@ -272,7 +274,7 @@ export class Backup {
       bytes: this.#bytes,
       trouble: this.#trouble,
     });
-    return this.locks.addTo(row);
+    return this.locks.addTo(withDisk(row, this.file, this.#absence));
   }
 
   /** Gives a member that is online some time to store a guest's changes. */
@@ -399,6 +401,8 @@ export class Backup {
       this.#settled = JSON.stringify([await heads(), job.members]);
       if (job.members && this.file.incident?.isOutsider) await this.save({ incident: undefined });
       if (job.audit !== undefined) this.#auditMs = performance.now();
+      const seen = await sighting(this.host, this.file);
+      if (seen) await this.save(seen);
     } finally {
       vault.close();
     }
@@ -455,7 +459,9 @@ export class Backup {
 
   #failed(thrown: unknown): void {
     const trouble = troubleOf(thrown);
-    const isNews = trouble.state === "failed" && trouble.reason !== this.#trouble?.reason;
+    this.#absence = thrown instanceof VaultAbsent ? thrown.absence : undefined;
+    const isNews = (trouble.state === "failed" || this.#absence === "wiped") &&
+      trouble.reason !== this.#trouble?.reason;
     if (isNews) this.#report(errnoOf(thrown), trouble.reason);
     this.#trouble = trouble;
   }

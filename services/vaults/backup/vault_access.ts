@@ -10,6 +10,7 @@ import type { BackupFile } from "../backup_file.ts";
 import { connect, membersOf, nameOf, shareOf } from "../places.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import type { VaultReaderOptions } from "./vault_reader.ts";
+import { explainAbsence } from "./vault_disk.ts";
 
 /** The present facts of a backup. */
 interface BackupFacts {
@@ -99,13 +100,15 @@ export class VaultAccess {
     const { volume, place, folder } = this.backup.file;
     const heads = await unless(["ENOENT"], vault.heads(folder));
     if (heads !== undefined) return heads;
-    const advice = "lux9 vault add stores it again";
-    throw "path" in place
-      ? new NineError(
-        "EHOSTUNREACH",
-        `${place.path} has no copy of ${volume}: mount its disk. If the copy is lost, ${advice}`,
-      )
-      : new NineError("ENOENT", `The vault no longer has ${volume}: ${advice}, and lux9 vault rm forgets it`);
+    if ("path" in place) {
+      const absent = await explainAbsence(this.backup.file, place.path);
+      // The disk may have been mounted between the two looks.
+      return await unless(["ENOENT"], vault.heads(folder)) ?? Promise.reject(absent);
+    }
+    throw new NineError(
+      "ENOENT",
+      `The vault no longer has ${volume}: lux9 vault add stores it again, and lux9 vault rm forgets it`,
+    );
   }
 
   async openToRead(store: VolumeStore, signal: AbortSignal): ReturnType<VaultReaderOptions["open"]> {

@@ -18,6 +18,7 @@ import { peekSignedHead } from "../peek_head.ts";
 import { homePaper, isRetiredPaper, setHomePaper } from "../home_paper.ts";
 import type { VaultParts } from "./vault_parts.ts";
 import { accessTo } from "../../../mesh/membership/mod.ts";
+import { checkMounted } from "../backup/vault_disk.ts";
 
 const TEMPORARY_KEYS =
   "The keys are temporary (AWS_SESSION_TOKEN), so backups stop when they expire. Run lux9 vault add again with keys that last";
@@ -41,6 +42,9 @@ export async function planVault(
   const file = await fileFor(vaults, volume, vault);
   const { place, folder } = file;
   if ("path" in place) {
+    if (!await unless(["ENOENT"], Deno.stat(`${place.path}/${folder}`))) {
+      await checkMounted(place.path, vaults.backups.active.map(({ file }) => file));
+    }
     if (!await unless(["ENOENT"], Deno.stat(dirname(place.path)))) {
       throw new NineError(
         "ENOENT",

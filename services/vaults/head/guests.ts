@@ -34,7 +34,7 @@ export function withoutGuestSettings(head: Head, by: string, seen: Head, guests:
   return isSame ? head : { ...head, paper: seen.paper, retention };
 }
 
-/** What a home knows about paper keys, apart from its vaults. */
+/** The paper keys that a home knows, apart from those in its vaults. */
 export interface KnownPapers {
   /** The recipient of the key that the user last made or entered here. */
   readonly own?: string;

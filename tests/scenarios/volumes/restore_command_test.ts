@@ -318,7 +318,7 @@ Deno.test("commands in a synced folder", async (t) => {
 
   await t.step("status notices that a vault's disk is back", async () => {
     await sh("lux9 vault add data ../usb; lux9 status --wait; mv ../usb ../unplugged");
-    assert.match(await sh("lux9 status --short"), /usb: away/);
+    assert.match(await sh("lux9 status --short"), /usb was deleted or moved/);
     assert.match(await sh("mv ../unplugged ../usb; lux9 status --wait"), /usb: backed up/);
   });
 

@@ -1,0 +1,68 @@
+/** Lets the vault commands take the folder that `vault add` took, in the place of its volume. */
+import type { Tree } from "../../9p/mod.ts";
+import { volumesOf } from "../../faces/client/control/mod.ts";
+import { exists, isWithin, reasonOf } from "../../os/mod.ts";
+import { Exit } from "../exit.ts";
+import { volumeNameOf } from "../folders/default_place.ts";
+import { foldersOf } from "../folders/folder_files.ts";
+import { homeOf } from "../home.ts";
+import { withNode } from "../mesh/with_mesh.ts";
+import { realFolder } from "../mount/mounts.ts";
+import { note, visible, warn } from "../output.ts";
+import { inVolume } from "../paths/volume_path.ts";
+import type { Where } from "../reach.ts";
+import { vaultsOf } from "./client.ts";
+
+/** These only read a vault, and also work on a machine that has never had the folder. */
+const READING = ["restore", "history", "mount", "check"];
+
+interface KnownFolder {
+  readonly folder: string;
+  readonly volume: string;
+  readonly hasVault: boolean;
+}
+
+/** The volume for a folder's path. With `mayBeVault`, a path that is no backed-up folder is returned as it is. */
+export async function volumeOfFolder(
+  verb: string,
+  given: string,
+  where: Where,
+  mayBeVault: boolean,
+): Promise<string> {
+  const path = realFolder(given);
+  const hasNode = where.addr !== undefined || exists(`${homeOf(where.home)}/volumes`);
+  const known = !hasNode ? [] : await withNode(where, knownFolders).catch((thrown) => {
+    // A damaged data directory is a common reason for a restore.
+    if (!READING.includes(verb)) throw thrown;
+    warn(visible(`The node cannot list its folders: ${reasonOf(thrown)}`));
+    return [];
+  });
+  const above = known.filter(({ folder }) => isWithin(path, folder))
+    .sort((a, b) => b.folder.length - a.folder.length);
+  const found = above.find(({ hasVault }) => hasVault) ?? above.at(0);
+  if (mayBeVault) return found?.folder === path && found.hasVault ? found.volume : given;
+  if (found && (found.folder === path || verb === "sync")) return found.volume;
+  if (found) {
+    const part = verb === "restore" ? ", and choose a part of it with --path" : "";
+    throw new Exit("failed", visible(`${path} is only a part of ${found.folder}: name that folder${part}`));
+  }
+  const usual = volumeNameOf(path).slice(0, 60);
+  if (!READING.includes(verb) || known.some(({ volume }) => volume === usual)) {
+    throw new Exit(
+      "failed",
+      visible(`This node does not back up ${path}: name a folder of lux9 folder ls, or a volume`),
+    );
+  }
+  note(visible(`This machine does not know the folder ${path}, so it looks for a volume named ${usual}`));
+  return usual;
+}
+
+async function knownFolders(tree: Tree): Promise<KnownFolder[]> {
+  const volumes = await volumesOf(tree);
+  const { vaults } = await vaultsOf(tree);
+  const isInVolume = (path: string) => volumes.some(({ at }) => at.some((top) => isWithin(path, top)));
+  return (await foldersOf(tree)).filter(({ path }) => isInVolume(path)).map(({ folder, path }) => {
+    const volume = inVolume(volumes, path).volume.name;
+    return { folder, volume, hasVault: vaults.some((row) => row.volume === volume) };
+  });
+}

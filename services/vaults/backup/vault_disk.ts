@@ -1,0 +1,121 @@
+/** Remembers the file system of a vault that is a folder, to tell an unplugged disk from a deleted backup. */
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import { isWithin, NineError, unless } from "../../../os/mod.ts";
+import type { BackupFile } from "../backup_file.ts";
+import type { VaultRow } from "../vault_row.ts";
+import type { VaultsHost } from "../vaults_host.ts";
+import { fileSystemAt, mountOf, realPath } from "./file_system.ts";
+
+const DAY_SEC = 86_400;
+/** A vault that has been away for longer gets a warning. That leaves time for a disk that is plugged in weekly. */
+const AWAY_DAYS_MAX = 14;
+/** Enough for a disk for each day of the week. */
+const DISKS_MAX = 7;
+
+const SAME_DISK =
+  "It is on the same disk as the files, so they would be lost together. Check that the backup disk is mounted";
+
+/** The volume's folder is not in the vault. `gone`: nor is the vault's own folder, which may have been moved. */
+export class VaultAbsent extends NineError {
+  constructor(readonly absence: "unplugged" | "other-disk" | "gone" | "wiped", text: string) {
+    super("EHOSTUNREACH", text);
+  }
+}
+
+/** Finds out why the vault at `path` does not have the volume's folder. */
+export async function explainAbsence({ volume, disk }: BackupFile, path: string): Promise<VaultAbsent> {
+  const add = `lux9 vault add ${shellWord(volume)} ${shellWord(path)}`;
+  const lacks = `${path} has no copy of ${volume}`;
+  if (disk === undefined) {
+    return new VaultAbsent(
+      "unplugged",
+      `${lacks}: mount its disk. If the copy is lost, ${add} stores it again`,
+    );
+  }
+  const now = await fileSystemAt(path);
+  if (!isWithin(now.mount, disk.mount)) {
+    return new VaultAbsent("unplugged", `${path} is unplugged: mount its disk at ${disk.mount}`);
+  }
+  if (now.mount !== disk.mount) {
+    return new VaultAbsent(
+      "wiped",
+      `${lacks}. The backup was made before the disk at ${now.mount} was mounted, and is hidden below it. ` +
+        `To store it on that disk: ${add}`,
+    );
+  }
+  if (!disk.ids.includes(now.id)) {
+    return new VaultAbsent(
+      "other-disk",
+      `${lacks}: the disk at ${now.mount} is another one, or was formatted. Either mount its disk, or use this one with ${add}`,
+    );
+  }
+  if (await unless(["ENOENT"], Deno.stat(path))) {
+    return new VaultAbsent(
+      "wiped",
+      `${lacks}: the disk is there, but the backup was deleted. ${add} stores it again`,
+    );
+  }
+  return new VaultAbsent(
+    "gone",
+    `${path} was deleted or moved. ${add} stores ${volume} there again. If you moved it, mount its disk and add the new path`,
+  );
+}
+
+/** Refuses to begin a vault in the empty mount point of a known vault's disk. */
+export async function checkMounted(path: string, known: readonly BackupFile[]): Promise<void> {
+  const real = await realPath(path);
+  const mount = mountOf(real)?.path ?? "/";
+  for (const { volume, place, disk } of known) {
+    if (!disk || !("path" in place) || !isWithin(real, disk.mount) || isWithin(mount, disk.mount)) continue;
+    throw new NineError(
+      "ENOENT",
+      `No disk is mounted at ${disk.mount}, so the backup would go to the disk at ${mount}: mount the backup disk. ` +
+        `If you no longer use it, first run lux9 vault rm ${shellWord(volume)} ${shellWord(place.path)}`,
+    );
+  }
+}
+
+/** The changes to the record of a vault that has just been reached; undefined if there are none. */
+export async function sighting(
+  host: VaultsHost,
+  file: BackupFile,
+): Promise<Pick<BackupFile, "disk" | "seen"> | undefined> {
+  const disk = "path" in file.place ? await presentDisk(host, file, file.place.path) : undefined;
+  const nowSec = Math.floor(Date.now() / 1000);
+  const isSame = JSON.stringify(disk) === JSON.stringify(file.disk);
+  return isSame && Math.abs(nowSec - (file.seen ?? 0)) < DAY_SEC / 2 ? undefined : { disk, seen: nowSec };
+}
+
+async function presentDisk(host: VaultsHost, file: BackupFile, path: string): Promise<BackupFile["disk"]> {
+  const { mount, id, device } = await fileSystemAt(path);
+  // The disk may have been unplugged since, and its empty mount point must not be taken for it.
+  if (!await unless(["ENOENT"], Deno.stat(`${path}/${file.folder}`))) return file.disk;
+  const earlier = file.disk?.mount === mount ? file.disk.ids : [];
+  const folders = (await host.foldersOf(file.volume)).map(({ folder }) => folder);
+  const sources = folders.length > 0 ? folders : [await realPath(host.folder)];
+  return {
+    mount,
+    ids: [...new Set([id, ...earlier])].slice(0, DISKS_MAX),
+    hasFiles: sources.some((source) => mountOf(source)?.device === device),
+  };
+}
+
+/** Adds the facts about its disk to a vault's row. */
+export function withDisk(
+  row: VaultRow,
+  file: BackupFile,
+  absence: VaultAbsent["absence"] | undefined,
+): VaultRow {
+  if (row.state !== "away") return file.disk?.hasFiles ? { ...row, sameDisk: SAME_DISK } : row;
+  if (absence === "wiped" || absence === "gone") {
+    return { ...row, state: absence === "wiped" ? "failed" : "away", hasChanges: true, isGone: true };
+  }
+  if (absence === "other-disk") return { ...row, warning: row.reason };
+  const seenSec = file.seen ?? file.memory.head?.time;
+  const days = seenSec ? Math.floor((Date.now() / 1000 - seenSec) / DAY_SEC) : 0;
+  if (days < AWAY_DAYS_MAX) return row;
+  return {
+    ...row,
+    warning: `It has not been seen for ${days} days: connect it, so that the node can check it`,
+  };
+}
