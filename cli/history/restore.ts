@@ -17,7 +17,7 @@ import { onPath } from "../on_path.ts";
 import { isWithin } from "../../os/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
 import { removeLostSince } from "../../faces/restore/mod.ts";
-import { lostFilesFailure } from "../restore/lost_files.ts";
+import { lostFilesFailure } from "./lost_files.ts";
 
 export function defineRestore(command: Command): void {
   withWhere(command)

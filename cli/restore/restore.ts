@@ -24,7 +24,7 @@ import { type Change, changesTo, databaseOf, removedFrom, type Source, sourceOf 
 import { listRecent } from "./recent.ts";
 import { historyOf } from "../../faces/client/history/mod.ts";
 import { explainChoice } from "./explain_choice.ts";
-import { lostFilesFailure } from "./lost_files.ts";
+import { lostFilesFailure } from "../history/lost_files.ts";
 
 interface Options extends WhereAndJson {
   readonly to?: string;
