@@ -1,6 +1,7 @@
 import { Command as Commander, Help, type Option } from "commander";
 import process from "node:process";
 import { styled, styledError } from "../terminal/style.ts";
+import { warnOfDroppedValues } from "./dropped_values.ts";
 
 const COLUMNS_MAX = 80;
 
@@ -15,6 +16,8 @@ export class Command extends Commander {
   declare readonly commands: readonly Command[];
   /** The command below this one that runs if none is named. */
   defaultName?: string;
+  /** The values that the command line has given to the options so far. */
+  readonly #typed = new Map<string, unknown>();
 
   constructor(name?: string) {
     super(name);
@@ -42,6 +45,12 @@ export class Command extends Commander {
 
   override createOption(flags: string, description?: string): Option {
     return super.createOption(flags === "--yes" ? "-y, --yes" : flags, description);
+  }
+
+  override addOption(option: Option): this {
+    super.addOption(option);
+    warnOfDroppedValues(this, option, this.#typed);
+    return this;
   }
 
   /** The explanation and the examples below the options. */

@@ -1,6 +1,6 @@
 /**
  * Parses the usual command lines of short commands without commander, which takes longer to load than they take to run
- * (docs/design/command-line.md#start-time). Every other line goes to commander: help, mistakes, `--flag=value`, repeatable options.
+ * (docs/design/command-line.md#start-time). Every other line goes to commander: help, mistakes, `--flag=value`, repeated options.
  */
 import type { Command } from "./command.ts";
 import { commandNamed, type CommandShape, usualArguments } from "./arguments.ts";
@@ -86,6 +86,7 @@ class Definition implements CommandShape {
   parse(words: string[]): PlainCall | undefined {
     const options = { ...this.#defaults };
     const given: string[] = [];
+    const seen = new Set<string>();
     for (let at = 0; at < words.length; at++) {
       if (words[at] === "--") {
         given.push(...words.slice(at + 1));
@@ -96,7 +97,8 @@ class Definition implements CommandShape {
         continue;
       }
       const option = this.options.find(({ short, long }) => words[at] === short || words[at] === long);
-      if (!option || option.isParsed) return undefined;
+      if (!option || option.isParsed || seen.has(option.key)) return undefined;
+      seen.add(option.key);
       if (option.required && (++at === words.length || words[at].startsWith("-"))) return undefined;
       options[option.key] = option.required ? words[at] : !option.long?.startsWith("--no-");
     }

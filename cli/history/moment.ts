@@ -54,7 +54,10 @@ export function momentNamed(
 
 /** Undefined for a text that is not a time. `yesterday` alone is at the present time of day, as in git and date(1). */
 export function timeOf(text: string, now: Date): Date | undefined {
-  const words = text.trim().toLowerCase();
+  const words = text.trim().toLowerCase()
+    .replace(/ ?utc$/, "z")
+    // The names of snapshots and restore points have dots in place of colons.
+    .replace(/(?<=\dt)(\d\d)\.(\d\d)\./, "$1:$2:");
   if (words === "now") return now;
   const [, count = "", unit] = AGO.exec(words) ?? [];
   const before = new Date(now.getTime() - parseDuration(`${count[0] === "a" ? 1 : count}${unit}`));

@@ -1,5 +1,6 @@
 import { parseDurationIn } from "../../lib/amounts.ts";
 import { Exit } from "../exit.ts";
+import { warn } from "../output.ts";
 import type { Where } from "../reach.ts";
 
 export interface MountOptions extends Where {
@@ -33,7 +34,12 @@ export function waitMsOf({ wait = `${WAIT_SEC}` }: MountOptions): number {
 export function withListedOptions(options: MountOptions): MountOptions {
   return (options.options ?? "").split(",").reduce((all, word) => {
     const [, name, value] = /^(addr|home|aname|wait)=(.*)$/.exec(word) ?? [];
-    if (name !== undefined) return { ...all, [name]: value };
+    if (name !== undefined) {
+      if ((all[name as keyof MountOptions] ?? value) !== value) {
+        warn(`${name} is given more than once, and only the last one in -o counts`);
+      }
+      return { ...all, [name]: value };
+    }
     if (word === "allow_other") return { ...all, allowOther: true };
     if (word === "ro") return { ...all, readOnly: true };
     if (IGNORED.test(word)) return all;

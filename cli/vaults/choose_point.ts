@@ -1,4 +1,5 @@
 import type { Point } from "../../services/vaults/head/mod.ts";
+import { idInName, LATEST, latestPoint } from "../../services/vaults/points/point_names.ts";
 import { Exit } from "../exit.ts";
 import { timeOf } from "../history/moment.ts";
 import { visible } from "../output.ts";
@@ -6,7 +7,7 @@ import { momentText } from "../text/field_text.ts";
 
 /**
  * The point that `--at` names, and without it the present state. `points` are in the order in which they were stored.
- * An untrusted point is chosen only by its id, or by its exact time as the listing shows it.
+ * An untrusted point is chosen only by its id, by the name of its directory, or by its exact time as the listing shows it.
  */
 export function choosePoint(points: readonly Point[], at: string | undefined, now: Date): Point {
   const trusted = points.filter(({ isForeign }) => !isForeign);
@@ -19,12 +20,14 @@ export function choosePoint(points: readonly Point[], at: string | undefined, no
       visible(`The vault has several snapshots ${at}: name one by its id, of ${choices}`),
     );
   }
-  const named = at === undefined
-    ? trusted.findLast(({ snapshot }) => !snapshot)
-    : points.findLast(({ id }) => id === at) ?? snapshots.at(0) ??
+  const isLatest = at === undefined || at === LATEST && snapshots.length === 0;
+  const idOfDirectory = at && idInName(at);
+  const named = isLatest
+    ? latestPoint(points)
+    : points.findLast(({ id }) => id === at) ?? snapshots.at(0) ?? points.findLast(({ id }) => id === idOfDirectory) ??
       trusted.findLast((point) => dateOf(point) === at) ?? points.findLast((point) => dateOf(point) === at);
   if (named) return named;
-  if (at === undefined || trusted.length === 0) {
+  if (isLatest || trusted.length === 0) {
     throw new Exit("failed", "The vault has no trusted restore point: see lux9 vault history");
   }
   const time = timeOf(at, now);

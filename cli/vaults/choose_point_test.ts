@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import type { Point } from "../../services/vaults/head/mod.ts";
+import { pointsByName } from "../../services/vaults/points/point_names.ts";
+import { momentText } from "../text/field_text.ts";
 import { choosePoint } from "./choose_point.ts";
 
 const NOW = new Date("2031-01-02T00:00:00Z");
@@ -26,6 +28,23 @@ Deno.test("a time finds a trusted point by its own time, also after one from a c
     choosePoint(points, at, NOW).id
   );
   assert.deepEqual(chosen, ["good", "good", "bad", "stolen"]);
+});
+
+Deno.test("each printed time and each directory's name finds its point", () => {
+  const points = [
+    point("00000000000a", "11:00:01.700"),
+    point("00000000000b", "12:00"),
+    point("00000000000c", "12:00", { snapshot: { name: "xmas", seq: 1, holders: [] } }),
+    point("00000000000d", "13:00", { isForeign: true }),
+  ];
+  const named = pointsByName(points);
+  assert.equal(named.size, 6);
+  assert.equal(named.get("latest"), points[1]);
+  for (const [name, point] of named) assert.equal(choosePoint(points, name, NOW), point, name);
+  const exact = "2031-01-01T11:00:01.700Z";
+  for (const at of [exact, momentText(exact, true), "2031-01-01 11:00:01 UTC", "2031-01-01T11.00.01.700Z"]) {
+    assert.equal(choosePoint(points, at, NOW), points[0], at);
+  }
 });
 
 Deno.test("a name that two snapshots have is refused", () => {

@@ -1,4 +1,5 @@
 import type { Command } from "../command_line/command.ts";
+import { collect } from "../command_line/arguments.ts";
 import { gapText, vaultGap } from "../../lib/stages/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
@@ -17,7 +18,7 @@ interface Options extends WhereAndJson, BucketOptions {
   as?: string;
   cache?: string;
   at?: string;
-  path?: string;
+  path?: string[];
   to?: string;
 }
 
@@ -30,8 +31,8 @@ export function defineRestore(command: Command): void {
     .argument("<volume>", "the volume's name in the vault (default: all that the key opens)")
     .argument("[vault]", "a folder, s3://BUCKET/PREFIX, or a node with the role vault")
     .option("--key <file>", KEY_HELP)
-    .option("--at <when>", "an earlier restore point: a time, a snapshot, or an id from lux9 vault history")
-    .option("--path <path>", "only this file or folder, from the top of the volume")
+    .option("--at <when>", "a restore point: latest, a time, a snapshot, or an id from lux9 vault history")
+    .option("--path <path>", "only this file or folder, from the top of the volume; repeatable", collect)
     .option("--to <folder>", "write ordinary files there, and make no volume")
     .option("--as <name>", "the name of the restored volume")
     .option(

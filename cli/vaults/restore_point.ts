@@ -36,7 +36,7 @@ const NAMES_SHOWN = 10;
 
 export interface PointOptions extends PointsOptions {
   at?: string;
-  path?: string;
+  path?: string[];
   to?: string;
   as?: string;
 }
@@ -110,14 +110,15 @@ async function checkFits(
   ]);
 }
 
-/** The entries at and below a path of the volume. An SQLite database comes with its journals. */
-async function entriesAt(points: RestorePoints, point: Point, path = ""): Promise<Map<string, Uint8Array>> {
-  const top = joinPath("/", path).replace(/^\/$/, "");
+/** The entries at and below these paths of the volume. An SQLite database comes with its journals. */
+async function entriesAt(points: RestorePoints, point: Point, paths = [""]): Promise<Map<string, Uint8Array>> {
+  const tops = paths.map((path) => joinPath("/", path).replace(/^\/$/, ""));
   const entries = await points.entries(
     point,
-    top === "" ? [top] : [top, ...COMPANIONS.map((end) => top + end)],
+    tops.flatMap((top) => top === "" ? [top] : [top, ...COMPANIONS.map((end) => top + end)]),
   );
-  if (entries.has(top) || entries.size > 0 && points.problems.size > 0) return entries;
+  const missing = paths.filter((_, i) => !entries.has(tops[i]));
+  if (missing.length === 0 || entries.size > 0 && points.problems.size > 0) return entries;
   const names = [...(await points.entries(point, [""])).keys()].filter((each) => each.lastIndexOf("/") === 0)
     .sort();
   const shown = names.slice(0, NAMES_SHOWN).map((name) => name.slice(1)).join(", ") +
@@ -125,7 +126,7 @@ async function entriesAt(points: RestorePoints, point: Point, path = ""): Promis
   throw new Exit(
     "failed",
     visible([
-      `There is no ${path} in ${describe(point)}`,
+      `There is no ${missing.join(" and no ")} in ${describe(point)}`,
       `--path begins at the top of the volume, which has ${
         shown || "nothing"
       }, and --at chooses an earlier point`,

@@ -47,11 +47,18 @@ Deno.test("a folder comes back from a restore point without a node", (t) =>
       },
     );
 
+    await t.step("--path can be repeated", async () => {
+      const paths = ["--path", "thesis/text", "--path", "thesis-notes"];
+      const { err } = await elsewhere("restore", "--at", "latest", ...paths, "--to", `${top}/two`);
+      assert.doesNotMatch(err, /more than once/);
+      assert.equal(sh("find two -type f | LC_ALL=C sort | xargs cat"), "other\nscrambled\n");
+    });
+
     await t.step("a wrong path, a time that is too early and a link in the way fail", async () => {
       sh("mkdir trap outside; ln -s ../outside trap/thesis; : >trap/thesis-notes-wal");
       for (
         const [reason, ...words] of [
-          ["which has thesis, thesis-notes", "--path", "Thesis"],
+          ["which has thesis, thesis-notes", "--path", "Thesis", "--path", "thesis-notes"],
           ["does not reach back", "--at", "3d ago"],
           ["thesis exists and differs", "--path", "thesis/text"],
           ["notes-wal is no part", "--path", "thesis-notes"],
