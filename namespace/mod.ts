@@ -10,6 +10,7 @@ export { type ChangeEvent, Events, type View } from "./events.ts";
 export { type MountOptions, Namespace, type Order } from "./namespace.ts";
 export { checkChange, permits, Want } from "./permission.ts";
 export { namesOf, type Owner } from "./tree.ts";
+export { unlistedServers } from "./union_listing.ts";
 
 /** Most nodes never borrow. */
 export function loadBorrows(): Promise<typeof import("./borrows/mod.ts")> {

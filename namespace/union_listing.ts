@@ -3,6 +3,7 @@ import {
   type Entry,
   Errno,
   errnoOf,
+  type FileServer,
   type Later,
   pathOfText,
   type Qid,
@@ -14,6 +15,9 @@ import {
 import type { Backing } from "./node.ts";
 import type { Point } from "./point.ts";
 import { recover } from "../lib/async/later.ts";
+
+/** The mount point of such a server can be walked to, but is in no listing. Binds of its files are listed. */
+export const unlistedServers: WeakSet<FileServer<object>> = new WeakSet();
 
 /** An open directory: the parts that its listing is made of. */
 export interface Part {
@@ -61,7 +65,9 @@ export class UnionListing {
   #listFrom(from: Position, max: number, withAttr: boolean, call: Call): Later<Entry[]> {
     if (from.part === MOUNTED) {
       // Children are in the order of their serials.
-      const children = [...this.point.children.values()].filter(({ serial }) => serial > Number(from.cookie));
+      const children = [...this.point.children.values()].filter((child) =>
+        child.serial > Number(from.cookie) && !isUnlisted(child)
+      );
       if (children.length > 0) {
         return children.slice(0, max).map((child) =>
           this.#entry({ name: child.name, cookie: child.serial, ...childEntry(child) }, MOUNTED)
@@ -120,6 +126,10 @@ export class UnionListing {
     }
     return { ...entry, cookie: number };
   }
+}
+
+function isUnlisted({ members }: Point): boolean {
+  return members.length === 1 && !members[0].bound && unlistedServers.has(members[0].server);
 }
 
 /** A mount point is listed as its first member, or as a plain directory. */

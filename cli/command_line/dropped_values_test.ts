@@ -10,6 +10,8 @@ Deno.test("an option warns if its earlier value is dropped, and only then", () =
     assert.deepEqual(await warned(`ls --home ${home}/other`), ["--home"]);
     assert.deepEqual(await warned("tail -n 1 --lines 2 /a"), ["--lines"]);
     assert.deepEqual(await warned("vault restore --at=a --at b --path a --path b --as c --as c"), ["--at"]);
-    assert.deepEqual(await warned("folder add --thin --no-thin --no-wait --no-wait"), ["--thin or --no-thin"]);
+    assert.deepEqual(await warned("folder add --thin --no-thin --no-wait --no-wait"), [
+      "--thin or --no-thin",
+    ]);
     assert.deepEqual(await warned(`mount --dry-run --wait 1 -o wait=2 ${home}/missing`), ["wait"]);
   }));

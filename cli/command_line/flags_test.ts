@@ -28,7 +28,7 @@ const KEEPERS = Object.values({
     registry add, registry init, registry publish, registry refresh`,
   "they start, stop or hasten work":
     `up, down, open, forward, exec, compute, folder pause, folder resume, folder scan,
-    vault sync, vault upgrade, mesh pause, mesh resume, server test, server restart, server stop, server start, mcp serve,
+    vault sync, vault mount, vault upgrade, mesh pause, mesh resume, server test, server restart, server stop, server start, mcp serve,
     update pause, update resume, image run, notify test`,
   "they replace only their own output": "translator build, translator dev, image build",
   "they change access, and keep all files":

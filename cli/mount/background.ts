@@ -15,20 +15,26 @@ export function fuseCommand(address: Address, folder: string, options: MountOpti
   return [...words, folder];
 }
 
-/** Starts the daemon in a session of its own, and resolves when it has mounted. */
-export async function mountInBackground(
+export function mountInBackground(
   address: Address,
   folder: string,
   options: MountOptions,
 ): Promise<void> {
+  return startDaemon(fuseCommand(address, folder, { ...options, foreground: true }), folder);
+}
+
+/** Starts the daemon in a session of its own, and resolves when it has mounted. `input` is its standard input. */
+export async function startDaemon(args: string[], folder: string, input?: string): Promise<void> {
   closeInheritedOnExec();
   const child = new Deno.Command("/bin/sh", {
-    args: fuseCommand(address, folder, { ...options, foreground: true }),
-    stdin: "null",
+    args,
+    stdin: input === undefined ? "null" : "piped",
     stdout: "piped",
     stderr: "piped",
     detached: true,
   }).spawn();
+  // A daemon that has ended early says why below.
+  if (input !== undefined) await new Blob([input]).stream().pipeTo(child.stdin).catch(() => {});
   // It prints one line, when it has mounted.
   const output = child.stdout.getReader();
   if ((await output.read()).done) {

@@ -82,7 +82,8 @@ function checkAccess(folder: string, mode: number): void {
   }
 }
 
-function checkFolder(folder: string, { home }: MountOptions): void {
+/** Throws unless a tree can be mounted on the folder. */
+export function checkFolder(folder: string, { home }: MountOptions): void {
   const there = mountedAt(folder);
   if (there) {
     const advice = isOurs(there) ? "unmount it first with lux9 umount" : "choose another folder";

@@ -22,10 +22,9 @@ export function choosePoint(points: readonly Point[], at: string | undefined, no
   }
   const isLatest = at === undefined || at === LATEST && snapshots.length === 0;
   const idOfDirectory = at && idInName(at);
-  const named = isLatest
-    ? latestPoint(points)
-    : points.findLast(({ id }) => id === at) ?? snapshots.at(0) ?? points.findLast(({ id }) => id === idOfDirectory) ??
-      trusted.findLast((point) => dateOf(point) === at) ?? points.findLast((point) => dateOf(point) === at);
+  const named = isLatest ? latestPoint(points) : points.findLast(({ id }) => id === at) ?? snapshots.at(0) ??
+    points.findLast(({ id }) => id === idOfDirectory) ??
+    trusted.findLast((point) => dateOf(point) === at) ?? points.findLast((point) => dateOf(point) === at);
   if (named) return named;
   if (isLatest || trusted.length === 0) {
     throw new Exit("failed", "The vault has no trusted restore point: see lux9 vault history");

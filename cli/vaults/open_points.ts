@@ -1,7 +1,6 @@
 /** Opens the restore points of a vault in the command's own process. Only a vault node needs this machine's node, to reach it. */
 import { basename } from "node:path";
 import { ask } from "../../faces/client/control/mod.ts";
-import type { Tree } from "../../9p/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { Errno, errnoOf, exists, NineError, reasonOf, unless } from "../../os/mod.ts";
 import { Buckets } from "../../services/vaults/buckets.ts";
@@ -19,7 +18,7 @@ import { homeOf } from "../home.ts";
 import { interruptible } from "../interrupt.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { note, visible, warn } from "../output.ts";
-import type { Where } from "../reach.ts";
+import { reach, type Where } from "../reach.ts";
 import { type BucketOptions, vaultWithSettings } from "./bucket_options.ts";
 import { readPaperKey } from "./client.ts";
 import { otherKeysText } from "../../services/vaults/other_keys.ts";
@@ -50,19 +49,64 @@ export async function withPoints(
   await interruptible(() => "Stopped. The same command goes on from here", async (signal) => {
     const run = async (connect: () => Reader | Promise<Reader>) => {
       await using stack = new AsyncDisposableStack();
-      await act(await openVolumes({ connect, name, volume, paperKey, home, signal }, stack), signal);
+      await act(
+        await openVolumes({ connect, mode: "read", name, volume, paperKey, home, signal }, stack),
+        signal,
+      );
     };
-    if (vault.settings) {
-      const buckets = new Buckets(`${home}/vaults/buckets`);
-      await buckets.learn(vault.name, vault.settings, { use: "check", volumes: [], signal });
-      return await run(() => buckets.connect({ bucket: vault.name }, signal));
-    }
-    if (name.includes("/") || !isInMesh(home)) return await run(() => new FolderStore(vault.path!));
-    await withNode(options, (tree) => run(() => throughNode(tree, vault)));
+    const direct = await directConnector(vault, home, signal);
+    if (direct) return await run(direct.connect);
+    await withNode(
+      options,
+      (tree) => run(() => throughNode((line) => ask(tree, [line], "/vaults.ctl"), vault)),
+    );
   });
 }
 
-interface Opening {
+interface Connector extends Pick<Opening, "connect"> {
+  /** Set if the vault is a folder. */
+  readonly path?: string;
+}
+
+/** For a mount, which outlasts restarts of this machine's node, and must not occupy the home with a node of its own. */
+export async function lastingConnector(
+  name: string,
+  options: PointsOptions,
+  signal: AbortSignal,
+): Promise<Connector> {
+  const vault = vaultWithSettings(name, options);
+  async function askNode(line: string): Promise<string> {
+    await using tree = await reach(options);
+    return await ask(tree, [line], "/vaults.ctl");
+  }
+  return await directConnector(vault, homeOf(options.home), signal) ??
+    { connect: () => throughNode(askNode, vault) };
+}
+
+/** Undefined if the name may be that of a vault node. */
+async function directConnector(
+  { name, path, settings }: ReturnType<typeof vaultWithSettings>,
+  home: string,
+  signal: AbortSignal,
+): Promise<Connector | undefined> {
+  if (settings) {
+    const buckets = new Buckets(`${home}/vaults/buckets`);
+    await buckets.learn(name, settings, { use: "check", volumes: [], signal });
+    return { connect: () => buckets.connect({ bucket: name }, signal) };
+  }
+  if (name.includes("/") || !isInMesh(home)) return { path, connect: () => new FolderStore(path!) };
+}
+
+/** Makes a private folder. Names and keys stay in the home where there is one, which may be encrypted. */
+export function makeScratch(home: string): Promise<string> {
+  return Deno.makeTempDir({
+    dir: exists(`${home}/vaults`) ? `${home}/vaults` : undefined,
+    prefix: "lux9-reading-",
+  });
+}
+
+export interface Opening {
+  readonly mode: "read" | "peek";
   readonly name: string;
   readonly volume: string | undefined;
   readonly paperKey: string;
@@ -71,20 +115,13 @@ interface Opening {
   connect(): Reader | Promise<Reader>;
 }
 
-async function openVolumes(
-  { connect, name, volume, paperKey, home, signal }: Opening,
+export async function openVolumes(
+  { connect, mode, name, volume, paperKey, home, signal }: Opening,
   stack: AsyncDisposableStack,
 ): Promise<OpenedVolume[]> {
   const scratches = stack.use(new AsyncDisposableStack());
-  // Names and keys stay in the home where there is one, which may be encrypted.
   const scratch = async () =>
-    scratches.adopt(
-      await Deno.makeTempDir({
-        dir: exists(`${home}/vaults`) ? `${home}/vaults` : undefined,
-        prefix: "lux9-reading-",
-      }),
-      (path) => Deno.remove(path, { recursive: true }),
-    );
+    scratches.adopt(await makeScratch(home), (path) => Deno.remove(path, { recursive: true }));
   const open = async () => stack.adopt(await connect(), (store) => store.close());
   const onOutage = outageNotes();
   const top = await open();
@@ -102,7 +139,7 @@ async function openVolumes(
   for (const folder of folders) {
     try {
       const store = await open();
-      await outlastOutage(() => lockWhenFree(store, folder, "read", signal), signal, onOutage);
+      await outlastOutage(() => lockWhenFree(store, folder, mode, signal), signal, onOutage);
       const points = stack.use(
         await RestorePoints.open(patientReader(store, signal, onOutage), paperKey, scratch),
       );
@@ -144,12 +181,13 @@ function outageNotes(): (reason: string | undefined) => void {
 }
 
 /** The node passes sealed objects on, and never sees the paper key. */
-function throughNode(tree: Tree, vault: object): Reader {
+function throughNode(askNode: (line: string) => Promise<string>, vault: object): Reader {
   let folder: string | undefined;
+  let isPeek = false;
   const read = async (name?: string): Promise<{ names: string[]; bytes?: string }> => {
     try {
       return JSON.parse(
-        await ask(tree, [JSON.stringify({ do: "read", vault, folder, name })], "/vaults.ctl"),
+        await askNode(JSON.stringify({ do: "read", vault, folder, name, isPeek })),
       );
     } catch (thrown) {
       throw name === undefined ? thrown : asOutage(thrown);
@@ -157,7 +195,11 @@ function throughNode(tree: Tree, vault: object): Reader {
   };
   return {
     folders: async () => (await read()).names,
-    lock: (locked) => Promise.resolve(void (folder = locked)),
+    lock(locked, mode) {
+      folder = locked;
+      isPeek = mode === "peek";
+      return Promise.resolve();
+    },
     list: async () => (await read()).names,
     async get(name) {
       const { bytes } = await read(name);

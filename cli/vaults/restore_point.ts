@@ -111,7 +111,11 @@ async function checkFits(
 }
 
 /** The entries at and below these paths of the volume. An SQLite database comes with its journals. */
-async function entriesAt(points: RestorePoints, point: Point, paths = [""]): Promise<Map<string, Uint8Array>> {
+async function entriesAt(
+  points: RestorePoints,
+  point: Point,
+  paths = [""],
+): Promise<Map<string, Uint8Array>> {
   const tops = paths.map((path) => joinPath("/", path).replace(/^\/$/, ""));
   const entries = await points.entries(
     point,

@@ -5,6 +5,7 @@ import { defineList, defineSync } from "./list.ts";
 import { defineRemove } from "./remove.ts";
 import { defineCheck, defineRestore } from "./restore.ts";
 import { defineHistory } from "./history.ts";
+import { defineMount } from "./mount.ts";
 import { definePrune } from "./prune.ts";
 import { defineUpgrade } from "./upgrade.ts";
 
@@ -25,6 +26,7 @@ Examples:
     ["sync", "bring the vaults up to date now", defineSync],
     ["check", "rehearse a restore, and read everything in the vault", defineCheck],
     ["history", "list the restore points of a vault", defineHistory],
+    ["mount", "browse the restore points of a vault as read-only folders", defineMount],
     ["restore", "bring volumes back from a vault and the paper key", defineRestore],
     ["prune", "delete restore points, or shorten a vault's retention", definePrune],
     ["upgrade", "give an older vault restore points", defineUpgrade],

@@ -38,7 +38,7 @@ import {
   SOURCES_XATTR,
 } from "./xattrs.ts";
 import { Arriving } from "./arriving.ts";
-import { Children } from "./children.ts";
+import { Children } from "../../lib/children.ts";
 import { filteredPage } from "../../lib/pages/filtered_page.ts";
 import { OutputListing } from "./output_listing.ts";
 import { outputName, recipeName } from "./recipe_name.ts";

@@ -17,7 +17,7 @@ import {
 } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { checkRootAname } from "../../lib/aname.ts";
-import { Children } from "./children.ts";
+import { Children } from "../../lib/children.ts";
 import {
   type Computed,
   computedAttr,

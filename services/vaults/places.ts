@@ -53,6 +53,12 @@ export async function connect(host: VaultsHost, place: Place, signal: AbortSigna
   return new RemoteStore(stream, () => mesh.bytesPerSecondTo(place.node));
 }
 
+/** The lock for reading without keeping writers out. An older vault node has none. */
+export function peekMode(host: VaultsHost, place: Place): "peek" | "read" {
+  const isOlder = "node" in place && !host.mesh()?.about(place.node)?.abilities?.includes("claims");
+  return isOlder ? "read" : "peek";
+}
+
 /** The share by which this node has the local volume of that name. */
 export function shareOf(mesh: RunningMesh | undefined, volume: string): SharedVolume | undefined {
   const self = mesh?.kept.self;

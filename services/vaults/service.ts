@@ -1,5 +1,6 @@
 import { type Call, NineError } from "../../9p/mod.ts";
 import { Errno, errnoOf, exists, isPresent, reasonOf } from "../../os/mod.ts";
+import { unlistedServers } from "../../namespace/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import type { NodeVaults } from "./mod.ts";
@@ -11,11 +12,14 @@ import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { requireDirectOwner, requireUnscopedOwner } from "../../node/users/mod.ts";
 import { AtFirstUse } from "../../node/service/at_first_use.ts";
+import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { policyFiles } from "../policies/service.ts";
 
 const loadVaults = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
+const loadOwnPoints = (): Promise<typeof import("./browse/own_points.ts")> =>
+  import(import.meta.resolve("./browse/own_points.ts"));
 
-/** `/vaults` and `/vaults.ctl`: encrypted copies of volumes. Nothing is loaded until the node or its mesh has a vault. */
+/** `/vaults`, `/restore-points` and `/vaults.ctl`: encrypted copies of volumes. Nothing is loaded until the node or its mesh has a vault. */
 export const vaults = declareService({
   name: "vaults",
   needs: { log, volumes, mesh, folders, links, policyFiles },
@@ -23,6 +27,7 @@ export const vaults = declareService({
     vaults: { kind: "control" },
     "vaults.json": { kind: "control" },
     "vaults.ctl": { kind: "control" },
+    "restore-points": { kind: "control" },
   },
   home: ["vaults"],
   streams: { vault: /^$/ },
@@ -59,6 +64,16 @@ export const vaults = declareService({
       requireDirectOwner(call, "use vaults");
       return load();
     }
+
+    const points = new AtFirstUse(async () => {
+      const { backups, stopped } = await load();
+      return await (await loadOwnPoints()).OwnPoints.open(backups, stopped, node.owned);
+    });
+    await mountOnDemand(node, "restore-points", 0o500, async () => (await points.get()).server);
+    const pointFiles = node.paths.defaults.get("restore-points")!;
+    node.paths.closedServers.add(pointFiles);
+    // A search of the whole tree would download every backup.
+    unlistedServers.add(pointFiles);
 
     const hasVault = () => needs.mesh.running?.kept.members.some(({ isVault }) => isVault) === true;
 
@@ -162,6 +177,7 @@ export const vaults = declareService({
       },
       async stop() {
         isStopped = true;
+        await (await points.settled())?.stop();
         await (await loaded.settled())?.stop();
       },
     };

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { fuseMissing } from "../../cli/mount/fuse_missing.ts";
 import { guard } from "../interop/guard.ts";
 import { TestNode } from "../support/node.ts";
 import { slowness } from "../support/slowness.ts";
@@ -48,7 +49,14 @@ export async function checkMeshPage(
   let invitation = "";
   for (const { page, steps } of await readSessions(pages)) {
     if (steps[0].host === undefined) continue;
-    await t.step(`${page}: the session at line ${steps[0].line}`, async () => {
+    const name = `${page}: the session at line ${steps[0].line}`;
+    const missing = steps.some(({ command }) => command.includes("lux9 vault mount")) && fuseMissing();
+    if (missing) {
+      console.log(`SKIP ${name}: ${missing}`);
+      await t.step({ name, ignore: true, fn() {} });
+      continue;
+    }
+    await t.step(name, async () => {
       for (const step of steps) {
         const { host, command, expected } = step;
         const typed = command.replace(SHOWN_INVITATION, invitation);

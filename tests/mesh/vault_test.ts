@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fuseMissing } from "../../cli/mount/fuse_missing.ts";
 import { run } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { MESH_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
@@ -76,6 +77,16 @@ interopTest(
       assert.equal(await Deno.readTextFile(`${scratch}-got/answer`), "MARKER-answer");
       assert.equal((await run("grep", ["-rl", "MARKER", attic.home])).stdout, "");
       assert.equal((await run("find", [attic.home, "-name", "*MARKER*"])).stdout, "");
+    });
+
+    await t.step("its restore points are files", async () => {
+      assert.equal(await alpha.run("cat", "/restore-points/attic/data/latest/answer"), "MARKER-answer");
+      if (fuseMissing()) return;
+      await Deno.mkdir(`${scratch}-mount`);
+      await alpha.run("vault", "mount", "attic", `${scratch}-mount`, "--key", key);
+      const { stdout, stderr } = await run("cat", [`${scratch}-mount/data/latest/answer`]);
+      await alpha.run("umount", `${scratch}-mount`);
+      assert.equal(stdout, "MARKER-answer", stderr);
     });
 
     await t.step("an old state is noticed, reported and repaired", async () => {

@@ -4,6 +4,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { BucketStore, hasConditionalWrites, S3 } from "../../services/vaults/bucket/mod.ts";
 import { type Copy, World } from "../../services/vaults/exchange/testing/vaults.ts";
 import { folderName } from "../../services/vaults/store/mod.ts";
+import { fuseMissing } from "../../cli/mount/fuse_missing.ts";
 import { run } from "../interop/command.ts";
 import { TestNode } from "../support/node.ts";
 import { skipUnless } from "../support/skip.ts";
@@ -256,6 +257,15 @@ Deno.test("a vault in a bucket", { ignore: !skipUnless("a vault in a bucket", S3
     const home = `${root}/new`;
     assert.match(await lux9(0, ["vault", "ls"]), /current.*\n.*requests since the node's start: \d\d/);
     assert.match(await lux9(0, ["vault", "check", ...key], { secret: "" }), /can be restored/);
+    await lux9(0, ["get", `/restore-points/s3-tests-${bucket.prefix}/data/latest/photo`, `${root}/browsed`]);
+    assert.equal((await run("cmp", [`${root}/photo`, `${root}/browsed`])).code, 0);
+    if (!fuseMissing()) {
+      await Deno.mkdir(`${root}/m`);
+      await lux9(0, ["vault", "mount", url, `${root}/m`, ...at, ...key], { home });
+      const compared = await run("cmp", [`${root}/photo`, `${root}/m/data/latest/photo`]);
+      await lux9(0, ["umount", `${root}/m`]);
+      assert.equal(compared.code, 0, compared.stderr);
+    }
     const ignoresConditions = server.fault;
     server.fault = ({ url }) => url!.endsWith("/state") ? { status: 503, code: "SlowDown" } : undefined;
     assert.match(await lux9(1, ["vault", "sync"]), /503 SlowDown/);

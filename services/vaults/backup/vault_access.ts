@@ -7,7 +7,7 @@ import { peekSignedHead } from "../peek_head.ts";
 import { runJob, type UpdateJob } from "../job/mod.ts";
 import { folderName, type VaultStore } from "../store/mod.ts";
 import type { BackupFile } from "../backup_file.ts";
-import { connect, membersOf, nameOf, shareOf } from "../places.ts";
+import { connect, membersOf, nameOf, peekMode, shareOf } from "../places.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import type { VaultReaderOptions } from "./vault_reader.ts";
 import { explainAbsence } from "./vault_disk.ts";
@@ -112,20 +112,24 @@ export class VaultAccess {
   }
 
   async openToRead(store: VolumeStore, signal: AbortSignal): ReturnType<VaultReaderOptions["open"]> {
+    const job = { secrets: await this.secrets(), work: this.backup.work };
+    return { vault: await this.peek(signal), store, job, spare: this.host.spare };
+  }
+
+  /** Opens the vault for reading, without keeping writers out. */
+  async peek(signal: AbortSignal): Promise<VaultStore> {
     const { volume, place, folder } = this.backup.file;
     const mesh = this.host.mesh();
-    const secrets = await this.secrets();
     if ("node" in place) this.checkShare(shareOf(mesh, volume)?.id);
     const vault = await connect(this.host, place, signal);
     try {
       if ("path" in place) await this.heads(vault);
-      const isOlder = "node" in place && !mesh?.about(place.node)?.abilities?.includes("claims");
-      await orAborted(vault.lock(folder, isOlder ? "read" : "peek"), signal);
+      await orAborted(vault.lock(folder, peekMode(this.host, place)), signal);
     } catch (thrown) {
       vault.close();
       throw thrown;
     }
-    return { vault, store, job: { secrets, work: this.backup.work }, spare: this.host.spare };
+    return vault;
   }
 
   /** The claims of other replicas in a locked vault. */

@@ -55,6 +55,8 @@ export const COMMAND = z.discriminatedUnion("do", [
     vault: VAULT,
     folder: z.string().max(64).optional(),
     name: z.string().max(64).optional(),
+    /** Neither wait for writers, nor keep them out. */
+    isPeek: z.boolean().optional(),
   }),
   z.object({ do: z.literal("losses"), change: CHANGE }),
   z.object({ do: z.literal("forget"), volume: z.string(), vault: VAULT, id: z.string().max(64) }),

@@ -1,6 +1,6 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import type { Command } from "./commands.ts";
-import { connect, type Place } from "../places.ts";
+import { connect, peekMode, type Place } from "../places.ts";
 import { HEADS, lockWhenFree } from "../store/mod.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 
@@ -8,13 +8,13 @@ import type { VaultsHost } from "../vaults_host.ts";
 export async function readSealed(
   host: VaultsHost,
   place: Place,
-  { folder, name }: Command<"read">,
+  { folder, name, isPeek }: Command<"read">,
   signal: AbortSignal,
 ): Promise<{ names?: string[]; bytes?: string }> {
   const store = await connect(host, place, signal);
   try {
     if (folder === undefined) return { names: await orAborted(store.folders(), signal) };
-    await orAborted(lockWhenFree(store, folder, "read", signal), signal);
+    await orAborted(lockWhenFree(store, folder, isPeek ? peekMode(host, place) : "read", signal), signal);
     // A folder that was downloaded from a bucket finds its head only by this listing.
     const names = await orAborted(store.list(HEADS), signal);
     if (name === undefined) return { names };

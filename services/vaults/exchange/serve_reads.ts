@@ -2,7 +2,7 @@ import { Serial } from "../../../lib/async/serial.ts";
 import { NineError } from "../../../os/mod.ts";
 import { packMessage, unpackMessage } from "../../../state/sync/mod.ts";
 import { identityOf } from "../format/mod.ts";
-import { claimOf, type Head, HEAD_SCHEMA, regression } from "../head/mod.ts";
+import { claimOf, type Head, mayReadFrom } from "../head/mod.ts";
 import { Conversation, type Replica } from "./conversation.ts";
 import { repliesTo } from "./uploads.ts";
 import { Catalog, findHead, type LockedStore, Objects, StoredChunks } from "../objects/mod.ts";
@@ -48,9 +48,7 @@ export async function serveReads(job: ReadJob, host: ReadHost): Promise<void> {
     // A commit may remove a head between its listing and its reading.
     const { head, by } = (await findHead(host.store, identities)).opened ??
       (await findHead(host.store, identities)).opened ?? {};
-    const isSeen = seen !== undefined && JSON.stringify(head) === JSON.stringify(HEAD_SCHEMA.parse(seen));
-    const isTrusted = isSeen ||
-      head && (writers?.includes(by!) ?? head.paper === seen?.paper) && !regression(head, seen);
+    const isTrusted = head && mayReadFrom({ head, by: by! }, { seen, writers });
     catalog.objects.damage.clear();
     await catalog.follow((isTrusted ? head : seen)?.catalog ?? []);
     return isTrusted ? head : undefined;

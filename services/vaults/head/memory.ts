@@ -49,6 +49,15 @@ export const MEMORY = z.object({
 /** A node's record of a volume in a vault. Without it, an old state would look like a current one. */
 export type Memory = z.infer<typeof MEMORY>;
 
+/** Whether a node that only reads may use this head. It last trusted `seen`, and `writers` may change a shared volume. */
+export function mayReadFrom(
+  { head, by }: { head: Head; by: string },
+  { seen, writers }: { seen: Head | undefined; writers: readonly string[] | undefined },
+): boolean {
+  if (seen !== undefined && JSON.stringify(head) === JSON.stringify(HEAD_SCHEMA.parse(seen))) return true;
+  return (writers?.includes(by) ?? head.paper === seen?.paper) && !regression(head, seen);
+}
+
 /** A sentence if `head` does not follow from the head that was seen before. */
 export function regression(head: Head, seen: Head | undefined): string | undefined {
   const serials = new Map(head.lineage);

@@ -20,7 +20,7 @@ export {
   RELEASED_MAX,
   type Vector,
 } from "./head.ts";
-export { MEMORY, type Memory, regression } from "./memory.ts";
+export { mayReadFrom, MEMORY, type Memory, regression } from "./memory.ts";
 export {
   type Archive,
   type ArchiveClock,

@@ -77,6 +77,12 @@ export class OpenVault implements AsyncDisposable {
     );
   }
 
+  /** For a reader that has moved `head` on, or tries again after a failure: loads the missing parts of the catalog. */
+  async followCatalog(): Promise<void> {
+    const chunks = await this.#chunks?.catch(() => this.#chunks = undefined);
+    await (chunks ? chunks.catalog.follow(this.head.catalog) : this.chunks());
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     // A catalog that failed to load has closed itself, and its user got the error.
     (await this.#chunks?.catch(() => undefined))?.catalog[Symbol.dispose]();

@@ -1,7 +1,7 @@
 import { isWithin, NineError } from "../../../os/mod.ts";
 import { chunkIds, type IdOf, isSameId } from "../../../state/chunks/mod.ts";
 import type { ArchiveTable, ReplicaTree } from "../archive/mod.ts";
-import { readPoints, readTree } from "../archive/parts.ts";
+import { type Change, readPoints, readTree } from "../archive/parts.ts";
 import type { Head, Point } from "../head/mod.ts";
 import { findHead, type LockedStore, Objects, OpenVault } from "../objects/mod.ts";
 
@@ -31,13 +31,18 @@ export class RestorePoints implements AsyncDisposable {
       throw new NineError("EIO", `The vault's head is ${isDamaged ? "damaged" : "missing"}`);
     }
     if (opened === undefined) return undefined;
-    const isLarge = opened.head.catalog.reduce((sum, { bytes }) => sum + bytes, 0) > CATALOG_BYTES_IN_MEMORY;
-    const points = new RestorePoints(
-      new OpenVault(new Objects(store, isLarge ? await scratch() : undefined), opened.head),
-      scratch,
-    );
+    const points = await RestorePoints.at(store, opened.head, scratch);
     if (loss) points.problems.add(loss);
     return points;
+  }
+
+  /** As `open`, for a head that the caller has found. */
+  static async at(store: LockedStore, head: Head, scratch: () => Promise<string>): Promise<RestorePoints> {
+    const isLarge = head.catalog.reduce((sum, { bytes }) => sum + bytes, 0) > CATALOG_BYTES_IN_MEMORY;
+    return new RestorePoints(
+      new OpenVault(new Objects(store, isLarge ? await scratch() : undefined), head),
+      scratch,
+    );
   }
 
   get head(): Head {
@@ -52,6 +57,11 @@ export class RestorePoints implements AsyncDisposable {
     const { points, isWhole } = await readPoints(this.vault.objects, archive);
     if (!isWhole) this.problems.add("The vault has lost a part of the list of restore points");
     return points;
+  }
+
+  /** The changes of all points of a vault from before format 3. */
+  recoveredChanges(): Iterable<Change> {
+    return this.#recovered!.table.changes();
   }
 
   /** The packed entries that a point has at and below these paths. */

@@ -1,0 +1,81 @@
+import { Serial } from "../../../lib/async/serial.ts";
+import { Errno, errnoOf } from "../../../os/mod.ts";
+import type { Head } from "../head/mod.ts";
+import { HeadWatch } from "./head_watch.ts";
+import type { Item, Location, PointCalls, PointsHost } from "./messages.ts";
+import { OpenVolume } from "./open_volume.ts";
+
+/** A request looks for a new head if the last look is this old. */
+const LOOK_MS = 2000;
+/** Where following the head is slow, the pause is this many times as long as that took, up to a limit. */
+const PAUSE_FACTOR = 5;
+const PAUSE_MS_MAX = 60_000;
+const TRIES_MAX = 4;
+
+/** Reads a volume without locking its vault. If a writer has deleted an object meanwhile, it tries again with the new head. */
+export class PointReader implements PointCalls {
+  readonly #turn = new Serial();
+  readonly #watch: HeadWatch;
+  #volume: OpenVolume | undefined;
+  #head: Head | undefined;
+  #nextLookMs = 0;
+
+  constructor(readonly host: PointsHost) {
+    this.#watch = new HeadWatch(host);
+  }
+
+  child(dir: Location, name: string, signal: AbortSignal): Promise<Item | undefined> {
+    return this.#run(signal, (volume) => volume.child(dir, name));
+  }
+
+  children(dir: Location, after: string, signal: AbortSignal): Promise<Item[]> {
+    return this.#run(signal, (volume) => volume.children(dir, after));
+  }
+
+  read(content: Uint8Array, offset: number, length: number, signal: AbortSignal): Promise<Uint8Array> {
+    return this.#run(signal, (volume) => volume.contents.read(content, offset, length));
+  }
+
+  /** Makes the next request look for a new head. */
+  expire(): Promise<void> {
+    return this.#turn.run(() => {
+      this.#nextLookMs = 0;
+    });
+  }
+
+  close(): Promise<void> {
+    return this.#turn.run(() => this.#closeVolume());
+  }
+
+  #run<T>(signal: AbortSignal, act: (volume: OpenVolume) => T | Promise<T>): Promise<T> {
+    return this.#turn.run(async () => {
+      for (let tries = 1;; tries++) {
+        signal.throwIfAborted();
+        const head = performance.now() < this.#nextLookMs ? undefined : await this.#watch.present();
+        try {
+          if (head) await this.#follow(head);
+          return await act(this.#volume!);
+        } catch (thrown) {
+          const mayRetry = errnoOf(thrown) === Errno.EIO && tries < TRIES_MAX;
+          if (!mayRetry || await this.#watch.present() === this.#head) throw thrown;
+          this.#nextLookMs = 0;
+        }
+      }
+    });
+  }
+
+  async #follow(head: Head): Promise<void> {
+    const beganMs = performance.now();
+    this.#head = head;
+    if (!this.#volume?.canFollow(head)) await this.#closeVolume();
+    this.#volume ??= await OpenVolume.open(this.host, head);
+    await this.#volume.follow(head);
+    const pauseMs = Math.min(PAUSE_MS_MAX, PAUSE_FACTOR * (performance.now() - beganMs));
+    this.#nextLookMs = performance.now() + Math.max(LOOK_MS, pauseMs);
+  }
+
+  async #closeVolume(): Promise<void> {
+    await using _volume = this.#volume;
+    this.#volume = undefined;
+  }
+}
