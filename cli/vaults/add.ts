@@ -18,6 +18,7 @@ import { volumeOf } from "../../faces/client/control/mod.ts";
 import { type BucketOptions, vaultWithSettings, withBucket } from "./bucket_options.ts";
 import { THIN_HELP, thinOption } from "../folders/thin.ts";
 import { Exit } from "../exit.ts";
+import { checkCompression } from "./upgrade.ts";
 
 interface Options extends WhereAndJson, BucketOptions {
   key?: string;
@@ -25,6 +26,7 @@ interface Options extends WhereAndJson, BucketOptions {
   thin?: boolean;
   withoutMesh?: boolean;
   renewLocks?: boolean;
+  compress?: boolean;
 }
 
 const loadSpace = (): Promise<typeof import("../folders/check_space.ts")> =>
@@ -39,6 +41,8 @@ export function defineAdd(command: Command): void {
     .argument("<vault>", "a folder, s3://BUCKET/PREFIX, or a node with the role vault")
     .option("--key <file>", "use this paper key, also to open a vault that another home made; - asks for it")
     .addOption(new Option("--new-key", "make a new paper key, which replaces the vault's").conflicts("key"))
+    .option("--compress", "compress new contents in an existing vault too")
+    .option("--no-compress", "stop compressing, so that sizes reveal less")
     .option("--single-writer", "accept a bucket without conditional writes, to which no other node may write")
     .option("--renew-locks", "keep renewing a bucket's Object Lock, which otherwise runs out")
     .option("--no-renew-locks", "stop renewing it")
@@ -67,7 +71,7 @@ Examples:
 async function add(
   what: string,
   name: string,
-  { key, newKey, withoutMesh, renewLocks, thin, json, ...where }: Options,
+  { key, newKey, withoutMesh, renewLocks, compress, thin, json, ...where }: Options,
 ): Promise<void> {
   if (thin && !what.includes("/")) {
     throw new Exit("usage", "--thin is for a folder: write its path with a slash, such as ./Photos");
@@ -100,12 +104,12 @@ async function add(
         isNewKey: newKey,
       });
       if (plan.isEmpty && vault.path !== undefined) {
-        await (await loadSpace()).checkSpace(tree, { volume, vault: vault.path });
+        await (await loadSpace()).checkSpace(tree, { volume, vault: vault.path, compresses: compress });
       }
       return plan;
     };
     const volume = what.includes("/")
-      ? await volumeForFolder(tree, what, vault.path, { json, thin, tryVault })
+      ? await volumeForFolder(tree, what, vault.path, { json, thin, compress, tryVault })
       : what;
     const { needsKey, others } = await tryVault(volume);
     if (newKey) await announceVaultLosses(tree, { kind: "new-key", volume, vault: name });
@@ -126,6 +130,7 @@ async function add(
       paperKey: given,
       isWithoutMesh: withoutMesh,
       renewsLocks: renewLocks,
+      compresses: compress,
     }).catch((thrown) => {
       if (newKey) warn(KEEP_BOTH_KEYS);
       throw thrown;
@@ -147,6 +152,7 @@ async function add(
     if (!json && !made && !given && !mayBeUnseen) {
       print(`It opens with the paper key ${visible(row.paperKey!)}, which was printed earlier`);
     } else if (!json && made) print(`lux9 vault ls calls this paper key ${visible(row.paperKey!)}`);
+    checkCompression(row, compress);
     if (renewLocks && !row.objectLock?.isRenewed) {
       throw new Exit("failed", "The node runs a version that renews no locks: upgrade and restart it");
     }

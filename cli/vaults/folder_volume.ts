@@ -20,7 +20,8 @@ export async function volumeForFolder(
   tree: Tree,
   given: string,
   vault: string | undefined,
-  { json, dryRun, thin, tryVault }: {
+  { json, dryRun, thin, compress, tryVault }: {
+    compress?: boolean;
     json?: boolean;
     dryRun?: boolean;
     thin?: boolean;
@@ -66,7 +67,11 @@ export async function volumeForFolder(
   }
   const volume = await freeName(tree, volumeNameOf(folder).slice(0, 60) || "folder");
   const path = `/vol/${volume}`;
-  thin = await checkFolder(tree, { folder, path, direction: "both", thin }, { volume, vault }, {
+  thin = await checkFolder(tree, { folder, path, direction: "both", thin }, {
+    volume,
+    vault,
+    compresses: compress,
+  }, {
     isQuiet: json,
   });
   await order(tree, ["volume", "create", volume], "/ctl");

@@ -1,9 +1,10 @@
 import type { Command } from "../command_line/command.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { print, printJson } from "../output.ts";
+import { print, printJson, visible, warn } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
 import { askVaults, vaultArgument } from "./client.ts";
 import { reportSynced, type Synced } from "./list.ts";
+import { Exit } from "../exit.ts";
 
 export function defineUpgrade(command: Command): void {
   withWhere(command)
@@ -11,8 +12,8 @@ export function defineUpgrade(command: Command): void {
     .argument("<vault>", "the folder, the bucket or the node")
     .option("--json", "as JSON")
     .details(`
-A vault gets the format with restore points by itself, once all nodes that use it or hold its volume are known to be upgraded.
-This command is for nodes that are gone, or whose version cannot be known. Afterwards lux9 0.2.0 and earlier refuse the vault.
+A vault gets the newest format by itself, once all nodes that use it or hold its volume are known to be upgraded.
+This command is for nodes that are gone, or whose version cannot be known. Afterwards lux9 0.3.0 and earlier refuse the vault.
 
 Examples:
   lux9 vault upgrade data /media/usb/backup`)
@@ -27,4 +28,19 @@ async function upgrade(volume: string, name: string, { json, ...where }: WhereAn
   if (json) printJson(row);
   reportSynced([row], { isQuiet: json });
   if (!json) print("It keeps restore points, and an older lux9 cannot open it");
+  if (row.upgrade) warn(visible(row.upgrade));
+}
+
+/** Exits unless the vault follows `--compress` or `--no-compress`. */
+export function checkCompression(
+  { compresses = false, upgrade }: Synced,
+  isWanted: boolean | undefined,
+): void {
+  if (isWanted === undefined || isWanted === compresses) return;
+  throw new Exit(
+    "failed",
+    upgrade
+      ? "The vault cannot compress in its present format: run this again once it is upgraded"
+      : "The vault's compression is unchanged: run this on a node that may change the volume, and runs this version",
+  );
 }

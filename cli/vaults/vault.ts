@@ -29,7 +29,7 @@ Examples:
     ["mount", "browse the restore points of a vault as read-only folders", defineMount],
     ["restore", "bring volumes back from a vault and the paper key", defineRestore],
     ["prune", "delete restore points, or shorten a vault's retention", definePrune],
-    ["upgrade", "give an older vault restore points", defineUpgrade],
+    ["upgrade", "give an older vault the newest format", defineUpgrade],
     ["rm", "stop using a vault", defineRemove],
   ]);
   command.hook("preAction", (_, chosen) => acceptFolder(chosen as Command));

@@ -28,15 +28,16 @@ export const ABILITIES = [
   "rules2",
   "settled",
   "guests-read",
+  "vault4",
 ] as const;
 
 /**
- * While an update is on trial, the version before it may come back. So no vault may get the format with restore points, and the
+ * While an update is on trial, the version before it may come back. So no vault may get a newer format, and the
  * mesh must not begin to use new rules.
  */
 export function presentAbilities(): string[] {
   const isOnTrial = !!Deno.env.get("LUX9_HELD_FORMAT");
-  return ABILITIES.filter((ability) => !isOnTrial || ability !== "points" && ability !== "settled");
+  return ABILITIES.filter((ability) => !isOnTrial || !["points", "vault4", "settled"].includes(ability));
 }
 
 export const aboutSchema = z.object({

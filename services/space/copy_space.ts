@@ -34,6 +34,8 @@ export interface PlannedCopy {
   readonly isOnDemand?: boolean;
   /** The folder of a vault that has nothing of the volume yet. */
   readonly vault?: string;
+  /** False if the user has turned that vault's compression off. */
+  readonly compresses?: boolean;
 }
 
 interface ShortageOptions {
@@ -72,7 +74,8 @@ export async function shortageFor(
   if (shortageOf(needsOf(plan, quick, files)) === undefined) return undefined;
 
   const needs = needsOf(plan, await sidesOf(tree, plan, home, true), files);
-  for (const need of readsFiles ? needs : []) {
+  // A vault comes first, since the room that its compression saves is left for the volume.
+  for (const need of readsFiles ? needs.toReversed() : []) {
     const { disk, unread } = need;
     if (shortageOf(needs)?.isCertain !== false) break;
     const onDisk = needs.filter((other) => other.disk.device === disk.device);
@@ -82,7 +85,7 @@ export async function shortageFor(
     const leftBytes = onDisk.reduce((left, { bytesMin }) => left - bytesMin, disk.freeBytes);
     const enoughBytes = leftBytes / twins.length + unread.knownBytes;
     const distinct = await distinctBytes(unread.files, { kind: disk.kind, enoughBytes, onProgress });
-    for (const twin of twins) {
+    for (const twin of twins.filter((twin) => twin.disk.kind === disk.kind)) {
       twin.bytesMin = Math.max(0, distinct - unread.knownBytes);
       twin.unread = undefined;
     }
@@ -163,9 +166,12 @@ function needsOf(plan: PlannedCopy, sides: Sides, files: readonly LocalFile[]): 
   }
   if (vault !== undefined) {
     const found = diskAt(vault);
-    // Encrypted contents do not compress.
-    const vaultDisk: DiskSpace = found.kind === "compressing" ? { ...found, kind: "plain" } : found;
-    needs.push(needOn(vaultDisk, completeBytes(whole), whole.distinctBytes), storing(vaultDisk, sent));
+    // A disk cannot compress encrypted contents, so only the vault's own compression counts.
+    const kind = plan.compresses === false ? "plain" : "compressing";
+    const vaultDisk: DiskSpace = found.kind === "unknown" ? found : { ...found, kind };
+    const shrinkingBytes = kind === "plain" ? 0 : whole.bytes - whole.compressedBytes;
+    const bytesMin = found.kind === "unknown" ? 0 : Math.max(0, whole.distinctBytes - shrinkingBytes);
+    needs.push({ disk: vaultDisk, bytes: completeBytes(whole), bytesMin }, storing(vaultDisk, sent));
   }
   return needs;
 }

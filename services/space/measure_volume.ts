@@ -16,6 +16,8 @@ const RULES_BYTES_MAX = 64 * 1024;
 /** Looking for a hole reads all lists of a file at once, so a larger file counts only in `distinctBytes`. */
 const SEARCHED_BYTES_MAX = 1024 ** 3;
 const LAG_MS = 1000;
+/** Raw photos and zip files are missing here, since some of them are stored without compression. */
+const COMPRESSED = /\.(jpe?g|heic|avif|webp|png|mp[34]|m4[av]|mkv|webm|flac|ogg|opus|t?gz|xz|zst|bz2)$/i;
 
 /** Walks a directory in the volume's index, in slices. An exact measurement also wakes the volume's Worker. */
 export async function measureVolume(store: VolumeStore, path: string, isExact: boolean): Promise<VolumeSize> {
@@ -40,6 +42,7 @@ export async function measureVolume(store: VolumeStore, path: string, isExact: b
     size.files++;
     size.bytes += file.size;
     if (mayBeThin(below, file.size)) size.thinBytes += file.size;
+    if (COMPRESSED.test(below)) size.compressedBytes += file.size;
     if (!isExact) return;
     size.denseBytes += bytesBeforeHole(store, file) / (file.nlink || 1);
     if (file.size < KEYED_BYTES_MIN || size.keys.length === KEYS_MAX) return;

@@ -24,6 +24,7 @@ const ANSWER = z.object({
   files: amount,
   bytes: amount,
   thinBytes: amount,
+  compressedBytes: amount,
   distinctBytes: amount,
   denseBytes: amount,
   keys: z.array(z.number()).max(KEYS_MAX),

@@ -16,6 +16,8 @@ export interface VolumeSize {
   readonly bytes: number;
   /** The part of `bytes` that a thin folder stores once. */
   readonly thinBytes: number;
+  /** The part of `bytes` in formats that are compressed already. */
+  readonly compressedBytes: number;
   /** The rest is measured only for an `exact` question, and is otherwise 0 or empty. Equal contents count once here. */
   readonly distinctBytes: number;
   /** The part of `bytes` that is known to be neither a hole nor a second name of a file. */
@@ -32,6 +34,7 @@ export const NO_SIZE: VolumeSize = {
   files: 0,
   bytes: 0,
   thinBytes: 0,
+  compressedBytes: 0,
   distinctBytes: 0,
   denseBytes: 0,
   keys: [],

@@ -1,9 +1,9 @@
-/** Whether a vault may get format 3, and what keeps it from that. */
+/** Whether a vault may get a newer format, and what keeps it from that. */
 import { shellWord } from "../../lib/text/shell_word.ts";
 import { accessTo } from "../../mesh/membership/mod.ts";
 import { HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
-import { type Head, type Readiness, unreadyNodes } from "./head/mod.ts";
+import { type Head, type Readiness, unreadyNodes, upgradeRefusal } from "./head/mod.ts";
 import { shareOf } from "./places.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 
@@ -27,32 +27,29 @@ export function readinessOf(host: VaultsHost, volume: string, store: VolumeStore
       key,
       name,
       isHolder: share.holders.has(key),
-      isReady: about && (about.abilities?.includes("points") ?? false),
+      format: about && highestFormat(about.abilities),
     };
   });
   return { isOnTrial, others };
 }
 
-/** Why even `lux9 vault upgrade` must wait: a node that is known to run an older version would be locked out. */
-export function upgradeRefusal({ isOnTrial, others }: Readiness): string | undefined {
-  if (isOnTrial) {
-    return "an update of this node is on trial, so wait until lux9 update status shows it confirmed";
-  }
-  const older = others.filter(({ isHolder, isReady }) => isHolder && isReady === false).map(({ name }) =>
-    name
-  );
-  return older.length > 0 ? `upgrade lux9 on ${older.join(", ")} first` : undefined;
+function highestFormat(abilities: readonly string[] = []): number {
+  if (abilities.includes("vault4")) return 4;
+  return abilities.includes("points") ? 3 : 2;
 }
 
-/** The step that gives restore points to a vault without them. */
+/** For a vault of an earlier format: what it does not record, and the step that changes that. */
 export function upgradeAdvice(head: Head, readiness: Readiness, volume: string, vault: string): string {
-  const unknown = unreadyNodes(head, readiness);
+  // The command goes straight to the newest format, so the user must vouch for all nodes that may not read that.
+  const unknown = unreadyNodes(head, readiness, 4);
   const command = `lux9 vault upgrade ${shellWord(volume)} ${shellWord(vault)}`;
-  const step = upgradeRefusal(readiness) ??
+  const step = upgradeRefusal(readiness, head.archive ? 4 : 3) ??
     (unknown.length === 0
       ? `run ${command} on a node that may change the volume and has its contents`
       : `${
         unknown.join(", ")
       } may run an older lux9, which could not open it then. If that is upgraded or gone, run ${command}`);
-  return `It keeps no restore points yet: ${step}`;
+  return head.archive
+    ? `It does not yet record a folder's owners and ACLs, or the gaps of a backup, and cannot compress: ${step}`
+    : `It keeps no restore points yet: ${step}`;
 }

@@ -19,7 +19,9 @@ export interface VaultRow {
   readonly paperKey?: string;
   /** How long it keeps restore points. */
   readonly retention?: RetentionDays;
-  /** For a vault of an earlier format, which keeps none: the step that changes that. */
+  /** New contents are compressed. */
+  readonly compresses?: boolean;
+  /** For a vault of an earlier format: what it does not record, and the step that changes that. */
   readonly upgrade?: string;
   /** Sent and received by the update that runs. */
   readonly bytes?: number;

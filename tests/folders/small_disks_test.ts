@@ -87,6 +87,19 @@ async function smallDisks(t: Deno.TestContext): Promise<void> {
     await refused(alpha, stick, "vault", "add", photos(`${top}/more`, 4), stick);
   });
 
+  await t.step("text that fits a vault only when compressed is backed up", async () => {
+    const logs = `${top}/logs`;
+    Deno.mkdirSync(logs);
+    Deno.writeTextFileSync(
+      `${logs}/log`,
+      Array.from({ length: 200_000 }, (_, i) => `${i}`.padEnd(100)).join("\n"),
+    );
+    const vault = `${stick}/vault`;
+    await refused(alpha, stick, "vault", "add", logs, vault, "--no-compress");
+    await alpha.run("vault", "add", logs, vault);
+    await alpha.run("vault", "rm", "logs", vault, "--drop", "--yes");
+  });
+
   await t.step("a restore that does not fit is refused", async () => {
     Deno.writeTextFileSync(
       `${top}/key`,

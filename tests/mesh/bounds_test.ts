@@ -176,7 +176,7 @@ interopTest(
     await t.step("a second vault, which the bounded node fills, restores only after an upgrade", async () => {
       await alpha.run("vault", "add", "data", usb);
       const rescuer = await lab.add("rescuer", { launcher, host: "old" });
-      await refuses(rescuer, /format 3.*upgrade lux9/, "vault", "restore", usb, "--as", "restored", ...key);
+      await refuses(rescuer, /format 4.*upgrade lux9/, "vault", "restore", usb, "--as", "restored", ...key);
       await rescuer.stop();
       rescuer.launcher = alpha.launcher;
       await rescuer.start();

@@ -109,12 +109,12 @@ Deno.test("a rollback learns its vault's format first, and stops if the old vers
     await run("release", "init", "--root-key", `${folder}/root.key`);
     // This version writes a newer format, but only when it is asked to sync.
     const patches = {
-      ...patch("services/vaults/head/head.ts", "export const FORMAT = 3;", "export const FORMAT = 4;"),
+      ...patch("services/vaults/head/head.ts", "export const FORMAT = 4;", "export const FORMAT = 5;"),
       ...patch("services/vaults/backup/backup.ts", "if (!this.host.isLasting) return;", "return;"),
     };
     const raise = patches["services/vaults/head/head.ts"];
     patches["services/vaults/head/head.ts"] = (source) =>
-      replaced(raise(source), "[1, 2, FORMAT]", "[1, 2, 3, 4]");
+      replaced(raise(source), "[1, 2, 3, FORMAT]", "[1, 2, 3, 4, 5]");
     await run("release", "publish", writeTestRelease(`${folder}/next`, "9.0.0", patches));
     await run("update", "roll", "9.0.0", "--wait");
     await run("down");

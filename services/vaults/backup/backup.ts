@@ -4,7 +4,7 @@ import { Serial } from "../../../lib/async/serial.ts";
 import { Errno, errnoOf, NineError, reasonOf, unless } from "../../../os/mod.ts";
 import type { Gap } from "../../../lib/stages/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
-import { claimOf, LACKING_MAX } from "../head/mod.ts";
+import { claimOf, LACKING_MAX, upgradeRefusal } from "../head/mod.ts";
 import { incarnationOf, runJob, type UpdateJob, volumeFacts } from "../job/mod.ts";
 import { lockWhenFree } from "../store/mod.ts";
 import { type BackupFile, backupName, writeBackup } from "../backup_file.ts";
@@ -14,7 +14,7 @@ import type { VaultsHost } from "../vaults_host.ts";
 import { VaultReader } from "./vault_reader.ts";
 import { hasAllContents, lacksOnlyHistory, passFrom } from "../absent_contents.ts";
 import { changedDisk } from "../changed_disk.ts";
-import { readinessOf, upgradeRefusal } from "../format_upgrade.ts";
+import { readinessOf } from "../format_upgrade.ts";
 import { knownPapers, retirePaper } from "../home_paper.ts";
 import { ObjectLocks } from "./object_locks.ts";
 import { Schedule } from "./schedule.ts";
@@ -47,6 +47,7 @@ export type Request =
     | "forgets"
     | "checkpoints"
     | "upgrades"
+    | "compresses"
     | "prunes"
     | "isWithoutMesh"
   >
@@ -163,7 +164,7 @@ export class Backup {
 
   /** Raises the vault's format, also if the versions of some nodes are unknown. */
   async upgrade(): ReturnType<Backup["sync"]> {
-    const refusal = upgradeRefusal(readinessOf(this.host, this.file.volume, await this.#volume()));
+    const refusal = upgradeRefusal(readinessOf(this.host, this.file.volume, await this.#volume()), 3);
     if (refusal && !this.file.memory.head?.archive) {
       throw new NineError("EBUSY", `The vault keeps its format: ${refusal}`);
     }

@@ -1,6 +1,6 @@
 import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
-import { paperName } from "../head/mod.ts";
+import { FORMAT, paperName } from "../head/mod.ts";
 import type { BackupFile } from "../backup_file.ts";
 import { nameOf } from "../places.ts";
 import type { VaultRow } from "../vault_row.ts";
@@ -62,7 +62,8 @@ export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState
     ..."bucket" in place && { requests: host.buckets.requestsOf(place) },
     ...head && { paperKey: paperName(head.paper) },
     ...head?.archive && { retention: head.retention },
-    ...head?.checkpoint && !head.archive && store &&
+    ...head?.compresses && { compresses: true },
+    ...head?.checkpoint && (!head.archive || head.format < FORMAT) && store &&
       {
         upgrade: upgradeAdvice(head, readinessOf(host, volume, store), volume, nameOf(host, place)),
       },

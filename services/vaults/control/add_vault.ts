@@ -92,7 +92,7 @@ function checkMayCreate({ host }: VaultParts, volume: string): void {
 /** `recipient` belongs to a paper key that the user has seen. Without `paperKey` it is new. */
 export async function addVault(
   vaults: VaultParts,
-  { volume, vault, recipient, paperKey, isWithoutMesh, renewsLocks }: Command<"add">,
+  { volume, vault, recipient, paperKey, isWithoutMesh, renewsLocks, compresses }: Command<"add">,
   folder?: string,
 ): Promise<VaultRow & { incidents: string[] }> {
   const { backup, isNew } = await vaults.backups.turn.run(async () => {
@@ -123,6 +123,7 @@ export async function addVault(
     const { incidents, gaps } = await backup.sync({
       creates: true,
       isWithoutMesh,
+      compresses,
       paper,
       paperKey,
       replacesPaper: recipient !== undefined,

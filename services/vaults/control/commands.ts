@@ -20,6 +20,7 @@ export const COMMAND = z.discriminatedUnion("do", [
     vault: VAULT,
     recipient: HEAD_SCHEMA.shape.paper.optional(),
     paperKey: PAPER_KEY.optional(),
+    compresses: z.boolean().optional(),
     renewsLocks: z.boolean().optional(),
     isWithoutMesh: z.boolean().optional(),
   }),

@@ -1,5 +1,5 @@
 import type { IdOf } from "../../../state/chunks/mod.ts";
-import { type Pack, unpackCatalog } from "../format/mod.ts";
+import { expandChunk, type Pack, unpackCatalog } from "../format/mod.ts";
 import type { Head } from "../head/mod.ts";
 import { keyOf, Objects, type OpenVault } from "../objects/mod.ts";
 import { GROUPS } from "../store/mod.ts";
@@ -38,5 +38,8 @@ export async function adoptPacks(vault: OpenVault, other: Head, idOf: IdOf): Pro
 
 export function hasListedChunks(bytes: Uint8Array, { chunks }: Pack, idOf: IdOf): boolean {
   let at = 0;
-  return chunks.every(({ id, length }) => keyOf(idOf(bytes.subarray(at, at += length))) === id);
+  return chunks.every(({ id, length, plainLength }) => {
+    const chunk = expandChunk(bytes.subarray(at, at += length), plainLength);
+    return chunk !== undefined && keyOf(idOf(chunk)) === id;
+  });
 }

@@ -13,7 +13,7 @@ export async function checkRestoreFits(vault: OpenVault, folder: string): Promis
   if (archive === undefined) return;
   const disk = diskAt(folder);
   const chunks = await vault.chunks();
-  if (chunks.catalog.packs.reduce((sum, { ref }) => sum + ref.bytes, 0) <= disk.freeBytes) return;
+  if (chunks.catalog.plainBytes() <= disk.freeBytes) return;
   const newest = (await readPoints(objects, archive)).points.at(-1);
   if (newest === undefined) return;
   const { entries } = await readTree(objects, archive, newest.number, [""]);

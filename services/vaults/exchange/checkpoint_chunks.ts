@@ -71,9 +71,9 @@ export class CheckpointChunks {
       const { id, depth, size } = decodeDescriptor(content);
       if (id !== undefined) await this.#keepArchived({ id, depth, size });
     }
-    for (const { id, length } of this.#listsWithSpares()) {
+    for (const { id } of this.#listsWithSpares()) {
       const spare = this.#options.chunks.placesOf(id)[1];
-      if (spare) live.credit(spare, length);
+      if (spare) live.credit(spare);
     }
     await this.#choosePacks();
     await this.#renewSpares();
@@ -154,7 +154,7 @@ export class CheckpointChunks {
     }
   }
 
-  #listsWithSpares(): Iterable<Pick<LiveChunk, "id" | "length">> {
+  #listsWithSpares(): Iterable<Pick<LiveChunk, "id">> {
     const { vault, live } = this.#options;
     return vault.objects.hasSpares ? live.lists() : [];
   }

@@ -46,7 +46,7 @@ export class LiveChunks implements Disposable {
   ): void {
     const rank = stored ? stored.pack.number * 2 ** 24 + stored.offset : null;
     const { changes } = this.#sql.add.run(id, length, pack, offset, sum, root, rank, stored ? 1 : 0);
-    if (changes > 0 && stored) this.credit(stored, length);
+    if (changes > 0 && stored) this.credit(stored);
   }
 
   find(id: Uint8Array): LiveChunk | undefined {
@@ -80,13 +80,13 @@ export class LiveChunks implements Disposable {
   }
 
   /** The lists that were entered and found. */
-  lists(): Iterable<Pick<LiveChunk, "id" | "length">> {
-    return rowsOf(this.#db, "SELECT id, length FROM live WHERE id IN (SELECT id FROM entered)");
+  lists(): Iterable<Pick<LiveChunk, "id">> {
+    return rowsOf(this.#db, "SELECT id FROM live WHERE id IN (SELECT id FROM entered)");
   }
 
-  /** Counts bytes of a pack as being in use. */
-  credit({ pack: { name } }: Place, bytes: number): void {
-    this.liveBytes.set(name, (this.liveBytes.get(name) ?? 0) + bytes);
+  /** Counts a chunk's bytes in its pack as being in use. */
+  credit({ pack: { name }, length }: Place): void {
+    this.liveBytes.set(name, (this.liveBytes.get(name) ?? 0) + length);
   }
 
   /** A chunk that neither the replica nor the vault has. */

@@ -179,9 +179,10 @@ async function isCoveredBySpares(vault: OpenVault): Promise<boolean> {
 
 /** The user of a bound has said that the contents take too much room. */
 async function fits(vault: OpenVault): Promise<boolean> {
-  const { packs, index: { folder } } = (await vault.chunks()).catalog;
+  const { catalog } = await vault.chunks();
+  const { folder } = catalog.index;
   if (folder === undefined) return true;
-  return !vault.head.claims && packs.reduce((sum, { ref }) => sum + ref.bytes, 0) < roomAt(folder).free / 2;
+  return !vault.head.claims && catalog.plainBytes() < roomAt(folder).free / 2;
 }
 
 async function headFor(store: LockedStore, opener: Opener): Promise<FoundHead> {

@@ -3,7 +3,8 @@
  *
  * @module
  */
-export { type Pack, packCatalog, unpackCatalog } from "./catalog.ts";
+export { type ChunkLengths, type Pack, packCatalog, unpackCatalog } from "./catalog.ts";
+export { compressChunk, expandChunk } from "./compression.ts";
 export { identityOf, newPaperKey, paperKeyIn, paperRecipient } from "./keys.ts";
 export { seal, unseal } from "./seal.ts";
 export { checksumOf, type Opened, openHead, sealHead } from "./sealed_head.ts";

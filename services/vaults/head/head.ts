@@ -2,11 +2,19 @@ import { z } from "zod";
 import { ARCHIVE, RETENTION_DAYS } from "./archive.ts";
 import { copiesOf, count, hex, REF, type Ref } from "./fields.ts";
 
-/** A head has the lowest format that fits it, which keeps out exactly the releases that would free what they do not know. */
-export const FORMAT = 3;
+/** Format 2 has claims, and 3 restore points. In format 4, points have rights and gaps, and chunks may be compressed. */
+export const FORMAT = 4;
 
-export function formatOf({ archive, claims }: Pick<Head, "archive" | "claims">): Head["format"] {
-  return archive ? FORMAT : claims?.length ? 2 : 1;
+/**
+ * Up to 3, a head has the lowest format that fits it, which keeps out exactly the releases that would free what they do not know.
+ * Format 4 stays once an update has set it, since the head does not show what its objects contain.
+ */
+export function formatOf(
+  { format, archive, claims }: Pick<Head, "format" | "archive" | "claims">,
+): Head["format"] {
+  if (format >= 4) return FORMAT;
+  if (archive) return 3;
+  return claims?.length ? 2 : 1;
 }
 
 /** A claim releases at most this many packs at a time. */
@@ -33,7 +41,7 @@ const CLAIM = z.object({
 });
 
 export const HEAD_SCHEMA = z.object({
-  format: z.literal([1, 2, FORMAT]),
+  format: z.literal([1, 2, 3, FORMAT]),
   /** The volume's id, and its name on the node that first stored it. */
   volume: z.string().min(1).max(64),
   name: z.string().max(255),
@@ -73,6 +81,10 @@ export const HEAD_SCHEMA = z.object({
   isShared: z.boolean().optional(),
   /** The keys of the nodes and replicas that would read format 3. An earlier release drops this field. */
   ready: z.array(KEY).optional(),
+  /** The same for format 4. */
+  readyFor4: z.array(KEY).optional(),
+  /** Writers compress the chunks that they add. Only from format 4 on. */
+  compresses: z.boolean().optional(),
   /** The longest retention of its writers. An earlier release drops this field. */
   retention: RETENTION_DAYS.optional(),
   archive: ARCHIVE.optional(),

@@ -37,4 +37,4 @@ export {
   withoutGuestSettings,
 } from "./guests.ts";
 export { copiesOf, type Ref } from "./fields.ts";
-export { type Readiness, unreadyNodes } from "./readiness.ts";
+export { type Readiness, unreadyNodes, upgradeRefusal } from "./readiness.ts";

@@ -1,5 +1,5 @@
 import type { Buffer } from "node:buffer";
-import { type Pack, packCatalog, unpackCatalog } from "../format/mod.ts";
+import { type ChunkLengths, type Pack, packCatalog, unpackCatalog } from "../format/mod.ts";
 import { copiesOf, type Ref } from "../head/mod.ts";
 import { CatalogIndex, Entry, type NumberedPack, packsIn } from "./catalog_index.ts";
 import { Damaged, type Objects } from "./objects.ts";
@@ -12,10 +12,9 @@ const PART_STEP = 2 ** 32;
 /** The last part is written again with the new packs while it is smaller than this. */
 const TAIL_BYTES = 128 * 1024;
 
-export interface Place {
+export interface Place extends ChunkLengths {
   readonly pack: NumberedPack;
   readonly offset: number;
-  readonly length: number;
 }
 
 interface Part {
@@ -55,6 +54,11 @@ export class Catalog implements Disposable {
     );
   }
 
+  /** The size of all chunks before compression. It errs upwards while the index still knows packs of earlier heads. */
+  plainBytes(): number {
+    return this.packs.reduce((sum, { ref }) => sum + ref.bytes, this.index.savedBytes());
+  }
+
   get hasDamagedPart(): boolean {
     return this.#parts.some(({ packs }) => packs === undefined);
   }
@@ -70,9 +74,9 @@ export class Catalog implements Disposable {
   placesOf(id: Uint8Array): Place[] {
     if (this.#parts.length === 0) return [];
     try {
-      return this.index.placesOf(id).flatMap(({ pack: number, offset, length }) => {
+      return this.index.placesOf(id).flatMap(({ pack: number, offset, length, plainLength }) => {
         const pack = this.pack(number);
-        return pack ? { pack, offset, length } : [];
+        return pack ? { pack, offset, length, plainLength: plainLength || undefined } : [];
       });
     } catch (thrown) {
       this.discardIndex();

@@ -14,6 +14,12 @@ const ID_BYTES = 16;
 /** `name[16] key[32] bytes[4] number[4]` */
 const ENTRY_BYTES = 56;
 
+/** The column `length` has a chunk's plain length above this factor. So the tables are still those that 0.3.0 opens after a rollback. */
+const PLAIN_STEP = 2 ** 32;
+
+/** `plainLength` is 0 unless the chunk is compressed. */
+type PlaceRow = Record<"pack" | "offset" | "length" | "plainLength", number>;
+
 export interface NumberedPack {
   /** Grows in the order in which this node has learnt of the packs. */
   readonly number: number;
@@ -101,12 +107,13 @@ export class CatalogIndex implements Disposable {
   }
 
   /** Newest first. */
-  placesOf(id: Uint8Array): { pack: number; offset: number; length: number }[] {
-    return this.#sql.places.all(id.subarray(0, ID_BYTES)) as {
-      pack: number;
-      offset: number;
-      length: number;
-    }[];
+  placesOf(id: Uint8Array): PlaceRow[] {
+    return this.#sql.places.all(id.subarray(0, ID_BYTES)) as PlaceRow[];
+  }
+
+  /** The bytes that compression has saved in all packs. */
+  savedBytes(): number {
+    return this.#sql.saved.get()!.bytes as number;
   }
 
   /** A list that `keepList` got. The caller verifies it. */
@@ -143,9 +150,9 @@ export class CatalogIndex implements Disposable {
     const number = Number(this.#sql.addPack.run(ref.name).lastInsertRowid);
     const prefix = Buffer.alloc(ID_BYTES);
     let offset = 0;
-    for (const { id, length } of chunks) {
+    for (const { id, length, plainLength = 0 } of chunks) {
       prefix.write(id, "latin1");
-      this.#sql.stage.run(prefix, number, offset, length);
+      this.#sql.stage.run(prefix, number, offset, plainLength * PLAIN_STEP + length);
       offset += length;
     }
     return number;
@@ -170,7 +177,10 @@ const SQL = {
   count: "SELECT count(*) AS count FROM pack",
   anyStaged: "SELECT 1 FROM staged LIMIT 1",
   stage: "INSERT INTO staged VALUES(?, ?, ?, ?)",
-  places: "SELECT pack, offset, length FROM chunk WHERE id = ? ORDER BY pack DESC",
+  places: `SELECT pack, offset, length % ${PLAIN_STEP} AS length, length / ${PLAIN_STEP} AS plainLength
+    FROM chunk WHERE id = ? ORDER BY pack DESC`,
+  saved:
+    `SELECT total(length / ${PLAIN_STEP} - length % ${PLAIN_STEP}) AS bytes FROM chunk WHERE length >= ${PLAIN_STEP}`,
   list: "SELECT bytes FROM list WHERE id = ?",
   addList: "INSERT OR REPLACE INTO list VALUES(?, ?)",
 } as const;

@@ -73,7 +73,7 @@ export class OpenVault implements AsyncDisposable {
 
   chunks(): Promise<StoredChunks> {
     return this.#chunks ??= Catalog.load(this.objects, this.head.catalog).then((catalog) =>
-      new StoredChunks(catalog)
+      new StoredChunks(catalog, () => this.head.format >= 4 && this.head.compresses === true)
     );
   }
 
@@ -131,7 +131,7 @@ export class OpenVault implements AsyncDisposable {
       lineage: [...new Map(this.head.lineage).set(key, serial)],
       catalog: chunks?.catalog.parts ?? this.head.catalog,
       claims: claims.length > 0 ? claims : undefined,
-      format: formatOf({ claims, archive: changes.archive ?? this.head.archive }),
+      format: formatOf({ format: this.head.format, claims, archive: changes.archive ?? this.head.archive }),
     };
     const sealed = await sealHead(head, secret);
     const name = `${String(serial).padStart(12, "0")}-${checksumOf(sealed)}`;

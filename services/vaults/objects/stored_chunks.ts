@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { CHUNK_MIN, List } from "../../../state/chunks/mod.ts";
-import type { Pack } from "../format/mod.ts";
+import { compressChunk, expandChunk, type Pack } from "../format/mod.ts";
 import type { Catalog, Place } from "./catalog.ts";
 import { FULL_BYTES } from "./objects.ts";
 import { OpenPacks } from "./open_packs.ts";
@@ -33,24 +33,33 @@ export function partsOf(
 
 /** Chunks that wait to fill a pack. */
 class Waiting {
-  readonly chunks = new Map<string, { readonly offset: number; readonly length: number }>();
+  readonly chunks = new Map<string, Omit<Place, "pack">>();
   buffer = new Uint8Array();
   bytes = 0;
 
-  add(key: string, bytes: Uint8Array): void {
+  /** With `plainLength`, the bytes are a zstd frame. */
+  add(key: string, bytes: Uint8Array, plainLength?: number): void {
     if (this.chunks.has(key)) return;
     const end = this.bytes + bytes.length;
     if (end > this.buffer.length) {
       this.buffer = new Uint8Array(this.buffer.buffer.transfer(Math.ceil(end * 1.5)));
     }
     this.buffer.set(bytes, this.bytes);
-    this.chunks.set(key, { offset: this.bytes, length: bytes.length });
+    this.chunks.set(key, { offset: this.bytes, length: bytes.length, plainLength });
     this.bytes = end;
   }
 
   get(key: string): Uint8Array | undefined {
     const place = this.chunks.get(key);
-    return place && this.buffer.slice(place.offset, place.offset + place.length);
+    return place &&
+      expandChunk(this.buffer.slice(place.offset, place.offset + place.length), place.plainLength);
+  }
+
+  moveTo(other: Waiting): void {
+    for (const [key, { offset, length, plainLength }] of this.chunks) {
+      other.add(key, this.buffer.subarray(offset, offset + length), plainLength);
+    }
+    this.clear();
   }
 
   clear(): void {
@@ -75,12 +84,14 @@ export class StoredChunks {
   /** The packs on which `has` has relied. */
   readonly used = new Set<string>();
 
-  constructor(readonly catalog: Catalog) {
+  /** `compresses` is asked for each new chunk, since an update may raise the format after it has loaded the catalog. */
+  constructor(readonly catalog: Catalog, readonly compresses: () => boolean = () => false) {
     this.#open = new OpenPacks(catalog);
   }
 
   has(id: Uint8Array): boolean {
-    if (this.#waiting(id)) return true;
+    const key = keyOf(id);
+    if (this.#small.chunks.has(key) || this.#large.chunks.has(key)) return true;
     const [place] = this.placesOf(id);
     if (place) this.used.add(place.pack.name);
     return place !== undefined;
@@ -96,9 +107,10 @@ export class StoredChunks {
 
   /** Undefined if the vault lacks it, or its packs are damaged. The bytes are valid until the next call. */
   async read(id: Uint8Array): Promise<Uint8Array | undefined> {
-    for (const { pack, offset, length } of this.placesOf(id)) {
+    for (const { pack, offset, length, plainLength } of this.placesOf(id)) {
       const bytes = await this.#open.read(pack);
-      if (bytes) return bytes.subarray(offset, offset + length);
+      const chunk = bytes && expandChunk(bytes.subarray(offset, offset + length), plainLength);
+      if (chunk) return chunk;
     }
     return this.#waiting(id);
   }
@@ -106,13 +118,13 @@ export class StoredChunks {
   /** Keeps a copy of the bytes until `flush`. */
   add(id: Uint8Array, bytes: Uint8Array): void {
     const waiting = bytes.length < CHUNK_MIN || looksLikeList(bytes) ? this.#small : this.#large;
-    waiting.add(keyOf(id), bytes);
+    this.#addTo(waiting, id, bytes);
     if (looksLikeList(bytes)) this.addSpare(id, bytes);
   }
 
   /** Stores a list once more, in another pack. */
   addSpare(id: Uint8Array, list: Uint8Array): void {
-    if (this.catalog.objects.hasSpares) this.#spareLists.add(keyOf(id), list);
+    if (this.catalog.objects.hasSpares) this.#addTo(this.#spareLists, id, list);
   }
 
   /** Writes the packs that are full. */
@@ -126,12 +138,16 @@ export class StoredChunks {
   /** Writes all waiting chunks, and lists the new packs in the catalog. */
   async save(): Promise<void> {
     if (this.#large.bytes > FULL_BYTES / 8) await this.#write(this.#large);
-    for (const key of this.#large.chunks.keys()) this.#small.add(key, this.#large.get(key)!);
-    this.#large.clear();
+    this.#large.moveTo(this.#small);
     await this.#write(this.#small);
     await this.#write(this.#spareLists);
     await this.#list();
     this.unsavedBytes = 0;
+  }
+
+  #addTo(waiting: Waiting, id: Uint8Array, bytes: Uint8Array): void {
+    const frame = this.compresses() ? compressChunk(bytes) : undefined;
+    waiting.add(keyOf(id), frame ?? bytes, frame && bytes.length);
   }
 
   #waiting(id: Uint8Array): Uint8Array | undefined {
@@ -143,9 +159,13 @@ export class StoredChunks {
     if (waiting.chunks.size === 0) return;
     const ref = await this.catalog.objects.write(waiting.buffer.subarray(0, waiting.bytes));
     const pack = { number: Infinity, name: ref.name, ref };
-    for (const [key, { offset, length }] of waiting.chunks) this.#fresh.set(key, { pack, offset, length });
+    const chunks = Array.from(
+      waiting.chunks,
+      ([id, { offset, length, plainLength }]) => ({ id, pack, offset, length, plainLength }),
+    );
+    for (const chunk of chunks) this.#fresh.set(chunk.id, chunk);
     this.unsavedBytes += ref.bytes;
-    this.#unlisted.push({ ref, chunks: Array.from(waiting.chunks, ([id, { length }]) => ({ id, length })) });
+    this.#unlisted.push({ ref, chunks });
     waiting.clear();
   }
 

@@ -92,7 +92,7 @@ Deno.test("an earlier format stays while a holder may be older, and its log then
 
   await forgetHistory(alpha);
   await alpha.update({ readiness, upgrades: true });
-  assert.equal(alpha.memory.head!.format, 3);
+  assert.equal(alpha.memory.head!.format, 4);
   assert.ok(metadataOf(alpha.memory.head!).every(({ spare }) => spare !== undefined));
   assert.deepEqual([...new Set(await textsOf(world, "/thesis"))].filter(Boolean), texts);
 });
@@ -136,7 +136,7 @@ Deno.test("a pack that only earlier points need can be put back after it was mis
   const good = randomBytes(500_000).toString("hex");
   await store(alpha, "thesis", good, "scrambled");
   await forgetHistory(alpha);
-  const pack = world.files().find((path) => Deno.statSync(path).size > 800_000)!;
+  const pack = world.files().find((path) => Deno.statSync(path).size > 400_000)!;
   renameSync(pack, `${world.root}/aside`);
   await alpha.update({ audit: 0 });
   assert.match(alpha.notices.at(-1)!, /earlier restore points have lost contents/);

@@ -90,6 +90,7 @@ export const PARSERS: Readonly<Record<string, Parser>> = {
   "a vault's catalog": ofBytes(
     (bytes) => assert.ok(bytes.equals(packCatalog(unpackCatalog(bytes)))),
     hex(`${"01".repeat(48)} 01000000 ${"02".repeat(32)} 08000000`.repeat(2)),
+    hex(`${"01".repeat(48)} 01000000 ${"02".repeat(32)} 08000080 00010000`),
   ),
   "operations of the log": ofBytes((bytes) => {
     const operation = decode(bytes[0], bytes.subarray(1));

@@ -32,7 +32,7 @@ Deno.test("a guest adds changes to the owner's disk, but changes no key, retenti
   for (
     const request of [await newKey(), { prunes: { paper, shortens: true } }, { forgets: "0" }, {
       upgrades: true,
-    }]
+    }, { compresses: false }]
   ) {
     await assert.rejects(guest.update(request), /is a guest/);
   }

@@ -33,7 +33,14 @@ import { CatalogIndex, Damaged, findHead, type FoundHead, Objects, OpenVault } f
 import { ArchiveTable } from "../../archive/mod.ts";
 import { Archiver } from "../archiver.ts";
 import type { UpdateHost, UpdateJob } from "./update_job.ts";
-import { continued, hasPaperKeyOf, isCheckpointDue, isTrusted, newHead } from "./update_rules.ts";
+import {
+  continued,
+  hasPaperKeyOf,
+  isCheckpointDue,
+  isTrusted,
+  mayGetFormat4,
+  newHead,
+} from "./update_rules.ts";
 
 /** After a longer exchange, the state with which it began gets a restore point of its own. */
 const LONG_EXCHANGE_MS = 10_000;
@@ -91,7 +98,11 @@ class Update implements AsyncDisposable {
     const seen = this.#memory.head;
     const starting = await this.#startingHead(found);
     await this.#checkRights(starting);
-    const head = this.#withOwnFacts(await this.#withClaims(starting, seen));
+    let head = this.#withOwnFacts(await this.#withClaims(starting, seen));
+    // The next head may take over packs and points from either of these.
+    if (seen?.format === 4 || found.opened?.head.format === 4) head = { ...head, format: 4 };
+    // A vault with older states gets its restore points first.
+    if (head.archive || !head.checkpoint) head = this.#withFormat(head, !seen && !found.opened);
     const readers = this.#readersFor(head);
     const digest = readersDigest(readers);
     const paper = job.replacesPaper ? job.paper! : head.paper;
@@ -160,11 +171,13 @@ class Update implements AsyncDisposable {
 
   /** Notes whether this node is a guest in the vault, and then refuses all requests but an exchange. */
   async #checkRights(head: Head): Promise<void> {
-    const { members, isReadOnly, replacesPaper, paper, prunes, upgrades, forgets } = this.job;
+    const { members, isReadOnly, replacesPaper, paper, prunes, upgrades, forgets, compresses } = this.job;
     const guests = members?.guests ?? [];
     this.#isGuest = isReadOnly ? guests.includes(this.#keys[0]) : !mayAdminister(head, this.#keys, guests);
     await this.#remember({ isGuest: this.#isGuest || undefined });
-    const administers = replacesPaper && paper !== head.paper || prunes || upgrades || forgets !== undefined;
+    const administers = replacesPaper && paper !== head.paper || prunes || upgrades ||
+      forgets !== undefined ||
+      compresses !== undefined && compresses !== (head.compresses ?? false);
     if (this.#isGuest && administers) throw guestRefusal();
   }
 
@@ -236,7 +249,7 @@ class Update implements AsyncDisposable {
     return this.#mayWrite && (this.job.volume.isWhole || this.#isCache || head.checkpoint === undefined);
   }
 
-  /** The head with this node's retention, and with the news that this node reads format 3. */
+  /** The head with this node's retention, and with the news that this node reads formats 3 and 4. */
   #withOwnFacts(head: Head): Head {
     const { volume, prunes, upgrades, readiness } = this.job;
     if (prunes && prunes.paper !== head.paper) {
@@ -254,9 +267,18 @@ class Update implements AsyncDisposable {
       : longestRetention(volume.retention, prunes?.shortens ? undefined : head.retention);
     const own = readiness.isOnTrial ? [] : [...this.#keys, volume.key];
     const ready = head.archive ? undefined : [...new Set([...head.ready ?? [], ...own])];
-    this.#isHeadDue ||=
-      JSON.stringify([retention, ready ?? head.ready]) !== JSON.stringify([head.retention, head.ready]);
-    return { ...head, retention, ready };
+    const readyFor4 = head.format >= 4 ? undefined : [...new Set([...head.readyFor4 ?? [], ...own])];
+    this.#isHeadDue ||= JSON.stringify([retention, ready ?? head.ready, readyFor4 ?? []]) !==
+      JSON.stringify([head.retention, head.ready, head.readyFor4 ?? []]);
+    return { ...head, retention, ready, readyFor4 };
+  }
+
+  /** The head with format 4 if every node that is concerned would read that, and with the choice of compression. */
+  #withFormat(head: Head, isNewVault = false): Head {
+    if (!this.#mayWrite || this.#isGuest || head.format < 4 && !mayGetFormat4(this.job, head)) return head;
+    const compresses = (this.job.compresses ?? head.compresses ?? isNewVault) || undefined;
+    this.#isHeadDue ||= head.format < 4 || compresses !== head.compresses;
+    return { ...head, format: 4, readyFor4: undefined, compresses };
   }
 
   /** Opens the vault's restore points, or begins them if every node that is concerned would understand that. */
@@ -297,6 +319,7 @@ class Update implements AsyncDisposable {
       );
     }
     vault.objects.hasSpares = true;
+    vault.head = this.#withFormat(vault.head);
     if (this.#passedOver === undefined) return;
     const { head, isForeign } = this.#passedOver;
     if (await archiver.adopt(head, { isForeign }) > 0 && isForeign) {
@@ -309,10 +332,12 @@ class Update implements AsyncDisposable {
   #mayRaiseFormat(head: Head): boolean {
     const { readiness, upgrades, audit } = this.job;
     if (this.#passedOver?.head.archive) return true;
+    // The update that set format 4 was interrupted before its first point, or is this one.
+    if (head.format >= 4) return this.#mayCheckpoint(head);
     if (readiness.isOnTrial || !this.#mayCheckpoint(head)) return false;
     // The recovery takes a while, so one that fails is not tried again after every change.
     const isTimely = audit !== undefined || head.checkpoint === undefined || this.#isRebuilt;
-    return upgrades === true || isTimely && unreadyNodes(head, readiness).length === 0;
+    return upgrades === true || isTimely && unreadyNodes(head, readiness, 3).length === 0;
   }
 
   get #isCache(): boolean {
@@ -420,8 +445,9 @@ class Update implements AsyncDisposable {
       await this.#remember({ snapshots: SNAPSHOTS_UNKNOWN });
       if (seen!.archive) this.#passedOver = { head: seen!, isForeign: false };
       const retention = seen!.retention ? longestRetention(seen!.retention, head.retention) : head.retention;
+      const { paper, readers, compresses } = seen!;
       return this.#unite(
-        { ...head, ...continued(head, seen!), paper: seen!.paper, readers: seen!.readers, retention },
+        { ...head, ...continued(head, seen!), paper, readers, compresses, retention },
         seen!,
       );
     }
@@ -461,8 +487,9 @@ class Update implements AsyncDisposable {
    */
   async #withoutTrust(head: Head, by: string): Promise<Head> {
     const mayBeginAnew = this.#mayWrite && hasPaperKeyOf(this.job, head.paper);
+    const { retention, compresses } = head;
     const seen = this.#memory.head ??
-      (mayBeginAnew ? { ...newHead(this.job.volume, head.paper), retention: head.retention } : undefined);
+      (mayBeginAnew ? { ...newHead(this.job.volume, head.paper), retention, compresses } : undefined);
     if (seen === undefined) {
       throw new NineError(
         "EACCES",

@@ -63,6 +63,8 @@ export interface UpdateJob {
   readonly readiness: Readiness;
   /** Raises the format although some nodes are not known to read it. */
   readonly upgrades?: boolean;
+  /** Turns compression on or off, if the format allows it. Otherwise a new vault compresses, and any other keeps its setting. */
+  readonly compresses?: boolean;
   /** Uses a vault of a mesh from outside that mesh. */
   readonly isWithoutMesh?: boolean;
   /** Deletes on purpose. `paper` is the recipient of the paper key that the user has shown. */

@@ -1,5 +1,12 @@
 /** The decisions of an update that need neither the vault nor the replica. */
-import { claimOf, type Head, LACKING_MAX, type Memory } from "../../head/mod.ts";
+import {
+  claimOf,
+  type Head,
+  LACKING_MAX,
+  type Memory,
+  unreadyNodes,
+  upgradeRefusal,
+} from "../../head/mod.ts";
 import type { UpdateJob } from "./update_job.ts";
 
 /** A checkpoint is due when more was added than it has itself, and at least this much; or after this time. */
@@ -46,6 +53,12 @@ export function isTrusted(
   const isProven = hasPaperKeyOf(job, paper) && (!members || seen === undefined && !hasNews);
   if (isProven) return true;
   return members?.writers.includes(by) ?? (seen?.paper === paper || seen?.readers.includes(by) === true);
+}
+
+/** `lux9 vault upgrade` vouches for the nodes whose version is unknown, but not for one that is known to be older. */
+export function mayGetFormat4({ readiness, upgrades }: UpdateJob, head: Head): boolean {
+  return upgradeRefusal(readiness, 4) === undefined &&
+    (upgrades === true || unreadyNodes(head, readiness, 4).length === 0);
 }
 
 export function hasPaperKeyOf(job: UpdateJob, paper: string): boolean {
