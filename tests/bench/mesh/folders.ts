@@ -234,7 +234,7 @@ async function copyScanned(
   });
 }
 
-function lux9Folders(lab: Lab): FolderSubject {
+export function lux9Folders(lab: Lab): FolderSubject {
   const [from, to] = HOSTS.map((name) => lab.node(name));
   return {
     name: "Lux9",
@@ -262,7 +262,7 @@ async function fill({ name, source }: Turn, count: number, bytes: number): Promi
   await makeFiles(name, source.slice(0, -name.length - 1), count, bytes);
 }
 
-function megabytesOf({ pids }: FolderSubject, field: "VmHWM" | "VmRSS"): number {
+export function megabytesOf({ pids }: Pick<FolderSubject, "pids">, field: "VmHWM" | "VmRSS"): number {
   const kibibytes = pids.map((pid) =>
     parseInt(Deno.readTextFileSync(`/proc/${pid}/status`).split(`${field}:`)[1])
   );

@@ -77,13 +77,14 @@ export function pause(ms: number): Promise<void> {
   return new Promise((done) => setTimeout(done, ms));
 }
 
-/** Asks again and again. An error where it does not hold within five minutes. */
+/** Asks again and again. An error where it does not hold within ${minutesMax} minutes. */
 export async function waitUntil(
   what: string,
   holds: () => Promise<boolean> | boolean,
   everyMs: number,
+  minutesMax = 5,
 ): Promise<void> {
-  const endMs = performance.now() + 300_000;
+  const endMs = performance.now() + minutesMax * 60_000;
   while (!await holds()) {
     if (performance.now() > endMs) throw new Error(`Not within five minutes: ${what}`);
     await pause(everyMs);

@@ -96,6 +96,19 @@ export class Syncthing implements Subject, FolderSubject {
     await ask(this.sides[1], "POST", "config/folders", this.#folder(name, folder));
   }
 
+  /** Resolves when the second host has at least `count` files, and needs nothing more. */
+  async untilCopied(name: string, count: number): Promise<void> {
+    await waitUntil(
+      "syncthing has the copy",
+      async () => {
+        const { state, localFiles = 0, needBytes } = await this.#state(1, name);
+        return state === "idle" && localFiles >= count && needBytes === 0;
+      },
+      500,
+      30,
+    );
+  }
+
   async rescan(name: string): Promise<void> {
     await ask(this.sides[0], "POST", `db/scan?folder=${name}`);
   }
