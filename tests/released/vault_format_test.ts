@@ -27,7 +27,10 @@ interopTest(
     await tree.writeFile("/data/before", "plain ".repeat(1000));
     Deno.writeTextFileSync(`${top}/key`, /AGE-SECRET\S+/.exec(await alpha.run(...add))![0]);
 
-    assert.match(await alpha.run("status"), /not yet record.*owners and ACLs.*upgrade lux9 on pi first/);
+    assert.match(
+      await alpha.run("status", "--short"),
+      /not yet record.*owners and ACLs.*upgrade lux9 on pi first/,
+    );
     const { code, err } = await alpha.try(...add, "--compress");
     assert.equal(code, 1);
     assert.match(err, /cannot compress in its present format/);
