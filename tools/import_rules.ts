@@ -69,6 +69,7 @@ export const SIDE_DOORS: readonly string[] = `
   lib/supervisor/confine/for_sandbox.ts lib/supervisor/confine/schema.ts lib/supervisor/swap_step.ts os/libc/libc.ts os/libc/cached_inode.ts os/libc/file_use.ts
   9p/client/copy/keep.ts 9p/client/copy/side.ts services/vaults/archive/entry.ts services/vaults/archive/parts.ts services/vaults/buckets.ts
   services/vaults/archive/restore_shortage.ts services/vaults/other_keys.ts state/volume/copies/cloning_folder.ts state/store/edge_row.ts state/store/noted_purges.ts
+  services/vaults/archive/restored_entry.ts services/vaults/archive/save_rights.ts
   translators/sdk/script/places.ts servers/volume/absent_contents.ts state/volume/cache/cache_settings.ts
   servers/volume/append_chunks.ts state/store/file_use.ts state/store/ino_at.ts state/store/sqlite_files.ts state/volume/for_worker.ts
   servers/computed/lengths.ts servers/volume/history/moments.ts state/store/absent_rows.ts translators/manifest/manifest.ts

@@ -9,6 +9,7 @@ import { withBucket } from "./bucket_options.ts";
 import { KEY_HELP } from "./client.ts";
 import type { PointsOptions } from "./open_points.ts";
 import { marksOf, type PointRow, pointRow, retentionText } from "./point_text.ts";
+import { pointGapText } from "../../lib/stages/mod.ts";
 
 export function defineHistory(command: Command): void {
   withBucket(withWhere(command))
@@ -73,6 +74,13 @@ function printRows(rows: readonly (PointRow & { volume: string })[]): void {
       ].map(visible)
     ),
   ], [2, 3]);
+  const latest = new Map(rows.map((row) => [row.volume, row]));
+  for (const { id, gaps = [] } of latest.values()) {
+    for (const gap of gaps) note(visible(`Point ${id}: ${pointGapText(gap)}`));
+  }
+  if (rows.some((row) => row.gaps && row !== latest.get(row.volume))) {
+    note("--json names the files that earlier points lack");
+  }
   if (rows.some(({ isUntrusted }) => isUntrusted)) {
     note(
       "An untrusted point came from a revoked node or an outsider. It is not in the mesh; lux9 vault restore --at ID --to DIR gets it",

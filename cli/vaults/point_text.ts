@@ -1,5 +1,15 @@
 import type { Point, RetentionDays } from "../../services/vaults/head/mod.ts";
 import { plural } from "../output.ts";
+import type { PointGap } from "../../lib/stages/mod.ts";
+
+const GAP_MARKS: Record<PointGap["kind"], string> = {
+  unreadable: "unreadable",
+  contents: "without contents",
+  held: "held",
+  unfinished: "unfinished",
+  skipped: "skipped",
+  special: "special left out",
+};
 
 /** A restore point as `--json` shows it. */
 export interface PointRow {
@@ -12,10 +22,11 @@ export interface PointRow {
   readonly isUntrusted?: boolean;
   readonly isIncomplete?: boolean;
   readonly isPurged?: boolean;
+  readonly gaps?: Point["gaps"];
 }
 
 export function pointRow(
-  { id, timeMs, node, files, bytes, snapshot, isForeign, isIncomplete, isPurged }: Point,
+  { id, timeMs, node, files, bytes, snapshot, isForeign, isIncomplete, isPurged, gaps }: Point,
 ): PointRow {
   const time = new Date(timeMs).toISOString();
   return {
@@ -28,15 +39,17 @@ export function pointRow(
     isUntrusted: isForeign,
     isIncomplete,
     isPurged,
+    gaps,
   };
 }
 
-export function marksOf({ snapshot, isUntrusted, isIncomplete, isPurged }: PointRow): string {
+export function marksOf({ snapshot, isUntrusted, isIncomplete, isPurged, gaps = [] }: PointRow): string {
   return [
     snapshot !== undefined && `snapshot ${snapshot}`,
     isUntrusted && "untrusted",
     isIncomplete && "incomplete",
     isPurged && "without purged files",
+    ...gaps.map(({ kind, count }) => `${count} ${GAP_MARKS[kind]}`),
   ].filter(Boolean).join(", ");
 }
 

@@ -1,4 +1,5 @@
 /** `lux9 vault restore` with `--at`, `--path` or `--to`. */
+import { dirname } from "node:path";
 import { remoteSide } from "../../9p/client/copy/mod.ts";
 import type { CopySide, Tree } from "../../9p/mod.ts";
 import { order, volumesOf } from "../../faces/client/control/mod.ts";
@@ -31,6 +32,9 @@ import { reportShortage } from "../space/report_shortage.ts";
 import { homeOf } from "../home.ts";
 import { volumeFolder } from "../../node/home/mod.ts";
 import { forgetReplacedPacks } from "../../services/vaults/objects/mod.ts";
+import { pointGapText } from "../../lib/stages/mod.ts";
+import { trustIn } from "../../services/vaults/archive/restored_entry.ts";
+import { rightsForVolume, rightsWarnings } from "./restore_rights.ts";
 
 const NAMES_SHOWN = 10;
 
@@ -66,18 +70,22 @@ export function restorePoint(
       return would([`restore ${describe(point)} to ${options.to ?? `the new volume ${name}`}`], options.json);
     }
     await checkFits(points, entries, name, options);
+    const trust = trustIn(point, points.head);
     const pace = new Pace();
     const extractTo = async (side: CopySide, folder: string) => {
       const extracted = await extractPoint(points, entries, {
         side,
         folder,
         signal,
-        isForeign: point.isForeign === true,
+        trust,
         onProgress: (bytes, bytesAll) => progress.tell(pace.text(bytes, bytesAll)),
       }).finally(() => progress.end());
       if (options.to !== undefined) await syncFileSystem(folder);
       if (points.vault.objects.damage.size > 0) await forgetReplacedPacks(points.vault);
-      report({ points, all, point, vault, folder, extracted }, options);
+      const warnings = options.to === undefined
+        ? await rightsForVolume(name, entries, trust, options)
+        : rightsWarnings(extracted, folder);
+      report({ points, all, point, vault, folder, extracted, warnings }, options);
     };
     if (options.to === undefined) {
       return await withNode(
@@ -85,7 +93,9 @@ export function restorePoint(
         async (tree) => extractTo(remoteSide(tree), await emptyVolume(tree, name)),
       );
     }
-    await Deno.mkdir(options.to, { recursive: true });
+    // Only the folder itself is private, until it gets the mode that the point has for it.
+    await Deno.mkdir(dirname(options.to), { recursive: true });
+    await Deno.mkdir(options.to, { recursive: true, mode: 0o700 });
     using machine = machineSide();
     await extractTo(machine, await Deno.realPath(options.to));
   });
@@ -165,10 +175,14 @@ interface Outcome {
   readonly vault: string;
   readonly folder: string;
   readonly extracted: Extracted;
+  readonly warnings: readonly string[];
 }
 
 /** Exits with 1 unless every file is there. */
-function report({ points, all, point, vault, folder, extracted }: Outcome, { json, at }: PointOptions): void {
+function report(
+  { points, all, point, vault, folder, extracted, warnings }: Outcome,
+  { json, at }: PointOptions,
+): void {
   const { files, bytes, failures, lost } = extracted;
   const volume = points.head.name;
   const problems = [...points.problems, ...failures.map(({ path, reason }) => `${path.slice(1)}: ${reason}`)];
@@ -176,6 +190,8 @@ function report({ points, all, point, vault, folder, extracted }: Outcome, { jso
     all.findLast(({ isForeign, isKept }) => isForeign && isKept);
   const incidents = [
     points.vault.objects.damageText,
+    ...point.gaps?.map(pointGapText) ?? [],
+    ...warnings,
     ...Array.from(lost, ([what, count]) => `A file could not keep ${what} (${plural(count, "time")})`),
     passedOver &&
     `A revoked node or an outsider left ${describe(passedOver)}: --at ${passedOver.id} restores that`,

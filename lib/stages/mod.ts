@@ -11,3 +11,4 @@ export { type FolderFacts, folderGap, type FolderSummary, summarize, summaryGaps
 export { type Gap, GAP_STATES, gapText, needsAttention } from "./gap.ts";
 export { type VaultFacts, vaultGap } from "./vault_gap.ts";
 export { needsVault } from "./needs_vault.ts";
+export { mergePointGaps, POINT_GAP_KINDS, type PointGap, pointGapText } from "./point_gaps.ts";

@@ -4,6 +4,7 @@ import {
   FolderRunner,
   type FolderSpec,
   idleStatus,
+  type RightsCursor,
   type RunningFolder,
   type TreeAccess,
 } from "./sync/mod.ts";
@@ -16,7 +17,13 @@ import { type FolderFacts, type Gap, gapText } from "../../lib/stages/mod.ts";
 import type { Configuration } from "../../node/config/mod.ts";
 import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
-import { type FolderHost, namespaceAccess, openingOf, volumeAt } from "./namespace_access.ts";
+import {
+  type FolderHost,
+  foldersInVolume,
+  namespaceAccess,
+  openingOf,
+  volumeAt,
+} from "./namespace_access.ts";
 import { folderIn } from "./edits.ts";
 import { checkNoDependents, checkThin } from "./check_thin.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
@@ -29,6 +36,7 @@ import {
   removalRefusal,
   type ThinSource,
 } from "./thin_removal.ts";
+import { type BackedUpFolder, folderReports } from "./folder_reports.ts";
 
 export interface NodeFoldersOptions extends FolderHost {
   readonly home: string;
@@ -37,6 +45,7 @@ export interface NodeFoldersOptions extends FolderHost {
   readonly vaults: {
     checkFolder?(volume: string, folder: Pick<FolderFacts, "folder" | "direction">): Promise<void>;
     hasVault?(volume: string): boolean;
+    reportChanged?(volume: string): void;
     replaceLimit?(volume: string, makeThin: () => Promise<void>): Promise<void>;
   };
   /** Undefined unless the mesh exchanges the volume now. */
@@ -76,6 +85,10 @@ export class NodeFolders {
     this.#access = namespaceAccess(options);
     this.#engine = new FolderRunner(`${options.home}/folders`, [this.#home]);
     this.#engine.troubled.subscribe(({ folder, path }, trouble) => options.onTrouble(folder, path, trouble));
+    this.#engine.reportChanged.subscribe(async ({ path }) => {
+      const volume = await volumeAt(options, path);
+      if (volume !== undefined) options.vaults.reportChanged?.(volume);
+    });
   }
 
   /** Throws if the folder overlaps the home or another one that is synced. */
@@ -208,8 +221,16 @@ export class NodeFolders {
       const volume = await volumeAt(this.#options, spec.path);
       return volume !== undefined && this.#options.vaults.hasVault?.(volume) === true;
     };
+    const placeInVolume = async () => {
+      const volume = await volumeAt(this.#options, spec.path);
+      const [place] = volume === undefined ? [] : await foldersInVolume(this.#options, volume, [spec]);
+      return place && { volumeFolder: (await this.#options.volumes.store(volume!)).folder, top: place.path };
+    };
     try {
-      return { entry, running: paused ? undefined : this.start({ name, isBackedUp, ...spec }) };
+      return {
+        entry,
+        running: paused ? undefined : this.start({ name, isBackedUp, placeInVolume, ...spec }),
+      };
     } catch (thrown) {
       this.#options.onTrouble(entry.folder, entry.path, reasonOf(thrown));
       return { entry, failure: reasonOf(thrown) };
@@ -233,6 +254,10 @@ export class NodeFolders {
   /** The facts of a volume's folders and links. */
   async facts(volume: string): Promise<FolderFacts[]> {
     return await Promise.all((await this.#foldersOf(volume)).map(factsOf));
+  }
+
+  async reports(volume: string, cursors: readonly RightsCursor[]): Promise<BackedUpFolder[]> {
+    return await folderReports(this.#options, volume, await this.#foldersOf(volume), cursors);
   }
 
   /** Waits until the volume has the present files of all folders that send to it. Returns those that failed. */

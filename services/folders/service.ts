@@ -1,5 +1,5 @@
 import type { Call } from "../../9p/mod.ts";
-import type { FolderSpec, RunningFolder } from "./sync/mod.ts";
+import type { FolderSpec, RightsCursor, RunningFolder } from "./sync/mod.ts";
 import type { NodeFoldersOptions } from "./node_folders.ts";
 import { exists } from "../../os/mod.ts";
 import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
@@ -14,6 +14,7 @@ import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { requireDirectOwner } from "../../node/users/mod.ts";
 import { AtFirstUse } from "../../node/service/at_first_use.ts";
+import type { BackedUpFolder } from "./folder_reports.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -89,6 +90,10 @@ export const folders = declareService({
       declared.length === 0 ? [] : await (await load()).foldersInVolume(host, volume, declared);
     return {
       facts,
+      async reports(volume: string, cursors: readonly RightsCursor[]): Promise<BackedUpFolder[]> {
+        await starting;
+        return await all.value?.reports(volume, cursors) ?? [];
+      },
       declared: () => declared,
       vaults,
       /** Waits until a volume has the changes of its connected copies and of its folders. Returns the stages that failed. */

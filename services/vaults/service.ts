@@ -51,6 +51,7 @@ export const vaults = declareService({
         mesh: () => needs.mesh.running,
         copyOf: needs.mesh.copyOf,
         foldersOf: needs.folders.facts,
+        folderReports: needs.folders.reports,
         flush: (volume, signal) => needs.links.advance().then(() => needs.folders.flush(volume, signal)),
         retain: (name, days) => needs.volumes.changeRetention(name, (before) => ({ ...before, ...days })),
         isUsed: async (name) => volumes.names().includes(name) && !await volumes.isUnused(name),
@@ -106,6 +107,11 @@ export const vaults = declareService({
     needs.folders.vaults.checkFolder = async (...args) =>
       await (await loaded.settled())?.checkFolder(...args);
     needs.folders.vaults.replaceLimit = async (...args) => await (await load()).caches.replaceByThin(...args);
+    needs.folders.vaults.reportChanged = (volume) => {
+      for (const backup of loaded.value?.backups.active ?? []) {
+        if (backup.file.volume === volume) backup.folderChanged();
+      }
+    };
     needs.folders.vaults.hasVault = (volume) =>
       loaded.value?.backups.active.some(({ file }) => file.volume === volume) === true;
     try {

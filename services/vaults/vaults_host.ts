@@ -4,6 +4,7 @@ import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
 import type { Buckets } from "./buckets.ts";
 import type { SpareWorker } from "./job/mod.ts";
 import type { RetentionDays } from "./head/mod.ts";
+import type { BackedUpFolder, RightsCursor } from "../folders/mod.ts";
 
 /** The parts of the node that vaults need. */
 export interface VaultsHost {
@@ -20,6 +21,8 @@ export interface VaultsHost {
     volume: string,
   ): Pick<MeshVolume, "choose" | "contentsOn" | "ifKeptElsewhere" | "otherCopies"> | undefined;
   foldersOf(volume: string): Promise<FolderFacts[]>;
+  /** The folders that send to a volume, with their gaps, and their changes of rights since the cursors. */
+  folderReports(volume: string, cursors: readonly RightsCursor[]): Promise<BackedUpFolder[]>;
   /** Waits for the stages before the volume. Returns those that failed, or are unknown. */
   flush(volume: string, signal: AbortSignal): Promise<Gap[]>;
   /** Whether the volume exists and has ever had a file. */

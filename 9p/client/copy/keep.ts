@@ -7,7 +7,11 @@ import type { CopyAttr, CopyFile } from "./side.ts";
 export type OnLost = (what: string, reason: string) => void;
 
 /** Attributes that each machine sets for its own files. */
-const MACHINES_OWN: ReadonlySet<string> = new Set(["security.selinux", "security.evm", "security.ima"]);
+export const MACHINES_OWN: ReadonlySet<string> = new Set([
+  "security.selinux",
+  "security.evm",
+  "security.ima",
+]);
 
 /**
  * Gives a new file owner, attributes, mode and times of its source, as `cp -a` does. A program that does not

@@ -17,7 +17,14 @@ import type { FolderSync, SyncOptions } from "./engine/folder_sync.ts";
 import { indexFilesIn, isRetired, openingsFile, removeIndexFile, retireIndexFile } from "./index_files.ts";
 import type { TreeAccess, VolumeAccess } from "./tree/tree_access.ts";
 import { TreeSide } from "./tree/tree_side.ts";
-import type { FolderProgress, FolderSpec, FolderStatus, ScanOptions } from "./types.ts";
+import type {
+  FolderProgress,
+  FolderReport,
+  FolderSpec,
+  FolderStatus,
+  RightsCursor,
+  ScanOptions,
+} from "./types.ts";
 import type { WorkerCalls } from "./worker.ts";
 
 /** A folder that is being synced. The promises resolve when nothing is left that can be done now. */
@@ -27,6 +34,8 @@ export interface RunningFolder {
   status(): Promise<FolderStatus>;
   /** Cheaper than `status`. It does not answer while the Worker waits for a disk. */
   progress(): Promise<FolderProgress>;
+  /** For a backup, which passes the cursors of its last reports. */
+  report(cursors: readonly RightsCursor[]): Promise<FolderReport>;
   /** Waits for the changes that have been noticed. */
   settled(): Promise<void>;
   /** Compares the folder with the index. */
@@ -42,6 +51,7 @@ export interface RunningFolder {
 
 export interface MainCalls {
   troubled(name: string, trouble: string | undefined): void;
+  reportChanged(name: string): void;
 }
 
 interface Started {
@@ -74,6 +84,7 @@ export function idleStatus(state: FolderStatus["state"], reason?: string): Folde
 /** Runs a node's folders in one supervised Worker, which exists only while there are any. */
 export class FolderRunner {
   readonly troubled = new Subscribers<[spec: SyncOptions, trouble: string]>();
+  readonly reportChanged = new Subscribers<[spec: SyncOptions]>();
   readonly #indexFolder: string;
   readonly #excluded: readonly string[];
   readonly #started = new Map<string, Started>();
@@ -87,7 +98,7 @@ export class FolderRunner {
   }
 
   start(spec: FolderSpec, access: TreeAccess): RunningFolder {
-    const { admit, isBackedUp: _, ...rest } = spec;
+    const { admit, isBackedUp: _, placeInVolume: _place, ...rest } = spec;
     const { name } = spec;
     if (this.#started.has(name)) throw new NineError("EEXIST", `${spec.folder} is being synced already`);
     Deno.mkdirSync(this.#indexFolder, { recursive: true, mode: 0o700 });
@@ -149,6 +160,7 @@ export class FolderRunner {
           idleStatus("failing", troubleOf() ?? "A folder's disk does not answer");
       },
       progress: async () => (tell(), room.amendProgress(await sync().progress())),
+      report: async (cursors) => await sync().report(cursors),
       settled: async () => (tell(), await unlessBlocked(sync().settled())),
       scan: async (options = {}) => (tell(), await unlessBlocked(sync().scan(options))),
       confirm: async () => await unlessBlocked(sync().confirm()),
@@ -194,6 +206,10 @@ export class FolderRunner {
 
   #spawn(run: Run): Instance {
     const main: MainCalls = {
+      reportChanged: (name) => {
+        const started = this.#started.get(name);
+        if (started) this.reportChanged.emit(started.options);
+      },
       troubled: (name, trouble) => {
         const started = this.#started.get(name);
         if (started) started.trouble = trouble;

@@ -1,3 +1,5 @@
+import type { PointGap } from "../../../lib/stages/mod.ts";
+
 /** Which way changes go. */
 export type Direction = "both" | "receive-only" | "send-only";
 
@@ -19,6 +21,7 @@ export interface FolderSpec {
   readonly isSingle?: boolean;
   /** Whether a vault of this node stores the path. Ignore rules from other nodes then wait for `confirm`. */
   isBackedUp?(): Promise<boolean>;
+  placeInVolume?(): Promise<VolumePlace | undefined>;
   /** Asked before each change to the folder. After false the change waits, and `scan` asks again. */
   admit?(change: IncomingChange): boolean | Promise<boolean>;
 }
@@ -80,6 +83,34 @@ export interface FolderProgress extends Pick<FolderStatus, "state" | "reason" | 
   readonly copiedMs: number;
   /** Grows while the engine works. */
   readonly steps: number;
+}
+
+/** The directory of a folder's volume in the home, and the folder's path from the volume's root. */
+export interface VolumePlace {
+  readonly volumeFolder: string;
+  readonly top: string;
+}
+
+/** A position in a folder's journal of rights. */
+export interface RightsCursor {
+  readonly epoch: string;
+  readonly serial: number;
+}
+
+/** What a restore point needs to know of a folder. */
+export interface FolderReport {
+  readonly gaps: readonly PointGap[];
+  /** False before the first scan has ended, and while the folder is paused or fails. */
+  readonly isScanned: boolean;
+  /** Absent while the folder cannot be read. */
+  readonly rights?: {
+    /** As in `Disk`. */
+    readonly identity: string;
+    readonly cursor: RightsCursor;
+    readonly changed: readonly { readonly path: string; readonly isDeep: boolean }[];
+    /** The paths whose attributes were changed on this machine, and not by sync. */
+    readonly changedLocally: readonly string[];
+  };
 }
 
 export interface Notes {

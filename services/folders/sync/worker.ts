@@ -19,8 +19,12 @@ const worker = {
   start(options: SyncOptions): void {
     const { name } = options;
     const onTrouble = (trouble: string | undefined) => void main.troubled(name, trouble).catch(() => {});
+    const onReport = () => void main.reportChanged(name).catch(() => {});
     const thin = calls.remote<ThinSide>(name + THIN_TARGET);
-    syncs.set(name, new FolderSync(options, calls.remote<TreeCalls>(name), thin, watches, onTrouble));
+    syncs.set(
+      name,
+      new FolderSync(options, calls.remote<TreeCalls>(name), thin, watches, onTrouble, onReport),
+    );
   },
   async stop(name: string): Promise<void> {
     const sync = syncs.get(name);

@@ -1,7 +1,8 @@
-/** A file as a restore point has it. Nothing in it depends on the replica, so all writers pack one file to the same bytes. */
+/** A file as a restore point has it. Only its rights depend on the replica, so all writers pack one file to the same bytes. */
 import type { Timestamp } from "../../../9p/mod.ts";
 import { S } from "../../../9p/qid.ts";
 import { Packer, Unpacker } from "../../../state/operation/mod.ts";
+import type { FileRights } from "../../../lib/rights/mod.ts";
 
 export interface Entry {
   /** `S` type bits and permission bits. */
@@ -18,15 +19,56 @@ export interface Entry {
   /** The same for all names of a file that has several, and otherwise empty. */
   readonly link: string;
   readonly xattrs: ReadonlyMap<string, Uint8Array>;
+  /** Only for the file of a folder, and from format 4 on. All other fields are the volume's. */
+  readonly rights?: RecordedRights | "unknown";
 }
 
+/** The rights that a file had in its folder. */
+export interface RecordedRights extends FileRights {
+  /** Of a directory, whose time sync does not follow. */
+  readonly mtime?: Timestamp;
+  /** Stands for the replica whose folder had them. */
+  readonly recorder: number;
+  /** The file belonged to the user of that node, and had nothing but permission bits. */
+  readonly isPlain: boolean;
+}
+
+const Flag = { PLAIN: 1, HAS_TIME: 2 } as const;
+
 const packer = new Packer();
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 export function packEntry(entry: Entry): Uint8Array {
   packer.begin().u32(entry.mode).integer(entry.size).bytes(entry.content).time(entry.mtime)
     .text(entry.uid).text(entry.gid).integer(entry.rdev).text(entry.target).text(entry.link);
   for (const [name, value] of entry.xattrs) packer.text(name).bytes(value);
+  // No attribute of a volume can have an absent name, so none can pass for rights.
+  if (entry.rights) packer.bytes(null);
+  if (typeof entry.rights === "object") packRights(entry.rights);
   return packer.packed().slice();
+}
+
+function packRights({ mode, uid, gid, recorder, isPlain, mtime, xattrs }: RecordedRights): void {
+  packer.u8((isPlain ? Flag.PLAIN : 0) | (mtime ? Flag.HAS_TIME : 0)).u32(mode).u32(uid).u32(gid).u32(
+    recorder,
+  );
+  if (mtime) packer.time(mtime);
+  for (const [name, value] of xattrs) packer.text(name).bytes(value);
+}
+
+function readRights(from: Unpacker): RecordedRights {
+  const flags = from.u8();
+  const rights = {
+    mode: from.u32(),
+    uid: from.u32(),
+    gid: from.u32(),
+    recorder: from.u32(),
+    isPlain: (flags & Flag.PLAIN) !== 0,
+    mtime: flags & Flag.HAS_TIME ? from.time() : undefined,
+    xattrs: new Map<string, Uint8Array>(),
+  };
+  while (from.left > 0) rights.xattrs.set(from.text(), from.bytes() ?? new Uint8Array());
+  return rights;
 }
 
 /** Throws EIO if the bytes end early. */
@@ -42,7 +84,13 @@ export function unpackEntry(bytes: Uint8Array): Entry {
     link: from.text(),
     xattrs: new Map<string, Uint8Array>(),
   };
-  while (from.left > 0) entry.xattrs.set(from.text(), from.bytes() ?? new Uint8Array());
+  while (from.left > 0) {
+    const name = from.bytes();
+    if (name === null) {
+      return Object.assign(entry, { rights: from.left > 0 ? readRights(from) : "unknown" as const });
+    }
+    entry.xattrs.set(decoder.decode(name), from.bytes() ?? new Uint8Array());
+  }
   return entry;
 }
 

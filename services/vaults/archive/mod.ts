@@ -13,3 +13,5 @@ export { ArchiveTable, type NewPoint } from "./table.ts";
 export { thin } from "./thin.ts";
 export { deletablePoint } from "./deletable_point.ts";
 export { readPoints } from "./parts.ts";
+export { FolderRights } from "./folder_rights.ts";
+export { FolderGaps, noteLackingContents } from "./known_gaps.ts";

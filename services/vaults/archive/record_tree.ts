@@ -1,7 +1,8 @@
-import { ROOT_INO } from "../../../state/store/mod.ts";
-import { isFolder, startOf } from "./entry.ts";
+import { type NodeRow, ROOT_INO } from "../../../state/store/mod.ts";
+import { isFolder, packEntry, startOf } from "./entry.ts";
 import type { ReplicaTree } from "./replica_tree.ts";
 import type { ArchiveTable } from "./table.ts";
+import type { FolderRights } from "./folder_rights.ts";
 
 /** The replica's tree after the transaction `seq` equals the point with this number. */
 export interface Base {
@@ -20,15 +21,19 @@ interface Visit {
 
 /**
  * Makes the table's next point equal to a tree of the replica. With a base, it compares only the paths that the replica or other
- * writers have changed since.
+ * writers have changed since, and those that are `touched` in a folder.
  */
 export function recordTree(
   table: ArchiveTable,
   tree: ReplicaTree,
   seq: number,
   base: Base | undefined,
+  rights?: FolderRights,
+  touched: readonly { readonly path: string; readonly isDeep: boolean }[] = [],
 ): void {
-  if (base === undefined || base.seq > seq) return compare({ path: "", ino: ROOT_INO, names: "all below" });
+  if (base === undefined || base.seq > seq || touched.some(({ path, isDeep }) => path === "" && isDeep)) {
+    return compare({ path: "", ino: ROOT_INO, names: "all below" });
+  }
   for (const path of new Set(table.changes(base.point + 1).map(({ path }) => path))) {
     compare({ path, ino: tree.inoAt(path, seq), names: "none" });
   }
@@ -36,12 +41,26 @@ export function recordTree(
   for (const ino of tree.changedFiles(base.seq, seq)) {
     for (const path of tree.pathsOf(ino, seq, folders)) compare({ path, ino, names: "changed" });
   }
+  for (const { path, isDeep } of touched) {
+    // A path that the point lacks is not in the tree either.
+    if (table.latest(path)) {
+      compare({ path, ino: tree.inoAt(path, seq), names: isDeep ? "all below" : "none" });
+    }
+  }
+
+  function packed(path: string, node: NodeRow, before: Uint8Array | null): Uint8Array {
+    const entry = tree.entryOf(node, seq);
+    return packEntry({
+      ...entry,
+      rights: rights?.rightsOf(path, entry, before, node.author === tree.author),
+    });
+  }
 
   function compare(first: Visit): void {
     for (const visits = [first]; visits.length > 0;) {
       const { path, ino, names, before = table.latest(path) } = visits.pop()!;
       const node = ino === undefined ? undefined : tree.past.node(ino, seq);
-      table.set(path, node ? tree.entryOf(node, seq) : null, before);
+      table.set(path, node ? packed(path, node, before) : null, before);
       const wasFolder = before !== null && isFolder(startOf(before));
       const isNowFolder = node !== undefined && isFolder(node);
       if (wasFolder === isNowFolder && (!isNowFolder || names === "none")) continue;

@@ -1,6 +1,16 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { S } from "../../../9p/qid.ts";
-import { ChunkReader, decodeDescriptor, Packs } from "../../../state/chunks/mod.ts";
+import {
+  CHUNK_MAX,
+  chunkIds,
+  ChunkReader,
+  decodeDescriptor,
+  type Descriptor,
+  EMPTY,
+  isSameId,
+  List,
+  Packs,
+} from "../../../state/chunks/mod.ts";
 import { readingDisk } from "../../../state/disk/mod.ts";
 import { DATABASE, PACKS } from "../../../state/guard/mod.ts";
 import { checkEdge } from "../../../state/store/edge_row.ts";
@@ -11,6 +21,7 @@ import {
   KEPT,
   metaOf,
   type NodeRow,
+  ownAuthor,
   PastReader,
   ROOT_INO,
   rowsOf,
@@ -18,8 +29,8 @@ import {
   unpackKept,
 } from "../../../state/store/mod.ts";
 import { type NotedPurge, notedPurges } from "../../../state/store/noted_purges.ts";
-import { keyOf, type OpenVault, partsOf } from "../objects/mod.ts";
-import { isFolder, packEntry } from "./entry.ts";
+import { keyOf, type OpenVault, partsOf, type StoredChunks } from "../objects/mod.ts";
+import { type Entry, isFolder } from "./entry.ts";
 
 const NO_XATTRS: ReadonlyMap<string, Uint8Array> = new Map();
 
@@ -42,6 +53,7 @@ export class ReplicaTree implements Disposable {
   readonly seq: number;
   readonly chunkKey: Uint8Array;
   readonly incarnation: string;
+  readonly author: string;
 
   constructor(folder: string) {
     const db = this.#db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
@@ -51,6 +63,7 @@ export class ReplicaTree implements Disposable {
     this.seq = Number(metaOf(db, "seq"));
     this.chunkKey = metaOf(db, "key") as Uint8Array;
     this.incarnation = (metaOf(db, "incarnation") as Uint8Array).toHex();
+    this.author = ownAuthor({ meta: () => Uint8Array.fromHex(this.incarnation) });
     this.#sql = statementsOf(db, SQL);
     this.past = new PastReader(db);
     this.#changes = new ChangeReader(db);
@@ -138,12 +151,12 @@ export class ReplicaTree implements Disposable {
     return ino;
   }
 
-  entryOf(node: NodeRow, seq: number): Uint8Array {
+  entryOf(node: NodeRow, seq: number): Entry {
     const { ino, mode, mtime, uid, gid, rdev, target } = node;
     const size = (mode & S.IFMT) === S.IFREG ? node.size : 0;
     const link = node.nlink > 1 && !isFolder(node) ? String(this.#sql.id.get(ino)?.id ?? ino) : "";
     const xattrs = this.#hasXattrs ? this.past.xattrs(ino, seq) : NO_XATTRS;
-    return packEntry({
+    return {
       mode,
       size,
       content: size > 0 ? node.content : null,
@@ -154,7 +167,7 @@ export class ReplicaTree implements Disposable {
       target,
       link,
       xattrs,
-    });
+    };
   }
 
   /** Undefined if the replica lacks the chunk, has it damaged, or has moved it since the view began. */
@@ -166,16 +179,55 @@ export class ReplicaTree implements Disposable {
     }
   }
 
+  /** Whether a file of the same size has these contents. It needs only their lists, which a thin replica has too. */
+  equals(content: Uint8Array | null, read: (start: number, size: number) => Uint8Array): boolean {
+    const idOf = chunkIds(this.chunkKey);
+    const isEqual = ({ id, depth, size }: Descriptor, start: number): boolean => {
+      if (id === undefined) {
+        for (let at = 0; at < size; at += CHUNK_MAX) {
+          if (read(start + at, Math.min(CHUNK_MAX, size - at)).some((byte) => byte !== 0)) return false;
+        }
+        return true;
+      }
+      if (depth === 0) return size <= CHUNK_MAX && isSameId(idOf(read(start, size)), id);
+      const bytes = this.chunk(id);
+      if (bytes === undefined) return false;
+      const list = new List(bytes.slice(), size);
+      for (let i = 0; i < list.count; i++) {
+        const part = { id: list.id(i), depth: depth - 1, size: list.ends[i] - list.start(i) };
+        if (!isEqual(part, start + list.start(i))) return false;
+      }
+      return true;
+    };
+    return isEqual(content ? decodeDescriptor(content) : EMPTY, 0);
+  }
+
+  /** Whether the vault lacks a chunk of the contents, as far as the replica's lists tell. */
+  isLackingIn(stored: StoredChunks, content: Uint8Array): boolean {
+    const entered = new Set<string>();
+    for (const pieces = [decodeDescriptor(content)]; pieces.length > 0;) {
+      const { id, depth, size } = pieces.pop()!;
+      if (id === undefined) continue;
+      if (!stored.has(id)) return true;
+      const list = depth > 0 && !entered.has(keyOf(id)) && this.chunk(id);
+      if (!list) continue;
+      entered.add(keyOf(id));
+      pieces.push(...partsOf(list.slice(), { depth, size }));
+    }
+    return false;
+  }
+
   /**
    * Gives the vault those chunks of the contents that it lacks and the replica has. These are few: texts that the replica merged
    * itself, which are in no record, and files that were written after the records had left. `pass` gets chunks that are
-   * not in the packs.
+   * not in the packs. Returns false if a chunk could not be had.
    */
   async upload(
     contents: Iterable<Uint8Array>,
     vault: OpenVault,
     pass?: (ids: Uint8Array[]) => Promise<readonly (Uint8Array | undefined)[]>,
-  ): Promise<void> {
+  ): Promise<boolean> {
+    let isWhole = true;
     const entered = new Set<string>();
     for (const content of contents) {
       const stored = await vault.chunks();
@@ -185,6 +237,7 @@ export class ReplicaTree implements Disposable {
         const isStored = stored.has(id);
         if (isStored && depth === 0) continue;
         const bytes = this.chunk(id) ?? (await pass?.([id]))?.[0];
+        isWhole &&= isStored || bytes !== undefined;
         // Nobody has this version whole, and asking for each of its other chunks would take long.
         if (bytes === undefined && pass) break;
         if (bytes === undefined) continue;
@@ -197,6 +250,7 @@ export class ReplicaTree implements Disposable {
         await vault.flush();
       }
     }
+    return isWhole;
   }
 
   [Symbol.dispose](): void {

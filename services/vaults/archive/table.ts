@@ -95,6 +95,10 @@ export class ArchiveTable implements Disposable {
     return this.#sql.points.all().map(pointIn);
   }
 
+  pointsFrom(number: number): Point[] {
+    return this.#sql.pointsFrom.all(number).map(pointIn);
+  }
+
   snapshots(): Point[] {
     return this.#sql.snapshots.all().map(pointIn);
   }
@@ -110,6 +114,10 @@ export class ArchiveTable implements Disposable {
   /** The path's entry after all changes so far. */
   latest(path: string): Uint8Array | null {
     return this.#sql.latest.get(...split(path))?.entry as Uint8Array | null ?? null;
+  }
+
+  entryAt(path: string, point: number): Uint8Array | null {
+    return this.#sql.entryAt.get(...split(path), point)?.entry as Uint8Array | null ?? null;
   }
 
   /** The entries of a folder after all changes so far, by their names. */
@@ -144,13 +152,16 @@ export class ArchiveTable implements Disposable {
     return this.#next.hasChanges;
   }
 
-  /** Gives a path its entry in the point that is being made. A path may get only one entry in each point. */
+  /** Gives a path its entry in the point that is being made. It replaces one that the path has got in this point. */
   set(path: string, entry: Uint8Array | null, before: Uint8Array | null = this.latest(path)): void {
     if (sameBytes(entry, before)) return;
     tally(this.#next, before, -1);
     tally(this.#next, entry, 1);
     this.#next.hasChanges = true;
-    this.replace([], [{ path, point: this.#next.number, entry }]);
+    const point = this.#next.number;
+    // A folder's rights can change between two visits of one path.
+    const isAgain = before !== null && this.#sql.has.get(...split(path), point) !== undefined;
+    this.replace(isAgain ? [{ path, point, entry: before }] : [], [{ path, point, entry }]);
   }
 
   /** Ends the point that is being made. */
@@ -310,6 +321,7 @@ const SQL = {
   parts: "SELECT name FROM part",
   addPart: "INSERT OR IGNORE INTO part VALUES(?)",
   points: "SELECT json FROM point ORDER BY number",
+  pointsFrom: "SELECT json FROM point WHERE number >= ? ORDER BY number",
   snapshots: "SELECT json FROM point WHERE isSnapshot",
   named: "SELECT json FROM point WHERE id = ?",
   lastPoint: "SELECT json FROM point ORDER BY number DESC LIMIT 1",
@@ -318,9 +330,12 @@ const SQL = {
   putPoint: "INSERT OR REPLACE INTO point VALUES(?, ?, ?, ?)",
   removePoint: "DELETE FROM point WHERE number = ? RETURNING json",
   latest: "SELECT entry FROM change WHERE parent = ? AND name = ? ORDER BY point DESC LIMIT 1",
+  entryAt:
+    "SELECT entry FROM change WHERE parent = ? AND name = ? AND point <= ? ORDER BY point DESC LIMIT 1",
   // With max(), SQLite takes the other columns from the row that has the maximum.
   children:
     "SELECT name, entry FROM (SELECT name, entry, max(point) FROM change WHERE parent = ? GROUP BY name) WHERE entry IS NOT NULL",
+  has: "SELECT 1 FROM change WHERE parent = ? AND name = ? AND point = ?",
   add: "INSERT OR REPLACE INTO change VALUES(?, ?, ?, ?)",
   remove: "DELETE FROM change WHERE parent = ? AND name = ? AND point = ?",
 } as const;

@@ -85,6 +85,8 @@ export class Backup {
   #seq = 0;
   /** The last update could give the vault the contents of all current files. */
   #hasOfferedAll = true;
+  /** A folder's rights or gaps have changed since the last update began. The volume shows neither. */
+  #isFolderChanged = false;
   #auditMs = -Infinity;
   #bytes: number | undefined;
   #trouble: Trouble | undefined;
@@ -132,6 +134,14 @@ export class Backup {
   /** The volume, the members or the vault may have changed. */
   stir(): void {
     this.#schedule.stir();
+  }
+
+  folderChanged(): void {
+    const { head } = this.file.memory;
+    const recordsRights = this.#bytes !== undefined || head === undefined || head.format >= 4;
+    if (!recordsRights || !this.access.mayWrite()) return;
+    this.#isFolderChanged = true;
+    this.stir();
   }
 
   /** Updates the vault now. Returns the incidents that it met, and a gap if changes from before the call are not stored. */
@@ -236,7 +246,7 @@ export class Backup {
   async stop(flushes: boolean): Promise<void> {
     if (
       flushes && this.host.isLasting && this.#trouble === undefined && this.access.mayWrite() &&
-      this.#hasChanges()
+      (this.#hasChanges() || this.#isFolderChanged)
     ) {
       // The run reports its own failure, and the next start stores the changes.
       await within(LAST_MS, this.#run().catch(() => {}));
@@ -270,7 +280,7 @@ export class Backup {
       store,
       hasChanges: this.#hasChanges(),
       hasOfferedAll: this.#hasOfferedAll,
-      isSettled: this.#settled !== undefined,
+      isSettled: this.#settled !== undefined && !(this.#isFolderChanged && this.access.mayWrite()),
       takesEvicted: store !== undefined && !store.thin.isOn && this.hasContentsOf(store),
       bytes: this.#bytes,
       trouble: this.#trouble,
@@ -354,7 +364,7 @@ export class Backup {
       }
       // Contents may have arrived without a change.
       const isDue = this.access.mayWrite() &&
-        (this.#hasChanges() || this.#claimFor(store) === "none" ||
+        (this.#hasChanges() || this.#isFolderChanged || this.#claimFor(store) === "none" ||
           !this.file.memory.isGuest && hasLongerRetention(store, this.file.memory.head) ||
           !this.#hasOfferedAll && this.#seq !== store.index.seq);
       if (request === undefined && isSame && !isAudit && !isDue) {
@@ -411,6 +421,12 @@ export class Backup {
 
   async #job(store: VolumeStore, { creates: _, ...wishes }: Request): Promise<UpdateJob> {
     const { signal } = this.#stop;
+    this.#isFolderChanged = false;
+    // First, so that the index has all changes that the folders do not report as gaps.
+    const folders = await orAborted(
+      this.host.folderReports(this.file.volume, this.file.memory.recorded?.cursors ?? []),
+      signal,
+    );
     // Without room for the index, the volume still has older changes to store.
     await orAborted(store.caughtUp().catch(() => {}), signal);
     // Just after a start, the replica does not know yet whose records it must refuse.
@@ -428,6 +444,7 @@ export class Backup {
       readiness: readinessOf(this.host, this.file.volume, store),
       volume: volumeFacts(store, this.file.volume),
       memory: this.file.memory,
+      folders,
       work: this.work,
       members,
       isReadOnly: this.access.isGuestOfNode,

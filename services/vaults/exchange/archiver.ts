@@ -11,8 +11,11 @@ import {
   DAY_SEC,
   deletablePoint,
   expiredPoints,
+  FolderGaps,
+  FolderRights,
   importPoints,
   type NewPoint,
+  noteLackingContents,
   recordTree,
   ReplicaTree,
   thin,
@@ -22,6 +25,7 @@ import { Damaged, Objects, OpenVault } from "../objects/mod.ts";
 import { adoptPacks } from "./adopt_packs.ts";
 import { recoverPoints, UNKNOWN_HOLDER } from "./recover_points.ts";
 import type { Pass } from "./uploads.ts";
+import type { BackedUpFolder } from "../../folders/mod.ts";
 
 /** On a fuller disk the table stays in memory. */
 const FREE_BYTES_MIN = 64 * 1024 * 1024;
@@ -43,6 +47,7 @@ export interface ArchiverOptions {
   readonly onlyAdds?: boolean;
   /** Given if the replica is thin, and so has no large contents in its packs. */
   readonly pass?: Pass;
+  readonly folders?: readonly BackedUpFolder[];
   nowMs(): number;
   remember(changes: Partial<Memory>): Promise<void>;
   notice(text: string): Promise<void>;
@@ -59,6 +64,9 @@ export class Archiver implements Disposable {
   #purges: NotedPurge[] = [];
   /** How many more there were before those, which the replica no longer remembers. */
   #forgottenPurges = 0;
+  /** The number of this update's first point, and whether it or the point before it is known to lack contents. */
+  #firstPoint: number | undefined;
+  #lacksContents = false;
 
   private constructor(
     readonly vault: OpenVault,
@@ -148,9 +156,17 @@ export class Archiver implements Disposable {
     this.#forgottenPurges = this.#purges.length > 0 ? this.#purges[0].number - 1 - applied : 0;
     this.#chunkKey = tree.chunkKey;
     const last = this.#lastRecorded(tree);
+    this.#firstPoint ??= first;
+    this.#lacksContents ||= table.lastPoint?.gaps?.some(({ kind }) => kind === "contents") === true;
+    const { folders = [], onlyAdds, node } = this.options;
+    // A guest's folder says nothing about the owner's files.
+    using rights = this.#hasRights ? new FolderRights(onlyAdds ? [] : folders, tree, table) : undefined;
+    const gaps = rights && new FolderGaps(folders);
+    const touched = rights ? this.#touchedIn(rights) : [];
     // Two replicas may show different trees for a while, as with an open file. They must not store them in turn for ever.
     if (
-      states.length === 0 && last && isOrdinary(table.lastPoint) &&
+      states.length === 0 && last && touched.length === 0 &&
+      (gaps?.digest === undefined || gaps.digest === this.#recorded!.gaps) && isOrdinary(table.lastPoint) &&
       tree.changedFiles(last.seq, tree.seq).size === 0
     ) {
       this.#recorded = { ...this.#recorded!, snapshots };
@@ -162,14 +178,24 @@ export class Archiver implements Disposable {
     let base = this.#recorded?.generation === table.generation || last?.point === table.lastPoint?.number
       ? last
       : undefined;
-    for (const { seq, ...facts } of states) {
-      recordTree(table, tree, seq, base);
-      if (table.hasChanges || facts.snapshot || !isOrdinary(table.lastPoint)) {
-        table.addPoint({ ...facts, node: this.options.node, ageSec: this.#clock.ageSec });
+    const known = gaps && { hasRights: true, gaps: gaps.all.length > 0 ? gaps.all : undefined };
+    for (const [i, { seq, ...facts }] of states.entries()) {
+      const isPresent = i === states.length - 1;
+      // The time of a snapshot has no fraction.
+      rights?.begin(isPresent ? Infinity : facts.timeMs + 1000);
+      recordTree(table, tree, seq, base, rights, touched);
+      const previous = table.lastPoint;
+      if (
+        table.hasChanges || facts.snapshot || !isOrdinary(previous) ||
+        isPresent && gaps?.needPointAfter(previous!, node)
+      ) {
+        table.addPoint({ ...facts, ...known, node, ageSec: this.#clock.ageSec });
       }
       base = { seq, point: table.nextNumber - 1 };
     }
-    if (!bringsContents) await tree.upload(table.contents(first), this.vault, this.options.pass);
+    if (!bringsContents && !await tree.upload(table.contents(first), this.vault, this.options.pass)) {
+      this.#lacksContents = true;
+    }
     this.#recorded = {
       incarnation,
       seq: tree.seq,
@@ -177,6 +203,8 @@ export class Archiver implements Disposable {
       generation: table.generation,
       point: table.lastPoint!.id,
       snapshots,
+      cursors: rights?.folders.map((folder) => folder.rights!.cursor),
+      gaps: gaps?.digest,
     };
   }
 
@@ -238,6 +266,11 @@ export class Archiver implements Disposable {
 
   /** Writes the next head, with the archive as it is now. */
   async commit(changes: Partial<Head>): Promise<void> {
+    if (this.#hasRights && (this.#lacksContents || (changes.lacking ?? this.vault.head.lacking).length > 0)) {
+      const stored = await this.vault.chunks();
+      using tree = new ReplicaTree(this.options.folder);
+      noteLackingContents(this.table, this.#firstPoint!, (content) => tree.isLackingIn(stored, content));
+    }
     const archive = {
       ...await this.table.save(this.vault.objects),
       chunkKey: this.#chunkKey!.toHex(),
@@ -256,6 +289,23 @@ export class Archiver implements Disposable {
 
   [Symbol.dispose](): void {
     this.table[Symbol.dispose]();
+  }
+
+  get #hasRights(): boolean {
+    return this.vault.head.format >= 4;
+  }
+
+  /** The paths whose rights may have changed since this node's last point. */
+  #touchedIn({ folders }: FolderRights): { path: string; isDeep: boolean }[] {
+    const cursors = this.#recorded?.cursors;
+    // The first point after a conversion must mark the files of a missing folder too.
+    if (cursors === undefined) return [{ path: "", isDeep: true }];
+    return folders.flatMap(({ rights }) => {
+      const { cursor, changed } = rights!;
+      return cursors.some(({ epoch, serial }) => epoch === cursor.epoch && serial === cursor.serial)
+        ? []
+        : changed;
+    });
   }
 
   #expired(ageSec: number = this.#clock.ageSec): Set<number> {

@@ -20,6 +20,7 @@ import { resumeRestore } from "./restore_progress.ts";
 import { dirname } from "node:path";
 import { checkRestoreFits } from "./check_restore_fits.ts";
 import { BUCKET_FULL } from "../store/mod.ts";
+import { saveLatestRights } from "../archive/save_rights.ts";
 
 /** A problem is one line, which may go to the log. `lacking` has all names. */
 const NAMED_MAX = 20;
@@ -123,6 +124,9 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
   const { bytes, lacking } = isOnDemand
     ? await checkContents(vault, job.into, job.readsAll === true, checked)
     : { bytes: verified, lacking: lackingIn(job.into, Infinity) };
+  // A member's first copy is a sync, which carries no rights.
+  const isRestore = "paperKey" in job.opener && !job.readsAll;
+  const omissions = isRestore ? await saveLatestRights(vault, job.into) : [];
   await forgetReplacedPacks(vault);
   const damage = [
     isDamaged && !loss && "One of the two copies of the vault's head is damaged",
@@ -142,7 +146,7 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
     lacking,
     damaged: [...vault.objects.damage.keys()],
     ...problem !== undefined && { time: opened.head.checkpoint!.time },
-    warnings,
+    warnings: [...warnings, ...omissions],
     problems: [
       loss,
       regression(opened.head, job.seen),

@@ -1,6 +1,7 @@
 /** The part of a head that describes the restore points. docs/design/vaults.md#restore-points has the reasons. */
 import { z } from "zod";
 import { count, hex, REF } from "./fields.ts";
+import { POINT_GAP_KINDS } from "../../../lib/stages/mod.ts";
 
 /** JSON has no Infinity. */
 const DAYS_MAX = 1_000_000;
@@ -40,6 +41,12 @@ export const POINT = z.object({
   isIncomplete: z.boolean().optional(),
   /** Files were purged from it. */
   isPurged: z.boolean().optional(),
+  /** The entries of its writer's folders have rights. Like `gaps`, only from format 4 on. */
+  hasRights: z.boolean().optional(),
+  gaps: z.array(
+    z.object({ kind: z.enum(POINT_GAP_KINDS), count, paths: z.array(z.string().max(1000)).max(1000) }),
+  )
+    .max(POINT_GAP_KINDS.length).optional(),
 });
 export type Point = z.infer<typeof POINT>;
 

@@ -41,6 +41,9 @@ export const MEMORY = z.object({
     point: z.string(),
     /** The snapshots that the replica had then. Only one that is missing later was removed on purpose. */
     snapshots: z.array(z.string()),
+    /** How far the point has the changes of rights in this node's folders, and the digest of their gaps. */
+    cursors: z.array(z.object({ epoch: z.string(), serial: z.number() })).optional(),
+    gaps: z.string().optional(),
   }).optional(),
   /** The number of the replica's last purge that has reached the restore points. */
   purged: z.object({ incarnation: z.string(), number: z.number() }).optional(),

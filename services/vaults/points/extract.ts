@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { keepAll } from "../../../9p/client/copy/keep.ts";
+import { dropInherited } from "../../../9p/client/copy/keep.ts";
 import type { CopyFile, CopySide } from "../../../9p/client/copy/side.ts";
 import { S } from "../../../9p/qid.ts";
 import { Errno, errnoOf, NineError, reasonOf, unless } from "../../../os/mod.ts";
@@ -7,6 +7,9 @@ import { type Entry, isFolder, unpackEntry } from "../archive/entry.ts";
 import { ContentsLost, contentsOf, descriptorOf } from "./file_contents.ts";
 import type { RestorePoints } from "./restore_points.ts";
 import { checkTarget, parentOf, PART_PREFIX } from "./check_target.ts";
+import { isAcl } from "../../../lib/rights/mod.ts";
+import { hasUnknownRights, restoredEntry, type Trust, userAttributesOf } from "../archive/restored_entry.ts";
+import { setAttributes } from "./set_attributes.ts";
 
 /** After these, every further file would fail too. */
 const FATAL: readonly number[] = [Errno.ENOSPC, Errno.EDQUOT, Errno.EROFS, Errno.EHOSTUNREACH];
@@ -15,8 +18,7 @@ export interface ExtractOptions {
   /** A folder that exists. Each file gets its whole path of the volume below it. */
   readonly side: CopySide;
   readonly folder: string;
-  /** The entries may come from a thief, so nothing becomes a device or a setuid program. */
-  readonly isForeign: boolean;
+  readonly trust: Trust;
   readonly signal: AbortSignal;
   onProgress(bytes: number, bytesAll: number): void;
 }
@@ -28,6 +30,10 @@ export interface Extracted {
   readonly failures: { readonly path: string; readonly reason: string }[];
   /** For each attribute that could not be set, such as `its owner alice`, the number of files. */
   readonly lost: Map<string, number>;
+  /** The number of names for which the point has no rights. */
+  unknownRights: number;
+  /** The target folder has other files too, and so did not get the rights of the backed-up folder. */
+  hasKeptTop?: boolean;
 }
 
 /**
@@ -45,12 +51,14 @@ export async function extractPoint(
 }
 
 class Extraction {
-  readonly result: Extracted = { files: 0, bytes: 0, failures: [], lost: new Map() };
+  readonly result: Extracted = { files: 0, bytes: 0, failures: [], lost: new Map(), unknownRights: 0 };
   /** The paths that are known to be real folders, and whether each was there before. */
   readonly #folders = new Map([["", true]]);
   /** The first name of each file that has several. */
   readonly #linked = new Map<string, string>();
   #bytesAll = 0;
+  /** The target has ACLs, which new files would inherit. */
+  #inheritsAcls = false;
 
   constructor(
     readonly points: RestorePoints,
@@ -70,7 +78,9 @@ class Extraction {
       else if (path !== "") folders.push(path);
       this.#bytesAll += entry.size;
     }
-    const entryAt = (path: string) => unpackEntry(entries.get(path)!);
+    const entryAt = (path: string) => this.#restored(unpackEntry(entries.get(path)!));
+    const top = await this.#topEntry(entries);
+    await this.#lookForAcls("");
     for (const path of folders.sort()) await this.#attempt(path, () => this.#makeFolder(path));
     // In the order of the packs, so that each is fetched once.
     for (const { path } of files.sort((a, b) => a.pack - b.pack || a.offset - b.offset)) {
@@ -80,6 +90,7 @@ class Extraction {
     for (const path of folders.reverse().filter((path) => this.#folders.has(path))) {
       await this.#attempt(path, () => this.#setAttributesAt(this.options.folder + path, entryAt(path)));
     }
+    if (top) await unless(["EPERM"], this.#setAttributesAt(this.options.folder, top));
   }
 
   async #attempt(path: string, act: () => Promise<unknown>): Promise<void> {
@@ -103,22 +114,28 @@ class Extraction {
     const found = await side.stat(folder + path);
     if (found && !isFolder(found)) throw inTheWay(folder + path);
     if (!found) await side.make(folder + path, { mode: S.IFDIR | 0o700 });
+    else await this.#lookForAcls(path);
     this.#folders.set(path, found !== undefined);
     return found !== undefined;
   }
 
   async #restore(path: string, entry: Entry): Promise<void> {
-    const { side, folder, isForeign, onProgress } = this.options;
+    const { side, folder, trust, onProgress } = this.options;
     const mayBeBegun = await this.#makeFolder(parentOf(path));
     const target = folder + path;
     const type = entry.mode & S.IFMT;
-    const link = entry.link && `${entry.link} ${entry.mode} ${entry.content?.toHex()} ${entry.target}`;
+    const link = entry.link &&
+      `${entry.link} ${entry.mode} ${entry.uid} ${entry.content?.toHex()} ${entry.target}`;
+    const mayBeForged = trust.isForeign || trust.hasOtherWriters && !side.isRemote;
     const isPresent = this.present.has(path);
     if (!isPresent && await side.stat(target)) throw inTheWay(target);
     if (!isPresent && !await this.#linkTo(this.#linked.get(link), target)) {
       if (type === S.IFREG) await this.#writeFile(target, entry, mayBeBegun);
-      else if (isForeign && (type === S.IFBLK || type === S.IFCHR)) {
-        throw new NineError("EPERM", "A device is not restored from an untrusted point");
+      else if (mayBeForged && (type === S.IFBLK || type === S.IFCHR)) {
+        throw new NineError(
+          "EPERM",
+          "A device is not restored from an untrusted point, or from a volume that other nodes could write",
+        );
       } else {
         await side.make(target, { mode: type | 0o600, rdev: entry.rdev, target: entry.target || undefined });
         await this.#setAttributesAt(target, entry);
@@ -188,16 +205,44 @@ class Extraction {
   }
 
   async #setAttributes(file: CopyFile, entry: Entry): Promise<void> {
-    const { isForeign } = this.options;
-    const xattrs = new Map(entry.xattrs.entries().filter(([name]) => !isForeign || name.startsWith("user.")));
-    const attr = { ...entry, atime: entry.mtime, mode: isForeign ? entry.mode & ~0o6000 : entry.mode };
-    try {
-      await keepAll(file, { xattrs: () => Promise.resolve(xattrs) }, attr, (what) => this.#noteLost(what));
-    } catch {
-      // FAT has no modes, and the contents matter more.
-      this.#noteLost("its mode");
-      await file.change({ mtime: entry.mtime }).catch(() => this.#noteLost("its time"));
+    if (this.#inheritsAcls && (entry.mode & S.IFMT) !== S.IFLNK) await dropInherited(file);
+    await setAttributes(file, entry, (what) => this.#noteLost(what));
+  }
+
+  /** The entry with the rights that its file gets. A volume gets those that it had, since it can hold no ACLs. */
+  #restored(entry: Entry): Entry {
+    const { trust, side } = this.options;
+    if (side.isRemote) {
+      return trust.isForeign
+        ? { ...entry, mode: entry.mode & ~0o6000, xattrs: userAttributesOf(entry) }
+        : entry;
     }
+    if (hasUnknownRights(entry, trust)) this.result.unknownRights++;
+    return restoredEntry(entry, trust, (what) => this.#noteLost(what));
+  }
+
+  /** The entry for the target folder itself. A folder that has other files too, such as /tmp, keeps its rights. */
+  async #topEntry(entries: ReadonlyMap<string, Uint8Array>): Promise<Entry | undefined> {
+    const { side, folder, trust } = this.options;
+    const top = entries.has("") ? unpackEntry(entries.get("")!) : undefined;
+    if (typeof top?.rights !== "object" || side.isRemote || trust.isForeign) return undefined;
+    for await (const { name } of side.entries(folder)) {
+      if (entries.has(`/${name}`) || name.startsWith(PART_PREFIX) || name === "lost+found") continue;
+      this.result.hasKeptTop = true;
+      return undefined;
+    }
+    // The files may rely on the top to keep other users out. A failure is reported when the top gets its mode.
+    await using file = await side.file(folder);
+    await file.change({ mode: 0o700 }).catch(() => {});
+    return this.#restored(top);
+  }
+
+  /** Call for each folder that was there before. */
+  async #lookForAcls(path: string): Promise<void> {
+    const { side, folder } = this.options;
+    if (side.isRemote || this.#inheritsAcls) return;
+    await using file = await side.file(folder + path);
+    if ((await file.xattrs()).keys().some(isAcl)) this.#inheritsAcls = true;
   }
 
   #noteLost(what: string): void {

@@ -59,6 +59,8 @@ export class BaseIndex implements Disposable {
   readonly #db: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
   #totals: { files: number; bytes: number } | undefined;
+  /** Called when a path gets a new base, or the bases of another path. */
+  onSet: ((path: string, isMoved: boolean) => void) | undefined;
   #holds: Map<string, Hold> | undefined;
 
   /** `onChange` is called when the base of a large file at or below a path may have changed. */
@@ -126,6 +128,7 @@ export class BaseIndex implements Disposable {
     const packed = ({ mode, mtime, xattrs, version }: Recorded) => [mode, mtime, xattrs, version];
     const rest = JSON.stringify([hashes, content, packed(folder), packed(tree)]);
     const values = [folder.stamp, tree.stamp, folder.id, tree.id, kind, size, rest];
+    this.onSet?.(path, false);
     const totals = this.#totals;
     const row = [...split(path), ...values];
     const isNew = this.#write("INSERT OR IGNORE INTO bases VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", ...row) > 0;
@@ -205,6 +208,7 @@ export class BaseIndex implements Disposable {
 
   move(from: string, to: string): void {
     this.onChange(from);
+    this.onSet?.(to, true);
     this.forget(to);
     this.#write(
       "UPDATE bases SET dir = ?, name = ? WHERE dir = ? AND name = ?",

@@ -28,6 +28,11 @@ export async function syncAttributes(
   const kind = local.entry.kind as Base["kind"];
   let folder = recorded(local.entry, local.xattrs, local.isRacy);
   let tree = recorded(remote.entry, remote.xattrs);
+  // A chown, chmod or setfacl changes the stamp, but not the time.
+  if (
+    base?.folder.stamp && base.folder.stamp !== local.entry.stamp && base.folder.mtime === folder.mtime &&
+    base.tree.stamp === tree.stamp
+  ) pass.options.rights.changedLocally(path);
   const toFolder: Field[] = [];
   const toTree: Field[] = [];
   for (const field of FIELDS[kind]) {

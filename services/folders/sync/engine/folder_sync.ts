@@ -6,7 +6,14 @@ import type { Watcher, Watches } from "../disk/watches.ts";
 import { split } from "../entry.ts";
 import { removeIndexFile } from "../index_files.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
-import type { FolderProgress, FolderSpec, FolderStatus, ScanOptions } from "../types.ts";
+import type {
+  FolderProgress,
+  FolderReport,
+  FolderSpec,
+  FolderStatus,
+  RightsCursor,
+  ScanOptions,
+} from "../types.ts";
 import { Backlog, type Deletion } from "../pending/backlog.ts";
 import { endFirstSync } from "./incoming_rules.ts";
 import { BaseIndex } from "../bases/base_index.ts";
@@ -25,8 +32,10 @@ import { forgetRemovedHolds } from "./held_files.ts";
 import type { Remote } from "../../../../lib/supervisor/mod.ts";
 import { ThinFolder } from "../thin/thin_folder.ts";
 import type { ThinSide } from "../tree/thin_side.ts";
+import { RestoredRights } from "../rights/restored_rights.ts";
+import { RightsJournal } from "../rights/rights_journal.ts";
 
-export interface SyncOptions extends Omit<FolderSpec, "admit" | "isBackedUp"> {
+export interface SyncOptions extends Omit<FolderSpec, "admit" | "isBackedUp" | "placeInVolume"> {
   readonly hasAdmit: boolean;
   readonly indexFile: string;
   /** Absolute paths that are never synced. */
@@ -43,6 +52,8 @@ const DELETION_MS_MAX = 5000;
 const SCAN_MS = 3600_000;
 const UNWATCHED_SCAN_MS = 60_000;
 const AFTER_FAILURE = { firstMs: 500, lastMs: 5000 };
+/** A restore point from a longer round counts as unfinished. */
+const LONG_ROUND_MS = 2000;
 const ROUNDS_MAX = 100;
 const SIDES = ["folder", "tree"] as const;
 
@@ -64,6 +75,12 @@ export class FolderSync implements Watcher {
   readonly #sides: Sides;
   readonly #thin: ThinFolder;
   readonly #backlog = new Backlog();
+  readonly #rights = new RightsJournal();
+  readonly #restored = new RestoredRights();
+  readonly #onReport: () => void;
+  /** The state of rights and gaps that the backups know of. */
+  #reported: string | undefined;
+  #isScanned = false;
   readonly #contentChecks = new ContentChecks();
   readonly #jobs = new LongJobs((path) => this.#mark(path, Look.TREE, 0));
   #keys: PassOptions["keys"] & { readonly identity: string } | undefined;
@@ -99,12 +116,14 @@ export class FolderSync implements Watcher {
     thinSide: Remote<ThinSide>,
     watches: Watches,
     onTrouble: (trouble: string | undefined) => void,
+    onReport: () => void,
   ) {
     const { isSingle, folder, name } = options;
     this.#options = options;
     this.#tree = tree;
     this.#watches = watches;
     this.#onTrouble = onTrouble;
+    this.#onReport = onReport;
     [this.#root, this.#only] = isSingle ? [split(folder)[0] || "/", split(folder)[1]] : [folder, undefined];
     this.#replacer = new Replacer(name, this.#root);
     this.#sides = new Sides({
@@ -229,7 +248,7 @@ export class FolderSync implements Watcher {
       failures,
       skippedMounts: mounts.length > 0 ? mounts : undefined,
       unconfirmed: this.#unconfirmed()?.paths.length,
-      notice: this.#thin.advice ?? this.#sides.notice,
+      notice: this.#thin.advice ?? this.#sides.notice ?? this.#restored.notice,
       ignoreWarning: this.#options.direction === "receive-only"
         ? undefined
         : this.#backlog.leftovers.warning(this.#options.path),
@@ -249,6 +268,30 @@ export class FolderSync implements Watcher {
     const lookedMs = performance.timeOrigin + Math.min(now, next, running);
     const copiedMs = state === "held" ? lookedMs : Math.min(lookedMs, performance.timeOrigin + sinceMs);
     return { state, reason, failures, nowMs, lookedMs, copiedMs, steps: this.#steps };
+  }
+
+  report(cursors: readonly RightsCursor[]): FolderReport {
+    const isScanned = this.#isScanned && performance.now() - this.#noticedMs.running < LONG_ROUND_MS;
+    const gaps = this.#backlog.gaps(this.#held.tree > 0);
+    if (!this.#rights.isUsed) this.#reported = this.#reportState();
+    // The backup must hear of the end of this round.
+    if (!isScanned || this.#reported !== this.#reportState()) this.#reported = undefined;
+    return { isScanned, gaps, rights: this.#rights.since(cursors) };
+  }
+
+  #reportState(): string {
+    return JSON.stringify([this.#rights.serial, this.#backlog.gaps(this.#held.tree > 0)]);
+  }
+
+  /** Tells the backups if a round has changed rights or gaps. The first round does, since they may not know this folder yet. */
+  #announceReport(): void {
+    const isFirst = !this.#isScanned;
+    this.#isScanned = this.#failure === undefined;
+    if (this.#failure) return this.#rights.found(undefined);
+    if (!isFirst && !this.#rights.isUsed) return;
+    const state = this.#reportState();
+    if (state !== this.#reported) this.#onReport();
+    this.#reported = state;
   }
 
   #unconfirmed(): ReturnType<Backlog["unconfirmed"]> {
@@ -317,6 +360,7 @@ export class FolderSync implements Watcher {
     await this.#jobs.keepOnly(() => false);
     this.#watches.remove(this);
     this.#replacer.close();
+    this.#restored.close();
     this.#closeIndex();
     for (const waiter of this.#waiters) this.#wake(waiter);
   }
@@ -383,6 +427,7 @@ export class FolderSync implements Watcher {
     if (this.#thin.trouble) this.#dueMs = Math.min(this.#dueMs, this.#restedMs + AFTER_FAILURE.lastMs);
     if (this.#waiters.values().some(({ rounds }) => rounds === 0)) this.#dueMs = nowMs;
     this.#arm();
+    this.#announceReport();
     const trouble = this.#troubled()?.reason;
     if (trouble !== this.#trouble) this.#onTrouble(this.#trouble = trouble);
     // A folder that programs change all the time never settles.
@@ -396,11 +441,17 @@ export class FolderSync implements Watcher {
     const index = this.#index ??= new BaseIndex(this.#options.indexFile, (path) => this.#thin.changed(path));
     const opened = await this.#sides.open(index);
     using disk = opened.disk;
+    index.onSet = (path, isMoved) => this.#rights.touched(path, isMoved);
+    this.#rights.found(disk);
     this.#replacer.author = opened.author;
     if (this.#keys?.identity !== opened.identity) {
       await this.#jobs.keepOnly(() => false);
       // A Worker that died has left these.
       await this.#tree.dropUnfinished();
+      this.#restored.open(await this.#tree.placeInVolume());
+      if (this.#options.direction !== "send-only" && index.children("").length === 0) {
+        this.#restored.applyToTop(disk);
+      }
       this.#keys = { identity: opened.identity, gear: gearTable(opened.key), idOf: chunkIds(opened.key) };
     }
     if (opened.needsScan) {
@@ -436,6 +487,7 @@ export class FolderSync implements Watcher {
         this.#deletionsDueMs = performance.now() + DELETION_MS;
       }
     }
+    this.#rights.finish(disk);
     if (isFull) this.#thin.changed("");
     await this.#thin.finish({ disk, index });
   }
@@ -466,6 +518,8 @@ export class FolderSync implements Watcher {
       only: this.#only,
       jobs: this.#jobs,
       thin: this.#thin,
+      rights: this.#rights,
+      restored: this.#restored,
       keys: this.#keys!,
       signal: this.#stopping.signal,
       mark: (path, look) => this.#mark(path, look, 0),

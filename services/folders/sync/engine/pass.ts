@@ -17,6 +17,8 @@ import { orAborted } from "../../../../lib/async/or_aborted.ts";
 import { BLOCK_BYTES, CACHE_FULL, changedMeanwhile, FOLDER_FULL, NOT_ARRIVED } from "../entry.ts";
 import { appendSendNotes, removeSendNotes, type SendNote } from "../bases/send_notes.ts";
 import type { ThinFolder } from "../thin/thin_folder.ts";
+import type { RestoredRights } from "../rights/restored_rights.ts";
+import type { RightsJournal } from "../rights/rights_journal.ts";
 
 export interface PassOptions {
   readonly disk: Disk;
@@ -26,6 +28,8 @@ export interface PassOptions {
   readonly replacer: Replacer;
   readonly jobs: LongJobs;
   readonly thin: ThinFolder;
+  readonly rights: RightsJournal;
+  readonly restored: RestoredRights;
   /** The volume cuts and names chunks by these. */
   readonly keys: { readonly gear: GearTable; readonly idOf: IdOf };
   readonly direction: Direction;

@@ -14,6 +14,7 @@ import { isSteady, type Name, recorded, sameBlocks, type Seen, withBytes } from 
 import { blocksOf, hashPieces, isHashOfZeros } from "../block_hashes.ts";
 import { LONG_BYTES } from "../pending/long_jobs.ts";
 import { equalBlocks, resumedBlocks, treeBlock } from "./tree_block.ts";
+import { keepAcl } from "../rights/restored_rights.ts";
 
 /** A file under its temporary name. */
 interface Written {
@@ -152,6 +153,7 @@ async function write(
     }
     disk.inheritOwner(staged);
     disk.setAttributes(staged, remote.entry, attributes);
+    if (!local) pass.options.restored.apply(disk, staged, name.path, remote.entry);
     const entry = disk.stat(staged);
     if (entry === undefined) throw changedMeanwhile(name.path);
     return { staged, entry, xattrs: [], hashes: remote.hashes! };
@@ -178,8 +180,10 @@ async function write(
       throw thrown;
     });
   if (partial) disk.rename(partial, staged, 0);
+  if (old) keepAcl(file, old);
   const hasXattrs = attributes.xattrs.length > 0;
   file.setAttributes({ ...attributes, xattrs: hasXattrs ? attributes.xattrs : undefined });
+  if (!old) pass.options.restored.apply(disk, staged, name.path, remote.entry);
   return { ...copied, staged, entry: file.stat(), xattrs: hasXattrs ? file.xattrs() : [] };
 }
 

@@ -47,7 +47,9 @@ export async function reconcile(pass: Pass, name: Name): Promise<Descent | undef
       ? "In the tree this is a mount or a local folder, and no part of the volume"
       : "Devices, fifos and sockets are not copied";
     // Programs leave sockets and fifos in many folders.
-    backlog.note(path, folder?.kind === "special" && !tree ? "unsynced" : "skipped", reason);
+    backlog.note(path, folder?.kind === "special" && !tree ? "unsynced" : "skipped", reason, {
+      isSpecial: folder?.kind === "special",
+    });
     return undefined;
   }
   if (!folder && !tree) {
@@ -253,6 +255,7 @@ async function fetch(pass: Pass, name: Name): Promise<Descent | undefined> {
   disk.inheritOwner(path);
   using made = disk.open(path);
   made.setAttributes({ mode: entry.mode, xattrs });
+  pass.options.restored.apply(disk, path, path, entry);
   pass.touched.add(split(path)[0]);
   const folder = recorded(made.stat(), made.xattrs());
   index.set(path, { kind: "directory", size: 0, hashes: "", folder, tree: recorded(entry, xattrs) });

@@ -3,6 +3,7 @@ import { type BackOff, backOffMs, Errno, NineError } from "../../../../os/mod.ts
 import { split } from "../entry.ts";
 import type { Notes, Side } from "../types.ts";
 import { Look, type Marks } from "./marks.ts";
+import { mergePointGaps, type PointGap } from "../../../../lib/stages/mod.ts";
 
 /** Why a path is not in sync. */
 export type Item =
@@ -25,6 +26,7 @@ export type Item =
     readonly reason: string;
     readonly isFailure?: boolean;
     readonly isMount?: boolean;
+    readonly isSpecial?: boolean;
     readonly question?: Question;
   }
   | Deletion;
@@ -192,9 +194,9 @@ export class Backlog {
     path: string,
     kind: "skipped" | "unsynced",
     reason: string,
-    { isFailure = false, isMount = false } = {},
+    { isFailure = false, isMount = false, isSpecial = false } = {},
   ): void {
-    this.#items.set(path, { kind, reason, isFailure, isMount });
+    this.#items.set(path, { kind, reason, isFailure, isMount, isSpecial });
   }
 
   deleted(path: string, side: Side, files: number, isRoutine: boolean): void {
@@ -296,6 +298,16 @@ export class Backlog {
     return { count, first };
   }
 
+  /** The paths that the volume does not have as the folder has them. */
+  gaps(holdsDeletions: boolean): PointGap[] {
+    return mergePointGaps(
+      this.#all().entries().flatMap(([path, item]) => {
+        const kind = gapKindOf(item, holdsDeletions);
+        return kind ? [{ kind, count: 1, paths: [path] }] : [];
+      }),
+    );
+  }
+
   #all(): ReadonlyMap<string, Item> {
     return this.#reviewed.size === 0 ? this.#items : new Map([...this.#reviewed, ...this.#items]);
   }
@@ -304,4 +316,20 @@ export class Backlog {
     this.#items.clear();
     this.#reviewed.clear();
   }
+}
+
+function gapKindOf(item: Item, holdsDeletions: boolean): PointGap["kind"] | undefined {
+  if (item.kind === "deletion") {
+    return holdsDeletions && item.side === "tree" && !item.isRoutine ? "held" : undefined;
+  }
+  // The other questions are about changes on their way into the folder.
+  if (item.question) {
+    return ["send ignored", "replace unreadable"].includes(item.question) ? "held" : undefined;
+  }
+  if (item.isFailure) return "unreadable";
+  if (item.kind === "retry") {
+    return item.isUnfinished || item.isHarmless && item.reason ? "unfinished" : undefined;
+  }
+  if (item.isSpecial) return "special";
+  return item.kind === "skipped" ? "skipped" : undefined;
 }

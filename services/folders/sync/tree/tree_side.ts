@@ -6,7 +6,7 @@ import type { Piece } from "../block_hashes.ts";
 import type { Author } from "../../../../state/entries/mod.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import { BLOCK_BYTES, changedMeanwhile, childOf, hashOf, split } from "../entry.ts";
-import type { Entry, FolderSpec, IncomingChange, Loaded } from "../types.ts";
+import type { Entry, FolderSpec, IncomingChange, Loaded, VolumePlace } from "../types.ts";
 import type { ChunkAt, Original, TreeAccess, VolumeAccess } from "./tree_access.ts";
 import { CONFIRMED_XATTR, entryOf, type Held, TreeFiles } from "./tree_files.ts";
 import { type TreeChange, TreeWriter } from "./tree_writer.ts";
@@ -401,6 +401,10 @@ export class TreeSide {
   /** The folder's path in the tree, if a vault of this node stores it. */
   async backedUpPath(): Promise<string | undefined> {
     return await this.#spec.isBackedUp?.() ? this.#spec.path : undefined;
+  }
+
+  async placeInVolume(): Promise<VolumePlace | undefined> {
+    return await this.#spec.placeInVolume?.();
   }
 
   isWrittenHere(path: string, { id }: Entry): Promise<boolean> {

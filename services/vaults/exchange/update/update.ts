@@ -301,6 +301,7 @@ class Update implements AsyncDisposable {
       node: job.node,
       key: this.#keys[0],
       memory: this.#memory,
+      folders: job.folders,
       onlyAdds: this.#isGuest,
       nowMs: host.nowMs,
       remember: (changes) => this.#remember(changes),

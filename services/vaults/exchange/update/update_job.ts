@@ -3,6 +3,7 @@ import type { KnownPapers, Memory, Numbers, Readiness, RetentionDays } from "../
 import type { LockedStore } from "../../objects/mod.ts";
 import type { Replica } from "../conversation.ts";
 import type { Pass } from "../uploads.ts";
+import type { BackedUpFolder } from "../../../folders/mod.ts";
 
 export interface UpdateJob {
   readonly volume: {
@@ -30,6 +31,8 @@ export interface UpdateJob {
     readonly seq: number;
     readonly retention: RetentionDays;
   };
+  /** This node's folders that send to the volume. */
+  readonly folders?: readonly BackedUpFolder[];
   /** This node's Ed25519 secrets. All open heads, and the first signs them. */
   readonly secrets: readonly Uint8Array[];
   /** For a shared volume: the members that may read it, and those that may change it. Otherwise the head lists its readers. */

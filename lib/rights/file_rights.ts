@@ -1,0 +1,79 @@
+export interface FileRights {
+  /** The file's type, and all twelve mode bits. With an ACL, the group's bits are its mask. */
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
+  /** The ACLs, and the attributes that begin with `security.` or `trusted.`. */
+  readonly xattrs: ReadonlyMap<string, Uint8Array>;
+}
+
+type Access = Pick<FileRights, "mode" | "xattrs">;
+
+export const ACCESS_ACL = "system.posix_acl_access";
+export const DEFAULT_ACL = "system.posix_acl_default";
+export const CAPABILITY = "security.capability";
+
+const TYPE = 0o170000;
+const DIRECTORY = 0o040000;
+const SETID = 0o6000;
+const SETGID = 0o2000;
+/** The tags of an ACL's entries, from Linux's posix_acl.h. */
+const Tag = { USER: 0x02, GROUP_OBJ: 0x04, GROUP: 0x08, OTHER: 0x20 } as const;
+
+export function isAcl(name: string): boolean {
+  return name === ACCESS_ACL || name === DEFAULT_ACL;
+}
+
+/** Whether running the file would give rights. A directory's setgid bit only passes on its group. */
+export function isPrivileged({ mode, xattrs }: Access): boolean {
+  return (mode & TYPE) !== DIRECTORY && ((mode & SETID) !== 0 || xattrs.has(CAPABILITY));
+}
+
+export function withoutPrivileges<T extends Access>(rights: T): T {
+  if (!isPrivileged(rights)) return rights;
+  const xattrs = new Map(rights.xattrs);
+  xattrs.delete(CAPABILITY);
+  return { ...rights, mode: rights.mode & ~SETID, xattrs };
+}
+
+/** Gives the group and the others only the access that both had: 660 becomes 600, and 664 becomes 644. */
+export function modeForAnyGroup(mode: number): number {
+  const shared = mode >> 3 & mode & 7;
+  return mode & ~0o77 | shared << 3 | shared;
+}
+
+/** The rights for a file that cannot get its group. The users and groups that an ACL names keep their access. */
+export function forOtherGroup({ mode, xattrs }: Access): Access {
+  const narrowed = new Map(xattrs);
+  for (const [name, acl] of xattrs) {
+    if (!isAcl(name)) continue;
+    const copy = acl.slice();
+    const shared = sharedBy(acl, [Tag.GROUP_OBJ, Tag.GROUP, Tag.OTHER]);
+    for (const at of permissionOffsets(acl, [Tag.GROUP_OBJ, Tag.OTHER])) copy[at] = shared;
+    narrowed.set(name, copy);
+  }
+  const acl = narrowed.get(ACCESS_ACL);
+  const safe = acl ? mode & (~7 | mode >> 3 & sharedBy(acl, [Tag.OTHER])) : modeForAnyGroup(mode);
+  return { mode: safe & ~SETGID, xattrs: narrowed };
+}
+
+/** The mode for a file that cannot get its ACL. Those whom the ACL named then count as the group or as others. */
+export function modeWithoutAcl(mode: number, acl: Uint8Array): number {
+  const mask = mode >> 3 & 7;
+  const named = [Tag.USER, Tag.GROUP];
+  const group = mask & sharedBy(acl, [Tag.GROUP_OBJ, Tag.USER]);
+  const others = permissionOffsets(acl, named).reduce((bits, at) => bits & acl[at] & mask, mode & 7);
+  return mode & ~0o77 | group << 3 | others;
+}
+
+/** The permissions that all entries with these tags have. */
+function sharedBy(acl: Uint8Array, tags: readonly number[]): number {
+  return permissionOffsets(acl, tags).reduce((bits, at) => bits & acl[at], 7);
+}
+
+/** An ACL is `u32 version` and entries of `u16 tag, u16 permissions, u32 id`, little-endian (posix_acl_xattr.h). */
+function permissionOffsets(acl: Uint8Array, tags: readonly number[]): number[] {
+  const offsets: number[] = [];
+  for (let at = 4; at + 8 <= acl.length; at += 8) if (tags.includes(acl[at])) offsets.push(at + 2);
+  return offsets;
+}

@@ -1,0 +1,18 @@
+/**
+ * A file's rights: its owner, group, mode bits, ACLs and capabilities. These pure rules decide what a restored file gets if its
+ * rights are unknown, or cannot all be set. Nobody but the restoring user may gain access by that.
+ *
+ * @module
+ */
+export {
+  ACCESS_ACL,
+  CAPABILITY,
+  DEFAULT_ACL,
+  type FileRights,
+  forOtherGroup,
+  isAcl,
+  isPrivileged,
+  modeForAnyGroup,
+  modeWithoutAcl,
+  withoutPrivileges,
+} from "./file_rights.ts";

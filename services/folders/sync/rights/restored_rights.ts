@@ -1,0 +1,167 @@
+/**
+ * A volume holds neither the owners nor the ACLs of a folder's files. So a restore of a volume leaves them in a local file beside it,
+ * which no other node can write, and a folder applies them when it first writes those files.
+ */
+import { rmSync } from "node:fs";
+import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { S } from "../../../../9p/qid.ts";
+import {
+  ACCESS_ACL,
+  DEFAULT_ACL,
+  type FileRights,
+  forOtherGroup,
+  modeForAnyGroup,
+  modeWithoutAcl,
+  withoutPrivileges,
+} from "../../../../lib/rights/mod.ts";
+import { AT, c } from "../../../../os/libc/mod.ts";
+import { isPresent } from "../../../../os/mod.ts";
+import { attribute, EMPTY, procfd } from "../../../../servers/host/libc/mod.ts";
+import { attempt, type Disk } from "../disk/disk.ts";
+import type { LocalFile } from "../disk/local_file.ts";
+import { parseTime } from "../entry.ts";
+import type { Entry, VolumePlace } from "../types.ts";
+import { openPath, readXattr } from "./read_rights.ts";
+
+const FILE = "restored-rights.sqlite";
+/** The row for all paths, from a vault that lists no files. */
+const ANY_PATH = "*";
+/** -1 for chown(2): leave this one. */
+const KEEP_ID = 0xffffffff;
+
+export class RestoredRightsWriter implements Disposable {
+  readonly #db: DatabaseSync;
+  readonly #set: StatementSync;
+  readonly #delete: StatementSync;
+
+  constructor(volumeFolder: string) {
+    for (const end of ["", "-journal"]) rmSync(`${volumeFolder}/${FILE}${end}`, { force: true });
+    this.#db = new DatabaseSync(`${volumeFolder}/${FILE}`);
+    this.#db.exec(
+      "CREATE TABLE rights(path TEXT PRIMARY KEY, mtimeSec REAL, json TEXT) WITHOUT ROWID; BEGIN",
+    );
+    this.#set = this.#db.prepare("REPLACE INTO rights VALUES(?, ?, ?)");
+    this.#delete = this.#db.prepare("DELETE FROM rights WHERE path = ?");
+  }
+
+  set(path: string, mtimeSec: number, rights: FileRights | "unknown"): void {
+    if (rights === "unknown") this.#set.run(path, mtimeSec, null);
+    else {
+      const xattrs = Array.from(rights.xattrs, ([name, value]) => [name, value.toBase64()]);
+      this.#set.run(path, mtimeSec, JSON.stringify([rights.mode, rights.uid, rights.gid, xattrs]));
+    }
+  }
+
+  setAllUnknown(untilSec: number): void {
+    this.set(ANY_PATH, untilSec, "unknown");
+  }
+
+  delete(path: string): void {
+    this.#delete.run(path);
+  }
+
+  commit(): void {
+    this.#db.exec("COMMIT");
+  }
+
+  [Symbol.dispose](): void {
+    this.#db.close();
+  }
+}
+
+export class RestoredRights {
+  #source: { readonly db: DatabaseSync; readonly find: StatementSync; readonly top: string } | undefined;
+  #incomplete = 0;
+
+  /** Does nothing unless the volume came from a vault. */
+  open(place: VolumePlace | undefined): void {
+    this.close();
+    if (place === undefined || !isPresent(`${place.volumeFolder}/${FILE}`)) return;
+    const db = new DatabaseSync(`${place.volumeFolder}/${FILE}`, { readOnly: true });
+    using undone = new DisposableStack();
+    undone.defer(() => db.close());
+    const find = db.prepare(`SELECT mtimeSec, json FROM rights WHERE path IN (?, '${ANY_PATH}')`);
+    this.#source = { db, find, top: place.top };
+    undone.move();
+  }
+
+  close(): void {
+    this.#source?.db.close();
+    this.#source = undefined;
+  }
+
+  get notice(): string | undefined {
+    if (this.#incomplete === 0) return undefined;
+    return `The owner, group or ACL of ${this.#incomplete} of the restored files is unknown or cannot be set here, ` +
+      "so other users may have less access to them than before";
+  }
+
+  /** A directory that has files of its own keeps its rights. */
+  applyToTop(disk: Disk): void {
+    if (this.#source === undefined || disk.list("").size > 0) return;
+    this.apply(disk, "", "", { kind: "directory", mode: 0o777, mtime: "0.0" });
+  }
+
+  /** Gives the new file at `made` the rights that `path` had. `inTree` is the volume's file. */
+  apply(disk: Disk, made: string, path: string, inTree: Pick<Entry, "kind" | "mode" | "mtime">): void {
+    const row = this.#source?.find.get(this.#source.top + (path && `/${path}`));
+    if (row === undefined) return;
+    // A later file of the same name is not the restored one.
+    const isLater = parseTime(inTree.mtime).sec > Number(row.mtimeSec);
+    if (isLater && (inTree.kind !== "directory" || row.json === null)) return;
+    using file = openPath(disk, made);
+    if (file.entry.kind !== inTree.kind) return;
+    if (row.json === null) {
+      const mode = modeForAnyGroup(file.entry.mode);
+      if (mode === file.entry.mode || path === "") return;
+      chmod(file, mode);
+      this.#incomplete++;
+      return;
+    }
+    const rights = withoutPrivileges(parseRights(row.json as string));
+    if ((rights.mode & S.IFMT) !== TYPES[inTree.kind]) return;
+    if (!setRights(file, { ...rights, mode: rights.mode & (~0o777 | inTree.mode) })) this.#incomplete++;
+  }
+}
+
+const TYPES: Partial<Record<Entry["kind"], number>> = { file: S.IFREG, directory: S.IFDIR, symlink: S.IFLNK };
+
+/** Gives a file the ACL of the one that it replaces. Without it, the ACL's mask would become the access of the whole group. */
+export function keepAcl(file: LocalFile, old: LocalFile): void {
+  const acl = attempt(() => readXattr(old, ACCESS_ACL));
+  if (acl) setXattr(file, ACCESS_ACL, acl);
+}
+
+function parseRights(json: string): FileRights {
+  const [mode, uid, gid, xattrs]: [number, number, number, [string, string][]] = JSON.parse(json);
+  return {
+    mode,
+    uid,
+    gid,
+    xattrs: new Map(xattrs.map(([name, value]) => [name, Uint8Array.fromBase64(value)])),
+  };
+}
+
+/** Returns whether the file has got all of them. */
+function setRights(file: LocalFile, rights: FileRights): boolean {
+  const chown = (uid: number) => c.fchownat(file.fd, EMPTY, uid, rights.gid, AT.EMPTY_PATH) === 0;
+  let isWhole = chown(rights.uid);
+  if (file.entry.kind === "symlink") return isWhole;
+  let { mode, xattrs } = isWhole || chown(KEEP_ID) ? rights : forOtherGroup(rights);
+  // The file may have inherited these from its directory.
+  for (const name of [ACCESS_ACL, DEFAULT_ACL]) c.removexattr(procfd(file.fd), attribute(name));
+  for (const [name, value] of xattrs) {
+    if (setXattr(file, name, value)) continue;
+    isWhole = false;
+    if (name === ACCESS_ACL) mode = modeWithoutAcl(mode, value);
+  }
+  return chmod(file, mode) && isWhole;
+}
+
+function setXattr({ fd }: LocalFile, name: string, value: Uint8Array): boolean {
+  return c.setxattr(procfd(fd), attribute(name), value as Uint8Array<ArrayBuffer>, value.length, 0) === 0;
+}
+
+function chmod({ fd }: LocalFile, mode: number): boolean {
+  return c.fchmodat(AT.FDCWD, procfd(fd), mode & 0o7777, 0) === 0;
+}
