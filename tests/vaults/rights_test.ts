@@ -30,6 +30,11 @@ Deno.test("owners, mode bits and ACLs come back from a vault", { ignore }, (t) =
       assert.equal(listing("shared/out"), listing("srv"));
     });
 
+    await t.step("the tree of points shows no ACL's mask as the group's access", async () => {
+      const name = (await on("ls", "/restore-points")).trim();
+      assert.match(await on("ls", "-l", `/restore-points/${name}/srv/latest`), /^-rw------- .* secret$/m);
+    });
+
     await t.step("a target with other files keeps its own rights", async () => {
       sh("mkdir -m 1777 busy; : >busy/other");
       assert.match((await vault("restore", "--to", `${top}/busy`)).err, /has other files too/);

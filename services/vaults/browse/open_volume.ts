@@ -10,6 +10,7 @@ import type { Item, Location, PointsHost } from "./messages.ts";
 import { NameIndex } from "./name_index.ts";
 import { RangeReader } from "./range_reader.ts";
 import { shownEntry } from "./shown_entry.ts";
+import { trustIn } from "../archive/restored_entry.ts";
 
 /** The index of a larger archive is built on the disk. */
 const ARCHIVE_BYTES_IN_MEMORY = 32 * 1024 * 1024;
@@ -114,7 +115,7 @@ export class OpenVolume implements AsyncDisposable {
   }
 
   #item(point: Point, path: string, name: string, packed: Uint8Array): Item {
-    const entry = shownEntry(unpackEntry(packed), point);
+    const entry = shownEntry(unpackEntry(packed), trustIn(point, this.#points.head));
     const nlink = entry.link ? this.#index.linkCount(point.number, entry.link) : 1;
     const facts = [entry.link || path, isFolder(entry) && point.id, point.isForeign, entry.mode, nlink];
     const identity = hash("sha256", JSON.stringify(facts) + packed.toBase64(), "hex");

@@ -1,12 +1,25 @@
-import { S } from "../../../9p/qid.ts";
-import { type Entry, isFolder } from "../archive/entry.ts";
-import type { Point } from "../head/mod.ts";
+import {
+  ACCESS_ACL,
+  isAcl,
+  modeForAnyGroup,
+  modeWithoutAcl,
+  withoutPrivileges,
+} from "../../../lib/rights/mod.ts";
+import type { Entry } from "../archive/entry.ts";
+import { restoredEntry, type Trust } from "../archive/restored_entry.ts";
 
 /** An entry as the tree shows it. `cp -a` copies all that it sees, so it must not see rights that a restore would withhold. */
-export function shownEntry(entry: Entry, { isForeign }: Point): Entry {
+export function shownEntry(stored: Entry, trust: Trust): Entry {
   // A mount may show another owner than the recorded one, and the copy would then run as that user.
-  const mode = isFolder(entry) && !isForeign ? entry.mode : entry.mode & ~(S.ISUID | S.ISGID);
-  if (!isForeign) return { ...entry, mode };
-  const xattrs = new Map(entry.xattrs.entries().filter(([name]) => name.startsWith("user.")));
-  return { ...entry, mode, xattrs, rdev: 0 };
+  const { rights, ...entry } = withoutPrivileges(restoredEntry(stored, trust));
+  // A mount passes on no ACLs, and shows the recorded group only to root.
+  const acl = entry.xattrs.get(ACCESS_ACL);
+  const mode = acl ? modeWithoutAcl(entry.mode, acl) : entry.mode;
+  const isOtherGroup = typeof rights === "object" && Deno.uid() !== 0 && rights.gid !== Deno.gid();
+  return {
+    ...entry,
+    mode: isOtherGroup ? modeForAnyGroup(mode) : mode,
+    xattrs: new Map(entry.xattrs.entries().filter(([name]) => !isAcl(name))),
+    rdev: trust.isForeign || trust.hasOtherWriters ? 0 : entry.rdev,
+  };
 }
