@@ -127,6 +127,7 @@ export class OpenVolume implements AsyncDisposable {
     const { vault } = this.#points;
     if (!this.#isCatalogCurrent) await vault.followCatalog();
     this.#isCatalogCurrent = true;
+    (await vault.chunks()).expectRandomAccess();
     return await this.#points.chunk(id);
   }
 

@@ -55,6 +55,9 @@ Deno.test("a read fetches only its packs, and fails for as long as one is damage
   assert.deepEqual(await first.read(film, 7_000_000, 1), bytes.subarray(7_000_000, 7_000_001));
   const packs = first.fetched.filter(({ bytes }) => bytes > 100_000);
   assert.equal(packs.length, 1);
+  await first.read(film, 0, 7_000_000);
+  await first.read(film, 7_000_000, 1);
+  assert.equal(first.fetched.filter(({ bytes }) => bytes > 100_000).length, 2, "none is fetched ahead");
   for (const [from, to] of [[0, 1], [999_999, 2_500_001], [13_999_000, 14_000_000]]) {
     assert.deepEqual(await first.read(film, from, to - from), bytes.subarray(from, to));
   }

@@ -89,6 +89,11 @@ export class StoredChunks {
     this.#open = new OpenPacks(catalog);
   }
 
+  /** From now on, it fetches no pack ahead, and keeps more of them. */
+  expectRandomAccess(): void {
+    this.#open.isRandomAccess = true;
+  }
+
   has(id: Uint8Array): boolean {
     const key = keyOf(id);
     if (this.#small.chunks.has(key) || this.#large.chunks.has(key)) return true;
