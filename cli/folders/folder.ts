@@ -16,6 +16,7 @@ import { freePath, meshSyncWords } from "./default_place.ts";
 import { THIN_HELP, thinOption } from "./thin.ts";
 import { wantsSharing } from "./wants_sharing.ts";
 import { checkFolder } from "./folder_space.ts";
+import { massDeletionText } from "../../services/folders/mass_deletion_text.ts";
 import { addFlags } from "../../services/folders/sync/add_flags.ts";
 
 interface AddOptions extends Where {
@@ -60,7 +61,8 @@ sshfs it reads every file, since these keep no change times.`,
 place, as after a new disk, this fills it from the volume, and deletes nothing.
 It also replaces databases that may be in use, sends files that were ignored,
 sends files in place of those whose contents the volume has lost, and accepts
-another node's ignore rules.
+another node's ignore rules. In a backup folder, it ends the warning about a
+large deletion.
 Each call confirms one kind of change: the one that lux9 folder ls names first.`,
     ),
   ],
@@ -222,14 +224,16 @@ async function list(given: string | undefined, { json, ...where }: WhereAndJson)
   ]));
   for (const row of rows) {
     const lines = detailsOf(row, only === undefined ? 5 : Infinity);
+    if (row.massDeletion) lines.push(visible(massDeletionText(row)!));
     if (lines.length > 0) print(`\n${visible(row.folder)}:\n${lines.map((line) => `  ${line}`).join("\n")}`);
   }
 }
 
-function stateOf({ state, direction, thin }: FolderRow): string {
+function stateOf({ state, direction, thin, backup }: FolderRow): string {
   const words: string[] = [state];
   if (direction !== "both") words.push(direction);
   if (thin) words.push("thin");
+  if (backup) words.push(backup.twoWay ? "two-way backup" : "backup");
   return words.join(", ");
 }
 

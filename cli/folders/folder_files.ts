@@ -40,6 +40,12 @@ export async function addFolder(tree: Tree, { folder, path, direction, thin }: W
   }
 }
 
+/** Removes the volume that a command has just made for a folder which was then refused. */
+export async function removeNewVolume(tree: Tree, name: string): Promise<void> {
+  await order(tree, ["unmount", `/vol/${name}`], "/ctl");
+  await order(tree, ["volume", "rm", name], "/ctl");
+}
+
 async function volumeAt(tree: Tree, path: string): Promise<VolumeStatus | undefined> {
   const volumes = await volumesOf(tree);
   return unlessSync(["EINVAL"], () => inVolume(volumes, path).volume);

@@ -2,7 +2,8 @@ import type { Tree } from "../../9p/mod.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { unless, unlessSync } from "../../os/mod.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
-import type { PlannedCopy } from "../../services/space/copy_space.ts";
+import { checkPlace } from "../../services/folders/check_place.ts";
+import { localHomeOf, type PlannedCopy } from "../../services/space/copy_space.ts";
 import { foldersOf, type WantedFolder } from "./folder_files.ts";
 import { checkThin } from "./thin.ts";
 import { inVolume } from "../paths/volume_path.ts";
@@ -19,7 +20,11 @@ export async function checkFolder(
   options: SpaceOptions = {},
 ): Promise<boolean | undefined> {
   if (thin) await checkThin(tree, folder, path);
-  const before = (await foldersOf(tree)).find((one) => one.folder === folder);
+  const rows = await foldersOf(tree);
+  const before = rows.find((one) => one.folder === folder);
+  // The node checks this too, but only after the command has made or fetched a volume.
+  const home = before ? undefined : await localHomeOf(tree);
+  if (home !== undefined) checkPlace({ folder, path, backup: plan?.backup }, rows, home);
   // No copy starts then, except for a thin folder that becomes ordinary, which the node checks.
   if (before && (before.direction === direction || before.direction === "both" || before.path !== path)) {
     return thin;

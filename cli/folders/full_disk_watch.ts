@@ -36,11 +36,12 @@ export class FullDiskWatch {
 
 /** The advice for a folder that could not copy some files, if a disk lacks the space for them. */
 export async function fullDiskAdvice(tree: Tree, row: FolderRow): Promise<string | undefined> {
-  const { folder, path, direction, thin, failures } = row;
+  const { folder, path, direction, thin, backup, failures } = row;
   const home = failures > 0 ? await localHomeOf(tree) : undefined;
   const plan = home && await planAt(tree, path);
   if (!plan) return undefined;
-  const { disk } = await shortageFor(tree, { ...plan, folder, direction, thin }, { readsFiles: false }) ?? {};
+  const { disk } =
+    await shortageFor(tree, { ...plan, folder, direction, thin, backup }, { readsFiles: false }) ?? {};
   if (disk === undefined) return undefined;
   const advice = disk.device === diskAt(`${home}/volumes/${plan.volume}`).device
     ? folderAdvice(row)

@@ -55,6 +55,11 @@ async function remove(given: string, { force, forget, ...where }: Options): Prom
     outcome = "The volume has given up its files above 1 MiB, except for those that a peer or vault has";
   }
   print(visible(`${folder} is not synced any more. ${outcome}`));
+  if (row?.backup) {
+    warn(
+      "Its backup gets no more changes. lux9 folder add would make it an ordinary synced folder, without its exclusions",
+    );
+  }
   if (row && !forget && !exists(folder)) {
     warn(
       visible(

@@ -75,11 +75,15 @@ export async function showArrival(tree: Tree, folder: string, bytesAll: number):
 }
 
 /** Changes while the folder makes progress. */
-function markOf({ files, bytes, copyingBytes, awaitedBytes }: FolderRow): string {
+export function markOf({ files, bytes, copyingBytes, awaitedBytes }: FolderRow): string {
   return [files, bytes, copyingBytes, awaitedBytes].join();
 }
 
-function tellProgress(pace: Pace, { files, bytes, copyingBytes = 0 }: FolderRow, bytesAll: number): void {
+export function tellProgress(
+  pace: Pace,
+  { files, bytes, copyingBytes = 0 }: FolderRow,
+  bytesAll: number,
+): void {
   progress.tell(`${plural(files, "file")}, ${pace.text(bytes + copyingBytes, bytesAll)}`);
 }
 
@@ -156,7 +160,7 @@ async function giveOrder(tree: Tree, verb: string, folder: string): Promise<void
   }
 }
 
-export function amountOf({ files, bytes }: FolderRow): string {
+export function amountOf({ files, bytes }: Pick<FolderRow, "files" | "bytes">): string {
   return `${plural(files, "file")}, ${bytesText(bytes)}`;
 }
 

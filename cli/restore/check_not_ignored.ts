@@ -2,6 +2,8 @@ import { namesOf, S, type Tree } from "../../9p/mod.ts";
 import { splitGitPath } from "../../lib/git_layout.ts";
 import { isWithin, joinPath, unless } from "../../os/mod.ts";
 import { IGNORE_FILE, IgnoreRules, splitCompanion } from "../../services/folders/sync/mod.ts";
+import { attempt, Disk } from "../../services/folders/sync/disk/disk.ts";
+import { CACHE_TAG, Exclusions } from "../../services/folders/sync/ignore/exclusions.ts";
 import { whereWords } from "../command_line/where_words.ts";
 import { Exit } from "../exit.ts";
 import { type FolderRow, foldersOf } from "../folders/folder_files.ts";
@@ -13,21 +15,35 @@ export async function checkNotIgnored(tree: Tree, paths: readonly string[], wher
   for (const row of await unless(["EACCES"], foldersOf(tree)) ?? []) {
     const known = new Map<string, IgnoreRules>();
     const ignored: string[] = [];
-    for (const path of paths) {
-      if (isWithin(path, row.path) && await isIgnored(tree, row, path, known)) ignored.push(path);
+    for (const path of paths.filter((path) => isWithin(path, row.path))) {
+      if (await isIgnored(tree, row, path, known) || await isExcluded(tree, row, path)) ignored.push(path);
     }
     if (ignored.length === 0) continue;
     const others = ignored.length > 1 ? ` and ${plural(ignored.length - 1, "other name")}` : "";
     throw new Exit(
       "failed",
       visible(
-        `Only the volume has ${
-          ignored[0]
-        }${others} back, because of a rule in ${IGNORE_FILE} of ${row.folder}. ` +
+        `Only the volume has ${ignored[0]}${others} back, because of a rule in ${IGNORE_FILE}${
+          row.backup ? " or an exclusion" : ""
+        } of ${row.folder}. ` +
           `For a copy: lux9 get -r ${printedWord(ignored[0])} TARGET${whereWords(where)}`,
       ),
     );
   }
+}
+
+/** Whether the settings of a backup folder leave out the path. */
+async function isExcluded(tree: Tree, row: FolderRow, path: string): Promise<boolean> {
+  const exclusions = new Exclusions(row.backup);
+  // The node may run on another machine.
+  using disk = exclusions.excludesCaches ? attempt(() => new Disk(row.folder)) : undefined;
+  let dir = "";
+  for (const name of namesOf(path.slice(row.path.length))) {
+    if (disk && name !== CACHE_TAG && exclusions.isCache(disk, dir)) return true;
+    dir = dir === "" ? name : `${dir}/${name}`;
+    if (exclusions.patterns && await matches(tree, row, exclusions.patterns, dir)) return true;
+  }
+  return false;
 }
 
 /** `known` keeps the rules of each directory that has been read. */
@@ -46,16 +62,19 @@ async function isIgnored(
       known.set(dir, new IgnoreRules(text ?? "", dir, rules));
     }
     rules = known.get(dir)!;
-    // Git's history and the journals of a database are synced despite a rule for their names.
-    const isInGit = Boolean(splitGitPath(inside, row.folder)?.rest);
-    const [asFile, asDirectory] = isInGit
-      ? [rules.ignoresByPath(inside, false), rules.ignoresByPath(inside, true)]
-      : [rules.ignores(splitCompanion(inside).database, false), rules.ignores(inside, true)];
-    if (asFile || asDirectory) {
-      const { mode } = await tree.stat(joinPath(row.path, inside), { follow: false });
-      if ((mode & S.IFMT) === S.IFDIR ? asDirectory : asFile) return true;
-    }
+    if (await matches(tree, row, rules, inside)) return true;
     dir = inside;
   }
   return false;
+}
+
+async function matches(tree: Tree, row: FolderRow, rules: IgnoreRules, inside: string): Promise<boolean> {
+  // Git's history and the journals of a database are synced despite a rule for their names.
+  const isInGit = Boolean(splitGitPath(inside, row.folder)?.rest);
+  const [asFile, asDirectory] = isInGit
+    ? [rules.ignoresByPath(inside, false), rules.ignoresByPath(inside, true)]
+    : [rules.ignores(splitCompanion(inside).database, false), rules.ignores(inside, true)];
+  if (!asFile && !asDirectory) return false;
+  const { mode } = await tree.stat(joinPath(row.path, inside), { follow: false });
+  return (mode & S.IFMT) === S.IFDIR ? asDirectory : asFile;
 }

@@ -6,7 +6,7 @@ import { order, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { statIfThere } from "../../os/mod.ts";
 import { machineSide } from "../copy/machine_side.ts";
 import { Exit } from "../exit.ts";
-import { foldersOf } from "../folders/folder_files.ts";
+import { foldersOf, removeNewVolume } from "../folders/folder_files.ts";
 import { syncFolder } from "../folders/sync_folder.ts";
 import { THIN_HELP, thinOption } from "../folders/thin.ts";
 import {
@@ -165,11 +165,20 @@ async function shareSynced(tree: Tree, folder: string, options: Options): Promis
   const direction = options.sendOnly ? "send-only" : synced?.direction ?? "both";
   const thin = await checkFolder(tree, { folder, path, direction, thin: options.thin }, { volume: name });
   if (!left) await order(tree, ["volume", "create", name], "/ctl");
+  let isAdded = false;
   await syncFolder(
     tree,
     { folder, path, direction, thin },
-    { meanwhile: () => shareVolume(tree, name, options) },
-  );
+    {
+      meanwhile() {
+        isAdded = true;
+        return shareVolume(tree, name, options);
+      },
+    },
+  ).catch(async (thrown) => {
+    if (!left && !isAdded) await removeNewVolume(tree, name);
+    throw thrown;
+  });
 }
 
 async function shareAsPlacement(folder: string, options: Options): Promise<void> {

@@ -20,6 +20,7 @@ interface Options extends WhereAndJson, BucketOptions {
   at?: string;
   path?: string[];
   to?: string;
+  takeOver?: boolean;
 }
 
 const HEAL_ADVICE =
@@ -39,6 +40,7 @@ export function defineRestore(command: Command): void {
       "--cache <size>",
       "restore the names now, fetch contents when they are read, and keep at most so much",
     )
+    .option("--take-over", "with --cache: continue the backup of a machine that is gone")
     .option("--single-writer", "with --cache: accept a bucket without conditional writes")
     .option("--json", "as JSON")
     .option(...DRY_RUN)
@@ -83,6 +85,9 @@ async function restore(
   options: Options,
 ): Promise<void> {
   const { key = "-", as, cache, json, at, path, to, ...where } = options;
+  if (options.takeOver && cache === undefined) {
+    throw new Exit("usage", "--take-over is for --cache. After any other restore, give it to lux9 vault add");
+  }
   const [volume, name] = second === undefined ? [undefined, first] : [first, second];
   if ((at ?? path ?? to) !== undefined) {
     if (cache !== undefined) {
@@ -106,6 +111,7 @@ async function restore(
     vault: vaultWithSettings(name, where),
     as,
     paperKey,
+    takesOver: options.takeOver,
   };
   const { rows, meshVolumes } = await withNode(where, async (tree) => {
     const rows = await askVaults<RestoreRow[]>(tree, command);
@@ -114,9 +120,9 @@ async function restore(
     return { rows, meshVolumes };
   });
   if (where.dryRun) return preview(rows, json);
-  report(rows, json, ({ volume, at = [], retention, isShared }) => {
+  report(rows, json, ({ volume, at = [], retention, isShared, source }) => {
     const add = `lux9 vault add ${shellWord(volume)} ${shellWord(name)} --key -`;
-    let next = add;
+    let next = source === undefined ? add : `${add} --take-over # only if ${source} is gone for good`;
     if (isShared && as === undefined && meshVolumes.some((shared) => shared.name === volume)) {
       next = `lux9 subscribe ${shellWord(volume)} && ${add}`;
     } else if (isShared) {

@@ -86,6 +86,13 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
   const folders = await unless(["EACCES"], foldersOf(tree)) ?? [];
   const synced = folders.find((one) => isWithin(path, one.path) || isWithin(one.path, path));
   const unreached = unreachedBy(report, await volumeOf(tree, volume.name), path, whereWords(where), synced);
+  for (const outer of folders) {
+    if (!synced || outer === synced || !outer.backup || !isWithin(synced.folder, outer.folder)) continue;
+    const copy = outer.path + synced.folder.slice(outer.folder.length) + path.slice(synced.path.length);
+    unreached.push(
+      `the backup of ${outer.folder}: run lux9 volume purge ${shellWord(copy)}${whereWords(where)}`,
+    );
+  }
   for (const former of formerPaths) {
     const command = `lux9 volume purge ${shellWord(joinPath(volume.at[0], former))}${whereWords(where)}`;
     unreached.unshift(`files that were removed or replaced under a former path: run ${command}`);

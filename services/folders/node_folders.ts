@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { type Call, NineError, Qt } from "../../9p/mod.ts";
 import {
+  type Coverage,
   FolderRunner,
   type FolderSpec,
   idleStatus,
@@ -24,6 +25,7 @@ import {
   openingOf,
   volumeAt,
 } from "./namespace_access.ts";
+import { checkPlace, type FolderPlace, realPath } from "./check_place.ts";
 import { folderIn } from "./edits.ts";
 import { checkNoDependents, checkThin } from "./check_thin.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
@@ -46,6 +48,8 @@ export interface NodeFoldersOptions extends FolderHost {
     checkFolder?(volume: string, folder: Pick<FolderFacts, "folder" | "direction">): Promise<void>;
     hasVault?(volume: string): boolean;
     reportChanged?(volume: string): void;
+    /** Only for a volume that has a vault. */
+    isShared?(volume: string): boolean;
     replaceLimit?(volume: string, makeThin: () => Promise<void>): Promise<void>;
   };
   /** Undefined unless the mesh exchanges the volume now. */
@@ -94,7 +98,7 @@ export class NodeFolders {
   /** Throws if the folder overlaps the home or another one that is synced. */
   start(spec: FolderSpec): RunningFolder {
     const { folder } = spec;
-    this.checkPlace(folder, [...this.#running.keys()], spec.isSingle);
+    this.checkPlace(spec);
     const running = Object.assign(this.#engine.start(spec, this.#access), { spec });
     this.#running.set(folder, running);
     const ending = (end: () => Promise<void>) => async () => {
@@ -109,20 +113,37 @@ export class NodeFolders {
     this.#engine.removeIndex(name);
   }
 
-  checkPlace(folder: string, others: readonly string[], isSingle = false): void {
-    const real = realPath(folder, isSingle);
-    if (isWithin(real, this.#home)) {
-      throw new NineError("EINVAL", `${folder} is in the node's home: choose a folder outside ${this.#home}`);
+  checkPlace(place: FolderPlace, others: readonly FolderPlace[] = this.#runningSpecs()): void {
+    checkPlace(place, others, this.#home);
+  }
+
+  #runningSpecs(): FolderSpec[] {
+    return Array.from(this.#running.values(), ({ spec }) => spec);
+  }
+
+  /** Whether one of `entries` is a backup folder of the volume that other machines must not change. */
+  async hasOneWayBackup(volume: string, entries: readonly FolderEntry[]): Promise<boolean> {
+    for (const { path, backup } of entries) {
+      if (backup && !backup.twoWay && await volumeAt(this.#options, path) === volume) return true;
     }
-    const other = others.find((other) =>
-      [other, realPath(other, isSingle)].some((one) => isWithin(one, real) || isWithin(real, one))
-    );
-    if (other !== undefined) {
-      throw new NineError(
-        "EEXIST",
-        `${folder} overlaps ${other}, which is synced already: a file can be in one folder only`,
-      );
+    return false;
+  }
+
+  async #coverageOf(own: FolderEntry): Promise<Coverage> {
+    const { vaults } = this.#options;
+    const real = realPath(own.folder, false);
+    const around = Array.from(this.#declared.values(), ({ entry }) => entry)
+      .filter((entry) => entry !== own && entry.backup && isWithin(real, realPath(entry.folder, false)));
+    const coverage = { isBackedUp: false, excludesCaches: false, isExclusive: false };
+    for (const entry of [own, ...around]) {
+      const { path, direction, backup } = entry;
+      const volume = await volumeAt(this.#options, path);
+      if (direction === "receive-only" || volume === undefined || !vaults.hasVault?.(volume)) continue;
+      coverage.isBackedUp = true;
+      if (backup?.excludeCaches) coverage.excludesCaches = true;
+      if (entry === own && backup && !backup.twoWay) coverage.isExclusive = !vaults.isShared!(volume);
     }
+    return coverage;
   }
 
   /** Refuses a folder around a vault of its volume. One that sends already passes, so that it blocks no other edit. */
@@ -217,10 +238,7 @@ export class NodeFolders {
 
   #begin(name: string, entry: FolderEntry) {
     const { paused, ...spec } = entry;
-    const isBackedUp = async () => {
-      const volume = await volumeAt(this.#options, spec.path);
-      return volume !== undefined && this.#options.vaults.hasVault?.(volume) === true;
-    };
+    const coverage = () => this.#coverageOf(entry);
     const placeInVolume = async () => {
       const volume = await volumeAt(this.#options, spec.path);
       const [place] = volume === undefined ? [] : await foldersInVolume(this.#options, volume, [spec]);
@@ -229,7 +247,7 @@ export class NodeFolders {
     try {
       return {
         entry,
-        running: paused ? undefined : this.start({ name, isBackedUp, placeInVolume, ...spec }),
+        running: paused ? undefined : this.start({ name, coverage, placeInVolume, ...spec }),
       };
     } catch (thrown) {
       this.#options.onTrouble(entry.folder, entry.path, reasonOf(thrown));
@@ -240,12 +258,13 @@ export class NodeFolders {
   rows(): Promise<FolderRow[]> {
     return Promise.all(
       [...this.#declared.values()].map(async (
-        { entry: { folder, path, direction = "both", thin }, running, failure },
+        { entry: { folder, path, direction = "both", thin, backup }, running, failure },
       ) => ({
         folder,
         path,
         direction,
         ...thin && { thin },
+        ...backup && { backup },
         ...await running?.status() ?? idleStatus(failure === undefined ? "paused" : "failing", failure),
       })),
     );
@@ -390,11 +409,17 @@ export class NodeFolders {
     }
   }
 
+  /** Adds a folder, or changes the settings that `entry` has. */
+  add({ folder, path, direction, thin, backup }: FolderEntry): Promise<void> {
+    return this.#add(folder, path, direction, thin ? "thin" : undefined, backup);
+  }
+
   async #add(
     folder: string,
     path: string,
     direction: string | undefined,
     mode: string | undefined,
+    backup?: FolderEntry["backup"],
   ): Promise<void> {
     const entries = [...this.#declared.values()].map(({ entry }) => entry);
     const before = entries.find((entry) => entry.folder === folder);
@@ -405,7 +430,7 @@ export class NodeFolders {
       );
     }
     if (!before) {
-      this.checkPlace(folder, [...this.#running.keys()]);
+      this.checkPlace({ folder, path, backup });
       checkFolder(folder);
       await this.#checkPath(path);
     }
@@ -420,6 +445,7 @@ export class NodeFolders {
         folder,
         path,
         direction: direction === "both" ? undefined : direction,
+        ...backup && { backup },
         ...mode && { thin: mode === "thin" || undefined },
       });
     if (!store?.cache.isBounded) return await edit();
@@ -499,15 +525,4 @@ function checkFolder(folder: string): void {
       `${folder} is in a mount of Lux9, at ${mount.path}: unmount it, or choose a plain folder`,
     );
   }
-}
-
-/** Resolves the part of the path that exists. A single name may itself be a symlink, which is not followed. */
-function realPath(path: string, isSingle: boolean): string {
-  const slash = path.lastIndexOf("/");
-  try {
-    if (!isSingle) return Deno.realPathSync(path);
-  } catch {
-    // It is not there yet.
-  }
-  return slash <= 0 ? path : realPath(path.slice(0, slash), false) + path.slice(slash);
 }

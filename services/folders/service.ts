@@ -96,6 +96,12 @@ export const folders = declareService({
       },
       declared: () => declared,
       vaults,
+      async add(entry: FolderEntry): Promise<void> {
+        await starting;
+        await (await all.get()).add(entry);
+      },
+      hasOneWayBackup: async (volume: string): Promise<boolean> =>
+        declared.some(({ backup }) => backup) && await (await all.get()).hasOneWayBackup(volume, declared),
       /** Waits until a volume has the changes of its connected copies and of its folders. Returns the stages that failed. */
       async flush(volume: string, signal: AbortSignal): Promise<Gap[]> {
         await starting;
@@ -129,11 +135,11 @@ export const folders = declareService({
       },
       async verify(next) {
         const entries = next.folders ?? [];
-        for (const [i, { folder }] of entries.entries()) {
+        for (const [i, entry] of entries.entries()) {
           try {
-            (await all.get()).checkPlace(folder, entries.slice(0, i).map((other) => other.folder));
-            await (await all.get()).checkNoVault(entries[i], declared);
-            await (await all.get()).checkMode(entries[i], declared);
+            (await all.get()).checkPlace(entry, entries.slice(0, i));
+            await (await all.get()).checkNoVault(entry, declared);
+            await (await all.get()).checkMode(entry, declared);
           } catch (thrown) {
             throw refusal(next, ["folders", i], thrown);
           }
@@ -153,10 +159,13 @@ export const folders = declareService({
   },
 });
 
-function describe({ folder, path, direction = "both", paused, thin }: FolderEntry): string {
+function describe({ folder, path, direction = "both", paused, thin, backup }: FolderEntry): string {
   const settings = [
     ...direction === "both" ? [] : [direction],
     ...thin ? ["thin"] : [],
+    ...backup ? [backup.twoWay ? "two-way backup" : "backup"] : [],
+    ...backup?.exclude?.map((pattern) => `without ${pattern}`) ?? [],
+    ...backup?.excludeCaches ? ["without caches"] : [],
     ...paused ? ["paused"] : [],
   ];
   return `the folder ${folder} with ${path}${settings.length > 0 ? ` (${settings.join(", ")})` : ""}`;

@@ -11,16 +11,25 @@ const FOLDER = z.string().max(4095).regex(/^~?(\/(?!\.\.?(\/|$))[^/\0]+)+$/, {
   error: "write an absolute path or one that begins with ~/, without . or .. and without a slash at its end",
 }).transform(expandedFolder).pipe(ABSOLUTE);
 
-/** `folders` of lux9.yaml. */
-export const FOLDERS = z.lazy(() =>
-  z.array(z.strictObject({
+const PATTERN = z.string().max(4095).regex(/^[^\0\r\n]+$/, { error: "write one line, as in .gitignore" });
+
+export const FOLDER_ENTRY = z.lazy(() =>
+  z.strictObject({
     folder: FOLDER,
     path: ABSOLUTE,
     direction: z.enum(["both", "receive-only", "send-only"]).optional(),
     paused: z.boolean().optional(),
     thin: z.boolean().optional(),
-  })).max(256)
-).optional();
+    backup: z.strictObject({
+      exclude: z.array(PATTERN).max(1000).optional(),
+      excludeCaches: z.boolean().optional(),
+      twoWay: z.boolean().optional(),
+    }).optional(),
+  })
+);
+
+/** `folders` of lux9.yaml. */
+export const FOLDERS = z.lazy(() => z.array(FOLDER_ENTRY).max(256)).optional();
 
 export type FolderEntry = NonNullable<z.output<typeof FOLDERS>>[number];
 
@@ -28,7 +37,7 @@ export type FolderEntry = NonNullable<z.output<typeof FOLDERS>>[number];
 export type FolderRow =
   & FolderStatus
   & Pick<Required<FolderEntry>, "folder" | "path" | "direction">
-  & Pick<FolderEntry, "thin">;
+  & Pick<FolderEntry, "thin" | "backup">;
 
 /** The absolute path of an entry's `folder`. It is normalized because HOME may end with a slash. */
 export function expandedFolder(written: string): string {

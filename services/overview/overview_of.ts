@@ -1,6 +1,7 @@
 import { folderGap, type Gap, gapText, vaultGap } from "../../lib/stages/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { counted } from "../../lib/text/counted.ts";
+import { massDeletionText } from "../folders/mass_deletion_text.ts";
 import type { FolderRow } from "../folders/settings.ts";
 import type { VaultRow } from "../vaults/mod.ts";
 import { backupLines, remedyText } from "./backup_lines.ts";
@@ -103,7 +104,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
   return { level, verdict: warnings > 0 ? `${verdict} (${counted(warnings, "warning")})` : verdict, lines };
 }
 
-function warningLines({ status, advice }: Facts): Line[] {
+function warningLines({ status, advice, folders = [] }: Facts): Line[] {
   const lines: Line[] = [];
   const warning = { kind: "check", level: "ok", isWarning: true } as const;
   const isUpdateExplained = [...advice?.findings ?? [], ...advice?.muted ?? []].some(({ id, severity }) =>
@@ -111,6 +112,10 @@ function warningLines({ status, advice }: Facts): Line[] {
     id === "metadata-expiring:release" && severity === "urgent"
   );
   if (status?.update && !isUpdateExplained) lines.push({ ...warning, name: "update", text: status.update });
+  for (const row of folders) {
+    const text = massDeletionText(row);
+    if (text) lines.push({ ...warning, name: `deletion in ${row.folder}`, text });
+  }
   if (status?.notifyTrouble) {
     lines.push({ ...warning, name: "notify", text: status.notifyTrouble, command: "lux9 notify test" });
   }
@@ -153,7 +158,7 @@ function verdictOf(level: Level, lines: readonly Line[], { vaults = [], health }
 }
 
 function folderLine(row: FolderRow, measured: Gap | undefined): Line {
-  const { folder: name, path, state, files, bytes, deletions, unsynced } = row;
+  const { folder: name, path, state, files, bytes, deletions } = row;
   const gap = folderGap(row) ?? measured;
   const level = gap ? levelOf(gap) : "ok";
   const held = state === "held" ? deletions.folder + deletions.tree : 0;
@@ -186,9 +191,6 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
     };
   }
   if (!gap) {
-    const kept = unsynced.count > 0
-      ? `; ${row.direction} keeps back ${counted(unsynced.count, "change")}`
-      : "";
     const doubt = row.lacksChangeTimes
       ? `, judging by sizes and modification times: ${
         commandOf("folder", "scan", name)
@@ -197,7 +199,7 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
     const warning = row.ignoreWarning ? `. ${row.ignoreWarning}` : "";
     return {
       ...line,
-      text: `in sync with ${path}, ${row.thin ? "thin, " : ""}${size}${doubt}${kept}${warning}`,
+      text: `in sync with ${path}, ${row.thin ? "thin, " : ""}${size}${doubt}${unsyncedText(row)}${warning}`,
     };
   }
   if (level === "working") return { ...line, text: `syncing, ${size} so far`, progress: { bytes } };
@@ -211,16 +213,27 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
   return { ...line, text: stateText(gap), command: commandOf("folder", "scan", name) };
 }
 
+function unsyncedText({ direction, unsynced, specialFiles = 0 }: FolderRow): string {
+  const changes = unsynced.count - specialFiles;
+  const cause = direction === "both" ? "has not synced" : `${direction} keeps back`;
+  return (changes > 0 ? `; ${cause} ${counted(changes, "change")}` : "") +
+    (specialFiles > 0
+      ? `; leaves out ${counted(specialFiles, "special file")} (sockets, fifos or devices)`
+      : "");
+}
+
 function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
   const { volume, vault, state, reason, time, bytes, incident, gaps = [] } = row;
   // The vault's time also advances with an update that stores names without their contents.
   const isPartial = state === "failed" &&
     mesh?.volumes.some(({ here }) => here?.name === volume && here.missing?.files);
+  const twoWay = commandOf("vault", "add", volume, vault, "--two-way");
+  const oneWay = row.isOneWay ? `. To let another machine sync through it: ${twoWay}` : "";
   const line = (level: Level, text: string): Line => ({
     kind: "vault",
     name: vaultLineName(row),
     level,
-    text,
+    text: level === "ok" ? text + oneWay : text,
     succeeded: isPartial ? undefined : time,
     ...level !== "ok" && { command: commandOf("vault", "sync", volume) },
     ...level === "working" && { progress: { bytes: bytes ?? 0 } },

@@ -5,6 +5,7 @@ import { volumesOf } from "../../faces/client/control/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { cloningFolder } from "../../state/volume/copies/cloning_folder.ts";
 import { IGNORE_FILE } from "../folders/sync/ignore/ignore_rules.ts";
+import type { BackupSettings } from "../folders/sync/types.ts";
 import { diskAt, type DiskSpace } from "./disk_space.ts";
 import { distinctBytes } from "./distinct_bytes.ts";
 import { allocatedAt, type LocalFile, localFiles } from "./local_files.ts";
@@ -28,6 +29,7 @@ export interface PlannedCopy {
   readonly folder?: string;
   readonly direction?: "both" | "receive-only" | "send-only" | "once";
   readonly thin?: boolean;
+  readonly backup?: BackupSettings;
   /** The volume's name in the mesh, if contents will come from there. */
   readonly shared?: string;
   /** Only the contents that the folder needs will come. */
@@ -68,7 +70,7 @@ export async function shortageFor(
   const { folder, direction } = plan;
   let files: LocalFile[] = [];
   if (folder !== undefined) {
-    files = [...direction === "once" ? localFiles(folder) : syncedFiles(folder, home)];
+    files = [...direction === "once" ? localFiles(folder) : syncedFiles(folder, home, plan.backup)];
   }
   const quick = await sidesOf(tree, plan, home, false);
   if (shortageOf(needsOf(plan, quick, files)) === undefined) return undefined;

@@ -45,6 +45,8 @@ export interface RestoreRow {
   readonly retention?: RetentionDays;
   /** A mesh stored the volume. */
   readonly isShared?: boolean;
+  /** The machine that backs up a folder there, and is the only one that may write. */
+  readonly source?: string;
 }
 
 export interface RestoreRequest {
@@ -219,14 +221,15 @@ export class Restores {
     const { volumes } = this.host;
     return this.#inTurn(folder, signal, async () => {
       if (!isCheck) await this.#checkFree(name);
-      const { time, files, bytes, lacking, problems, warnings, retention, isShared } = await this.#build(
-        place,
-        folder,
-        { paperKey },
-        signal,
-        isCheck,
-        await bounded?.workOf(folder),
-      );
+      const { time, files, bytes, lacking, problems, warnings, retention, isShared, source } = await this
+        .#build(
+          place,
+          folder,
+          { paperKey },
+          signal,
+          isCheck,
+          await bounded?.workOf(folder),
+        );
       const row = {
         time: dateOf(time),
         files,
@@ -254,6 +257,7 @@ export class Restores {
         at: volumes.placesOf(name),
         retention: lengthened,
         isShared,
+        source: source?.node,
       };
     });
   }

@@ -52,6 +52,8 @@ export const vaults = declareService({
         copyOf: needs.mesh.copyOf,
         foldersOf: needs.folders.facts,
         folderReports: needs.folders.reports,
+        addFolder: needs.folders.add,
+        hasOneWayBackup: needs.folders.hasOneWayBackup,
         flush: (volume, signal) => needs.links.advance().then(() => needs.folders.flush(volume, signal)),
         retain: (name, days) => needs.volumes.changeRetention(name, (before) => ({ ...before, ...days })),
         isUsed: async (name) => volumes.names().includes(name) && !await volumes.isUnused(name),
@@ -112,6 +114,9 @@ export const vaults = declareService({
         if (backup.file.volume === volume) backup.folderChanged();
       }
     };
+    needs.folders.vaults.isShared = (volume) =>
+      loaded.value?.backups.active.some(({ file, access }) => file.volume === volume && access.members()) ===
+        true;
     needs.folders.vaults.hasVault = (volume) =>
       loaded.value?.backups.active.some(({ file }) => file.volume === volume) === true;
     try {

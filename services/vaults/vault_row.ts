@@ -41,6 +41,8 @@ export interface VaultRow {
   readonly incident?: { readonly time: string; readonly text: string };
   /** This node is a guest and the vault is somebody else's, so its purges and its retention do not apply there. */
   readonly isGuest?: boolean;
+  /** It stores a backup folder, and takes no changes from other machines. */
+  readonly isOneWay?: boolean;
   /** For a bucket that locks each new object for some days. */
   readonly objectLock?: { readonly days: number; readonly isRenewed: boolean; readonly text: string };
   /** Its disk is there, but the backup was deleted or moved. */

@@ -1,6 +1,7 @@
 import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import type { MeshVolume, VolumeHost } from "../../mesh/replication/shares/mod.ts";
 import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
+import type { FolderEntry } from "../folders/settings.ts";
 import type { Buckets } from "./buckets.ts";
 import type { SpareWorker } from "./job/mod.ts";
 import type { RetentionDays } from "./head/mod.ts";
@@ -23,6 +24,10 @@ export interface VaultsHost {
   foldersOf(volume: string): Promise<FolderFacts[]>;
   /** The folders that send to a volume, with their gaps, and their changes of rights since the cursors. */
   folderReports(volume: string, cursors: readonly RightsCursor[]): Promise<BackedUpFolder[]>;
+  /** Adds a folder or changes its settings, and does not wait for its files. */
+  addFolder(entry: FolderEntry): Promise<void>;
+  /** Whether the volume has a backup folder that other machines must not change through a vault. */
+  hasOneWayBackup(volume: string): Promise<boolean>;
   /** Waits for the stages before the volume. Returns those that failed, or are unknown. */
   flush(volume: string, signal: AbortSignal): Promise<Gap[]>;
   /** Whether the volume exists and has ever had a file. */

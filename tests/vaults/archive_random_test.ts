@@ -7,6 +7,7 @@ for (const seed of seeds(1, 3)) {
   Deno.test(`a month of changes, crashes and accidents loses no confirmed state, seed ${seed}`, async () => {
     const { counts } = await simulate({ seed, days: 30, eventDays: 5, hasPoints: true });
     assert.ok(counts.restores > 40 && counts.revocations > 0 && counts.rollbacks > 0, JSON.stringify(counts));
+    assert.ok(counts["refusals of the guest"] > 0 && counts["second machines"] > 0, JSON.stringify(counts));
   });
 }
 

@@ -1,6 +1,6 @@
 /**
  * Three nodes change one volume day by day, and store it in a bucket in memory. One has a bounded cache. They keep no history
- * themselves, so every earlier state depends on the vault.
+ * themselves, so every earlier state depends on the vault. A guest comes by now and then.
  */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
@@ -17,7 +17,9 @@ import { type Random, seeded } from "../../state/disk/random.ts";
 import { ArchiveModel, type Confirmed, DAY_MS, RETENTION } from "./archive_model.ts";
 import { BoundedWorld, contentOf, Member } from "./bounded_world.ts";
 import { MemoryS3 } from "./memory_s3.ts";
-import { paperRecipient } from "../../services/vaults/format/mod.ts";
+import { mayAdminister } from "../../services/vaults/head/mod.ts";
+import { SourceSimulation } from "./source_simulation.ts";
+import { newPaperKey, paperRecipient } from "../../services/vaults/format/mod.ts";
 
 const REPLICA = {
   retention: { everything: 0, hourly: 0, daily: 0 },
@@ -38,7 +40,8 @@ export async function simulate(
 ): Promise<Outcome> {
   await using all = new BoundedWorld();
   all.world.isOnTrial = !options.hasPoints;
-  return await new Simulation(all, seeded(options.seed)).run(options.days, options.eventDays);
+  await using backup = new SourceSimulation(seeded(options.seed));
+  return await new Simulation(all, backup, seeded(options.seed)).run(options.days, options.eventDays);
 }
 
 class Simulation {
@@ -49,16 +52,17 @@ class Simulation {
   nowMs = START_MS;
   skewMs = 0;
   lastSnapshot: Confirmed | undefined;
+  guest: Member | undefined;
   lastStolen: Confirmed | undefined;
 
-  constructor(readonly all: BoundedWorld, readonly random: Random) {
+  constructor(readonly all: BoundedWorld, readonly backup: SourceSimulation, readonly random: Random) {
     all.world.nowMs = () => this.nowMs + this.skewMs;
   }
 
   async run(days: number, eventDays: number): Promise<Outcome> {
     const { all, random: { below, chance } } = this;
     for (const isBounded of [false, true, false]) await this.join(isBounded);
-    const events = [this.snapshot, this.rollBack, this.jumpClock, this.revoke, this.move];
+    const events = [this.snapshot, this.rollBack, this.jumpClock, this.revoke, this.move, this.hostGuest];
     const sizes: number[] = [];
     for (let day = 1; day <= days; day++) {
       this.nowMs = START_MS + day * DAY_MS;
@@ -72,12 +76,13 @@ class Simulation {
       }
       if (day % CHECK_DAYS !== 0) continue;
       await this.check();
+      await this.backup.step(this.nowMs);
       sizes.push(all.bytes);
       // A merge after a rollback leaves one, which would keep its state for ever.
       await this.removeSnapshots("before-rejoin");
     }
     await all.restore();
-    return { sizes, counts: this.counts };
+    return { sizes, counts: { ...this.counts, ...this.backup.counts } };
   }
 
   count(what: string, amount = 1): void {
@@ -139,9 +144,9 @@ class Simulation {
   }
 
   tellMembers(): void {
-    const copies = this.all.members.map(({ copy }) => copy);
+    const copies = [...this.all.members, ...this.guest ? [this.guest] : []].map(({ copy }) => copy);
     const keys = copies.map(({ key }) => key);
-    this.all.world.members = { readers: keys, writers: keys };
+    this.all.world.members = { readers: keys, writers: keys, guests: this.guest && [this.guest.copy.key] };
     for (const { store, key } of copies) this.owners.set(volumeFacts(store, "data").key, key);
     for (const { store } of copies) {
       store.allow({ isReader: false, members: new Map(this.owners), changers: new Set(keys) });
@@ -150,6 +155,50 @@ class Simulation {
 
   async updateAll(): Promise<void> {
     for (const member of [...this.all.members, ...this.all.members]) await this.update(member);
+  }
+
+  /** A guest changes a file, and makes the request of every vault command. It even knows the paper key. */
+  async hostGuest(): Promise<void> {
+    const { all, all: { world, members: [owner] } } = this;
+    await this.updateAll();
+    // vault restore and check
+    const copy = await world.copy(await all.restore(), REPLICA);
+    copy.name = "guest";
+    const guest = this.guest = new Member(all, copy, false);
+    this.tellMembers();
+    await this.update(owner);
+    // vault history and mount
+    const pointIds = () => this.reading((_, points) => Promise.resolve(points.map(({ id }) => id)));
+    const points = await pointIds();
+    const { paper, retention } = owner.copy.memory.head!;
+    // vault add and sync
+    await this.update(guest);
+    await copy.write("guest", contentOf(3000 + this.owners.size));
+    await this.update(guest);
+    const refused: Record<string, Partial<UpdateJob>> = {
+      "add --new-key": { paper: await paperRecipient(await newPaperKey()), replacesPaper: true },
+      "prune --point": { prunes: { paper, points: points.slice(0, 1) } },
+      "prune --shorten": { prunes: { paper, shortens: true } },
+      "prune --damaged": { prunes: { paper, forgetsDamaged: true } },
+      "rm --forget": { forgets: incarnationOf(all.members[1].copy.store).slice(0, 8) },
+      "add --no-compress": { compresses: false },
+      "upgrade": { upgrades: true },
+    };
+    for (const [command, request] of Object.entries(refused)) {
+      await assert.rejects(guest.update({ ...request, checkpoints: "now" }), /is a guest/, command);
+      this.count("refusals of the guest");
+    }
+    assert.ok(!mayAdminister(copy.memory.head!, [copy.key], [copy.key]), "rm --drop");
+    // volume purge, and then vault sync --heal and add --take-over
+    await copy.store.purge([]);
+    await this.update(guest, Infinity, { audit: Infinity, checkpoints: "now", takesOver: true });
+    assert.ok(new Set(await pointIds()).isSupersetOf(new Set(points)), "the guest has deleted a point");
+    await this.check();
+    await this.updateAll();
+    assert.partialDeepStrictEqual(owner.copy.memory.head, { paper, retention });
+    await copy.close();
+    this.guest = undefined;
+    this.tellMembers();
   }
 
   /** A laptop leaves a photo only in the vault, and is stolen. A new one takes its place. */

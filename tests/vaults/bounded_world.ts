@@ -90,8 +90,7 @@ export class Member {
       paperKey: world.paperKey,
       ...this.isBounded && { claim: { name: "node" } },
       ...more,
-    }).catch((thrown) => memory ?? Promise.reject(thrown));
-    await released;
+    }).catch((thrown) => memory ?? Promise.reject(thrown)).finally(() => released);
     if (memory === undefined) return false;
     // A killed node saves nothing more, and its lease runs out.
     this.copy.memory = memory;

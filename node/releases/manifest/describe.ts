@@ -48,6 +48,12 @@ export async function knowsThinFolders(folder: string): Promise<boolean> {
   return /^export const THIN_FORMAT = \d+;$/m.test(source ?? "");
 }
 
+/** Whether a release reads the setting `backup` of a folder. */
+export async function knowsBackupFolders(folder: string): Promise<boolean> {
+  const source = await unless(["ENOENT"], Deno.readTextFile(`${folder}/services/folders/settings.ts`));
+  return /^ +backup: /m.test(source ?? "");
+}
+
 async function constant(folder: string, path: string, pattern: RegExp): Promise<string> {
   const info = await unless(["ENOENT", "ENOTDIR"], Deno.stat(`${folder}/${path}`));
   if (!info?.isFile || info.size > SOURCE_BYTES_MAX) throw notARelease(`it has no ${path}`);

@@ -9,6 +9,7 @@ export {
   describeRelease,
   knownRuleSet,
   knownVaultFormat,
+  knowsBackupFolders,
   knowsThinFolders,
   releaseFacts,
 } from "./describe.ts";

@@ -1,7 +1,7 @@
 /** Whether a home uses something that an older program cannot read. The keeper loads neither mesh nor vaults, so it reads their files. */
 import { z } from "zod";
 import { unless } from "../../../os/mod.ts";
-import { knownRuleSet, knownVaultFormat, knowsThinFolders } from "../manifest/mod.ts";
+import { knownRuleSet, knownVaultFormat, knowsBackupFolders, knowsThinFolders } from "../manifest/mod.ts";
 import { thinVolumes } from "./thin_volumes.ts";
 
 /** The part of `BackupFile` that matters here. */
@@ -9,6 +9,11 @@ const LINK = z.object({
   volume: z.string(),
   isRemoved: z.boolean().optional(),
   memory: z.object({ head: z.object({ format: z.int() }).optional() }),
+});
+
+/** The part of `lux9.yaml` that matters here. */
+const CONFIG = z.object({
+  folders: z.array(z.object({ folder: z.string(), backup: z.unknown().optional() })),
 });
 
 /** The end of a sentence that begins with the program's version, or undefined if the program can run this home. */
@@ -19,6 +24,10 @@ export async function whyOutgrown(home: string, program: string): Promise<string
   const [thin] = await knowsThinFolders(program) ? [] : await thinVolumes(home);
   if (thin !== undefined) {
     return `cannot open the volume ${thin}, which has a thin folder (lux9 folder add FOLDER --no-thin makes it ordinary)`;
+  }
+  const folder = await knowsBackupFolders(program) ? undefined : await firstBackupFolder(home);
+  if (folder !== undefined) {
+    return `would stop backing up ${folder} (removing its setting "backup" from lux9.yaml makes it an ordinary synced folder)`;
   }
   const known = await knownVaultFormat(program);
   const newer = (await activeLinks(home)).find(({ memory }) => (memory.head?.format ?? 0) > known);
@@ -32,6 +41,14 @@ export async function whyOutgrown(home: string, program: string): Promise<string
 export async function convertibleVaults(home: string, previous: string, current: string): Promise<string[]> {
   if (await knownVaultFormat(current) <= await knownVaultFormat(previous)) return [];
   return [...new Set((await activeLinks(home)).map(({ volume }) => volume))].sort();
+}
+
+/** Going back drops an entry of `folders` that has an unknown setting. The vault would then look current, and get no more changes. */
+async function firstBackupFolder(home: string): Promise<string | undefined> {
+  const text = await unless(["ENOENT"], Deno.readTextFile(`${home}/lux9.yaml`));
+  if (!text?.includes("backup")) return undefined;
+  const { parseDocument } = await import("yaml");
+  return CONFIG.safeParse(parseDocument(text).toJS()).data?.folders.find(({ backup }) => backup)?.folder;
 }
 
 async function activeLinks(home: string): Promise<z.infer<typeof LINK>[]> {

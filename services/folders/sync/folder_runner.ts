@@ -98,7 +98,7 @@ export class FolderRunner {
   }
 
   start(spec: FolderSpec, access: TreeAccess): RunningFolder {
-    const { admit, isBackedUp: _, placeInVolume: _place, ...rest } = spec;
+    const { admit, coverage: _, placeInVolume: _place, ...rest } = spec;
     const { name } = spec;
     if (this.#started.has(name)) throw new NineError("EEXIST", `${spec.folder} is being synced already`);
     Deno.mkdirSync(this.#indexFolder, { recursive: true, mode: 0o700 });

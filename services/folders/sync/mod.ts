@@ -7,6 +7,14 @@
  */
 export { FolderRunner, idleStatus, type RunningFolder } from "./folder_runner.ts";
 export type { TreeAccess, VolumeAccess } from "./tree/tree_access.ts";
-export type { FolderReport, FolderSpec, FolderStatus, IncomingChange, Notes, RightsCursor } from "./types.ts";
+export type {
+  Coverage,
+  FolderReport,
+  FolderSpec,
+  FolderStatus,
+  IncomingChange,
+  Notes,
+  RightsCursor,
+} from "./types.ts";
 export { IGNORE_FILE, IgnoreRules } from "./ignore/ignore_rules.ts";
 export { COMPANIONS, splitCompanion } from "../../../state/store/sqlite_files.ts";

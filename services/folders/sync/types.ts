@@ -3,6 +3,25 @@ import type { PointGap } from "../../../lib/stages/mod.ts";
 /** Which way changes go. */
 export type Direction = "both" | "receive-only" | "send-only";
 
+/** The settings of a backup folder: one that `lux9 vault add` has added. They hold only on this node. */
+export interface BackupSettings {
+  /** Lines as in `.gitignore`, from the top of the folder. */
+  readonly exclude?: readonly string[];
+  readonly excludeCaches?: boolean;
+  /** Other machines may change the folder through its vaults. */
+  readonly twoWay?: boolean;
+}
+
+/** How the vaults of this node cover a folder's files. */
+export interface Coverage {
+  /** A vault stores them, from the folder's own volume or from that of a backup folder around it. */
+  readonly isBackedUp: boolean;
+  /** Such a backup leaves out the directories that are tagged as caches. */
+  readonly excludesCaches: boolean;
+  /** No other machine gets the volume's changes. */
+  readonly isExclusive: boolean;
+}
+
 /** A folder of the machine and a path of the tree that follow each other. */
 export interface FolderSpec {
   /** Names the index file. It must stay the same from one start to the next, and change with `folder` or `path`. */
@@ -19,9 +38,9 @@ export interface FolderSpec {
    * side of a conflict stays beside its name, and is not copied.
    */
   readonly isSingle?: boolean;
-  /** Whether a vault of this node stores the path. Ignore rules from other nodes then wait for `confirm`. */
-  isBackedUp?(): Promise<boolean>;
+  readonly backup?: BackupSettings;
   placeInVolume?(): Promise<VolumePlace | undefined>;
+  coverage?(): Promise<Coverage>;
   /** Asked before each change to the folder. After false the change waits, and `scan` asks again. */
   admit?(change: IncomingChange): boolean | Promise<boolean>;
 }
@@ -58,6 +77,10 @@ export interface FolderStatus {
   /** Names that are skipped, or whose changes the direction or `admit` keeps back. The lists show the first 100. */
   readonly problems: Notes;
   readonly unsynced: Notes;
+  /** How many of `unsynced` are devices, fifos and sockets, which are no changes. */
+  readonly specialFiles?: number;
+  /** A backup folder has lately recorded a large deletion of at least so many files. */
+  readonly massDeletion?: { readonly files: number; readonly time: string };
   /** How many of `problems` are failures. The others are skipped by a rule, such as a mount in the folder. */
   readonly failures: number;
   /** Mount points and Btrfs subvolumes in the folder that no ignore rule covers. Their files are not synced. */

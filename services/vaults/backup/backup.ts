@@ -50,6 +50,8 @@ export type Request =
     | "compresses"
     | "prunes"
     | "isWithoutMesh"
+    | "takesOver"
+    | "onlyBegins"
   >
   & {
     readonly creates?: boolean;
@@ -301,6 +303,11 @@ export class Backup {
     return hasUnstoredChanges(this.#store?.store, this.file.memory, this.access.mayWrite());
   }
 
+  /** Sharing a volume is the consent that other machines change its backup folder. */
+  async #isSource(): Promise<boolean> {
+    return await this.host.hasOneWayBackup(this.file.volume) && !this.access.members();
+  }
+
   get #takesEvicted(): boolean {
     return this.#store?.store.cache.settings.vault === backupName(this.file);
   }
@@ -365,6 +372,7 @@ export class Backup {
       // Contents may have arrived without a change.
       const isDue = this.access.mayWrite() &&
         (this.#hasChanges() || this.#isFolderChanged || this.#claimFor(store) === "none" ||
+          await this.#isSource() !== (this.file.memory.head?.source !== undefined) ||
           !this.file.memory.isGuest && hasLongerRetention(store, this.file.memory.head) ||
           !this.#hasOfferedAll && this.#seq !== store.index.seq);
       if (request === undefined && isSame && !isAudit && !isDue) {
@@ -447,6 +455,7 @@ export class Backup {
       folders,
       work: this.work,
       members,
+      isSource: await this.#isSource(),
       isReadOnly: this.access.isGuestOfNode,
       papers: await knownPapers(this.host.folder),
       secrets,

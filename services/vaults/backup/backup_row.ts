@@ -77,6 +77,7 @@ export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState
           isThis: by === file.incarnation,
         })),
       },
+    ...head?.source && { isOneWay: true },
     ...file.memory.isGuest && { isGuest: true },
     ...risks.length > 0 && { risks },
     ...incident && { incident: { time: date(incident.time), text: incident.text } },

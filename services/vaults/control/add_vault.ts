@@ -12,6 +12,8 @@ import type { Command, VaultArgument } from "./commands.ts";
 import { recognize } from "../identity/recognize.ts";
 import { checkMayReplaceKey, type OtherVolumes, otherVolumesIn } from "./plan_new_key.ts";
 import { watchForNews } from "./watch_for_news.ts";
+import { otherMachineWarnings } from "./other_machines.ts";
+import { dropVault } from "./remove_vault.ts";
 import { keyWarnings } from "./key_warnings.ts";
 import type { Head } from "../head/mod.ts";
 import { peekSignedHead } from "../peek_head.ts";
@@ -29,6 +31,8 @@ export interface VaultPlan {
   readonly needsKey: boolean;
   /** The vault has nothing of the volume yet. */
   readonly isEmpty?: boolean;
+  /** The node knows backup folders. 0.3.0 would ignore the `source` of `add`. */
+  readonly takesSource?: boolean;
   /** For a new key: the volumes that keep their keys, and are missing from this node's list of vaults. */
   readonly others?: OtherVolumes;
 }
@@ -67,6 +71,7 @@ export async function planVault(
     const others = isNewKey ? await otherVolumesIn(vaults, store, file, signal) : undefined;
     return {
       others,
+      takesSource: true,
       isEmpty: heads.length === 0 && !isKnown,
       needsKey: heads.length === 0 && !isKnown && await homePaper(vaults.host.folder) === undefined,
     };
@@ -92,7 +97,9 @@ function checkMayCreate({ host }: VaultParts, volume: string): void {
 /** `recipient` belongs to a paper key that the user has seen. Without `paperKey` it is new. */
 export async function addVault(
   vaults: VaultParts,
-  { volume, vault, recipient, paperKey, isWithoutMesh, renewsLocks, compresses }: Command<"add">,
+  { volume, vault, recipient, paperKey, takesOver, source, isWithoutMesh, renewsLocks, compresses }: Command<
+    "add"
+  >,
   folder?: string,
 ): Promise<VaultRow & { incidents: string[] }> {
   const { backup, isNew } = await vaults.backups.turn.run(async () => {
@@ -118,16 +125,31 @@ export async function addVault(
     if (isOtherKey || renewsLocks) await backup.access.checkMayAdminister(vaults.stopped);
     if (isNewKey) await setHomePaper(vaults.host.folder, recipient);
     const paper = recipient ?? await homePaper(vaults.host.folder);
-    const before = await vaults.host.flush(volume, vaults.stopped);
-    const notesOnNews = isNew ? await watchForNews(backup) : undefined;
-    const { incidents, gaps } = await backup.sync({
+    const request = {
       creates: true,
       isWithoutMesh,
       compresses,
+      takesOver,
       paper,
       paperKey,
       replacesPaper: recipient !== undefined,
-    });
+    };
+    // With its first head, the vault outlasts a node that stops during the scan.
+    const begins = isNew &&
+      (source !== undefined ||
+        (await vaults.host.foldersOf(volume)).some(({ state }) => state === "syncing"));
+    if (begins) await backup.send({ ...request, onlyBegins: true });
+    const wasEmpty = begins && backup.foundHeads.length === 0;
+    if (source) {
+      await vaults.host.addFolder(source).catch(async (thrown) => {
+        // A head without a state would make every restore of the whole vault report a problem.
+        if (wasEmpty) await dropVault(vaults, backup, vaults.stopped);
+        throw thrown;
+      });
+    }
+    const before = await vaults.host.flush(volume, vaults.stopped);
+    const notesOnNews = isNew ? await watchForNews(backup) : undefined;
+    const { incidents, gaps } = await backup.sync(request);
     await backup.save({});
     if (recipient !== undefined && !await isRetiredPaper(vaults.host.folder, recipient)) {
       await setHomePaper(vaults.host.folder, recipient);
@@ -135,8 +157,9 @@ export async function addVault(
     // For a new key, the command has announced the losses already.
     if (isOtherKey) incidents.push(...(await vaults.guard.preview(change)).map(({ text }) => text));
     incidents.push(...await keyWarnings(backup, former));
-    const wasThere = backup.foundHeads.length > 0;
+    const wasThere = !wasEmpty && backup.foundHeads.length > 0;
     if (notesOnNews && wasThere) incidents.push(...await notesOnNews());
+    if (isNew && wasThere) incidents.push(...await otherMachineWarnings(backup, takesOver));
     if (isNew && wasThere) incidents.push(...await replaceOldAddresses(vaults, backup));
     const { place, folder } = backup.file;
     if ("bucket" in place) {

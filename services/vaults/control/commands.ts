@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { HEAD_SCHEMA } from "../head/mod.ts";
+import { FOLDER_ENTRY } from "../../folders/settings.ts";
 import { CHANGE } from "../guard/changes.ts";
 
 /** As typed, and as an absolute path in case it is a folder. A bucket has no path, so that an older node refuses it. */
@@ -23,6 +24,9 @@ export const COMMAND = z.discriminatedUnion("do", [
     compresses: z.boolean().optional(),
     renewsLocks: z.boolean().optional(),
     isWithoutMesh: z.boolean().optional(),
+    takesOver: z.boolean().optional(),
+    /** A folder to add or change once the vault is recorded. The node does both, so that ^C cannot come between them. */
+    source: FOLDER_ENTRY.optional(),
   }),
   z.object({
     do: z.literal("sync"),
@@ -78,6 +82,7 @@ export const COMMAND = z.discriminatedUnion("do", [
   }),
   z.object({
     do: z.literal("restore-bounded"),
+    takesOver: z.boolean().optional(),
     vault: VAULT,
     paperKey: PAPER_KEY,
     recipient: HEAD_SCHEMA.shape.paper,

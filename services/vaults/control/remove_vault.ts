@@ -31,7 +31,7 @@ export function removeVault(
 }
 
 /** Changes nothing if the vault is away, or refuses. Returns warnings about data that stays. */
-async function dropVault(vaults: VaultParts, backup: Backup, signal: AbortSignal): Promise<string[]> {
+export async function dropVault(vaults: VaultParts, backup: Backup, signal: AbortSignal): Promise<string[]> {
   await backup.access.checkMayAdminister(signal);
   const checkClaims = await orAborted(vaults.guard.checkDrop(backup), signal);
   const store = await connect(vaults.host, backup.file.place, signal);

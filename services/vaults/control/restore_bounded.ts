@@ -1,5 +1,7 @@
 import { NineError } from "../../../os/mod.ts";
 import { backupName } from "../backup_file.ts";
+import { checkNoOtherSource } from "../head/mod.ts";
+import { peekHead } from "../peek_head.ts";
 import { placeOf } from "../places.ts";
 import type { RestoreRow } from "../restores.ts";
 import type { Command } from "./commands.ts";
@@ -31,6 +33,9 @@ export async function restoreBounded(
         const name = backupName({ place, folder });
         const file = vaults.backups.get({ place, folder })?.file;
         if (file) await checkNoTwin(vaults, { ...file, volume: "The restored volume" }, command.vault.name);
+        // The claim writes to the vault, and a refusal after the restore would leave names without contents.
+        const head = await peekHead(vaults.host, { place, folder }, command.paperKey, signal);
+        if (head && !command.takesOver && !file?.memory.wasSource) checkNoOtherSource(head, []);
         return `${vaults.host.folder}/links/${name}`;
       },
       finish: async (volume, folder) => {

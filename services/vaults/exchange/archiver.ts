@@ -208,6 +208,17 @@ export class Archiver implements Disposable {
     };
   }
 
+  /** Marks the points after this node's last one as untrusted. The last of them never expires, as no replica here has it. */
+  distrustLaterPoints(): void {
+    const points = this.table.points();
+    let own = points.findLastIndex(({ id }) => id === this.#recorded?.point);
+    // The memory may be that of another disk. Names are a weaker sign, since two machines can have the same one.
+    if (own < 0) own = points.slice(0, -1).findLastIndex(({ node }) => node === this.options.node);
+    for (const point of points.slice(own < 0 ? -1 : own + 1)) {
+      this.table.putPoint({ ...point, isForeign: true, ...point === points.at(-1) && { isKept: true } });
+    }
+  }
+
   /** Whether the archive needs a new head. */
   get isChanged(): boolean {
     const written = this.vault.head.archive?.clock.writers.find(({ key }) => key === this.options.key);

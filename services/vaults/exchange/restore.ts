@@ -56,6 +56,7 @@ export interface Described {
   readonly claims: Head["claims"];
   readonly retention: Head["retention"];
   readonly isShared: Head["isShared"];
+  readonly source: Head["source"];
 }
 
 export interface Restored extends Described {
@@ -204,6 +205,8 @@ async function headFor(store: LockedStore, opener: Opener): Promise<FoundHead> {
   };
 }
 
-function describedBy({ head: { volume, name, time, claims, retention, isShared }, by }: Opened): Described {
-  return { volume, name, time, by, claims, retention, isShared };
+function describedBy(
+  { head: { volume, name, time, claims, retention, isShared, source }, by }: Opened,
+): Described {
+  return { volume, name, time, by, claims, retention, isShared, source };
 }

@@ -87,6 +87,8 @@ export const HEAD_SCHEMA = z.object({
   compresses: z.boolean().optional(),
   /** The longest retention of its writers. An earlier release drops this field. */
   retention: RETENTION_DAYS.optional(),
+  /** The only machine that may write, since it backs up a folder here: its key, its replica and its name. 0.3.0 drops this field. */
+  source: z.object({ key: KEY, incarnation: hex(8), node: z.string().max(255) }).optional(),
   archive: ARCHIVE.optional(),
 });
 

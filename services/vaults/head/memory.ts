@@ -9,6 +9,8 @@ export const MEMORY = z.object({
   paperSuspects: z.array(z.string()).optional(),
   /** This node is a guest, and the vault is somebody else's. */
   isGuest: z.boolean().optional(),
+  /** This node has stored a backup folder here, so it goes on even if another machine has taken over. */
+  wasSource: z.boolean().optional(),
   /** Set while the replica has yet to exchange with `head`. */
   unmerged: z.object({
     /** The vault's records at the last exchange. */

@@ -30,12 +30,14 @@ import { ContentChecks } from "../bases/content_checks.ts";
 import { shellWord } from "../../../../lib/text/shell_word.ts";
 import { forgetRemovedHolds } from "./held_files.ts";
 import type { Remote } from "../../../../lib/supervisor/mod.ts";
+import { Exclusions } from "../ignore/exclusions.ts";
+import { dismissMassDeletion, noteMassDeletion, recentMassDeletion } from "../bases/mass_deletion.ts";
 import { ThinFolder } from "../thin/thin_folder.ts";
 import type { ThinSide } from "../tree/thin_side.ts";
 import { RestoredRights } from "../rights/restored_rights.ts";
 import { RightsJournal } from "../rights/rights_journal.ts";
 
-export interface SyncOptions extends Omit<FolderSpec, "admit" | "isBackedUp" | "placeInVolume"> {
+export interface SyncOptions extends Omit<FolderSpec, "admit" | "coverage" | "placeInVolume"> {
   readonly hasAdmit: boolean;
   readonly indexFile: string;
   /** Absolute paths that are never synced. */
@@ -72,6 +74,7 @@ export class FolderSync implements Watcher {
   readonly #root: string;
   readonly #only: string | undefined;
   readonly #replacer: Replacer;
+  readonly #exclusions: Exclusions;
   readonly #sides: Sides;
   readonly #thin: ThinFolder;
   readonly #backlog = new Backlog();
@@ -126,11 +129,13 @@ export class FolderSync implements Watcher {
     this.#onReport = onReport;
     [this.#root, this.#only] = isSingle ? [split(folder)[0] || "/", split(folder)[1]] : [folder, undefined];
     this.#replacer = new Replacer(name, this.#root);
+    this.#exclusions = new Exclusions(options.backup);
     this.#sides = new Sides({
       folder,
       path: options.path,
       direction: options.direction,
       thin: options.thin,
+      backup: options.backup,
       isSingle,
       root: this.#root,
       tree,
@@ -189,6 +194,7 @@ export class FolderSync implements Watcher {
     this.#sides.acceptsOther = this.#failure?.error instanceof Missing;
     const { question, paths = [] } = this.#unconfirmed() ?? {};
     this.#orders.push(async (index) => {
+      if (question === undefined) dismissMassDeletion(index);
       for (const path of paths) {
         if (question !== "send ignored") this.#backlog.released.add(path);
         else index.setHold(path, "released");
@@ -226,9 +232,11 @@ export class FolderSync implements Watcher {
   status(): FolderStatus {
     const scanSeconds = this.#isUnwatched ? UNWATCHED_SCAN_MS / 1000 : undefined;
     let totals = { files: 0, bytes: 0 };
+    let massDeletion: FolderStatus["massDeletion"];
     let lacksChangeTimes: boolean | undefined;
     try {
       totals = this.#index?.totals() ?? totals;
+      massDeletion = this.#index && recentMassDeletion(this.#index, Date.now());
       if (this.#index && this.#contentChecks.mayMissEdits(this.#index)) lacksChangeTimes = true;
     } catch {
       // The next pass meets the same error, and reports it.
@@ -245,6 +253,8 @@ export class FolderSync implements Watcher {
       deletions: { ...this.#held },
       problems,
       unsynced,
+      specialFiles: this.#backlog.specialFiles() || undefined,
+      massDeletion,
       failures,
       skippedMounts: mounts.length > 0 ? mounts : undefined,
       unconfirmed: this.#unconfirmed()?.paths.length,
@@ -512,6 +522,7 @@ export class FolderSync implements Watcher {
       hasAdmit,
       excluded,
       deleting,
+      exclusions: this.#exclusions,
       tree: this.#tree,
       backlog: this.#backlog,
       replacer: this.#replacer,
@@ -562,18 +573,22 @@ export class FolderSync implements Watcher {
         continue;
       }
       if (side === "folder") await this.#learnConfirmed(index);
+      // The earlier restore points keep the files that a backup folder has lost.
+      const neverHolds = side === "tree" && this.#options.backup && (await this.#tree.coverage()).isBackedUp;
       const all = [...waiting];
       const files = all.reduce((sum, [, item]) => sum + (item.isRoutine ? 0 : item.files), 0);
       const nowMs = performance.now();
       const total = index.totals().files;
-      const isDoubtful = this.#guards[side].holds(files, total, nowMs) || side === "tree" && this.#mayBeClone;
-      const isHeld = isDoubtful &&
+      const isLarge = this.#guards[side].holds(files, total, nowMs);
+      const isDoubtful = isLarge || side === "tree" && this.#mayBeClone;
+      const isHeld = isDoubtful && !neverHolds &&
         (this.#held[side] > 0 || dueMsOf(all) <= nowMs);
       this.#held[side] = isHeld ? files : 0;
       const passing = isHeld ? all.filter(([, item]) => item.isRoutine) : all;
       const dueMs = dueMsOf(passing);
       if (dueMs > nowMs) this.#deletionsDueMs = Math.min(this.#deletionsDueMs, dueMs);
       else {
+        if (isLarge && neverHolds) noteMassDeletion(index, files, total, Date.now());
         if (!isHeld) this.#guards[side].passed(files, total, nowMs);
         for (const [path, item] of passing) due.set(path, item);
       }

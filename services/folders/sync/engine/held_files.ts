@@ -44,7 +44,7 @@ export function checkNotHeld(
  * that are ignored now. The next visit ends the holds of those that still are.
  */
 export async function holdIgnored(pass: Pass, top: string, movedTo = top): Promise<void> {
-  const { disk, index, only } = pass.options;
+  const { disk, index, only, exclusions } = pass.options;
   let hasHeld = false;
   function keep(path: string, hold: Hold): void {
     index.setHold(movedTo + path.slice(top.length), hold);
@@ -77,8 +77,9 @@ export async function holdIgnored(pass: Pass, top: string, movedTo = top): Promi
       await pass.breathe();
       const path = childOf(dir, name);
       const isDirectory = disk.find(path)?.kind === "directory";
-      const isIgnored = rules?.ignores(path, isDirectory) &&
-        !isIgnoredByChance(pass, rules, path, isDirectory);
+      const isIgnored = [rules, exclusions.patterns].some((one) =>
+        one?.ignores(path, isDirectory) && !isIgnoredByChance(pass, one, path, isDirectory)
+      );
       let hold = isIgnored ? "was ignored" as const : index.holds.get(path);
       if (!hold && excludingRules(index, path, syncthing) && !index.stamps(path)) hold = "syncthing";
       if (hold !== undefined && hold !== "released") keep(path, hold);

@@ -10,6 +10,7 @@ import { BLOCK_BYTES, split } from "../entry.ts";
 import { type Backlog, Unconfirmed } from "../pending/backlog.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
 import type { Direction, Entry } from "../types.ts";
+import { CACHE_TAG } from "../ignore/exclusions.ts";
 import { holdsRules, mayIgnoreMore } from "../ignore/ignore_rules.ts";
 import { decodeRules, SYNCTHING_FILE } from "../ignore/rule_files.ts";
 import { hasSyncthingSyntax } from "../ignore/syncthing_rules.ts";
@@ -24,20 +25,22 @@ interface Folder {
   readonly direction: Direction;
 }
 
-/** Call it before a file of rules that has changed in the tree reaches the folder. Throws if it must wait for the user. */
+/** Call it before a file of rules or a cache tag that has changed in the tree reaches the folder. Throws if it must wait for the user. */
 export async function checkRulesAccepted(
   { disk, tree, index, backlog, direction }: Folder,
   { path, folder: local, tree: remote }: { path: string; folder?: Entry; tree?: Entry },
 ): Promise<void> {
-  if (direction !== "both" || index.meta(FIRST_SYNC) || backlog.released.has(path)) return;
-  const top = await tree.backedUpPath();
-  if (top === undefined) return;
+  if (direction === "send-only" || index.meta(FIRST_SYNC) || backlog.released.has(path)) return;
+  const { path: top, isBackedUp, excludesCaches } = await tree.coverage();
+  const isTag = split(path)[1] === CACHE_TAG;
+  if (!(isTag ? excludesCaches : isBackedUp)) return;
   // Another node may have moved a file that was written here.
   const isMoved = remote && index.pathsOf("tree", remote.id).some((other) => other !== path);
   if (remote?.kind === "file" && !isMoved && await tree.isWrittenHere(path, remote)) return;
   const before = local?.kind === "file" ? decodeRules(disk.head(path, BLOCK_BYTES)) : "";
   const after = remote ? await incomingText(tree, path) : "";
-  if (after !== undefined) {
+  if (isTag && after === before) return;
+  if (!isTag && after !== undefined) {
     const isSyncthings = split(path)[1] === SYNCTHING_FILE || hasSyncthingSyntax(after);
     if (isSyncthings ? after === before || after === "" : !mayIgnoreMore(before, after)) return;
   }

@@ -16,6 +16,7 @@ import { type DiskFile, realDisk } from "../../../../state/disk/mod.ts";
 import { orAborted } from "../../../../lib/async/or_aborted.ts";
 import { BLOCK_BYTES, CACHE_FULL, changedMeanwhile, FOLDER_FULL, NOT_ARRIVED } from "../entry.ts";
 import { appendSendNotes, removeSendNotes, type SendNote } from "../bases/send_notes.ts";
+import type { Exclusions } from "../ignore/exclusions.ts";
 import type { ThinFolder } from "../thin/thin_folder.ts";
 import type { RestoredRights } from "../rights/restored_rights.ts";
 import type { RightsJournal } from "../rights/rights_journal.ts";
@@ -38,6 +39,7 @@ export interface PassOptions {
   readonly only: string | undefined;
   /** Relative paths that are never synced, such as the node's home. */
   readonly excluded: readonly string[];
+  readonly exclusions: Exclusions;
   /** The deletions that may be made now. */
   readonly deleting: ReadonlyMap<string, Deletion>;
   readonly signal: AbortSignal;

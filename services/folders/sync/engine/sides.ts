@@ -27,7 +27,7 @@ export class Missing extends NineError {
 }
 
 export interface SidesOptions
-  extends Pick<FolderSpec, "direction" | "folder" | "path" | "isSingle" | "thin"> {
+  extends Pick<FolderSpec, "direction" | "folder" | "path" | "isSingle" | "thin" | "backup"> {
   /** The directory on the machine. */
   readonly root: string;
   readonly tree: TreeCalls;
@@ -129,11 +129,15 @@ export class Sides {
       return new Disk(root);
     } catch (thrown) {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
-      const advice = isSingle
+      let advice = isSingle
         ? ""
         : `. If you moved it to NEW, run lux9 folder rm ${shellWord(folder)}${
           thin ? " --force" : ""
         } && lux9 folder add NEW ${shellWord(path)}${addFlags(this.#options)}`;
+      // Removing the folder would lose its settings.
+      if (this.#options.backup) {
+        advice = ". If you moved it, change its path in lux9.yaml, and run lux9 apply";
+      }
       throw new Missing(`${root} is not there: is its disk mounted? Nothing is deleted${advice}`);
     }
   }

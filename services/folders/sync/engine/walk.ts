@@ -21,6 +21,8 @@ import { reconcileDatabase } from "./reconcile_database.ts";
 import { type Name, REST_MS } from "./seen.ts";
 import { decodeRules, SYNCTHING_FILE, syncthingRulesIn } from "../ignore/rule_files.ts";
 import type { SyncthingRules } from "../ignore/syncthing_rules.ts";
+import { CACHE_TAG } from "../ignore/exclusions.ts";
+import { dropExcluded } from "./drop_excluded.ts";
 import { checkNotHeld, holdIgnored } from "./held_files.ts";
 
 const BELOW = Look.FOLDER_BELOW | Look.TREE_BELOW;
@@ -106,6 +108,7 @@ class Visit {
   #look: number;
   #rules: IgnoreRules | undefined;
   #syncthing: readonly SyncthingRules[];
+  #isCache = false;
   #local = new Set<string>();
   /** Set if the tree was listed. Otherwise it is asked only about names that may have changed. */
   #listed: Map<string, Entry> | undefined;
@@ -122,14 +125,16 @@ class Visit {
   }
 
   async run(): Promise<void> {
-    const { disk, tree, index, only, watch, replacer } = this.#pass.options;
+    const { disk, tree, index, only, watch, replacer, exclusions } = this.#pass.options;
     const { path, marks, madeIn } = this.#dir;
     const single = path === "" ? only : undefined;
     if (marks?.children.keys().some(mayChangeRules) && single === undefined) this.#look |= BELOW;
+    if (exclusions.excludesCaches && marks?.children.has(CACHE_TAG)) this.#look |= BELOW;
     disk.release();
     // Before the listing, so that no change falls between the two.
     watch(path);
     this.#list();
+    this.#isCache = this.#local.has(CACHE_TAG) && exclusions.isCache(disk, path);
     if (this.#look & Look.TREE_BELOW && single === undefined) {
       this.#listed = madeIn === "tree" ? new Map() : await tree.list(path);
     }
@@ -269,6 +274,7 @@ class Visit {
           index.setHold(path, undefined);
           backlog.ignored(path, isDirectory && stamps !== undefined);
           if (excluded.includes(path)) continue;
+          if (stamps && this.#excludes(path, isDirectory) && await dropExcluded(pass, path)) continue;
           if (this.#listed?.has(name)) backlog.leftovers.found(path);
           else if (!this.#listed && (stamps || (marks?.children.get(name)?.look ?? 0) & Look.TREE)) {
             ignoredToLookUp.push(name);
@@ -332,7 +338,7 @@ class Visit {
     const pass = this.#pass;
     const { path, folder, tree, base } = found;
     const { database, suffix } = splitCompanion(name);
-    if (mayChangeRules(name) && tree?.stamp !== base?.tree.stamp) {
+    if ((mayChangeRules(name) || name === CACHE_TAG && tree) && tree?.stamp !== base?.tree.stamp) {
       await checkRulesAccepted(pass.options, found);
     }
     if (holdsRules(name) && tree?.stamp !== base?.tree.stamp) await holdIgnored(pass, this.#dir.path);
@@ -403,7 +409,16 @@ class Visit {
   }
 
   #ignores(path: string, isDirectory: boolean): boolean {
-    const rules = this.#rules;
+    return this.#excludes(path, isDirectory) || this.#matches(this.#rules, path, isDirectory);
+  }
+
+  /** Whether the settings of a backup folder leave out a name of this directory. */
+  #excludes(path: string, isDirectory: boolean): boolean {
+    if (this.#isCache && split(path)[1] !== CACHE_TAG) return true;
+    return this.#matches(this.#pass.options.exclusions.patterns, path, isDirectory);
+  }
+
+  #matches(rules: IgnoreRules | undefined, path: string, isDirectory: boolean): boolean {
     return rules !== undefined && rules.ignores(path, isDirectory) &&
       !isIgnoredByChance(this.#pass, rules, path, isDirectory);
   }

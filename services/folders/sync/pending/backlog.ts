@@ -286,6 +286,14 @@ export class Backlog {
     ) => path).toArray();
   }
 
+  /** The number of devices, fifos and sockets. */
+  specialFiles(): number {
+    return this.#all().values().reduce(
+      (sum, item) => sum + Number(item.kind === "unsynced" && item.isSpecial),
+      0,
+    );
+  }
+
   notes(list: "problems" | "unsynced"): Notes {
     const first = [];
     let count = 0;

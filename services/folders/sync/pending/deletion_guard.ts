@@ -1,5 +1,5 @@
 /** Deletions within this time count as one. */
-const WINDOW_MS = 10 * 60_000;
+export const WINDOW_MS = 10 * 60_000;
 
 /** A large deletion takes more than a quarter of the files and at least ten, or all of at least three. */
 function isLarge(deleted: number, total: number): boolean {

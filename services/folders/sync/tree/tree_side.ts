@@ -6,7 +6,7 @@ import type { Piece } from "../block_hashes.ts";
 import type { Author } from "../../../../state/entries/mod.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import { BLOCK_BYTES, changedMeanwhile, childOf, hashOf, split } from "../entry.ts";
-import type { Entry, FolderSpec, IncomingChange, Loaded, VolumePlace } from "../types.ts";
+import type { Coverage, Entry, FolderSpec, IncomingChange, Loaded, VolumePlace } from "../types.ts";
 import type { ChunkAt, Original, TreeAccess, VolumeAccess } from "./tree_access.ts";
 import { CONFIRMED_XATTR, entryOf, type Held, TreeFiles } from "./tree_files.ts";
 import { type TreeChange, TreeWriter } from "./tree_writer.ts";
@@ -398,9 +398,9 @@ export class TreeSide {
     await server.setxattr!(root, CONFIRMED_XATTR, new TextEncoder().encode(String(count)), 0, call);
   }
 
-  /** The folder's path in the tree, if a vault of this node stores it. */
-  async backedUpPath(): Promise<string | undefined> {
-    return await this.#spec.isBackedUp?.() ? this.#spec.path : undefined;
+  /** How vaults cover the folder, and its path in the tree. */
+  async coverage(): Promise<Partial<Coverage> & { readonly path: string }> {
+    return { ...await this.#spec.coverage?.(), path: this.#spec.path };
   }
 
   async placeInVolume(): Promise<VolumePlace | undefined> {

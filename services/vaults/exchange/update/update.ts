@@ -3,6 +3,7 @@ import { NineError, reasonOf } from "../../../../os/mod.ts";
 import { signingKey } from "../../../../lib/signing/mod.ts";
 import { identityOf } from "../../format/mod.ts";
 import {
+  checkNoOtherSource,
   type Claim,
   claimOf,
   guestRefusal,
@@ -36,6 +37,7 @@ import type { UpdateHost, UpdateJob } from "./update_job.ts";
 import {
   continued,
   hasPaperKeyOf,
+  hasUnwantedChanges,
   isCheckpointDue,
   isTrusted,
   mayGetFormat4,
@@ -98,7 +100,8 @@ class Update implements AsyncDisposable {
     const seen = this.#memory.head;
     const starting = await this.#startingHead(found);
     await this.#checkRights(starting);
-    let head = this.#withOwnFacts(await this.#withClaims(starting, seen));
+    const overrules = hasUnwantedChanges(job, starting);
+    let head = this.#withSource(this.#withOwnFacts(await this.#withClaims(starting, seen)), overrules);
     // The next head may take over packs and points from either of these.
     if (seen?.format === 4 || found.opened?.head.format === 4) head = { ...head, format: 4 };
     // A vault with older states gets its restore points first.
@@ -126,6 +129,7 @@ class Update implements AsyncDisposable {
     });
     // A first upload that is interrupted goes on without the command that knew the paper key.
     if (head.serial === 0 && !this.#passedOver) await vault.commit({});
+    if (job.onlyBegins) return;
     // A long rebuild writes heads that name lost objects. If it is interrupted, the next update must not rely on them.
     if (this.#isRebuilt || this.#isUnited) await this.#remember({ damaged: this.#memory.damaged ?? [] });
     const audit = job.audit ?? (this.#memory.damaged ? 0 : undefined);
@@ -138,6 +142,7 @@ class Update implements AsyncDisposable {
     // With the catalog here, a claim outlasts a vault that loses this head.
     if (this.#claim(head)) await vault.chunks();
     if (this.#mayWrite) await this.#openArchive(vault);
+    if (overrules) await this.#overrule(vault);
     if (job.prunes && !this.#archiver) {
       throw new NineError(
         "EPROTO",
@@ -152,11 +157,16 @@ class Update implements AsyncDisposable {
       await sweep(this.host.store, unused);
     }
     const by = found.opened?.by;
-    const isEven = !this.#isRebuilt && head.checkpoint !== undefined &&
+    const isEven = !this.#isRebuilt && !overrules && head.checkpoint !== undefined &&
       await this.#exchange(vault, by !== undefined && job.members?.writers.includes(by) ? by : undefined);
     await this.#remember({ unmerged: undefined });
     await this.#finish(vault, isEven);
-    await this.#remember({ readers: digest, damaged: undefined, isFreeing: undefined });
+    await this.#remember({
+      wasSource: job.isSource || undefined,
+      readers: digest,
+      damaged: undefined,
+      isFreeing: undefined,
+    });
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -167,6 +177,30 @@ class Update implements AsyncDisposable {
   async removeUncommitted(): Promise<void> {
     if (this.#vault?.isInDoubt === false) await this.#remember({ isFreeing: undefined });
     for (const name of this.#objects.uncommitted) await this.host.store.remove(name);
+  }
+
+  /** The head with this node's mark as the source of a backup folder, or without a mark. */
+  #withSource(head: Head, overrules: boolean): Head {
+    const { isSource, node, volume: { incarnation } } = this.job;
+    const source = isSource ? { key: this.#keys[0], incarnation, node } : undefined;
+    this.#isHeadDue ||= source?.incarnation !== head.source?.incarnation;
+    if (!overrules) return { ...head, source };
+    // As a reader, an older release would store its changes again after each update. A claimant needs its contents.
+    const hasOtherClaims = head.claims?.some(({ by }) => by !== incarnation);
+    return { ...head, source, writers: [], readers: hasOtherClaims ? head.readers : [] };
+  }
+
+  /** Prepares the checkpoint that replaces another machine's state with that of the backup folder. */
+  async #overrule(vault: OpenVault): Promise<void> {
+    const text = "Another machine has stored changes in this backup, which were not applied here";
+    const advice =
+      "To sync the two machines, run lux9 vault add VOLUME VAULT --two-way here, and then add the vault there again";
+    if (!this.#mayCheckpoint(vault.head)) throw new NineError("EPERM", `${text}. ${advice}`);
+    // An intermediate head would put this node's mark on the other machine's records.
+    vault.savesProgress = false;
+    this.#archiver?.distrustLaterPoints();
+    const kept = this.#archiver ? ", and lux9 vault history lists the other states as untrusted" : "";
+    await this.host.notice(`${text}. This machine's folder becomes the latest state again${kept}. ${advice}`);
   }
 
   /** Notes whether this node is a guest in the vault, and then refuses all requests but an exchange. */
@@ -421,6 +455,11 @@ class Update implements AsyncDisposable {
     if (head.volume !== job.volume.id) {
       throw new NineError("EINVAL", "The vault has another volume in this one's place");
     }
+    // A head that a member does not trust must not stop its backup.
+    const isUntrusted = job.members && seen && !isTrusted(job, seen, head, by);
+    // A source that comes back goes on, unless the present one has shut it out.
+    const isBack = job.isSource && this.#memory.wasSource && head.readers.includes(this.#keys[0]);
+    if (!job.takesOver && !isUntrusted && !isBack) checkNoOtherSource(head, this.#keys);
     if (isDamaged) await host.notice(loss ?? "One of the two copies of the vault's head is damaged");
     const old = regression(head, seen);
     if (old !== undefined) await host.notice(old);

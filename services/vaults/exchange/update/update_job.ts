@@ -70,6 +70,12 @@ export interface UpdateJob {
   readonly compresses?: boolean;
   /** Uses a vault of a mesh from outside that mesh. */
   readonly isWithoutMesh?: boolean;
+  /** The volume records a backup folder, so it takes no changes from the vault, and other machines must not write there. */
+  readonly isSource?: boolean;
+  /** The user has said that the vault's source is gone. */
+  readonly takesOver?: boolean;
+  /** Writes the first head of a new vault, and stores no state yet. */
+  readonly onlyBegins?: boolean;
   /** Deletes on purpose. `paper` is the recipient of the paper key that the user has shown. */
   readonly prunes?: {
     readonly paper: string;

@@ -48,9 +48,7 @@ export function isTrusted(
   by: string,
 ): boolean {
   const { members, volume } = job;
-  const own = new Map(volume.numbers);
-  const hasNews = vector.some(([author, { number }]) => number > (own.get(author) ?? 0));
-  const isProven = hasPaperKeyOf(job, paper) && (!members || seen === undefined && !hasNews);
+  const isProven = hasPaperKeyOf(job, paper) && (!members || seen === undefined && !hasNews(volume, vector));
   if (isProven) return true;
   return members?.writers.includes(by) ?? (seen?.paper === paper || seen?.readers.includes(by) === true);
 }
@@ -59,6 +57,20 @@ export function isTrusted(
 export function mayGetFormat4({ readiness, upgrades }: UpdateJob, head: Head): boolean {
   return upgradeRefusal(readiness, 4) === undefined &&
     (upgrades === true || unreadyNodes(head, readiness, 4).length === 0);
+}
+
+/** Whether another machine has stored changes that the source of a backup must not take. Every other writer ends its mark. */
+export function hasUnwantedChanges(
+  { isSource, takesOver, volume }: UpdateJob,
+  { source, vector }: Head,
+): boolean {
+  return isSource === true && !takesOver && source?.incarnation !== volume.incarnation &&
+    hasNews(volume, vector);
+}
+
+function hasNews({ numbers }: UpdateJob["volume"], vector: Head["vector"]): boolean {
+  const own = new Map(numbers);
+  return vector.some(([author, { number }]) => number > (own.get(author) ?? 0));
 }
 
 export function hasPaperKeyOf(job: UpdateJob, paper: string): boolean {

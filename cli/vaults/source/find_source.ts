@@ -1,0 +1,222 @@
+import { relative, resolve } from "node:path";
+import type { Tree } from "../../../9p/mod.ts";
+import { volumesOf, type VolumeStatus } from "../../../faces/client/control/mod.ts";
+import { withUserFolder } from "../../../node/users/mod.ts";
+import { isWithin, statIfThere, unlessSync } from "../../../os/mod.ts";
+import { checkPlace } from "../../../services/folders/check_place.ts";
+import { FOLDER_ENTRY, type FolderEntry } from "../../../services/folders/settings.ts";
+import { type Survey, surveyFolder } from "../../../services/folders/survey_folder.ts";
+import { localHomeOf } from "../../../services/space/copy_space.ts";
+import { vaultsOf } from "../client.ts";
+import { foldersOf } from "../../folders/folder_files.ts";
+import { Exit } from "../../exit.ts";
+import { volumeNameOf } from "../../folders/default_place.ts";
+import { realFolder } from "../../mount/mounts.ts";
+import { note, shellWord, visible, warn } from "../../output.ts";
+import { inVolume } from "../../paths/volume_path.ts";
+
+export interface SourceOptions {
+  readonly thin?: boolean;
+  readonly exclude?: readonly string[];
+  readonly excludeCaches?: boolean;
+  readonly twoWay?: boolean;
+  readonly takeOver?: boolean;
+  readonly dryRun?: boolean;
+  readonly json?: boolean;
+}
+
+/** What the node has before the command. */
+export interface Known {
+  readonly home: string | undefined;
+  readonly folders: readonly FolderEntry[];
+  readonly volumes: readonly VolumeStatus[];
+}
+
+export interface Source {
+  readonly volume: string;
+  /** Neither the volume nor the folder's entry exists yet. */
+  readonly isNew?: boolean;
+  /** The folder's settings, if the node has to add or change them. */
+  readonly entry?: FolderEntry;
+  /** If the user has named a folder: its path, the synced folder that has it, and its files. */
+  readonly named?: { readonly folder: string; readonly top: string; readonly survey: Survey };
+}
+
+/** Finds what the first argument of `lux9 vault add` means, and changes nothing. `vault` is the vault's path, if it has one. */
+export function findSource(
+  what: string,
+  vault: string | undefined,
+  options: SourceOptions,
+  known: Known,
+): Source {
+  const isDirectory = unlessSync(["EACCES"], () => statIfThere(what))?.isDirectory === true;
+  const isVolume = what === "data" || known.volumes.some(({ name }) => name === what);
+  if (!what.includes("/") && (isVolume || !isDirectory)) {
+    return volumeSource(what, isDirectory, options, known);
+  }
+  if (!isDirectory) throw failure(`${what} is not a folder: name one, or a volume without a slash`);
+  const folder = realFolder(what);
+  // A part of a backup folder gets a backup of its own, so that the new vault does not store all the rest.
+  const synced = known.folders.find((one) =>
+    one.backup ? realFolder(one.folder) === folder : isWithin(folder, realFolder(one.folder))
+  );
+  const source = synced ? syncedSource(synced, options, known) : newSource(folder, vault, options, known);
+  const { folder: top, backup } = source.entry ?? synced!;
+  const only = relative(realFolder(top), folder);
+  const survey = surveyFolder(realFolder(top), {
+    home: known.home,
+    backup,
+    only,
+    opensFiles: options.dryRun,
+  });
+  const gap = survey.leftOut.find(({ path }) => path === "." || isWithin(`/${only}`, `/${path}`));
+  if (gap) {
+    throw failure(`${folder} would not be backed up, since ${top} leaves out ${gap.path}: ${gap.reason}`);
+  }
+  return { ...source, named: { folder, top, survey } };
+}
+
+function volumeSource(volume: string, isDirectory: boolean, options: SourceOptions, known: Known): Source {
+  const folders = known.folders.filter(({ path }) =>
+    unlessSync(["EINVAL"], () => inVolume(known.volumes, path).volume.name) === volume
+  );
+  if (isDirectory && !folders.some(({ folder }) => isWithin(realFolder(volume), realFolder(folder)))) {
+    warn(
+      visible(
+        `This backs up the volume ${volume}, and not the folder ${
+          resolve(volume)
+        }. For the folder, write ./${volume}`,
+      ),
+    );
+  }
+  const own = folders.find(({ backup }) => backup) ?? (folders.length === 1 ? folders[0] : undefined);
+  if (options.thin || options.exclude || options.excludeCaches || options.twoWay === false && !own) {
+    throw new Exit(
+      "usage",
+      `${
+        options.thin ? "--thin is" : "--exclude, --exclude-caches and --no-two-way are"
+      } for a folder: write its path with a slash, such as ./Photos`,
+    );
+  }
+  return { volume, entry: own && changedEntry(own, options) };
+}
+
+function syncedSource(synced: FolderEntry, options: SourceOptions, known: Known): Source {
+  const { name } = inVolume(known.volumes, synced.path).volume;
+  if (synced.direction === "receive-only") {
+    throw failure(
+      `${synced.folder} only receives, so its own changes would not be backed up. lux9 vault add ${
+        shellWord(name)
+      } VAULT stores the volume`,
+    );
+  }
+  if (!options.json && !synced.backup) {
+    note(
+      visible(`${synced.folder} is synced with ${synced.path}, so the vault stores the whole volume ${name}`),
+    );
+  }
+  return { volume: name, entry: changedEntry(synced, options) };
+}
+
+/** Undefined if the options change nothing. An ordinary folder becomes a backup folder only on request. */
+function changedEntry(before: FolderEntry, options: SourceOptions): FolderEntry | undefined {
+  const { folder, path, direction } = before;
+  const isBackup = before.backup !== undefined || options.twoWay === false || options.takeOver;
+  if (!isBackup && (options.exclude || options.excludeCaches)) {
+    throw failure(
+      `${folder} is a synced folder, which leaves out only what .lux9ignore names. To make it a backup folder, add --no-two-way`,
+    );
+  }
+  const backup = isBackup ? backupSettings(folder, options, before.backup) : undefined;
+  const thin = options.thin && !before.thin || undefined;
+  if (!thin && JSON.stringify(backup) === JSON.stringify(before.backup)) return undefined;
+  return checked({ folder, path, direction, thin, backup });
+}
+
+function newSource(folder: string, vault: string | undefined, options: SourceOptions, known: Known): Source {
+  if (vault !== undefined && isWithin(realFolder(vault), folder)) {
+    throw failure(
+      `${vault} is inside ${folder}, so the vault would store itself: choose a folder on another disk`,
+    );
+  }
+  const volume = freeName(known.volumes, volumeNameOf(folder).slice(0, 60) || "folder");
+  if (options.takeOver) {
+    throw failure(
+      `${folder} has no backup to take over: first run lux9 vault restore, and then lux9 folder add`,
+    );
+  }
+  const entry = checked({
+    folder,
+    path: `/vol/${volume}`,
+    thin: options.thin,
+    backup: backupSettings(folder, options),
+  });
+  if (known.home !== undefined) checkPlace(entry, known.folders, known.home);
+  return { volume, isNew: true, entry };
+}
+
+/** Patterns add up, so that a second command cannot upload files that the first has excluded. */
+function backupSettings(
+  folder: string,
+  options: SourceOptions,
+  before: FolderEntry["backup"] = {},
+): FolderEntry["backup"] {
+  const added = options.exclude?.map((pattern) => patternIn(folder, pattern)) ?? [];
+  const exclude = [...new Set([...before.exclude ?? [], ...added])];
+  return {
+    ...exclude.length > 0 && { exclude },
+    ...(options.excludeCaches || before.excludeCaches) && { excludeCaches: true },
+    ...(options.twoWay ?? before.twoWay) && { twoWay: true },
+  };
+}
+
+/** Turns a path of the machine, such as `~/Downloads`, into a pattern from the top of the folder. As typed it would match nothing. */
+function patternIn(folder: string, pattern: string): string {
+  if (!/^(~|\.\.?)?\//.test(pattern)) return pattern;
+  const path = resolve(withUserFolder(pattern));
+  const names = path.split("/");
+  // The path may reach the folder through a symlink, and its rest may have wildcards.
+  for (let end = 2; end < names.length; end++) {
+    const above = names.slice(0, end).join("/");
+    const real = unlessSync(["ENOENT", "ENOTDIR", "EACCES"], () => Deno.realPathSync(above));
+    if (real === realFolder(folder)) return path.slice(above.length) + (pattern.endsWith("/") ? "/" : "");
+  }
+  if (pattern.startsWith("/")) return pattern;
+  throw new Exit(
+    "usage",
+    visible(`--exclude ${pattern} is not inside ${folder}: write /NAME for a name at its top`),
+  );
+}
+
+function checked(entry: FolderEntry): FolderEntry {
+  const [issue] = FOLDER_ENTRY.safeParse(entry).error?.issues ?? [];
+  if (issue === undefined) return entry;
+  if (issue.path[0] === "backup") throw new Exit("usage", `--exclude: ${issue.message}`);
+  throw failure(`${entry.folder} cannot be backed up as one folder: add the folders in it`);
+}
+
+function freeName(volumes: readonly VolumeStatus[], wanted: string): string {
+  let name = wanted;
+  for (let i = 2; name === "data" || volumes.some((one) => one.name === name); i++) name = `${wanted}-${i}`;
+  const [namesake] = volumes.find((one) => one.name === wanted)?.at ?? [];
+  if (namesake) {
+    note(
+      visible(
+        `This node has a volume ${wanted}, so the folder gets the new volume ${name}. To go on with a restored volume instead, use lux9 folder add FOLDER ${
+          shellWord(namesake)
+        }`,
+      ),
+    );
+  }
+  return name;
+}
+
+function failure(text: string): Exit {
+  return new Exit("failed", visible(text));
+}
+
+export async function knownOf(tree: Tree): Promise<Known> {
+  // Its refusal says best why somebody may not use vaults.
+  await vaultsOf(tree);
+  return { home: await localHomeOf(tree), folders: await foldersOf(tree), volumes: await volumesOf(tree) };
+}

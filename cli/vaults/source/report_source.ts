@@ -1,0 +1,48 @@
+import type { Tree } from "../../../9p/mod.ts";
+import type { Survey } from "../../../services/folders/survey_folder.ts";
+import { foldersOf } from "../../folders/folder_files.ts";
+import { fullDiskAdvice } from "../../folders/full_disk_watch.ts";
+import { amountOf, noteLines } from "../../folders/sync_folder.ts";
+import { THIN_PRICE } from "../../folders/thin.ts";
+import { realFolder } from "../../mount/mounts.ts";
+import { print, visible, warn } from "../../output.ts";
+import type { Source } from "./find_source.ts";
+
+const SHOWN_MAX = 10;
+
+/** The last lines of `lux9 vault add FOLDER`: the folder, its files, and all that the backup does not cover. */
+export async function reportSource(
+  tree: Tree,
+  { named, entry }: Source,
+  { isComplete, json }: { isComplete: boolean; json?: boolean },
+): Promise<void> {
+  const row = named && (await foldersOf(tree)).find(({ folder }) => folder === named.top);
+  if (!named || !row) return;
+  const { folder, survey } = named;
+  for (const text of [row.notice, row.ignoreWarning, await fullDiskAdvice(tree, row)]) {
+    if (text !== undefined) warn(visible(text));
+  }
+  if (json) return noteLines(row.problems).forEach((line) => warn(line));
+  if (entry?.thin) print(`The folder is thin. ${THIN_PRICE}`);
+  const amount = amountOf(realFolder(row.folder) === folder ? row : survey);
+  print(
+    visible(
+      isComplete
+        ? `Backed up ${folder}: ${amount}`
+        : `The backup of ${folder} is incomplete. The node has read ${amount}`,
+    ),
+  );
+  const surveyed = new Set(survey.leftOut.map(({ path }) => path));
+  const { count, first } = row.problems;
+  printLeftOut([...survey.leftOut, ...first.filter(({ path }) => !surveyed.has(path))]);
+  if (count > first.length) print(`Not covered: ${count - first.length} more names with problems`);
+}
+
+/** One line for each reason, so that many excluded names cannot hide a mount. */
+function printLeftOut(leftOut: Survey["leftOut"]): void {
+  for (const [reason, all] of Map.groupBy(leftOut, ({ reason }) => reason)) {
+    const paths = all.slice(0, SHOWN_MAX).map(({ path }) => path).join(", ");
+    const more = all.length > SHOWN_MAX ? ` and ${all.length - SHOWN_MAX} more` : "";
+    print(visible(`Not covered: ${paths}${more} (${reason})`));
+  }
+}

@@ -1,0 +1,52 @@
+import type { Tree } from "../../../9p/mod.ts";
+import { order } from "../../../faces/client/control/mod.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { Exit } from "../../exit.ts";
+import { foldersOf, removeNewVolume } from "../../folders/folder_files.ts";
+import { checkFolder } from "../../folders/folder_space.ts";
+import { checkThin } from "../../folders/thin.ts";
+import type { Source } from "./find_source.ts";
+import { interruptible } from "../../interrupt.ts";
+
+const NO_BACKUP = "The folder is not backed up yet: run the command again";
+
+/**
+ * Makes the volume of a new folder, and calls `plan` and then `add`. If they fail before the node has the folder, as for a mistyped
+ * vault, nothing is left behind. `add` gets the source with the user's answer about a thin folder.
+ */
+export async function withVolume<Plan>(
+  tree: Tree,
+  source: Source,
+  { vault, compress, json, plan, add }: {
+    /** The vault's path, if it has one. */
+    vault?: string;
+    compress?: boolean;
+    json?: boolean;
+    plan(): Promise<Plan>;
+    add(source: Source, plan: Plan): Promise<void>;
+  },
+): Promise<void> {
+  const { volume, entry, isNew } = source;
+  if (!isNew || !entry) {
+    if (entry?.thin) await checkThin(tree, entry.folder, entry.path);
+    return await add(source, await plan());
+  }
+  const copy = { volume, vault, compresses: compress, backup: entry.backup };
+  const thin = await checkFolder(tree, { ...entry, direction: "both" }, copy, { isQuiet: json });
+  const planned = await interruptible(() => NO_BACKUP, async (signal) => {
+    await order(tree, ["volume", "create", volume], "/ctl");
+    return await orAborted(plan(), signal).catch(async (thrown) => {
+      await removeNewVolume(tree, volume);
+      throw thrown;
+    });
+  });
+  try {
+    await add({ ...source, entry: { ...entry, thin } }, planned);
+  } catch (thrown) {
+    // After ^C, the node is still at work.
+    if (!(thrown instanceof Exit) && !(await foldersOf(tree)).some(({ folder }) => folder === entry.folder)) {
+      await removeNewVolume(tree, volume);
+    }
+    throw thrown;
+  }
+}

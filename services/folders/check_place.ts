@@ -1,0 +1,42 @@
+import { isWithin, NineError } from "../../os/mod.ts";
+import type { FolderSpec } from "./sync/mod.ts";
+
+export type FolderPlace = Pick<FolderSpec, "folder" | "path" | "backup" | "isSingle">;
+
+/** Throws if a folder is in the node's home, or overlaps another one. Only a backup folder may contain others. */
+export function checkPlace(place: FolderPlace, others: readonly FolderPlace[], home: string): void {
+  const { folder, path, isSingle = false } = place;
+  const real = realPath(folder, isSingle);
+  if (isWithin(real, home)) {
+    throw new NineError("EINVAL", `${folder} is in the node's home: choose a folder outside ${home}`);
+  }
+  for (const other of others) {
+    const names = [other.folder, realPath(other.folder, isSingle)];
+    const isInside = names.some((one) => isWithin(real, one));
+    const isAround = names.some((one) => isWithin(one, real));
+    if (!isInside && !isAround) continue;
+    if (isInside && isAround || (isInside ? other : place).backup === undefined) {
+      throw new NineError(
+        "EEXIST",
+        `${folder} overlaps ${other.folder}, which is synced already: a file can be in one folder only`,
+      );
+    }
+    if (isWithin(path, other.path) || isWithin(other.path, path)) {
+      throw new NineError(
+        "EEXIST",
+        `${folder} overlaps ${other.folder}, and both would write to ${path}: choose a path in another volume`,
+      );
+    }
+  }
+}
+
+/** Resolves the part of the path that exists. A single name may itself be a symlink, which is not followed. */
+export function realPath(path: string, isSingle: boolean): string {
+  const slash = path.lastIndexOf("/");
+  try {
+    if (!isSingle) return Deno.realPathSync(path);
+  } catch {
+    // It is not there yet.
+  }
+  return slash <= 0 ? path : realPath(path.slice(0, slash), false) + path.slice(slash);
+}

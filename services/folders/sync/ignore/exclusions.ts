@@ -1,0 +1,32 @@
+import { attempt, type Disk } from "../disk/disk.ts";
+import { childOf } from "../entry.ts";
+import type { BackupSettings } from "../types.ts";
+import { IgnoreRules } from "./ignore_rules.ts";
+
+/** By https://bford.info/cachedir/, a regular file of this name that begins with the signature marks its directory as a cache. */
+export const CACHE_TAG = "CACHEDIR.TAG";
+const SIGNATURE = "Signature: 8a477f597d28d172789f06886806bc55";
+
+/** What the settings of a backup folder leave out. No `.lux9ignore` overrides them, since other nodes may write those. */
+export class Exclusions {
+  readonly patterns: IgnoreRules | undefined;
+  readonly excludesCaches: boolean;
+
+  constructor({ exclude = [], excludeCaches = false }: BackupSettings = {}) {
+    // In a list, no pattern is meant as a comment.
+    const lines = exclude.map((pattern) => pattern.replace(/^#/, "\\#"));
+    this.patterns = lines.length > 0 ? new IgnoreRules(lines.join("\n"), "") : undefined;
+    this.excludesCaches = excludeCaches;
+  }
+
+  /** Whether everything in the directory is left out. As in tar and restic, the tag itself stays. */
+  isCache(disk: Disk, dir: string): boolean {
+    if (!this.excludesCaches) return false;
+    const path = childOf(dir, CACHE_TAG);
+    // A tag that cannot be read excludes nothing.
+    const head = attempt(() =>
+      disk.stat(path)?.kind === "file" ? disk.head(path, SIGNATURE.length) : undefined
+    );
+    return head !== undefined && new TextDecoder().decode(head) === SIGNATURE;
+  }
+}

@@ -1,0 +1,103 @@
+import assert from "node:assert/strict";
+import { inFolder, lux9 } from "../../support/lux9_command.ts";
+import { startNode } from "../vault_node.ts";
+import { latest, shellIn, textsIn } from "./files.ts";
+import { existsSync } from "node:fs";
+import { whyOutgrown } from "../../../node/releases/versions/outgrown.ts";
+import { PROGRAM_ROOT } from "../../../os/mod.ts";
+
+const TAG = "Signature: 8a477f597d28d172789f06886806bc55";
+
+Deno.test("a backup records its folder", (t) =>
+  inFolder(async (top) => {
+    const sh = shellIn(top);
+    await using node = await startNode();
+    const { on, usb, key, home } = node;
+    const ada = `${top}/ada`;
+    const add = ["vault", "add", ada, usb, ...key];
+    const exclusions = ["--exclude", "*.iso", "--exclude", `${ada}/Downloads`, "--exclude-caches"];
+    const status = async () => (await lux9("status", "--wait", "--home", home)).out.replace(/\s+/g, " ");
+    async function stored(): Promise<string[]> {
+      await on("vault", "sync");
+      return Object.keys(await latest(node, "ada")).sort();
+    }
+    sh(`mkdir ada; cd ada; mkdir notes Downloads cache fake; mkfifo pipe
+      for name in text a.iso notes/today Downloads/x cache/x fake/x fake/CACHEDIR.TAG; do echo 1 >$name; done
+      echo '${TAG}' >cache/CACHEDIR.TAG`);
+    await on("folder", "add", `${ada}/notes`, "/data/notes");
+
+    await t.step("a dry run counts the files, names the rest, and changes nothing", async () => {
+      const { files, bytes, leftOut } = JSON.parse(await on(...add, ...exclusions, "--dry-run", "--json"));
+      assert.deepEqual([files, bytes], [5, 52]);
+      assert.deepEqual(leftOut.map(({ path }: { path: string }) => path), [
+        "Downloads",
+        "a.iso",
+        "cache",
+        "pipe",
+      ]);
+      assert.ok(!existsSync(usb) && !existsSync(`${home}/volumes/ada`));
+    });
+
+    await t.step("the command ends with the folder, its files and what is not covered", async () => {
+      const out = await on(...add, ...exclusions);
+      assert.match(
+        out,
+        /Backed up \S+ada: 5 files, 52 B\nNot covered: Downloads, a.iso .*\n.*cache.*\n.*pipe.*\n$/,
+      );
+      assert.deepEqual(await stored(), [
+        "cache/CACHEDIR.TAG",
+        "fake/CACHEDIR.TAG",
+        "fake/x",
+        "notes/today",
+        "text",
+      ]);
+      assert.match(await status(), /\(52 B\); leaves out 1 special file/);
+    });
+
+    await t.step("later exclusions add up, and leave the backup but not the folder", async () => {
+      await on(...add, "--exclude", "/cache");
+      sh(`echo '${TAG}' >ada/fake/CACHEDIR.TAG; echo '!a.iso' >ada/.lux9ignore`);
+      assert.deepEqual(await stored(), [".lux9ignore", "fake/CACHEDIR.TAG", "notes/today", "text"]);
+      assert.equal(sh("cat ada/fake/x ada/cache/x"), "1\n1\n");
+      await node.fails(/Only the volume has.*exclusion/, "restore", `${ada}/fake/x`);
+    });
+
+    await t.step("synced folders inside it go on syncing, whichever came first", async () => {
+      await node.fails(/both would write/, "folder", "add", `${ada}/loop`, "/vol/ada/other");
+      await on("folder", "add", `${ada}/later`, "/data/later");
+      for (const name of ["notes", "later"]) {
+        await on("put", `${ada}/text`, `/data/${name}/new`);
+        await on("folder", "scan", `${ada}/${name}`);
+      }
+      assert.deepEqual((await stored()).filter((path) => path.endsWith("/new")), ["later/new", "notes/new"]);
+    });
+
+    await t.step("this node's tree changes it", async () => {
+      await on("rm", "/vol/ada/text");
+      await on("folder", "scan", ada);
+      assert.equal(textsIn(ada).text, undefined);
+      await on("restore", `${ada}/text`);
+      assert.equal(textsIn(ada).text, "1");
+    });
+
+    await t.step("a large deletion is recorded and reported, but a missing folder is none", async () => {
+      sh("mkdir ada/build; cd ada/build; touch $(seq 30)");
+      const before = await stored();
+      sh("mv ada away; mkdir ada");
+      await node.fails(/is its disk mounted/, "vault", "sync");
+      assert.equal(Object.keys(await latest(node, "ada")).length, before.length);
+      sh("rm -r away/build; rmdir ada; mv away ada");
+      assert.equal((await stored()).length, before.length - 30);
+      assert.match(await status(), /large deletion removed at least 30 files/);
+      await on("folder", "confirm", ada);
+      assert.doesNotMatch(await on("folder", "ls"), /large deletion/);
+    });
+
+    await t.step("a release that would drop the folder cannot come back", async () => {
+      sh(
+        `mkdir -p older/services; for part in state mesh services/vaults; do ln -s '${PROGRAM_ROOT}'/$part older/$part; done`,
+      );
+      assert.match(await whyOutgrown(home, `${top}/older`) ?? "", /would stop backing up/);
+      assert.equal(await whyOutgrown(home, PROGRAM_ROOT), undefined);
+    });
+  }));

@@ -1,0 +1,50 @@
+import assert from "node:assert/strict";
+import { inFolder, lux9 } from "../../support/lux9_command.ts";
+import { startNode } from "../vault_node.ts";
+import { latest, shellIn, textsIn } from "./files.ts";
+
+Deno.test("a second machine changes a backup folder only with consent", (t) =>
+  inFolder(async (top) => {
+    const sh = shellIn(top);
+    await using first = await startNode();
+    await using second = await startNode();
+    const { usb, key } = first;
+    const add = ["vault", "add", "docs", usb, ...key];
+    sh("mkdir docs; echo thesis >docs/thesis; echo tax >docs/tax; seq 300000 >docs/large");
+    const original = textsIn(`${top}/docs`);
+    await first.on("vault", "add", `${top}/docs`, usb, ...key, "--thin");
+
+    await t.step("a rehearsal cannot write to the vault", async () => {
+      await second.fails(/--take-over/, "vault", "restore", usb, ...key, "--cache", "10MB");
+      assert.match(await second.on("vault", "restore", usb, ...key), /--take-over # only if/);
+      await second.on("folder", "add", `${top}/copy`, "/vol/docs");
+      sh("rm copy/thesis copy/large; echo spoiled >copy/tax");
+      await second.fails(/Another machine.*--take-over.*--two-way/, ...add);
+      assert.match(await second.on("vault", "ls"), /uses no vault/);
+      assert.match(
+        (await lux9("status", "--short", "--home", first.home)).out,
+        /vault\s+add\s+docs\s+\S+\s+--two-way/,
+      );
+    });
+
+    await t.step("a machine that takes over continues the backup, until the first one is back", async () => {
+      await first.on("vault", "rm", "docs", usb);
+      await second.on(...add, "--take-over");
+      assert.deepEqual(await latest(first, "docs"), { tax: "spoiled" });
+      assert.match((await lux9(...add, "--home", first.home)).err, /were not applied here/);
+      await second.fails(/not sealed/, "vault", "sync");
+      await first.on("vault", "sync");
+      assert.deepEqual(textsIn(`${top}/docs`), original);
+      assert.deepEqual(await latest(first, "docs"), original);
+      assert.match(await first.on("vault", "history", usb, ...key), /untrusted/);
+    });
+
+    await t.step("after --two-way they sync, and the second machine is warned", async () => {
+      await first.on(...add, "--two-way");
+      await second.on("vault", "rm", "docs", usb);
+      assert.match((await lux9(...add, "--two-way", "--home", second.home)).err, /the two will sync/);
+      await first.on("vault", "sync");
+      await first.on("folder", "scan", `${top}/docs`);
+      assert.deepEqual(textsIn(`${top}/docs`), { tax: "spoiled" });
+    });
+  }));
