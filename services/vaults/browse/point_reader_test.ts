@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { Errno } from "../../../os/mod.ts";
+import { Errno, statIfThere } from "../../../os/mod.ts";
 import { FOLDER, World } from "../exchange/testing/vaults.ts";
 import { paperRecipient } from "../format/mod.ts";
 import { LatestHold } from "./latest_hold.ts";
@@ -20,10 +20,9 @@ function browse(world: World, access: Access = { paperKey: world.paperKey }) {
   });
   const reader = new PointReader({
     heads: files.heads,
-    async get(name) {
-      const sealed = await files.get(name);
-      fetched.push({ name, bytes: sealed?.length ?? 0 });
-      return sealed;
+    get(name) {
+      fetched.push({ name, bytes: statIfThere(`${world.folder}/${name[0]}/${name}`)?.size ?? 0 });
+      return files.get(name);
     },
     access: () => Promise.resolve(access),
     scratch: () => Deno.makeTempDir({ dir: world.root }),
