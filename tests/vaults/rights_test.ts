@@ -64,6 +64,13 @@ Deno.test("owners, mode bits and ACLs come back from a vault", { ignore }, (t) =
       }
     });
 
+    await t.step("with damaged rights, the folder's files are private", async () => {
+      Deno.writeTextFileSync(`${node.home}/volumes/point/restored-rights.sqlite`, "damaged".repeat(100));
+      const { err } = await lux9("folder", "add", `${top}/private`, "/vol/point", "--home", node.home);
+      assert.match(err, /restored files is unknown/);
+      assert.equal(sh("stat -c %a private/secret"), "600\n");
+    });
+
     await t.step("a file that sync replaces keeps its ACL", async () => {
       sh("echo new >new");
       await on("put", `${top}/new`, "/vol/whole/secret");

@@ -70,7 +70,7 @@ export class RestoredRightsWriter implements Disposable {
 }
 
 export class RestoredRights {
-  #source: { readonly db: DatabaseSync; readonly find: StatementSync; readonly top: string } | undefined;
+  #source: { readonly db: DatabaseSync; find?: StatementSync; readonly top: string } | undefined;
   #incomplete = 0;
 
   /** Does nothing unless the volume came from a vault. */
@@ -78,11 +78,7 @@ export class RestoredRights {
     this.close();
     if (place === undefined || !isPresent(`${place.volumeFolder}/${FILE}`)) return;
     const db = new DatabaseSync(`${place.volumeFolder}/${FILE}`, { readOnly: true });
-    using undone = new DisposableStack();
-    undone.defer(() => db.close());
-    const find = db.prepare(`SELECT mtimeSec, json FROM rights WHERE path IN (?, '${ANY_PATH}')`);
-    this.#source = { db, find, top: place.top };
-    undone.move();
+    this.#source = { db, top: place.top };
   }
 
   close(): void {
@@ -104,7 +100,7 @@ export class RestoredRights {
 
   /** Gives the new file at `made` the rights that `path` had. `inTree` is the volume's file. */
   apply(disk: Disk, made: string, path: string, inTree: Pick<Entry, "kind" | "mode" | "mtime">): void {
-    const row = this.#source?.find.get(this.#source.top + (path && `/${path}`));
+    const row = this.#rowOf(path);
     if (row === undefined) return;
     // A later file of the same name is not the restored one.
     const isLater = parseTime(inTree.mtime).sec > Number(row.mtimeSec);
@@ -121,6 +117,18 @@ export class RestoredRights {
     const rights = withoutPrivileges(parseRights(row.json as string));
     if ((rights.mode & S.IFMT) !== TYPES[inTree.kind]) return;
     if (!setRights(file, { ...rights, mode: rights.mode & (~0o777 | inTree.mode) })) this.#incomplete++;
+  }
+
+  #rowOf(path: string): Record<string, unknown> | undefined {
+    const source = this.#source;
+    if (source === undefined) return undefined;
+    try {
+      source.find ??= source.db.prepare(`SELECT mtimeSec, json FROM rights WHERE path IN (?, '${ANY_PATH}')`);
+      return source.find.get(source.top + (path && `/${path}`));
+    } catch {
+      // Damage must not stop the folder. The rights count as unknown, which the notice reports.
+      return { mtimeSec: Infinity, json: null };
+    }
   }
 }
 
