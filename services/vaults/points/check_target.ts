@@ -5,8 +5,7 @@ import { COMPANIONS } from "../../../state/store/sqlite_files.ts";
 import { type Entry, isFolder, unpackEntry } from "../archive/entry.ts";
 import { hasContents } from "./file_contents.ts";
 import type { RestorePoints } from "./restore_points.ts";
-
-export const PART_PREFIX = ".lux9-part-";
+import { PART_PREFIX } from "./part_name.ts";
 
 /**
  * Throws unless all that the folder has in the place of these entries is a part of them, as after an interrupted restore. Returns

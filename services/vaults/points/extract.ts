@@ -1,4 +1,3 @@
-import { hash } from "node:crypto";
 import { dropInherited } from "../../../9p/client/copy/keep.ts";
 import type { CopyFile, CopySide } from "../../../9p/client/copy/side.ts";
 import { S } from "../../../9p/qid.ts";
@@ -6,13 +5,18 @@ import { Errno, errnoOf, NineError, reasonOf, unless } from "../../../os/mod.ts"
 import { type Entry, isFolder, unpackEntry } from "../archive/entry.ts";
 import { ContentsLost, contentsOf, descriptorOf } from "./file_contents.ts";
 import type { RestorePoints } from "./restore_points.ts";
-import { checkTarget, parentOf, PART_PREFIX } from "./check_target.ts";
+import { checkTarget, parentOf } from "./check_target.ts";
 import { isAcl } from "../../../lib/rights/mod.ts";
 import { hasUnknownRights, restoredEntry, type Trust, userAttributesOf } from "../archive/restored_entry.ts";
 import { setAttributes } from "./set_attributes.ts";
+import { PART_PREFIX, partName } from "./part_name.ts";
+import { SmallFileWriter } from "./small_file_writer.ts";
 
 /** After these, every further file would fail too. */
 const FATAL: readonly number[] = [Errno.ENOSPC, Errno.EDQUOT, Errno.EROFS, Errno.EHOSTUNREACH];
+
+/** Fewer files are written before a Worker would have started. */
+const MANY_FILES = 500;
 
 export interface ExtractOptions {
   /** A folder that exists. Each file gets its whole path of the volume below it. */
@@ -82,15 +86,34 @@ class Extraction {
     const top = await this.#topEntry(entries);
     await this.#lookForAcls("");
     for (const path of folders.sort()) await this.#attempt(path, () => this.#makeFolder(path));
+    using small = files.length >= MANY_FILES ? this.#smallFileWriter() : undefined;
     // In the order of the packs, so that each is fetched once.
     for (const { path } of files.sort((a, b) => a.pack - b.pack || a.offset - b.offset)) {
-      await this.#attempt(path, () => this.#restore(path, entryAt(path)));
+      await this.#attempt(path, async () => {
+        const entry = entryAt(path);
+        const isInNewFolder = this.#folders.get(parentOf(path)) === false;
+        if (isInNewFolder && !this.#inheritsAcls && await small?.add(path, entry)) return;
+        // On a disk that ignores case, the Worker could take this name between its check and its rename.
+        await small?.drain();
+        await this.#restore(path, entry);
+      });
     }
+    await small?.drain();
     // Last and from the inside out, since a mode may take away the right to enter or write.
     for (const path of folders.reverse().filter((path) => this.#folders.has(path))) {
       await this.#attempt(path, () => this.#setAttributesAt(this.options.folder + path, entryAt(path)));
     }
     if (top) await unless(["EPERM"], this.#setAttributesAt(this.options.folder, top));
+  }
+
+  #smallFileWriter(): SmallFileWriter | undefined {
+    const { side, folder } = this.options;
+    if (side.isRemote) return undefined;
+    return new SmallFileWriter(this.points, {
+      folder,
+      onWritten: (entry) => this.#count(entry),
+      retry: (path, entry) => this.#attempt(path, () => this.#restore(path, entry)),
+    });
   }
 
   async #attempt(path: string, act: () => Promise<unknown>): Promise<void> {
@@ -120,7 +143,7 @@ class Extraction {
   }
 
   async #restore(path: string, entry: Entry): Promise<void> {
-    const { side, folder, trust, onProgress } = this.options;
+    const { side, folder, trust } = this.options;
     const mayBeBegun = await this.#makeFolder(parentOf(path));
     const target = folder + path;
     const type = entry.mode & S.IFMT;
@@ -142,8 +165,12 @@ class Extraction {
       }
     }
     if (link) this.#linked.getOrInsert(link, target);
+    this.#count(entry);
+  }
+
+  #count({ size }: Entry): void {
     this.result.files++;
-    onProgress(this.result.bytes += entry.size, this.#bytesAll);
+    this.options.onProgress(this.result.bytes += size, this.#bytesAll);
   }
 
   /** False if there is no first name yet, or the disk has no hard links. */
@@ -248,12 +275,6 @@ class Extraction {
   #noteLost(what: string): void {
     this.result.lost.set(what, (this.result.lost.get(what) ?? 0) + 1);
   }
-}
-
-/** The name of an unfinished upload, which synced folders leave alone. */
-function partName(target: string, role: string): string {
-  const parent = parentOf(target);
-  return `${parent}/${PART_PREFIX}${hash("sha256", role + target.slice(parent.length), "hex").slice(0, 24)}`;
 }
 
 function inTheWay(target: string): NineError {

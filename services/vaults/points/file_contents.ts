@@ -40,6 +40,19 @@ export function contentsOf(points: RestorePoints, entry: Entry, begun?: Source):
   };
 }
 
+/** Fills a buffer of the entry's size. False if the file has a hole, or its contents have another size. */
+export async function readWhole(points: RestorePoints, entry: Entry, into: Uint8Array): Promise<boolean> {
+  let at = 0;
+  for await (const { id, size } of piecesOf(points, descriptorOf(entry))) {
+    if (id === undefined || at + size > into.length) return false;
+    const bytes = await points.chunk(id);
+    if (bytes?.length !== size) throw new ContentsLost();
+    into.set(bytes, at);
+    at += size;
+  }
+  return at === into.length;
+}
+
 /** Whether a file of the entry's size has the entry's contents. */
 export async function hasContents(points: RestorePoints, entry: Entry, file: Source): Promise<boolean> {
   for await (const piece of piecesOf(points, descriptorOf(entry))) {

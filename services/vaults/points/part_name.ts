@@ -1,0 +1,11 @@
+import { hash } from "node:crypto";
+
+export const PART_PREFIX = ".lux9-part-";
+
+/** The name of an unfinished upload, which synced folders leave alone. */
+export function partName(target: string, role: "new" | "earlier"): string {
+  const slash = target.lastIndexOf("/");
+  return `${target.slice(0, slash)}/${PART_PREFIX}${
+    hash("sha256", role + target.slice(slash), "hex").slice(0, 24)
+  }`;
+}
