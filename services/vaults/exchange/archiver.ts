@@ -255,7 +255,7 @@ export class Archiver implements Disposable {
     for (const id of ids) removed.add(deletablePoint(id, points, this.#recorded!.incarnation).number);
     const parts = partsOfArchive(head.archive);
     const isUntidy = parts.some((ref) => objects.isWeak(ref)) ||
-      parts.filter(({ bytes }) => bytes < SMALL_PART_BYTES).length > SMALL_PARTS_MAX;
+      parts.filter(({ bytes, zstd }) => !zstd && bytes < SMALL_PART_BYTES).length > SMALL_PARTS_MAX;
     if (removed.size > 0 || this.#purges.length > 0 || isUntidy) thin(table, removed, this.#purges);
     if (this.#recorded?.point === table.lastPoint!.id) {
       this.#recorded = { ...this.#recorded, generation: table.generation };

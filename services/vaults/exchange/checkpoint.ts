@@ -17,6 +17,7 @@ import type { Piece } from "../../../state/sync/mod.ts";
 import { FULL_BYTES, type OpenVault, type StoredChunks } from "../objects/mod.ts";
 import type { Archiver } from "./archiver.ts";
 import { ExternalReaderOfVolume } from "../../../state/external/mod.ts";
+import { collectGarbage } from "../../../lib/collect_garbage.ts";
 
 export interface Source {
   readonly replica: Replica;
@@ -83,8 +84,11 @@ export async function writeCheckpoint(vault: OpenVault, source: Source): Promise
     archived: archiver && chunks.catalog.parts.length > 0 ? archiver.table.contents() : [],
     keepsDamaged: claims.hasOwn || vault.head.archive !== undefined && !source.forgetsDamaged,
   });
+  // Reading the rows and uploading the chunks each leave tens of megabytes that the next step would not reuse.
+  if (pieces.length > 0) collectGarbage();
   await contents.run(rows.hasAbsent);
   clone[Symbol.dispose]();
+  if (pieces.length > 0) collectGarbage();
   for (const piece of live.rows(FULL_BYTES / 16)) {
     rows.append(piece);
     await writeRows();

@@ -147,8 +147,9 @@ function scratchIn(work: string): string | undefined {
   }
 }
 
+/** Each sort takes as much memory again as the cache. */
 const SCHEMA = `
-  PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA cache_size = -32768;
+  PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA cache_size = -8192;
   BEGIN;
   CREATE TABLE live(id BLOB NOT NULL UNIQUE, length INTEGER, pack INTEGER, offset INTEGER, sum INTEGER, root INTEGER, rank INTEGER, isStored INTEGER);
   CREATE TABLE root(number INTEGER PRIMARY KEY, id BLOB, depth INTEGER, size INTEGER);

@@ -1,5 +1,7 @@
 /** Compresses the chunks of a pack one by one, so that each can be read alone, and no file's size depends on another file. */
 import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
+import { Buffer } from "node:buffer";
+import { freeNow } from "../../../lib/free_now.ts";
 
 /** The largest chunk of a volume. It bounds both the result of a decompression and the decoder's window. */
 const WINDOW_LOG = 18;
@@ -27,6 +29,11 @@ export function compressChunk(plain: Uint8Array): Uint8Array | undefined {
   const options = { params: COMPRESSING, pledgedSrcSize: length, chunkSize: length + SPARE_BYTES };
   const frame = zstdCompressSync(plain, options);
   return frame.length <= length * RATIO_MAX ? frame : undefined;
+}
+
+/** Frees a result of `compressChunk`, whose buffer is as large as the plain chunk. Small frames share a pool, which must stay. */
+export function freeFrame({ buffer }: Uint8Array): void {
+  if (buffer.byteLength > 2 * Buffer.poolSize) freeNow(new Uint8Array(buffer));
 }
 
 /** A chunk from its bytes in a pack. Those are a frame if `plainLength` is given. Undefined unless it expands to exactly that length. */

@@ -4,7 +4,7 @@
  * @module
  */
 export { type ChunkLengths, type Pack, packCatalog, unpackCatalog } from "./catalog.ts";
-export { compressChunk, expandChunk } from "./compression.ts";
+export { compressChunk, expandChunk, freeFrame } from "./compression.ts";
 export { identityOf, newPaperKey, paperKeyIn, paperRecipient } from "./keys.ts";
 export { seal, unseal } from "./seal.ts";
 export { checksumOf, type Opened, openHead, sealHead } from "./sealed_head.ts";

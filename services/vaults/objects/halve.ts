@@ -1,6 +1,7 @@
 /**
  * Compresses large tables, so that a table and its spare together take the room of one. The result is padded to exactly half
  * of the input. The vault's owner thus learns whether a table fits its half, but not how well it compresses.
+ * A vault that compresses its contents reveals that anyway, and pads in finer steps.
  */
 import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import { NineError } from "../../../os/mod.ts";
@@ -9,14 +10,20 @@ import type { Ref } from "../head/mod.ts";
 /** A smaller table saves little, and whether it fits would say more about single files. */
 const PLAIN_BYTES_MIN = 1024 * 1024;
 
+const FINE_STEPS = 32;
+
 type Lengths = NonNullable<Ref["zstd"]>;
 
 /** Undefined if the bytes are too few, or do not fit. */
-export function halve(plain: Uint8Array): { half: Uint8Array; zstd: Lengths } | undefined {
+export function halve(
+  plain: Uint8Array,
+  { padsFinely = false } = {},
+): { half: Uint8Array; zstd: Lengths } | undefined {
   if (plain.length < PLAIN_BYTES_MIN) return undefined;
   const frame = zstdCompressSync(plain, { params: { [constants.ZSTD_c_compressionLevel]: 1 } });
-  const half = new Uint8Array(plain.length >> 1);
-  if (frame.length > half.length) return undefined;
+  const step = Math.floor(plain.length / (padsFinely ? FINE_STEPS : 2));
+  if (frame.length > plain.length >> 1) return undefined;
+  const half = new Uint8Array(Math.ceil(frame.length / step) * step);
   half.set(frame);
   return { half, zstd: { frameBytes: frame.length, plainBytes: plain.length } };
 }

@@ -31,6 +31,8 @@ export class Objects {
 
   /** Whether `writeMetadata` adds a spare. A release before format 3 would delete it. */
   hasSpares = false;
+  /** Whether sizes may depend on contents. An update may turn that on after it has opened the vault. */
+  compresses: () => boolean = () => false;
 
   /** The objects that most exchanges need lie here too, sealed. */
   readonly cache: string | undefined;
@@ -91,7 +93,7 @@ export class Objects {
 
   /** Like `writeMetadata`, but may compress. Only a head with an archive may name the result, and only `read` opens it. */
   async writeTable(bytes: Uint8Array): Promise<Ref> {
-    const halved = this.hasSpares ? halve(bytes) : undefined;
+    const halved = this.hasSpares ? halve(bytes, { padsFinely: this.compresses() }) : undefined;
     if (halved === undefined) return await this.writeMetadata(bytes);
     return { ...await this.writeMetadata(halved.half), zstd: halved.zstd };
   }

@@ -29,5 +29,10 @@ Deno.test("writeTable stores exactly half of a table or all of it, and the spare
       const understated = { ...ref, zstd: { ...ref.zstd, plainBytes: 1000 } };
       await assert.rejects(objects.read(understated), { errno: Errno.EINVAL });
     }
+    objects.compresses = () => true;
+    const sparse = tableWith(10);
+    const ref = await objects.writeTable(sparse);
+    assert.equal(ref.bytes, TABLE_BYTES / 32);
+    assert.deepEqual(await objects.read(ref), sparse);
   });
 });

@@ -69,11 +69,12 @@ export class OpenVault implements AsyncDisposable {
 
   constructor(readonly objects: Objects, public head: Head, readonly writer?: Writer) {
     objects.hasSpares = head.archive !== undefined;
+    objects.compresses = () => this.head.format >= 4 && this.head.compresses === true;
   }
 
   chunks(): Promise<StoredChunks> {
     return this.#chunks ??= Catalog.load(this.objects, this.head.catalog).then((catalog) =>
-      new StoredChunks(catalog, () => this.head.format >= 4 && this.head.compresses === true)
+      new StoredChunks(catalog)
     );
   }
 

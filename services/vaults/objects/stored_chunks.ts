@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { CHUNK_MIN, List } from "../../../state/chunks/mod.ts";
-import { compressChunk, expandChunk, type Pack } from "../format/mod.ts";
+import { compressChunk, expandChunk, freeFrame, type Pack } from "../format/mod.ts";
 import type { Catalog, Place } from "./catalog.ts";
 import { FULL_BYTES } from "./objects.ts";
 import { OpenPacks } from "./open_packs.ts";
@@ -84,8 +84,7 @@ export class StoredChunks {
   /** The packs on which `has` has relied. */
   readonly used = new Set<string>();
 
-  /** `compresses` is asked for each new chunk, since an update may raise the format after it has loaded the catalog. */
-  constructor(readonly catalog: Catalog, readonly compresses: () => boolean = () => false) {
+  constructor(readonly catalog: Catalog) {
     this.#open = new OpenPacks(catalog);
   }
 
@@ -151,8 +150,9 @@ export class StoredChunks {
   }
 
   #addTo(waiting: Waiting, id: Uint8Array, bytes: Uint8Array): void {
-    const frame = this.compresses() ? compressChunk(bytes) : undefined;
+    const frame = this.catalog.objects.compresses() ? compressChunk(bytes) : undefined;
     waiting.add(keyOf(id), frame ?? bytes, frame && bytes.length);
+    if (frame) freeFrame(frame);
   }
 
   #waiting(id: Uint8Array): Uint8Array | undefined {

@@ -22,7 +22,7 @@ const SPOOL_BYTES_MAX = 256 << 20;
 
 const spareBuffers: Uint8Array<ArrayBuffer>[] = [];
 
-/** Adds a file to a spool that others share. `bytes` are its contents, if they have been read. */
+/** Adds a file to a spool that others share. `bytes` are its contents, if they have been read and hashed. Then `hashes` stays empty. */
 export async function addToSpool(
   pass: Pass,
   writer: SpoolWriter,
@@ -30,7 +30,7 @@ export async function addToSpool(
   entry: Entry,
   bytes: Uint8Array | undefined,
 ): Promise<{ chunks: Chunks; hashes: string }> {
-  const { cutter, hashes } = cutterFor(pass, entry, () => writer);
+  const { cutter, hashes } = cutterFor(pass, entry, () => writer, { isHashed: bytes !== undefined });
   try {
     for await (const block of bytes ? [bytes] : blocksOfFile(pass, path, entry)) cutter.write(block);
     cutter.finish();
@@ -172,17 +172,18 @@ function cutterFor(
   { options: { keys: { gear, idOf } } }: Pass,
   { size }: Entry,
   writer: () => Pick<SpoolWriter, "chunk" | "hole">,
+  { isHashed = false } = {},
 ): { cutter: Cutter; hashes: BlockHashes } {
   const hashes = new BlockHashes(size, idOf);
   const cutter = new Cutter(gear, {
     data(bytes) {
       const id = idOf(bytes);
       writer().chunk(id, bytes);
-      hashes.chunk(bytes, id);
+      if (!isHashed) hashes.chunk(bytes, id);
     },
     hole(length) {
       writer().hole(length);
-      hashes.hole(length);
+      if (!isHashed) hashes.hole(length);
     },
   });
   return { cutter, hashes };
