@@ -22,6 +22,8 @@ const RETRY_MS = 500;
 /** Longer than the pause between two rounds of a collection. */
 const RETRY_AFTER_ROUND_MS = 3000;
 const FREE_MS = 60_000;
+/** After a burst of so many operations, a backup or a first sync often follows, and needs the memory. */
+const BURST_OPERATIONS = 10_000;
 
 let volume: Extract<ToWorker, { kind: "open" }>;
 /** Lives as long as the Worker. */
@@ -95,14 +97,12 @@ let isShrinkDue = false;
 /** Whether the Worker is to exit when idle, and whether it has checkpointed since that request. */
 let isResting = false;
 let isCheckpointed = false;
+/** The last operation that was applied when memory was freed. */
+let freedAt: number | undefined;
 
 supervised();
 
-// A Worker that never rests would grow with its database, and malloc would keep each page that a burst has used.
-setInterval(() => {
-  keeper?.freeCache();
-  c.malloc_trim(0n);
-}, FREE_MS);
+setInterval(freeMemory, FREE_MS);
 
 scope.onmessage = ({ data }) => {
   try {
@@ -266,6 +266,13 @@ function endRound(packs: readonly number[]): void {
   else retryAfter(0);
 }
 
+/** A Worker that never rests would grow with its database, and malloc would keep each page that a burst has used. */
+function freeMemory(): void {
+  freedAt = keeper?.applied;
+  keeper?.freeCache();
+  c.malloc_trim(0n);
+}
+
 function resume(): void {
   const next = whenRenewed;
   whenRenewed = undefined;
@@ -317,6 +324,8 @@ function tidySome(current: Keeper): void {
       return;
     }
     isApplying = false;
+    freedAt ??= current.applied;
+    if (current.applied - freedAt >= BURST_OPERATIONS) freeMemory();
     if (isCollecting) scope.postMessage({ kind: "collected", isFreed });
     isCollecting = false;
     if (isResting) rest(current);

@@ -1,5 +1,5 @@
 /** The Worker of a `SmallFileWriter`. */
-import { CallChannel, type CallMessage, invoke } from "../../../lib/supervisor/call_channel.ts";
+import { CallChannel, type CallMessage, invoke } from "../../../lib/supervisor/mod.ts";
 import { AT, c, OPEN, RENAME_NOREPLACE, SYS } from "../../../os/libc/mod.ts";
 import { unlessSync, type WorkerScope } from "../../../os/mod.ts";
 import { EMPTY, path } from "../../../servers/host/libc/mod.ts";

@@ -1,6 +1,6 @@
 import type { Timestamp } from "../../../9p/mod.ts";
 import { S } from "../../../9p/qid.ts";
-import { CallChannel } from "../../../lib/supervisor/call_channel.ts";
+import { CallChannel } from "../../../lib/supervisor/mod.ts";
 import { NineError, startWorker } from "../../../os/mod.ts";
 import type { Entry } from "../archive/entry.ts";
 import { readWhole } from "./file_contents.ts";
