@@ -87,6 +87,16 @@ async function smallDisks(t: Deno.TestContext): Promise<void> {
     await refused(alpha, stick, "vault", "add", photos(`${top}/more`, 4), stick);
   });
 
+  await t.step("a restore that does not fit is refused", async () => {
+    Deno.writeTextFileSync(
+      `${top}/key`,
+      /AGE-SECRET\S+/.exec(await alpha.run("vault", "add", "Photos", `${top}/vault`))![0],
+    );
+    const restore = ["vault", "restore", `${top}/vault`, "--key", `${top}/key`];
+    await refused(beta, card, ...restore);
+    await refused(beta, stick, ...restore, "--to", `${stick}/out`);
+  });
+
   await t.step("text that fits a vault only when compressed is backed up", async () => {
     const logs = `${top}/logs`;
     Deno.mkdirSync(logs);
@@ -98,16 +108,6 @@ async function smallDisks(t: Deno.TestContext): Promise<void> {
     await refused(alpha, stick, "vault", "add", logs, vault, "--no-compress");
     await alpha.run("vault", "add", logs, vault);
     await alpha.run("vault", "rm", "logs", vault, "--drop", "--yes");
-  });
-
-  await t.step("a restore that does not fit is refused", async () => {
-    Deno.writeTextFileSync(
-      `${top}/key`,
-      /AGE-SECRET\S+/.exec(await alpha.run("vault", "add", "Photos", `${top}/vault`))![0],
-    );
-    const restore = ["vault", "restore", `${top}/vault`, "--key", `${top}/key`];
-    await refused(beta, card, ...restore);
-    await refused(beta, stick, ...restore, "--to", `${stick}/out`);
   });
 
   await t.step("duplicates, hard links, holes and ignored files are not refused", async () => {

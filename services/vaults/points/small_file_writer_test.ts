@@ -18,7 +18,14 @@ Deno.test("a Worker writes batches of files, and hands back one with a hole or a
   }
   await alpha.update();
   const folder = Deno.makeTempDirSync({ dir: world.root });
-  const rights = { uid: Deno.uid() || 1234, gid: Deno.gid() || 5678, mode: 0o4750, xattrs: new Map(), recorder: 0, isPlain: false };
+  const rights = {
+    uid: Deno.uid() || 1234,
+    gid: Deno.gid() || 5678,
+    mode: 0o4750,
+    xattrs: new Map(),
+    recorder: 0,
+    isPlain: false,
+  };
   const retried: string[] = [];
   let written = 0;
   await reading(world, async (points, [point]) => {
@@ -55,7 +62,14 @@ Deno.test("a restore of many files names the one that fails, and has all others 
   await alpha.write("file", "text");
   await alpha.update();
   const folder = Deno.makeTempDirSync({ dir: world.root });
-  const rights = { uid: Deno.uid()!, gid: Deno.gid()!, mode: 0o4750, xattrs: new Map(), recorder: 0, isPlain: false };
+  const rights = {
+    uid: Deno.uid()!,
+    gid: Deno.gid()!,
+    mode: 0o4750,
+    xattrs: new Map(),
+    recorder: 0,
+    isPlain: false,
+  };
   const tooLong = `/in/${"x".repeat(300)}`;
   const { files, failures } = await reading(world, async (points, [point]) => {
     const stored = await points.entries(point, [""]);
