@@ -27,7 +27,8 @@ Deno.test("damaged contents fail a vault, and purged ones do not", async () => {
     await on("volume", "purge", path, "--yes");
   }
   const { code, err } = await lux9("vault", "add", "data", usb, "--home", node.home);
-  assert.deepEqual({ code, err }, { code: 0, err: "" });
+  assert.equal(code, 0);
+  assert.match(err, /^.*same disk as the files.*\n$/);
 });
 
 Deno.test("a vault's volumes are told apart by more than their names", async (t) => {
