@@ -5,7 +5,7 @@ import type { CopySide, Tree } from "../../9p/mod.ts";
 import { order, volumesOf } from "../../faces/client/control/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { syncFileSystem } from "../../os/libc/mod.ts";
-import { joinPath } from "../../os/mod.ts";
+import { isWithin, joinPath } from "../../os/mod.ts";
 import type { Point } from "../../services/vaults/head/mod.ts";
 import {
   ContentsLost,
@@ -64,7 +64,7 @@ export function restorePoint(
     const [{ points }] = volumes;
     const all = await points.list();
     const point = choosePoint(all, options.at, new Date());
-    const entries = await entriesAt(points, point, options.path);
+    const { entries, parents } = await entriesAt(points, point, options.path);
     const name = options.as ?? points.head.name;
     if (options.dryRun) {
       return would([`restore ${describe(point)} to ${options.to ?? `the new volume ${name}`}`], options.json);
@@ -78,6 +78,7 @@ export function restorePoint(
         folder,
         signal,
         trust,
+        parents,
         onProgress: (bytes, bytesAll) => progress.tell(pace.text(bytes, bytesAll)),
       }).finally(() => progress.end());
       if (options.to !== undefined) await syncFileSystem(folder);
@@ -120,19 +121,25 @@ async function checkFits(
   ]);
 }
 
-/** The entries at and below these paths of the volume. An SQLite database comes with its journals. */
+/** The entries at and below these paths of the volume, and those of the folders above them. An SQLite database comes with its journals. */
 async function entriesAt(
   points: RestorePoints,
   point: Point,
   paths = [""],
-): Promise<Map<string, Uint8Array>> {
+): Promise<Record<"entries" | "parents", Map<string, Uint8Array>>> {
   const tops = paths.map((path) => joinPath("/", path).replace(/^\/$/, ""));
+  const above = tops.flatMap(foldersAbove).filter((path) => !tops.some((top) => isWithin(path, top)));
   const entries = await points.entries(
     point,
     tops.flatMap((top) => top === "" ? [top] : [top, ...COMPANIONS.map((end) => top + end)]),
+    above,
   );
+  const parents = new Map(
+    above.filter((path) => entries.has(path)).map((path) => [path, entries.get(path)!]),
+  );
+  for (const path of above) entries.delete(path);
   const missing = paths.filter((_, i) => !entries.has(tops[i]));
-  if (missing.length === 0 || entries.size > 0 && points.problems.size > 0) return entries;
+  if (missing.length === 0 || entries.size > 0 && points.problems.size > 0) return { entries, parents };
   const names = [...(await points.entries(point, [""])).keys()].filter((each) => each.lastIndexOf("/") === 0)
     .sort();
   const shown = names.slice(0, NAMES_SHOWN).map((name) => name.slice(1)).join(", ") +
@@ -147,6 +154,11 @@ async function entriesAt(
       ...points.problems,
     ].join(". ")),
   );
+}
+
+/** Without the top of the volume. */
+function foldersAbove(path: string): string[] {
+  return Array.from(path.matchAll(/(?<!^)\//g), ({ index }) => path.slice(0, index));
 }
 
 /** Returns the path of a volume without files, which it creates if need be. */

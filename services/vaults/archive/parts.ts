@@ -88,12 +88,15 @@ export async function readTree(
   archive: Archive,
   point: number,
   tops: readonly string[],
+  /** These paths come without the entries below them. */
+  singles: readonly string[] = [],
 ): Promise<{ entries: Map<string, Uint8Array>; isWhole: boolean }> {
   const entries = new Map<string, Uint8Array>();
   // The changes of one path are stored in the order of their points.
   const apply = (bytes: Uint8Array) => {
     for (const change of unpackChanges(bytes)) {
-      if (change.point > point || !tops.some((top) => isWithin(change.path, top))) continue;
+      if (change.point > point) continue;
+      if (!tops.some((top) => isWithin(change.path, top)) && !singles.includes(change.path)) continue;
       if (change.entry) entries.set(change.path, change.entry.slice());
       else entries.delete(change.path);
     }
@@ -101,7 +104,10 @@ export async function readTree(
   let isWhole = true;
   for (const { ref, first, last } of archive.changes) {
     // "0" is the character after "/".
-    if (tops.every((top) => last < top.slice(0, BOUND_LENGTH) || first > `${top}0`)) continue;
+    const mayHave = (from: string, to: string) => last >= from.slice(0, BOUND_LENGTH) && first <= to;
+    if (!tops.some((top) => mayHave(top, `${top}0`)) && !singles.some((path) => mayHave(path, path))) {
+      continue;
+    }
     const bytes = await objects.read(ref);
     if (bytes) apply(bytes);
     else isWhole = false;

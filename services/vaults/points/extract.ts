@@ -23,6 +23,8 @@ export interface ExtractOptions {
   readonly side: CopySide;
   readonly folder: string;
   readonly trust: Trust;
+  /** For a part of a point: the entries of the folders above it. They apply to those that the restore creates. */
+  readonly parents?: ReadonlyMap<string, Uint8Array>;
   readonly signal: AbortSignal;
   onProgress(bytes: number, bytesAll: number): void;
 }
@@ -60,6 +62,8 @@ class Extraction {
   readonly #folders = new Map([["", true]]);
   /** The first name of each file that has several. */
   readonly #linked = new Map<string, string>();
+  /** The modes of existing read-only folders, which are writable during the restore. */
+  readonly #readOnly = new Map<string, number>();
   #bytesAll = 0;
   /** The target has ACLs, which new files would inherit. */
   #inheritsAcls = false;
@@ -82,7 +86,8 @@ class Extraction {
       else if (path !== "") folders.push(path);
       this.#bytesAll += entry.size;
     }
-    const entryAt = (path: string) => this.#restored(unpackEntry(entries.get(path)!));
+    const entryAt = (path: string) =>
+      this.#restored(unpackEntry(entries.get(path) ?? this.options.parents!.get(path)!));
     const top = await this.#topEntry(entries);
     await this.#lookForAcls("");
     for (const path of folders.sort()) await this.#attempt(path, () => this.#makeFolder(path));
@@ -99,8 +104,12 @@ class Extraction {
       });
     }
     await small?.drain();
+    for (const [path, mode] of this.#readOnly) await this.#attempt(path, () => this.#setMode(path, mode));
+    for (const [path, packed] of this.options.parents ?? []) {
+      if (this.#folders.get(path) === false && isFolder(unpackEntry(packed))) folders.push(path);
+    }
     // Last and from the inside out, since a mode may take away the right to enter or write.
-    for (const path of folders.reverse().filter((path) => this.#folders.has(path))) {
+    for (const path of folders.sort().reverse().filter((path) => this.#folders.has(path))) {
       await this.#attempt(path, () => this.#setAttributesAt(this.options.folder + path, entryAt(path)));
     }
     if (top) await unless(["EPERM"], this.#setAttributesAt(this.options.folder, top));
@@ -138,8 +147,20 @@ class Extraction {
     if (found && !isFolder(found)) throw inTheWay(folder + path);
     if (!found) await side.make(folder + path, { mode: S.IFDIR | 0o700 });
     else await this.#lookForAcls(path);
+    if (found && !(found.mode & 0o200)) {
+      // Another user's folder stays as it is, and each file that does not get in is reported.
+      const opening = this.#setMode(path, found.mode | 0o200).then(() =>
+        this.#readOnly.set(path, found.mode)
+      );
+      await unless(["EPERM", "EACCES"], opening);
+    }
     this.#folders.set(path, found !== undefined);
     return found !== undefined;
+  }
+
+  async #setMode(path: string, mode: number): Promise<void> {
+    await using file = await this.options.side.file(this.options.folder + path);
+    await file.change({ mode: mode & 0o7777 });
   }
 
   async #restore(path: string, entry: Entry): Promise<void> {

@@ -64,17 +64,28 @@ export class RestorePoints implements AsyncDisposable {
     return this.#recovered!.table.changes();
   }
 
-  /** The packed entries that a point has at and below these paths. */
-  async entries(point: Point, tops: readonly string[]): Promise<Map<string, Uint8Array>> {
+  /** The packed entries that a point has at and below `tops`, and at `singles`. */
+  async entries(
+    point: Point,
+    tops: readonly string[],
+    singles: readonly string[] = [],
+  ): Promise<Map<string, Uint8Array>> {
     if (this.#recovered) {
       const entries = new Map<string, Uint8Array>();
       for (const { path, entry } of this.#recovered.table.changes(0, point.number)) {
-        if (entry && tops.some((top) => isWithin(path, top))) entries.set(path, entry);
-        else entries.delete(path);
+        if (entry && (tops.some((top) => isWithin(path, top)) || singles.includes(path))) {
+          entries.set(path, entry);
+        } else entries.delete(path);
       }
       return entries;
     }
-    const { entries, isWhole } = await readTree(this.vault.objects, this.head.archive!, point.number, tops);
+    const { entries, isWhole } = await readTree(
+      this.vault.objects,
+      this.head.archive!,
+      point.number,
+      tops,
+      singles,
+    );
     if (!isWhole || point.isIncomplete) {
       this.problems.add(
         "The vault has lost a part of its list of files, so files may be missing, or in an older version",
