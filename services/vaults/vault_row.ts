@@ -45,7 +45,7 @@ export interface VaultRow {
   readonly isOneWay?: boolean;
   /** For a bucket that locks each new object for some days. */
   readonly objectLock?: { readonly days: number; readonly isRenewed: boolean; readonly text: string };
-  /** Its disk is there, but the backup was deleted or moved. */
+  /** A disk is mounted there, but does not have the backup. */
   readonly isGone?: boolean;
   /** A sentence if one disk has both the vault and the files. */
   readonly sameDisk?: string;

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { withDisk } from "../../services/vaults/backup/vault_disk.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { lux9 } from "../support/lux9_command.ts";
+import { lux9, run } from "../support/lux9_command.ts";
 import { LoopDisk, loopDisksMissing } from "../thin/loop_disk.ts";
 import { startNode } from "./vault_node.ts";
 
@@ -24,6 +24,8 @@ interopTest("a vault's disk is remembered", await loopDisksMissing(), async (t) 
   const photos = `${top}/photos`;
   fs.mkdirSync(`${photos}/old`, { recursive: true });
   fs.writeFileSync(`${photos}/one`, "1");
+  for (const name of ["a", "b"]) fs.writeFileSync(`${photos}/old/${name}`, name);
+  fs.chmodSync(`${photos}/old`, 0o555);
   assert.doesNotMatch((await said("vault", "add", photos, disk.at, ...key)).err, /same disk/);
 
   await t.step("the commands take the folder's path", async () => {
@@ -33,6 +35,13 @@ interopTest("a vault's disk is remembered", await loopDisksMissing(), async (t) 
     await fails(/does not back up/, "vault", "rm", `${top}/other/photos`, disk.at);
     await lux9("vault", "restore", photos, disk.at, ...key, "--to", `${top}/out`, "--home", `${top}/new`);
     assert.equal(fs.readFileSync(`${top}/out/one`, "utf8"), "1");
+  });
+
+  await t.step("the folder above a restored file gets its mode, and keeps it", async () => {
+    for (const name of ["a", "b"]) {
+      await on("vault", "restore", disk.at, ...key, "--path", `old/${name}`, "--to", `${top}/part`);
+      assert.equal(fs.statSync(`${top}/part/old`).mode & 0o777, 0o555);
+    }
   });
 
   await t.step("unplugged is no problem, and nothing goes into the empty mount point", async () => {
@@ -50,6 +59,14 @@ interopTest("a vault's disk is remembered", await loopDisksMissing(), async (t) 
     for (const name of fs.readdirSync(disk.at)) fs.rmSync(`${disk.at}/${name}`, { recursive: true });
     await status(1, /the backup was deleted/);
     assert.match(await on("vault", "add", photos, disk.at), /is up to date/);
+  });
+
+  await t.step("so does a disk that was formatted", async () => {
+    await disk.unplug();
+    fs.rmSync(`${disk.at}.img`);
+    await run("mkfs.ext4", "-q", `${disk.at}.img`, "64M");
+    await disk.plug();
+    await status(1, /or was formatted/);
   });
 
   await t.step("a vault beside the files gets a warning", async () => {

@@ -107,10 +107,9 @@ export function withDisk(
   absence: VaultAbsent["absence"] | undefined,
 ): VaultRow {
   if (row.state !== "away") return file.disk?.hasFiles ? { ...row, sameDisk: SAME_DISK } : row;
-  if (absence === "wiped" || absence === "gone") {
+  if (absence !== undefined && absence !== "unplugged") {
     return { ...row, state: absence === "wiped" ? "failed" : "away", hasChanges: true, isGone: true };
   }
-  if (absence === "other-disk") return { ...row, warning: row.reason };
   const seenSec = file.seen ?? file.memory.head?.time;
   const days = seenSec ? Math.floor((Date.now() / 1000 - seenSec) / DAY_SEC) : 0;
   if (days < AWAY_DAYS_MAX) return row;
