@@ -140,7 +140,7 @@ async function add(what: string, name: string, options: Options): Promise<void> 
 async function addPlanned(
   tree: Tree,
   { source, name, plan, given }: { source: Source; name: string; plan: VaultPlan; given?: string },
-  { newKey, withoutMesh, renewLocks, compress, takeOver, json }: Options,
+  { newKey, withoutMesh, renewLocks, compress, takeOver, twoWay, json }: Options,
 ): Promise<void> {
   const { addWithSource, reportSource } = await loadSource();
   const { volume, named } = source;
@@ -165,6 +165,7 @@ async function addPlanned(
     isWithoutMesh: withoutMesh,
     compresses: compress,
     takesOver: takeOver,
+    isTwoWay: twoWay,
     renewsLocks: renewLocks,
   }).catch((thrown) => {
     if (newKey) warn(KEEP_BOTH_KEYS);

@@ -47,6 +47,8 @@ export interface NodeFoldersOptions extends FolderHost {
   readonly vaults: {
     checkFolder?(volume: string, folder: Pick<FolderFacts, "folder" | "direction">): Promise<void>;
     hasVault?(volume: string): boolean;
+    /** Whether the volume's backup was taken over from a lost machine, and has no folder here yet. */
+    awaitsFolder?(volume: string): boolean;
     reportChanged?(volume: string): void;
     /** Only for a volume that has a vault. */
     isShared?(volume: string): boolean;
@@ -430,6 +432,8 @@ export class NodeFolders {
       );
     }
     if (!before) {
+      const volume = direction === "receive-only" ? undefined : await volumeAt(this.#options, path);
+      if (volume !== undefined && this.#options.vaults.awaitsFolder?.(volume)) backup ??= {};
       this.checkPlace({ folder, path, backup });
       checkFolder(folder);
       await this.#checkPath(path);

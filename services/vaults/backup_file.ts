@@ -22,6 +22,8 @@ const BACKUP = z.object({
   /** In a bucket: this node renews the Object Lock, and has last extended it to this time. */
   renewsLocks: z.boolean().optional(),
   lockedUntilMs: z.number().optional(),
+  /** This node has taken over another machine's backup, and the volume's next folder becomes the backup folder. */
+  awaitsFolder: z.boolean().optional(),
   /** When the vault was last reached, to within a day. Seconds since 1970. */
   seen: z.number().optional(),
   /** For a folder: its mount point, the file systems that have had it there, and whether the last has the volume's files too. */

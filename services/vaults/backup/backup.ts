@@ -305,7 +305,9 @@ export class Backup {
 
   /** Sharing a volume is the consent that other machines change its backup folder. */
   async #isSource(): Promise<boolean> {
-    return await this.host.hasOneWayBackup(this.file.volume) && !this.access.members();
+    const hasFolder = await this.host.hasOneWayBackup(this.file.volume);
+    if (hasFolder && this.file.awaitsFolder) await this.save({ awaitsFolder: undefined });
+    return (hasFolder || this.file.awaitsFolder === true) && !this.access.members();
   }
 
   get #takesEvicted(): boolean {

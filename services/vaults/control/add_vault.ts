@@ -97,11 +97,11 @@ function checkMayCreate({ host }: VaultParts, volume: string): void {
 /** `recipient` belongs to a paper key that the user has seen. Without `paperKey` it is new. */
 export async function addVault(
   vaults: VaultParts,
-  { volume, vault, recipient, paperKey, takesOver, source, isWithoutMesh, renewsLocks, compresses }: Command<
-    "add"
-  >,
+  command: Command<"add">,
   folder?: string,
 ): Promise<VaultRow & { incidents: string[] }> {
+  const { volume, vault, recipient, paperKey, takesOver, source, isWithoutMesh, renewsLocks, compresses } =
+    command;
   const { backup, isNew } = await vaults.backups.turn.run(async () => {
     const file = { ...await fileFor(vaults, volume, vault, paperKey), ...folder && { folder } };
     const before = vaults.backups.get(file);
@@ -122,9 +122,17 @@ export async function addVault(
   const change = { kind: "new-key", volume, vault: backup.name } as const;
   if ((isNewKey || isOtherKey) && !isNew) await vaults.guard.check(change);
   try {
-    if (isOtherKey || renewsLocks) await backup.access.checkMayAdminister(vaults.stopped);
+    if (isOtherKey || renewsLocks || takesOver) await backup.access.checkMayAdminister(vaults.stopped);
     if (isNewKey) await setHomePaper(vaults.host.folder, recipient);
     const paper = recipient ?? await homePaper(vaults.host.folder);
+    if (command.isTwoWay) {
+      for (const one of vaults.backups.active) {
+        if (one.file.volume === volume && one.file.awaitsFolder) await one.save({ awaitsFolder: undefined });
+      }
+    } else if (takesOver && !source && !backup.access.members()) {
+      // The update saves it together with the head.
+      backup.file = { ...backup.file, awaitsFolder: true };
+    }
     const request = {
       creates: true,
       isWithoutMesh,

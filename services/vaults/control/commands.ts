@@ -25,6 +25,7 @@ export const COMMAND = z.discriminatedUnion("do", [
     renewsLocks: z.boolean().optional(),
     isWithoutMesh: z.boolean().optional(),
     takesOver: z.boolean().optional(),
+    isTwoWay: z.boolean().optional(),
     /** A folder to add or change once the vault is recorded. The node does both, so that ^C cannot come between them. */
     source: FOLDER_ENTRY.optional(),
   }),

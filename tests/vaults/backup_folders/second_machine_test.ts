@@ -48,3 +48,20 @@ Deno.test("a second machine changes a backup folder only with consent", (t) =>
       assert.deepEqual(textsIn(`${top}/docs`), { tax: "spoiled" });
     });
   }));
+
+Deno.test("a backup that is taken over before its folder is added stays protected", () =>
+  inFolder(async (top) => {
+    await using heir = await startNode();
+    await using other = await startNode();
+    const { usb, key } = heir;
+    shellIn(top)("mkdir docs; seq 300000 >docs/large");
+    await lux9("vault", "add", `${top}/docs`, usb, ...key, "--home", `${top}/lost`);
+    const restore = ["vault", "restore", usb, ...key, "--cache", "10MB"];
+    await heir.on(...restore, "--take-over");
+    await other.fails(/Another machine/, ...restore);
+    await heir.on("folder", "add", `${top}/again`, "/vol/docs", "--thin");
+    await heir.on("vault", "sync");
+    await other.fails(/Another machine/, ...restore);
+    assert.deepEqual(JSON.parse(await heir.on("folder", "ls", "--json"))[0].backup, {});
+    assert.deepEqual(textsIn(`${top}/again`), textsIn(`${top}/docs`));
+  }));
