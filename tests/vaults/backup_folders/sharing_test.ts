@@ -38,6 +38,15 @@ interopTest("a backup folder in a mesh", await networkMissing(), async (t) => {
     assert.equal(await alpha.run("cat", "/vol/ada/notes/contract.pdf"), "signed\n");
   });
 
+  await t.step("nor does that node remove the files here by clearing them from the volume", async () => {
+    const isThere = async () => (await beta.try("cat", "/vol/notes/contract.pdf")).code === 0;
+    await until("the file arrives", isThere);
+    await beta.run("rm", "/vol/notes/contract.pdf");
+    await alpha.try("folder", "scan", `${top}/ada/notes`);
+    assert.equal(Deno.readTextFileSync(`${top}/ada/notes/contract.pdf`), "signed\n");
+    await until("the file is sent again", isThere);
+  });
+
   await t.step("sharing its volume is consent, and an exclusion then deletes nothing elsewhere", async () => {
     await alpha.run("share", "ada");
     await alpha.run(...add, "--exclude", "text");

@@ -12,6 +12,7 @@ import type { Pass } from "./pass.ts";
 import { isSteady, type Name, seeLocal, seeTree, treeHashes } from "./seen.ts";
 import { databaseUse, mayBeOpenDatabase } from "./database_files.ts";
 import { attempt } from "../disk/disk.ts";
+import { isIgnoredElsewhere } from "./incoming_rules.ts";
 
 /** Whether a side has the base's contents. Undefined if that cannot be told yet. */
 export async function isUnchanged(pass: Pass, name: Name, side: Side): Promise<boolean | undefined> {
@@ -58,9 +59,14 @@ export async function mayDelete(pass: Pass, name: Name, side: Side): Promise<boo
   const { path, base } = name;
   const { backlog, index, deleting } = pass.options;
   if (!(side === "tree" ? pass.maySend(path) : await pass.mayReceive(path, "remove"))) return false;
+  const isDirectory = base?.kind === "directory";
+  if (side === "folder" && await isIgnoredElsewhere(pass.options, path, isDirectory)) {
+    index.forget(path);
+    pass.options.mark(path, Look.ALL);
+    return false;
+  }
   const due = deleting.get(path);
   if (due && !due.isRoutine) return true;
-  const isDirectory = base!.kind === "directory";
   const files = isDirectory ? index.filesBelow(path) : 1;
   const other = side === "tree" ? "folder" : "tree";
   const successor = name[other];

@@ -6,12 +6,12 @@ import { shellWord } from "../../../../lib/text/shell_word.ts";
 import { joinPath, NineError } from "../../../../os/mod.ts";
 import type { BaseIndex } from "../bases/base_index.ts";
 import type { Disk } from "../disk/disk.ts";
-import { BLOCK_BYTES, split } from "../entry.ts";
+import { BLOCK_BYTES, childOf, split } from "../entry.ts";
 import { type Backlog, Unconfirmed } from "../pending/backlog.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
 import type { Direction, Entry } from "../types.ts";
 import { CACHE_TAG } from "../ignore/exclusions.ts";
-import { holdsRules, mayIgnoreMore } from "../ignore/ignore_rules.ts";
+import { holdsRules, IGNORE_FILE, IgnoreRules, mayIgnoreMore } from "../ignore/ignore_rules.ts";
 import { decodeRules, SYNCTHING_FILE } from "../ignore/rule_files.ts";
 import { hasSyncthingSyntax } from "../ignore/syncthing_rules.ts";
 
@@ -52,6 +52,28 @@ export async function checkRulesAccepted(
       remote ? `lux9 cat ${inTree} shows the new rules` : "The file was removed"
     }, and ${undo} undoes the change on all nodes`,
   );
+}
+
+/**
+ * Whether rules that wait for the user would ignore the path. A node that has those rules removes such a file from the volume
+ * to stop sharing it, and keeps its own copy. So that removal must not delete the file here.
+ */
+export async function isIgnoredElsewhere(
+  { tree, backlog }: Folder,
+  path: string,
+  isDirectory: boolean,
+): Promise<boolean> {
+  let rules: IgnoreRules | undefined;
+  let at = "";
+  for (const name of path.split("/")) {
+    const file = childOf(at, IGNORE_FILE);
+    if (backlog.questionAt(file) === "accept rules" && (await tree.stat(at, [IGNORE_FILE]))[0]) {
+      rules = new IgnoreRules(await incomingText(tree, file) ?? "", at, rules);
+    }
+    at = childOf(at, name);
+    if (rules?.ignores(at, at !== path || isDirectory)) return true;
+  }
+  return false;
 }
 
 /** A user who adds a folder accepts the rules that its volume has then. Without them, it would send private files. */

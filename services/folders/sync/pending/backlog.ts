@@ -267,6 +267,12 @@ export class Backlog {
     return { failures, sinceMs };
   }
 
+  /** The question for which a change of this path waits. */
+  questionAt(path: string): Question | undefined {
+    const item = this.#items.get(path) ?? this.#reviewed.get(path);
+    return item && "question" in item ? item.question : undefined;
+  }
+
   /** The paths that the next confirmation is about. One answer must not allow changes of another kind unseen. */
   unconfirmed(): { question: Question; paths: string[]; reason?: string } | undefined {
     for (const question of QUESTIONS) {
