@@ -14,9 +14,16 @@ import type { Where } from "../reach.ts";
 export async function checkNotIgnored(tree: Tree, paths: readonly string[], where: Where): Promise<void> {
   for (const row of await unless(["EACCES"], foldersOf(tree)) ?? []) {
     const known = new Map<string, IgnoreRules>();
+    // The volume may have rules that the folder has not accepted yet.
+    const readRules = (dir: string) =>
+      row.unconfirmed && where.addr === undefined
+        ? Deno.readTextFile(joinPath(row.folder, dir, IGNORE_FILE))
+        : tree.readText(joinPath(row.path, dir, IGNORE_FILE));
     const ignored: string[] = [];
     for (const path of paths.filter((path) => isWithin(path, row.path))) {
-      if (await isIgnored(tree, row, path, known) || await isExcluded(tree, row, path)) ignored.push(path);
+      if (await isIgnored(tree, row, path, known, readRules) || await isExcluded(tree, row, path)) {
+        ignored.push(path);
+      }
     }
     if (ignored.length === 0) continue;
     const others = ignored.length > 1 ? ` and ${plural(ignored.length - 1, "other name")}` : "";
@@ -52,13 +59,14 @@ async function isIgnored(
   row: FolderRow,
   path: string,
   known: Map<string, IgnoreRules>,
+  readRules: (dir: string) => Promise<string>,
 ): Promise<boolean> {
   let rules: IgnoreRules | undefined;
   let dir = "";
   for (const name of namesOf(path.slice(row.path.length))) {
     const inside = dir === "" ? name : `${dir}/${name}`;
     if (!known.has(dir)) {
-      const text = await unless(["ENOENT", "EISDIR"], tree.readText(joinPath(row.path, dir, IGNORE_FILE)));
+      const text = await unless(["ENOENT", "EISDIR"], readRules(dir));
       known.set(dir, new IgnoreRules(text ?? "", dir, rules));
     }
     rules = known.get(dir)!;

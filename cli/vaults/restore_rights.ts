@@ -1,4 +1,4 @@
-/** What a restore of one point does and says about owners and ACLs. */
+/** The handling of owners and ACLs in the restore of one point, and its warnings. */
 import { volumeFolder } from "../../node/home/mod.ts";
 import { isPresent } from "../../os/mod.ts";
 import type { Trust } from "../../services/vaults/archive/restored_entry.ts";

@@ -25,7 +25,7 @@ export interface SourceOptions {
   readonly json?: boolean;
 }
 
-/** What the node has before the command. */
+/** The folders and volumes that the node has before the command. */
 export interface Known {
   readonly home: string | undefined;
   readonly folders: readonly FolderEntry[];

@@ -120,7 +120,7 @@ export interface RightsCursor {
   readonly serial: number;
 }
 
-/** What a restore point needs to know of a folder. */
+/** The facts about a folder that go into a restore point. */
 export interface FolderReport {
   readonly gaps: readonly PointGap[];
   /** False before the first scan has ended, and while the folder is paused or fails. */

@@ -88,7 +88,13 @@ export const HEAD_SCHEMA = z.object({
   /** The longest retention of its writers. An earlier release drops this field. */
   retention: RETENTION_DAYS.optional(),
   /** The only machine that may write, since it backs up a folder here: its key, its replica and its name. 0.3.0 drops this field. */
-  source: z.object({ key: KEY, incarnation: hex(8), node: z.string().max(255) }).optional(),
+  source: z.object({
+    key: KEY,
+    incarnation: hex(8),
+    node: z.string().max(255),
+    /** It has taken over, and so gives way if the earlier machine comes back. */
+    hasTakenOver: z.boolean().optional(),
+  }).optional(),
   archive: ARCHIVE.optional(),
 });
 

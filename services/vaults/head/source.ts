@@ -7,7 +7,7 @@ export function checkNoOtherSource({ source }: Pick<Head, "source">, ownKeys: re
   throw new NineError(
     "EPERM",
     `Another machine, ${source.node}, backs up a folder to this vault, and only that one may change the backup. ` +
-      "If that machine is gone for good, pass --take-over. " +
+      "To get the files, use lux9 vault restore with --to. If that machine is gone for good, pass --take-over. " +
       "To sync the two through the vault, first run lux9 vault add VOLUME VAULT --two-way there",
   );
 }

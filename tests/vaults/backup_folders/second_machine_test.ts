@@ -64,4 +64,10 @@ Deno.test("a backup that is taken over before its folder is added stays protecte
     await other.fails(/Another machine/, ...restore);
     assert.deepEqual(JSON.parse(await heir.on("folder", "ls", "--json"))[0].backup, {});
     assert.deepEqual(textsIn(`${top}/again`), textsIn(`${top}/docs`));
+
+    // The lost machine comes back, and the two do not take turns.
+    await heir.on("mkdir", "/vol/docs/later");
+    await heir.on("vault", "sync");
+    await lux9("vault", "sync", "--home", `${top}/lost`);
+    await heir.fails(/Another machine|not sealed/, "vault", "sync");
   }));

@@ -45,6 +45,8 @@ interopTest("a backup folder in a mesh", await networkMissing(), async (t) => {
     await alpha.try("folder", "scan", `${top}/ada/notes`);
     assert.equal(Deno.readTextFileSync(`${top}/ada/notes/contract.pdf`), "signed\n");
     await until("the file is sent again", isThere);
+    sh("rm ada/notes/contract.pdf");
+    await alpha.run("restore", `${top}/ada/notes/contract.pdf`);
   });
 
   await t.step("sharing its volume is consent, and an exclusion then deletes nothing elsewhere", async () => {

@@ -7,7 +7,7 @@ import { IgnoreRules } from "./ignore_rules.ts";
 export const CACHE_TAG = "CACHEDIR.TAG";
 const SIGNATURE = "Signature: 8a477f597d28d172789f06886806bc55";
 
-/** What the settings of a backup folder leave out. No `.lux9ignore` overrides them, since other nodes may write those. */
+/** The names that the settings of a backup folder leave out. No `.lux9ignore` overrides them, since other nodes may write those. */
 export class Exclusions {
   readonly patterns: IgnoreRules | undefined;
   readonly excludesCaches: boolean;

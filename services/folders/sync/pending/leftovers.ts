@@ -35,7 +35,7 @@ export class Leftovers {
     const shown = this.#paths.values().take(SHOWN_MAX).map((path) => shellWord(joinPath(top, path)))
       .toArray();
     const which = this.#paths.size > SHOWN_MAX ? `the first ${SHOWN_MAX}` : "them";
-    return "Some ignored files are still in the volume, so its other copies and vaults get them. " +
+    return "Some ignored files are still in the volume, so its other copies and vaults get them, but not your later edits. " +
       `To remove ${which} from the volume but not from the folder: lux9 rm -r ${shown.join(" ")} ` +
       "(then lux9 volume purge PATH erases the history of each)";
   }

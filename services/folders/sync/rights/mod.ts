@@ -1,5 +1,5 @@
 /**
- * What a backup needs of a folder beyond its volume: the owners and ACLs, which sync does not carry, and the files that are left out.
+ * The facts that a backup needs about a folder beyond its volume: the owners and ACLs, which sync does not carry, and the files that are left out.
  *
  * @module
  */

@@ -181,8 +181,9 @@ class Update implements AsyncDisposable {
 
   /** The head with this node's mark as the source of a backup folder, or without a mark. */
   #withSource(head: Head, overrules: boolean): Head {
-    const { isSource, node, volume: { incarnation } } = this.job;
-    const source = isSource ? { key: this.#keys[0], incarnation, node } : undefined;
+    const { isSource, takesOver, node, volume: { incarnation } } = this.job;
+    const hasTakenOver = takesOver || head.source?.key === this.#keys[0] && head.source.hasTakenOver;
+    const source = isSource ? { key: this.#keys[0], incarnation, node, hasTakenOver } : undefined;
     this.#isHeadDue ||= source?.incarnation !== head.source?.incarnation;
     if (!overrules) return { ...head, source };
     // As a reader, an older release would store its changes again after each update. A claimant needs its contents.
@@ -457,8 +458,9 @@ class Update implements AsyncDisposable {
     }
     // A head that a member does not trust must not stop its backup.
     const isUntrusted = job.members && seen && !isTrusted(job, seen, head, by);
-    // A source that comes back goes on, unless the present one has shut it out.
-    const isBack = job.isSource && this.#memory.wasSource && head.readers.includes(this.#keys[0]);
+    // A source that comes back after a takeover goes on, unless the present one has shut it out.
+    const isBack = job.isSource && this.#memory.wasSource && head.source?.hasTakenOver &&
+      head.readers.includes(this.#keys[0]);
     if (!job.takesOver && !isUntrusted && !isBack) checkNoOtherSource(head, this.#keys);
     if (isDamaged) await host.notice(loss ?? "One of the two copies of the vault's head is damaged");
     const old = regression(head, seen);
