@@ -240,7 +240,10 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
   });
   if (row.sameAs) return { ...line("attention", reason!), command: commandOf("vault", "rm", volume, vault) };
   if (row.isGone) {
-    return { ...line("attention", reason!), command: commandOf("vault", "add", volume, vault) };
+    const text = row.takesEvicted
+      ? `${state}, so evicted contents cannot be read from it. ${reason}`
+      : reason!;
+    return { ...line("attention", text), command: commandOf("vault", "add", volume, vault) };
   }
   const own = vaultGap({ ...row, hasChanges: row.hasChanges || time === undefined });
   if (own && own.state !== "behind") {

@@ -53,8 +53,8 @@ const RESTORE = createRoute({
   },
   responses: {
     200: json(
-      z.object({ undo: z.string() }).openapi("SnapshotRestored"),
-      "The name of a snapshot of the state before",
+      z.object({ undo: z.string(), notRestored: z.array(z.string()).optional() }).openapi("SnapshotRestored"),
+      "The name of a snapshot of the state before, and any files of a thin folder that no node or vault has",
     ),
   },
 });
@@ -80,7 +80,9 @@ export function snapshotRoutes(api: Api): void {
     const { path = "" } = c.req.valid("json");
     const { checkSnapshotContents } = await load("client/history");
     await checkSnapshotContents(tree, volume, name, `/${insideOf(path, (await volumeOf(tree, volume)).at)}`);
-    const { before } = await restoreSnapshot(tree, volume, name, path);
-    return c.json({ undo: before }, 200);
+    const { before, inside } = await restoreSnapshot(tree, volume, name, path);
+    const { removeLostSince } = await load("restore");
+    const lost = await removeLostSince(c.env.caller.files, volume, before, `/${inside}`);
+    return c.json({ undo: before, notRestored: lost.size > 0 ? [...lost] : undefined }, 200);
   });
 }
