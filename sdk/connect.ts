@@ -6,6 +6,18 @@ import type { Context, ServerModule } from "./server_module.ts";
 /**
  * For tests: runs a server in this process, and returns a 9P client of it. It needs no node. Unless `context` names a state
  * folder, a server that asks for one gets a temporary one, which is removed when the client is disposed of.
+ *
+ * @example Test a server with options
+ * ```ts
+ * import assert from "node:assert/strict";
+ * import { connect, type Context, files } from "lux9";
+ *
+ * const server = ({ options }: Context) => files({ city: `${options.city}\n` });
+ *
+ * await using tree = await connect(server, { options: { city: "Oslo" } });
+ * assert.equal(await tree.readText("/city"), "Oslo\n");
+ * await assert.rejects(tree.readText("/town"), { code: "ENOENT" });
+ * ```
  */
 export async function connect(
   server: ServerModule["default"],

@@ -7,7 +7,19 @@ const SQLITE_FULL = 13;
 /** How long to wait for the lock of a process that is exiting. */
 const LOCK_WAIT_MS = 1000;
 
-/** An SQLite database that belongs to one process. A full disk is ENOSPC. */
+/**
+ * An SQLite database that belongs to one process. A full disk is ENOSPC.
+ *
+ * @example A server would open `${stateFolder}/notes.db`
+ * ```ts
+ * import assert from "node:assert/strict";
+ * import { Database } from "lux9";
+ *
+ * using db = new Database(":memory:", ["CREATE TABLE notes (text TEXT)"]);
+ * db.transaction(() => db.run("INSERT INTO notes VALUES (?)", "milk"));
+ * assert.equal(db.get<{ text: string }>("SELECT text FROM notes")?.text, "milk");
+ * ```
+ */
 export class Database implements Disposable {
   readonly #db: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();

@@ -9,10 +9,14 @@ export { quoteWord, splitWords } from "../lib/text/words.ts";
 export { connect } from "./connect.ts";
 export {
   type Contents,
+  type Document,
+  document,
+  type DocumentFunctions,
   type FileFunctions,
   files,
   type Folder,
   folder,
+  type FolderFunctions,
   type Item,
   type Items,
   type SwappableServer,

@@ -6,7 +6,7 @@ import { Exit } from "../exit.ts";
 import { print, shellWord, visible } from "../output.ts";
 import { VERSION } from "../version.ts";
 
-const MAIN = `import { files, NineError } from "lux9";
+const MAIN = `import { document, files, NineError } from "lux9";
 
 let name = "world";
 
@@ -14,13 +14,14 @@ export default files({
   // A function is a file. It is called for each reader.
   greeting: () => \`Hello, \${name}!\\n\`,
 
-  name: {
+  // A document holds a value. Its write gets the whole new text.
+  name: document({
     read: () => \`\${name}\\n\`,
     write(text) {
       if (text.trim() === "") throw new NineError("EINVAL", "Write a name");
       name = text.trim();
     },
-  },
+  }),
 });
 
 // In a swap, the next version's restore gets what this version's save returns.

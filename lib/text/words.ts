@@ -3,6 +3,14 @@ import { NineError } from "../../os/mod.ts";
 /**
  * The words of a command line, rc(1) quoting: words are apart by blanks, `'…'` holds blanks, and `''` inside it is one
  * quote.
+ *
+ * @example A line of a control file
+ * ```ts
+ * import assert from "node:assert/strict";
+ * import { quoteWord, splitWords } from "lux9";
+ *
+ * assert.deepEqual(splitWords(`add ${quoteWord("New York")} 12`), ["add", "New York", "12"]);
+ * ```
  */
 export function splitWords(line: string): string[] {
   const words: string[] = [];

@@ -9,9 +9,9 @@ export interface FileFunctions {
   read?(call: Call): Later<Contents>;
   /** In place of `read`, for an endless file: each reader waits for the next piece. `call.signal` is aborted at its close. */
   stream?(call: Call): AsyncIterable<Contents>;
-  /** Takes the text of one write, of at most 32 KiB. If it throws, the write fails. */
+  /** Takes one write of at most 32 KiB as a message. If it throws, the write fails. For a value, use `document`. */
   write?(text: string, call: Call): Later<unknown>;
-  /** In place of `write`, for binary data or any size. `data` may be kept. */
+  /** In place of `write`, for binary data or any size. It learns of no truncation or close. `data` may be kept. */
   writeBytes?(data: Uint8Array, offset: number, call: Call): Later<unknown>;
   /** Permission bits. Default: everybody may read, and the node's owner may write. */
   readonly mode?: number;
@@ -20,10 +20,10 @@ export interface FileFunctions {
 }
 
 /**
- * Fixed contents, a function that returns the contents, a file's functions, or a folder. The function has no parameter, or
- * TypeScript could not infer those of `write`.
+ * Fixed contents, a function that returns the contents, a file's functions, a document, or a folder. The function has no
+ * parameter, or TypeScript could not infer those of `write`.
  */
-export type Item = Contents | (() => Later<Contents>) | FileFunctions | Items | Folder;
+export type Item = Contents | (() => Later<Contents>) | FileFunctions | Document | Items | Folder;
 
 /** A folder's items by name. */
 export interface Items {
@@ -39,27 +39,132 @@ export class FixedFile implements FileFunctions {
   }
 }
 
-export class Folder {
-  constructor(
-    readonly list: (call: Call) => Later<Items>,
-    readonly find?: (name: string, call: Call) => Later<Item | undefined>,
-  ) {}
+/** The functions of a `document`. It needs one of `write` and `writeBytes`. */
+export interface DocumentFunctions extends Pick<FileFunctions, "mode" | "isListed"> {
+  /** The whole contents. It is also called to learn the file's size, so it must change nothing. */
+  read?(call: Call): Later<Contents>;
+  /** Takes the whole new text, of at most 16 MiB. If it throws, the writer's close or fsync fails. */
+  write?(text: string, call: Call): Later<unknown>;
+  /** In place of `write`, for binary contents. `data` may be kept. */
+  writeBytes?(data: Uint8Array, call: Call): Later<unknown>;
+}
+
+export class Document {
+  constructor(readonly functions: DocumentFunctions) {}
 }
 
 /**
- * A folder whose items change. `list` is called for each listing. A name is looked up by `find`, which may also know names
- * that are not listed, or else by `list`.
+ * A file that holds a value. It gets its whole new contents when a writer closes or syncs it, so `>`, `>>`, `sed -i` and
+ * editors work on it.
+ *
+ * @example A setting
+ * ```ts
+ * import assert from "node:assert/strict";
+ * import { connect, document, files } from "lux9";
+ *
+ * let motd = "Welcome\n";
+ * const server = files({ motd: document({ read: () => motd, write: (text) => motd = text }) });
+ *
+ * await using tree = await connect(server);
+ * await tree.writeFile("/motd", "Closed\nuntil Monday\n");
+ * assert.equal(motd, "Closed\nuntil Monday\n");
+ * ```
  */
-export function folder(list: Items | Folder["list"], find?: Folder["find"]): Folder {
-  return new Folder(typeof list === "function" ? list : () => list, find);
+export function document(functions: DocumentFunctions): Document {
+  checkKeys("document", functions, ["read", "write", "writeBytes", "mode", "isListed"]);
+  if (!functions.write === !functions.writeBytes) {
+    throw invalid("A document needs exactly one of write and writeBytes");
+  }
+  return new Document(functions);
 }
+
+/** The optional functions of a `folder`. Each may throw a `NineError` to refuse. */
+export interface FolderFunctions {
+  /** Looks up one name without a call of `list`. It may also know names that are not listed. */
+  find?(name: string, call: Call): Later<Item | undefined>;
+  /**
+   * Returns the document for a new name, or undefined to refuse the name. It may be called several times, and should store
+   * nothing: the document's `write` gets the first contents.
+   */
+  create?(name: string, call: Call): Later<Document | undefined>;
+  remove?(name: string, call: Call): Later<unknown>;
+  /** Renames within this folder, and replaces any item named `to`. Default: writes the document `to`, and removes `from`. */
+  rename?(from: string, to: string, call: Call): Later<unknown>;
+}
+
+export class Folder {
+  readonly list: (call: Call) => Later<Items>;
+  readonly find: FolderFunctions["find"];
+  /** Set if listing needs no call of the server's code. */
+  readonly fixedItems: Items | undefined;
+
+  constructor(list: Items | Folder["list"], readonly functions: FolderFunctions) {
+    this.list = typeof list === "function" ? list : () => list;
+    this.fixedItems = typeof list === "function" ? undefined : list;
+    this.find = functions.find?.bind(functions);
+  }
+
+  /** Whether it is known to take changes without a call of `list`. */
+  get isEditable(): boolean {
+    const { create, remove, rename } = this.functions;
+    return Boolean(create || remove || rename) ||
+      this.fixedItems !== undefined && hasDocument(this.fixedItems);
+  }
+}
+
+/**
+ * A folder whose items change. `list` is called for each listing, and for lookups unless there is a `find`. The second
+ * argument is the folder's functions, or `find` alone.
+ *
+ * @example Notes that clients create, rename and remove
+ * ```ts
+ * import assert from "node:assert/strict";
+ * import { connect, document, files, folder } from "lux9";
+ *
+ * const texts = new Map<string, string>();
+ * const note = (name: string) => document({ read: () => texts.get(name)!, write: (text) => texts.set(name, text) });
+ * const notes = folder(() => Object.fromEntries(texts.keys().map((name) => [name, note(name)])), {
+ *   create: note,
+ *   remove: (name) => texts.delete(name),
+ * });
+ *
+ * await using tree = await connect(files({ notes }));
+ * await tree.writeFile("/notes/todo", "milk\n");
+ * await tree.rename("/notes/todo", "/notes/done");
+ * assert.deepEqual([...texts], [["done", "milk\n"]]);
+ * ```
+ */
+export function folder(list: Items | Folder["list"], functions?: FolderFunctions | Folder["find"]): Folder {
+  if (!functions || typeof functions === "function") return new Folder(list, { find: functions });
+  checkKeys("folder", functions, ["find", "create", "remove", "rename"]);
+  return new Folder(list, functions);
+}
+
+const withDocument = new WeakMap<Items, boolean>();
+
+/** Each stat of a folder asks, so the answer is kept. Getters are not called. */
+function hasDocument(items: Items): boolean {
+  return withDocument.getOrInsertComputed(
+    items,
+    () =>
+      Object.values(Object.getOwnPropertyDescriptors(items)).some(({ value }) => value instanceof Document),
+  );
+}
+
+function checkKeys(kind: string, functions: object, known: readonly string[]): void {
+  const other = Object.keys(functions).find((key) => !known.includes(key));
+  if (other !== undefined) throw invalid(`A ${kind} has no ${other}: it takes ${known.join(", ")}`);
+}
+
+/** An item without its short forms. */
+export type FullItem = FileFunctions | Document | Folder;
 
 const FUNCTIONS = ["read", "stream", "write", "writeBytes"] as const;
 const KEYS: readonly string[] = [...FUNCTIONS, "mode", "isListed"];
 
-/** Turns the short forms of an item into one of the two full ones. Throws for anything else. */
-export function spellOut(item: Item, path: string): FileFunctions | Folder {
-  if (item instanceof Folder) return item;
+/** Turns the short forms of an item into a full one. Throws for anything else. */
+export function spellOut(item: Item, path: string): FullItem {
+  if (item instanceof Folder || item instanceof Document) return item;
   if (typeof item === "function") return { read: item };
   if (typeof item === "string" || item instanceof Uint8Array) return new FixedFile(item);
   if (

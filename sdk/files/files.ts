@@ -2,186 +2,220 @@ import { Buffer } from "node:buffer";
 import {
   type Attr,
   type Call,
-  checkNewName,
+  type Change,
+  DURABLE_XATTR,
   type Entry,
   type FileServer,
   type Later,
   MESSAGES_XATTR,
   NineError,
-  pathOfText,
   plainAttr,
-  type Qid,
-  Qt,
   READS_XATTR,
   S,
   then,
 } from "../../9p/mod.ts";
+import { always } from "../../lib/async/later.ts";
 import type { SwappableServer } from "./swappable_server.ts";
 import {
   checkItems,
+  type Contents,
+  Document,
   type FileFunctions,
   FixedFile,
   Folder,
   folder,
-  type Item,
   type Items,
-  spellOut,
 } from "./description.ts";
 import { ChangeTimes } from "./change_times.ts";
+import { contentsOf, Documents } from "./documents.ts";
+import { FolderChanges } from "./folder_changes.ts";
+import { type Node, Nodes } from "./nodes.ts";
+import { type Draft, OpenDocument } from "./open_document.ts";
 import { OpenFile } from "./open_file.ts";
+import { NewDocument, TemporaryFile, VIM_PROBE } from "./temporary_file.ts";
+import { UNSAVED } from "./unsaved_files.ts";
 
 /** The user and group of all files. A server's process shows this name to the node as the node's owner. */
 export const OWNER = "owner";
-
-interface Node {
-  readonly name: string;
-  readonly parent: Node | undefined;
-  /** From the server's root, whose path is empty. */
-  readonly path: string;
-  /** Made from the path, so that it is the same after a restart or a swap. */
-  readonly qid: Qid;
-  item: FileFunctions | Folder;
-  holders: number;
-}
 
 /** An open folder keeps its entries, so that a listing in several requests is of one moment. */
 interface Listing {
   entries?: Entry[];
 }
 
+type Handle = OpenFile | OpenDocument | Listing;
+
 /**
- * A file server from functions.
+ * A file server from functions. A server's module exports it as its default.
  *
+ * @example A computed file, and a file that takes commands
  * ```ts
- * let name = "world";
- * export default files({
- *   greeting: () => `Hello, ${name}\n`,
- *   name: { write: (text) => name = text.trim() },
+ * import assert from "node:assert/strict";
+ * import { connect, files } from "lux9";
+ *
+ * let total = 0;
+ * const server = files({
+ *   total: () => `${total}\n`,
+ *   add: { write: (text) => total += Number(text) },
  * });
+ *
+ * await using tree = await connect(server);
+ * await tree.writeFile("/add", "5\n");
+ * assert.equal(await tree.readText("/total"), "5\n");
  * ```
  */
 export function files(items: Items | Folder): FileServer {
   if (!(items instanceof Folder)) checkItems(items, "");
-  const root = newNode(undefined, "/", items instanceof Folder ? items : folder(items));
-  const held = new Map<Qid["path"], Node>();
+  const nodes = new Nodes(items instanceof Folder ? items : folder(items));
   const times = new ChangeTimes();
+  const documents = new Documents(nodes, times);
+  const changes = new FolderChanges(nodes, documents);
 
-  function nodeOf(dir: Node, name: string, item: Item): Node {
-    const node = newNode(dir, name, item);
-    const known = held.get(node.qid.path);
-    return known ? Object.assign(known, { item: node.item }) : node;
+  function modeOf(node: Node): number {
+    const { item } = node;
+    if (item instanceof Folder) return S.IFDIR | (nodes.isEditable(node) ? 0o755 : 0o555);
+    // If its probe gets another mode than it asked for, vim saves in place, and a refused text leaves the document as it was.
+    if (item instanceof NewDocument && node.name === VIM_PROBE) return S.IFREG | 0o700;
+    const file = functionsOf(item);
+    const bits = (file.read || file.stream ? 0o444 : 0) | (file.write || file.writeBytes ? 0o200 : 0);
+    return S.IFREG | (file.mode ?? bits) & 0o777;
   }
 
-  /** Looks the node up again: a client may hold it for long, as a shell holds its working directory. */
-  function present(node: Node, call: Call): Later<Node["item"]> {
-    const { parent, name, path } = node;
-    if (!parent) return node.item;
-    return then(then(present(parent, call), (dir) => find(dir as Folder, name, call)), (given) => {
-      const item = given === undefined ? undefined : spellOut(given, path);
-      if (item && item instanceof Folder === node.item instanceof Folder) return node.item = item;
-      throw new NineError("ENOENT", `${path} is gone`);
-    });
-  }
-
-  function getattr(node: Node, handle?: OpenFile | Listing): Attr {
-    const item = handle instanceof OpenFile ? handle.file : node.item;
-    if (!(item instanceof FixedFile)) return plainAttr(node.qid, modeOf(node), OWNER, OWNER);
-    const size = Buffer.byteLength(item.contents);
-    const attr = plainAttr(node.qid, modeOf(node), OWNER, OWNER, times.of(node.path, item.contents));
+  function attrOf(node: Node, contents?: Contents, timeSec?: number): Attr {
+    if (contents === undefined) return plainAttr(node.qid, modeOf(node), OWNER, OWNER);
+    const size = Buffer.byteLength(contents);
+    const attr = plainAttr(node.qid, modeOf(node), OWNER, OWNER, timeSec ?? times.of(node.path, contents));
     return { ...attr, size, blocks: Math.ceil(size / 512) };
   }
 
-  const server: SwappableServer<Node, OpenFile | Listing> = {
-    attach(aname) {
-      if (aname === "" || aname === "/") return root;
-      throw new NineError("ENOENT", `No tree ${JSON.stringify(aname)} is exported`);
-    },
-    qid: (node) => node.qid,
-    name: (node) => node.name,
-    parent: (node) => node.parent ?? root,
-    walk: (dir, name, call) =>
-      then(then(present(dir, call), (item) => find(item as Folder, name, call)), (item) => {
-        if (item === undefined) throw new NineError("ENOENT", `No ${name} in ${dir.path || "/"}`);
-        return nodeOf(dir, name, item);
-      }),
-    hold(node) {
-      if (node.holders++ === 0) held.set(node.qid.path, node);
-    },
-    drop(node) {
-      if (--node.holders === 0) held.delete(node.qid.path);
-    },
-    getattr,
-    /** Shells truncate before they write, and touch sets times: neither means anything here. */
-    setattr(node, { mode, uid, gid }) {
-      if ((mode ?? uid ?? gid) !== undefined) {
-        throw new NineError("EPERM", `The mode and owner of ${node.path || "/"} are fixed`);
-      }
-    },
-    open: (node, flags, call) =>
-      node.item instanceof Folder
-        ? {}
-        : then(present(node, call), (item) => new OpenFile(item as FileFunctions, node.path, flags, call)),
-    close: (_node, handle) => handle instanceof OpenFile ? handle.close() : undefined,
-    read: (_node, handle, offset, into, call) => (handle as OpenFile).read(offset, into, call),
-    write: (_node, handle, offset, data, call) => (handle as OpenFile).write(offset, data, call),
-    list(dir, handle, cookie, max, _withAttr, call) {
-      const listing = handle as Listing;
-      const from = Number(cookie);
-      const all = from > 0 && listing.entries ||
-        then(present(dir, call), () => entriesOf(dir, getattr, call));
-      return then(all, (entries) => (listing.entries = entries).slice(from, from + max));
-    },
-    getxattr({ item }, name) {
-      if (name === MESSAGES_XATTR && "write" in item && item.write) return new Uint8Array();
-      if (item instanceof Folder || name !== READS_XATTR) {
-        throw new NineError("ENODATA", `No attribute ${JSON.stringify(name)}`);
-      }
-      const isTwoWay = item.write || item.writeBytes;
-      return new TextEncoder().encode(!item.stream ? "finite" : isTwoWay ? "stream" : "waiting");
-    },
-    saveHandle: (_node, handle) =>
-      handle instanceof OpenFile ? handle.stream?.save() ?? handle.bytes : handle.entries,
-    restoreHandle(_node, handle, saved) {
-      if (handle instanceof OpenFile) handle.restore(saved);
-      else handle.entries = Array.isArray(saved) ? saved : undefined;
-    },
-  };
-  return server as FileServer;
-}
+  /** 9pfuse appends at the length that it was told, so a document needs its true length. */
+  async function measure(node: Node, call: Call): Promise<Attr> {
+    try {
+      const item = await nodes.present(node, "stat", call);
+      return attrOf(node, item instanceof Document ? await contentsOf(item, node.path, call) : undefined);
+    } catch {
+      // An open reports the error. A document that cannot be read can still be listed, replaced and removed.
+      return attrOf(node);
+    }
+  }
 
-function newNode(parent: Node | undefined, name: string, given: Item): Node {
-  const path = parent ? `${parent.path}/${name}` : "";
-  const item = spellOut(given, path);
-  const isFolder = item instanceof Folder;
-  const qid = {
-    type: isFolder ? Qt.DIR : Qt.FILE,
-    version: 0,
-    path: pathOfText(isFolder ? `${path}/` : path),
-  };
-  return { name, parent, path, qid, item, holders: 0 };
-}
+  /** Editors and `cp -p` set the mode and owner of the file that they write, and would fail if that were refused. */
+  function isPartOfSave(node: Node, { mode, uid = OWNER, gid = OWNER }: Change, { user }: Call): boolean {
+    if (!(node.item instanceof Document)) return false;
+    if (node.item instanceof TemporaryFile || documents.writersOf(node).length > 0) return true;
+    const keepsOwner = (uid === OWNER || uid === user.name) && (gid === OWNER || user.groups.has(gid));
+    return keepsOwner && (mode === undefined || mode === (modeOf(node) & 0o7777));
+  }
 
-function find(dir: Folder, name: string, call: Call): Later<Item | undefined> {
-  if (dir.find) return dir.find(name, call);
-  return then(dir.list(call), (items) => Object.hasOwn(items, name) ? items[name] : undefined);
-}
-
-function entriesOf(dir: Node, attrOf: (node: Node) => Attr, call: Call): Later<Entry[]> {
-  return then((dir.item as Folder).list(call), (items) =>
-    Object.entries(items)
-      .map(([name, item]) => (checkNewName(name), newNode(dir, name, item)))
-      .filter(({ item }) => item instanceof Folder || item.isListed !== false)
+  function entriesOf(children: Node[]): Entry[] {
+    return children
+      .filter(({ item }) => item instanceof Folder || functionsOf(item).isListed !== false)
       .map((node, i) => ({
         name: node.name,
         qid: node.qid,
         cookie: i + 1,
         mode: modeOf(node),
-        attr: attrOf(node),
-      })));
+        attr: node.item instanceof Document ? undefined : attrOf(node, fixedContents(node.item)),
+      }));
+  }
+
+  const server: SwappableServer<Node, Handle> = {
+    attach(aname) {
+      if (aname === "" || aname === "/") return nodes.root;
+      throw new NineError("ENOENT", `No tree ${JSON.stringify(aname)} is exported`);
+    },
+    qid: (node) => node.qid,
+    name: (node) => node.name,
+    parent: (node) => node.parent ?? node,
+    walk: (dir, name, call) =>
+      then(nodes.child(dir, name, "stat", call), (node) => {
+        if (node === undefined) throw new NineError("ENOENT", `No ${name} in ${dir.path || "/"}`);
+        return node;
+      }),
+    hold: (node) => nodes.hold(node),
+    drop: (node) => nodes.drop(node),
+    getattr(node, handle, call) {
+      if (handle instanceof OpenDocument) return attrOf(node, handle.draft.bytes, handle.timeSec);
+      const item = handle instanceof OpenFile ? handle.file : node.item;
+      return item instanceof Document ? measure(node, call) : attrOf(node, fixedContents(item));
+    },
+    /** Times are ignored, and so is the truncation that a shell sends before a message. */
+    setattr(node, change, handle, call) {
+      const { mode, uid, gid, size } = change;
+      if ((mode ?? uid ?? gid) !== undefined && !isPartOfSave(node, change, call)) {
+        throw new NineError("EPERM", `The mode and owner of ${node.path || "/"} are fixed`);
+      }
+      if (size === undefined || !(node.item instanceof Document)) return;
+      return documents.truncate(node, handle instanceof OpenDocument ? handle : undefined, size, call);
+    },
+    open(node, flags, call) {
+      if (node.item instanceof Folder) return {};
+      const present = then(documents.settled(node), () => nodes.present(node, "use", call));
+      return then(
+        present,
+        (item): Later<Handle> =>
+          item instanceof Document
+            ? documents.open(node, item, flags, call)
+            : new OpenFile(item as FileFunctions, node.path, flags, call),
+      );
+    },
+    create: (dir, name, { mode }, flags, call) => changes.create(dir, name, mode, flags, call),
+    remove: (node, call) => changes.remove(node, call),
+    rename: (node, dir, name, noReplace, call) => changes.rename(node, dir, name, noReplace, call),
+    fsync: (_node, handle, _dataOnly, call) =>
+      handle instanceof OpenDocument ? documents.sync(handle, call) : undefined,
+    close(_node, handle, call) {
+      if (handle instanceof OpenDocument) return documents.close(handle, call);
+      if (handle instanceof OpenFile) handle.close();
+    },
+    read: (_node, handle, offset, into, call) => (handle as OpenFile | OpenDocument).read(offset, into, call),
+    write: (_node, handle, offset, data, call) =>
+      handle instanceof OpenDocument
+        ? documents.write(handle, offset, data)
+        : always(() => (handle as OpenFile).write(offset, data, call), nodes.listings.invalidate),
+    list(dir, handle, cookie, max, _withAttr, call) {
+      const listing = handle as Listing;
+      const from = Number(cookie);
+      const all = from > 0 && listing.entries || then(nodes.children(dir, call), entriesOf);
+      return then(all, (entries) => (listing.entries = entries).slice(from, from + max));
+    },
+    getxattr(node, name) {
+      const { item } = node;
+      // A mount then makes close(2) wait for the save, and report its error.
+      if (name === DURABLE_XATTR && nodes.isEditable(node)) return new Uint8Array();
+      if (name === MESSAGES_XATTR && "write" in item && item.write) return new Uint8Array();
+      if (item instanceof Folder || name !== READS_XATTR) {
+        throw new NineError("ENODATA", `No attribute ${JSON.stringify(name)}`);
+      }
+      if (item instanceof Document || !item.stream) return new TextEncoder().encode("finite");
+      return new TextEncoder().encode(item.write || item.writeBytes ? "stream" : "waiting");
+    },
+    saveHandle(_node, handle) {
+      if (handle instanceof OpenDocument) return handle.save();
+      return handle instanceof OpenFile ? handle.stream?.save() ?? handle.bytes : handle.entries;
+    },
+    restoreHandle(node, handle, saved) {
+      if (handle instanceof OpenDocument) return handle.restore(saved);
+      const draft = saved as Partial<Draft> | null;
+      if (draft?.state === "changed") {
+        throw new NineError(
+          "EBUSY",
+          `${node.path} is being written, and is no document in this version: close it first`,
+        );
+      }
+      if (handle instanceof OpenFile) handle.restore(draft?.state === "saved" ? draft.bytes : saved);
+      else handle.entries = Array.isArray(saved) ? saved : undefined;
+    },
+  };
+  return Object.assign(server as FileServer, { [UNSAVED]: nodes });
 }
 
-function modeOf({ item }: Node): number {
-  if (item instanceof Folder) return S.IFDIR | 0o555;
-  const bits = (item.read || item.stream ? 0o444 : 0) | (item.write || item.writeBytes ? 0o200 : 0);
-  return S.IFREG | (item.mode ?? bits) & 0o777;
+function functionsOf(
+  item: FileFunctions | Document,
+): Omit<FileFunctions, "writeBytes"> & { writeBytes?: unknown } {
+  return item instanceof Document ? item.functions : item;
+}
+
+function fixedContents(item: unknown): Contents | undefined {
+  return item instanceof FixedFile ? item.contents : undefined;
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { EventEmitter, on } from "node:events";
 import { O, READS_XATTR, type Tree } from "../../9p/mod.ts";
 import { until } from "../../tests/support/slowness.ts";
-import { connect, files, folder, NineError } from "../mod.ts";
+import { connect, files, folder, type Items, NineError } from "../mod.ts";
 
 const utf8 = new TextEncoder();
 const namesIn = async (tree: Tree, path: string) =>
@@ -119,4 +119,49 @@ Deno.test("connect removes the state folder that it made", async () => {
   assert.ok(Deno.statSync(path).isDirectory);
   await tree[Symbol.asyncDispose]();
   assert.throws(() => Deno.statSync(path), Deno.errors.NotFound);
+});
+
+Deno.test("the lookups after a listing share one call of list, and reads stay fresh", async () => {
+  using stack = new DisposableStack();
+  let nowMs = performance.now();
+  performance.now = () => nowMs;
+  stack.defer(() => void Reflect.deleteProperty(performance, "now"));
+  const rows = Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`row${i}`, "old"]));
+  let calls = 0;
+  const counted = (items: Items) => folder(() => (calls++, Promise.resolve({ ...items })));
+  await using tree = await connect(files({
+    api: counted({ rows: counted(rows) }),
+    drop: { write: (name) => delete rows[name] },
+  }));
+  for (const name of await namesIn(tree, "/api/rows")) await tree.stat(`/api/rows/${name}`);
+  assert.ok(calls <= 3, `${calls} calls`);
+  rows.row1 = "new";
+  assert.equal(await tree.readText("/api/rows/row1"), "new");
+  rows.added = "";
+  await tree.stat("/api/rows/added");
+  await tree.writeFile("/drop", "row2");
+  await assert.rejects(tree.stat("/api/rows/row2"), { code: "ENOENT" });
+  delete rows.row3;
+  nowMs += 1001;
+  await assert.rejects(tree.stat("/api/rows/row3"), { code: "ENOENT" });
+});
+
+Deno.test("a bad name or item is left out of its folder, and logged once", async () => {
+  using stack = new DisposableStack();
+  const logged: string[] = [];
+  stack.adopt(console.error, (error) => console.error = error);
+  console.error = (line) => logged.push(line);
+  const bad = {
+    "AC/DC": "",
+    "": "",
+    "..": "",
+    "a\0": "",
+    "\ud83d": "",
+    ["x".repeat(256)]: "",
+    nothing: null as never,
+  };
+  await using tree = await connect(files({ bands: folder(() => ({ first: "", ...bad, last: "" })) }));
+  for (const _ of [1, 2]) assert.deepEqual(await namesIn(tree, "/bands"), ["first", "last"]);
+  assert.equal(logged.length, Object.keys(bad).length);
+  assert.match(logged[0], /\/bands leaves out "AC\/DC".*slash/);
 });

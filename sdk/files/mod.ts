@@ -5,12 +5,17 @@
  */
 export {
   type Contents,
+  type Document,
+  document,
+  type DocumentFunctions,
   type FileFunctions,
   type Folder,
   folder,
+  type FolderFunctions,
   type Item,
   type Items,
 } from "./description.ts";
 export { files, OWNER } from "./files.ts";
 export { OpenFile } from "./open_file.ts";
 export type { SwappableServer } from "./swappable_server.ts";
+export { restoreUnsavedFiles, type UnsavedFiles, unsavedFilesOf } from "./unsaved_files.ts";

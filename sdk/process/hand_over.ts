@@ -9,7 +9,7 @@ import {
   type Report,
   SAVED_BYTES_MAX,
 } from "../control/mod.ts";
-import { OpenFile } from "../files/mod.ts";
+import { OpenFile, restoreUnsavedFiles, type UnsavedFiles, unsavedFilesOf } from "../files/mod.ts";
 import type { SwappableServer } from "../mod.ts";
 import { describeFault, logFault } from "./fault.ts";
 import type { Loaded } from "./load_server.ts";
@@ -20,6 +20,7 @@ interface Saved {
   readonly state: unknown;
   /** The results of `saveHandle`, by fid. */
   readonly handles: Map<number, unknown>;
+  readonly files?: UnsavedFiles;
 }
 
 /** A stream that gives nothing for so long has no backlog. */
@@ -43,8 +44,14 @@ export async function save(served: Served, channel: ControlChannel<Order, Report
   let bytes: Uint8Array;
   try {
     await readStreamsAhead(served, QUIET_MS);
-    saved = { state: await served.module.save?.(), handles: savedHandles(served) };
-    bytes = saved.state === undefined && saved.handles.size === 0 ? new Uint8Array() : serialize(saved);
+    saved = {
+      state: await served.module.save?.(),
+      handles: savedHandles(served),
+      files: unsavedFilesOf(served.engine.server),
+    };
+    bytes = saved.state === undefined && saved.handles.size === 0 && !saved.files
+      ? new Uint8Array()
+      : serialize(saved);
     if (bytes.byteLength > SAVED_BYTES_MAX) {
       throw new NineError(
         "EFBIG",
@@ -87,9 +94,10 @@ export function receive(piece: Uint8Array): void {
 }
 
 /** Gives the module the state that has arrived. */
-export async function restore({ module }: Loaded, mayDrop = false): Promise<void> {
+export async function restore({ module, engine }: Served, mayDrop = false): Promise<void> {
   const saved: Saved = deserialize(Buffer.concat(pieces.splice(0)));
   handles = saved.handles;
+  restoreUnsavedFiles(engine.server, saved.files);
   if (saved.state === undefined) return;
   if (module.restore) {
     await module.restore(saved.state as never);

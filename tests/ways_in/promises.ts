@@ -30,6 +30,7 @@ const STORES: Record<string, (tree: Tree, id: string) => Promise<string>> = {
     tree,
     id,
   ) => (await tree.mkdir(`/kv/tx/${id}`), made(tree, `/kv/tx/${id}/keys/key`)),
+  "document": (tree, id) => made(tree, `/site/notes/${id}`),
   "view": async (tree, id) => `/x/gunzip${await made(tree, `/data/${id}.gz`, gzipSync(OLD))}`,
   "tree member": async (tree, id) => `/x/json${await made(tree, `/data/${id}.json`, `{"a": "${OLD}"}`)}/a`,
 };

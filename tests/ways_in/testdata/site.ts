@@ -1,7 +1,10 @@
-import { files, folder } from "lux9";
+import { document, files, folder } from "lux9";
 
 let texts: string[] = [];
 let state = "running";
+const notes = new Map<string, string>();
+const note = (name: string) =>
+  document({ read: () => notes.get(name)!, write: (text) => notes.set(name, text) });
 
 export default files({
   fixed: "fixed text\n",
@@ -16,5 +19,9 @@ export default files({
     },
   },
   state: { read: () => state, write: (text) => state = text },
+  notes: folder(() => Object.fromEntries(notes.keys().map((name) => [name, note(name)])), {
+    create: note,
+    remove: (name) => notes.delete(name),
+  }),
   jobs: folder(() => ({ build: { state } })),
 });

@@ -1,0 +1,153 @@
+import { type Call, canWrite, type Created, NineError, O } from "../../9p/mod.ts";
+import { Document, Folder } from "./description.ts";
+import { checkUser, contentsOf, type Documents } from "./documents.ts";
+import { newDocument, type Node, type Nodes, slotOf } from "./nodes.ts";
+import { noRoom, type OpenDocument } from "./open_document.ts";
+import { isVimSwapFile, looksTemporary, NewDocument, TemporaryFile, VIM_PROBE } from "./temporary_file.ts";
+
+const UNSAVED_FILES_MAX = 1024;
+
+/** Creates, removes and renames the files of one server. */
+export class FolderChanges {
+  constructor(readonly nodes: Nodes, readonly documents: Documents) {}
+
+  create(
+    dir: Node,
+    name: string,
+    mode: number,
+    flags: number,
+    call: Call,
+  ): Promise<Created<Node, OpenDocument>> {
+    const { nodes, documents } = this;
+    return this.#change(dir, [name], call, async (folder) => {
+      if (await nodes.child(dir, name, "use", call)) throw exists(dir, name);
+      if (nodes.unsaved.size >= UNSAVED_FILES_MAX) throw noRoom(`${dir.path}/${name}`);
+      const item = await newFile(dir, folder, name, mode, call);
+      const node = nodes.intern(dir, name, item);
+      // An appender must not replace the lines that another has saved meanwhile.
+      const handle = await documents.open(node, item, flags & ~O.TRUNC, call);
+      if (item instanceof TemporaryFile) nodes.unsaved.set(node.slot, item.unsaved);
+      else if (!canWrite(flags)) await documents.store(item, node, new Uint8Array(), call);
+      else {
+        nodes.unsaved.set(node.slot, { folder: dir.id, name, user: call.user.name });
+        handle.draft.state = "changed";
+      }
+      return { node, handle };
+    });
+  }
+
+  remove(node: Node, call: Call): Promise<void> {
+    const { nodes, documents } = this;
+    return this.#change(parentOf(node), [node.name], call, async ({ functions }) => {
+      const item = await nodes.present(node, "use", call);
+      if (!(item instanceof TemporaryFile || item instanceof NewDocument)) {
+        if (!functions.remove) throw new NineError("EPERM", `${node.path} cannot be removed`);
+        if (item instanceof Folder) await this.#checkEmpty(node, call);
+        await functions.remove(node.name, call);
+      }
+      nodes.unsaved.delete(node.slot);
+      for (const file of documents.writersOf(node)) file.isRemoved = true;
+    });
+  }
+
+  rename(node: Node, dir: Node, name: string, noReplace: boolean, call: Call): Promise<void> {
+    const { nodes, documents } = this;
+    return this.#change(parentOf(node), [node.name, name], call, async (folder) => {
+      if (dir.id !== node.parent!.id) {
+        throw new NineError("EXDEV", `${node.path} moves to another folder only by copying`);
+      }
+      if (name === node.name) return;
+      const target = await nodes.child(dir, name, "use", call);
+      if (target && noReplace) throw exists(dir, name);
+      // The program may have closed the file already: a mount sends the close later.
+      for (const file of documents.writersOf(node)) {
+        if (file.user === call.user.name) await documents.save(file, call);
+      }
+      const item = await nodes.present(node, "use", call);
+      checkUser(item, node.path, call);
+      if (target && target.item instanceof Folder !== item instanceof Folder) {
+        throw new NineError(
+          item instanceof Folder ? "ENOTDIR" : "EISDIR",
+          `${node.path} cannot replace ${target.path}: only one is a folder`,
+        );
+      }
+      if (target?.item instanceof Folder) await this.#checkEmpty(target, call);
+      if (folder.functions.rename && !(item instanceof TemporaryFile)) {
+        await folder.functions.rename(node.name, name, call);
+        nodes.unsaved.delete(slotOf(dir, name));
+      } else {
+        await this.#moveContents(
+          node,
+          folder,
+          target ?? nodes.intern(dir, name, await newFile(dir, folder, name, 0o666, call)),
+          call,
+        );
+      }
+      nodes.unsaved.delete(node.slot);
+      nodes.move(node, name);
+    });
+  }
+
+  /** Renames by writing one document and removing the other. */
+  async #moveContents(
+    { item, name, path }: Node,
+    { functions }: Folder,
+    target: Node,
+    call: Call,
+  ): Promise<void> {
+    const into = target.item;
+    if (!(into instanceof Document)) {
+      throw new NineError("EPERM", `${target.path} is not a document, so no file can replace it`);
+    }
+    const isTemporary = item instanceof TemporaryFile;
+    // A temporary file must never be the only copy of a document.
+    const mayLeave = isTemporary || functions.remove && !(into instanceof TemporaryFile);
+    if (!(item instanceof Document) || !item.functions.read || !mayLeave) {
+      throw new NineError("EPERM", `${path} cannot be renamed to ${target.name}`);
+    }
+    await this.documents.store(into, target, await contentsOf(item, path, call), call);
+    if (into instanceof TemporaryFile) this.nodes.unsaved.set(target.slot, into.unsaved);
+    if (!isTemporary) await functions.remove!(name, call);
+  }
+
+  async #checkEmpty(dir: Node, call: Call): Promise<void> {
+    const items = await (dir.item as Folder).list(call);
+    if (Object.keys(items).length > 0) throw new NineError("ENOTEMPTY", `${dir.path} is not empty`);
+  }
+
+  #change<T>(dir: Node, names: string[], call: Call, change: (folder: Folder) => Promise<T>): Promise<T> {
+    const { nodes, documents } = this;
+    return documents.inTurn(names.map((name) => slotOf(dir, name)), async () => {
+      const folder = await nodes.present(dir, "use", call) as Folder;
+      if (!nodes.isEditable(dir)) {
+        throw new NineError("EROFS", `No file can be created, removed or renamed in ${dir.path || "/"}`);
+      }
+      return await change(folder).finally(nodes.listings.invalidate);
+    });
+  }
+}
+
+/** The document for a new name: the server's own if it takes the name, and otherwise a temporary file. */
+async function newFile(dir: Node, folder: Folder, name: string, mode: number, call: Call): Promise<Document> {
+  const isTemporary = looksTemporary(name, mode);
+  // Without `remove`, an editor's files would stay in the server for ever.
+  const isOffered = folder.functions.remove ? !isVimSwapFile(name) : !isTemporary && name !== VIM_PROBE;
+  const made = isOffered ? await newDocument(folder, name, call) : undefined;
+  if (made) return made;
+  if (isTemporary) {
+    return new TemporaryFile({ folder: dir.id, name, user: call.user.name, bytes: new Uint8Array() });
+  }
+  throw new NineError(
+    "EPERM",
+    `The server takes no new file named ${JSON.stringify(name)} in ${dir.path || "/"}`,
+  );
+}
+
+function parentOf({ parent }: Node): Node {
+  if (parent) return parent;
+  throw new NineError("EBUSY", "The server's root cannot be removed or renamed");
+}
+
+function exists(dir: Node, name: string): NineError {
+  return new NineError("EEXIST", `${dir.path}/${name} already exists`);
+}

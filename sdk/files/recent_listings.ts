@@ -1,0 +1,67 @@
+import { type Call, type Later, then } from "../../9p/mod.ts";
+import { evictOldest } from "../../lib/evict_oldest.ts";
+import type { Folder, Item, Items } from "./description.ts";
+
+/** Why a name is looked up. Only a `stat` may get an answer from an earlier call of `list`. */
+export type Purpose = "stat" | "list" | "use";
+
+/** The greatest age of a reused result, and the longest pause within a scan. */
+const REUSE_MS = 1000;
+const SCANS_MAX = 64;
+
+/** A listing of a folder by one user, and the lookups that follow it without a pause. */
+interface Scan {
+  usedAtMs: number;
+  last?: { readonly items: Items; readonly atMs: number; readonly changes: number };
+}
+
+/** Lets the lookups after a listing share its result. `ls -l` looks up every entry, and `list` may fetch from a web API. */
+export class RecentListings {
+  readonly #scans = new Map<string, Scan>();
+  #changes = 0;
+
+  /** Call it after a client's change, which may show in any folder. */
+  readonly invalidate = (): void => void this.#changes++;
+
+  /** Calls the folder's `list`, and begins a scan. `id` identifies the folder. */
+  list(id: string, folder: Folder, call: Call): Later<Items> {
+    if (folder.fixedItems) return folder.fixedItems;
+    if (folder.find) return folder.list(call);
+    const scan = { usedAtMs: performance.now() };
+    evictOldest(this.#scans, SCANS_MAX);
+    this.#scans.set(keyOf(id, call), scan);
+    return this.#refresh(scan, folder, call);
+  }
+
+  find(id: string, folder: Folder, name: string, purpose: Purpose, call: Call): Later<Item | undefined> {
+    if (folder.find) return folder.find(name, call);
+    const pick = (items: Items) => Object.hasOwn(items, name) ? items[name] : undefined;
+    if (folder.fixedItems || purpose === "list") return then(this.list(id, folder, call), pick);
+    const key = keyOf(id, call);
+    const scan = this.#scans.get(key);
+    const nowMs = performance.now();
+    if (!scan || nowMs - scan.usedAtMs > REUSE_MS) {
+      this.#scans.delete(key);
+      return then(folder.list(call), pick);
+    }
+    scan.usedAtMs = nowMs;
+    const { last } = scan;
+    const isRecent = purpose === "stat" && last?.changes === this.#changes && nowMs - last.atMs <= REUSE_MS;
+    // A missing name may be new, so it is always asked for.
+    return (isRecent ? pick(last.items) : undefined) ?? then(this.#refresh(scan, folder, call), pick);
+  }
+
+  #refresh(scan: Scan, folder: Folder, call: Call): Later<Items> {
+    const changes = this.#changes;
+    return then(folder.list(call), (items) => {
+      scan.usedAtMs = performance.now();
+      scan.last = { items, atMs: scan.usedAtMs, changes };
+      return items;
+    });
+  }
+}
+
+/** `list` may show each user other items. */
+function keyOf(id: string, { user }: Call): string {
+  return `${user.standing}\0${user.name}\0${id}`;
+}

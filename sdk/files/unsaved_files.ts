@@ -1,0 +1,19 @@
+/** Carries the new and temporary files of `files` through a swap, so that an open editor neither blocks it nor loses a save. */
+import type { Nodes } from "./nodes.ts";
+
+export type UnsavedFiles = Pick<Nodes, "unsaved" | "movedIds">;
+
+/** The property under which a server of `files` has them. It survives `{ ...server }`. */
+export const UNSAVED = Symbol("unsaved files");
+
+type Carrier = { [UNSAVED]?: UnsavedFiles };
+
+export function unsavedFilesOf(server: object): UnsavedFiles | undefined {
+  const own = (server as Carrier)[UNSAVED];
+  return own?.unsaved.size ? { unsaved: own.unsaved, movedIds: own.movedIds } : undefined;
+}
+
+export function restoreUnsavedFiles(server: object, files: UnsavedFiles | undefined): void {
+  const own = (server as Carrier)[UNSAVED];
+  if (own) Object.assign(own, files);
+}
