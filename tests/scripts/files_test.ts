@@ -47,3 +47,11 @@ Deno.test("a script gets names, and further inputs apart from its input", () => 
   assert.equal(decoder.decode(run({ LUX9_NAMES: '["a","ü/b"]' }).stdout), "<p>,1\n2,a,ü/b");
   assert.match(decoder.decode(run().stderr), /names: true/);
 });
+
+Deno.test("lines end with CR in a file that has no LF", () => {
+  const script = `{}\n{"files":[],"lines":[]}\nexport default (input) => [...input.lines()].join()`;
+  const { stdout } = runOnV8(MODULE, [], Buffer.from("1\r2\r3\r4\n"), {
+    env: [["LUX9_SCRIPT", script], ["LUX9_INPUTS", "0-4,4-8"]],
+  });
+  assert.equal(decoder.decode(stdout), "1,2,3\r4");
+});

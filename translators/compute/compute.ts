@@ -26,7 +26,7 @@ import { nameCulprit } from "./name_culprit.ts";
 import type { Runner } from "./runs/runner.ts";
 import { SharedRun } from "./runs/shared_run.ts";
 import { standardInput } from "./inputs/standard_input.ts";
-import { furtherOf, ordinaryOf } from "./runs/labels.ts";
+import { furtherOf, isInFolder, ordinaryOf } from "./runs/labels.ts";
 
 /** Outputs up to this size are returned as bytes. Longer ones go to a file, which can be read as it grows. */
 const INLINE_BYTES_MAX = 256 * 1024;
@@ -365,9 +365,10 @@ export class Compute {
       }
       if (!REPEATABLE.has(failure.reason)) throw new NineError(failure.error.errno, reason);
       // After a trap or an exceeded limit, the last line may be a mere note.
-      const furtherCount = furtherOf(step, step.labels.using).length;
+      const further = furtherOf(step, step.labels.using);
+      const unseenCount = further.filter(isInFolder).length;
       const culprit = failure.reason === "exit code"
-        ? culpritOf(ran.stderr, sources.length, furtherCount)
+        ? culpritOf(ran.stderr, sources.length - unseenCount, further.length - unseenCount)
         : undefined;
       throw new ModuleFailure(failure.error.errno, reason, culprit);
     }

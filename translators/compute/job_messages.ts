@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import { ABOUT } from "../cache/mod.ts";
-import { KEY, USING_MAX } from "../manifest/manifest.ts";
+import { KEY, USING_FILES_MAX } from "../manifest/manifest.ts";
 import { NAME } from "../manifest/mod.ts";
 import { type Stage, STAGES_MAX } from "../pipeline/mod.ts";
 import { FILES_MAX } from "../recipe/mod.ts";
@@ -22,6 +22,9 @@ const address = z.object({
   content: z.string().max(200),
 });
 export type Address = z.infer<typeof address>;
+
+/** 0.3.0 accepts only a key, and so declines a job with a folder. */
+const furtherLabel = z.string().max(4096).refine((label) => KEY.safeParse(label.split("/")[0]).success);
 
 const count = z.int().min(0);
 
@@ -51,7 +54,7 @@ export const QUESTION = z.object({
   inputs: z.array(z.unknown()).min(1).max(FILES_MAX),
   labels: z.object({
     names: z.array(z.string().max(4096)).max(FILES_MAX),
-    using: z.array(KEY).max(USING_MAX),
+    using: z.array(furtherLabel).max(USING_FILES_MAX),
   }).optional(),
 }).refine(
   ({ labels, inputs }) => !labels || labels.using.length < inputs.length,

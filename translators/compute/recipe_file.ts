@@ -7,8 +7,10 @@ import { type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import type { Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
-import { findPlaces, pathOf, type Place, type Search } from "./places.ts";
+import { pathOf, type Search } from "./places.ts";
 import { readsEverything } from "./cached_look.ts";
+import { type FurtherPlace, furtherPlaces } from "./further_places.ts";
+import { USING_FILES_MAX } from "../manifest/manifest.ts";
 
 /** How many folders and missing names are recorded as a recipe's dependencies, besides its inputs. */
 const LOOKED_MAX = 10_000;
@@ -101,26 +103,35 @@ export class RecipeFile {
     return { search, depends };
   }
 
-  /** The files of the recipe's `using`, in its order. */
-  async findFurther({ path, using = {} }: ReadRecipe, search: Search): Promise<Place[]> {
-    const places: Place[] = [];
+  /** The files of the recipe's `using`: those of folders and patterns, and then the single ones. */
+  async findFurther({ path, using = {} }: ReadRecipe, search: Search): Promise<FurtherPlace[]> {
+    const inFolders: FurtherPlace[] = [];
+    const singles: FurtherPlace[] = [];
+    const listed = new Set<string>();
+    const onLook = (looked: string) => {
+      if (!listed.has(looked)) search.onLook(looked);
+      listed.add(looked);
+    };
+    // A layout often lies among the inputs, and is excluded from those.
+    const unfiltered = { ...search, exclusion: undefined, onLook };
     for (const [key, written] of Object.entries(using)) {
-      // A layout often lies among the inputs, and is excluded from those.
-      const found = await findPlaces(
-        { ...search, exclusion: undefined },
-        this.folder,
-        this.inputPath(path, written),
-      );
-      if (found.length > 1) {
+      for (const place of await furtherPlaces(unfiltered, this.folder, key, this.inputPath(path, written))) {
+        const output = this.outputs.options.outputOf(place.node);
+        if (place.label === key) singles.push(place);
+        // A folder may hold the recipe's own output.
+        else if (output?.id !== this.id) inFolders.push(place);
+        // A folder that was listed stands for all names in it.
+        const origin = output?.origin ?? place.path;
+        if (!listed.has(origin.slice(0, origin.lastIndexOf("/") + 1))) onLook(origin);
+      }
+      if (inFolders.length + singles.length > USING_FILES_MAX) {
         throw new NineError(
-          "EINVAL",
-          `${path}: ${written} matches ${found.length} files, and using.${key} must be one file`,
+          "E2BIG",
+          `${path}: with ${written}, using has more than ${USING_FILES_MAX} files. Name a smaller folder, or a pattern`,
         );
       }
-      search.onLook(this.outputs.options.outputOf(found[0].node)?.origin ?? found[0].path);
-      places.push(found[0]);
     }
-    return places;
+    return [...inFolders, ...singles];
   }
 
   /** If `act` fails for a missing module, the error names the nodes that have it. */

@@ -10,9 +10,10 @@ import type { Evaluation } from "./evaluation.ts";
 import { textInput } from "./inputs/input.ts";
 import type { Look, Output, Request } from "./output.ts";
 import { PipelineOutput, type Plan } from "./pipeline_output.ts";
-import { findPlaces, type NamedPlace, pathOf, type Place } from "./places.ts";
+import { findPlaces, type NamedPlace, pathOf } from "./places.ts";
 import { ownDependencies, type ReadRecipe, type RecipeFile } from "./recipe_file.ts";
 import { type Sources, sourcesOf } from "./sources.ts";
+import type { FurtherPlace } from "./further_places.ts";
 
 /** Paths with wildcards, escapes or `..`, which need a search. */
 const NOT_PLAIN = /[*?[\\]|\.\./;
@@ -101,7 +102,7 @@ export class RecipeOutput extends PipelineOutput {
       }
       return true;
     };
-    const labels = { names: ordinary.map(({ name }) => name), using: Object.keys(recipe.using ?? {}) };
+    const labels = { names: ordinary.map(({ name }) => name), using: further.map(({ label }) => label) };
     // Other nodes cannot be given a recipe's own text.
     const nodes = text === undefined ? places.map(({ node }) => node) : [];
     return { stages, mtimeSec, labels, nodes, open };
@@ -131,7 +132,7 @@ export class RecipeOutput extends PipelineOutput {
     recipe: ReadRecipe,
     request: Request,
     missing?: string[],
-  ): Promise<{ ordinary: NamedPlace[]; further: Place[] }> {
+  ): Promise<{ ordinary: NamedPlace[]; further: FurtherPlace[] }> {
     const { options: { outputOf }, dependents } = this.outputs;
     const { from = [], path: recipePath } = recipe;
     const { search, depends } = this.file.searchFor(recipe, request);

@@ -27,6 +27,8 @@ const value = z.union([z.string().max(4096), z.number(), z.boolean()]);
 export const KEY = z.string().regex(/^[a-z][a-z0-9_-]{0,31}$/, "must be lower-case letters, digits, - and _");
 /** How many further inputs a recipe may give. */
 export const USING_MAX = 16;
+/** How many files those may have together. */
+export const USING_FILES_MAX = 1000;
 
 const parameter = z.strictObject({
   name: KEY,

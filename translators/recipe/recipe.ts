@@ -45,7 +45,7 @@ const schema = z.strictObject({
   as: naming.optional(),
   exclude: z.union([path, z.array(path).max(PATTERNS_MAX)]).optional(),
   using: z.record(KEY, path)
-    .refine((all) => Object.keys(all).length <= USING_MAX, `must have at most ${USING_MAX} files`).optional(),
+    .refine((all) => Object.keys(all).length <= USING_MAX, `must have at most ${USING_MAX} keys`).optional(),
   text: z.string().max(RECIPE_BYTES_MAX).optional(),
   pipe,
 }).refine(({ from, each, text }) => [from, each, text].filter((one) => one !== undefined).length === 1, {
@@ -66,7 +66,7 @@ export interface Recipe {
   readonly as?: string;
   /** Globs for the files that `from` and `each` leave out. */
   readonly exclude?: readonly string[];
-  /** The paths of further inputs, which every run gets, by their keys. */
+  /** The files, folders or globs that every run gets as further inputs, by their keys. */
   readonly using?: Readonly<Record<string, string>>;
   readonly stages: readonly Stage[];
 }

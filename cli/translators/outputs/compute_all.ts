@@ -9,6 +9,7 @@ import { findOutputs, type FoundOutputs } from "./find_outputs.ts";
 import { type Made, makeOutput } from "./make_output.ts";
 import type { Mirror, MirrorReport } from "./mirror.ts";
 import { UpstreamNotes } from "./upstream_notes.ts";
+import { isNotice } from "../../../lib/text/notice.ts";
 
 /** The size of a node's cache of results. */
 export const CACHE_BYTES = 1024 ** 3;
@@ -55,6 +56,7 @@ export async function computeAll(
     failed: [],
     notes: [],
   };
+  const shownNotices = new Set<string>();
 
   function fail(path: string, reason: string, inputs: string[] = []): void {
     report.failed.push({ path, inputs, reason });
@@ -66,9 +68,14 @@ export async function computeAll(
   function addNotes(path: string, notes: string[]): boolean {
     if (notes.length === 0) return true;
     report.notes.push({ path, notes });
-    for (const note of notes) onMessage(`${visible(path)}: ${escapeLines(note)}`);
-    if (isStrict) fail(path, "It has notes, which --strict does not allow");
-    return !isStrict;
+    for (const note of notes) {
+      // Every page of a site may have the same notice.
+      if (!shownNotices.has(note)) onMessage(`${visible(path)}: ${escapeLines(note)}`);
+      if (isNotice(note)) shownNotices.add(note);
+    }
+    if (!isStrict || notes.every(isNotice)) return true;
+    fail(path, "It has notes, which --strict does not allow");
+    return false;
   }
 
   async function finish(path: string, made: Made): Promise<void> {

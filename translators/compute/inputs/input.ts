@@ -46,7 +46,7 @@ export type InputName = Pick<Input, "hash" | "origin" | "size"> & { readonly pat
 export interface Labels {
   /** Of the ordinary inputs. Empty if they have no names. */
   readonly names: readonly string[];
-  /** The keys of the further inputs. */
+  /** One for each further file: `KEY/PATH` for the files of folders, and after those `KEY` for single files. */
   readonly using: readonly string[];
 }
 

@@ -4,6 +4,7 @@ import type { Module } from "../../library/mod.ts";
 import type { Environment } from "../../listing/mod.ts";
 import type { Step } from "./steps.ts";
 import type { Labels } from "../inputs/input.ts";
+import { GALLERY, galleryFolder } from "../../gallery/mod.ts";
 
 export const NO_LABELS: Labels = { names: [], using: [] };
 
@@ -12,20 +13,26 @@ export const NO_LABELS: Labels = { names: [], using: [] };
  * key, only if its module asks for them. EINVAL for a further input that no module takes.
  */
 export function withLabels(steps: readonly Step[], { names, using }: Labels): Step[] {
-  const unused = using.find((key) => !steps.some((step) => !step.tree && takes(step.module, key)));
+  const unused = using.find((label) => !steps.some((step) => !step.tree && takes(step.module, label)));
   if (unused !== undefined) {
     throw new NineError(
       "EINVAL",
-      `No translator of the pipeline takes the further input ${unused}: remove it from the recipe, or list it under using in the translator's manifest.yaml`,
+      `No translator of the pipeline takes the further input ${
+        keyIn(unused)
+      }: remove it from the recipe, or list it under using in the translator's manifest.yaml`,
     );
   }
   return steps.map((step, index) => {
-    const taken = using.filter((key) => takes(step.module, key));
+    const taken = using.filter((label) => takes(step.module, label));
+    const singles = taken.filter((label) => !isInFolder(label));
+    const inFolders = taken.filter(isInFolder);
+    checkReadsFolders(step.module, inFolders, singles);
     // A later stage reads one stream, which has a name only if it was made from one file.
     const hasNames = asksForNames(step) && (index === 0 ? names.length > 0 : names.length === 1);
     const env: Environment[number][] = [];
     if (hasNames) env.push(["LUX9_NAMES", JSON.stringify(names)]);
-    if (taken.length > 0) env.push(["LUX9_USING", JSON.stringify(taken)]);
+    if (singles.length > 0) env.push(["LUX9_USING", JSON.stringify(singles)]);
+    if (inFolders.length > 0) env.push(["LUX9_USING_FILES", JSON.stringify(inFolders)]);
     return {
       ...step,
       env: step.env ?? (env.length > 0 ? env : undefined),
@@ -50,10 +57,32 @@ export function furtherOf<T>({ module, labels: { using } }: Step, inputs: readon
   return inputs.slice(inputs.length - using.length).filter((_, i) => takes(module, using[i]));
 }
 
+/** Such a further input is a file below /using, and is not on the module's standard input. */
+export function isInFolder(label: string): boolean {
+  return label.includes("/");
+}
+
+function keyIn(label: string): string {
+  return label.split("/", 1)[0];
+}
+
+/** A built-in translator that asks for a key reads it from its standard input, and would overlook a folder. */
+function checkReadsFolders({ name, path, manifest }: Module, inFolders: string[], singles: string[]): void {
+  const key = inFolders.map(keyIn).find((key) => !singles.includes(key));
+  if (key === undefined || manifest.using === true) return;
+  if (!GALLERY.some((builtIn) => builtIn === name && path === `${galleryFolder(builtIn)}/module.wasm`)) {
+    return;
+  }
+  throw new NineError(
+    "EINVAL",
+    `using.${key} is a folder or several files, but ${name} takes one file there`,
+  );
+}
+
 /** The runtime of scripts keeps further inputs apart by itself, so a script need not declare them. */
-function takes({ manifest, isScript }: Module, key: string): boolean {
+function takes({ manifest, isScript }: Module, label: string): boolean {
   const using = manifest.using ?? isScript;
-  return Array.isArray(using) ? using.includes(key) : using === true;
+  return Array.isArray(using) ? using.includes(keyIn(label)) : using === true;
 }
 
 function asksForNames({ module: { manifest: { names } }, argv }: Step): boolean {

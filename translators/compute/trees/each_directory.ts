@@ -85,12 +85,13 @@ export class EachDirectory extends Output {
       const { recipe, search } = inputs;
       if (await outputs.trees.makesTree(recipe.stages)) return {};
       const unlabelled = await stepsOf(compute.library, recipe.stages);
-      const using = Object.keys(recipe.using ?? {});
+      const using: string[] = [];
       const further: InputName[] = [];
-      for (const { node } of await this.file.findFurther(recipe, search)) {
+      for (const { node, label } of await this.file.findFurther(recipe, search)) {
         const input = await knownInput(outputs, node, call);
         if (!input) return {};
         further.push(input);
+        using.push(label);
       }
       const cached: [string, number][] = [];
       const hashes: string[] = [];

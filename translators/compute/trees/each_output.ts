@@ -31,11 +31,12 @@ export class EachOutput extends PipelineOutput {
     const { node, path, name } = await inputs.inputOf(this.names);
     request.asking.shared.eachDirectories.add(this.file.outputPath);
     // A folder that was listed in the search concerns this output only by its one input.
-    const listed = new Set(depends.filter((one) => one.endsWith("/") && !one.startsWith("/translators/")));
+    const own = depends.splice(0).filter((one) => !one.endsWith("/") || one.startsWith("/translators/"));
     const { dependents, options: { outputOf } } = this.outputs;
     const further = await this.file.findFurther(recipe, search).finally(() =>
       dependents.set(this.path, [
-        ...depends.filter((one) => !listed.has(one)),
+        ...own,
+        ...depends,
         outputOf(node)?.origin ?? path,
       ])
     );
@@ -51,7 +52,7 @@ export class EachOutput extends PipelineOutput {
     return {
       stages: recipe.stages,
       mtimeSec: recipe.mtimeSec,
-      labels: { names: [name], using: Object.keys(recipe.using ?? {}) },
+      labels: { names: [name], using: further.map(({ label }) => label) },
       nodes: places.map(({ node }) => node),
       open,
     };

@@ -5,13 +5,15 @@ import { readBytes } from "../../../lib/io/read_bytes.ts";
 
 /** Asks the main isolate for at most `count` bytes of the input. They are gone with the next call. */
 type Ask = (offset: number, count: number) => Uint8Array;
+/** All of a short input, or the way to its pieces. */
+export type InputSource = Uint8Array | Ask;
 
 const CHUNK_BYTES = 256 * 1024;
 /** The shortest request after a seek. Fewer bytes would take as long. */
 const SEEK_BYTES = 16 * 1024;
 
 /** A guest's standard input: a regular file if `seekableBytes` is its size, else a stream. */
-export function guestInput(source: Uint8Array | Ask, seekableBytes: number | undefined): Input | FileInput {
+export function guestInput(source: InputSource, seekableBytes: number | undefined): Input | FileInput {
   const readAt = source instanceof Uint8Array
     ? (into: Uint8Array, offset: number) => readBytes(source, offset, into)
     : chunked(source, seekableBytes === undefined ? CHUNK_BYTES : SEEK_BYTES);
@@ -26,6 +28,19 @@ export function guestInput(source: Uint8Array | Ask, seekableBytes: number | und
       return count;
     },
   };
+}
+
+/** Reads in order and nothing beyond the range, which lets the node verify the file that the range holds. */
+export function readRange(source: InputSource, start: number, end: number): Uint8Array {
+  if (source instanceof Uint8Array) return source.subarray(start, end);
+  const bytes = new Uint8Array(end - start);
+  for (let done = 0; done < bytes.length;) {
+    const piece = orStop(source, start + done, Math.min(CHUNK_BYTES, bytes.length - done));
+    if (piece.length === 0) throw new RunStop("input", `A file of ${bytes.length} bytes ended after ${done}`);
+    bytes.set(piece, done);
+    done += piece.length;
+  }
+  return bytes;
 }
 
 /** Reads in chunks, which double while the guest reads in order or skips little, as from header to header. The last one is kept. */

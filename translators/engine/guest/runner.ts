@@ -20,6 +20,7 @@ import { Output, type Spools, Tail } from "./output.ts";
 import { GUEST_CALL, type NodeCard, RemoteFiles } from "../protocol/remote_files.ts";
 import { RunStop } from "./stop.ts";
 import { CANCELLED } from "../failure.ts";
+import { mountFurtherInputs } from "./files/further_inputs.ts";
 
 /** Longest single wait, ms: the deadline and the order to stop are looked at in between in any case. */
 const WAIT_MS_MAX = 1000;
@@ -149,13 +150,15 @@ export class Runner {
   ): WasiOptions {
     const clock = new RunClock();
     let random: ChaCha20 | undefined;
+    const inputs = mountFurtherInputs(
+      env,
+      stdin ?? ((offset, count) => this.#readInput(offset, count)),
+      limits.memoryBytes,
+    );
     return {
       args,
-      env,
-      stdin: guestInput(
-        stdin ?? ((offset, count) => this.#readInput(offset, count)),
-        seekableBytes,
-      ),
+      env: inputs.env,
+      stdin: guestInput(inputs.source, seekableBytes),
       stdout: {
         write: (bytes) => {
           if (output.bytes + bytes.length > limits.outputBytes) {
@@ -180,7 +183,7 @@ export class Runner {
           return bytes.length;
         },
       },
-      preopens: this.#preopensOf(preopens),
+      preopens: [...this.#preopensOf(preopens), ...inputs.preopens],
       clock,
       random: { fill: (into) => (random ??= new ChaCha20(seed)).fill(into) },
       sleep: (ns) => {

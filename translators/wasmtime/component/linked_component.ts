@@ -26,7 +26,7 @@ export class LinkedComponent implements Guest {
   run(context: Pointer, options: WasiOptions, isLoadOnly: boolean): GuestEnd {
     const { host, component } = this;
     const { native } = host;
-    if (options.preopens.length > 0) {
+    if (options.preopens.some(({ guestPath }) => guestPath !== "/using")) {
       return { left: { message: "A component cannot read granted folders: build it for WASI preview 1" } };
     }
     host.process = new ComponentProcess(options);

@@ -2,7 +2,7 @@
 import { CONSOLE } from "./console.ts";
 import { bytesOf, TextDecoder, TextEncoder } from "./encoding.ts";
 import { host } from "./host.ts";
-import { Input } from "./input.ts";
+import { readFile } from "./input.ts";
 import { defineLastMatch } from "./last_match.ts";
 import { defineLocaleMethods } from "./locale/mod.ts";
 import { TIMERS } from "./timers.ts";
@@ -22,15 +22,6 @@ export function defineGlobals(): void {
   defineWebGlobals();
   defineLocaleMethods();
   defineLastMatch();
-}
-
-function readFile(path: string): Input {
-  const fd = host.open(path);
-  try {
-    return Input.of(new Input(fd).bytes());
-  } finally {
-    host.close(fd);
-  }
 }
 
 const words = new Uint32Array(256);

@@ -57,9 +57,25 @@ export class Input {
   }
 
   using(key: string): Input {
-    const input = this.#further?.get(key);
+    const paths: string[] = JSON.parse(variable("LUX9_USING_FILES") ?? "[]");
+    const wanted = paths.filter((path) => path === key || path.startsWith(`${key}/`));
+    const input = wanted.length > 0 ? Input.#ofFolder(wanted) : this.#further?.get(key);
     if (input) return input;
-    throw new Error(`There is no further input ${key}: add \`using: {${key}: PATH}\` to the recipe`);
+    const [folder] = key.split("/");
+    if (paths.some((path) => path.startsWith(`${folder}/`))) {
+      throw new Error(`The further input ${folder} has no file ${key.slice(folder.length + 1)}`);
+    }
+    throw new Error(`There is no further input ${key}: add \`using: {${folder}: PATH}\` to the recipe`);
+  }
+
+  /** Each path is `KEY/NAME`. */
+  static #ofFolder(paths: readonly string[]): Input {
+    const contents = paths.map((path) => readFile(`/using/${path}`).bytes());
+    let end = 0;
+    const input = new Input(-1, contents.map(({ length }) => [end, end += length]));
+    input.#bytes = joined(contents);
+    input.#names = paths.map((path) => path.slice(path.indexOf("/") + 1));
+    return input;
   }
 
   get size(): number {
@@ -117,8 +133,15 @@ export class Input {
   }
 
   *lines(): Generator<string> {
-    for (const text of this.#ranges.length > 1 ? [this.text()] : this.#blocks()) {
-      const lines = text.split("\n");
+    if (this.#ranges.length > 1) {
+      for (const file of this.files()) yield* file.lines();
+      return;
+    }
+    let lineEnd: string | undefined;
+    for (const text of this.#blocks()) {
+      // Only a file without any LF has lines that end with CR.
+      lineEnd ??= text.includes("\n") ? "\n" : "\r";
+      const lines = text.split(lineEnd);
       if (lines.at(-1) === "") lines.pop();
       for (const line of lines) yield line.endsWith("\r") ? line.slice(0, -1) : line;
     }
@@ -158,6 +181,15 @@ export class Input {
       filled += count;
     }
     return into;
+  }
+}
+
+export function readFile(path: string): Input {
+  const fd = host.open(path);
+  try {
+    return Input.of(new Input(fd).bytes());
+  } finally {
+    host.close(fd);
   }
 }
 

@@ -1,0 +1,43 @@
+import { NineError, Qt } from "../../9p/mod.ts";
+import { isGlob, literal, partsOf } from "../recipe/glob.ts";
+import { findPlaces, type Place, type Search } from "./places.ts";
+import { unless } from "../../os/mod.ts";
+
+/** One file of a recipe's `using`. */
+export interface FurtherPlace extends Place {
+  /** `KEY` for a single file, and `KEY/PATH` for a file of a folder or pattern. */
+  readonly label: string;
+}
+
+/** The files of one entry of `using`. Their labels leave out the folder, or the folders before a pattern's first wildcard. */
+export async function furtherPlaces(
+  search: Search,
+  dir: object,
+  key: string,
+  text: string,
+): Promise<FurtherPlace[]> {
+  const isFolder = ({ node }: Place) => (search.server.qid(node).type & Qt.DIR) !== 0;
+  const parts = partsOf(text);
+  const findBelow = () => findPlaces(search, dir, `${text.replace(/\/$/, "")}/**`);
+  // A glob's last name matches only files, and a folder such as `theme [old]` looks like a glob.
+  const mayBeFolder = isGlob(parts.at(-1) ?? "") && (text.endsWith("/") || !/[*?]/.test(text));
+  const matches = await unless(mayBeFolder ? ["ENOENT"] : [], findPlaces(search, dir, text));
+  const named = matches ?? await findBelow();
+  // Brackets may have matched themselves, as in `Report [final].csv`.
+  const firstMatch = partsOf(named[0].name);
+  const wildcard = parts.findIndex((part, i) => isGlob(part) && literal(part) !== firstMatch[i]);
+  const hasFolders = !matches || matches.some(isFolder);
+  if (wildcard < 0 && !hasFolders) return [{ ...named[0], label: key }];
+  if (wildcard >= 0 && parts.includes("..", wildcard)) {
+    if (named.length === 1 && !hasFolders) return [{ ...named[0], label: key }];
+    throw new NineError("EINVAL", `using.${key} is ${text}, and must not have .. after a wildcard`);
+  }
+
+  const found = matches && hasFolders ? await findBelow() : named;
+  const depth = wildcard < 0 ? parts.length : wildcard;
+  const places = found.map(({ node, path, name }) => (
+    { node, path, label: [key, ...partsOf(name).slice(depth)].join("/") }
+  ));
+  // Translators that were written for 0.3.0 expect a pattern's only match on their standard input.
+  return !hasFolders && found.length === 1 ? [...places, { ...found[0], label: key }] : places;
+}
