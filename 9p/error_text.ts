@@ -75,3 +75,11 @@ export function plan9ErrorText(errno: number, request: string): string {
 export function isPlan9Kernel(msize: number, firstFid: number): boolean {
   return PLAN9_MSIZES.includes(msize) && firstFid !== 0;
 }
+
+/**
+ * Whether a client of 9P2000 is 9pfuse: as plan9port builds it, or with larger messages (docs/how-to/mounting.md#9pfuse).
+ * Linux's default msize is 131,096 too, but it attaches as "nobody" unless the mount names a user.
+ */
+export function is9pfuse(msize: number, uname: string): boolean {
+  return msize === 8192 || [65_536, 131_072, 262_144].includes(msize - IOHDRSZ) && uname !== "nobody";
+}

@@ -3,6 +3,7 @@ import { NineError } from "../../os/mod.ts";
 import type { Account } from "./accounts.ts";
 import type { Call, User } from "./file_server.ts";
 import type { Request } from "./request.ts";
+import type { KernelInode } from "./kernel_inode.ts";
 
 /** A fid's use beyond naming a file. */
 export type Use =
@@ -50,6 +51,8 @@ export class Fid {
   lastReadBytes = 0;
   /** Whether its file takes writes that the client may have split, from the first such write on. */
   wholeCheck: Promise<void> | "passed" | undefined;
+  /** Only for the files of 9pfuse. */
+  inode: KernelInode | undefined;
 
   constructor(
     readonly node: unknown,

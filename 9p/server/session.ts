@@ -2,7 +2,6 @@ import { type Codec, codecOf, typeName } from "../wire/codec.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Pages } from "../../lib/pages/page.ts";
 import { errorText, ninePFuseErrorText, plan9ErrorText } from "../error_text.ts";
-import { is9pfuse } from "./dialects/split_writes.ts";
 import { phraseOf } from "../phrases.ts";
 import type { Dialect } from "../wire/field.ts";
 import { type Body, type Message, MESSAGES, type RName } from "../wire/messages.ts";
@@ -80,6 +79,7 @@ export class Session {
   msize: number;
   /** Whether the client is Plan 9's kernel. Undefined until its first Tattach. */
   isPlan9: boolean | undefined;
+  is9pfuse = false;
   codec: Codec = codecOf("9P2000");
   readonly fids = new Map<number, Fid>();
   /** Bytes that fids hold which stand for an extended attribute. */
@@ -274,7 +274,7 @@ export class Session {
 
   #errorText(errno: number, request: Request): string {
     if (this.dialect !== "9P2000") return phraseOf(errno);
-    if (is9pfuse(this)) return ninePFuseErrorText(errno);
+    if (this.is9pfuse) return ninePFuseErrorText(errno);
     return this.isPlan9 ? plan9ErrorText(errno, request.name) : errorText(errno);
   }
 

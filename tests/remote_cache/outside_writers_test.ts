@@ -100,7 +100,7 @@ Deno.test("9pfuse reads the file that has the path now, and learns its length", 
   for (const moved of ["/mem/d/f", "/mem/d"]) {
     await far.writeFile("/mem/d/f", "old");
     const inode = await world.run(tree.walk("/n/far/mem/d/f"));
-    const reader = await world.run(tree.walk("/n/far/mem/d/f"));
+    const reader = await world.run(inode.clone());
     await world.pass(600);
     await far.rename(moved, `${moved}.bak`);
     if (moved === "/mem/d") await far.mkdir(moved);
@@ -143,4 +143,17 @@ Deno.test("the fid of a directory never lists the one that has replaced it", asy
   await far.mkdir("/mem/d");
   const dir = await world.run(tree.walk("/n/far/mem/d"));
   await assert.rejects(world.run(dir.open(O.RDONLY)), { code: "ESTALE" });
+});
+
+Deno.test("mounts hear of a changed file as soon as the node does", async () => {
+  await using world = await World.start();
+  const far = await world.client(world.far);
+  const tree = await world.client(world.near);
+  await far.writeFile("/mem/f", "old");
+  const { qid } = await world.run(tree.stat("/n/far/mem/f"));
+  await world.pass(100);
+  world.doubted.length = 0;
+  await far.writeFile("/mem/f", "newer");
+  await world.pass(100);
+  assert(world.doubted.includes(qid.path));
 });

@@ -17,7 +17,7 @@ import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { attempt, recover } from "../../../lib/async/later.ts";
 import { flagsOf } from "../../flags_in_mode.ts";
-import { checkNotReplaced, openOrReplacement, statOrReplacement } from "./replaced_files.ts";
+import { noteCreated, openToRead, openToWrite, statInode } from "./changed_files.ts";
 
 export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
   Topen(session, { fid: number, mode }, request) {
@@ -43,8 +43,8 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       return { qid: session.server.qid(node), iounit: session.msize - IOHDRSZ };
     };
     const opened = mode === Open.READ || mode === Open.EXEC
-      ? openOrReplacement(fid, request, open, openOther)
-      : then(allowed, () => then(checkNotReplaced(fid, request), open));
+      ? openToRead(number, fid, request, open, openOther)
+      : then(allowed, () => openToWrite(number, fid, flags, request, open));
     return session.during(fid, request, then(opened, (opened) => request.reply("Ropen", opened)));
   },
 
@@ -103,6 +103,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       request,
       then(created, (node) => {
         if (canWrite(flags)) noteWriter(session, node, message.fid);
+        noteCreated(session, message.fid);
         request.reply("Rcreate", { qid: session.server.qid(node), iounit: session.msize - IOHDRSZ });
       }),
     );
@@ -115,7 +116,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       fid,
       request,
       then(
-        statOrReplacement(fid, request, () => statAsWritten(session, fid, request)),
+        statInode(fid, request, () => statAsWritten(session, fid, request)),
         (attr) =>
           then(targetOf(session, fid, attr, request), (target) => {
             const name = fid.node === fid.root ? "/" : session.server.name(fid.node);

@@ -1,5 +1,5 @@
 /** The requests that all dialects share. */
-import { isPlan9Kernel } from "../../error_text.ts";
+import { is9pfuse, isPlan9Kernel } from "../../error_text.ts";
 import { O, type Qid, Qt } from "../../qid.ts";
 import { Errno, NineError } from "../../../os/mod.ts";
 import { codecOf, IOHDRSZ, LEASES_VERSION, NOFID, NOTAG, PAGED_VERSION } from "../../wire/codec.ts";
@@ -17,6 +17,7 @@ import { checkWhole } from "./split_writes.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { attempt } from "../../../lib/async/later.ts";
+import { noteWalked } from "./changed_files.ts";
 
 /** The most of a listing that one reply carries, bytes: making millions of entries at once would hold up everybody. */
 export const LISTED_BYTES_MAX = 256 * 1024;
@@ -70,6 +71,7 @@ export const common: Handlers<
   },
 
   Tattach(session, { fid, afid, uname, aname, nUname }, request) {
+    session.is9pfuse = session.dialect === "9P2000" && is9pfuse(session.msize, uname);
     session.isPlan9 ??= isPlan9Kernel(session.msize, fid);
     session.checkFree(fid);
     if (afid !== NOFID) {
@@ -127,6 +129,7 @@ export const common: Handlers<
       );
     }
     if (!session.server.read) throw new NineError("EOPNOTSUPP", "The file server cannot read files");
+    fid.inode?.read();
     const { outlet, engine: { turn } } = session;
     const room = isStream(qid)
       ? Math.min(wanted, fid.lastReadBytes < STREAM_BYTES_MAX ? STREAM_BYTES_MAX : FLOWING_BYTES_MAX)
@@ -180,7 +183,11 @@ export const common: Handlers<
     request.moved(data.byteLength);
     if (fid.use.kind === "xattr-write") return writeXattr(fid.use, offset, data, request);
     const later = writeFile(session, fid, offset, data, request);
-    return session.during(fid, request, then(later, (count) => request.reply("Rwrite", { count })));
+    const answered = then(later, (count) => {
+      fid.inode?.wrote(offset + count);
+      request.reply("Rwrite", { count });
+    });
+    return session.during(fid, request, answered);
   },
 
   Tclunk(session, { fid: number }, request) {
@@ -238,8 +245,10 @@ function walk(
   const wqid: Qid[] = [];
   const finish = (node: unknown): void => {
     if (wqid.length === wname.length) {
-      if (newfid !== number) session.bind(newfid, node, fid.root, fid.user, request);
-      else if (node !== fid.node) session.rebind(number, fid, node, request);
+      if (newfid !== number) {
+        const walked = session.bind(newfid, node, fid.root, fid.user, request);
+        noteWalked(session, walked, wname.length === 0 ? fid : undefined);
+      } else if (node !== fid.node) session.rebind(number, fid, node, request);
     }
     request.reply("Rwalk", { wqid });
   };

@@ -6,19 +6,15 @@ import type { Fid } from "../fid.ts";
 import type { Call } from "../file_server.ts";
 import type { Session } from "../session.ts";
 
-/** 9pfuse asks for 9P2000 with this msize, and has the kernel cut writes into pages. */
+/** With this msize, 9pfuse has the kernel cut writes into pages. */
 const NINEPFUSE = { msize: 8192, writeBytes: 4096 };
-
-export function is9pfuse({ msize, dialect }: Session): boolean {
-  return msize === NINEPFUSE.msize && dialect === "9P2000";
-}
 
 /** Undefined if the write may go on at once. Later writes of the fid wait for the same answer, so they stay in order. */
 export function checkWhole(session: Session, fid: Fid, bytes: number, call: Call): Promise<void> | undefined {
   const { msize, server } = session;
   if (fid.wholeCheck) return fid.wholeCheck === "passed" ? undefined : fid.wholeCheck;
   const isFull = bytes >= msize - IOHDRSZ ||
-    bytes === NINEPFUSE.writeBytes && is9pfuse(session);
+    bytes === NINEPFUSE.writeBytes && msize === NINEPFUSE.msize && session.is9pfuse;
   if (!isFull || bytes > MESSAGE_BYTES_MAX || !mayTakeMessages(server.qid(fid.node))) return undefined;
   const passed = () => void (fid.wholeCheck = "passed");
   // The refusal stays, since stdio sends the rest of a text after an error.

@@ -24,19 +24,19 @@ export class LeasedFiles {
     return this.#pathByLease.has(lease);
   }
 
-  /** Returns the directories and symbolic links that have lost their lease. Other paths lead through these. */
+  /** Returns the files that have changed or lost their lease, for the caches of mounts. */
   apply({ revokesAll, revoked, granted }: News): U64[] {
-    const waypoints = revoked.flatMap((lease) => {
-      const path = this.#pathByLease.get(lease) ?? "";
-      const qid = this.#byPath.get(path)?.file.qid;
-      return qid && qid.type & (Qt.DIR | Qt.SYMLINK) ? [{ path, qid }] : [];
-    });
+    const paths = revokesAll
+      ? [...this.#byPath.keys()]
+      : revoked.flatMap((lease) => this.#pathByLease.get(lease) ?? []);
+    const before = paths.map((path) => ({ path, qid: this.#byPath.get(path)!.file.qid }));
     if (revokesAll) this.clear();
     for (const lease of revoked) this.#forget(lease);
     for (const grant of granted) this.add(grant);
-    return waypoints.filter(({ path, qid }) => this.#byPath.get(path)?.file.qid.path !== qid.path).map((
-      { qid },
-    ) => qid.path);
+    // A directory changes with each of its names, and the paths through it stay valid.
+    return before
+      .filter(({ path, qid }) => !(qid.type & Qt.DIR) || this.#byPath.get(path)?.file.qid.path !== qid.path)
+      .map(({ qid }) => qid.path);
   }
 
   /** The bounds are the server's own, and are checked here in case it breaks them. */

@@ -18,7 +18,7 @@ export interface Clock {
 }
 
 interface LeaseEvents {
-  /** The file's cached attributes could not be confirmed in time, or it is a directory or link that may have been replaced. */
+  /** The file may have changed, or its cached attributes could not be confirmed in time. */
   onDoubt(file: U64): void;
   /** The cache now reflects all that happened on the other node before this time. */
   onNews(sentMs: number): void;

@@ -1,0 +1,212 @@
+/**
+ * The kernel behind 9pfuse keeps names and attributes for a second, and cannot be told that a file has changed elsewhere.
+ * `mv` would copy only the old length, and `>>` would write at the old end. So there is one rule: **an open succeeds only
+ * once the kernel has no outdated attributes of the file that has the path now.** From then on, the inode describes that file.
+ *
+ * A reader waits for the rest of the second. That would not help a writer, since the kernel appends without asking. A writer
+ * gets ESTALE, upon which the kernel looks the name up again and repeats the open. It does so only once, which would not be
+ * enough for the readers of a file that keeps changing.
+ */
+import { recover } from "../../../lib/async/later.ts";
+import { pause } from "../../../lib/async/pause.ts";
+import { evictOldest } from "../../../lib/evict_oldest.ts";
+import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
+import { looksStored } from "../../looks_computed.ts";
+import { O, Qt, type U64 } from "../../qid.ts";
+import { type Fid, isDirectory } from "../fid.ts";
+import { type Attr, type Later, then } from "../file_server.ts";
+import { KernelInode } from "../kernel_inode.ts";
+import type { Request } from "../request.ts";
+import type { Session } from "../session.ts";
+
+/** The new file may be replaced too. */
+const ATTEMPTS_MAX = 5;
+const FILES_MAX = 1024;
+
+/** By qid.path. After a Tcreate, 9pfuse walks to the new name, and uses that fid for the same inode without a Tstat. */
+const created = new WeakMap<Session, Map<U64, KernelInode>>();
+/** By qid.path: the inodes whose open for writing the kernel is about to repeat. */
+const refused = new WeakMap<Session, Map<U64, KernelInode>>();
+
+function isCached(session: Session, fid: Fid): boolean {
+  return session.is9pfuse && !isDirectory(session.server.qid(fid.node));
+}
+
+function note(table: typeof created, session: Session, file: U64, inode: KernelInode): void {
+  evictOldest(table.getOrInsertComputed(session, () => new Map()).set(file, inode), FILES_MAX);
+}
+
+function take(table: typeof created, session: Session, file: U64): KernelInode | undefined {
+  const inode = table.get(session)?.get(file);
+  table.get(session)?.delete(file);
+  return inode;
+}
+
+/** Gives a walk's new fid its inode. `original` is the fid that it is a clone of. */
+export function noteWalked(session: Session, fid: Fid, original: Fid | undefined): void {
+  if (!isCached(session, fid)) return;
+  fid.inode = original?.inode ?? take(created, session, session.server.qid(fid.node).path) ??
+    new KernelInode();
+}
+
+export function noteCreated(session: Session, number: number): void {
+  const fid = session.fids.get(number);
+  if (!fid || !isCached(session, fid)) return;
+  const inode = new KernelInode();
+  noteOpened(session, number, inode);
+  note(created, session, session.server.qid(fid.node).path, inode);
+}
+
+function noteOpened(session: Session, number: number, inode: KernelInode): Fid | undefined {
+  const fid = session.fids.get(number);
+  if (fid) fid.inode = inode;
+  inode.opens = [...inode.opens.filter((one) => one !== number && isOpenOn(session, one, inode)), number]
+    .slice(-FILES_MAX);
+  return fid;
+}
+
+function isOpenOn(session: Session, number: number, inode: KernelInode): boolean {
+  const fid = session.fids.get(number);
+  return fid?.inode === inode && fid.isOpen;
+}
+
+/** Opens the file that has the fid's path now: by `open` if that is still the fid's file, and otherwise by `openOther`. */
+export function openToRead<T>(
+  number: number,
+  fid: Fid,
+  request: Request,
+  open: () => Later<T>,
+  openOther: (node: unknown) => Later<T>,
+): Later<T> {
+  const { inode } = fid;
+  if (!inode) return open();
+  request.needsSameFile = true;
+  const openIfCurrent = () => then(checkNotReplaced(fid, request), open);
+  return then(orReplacement(fid, request, openIfCurrent, openOther), (reply) => {
+    const opened = noteOpened(request.session, number, inode);
+    return then(opened && waitIfOutdated(inode, opened, request), () => reply);
+  });
+}
+
+function waitIfOutdated(inode: KernelInode, { node, handle }: Fid, request: Request): Later<void> {
+  const { server } = request.session;
+  const qid = server.qid(node);
+  const isStored = looksStored(qid);
+  // Programs read a file without a length to its end. A generated file may differ each time.
+  if (inode.leftMs <= 0 || !isStored && (inode.size === 0 || qid.version === 0)) return;
+  request.needsLength = true;
+  // The file is open already, so its first read reports any error.
+  return then(
+    recover<Attr | undefined>(() => server.getattr(node, handle, request), () => undefined),
+    (attr) => {
+      const isCurrent = attr === undefined || (isStored ? inode.matches(attr) : inode.size === attr.size);
+      if (!isCurrent && inode.leftMs > 0) return pause(inode.leftMs);
+    },
+  );
+}
+
+export function openToWrite<T>(
+  number: number,
+  fid: Fid,
+  flags: number,
+  request: Request,
+  open: () => Later<T>,
+): Later<T> {
+  const { inode } = fid;
+  if (!inode) return open();
+  const checked = then(
+    checkNotReplaced(fid, request),
+    () => flags & O.TRUNC ? undefined : checkLength(inode, fid, request),
+  );
+  return then(then(checked, open), (reply) => {
+    noteOpened(request.session, number, inode);
+    return reply;
+  });
+}
+
+function checkLength(inode: KernelInode, { node }: Fid, request: Request): Later<void> {
+  const { session } = request;
+  const qid = session.server.qid(node);
+  if (inode.size === undefined || !looksStored(qid) || qid.type & Qt.APPEND) return;
+  // The repeated open has a new inode, whose length is no older than the system call.
+  if ((take(refused, session, qid.path) ?? inode) !== inode) return;
+  return then(session.server.getattr(node, undefined, request), ({ size }) => {
+    if (size === inode.size) return;
+    note(refused, session, qid.path, inode);
+    throw new NineError("ESTALE", "Another client has just changed the file's length: try again in a second");
+  });
+}
+
+/** The attributes of the file that is open on the fid's inode, or else of the file that an open would give. */
+export function statInode(fid: Fid, request: Request, stat: () => Later<Attr>): Later<Attr> {
+  const { inode } = fid;
+  if (!inode) return stat();
+  return then(fid.isOpen ? stat() : statByName(inode, fid, request, stat), (attr) => {
+    inode.sent(attr);
+    return attr;
+  });
+}
+
+function statByName(inode: KernelInode, fid: Fid, request: Request, stat: () => Later<Attr>): Later<Attr> {
+  const { session } = request;
+  const lastOpen = () =>
+    session.fids.get(inode.opens.findLast((number) => isOpenOn(session, number, inode)) ?? -1);
+  const open = lastOpen();
+  if (!open) {
+    return orReplacement(fid, request, stat, (node) => session.server.getattr(node, undefined, request));
+  }
+  const statOpen = () => session.server.getattr(open.node, open.handle, request);
+  // A served folder finds a file that has lost its name only by its handle.
+  const ask = open.node !== fid.node
+    ? statOpen
+    : () => recover(stat, (thrown) => lastOpen() === open ? statOpen() : Promise.reject(thrown));
+  // The file may be closed meanwhile.
+  return recover(
+    ask,
+    (thrown) => lastOpen() === open ? Promise.reject(thrown) : statByName(inode, fid, request, stat),
+  );
+}
+
+/** Runs `act`. If the fid's file has gone, runs `again` with the file that now has its path. Use it only for reading. */
+function orReplacement<T>(
+  fid: Fid,
+  request: Request,
+  act: () => Later<T>,
+  again: (node: unknown) => Later<T>,
+): Later<T> {
+  const { session } = request;
+  return recover(act, async (thrown) => {
+    for (let attempts = 0; attempts < ATTEMPTS_MAX && errnoOf(thrown) === Errno.ESTALE; attempts++) {
+      try {
+        const node = await walkAgain(session, fid, fid.node, request);
+        if (session.server.qid(node).type !== session.server.qid(fid.node).type) break;
+        return await again(node);
+      } catch (next) {
+        thrown = next;
+      }
+    }
+    throw thrown;
+  });
+}
+
+/**
+ * Throws if 9pfuse is about to open a stored file that has lost its name. Nobody would ever see the bytes written to it,
+ * and `mv` would copy the old file and then remove the new one.
+ */
+function checkNotReplaced({ node, root }: Fid, request: Request): Later<void> {
+  const { server } = request.session;
+  if (node === root || !looksStored(server.qid(node))) return;
+  // The walk may be answered from a cache, and an append would then go to the old file's length in the new file.
+  request.needsSameFile = true;
+  return then(server.walk(server.parent(node), server.name(node), request), (found) => {
+    if (server.qid(found).path === server.qid(node).path) return;
+    throw new NineError("ESTALE", "Another client has just replaced the file: try again in a second");
+  });
+}
+
+async function walkAgain(session: Session, fid: Fid, node: unknown, request: Request): Promise<unknown> {
+  const { server } = session;
+  const parent = server.parent(node);
+  if (node === fid.root || parent === node) return node;
+  return await server.walk(await walkAgain(session, fid, parent, request), server.name(node), request);
+}

@@ -1,0 +1,42 @@
+import type { Attr } from "./file_server.ts";
+
+/** 9pfuse lets the kernel keep attributes for a second. The rest allows for their way there. */
+const CACHED_MS = 1100;
+
+/**
+ * The attributes that the kernel behind 9pfuse has of one file. 9pfuse has an unopened fid for each inode, and clones it for
+ * each open, so a fid shares this record with its clones.
+ */
+export class KernelInode {
+  /** The numbers of the clones that were opened, oldest first. Some may have been clunked since. */
+  opens: number[] = [];
+  /** The kernel appends at this length, even after its attributes have expired. */
+  size: number | undefined;
+  #attr: Pick<Attr, "mode" | "mtimeSec"> | undefined;
+  #expiresMs = 0;
+
+  /** For how long `fstat` will still be answered without a request. */
+  get leftMs(): number {
+    return this.#expiresMs - performance.now();
+  }
+
+  sent({ size, mode, mtimeSec }: Attr): void {
+    this.size = size;
+    this.#attr = { mode, mtimeSec };
+    this.#expiresMs = performance.now() + CACHED_MS;
+  }
+
+  /** A read outdates the access time, so the next `fstat` asks again (fuse_invalidate_atime in Linux's fs/fuse). */
+  read(): void {
+    this.#expiresMs = 0;
+  }
+
+  wrote(end: number): void {
+    this.#expiresMs = 0;
+    if (this.size !== undefined) this.size = Math.max(this.size, end);
+  }
+
+  matches({ size, mode, mtimeSec }: Attr): boolean {
+    return size === this.size && mode === this.#attr?.mode && mtimeSec === this.#attr.mtimeSec;
+  }
+}
