@@ -106,6 +106,8 @@ export const SYMBOLS = {
   ftruncate: { parameters: ["i32", "i64"], result: "i32" },
   /** `int truncate(const char *path, off_t length);` */
   truncate: { parameters: ["buffer", "i64"], result: "i32" },
+  /** `int posix_fadvise(int fd, off_t offset, off_t len, int advice);` */
+  posix_fadvise: { parameters: ["i32", "i64", "i64", "i32"], result: "i32" },
   /** `int fallocate(int fd, int mode, off_t offset, off_t len);` */
   fallocate: { parameters: ["i32", "i32", "i64", "i64"], result: "i32" },
   fallocateInThread: {

@@ -24,6 +24,7 @@ import type { SyncthingRules } from "../ignore/syncthing_rules.ts";
 import { CACHE_TAG } from "../ignore/exclusions.ts";
 import { dropExcluded } from "./drop_excluded.ts";
 import { checkNotHeld, holdIgnored } from "./held_files.ts";
+import { prefetch } from "../disk/prefetch.ts";
 
 const BELOW = Look.FOLDER_BELOW | Look.TREE_BELOW;
 /** The names that are asked about, and the bytes that are read ahead, in one message. */
@@ -309,6 +310,7 @@ class Visit {
       if (stamps) index.forget(path);
       backlog.leftovers.found(path);
     });
+    if (pass.options.direction !== "receive-only") prefetch(disk, open.filter(({ stamps }) => !stamps));
     const ahead = new Map<string, Name["ahead"]>();
     for (const [i, { name, path, folder, stamps }] of open.entries()) {
       if (this.#isWorthReading(entries.get(name), stamps) && !ahead.has(name)) {
