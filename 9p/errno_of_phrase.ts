@@ -125,6 +125,8 @@ const SENTENCES: readonly [RegExp, number][] = [
 const QUOTED_NAME = /(?<!\w)(?:'(?:[^']|'')*(?:'|$)|"(?:[^"\\]|\\.)*(?:"|$))/gs;
 /** The operation that cwfs, gefs and fossil name first, as in "create/wstat -- file exists". */
 const OPERATION = /^(?:[a-z/]+|phase error) -- /;
+/** pyroute2 sends Python's exception as JSON: `{"class": "KeyError", "argv": [], "str": "'file not found'"}`. */
+const OF_PYROUTE2 = /^\{"class": "\w+", "argv": \[(?:\], "str": "'?|\d+, ")([^"']*)/;
 /** Room for two paths of Linux. A longer text is not parsed. */
 const TEXT_CHARS_MAX = 8400;
 
@@ -140,6 +142,8 @@ for (const [name, phrases] of Object.entries(OF_PLAN9)) {
 /** The errno that an Rerror text means. EIO if the text is unknown, or if the cause cannot be told from the name. */
 export function errnoOfPhrase(text: string): number {
   if (text.length > TEXT_CHARS_MAX) return Errno.EIO;
+  const quoted = OF_PYROUTE2.exec(text)?.[1];
+  if (quoted !== undefined) return errnoOfPhrase(quoted);
   const parts = text.toLowerCase().replace(QUOTED_NAME, "").split(": ")
     .map((part) => part.trim().replace(/ +/g, " ").replace(OPERATION, ""))
     .filter((part) => part !== "");

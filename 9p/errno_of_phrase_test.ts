@@ -51,3 +51,12 @@ Deno.test("errnoOfPhrase ignores the words of a name without quotes", () => {
   assert.equal(read("file permissions.txt not found"), "ENOENT");
   assert.equal(read("no such window"), "ENOENT");
 });
+
+Deno.test("errnoOfPhrase reads the exceptions of pyroute2", () => {
+  assert.equal(read(`{"class": "KeyError", "argv": [], "str": "'file not found'"}`), "ENOENT");
+  assert.equal(
+    read(`{"class": "OSError", "argv": [13, "Permission denied"], "str": "[Errno 13] Permission denied"}`),
+    "EACCES",
+  );
+  assert.equal(read(`{"class": "KeyError", "argv": [], "str": "108"}`), "EIO");
+});

@@ -2,7 +2,7 @@ import type { U64 } from "../qid.ts";
 import { NineError } from "../../os/mod.ts";
 import { checkName } from "../server/dialects/names.ts";
 import type { Page, RemoteEntry } from "./dialects/verbs.ts";
-import { verbsOf } from "./dialects/verbs_of.ts";
+import { requestPage } from "./p9ufs_listing.ts";
 import type { RemoteFile } from "./remote_file.ts";
 
 /** The largest request of a listing. Any stat of 9P2000 fits into it. */
@@ -35,7 +35,7 @@ export async function readPage(dir: RemoteFile, at: U64, bytes: number, signal?:
   // for any entry, whatever the directory's iounit is: Plan 9's ramfs leaves that unset, and it is then as small as 128.
   const entryBytesMax = client.dialect === "9P2000.L" ? DIRENT_BYTES_MAX : PAGE_BYTES;
   const count = Math.max(Math.min(bytes, dir.iounit), entryBytesMax);
-  const page = await verbsOf(client).list(dir.fid, at, Math.min(count, client.iounit), signal);
+  const page = await requestPage(dir, at, Math.min(count, client.iounit), signal);
   if (!page.isEnd && page.next === at) {
     throw new NineError("EPROTO", `The server's listing does not advance past ${at}`);
   }

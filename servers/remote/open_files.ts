@@ -158,12 +158,18 @@ export class OpenFiles {
 
   /**
    * In 9P2000 and .u, a second listing is read through a new fid. read(5) lets a client rewind a directory at offset 0, but
-   * Plan 9's exportfs refuses that, and servers on 9fans.net/go/plan9/srv9p go on where they were.
+   * Plan 9's exportfs refuses that, and servers on 9fans.net/go/plan9/srv9p go on where they were. Most servers of .L do rewind,
+   * so there a new fid only confirms that a directory has become empty.
    */
   list(handle: Handle, cookie: U64, max: number, signal: AbortSignal): Promise<Entry[]> {
     return this.use(handle, signal, async () => {
       const rewinds = cookie === 0 && handle.listing !== undefined && handle.listedIn === handle.life;
       if (rewinds && !handle.place.isDetached) await this.#reopenDirectory(handle, signal);
+      const hadEntries = cookie === 0 && handle.page !== undefined &&
+        (handle.page.cookie !== 0 || !handle.page.isEnd);
+      const entries = await listFrom(handle, cookie, max, signal);
+      if (entries.length > 0 || !hadEntries || handle.place.isDetached) return entries;
+      await this.#reopenDirectory(handle, signal);
       return await listFrom(handle, cookie, max, signal);
     });
   }

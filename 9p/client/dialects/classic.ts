@@ -54,7 +54,7 @@ export function classicVerbs(client: Client): Verbs {
       client.call(
         "Tread",
         { fid, offset: Number(at), count },
-        ({ data }) => pageOf(data, Number(at), client),
+        ({ data }) => pageOf(data.byteLength === count ? wholeStats(data) : data, Number(at), client),
         signal,
       ),
 
@@ -151,4 +151,15 @@ function pageOf(data: Uint8Array, offset: number, { dialect, principals }: Clien
     entries.push({ name: stat.name, qid: stat.qid, mode: attr.mode, cookie: next, attr });
   }
   return { entries, next, isEnd: data.byteLength === 0 };
+}
+
+/** pyroute2 cuts a listing at the requested count, within an entry. The next read then begins with that entry. */
+function wholeStats(data: Uint8Array): Uint8Array {
+  let end = 0;
+  while (end + 2 <= data.length) {
+    const next = end + 2 + (data[end] | data[end + 1] << 8);
+    if (next > data.length) break;
+    end = next;
+  }
+  return end > 0 ? data.subarray(0, end) : data;
 }

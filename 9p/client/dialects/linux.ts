@@ -1,7 +1,7 @@
 import { SET_FLAGS, withFlags } from "../../flags_in_mode.ts";
 import { NONUNAME } from "../../principal.ts";
 import { NineError } from "../../../os/mod.ts";
-import { S } from "../../qid.ts";
+import { type Qid, Qt, S } from "../../qid.ts";
 import type { Change, LockRequest, Timestamp } from "../../server/file_server.ts";
 import { LockType } from "../../server/locks/lock_table.ts";
 import { major, minor } from "../../server/modes.ts";
@@ -156,6 +156,7 @@ function pageOf(data: Uint8Array, offset: number | bigint): Page {
   const from = new Reader(data as Uint8Array<ArrayBuffer>, true);
   const entries: RemoteEntry[] = [];
   let next = offset;
+  let hasQidTypes = data.byteLength > 0;
   while (from.left > 0) {
     const qid = from.qid();
     const cookie = from.exact64();
@@ -169,10 +170,16 @@ function pageOf(data: Uint8Array, offset: number | bigint): Page {
       throw new NineError("EPROTO", `The server's listing ${problem}, after ${entries.length} whole ones`);
     }
     next = cookie;
-    // DT_* of readdir(3) are the type bits, shifted.
+    hasQidTypes &&= type === qid.type;
     if (name !== "." && name !== "..") {
-      entries.push({ name, qid, cookie, mode: (type & 0o17) << 12 });
+      entries.push({ name, qid, cookie, mode: modeOfEntry(qid, type) });
     }
   }
-  return { entries, next, isEnd: data.byteLength === 0 };
+  return { entries, next, isEnd: data.byteLength === 0, ...hasQidTypes && { hasQidTypes } };
+}
+
+/** DT_* of readdir(3) are the type bits, shifted. The qid goes first, as p9ufs and unpfs send no such type. */
+function modeOfEntry(qid: Qid, type: number): number {
+  if (qid.type & Qt.DIR) return S.IFDIR;
+  return qid.type & Qt.SYMLINK ? S.IFLNK : (type & 0o17) << 12;
 }

@@ -28,6 +28,8 @@ export interface Page {
   readonly entries: RemoteEntry[];
   /** Where the next page starts. */
   readonly next: U64;
+  /** In .L: each entry has the type of its qid, in place of a type of readdir(3). */
+  readonly hasQidTypes?: boolean;
   readonly isEnd: boolean;
 }
 
