@@ -26,6 +26,7 @@ const VALUES: readonly (readonly [RegExp, Expected])[] = [
   [/^mount --with$/, { words: ["fuse", "9pfuse", "v9fs"] }],
   [/^share volume$/, { kind: "volumes", files: true }],
   [/ (server|--needs)$/, { kind: "servers" }],
+  [/^server \w+ --open-to$/, { words: ["peers", "translators"] }],
   [/^server \w+ --(read|write)-tree$/, { kind: "paths" }],
   [/^server \w+ (name|--secret)$/, {}],
   [/^subscribe volume$/, { kind: "shares" }],

@@ -1,26 +1,23 @@
-import { InvalidArgumentError, Option } from "commander";
+import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
-import { resolvePath } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { secondsOf } from "../command_line/option_values.ts";
 import { withWhere } from "../reach.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { commandServer, type Options } from "./report.ts";
 import { sourceOf } from "./source.ts";
+import {
+  grantsOf,
+  keyAndValue,
+  more,
+  type SettingFlags,
+  unlessEmpty,
+  wholeNumber,
+  withGrants,
+} from "./setting_flags.ts";
 
-type Lists =
-  | "needs"
-  | "option"
-  | "read"
-  | "write"
-  | "device"
-  | "connect"
-  | "listen"
-  | "readTree"
-  | "writeTree"
-  | "secret";
-
-interface AddOptions extends Options, Partial<Record<Lists, string[]>> {
+interface AddOptions extends Options, SettingFlags {
+  needs?: string[];
   at?: string;
   exec?: boolean;
   builtin?: string;
@@ -54,16 +51,8 @@ export function defineAdd(command: Command): void {
     .option("--lazy", "start at the first access")
     .option("--idle <time>", "stop after this time without use, such as 10m", secondsOf)
     .option("--spare", "keep a second process ready, to take over at once after a crash")
-    .option("--json", "as JSON")
-    .optionsGroup("Grants (each may be repeated):")
-    .option("--read <folder>", "read a folder or file of this machine", more)
-    .option("--write <folder>", "read and write it", more)
-    .option("--device <file>", "use a device", more)
-    .option("--connect <host:port>", "connect by TCP", more)
-    .option("--listen <ip:port>", "listen by TCP", more)
-    .option("--read-tree <path>", "read a path of the node's tree", more)
-    .option("--write-tree <path>", "read and write it", more)
-    .option("--secret <name>", "get a secret, which lux9 server secret stores", more)
+    .option("--json", "as JSON");
+  withGrants(command)
     .optionsGroup("Limits:")
     .option("--memory <size>", "memory, such as 256M")
     .option("--cpu <percent>", "processor time, in percent of one core", wholeNumber)
@@ -104,47 +93,9 @@ async function add(name: string, words: string[], given: AddOptions): Promise<vo
     lazy,
     spare,
     idleSeconds: given.idle,
+    openTo: given.openTo,
     grants: unlessEmpty(grantsOf(given)),
     limits: unlessEmpty({ memory, cpu, processes }),
   };
   await commandServer(["add", name, JSON.stringify(entry)], given);
-}
-
-function grantsOf(
-  { read, write, device, connect, listen, readTree = [], writeTree = [], secret }: AddOptions,
-) {
-  const tree = [
-    ...readTree.map((path) => ({ path: cleanPath(path), write: false })),
-    ...writeTree.map((path) => ({ path: cleanPath(path), write: true })),
-  ];
-  return {
-    read: read?.map(resolvePath),
-    write: write?.map(resolvePath),
-    devices: device?.map(resolvePath),
-    connect,
-    listen,
-    tree: tree.length > 0 ? tree : undefined,
-    secrets: secret,
-  };
-}
-
-function keyAndValue(text: string): [string, string] {
-  const [, key, value] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
-  if (key === undefined) throw new Exit("usage", `--option ${text}: write KEY=VALUE`);
-  return [key, value];
-}
-
-function unlessEmpty(fields: object): object | undefined {
-  return Object.values(fields).some((value) => value !== undefined) ? fields : undefined;
-}
-
-/** An empty value is refused: as a path it would grant the working directory, or the whole tree. */
-function more(value: string, earlier: string[] = []): string[] {
-  if (value === "") throw new InvalidArgumentError("It is empty: is a variable not set?");
-  return [...earlier, value];
-}
-
-function wholeNumber(text: string): number {
-  if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError("Write a whole number, such as 50.");
 }

@@ -5,6 +5,7 @@ import { print, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { readSecret } from "../terminal/read_secret.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { whereWords } from "../command_line/where_words.ts";
 
 /** With its escapes, it must fit a line of a control file. */
 const SECRET_BYTES_MAX = 6000;
@@ -17,7 +18,8 @@ export function defineSecret(command: Command): void {
     .option(...DRY_RUN)
     .details(`
 The value is read from the standard input, without its last newline. On a terminal it is not shown. It is kept in the node's
-home, not in lux9.yaml. A server that is granted the secret gets the value at its next start.
+home, not in lux9.yaml. A server that is granted the secret gets the value at its next start, and the command names those
+that still run with the old value.
 
 Examples:
   lux9 server secret token < token.txt
@@ -37,6 +39,18 @@ async function store(name: string, { rm, ...where }: Where & { rm?: boolean }): 
     ? null
     : await readSecret({ prompt: "Value: ", bytesMax: SECRET_BYTES_MAX, tooLong: TOO_LONG });
   if (value === "") throw new Exit("usage", "The secret is empty: give it on the standard input");
-  await askServers(tree, ["secret", name, JSON.stringify(value)]);
+  // An older node names no servers.
+  const { running = [], granted = [] } = await askServers<{ running?: string[]; granted?: string[] }>(tree, [
+    "secret",
+    name,
+    JSON.stringify(value),
+  ]);
   print(visible(`${rm ? "Deleted" : "Stored"} the secret ${name}`));
+  const lux9 = (words: string) => `lux9 server ${words}${whereWords(where)}`;
+  for (const server of rm ? granted : running) {
+    const advice = rm
+      ? `${server} cannot start again until you run ${lux9(`set ${server} --rm --secret ${name}`)}`
+      : `${server} has the old value until you run ${lux9(`restart ${server}`)}`;
+    print(visible(advice));
+  }
 }

@@ -8,6 +8,7 @@ import { defineRemove } from "./remove.ts";
 import { defineSecret } from "./secret.ts";
 import { defineRollback, defineSwap } from "./swap.ts";
 import { defineTest } from "./run_tests.ts";
+import { defineSet } from "./set.ts";
 
 /** In the order in which a server's author needs them. */
 const COMMANDS: readonly (readonly [string, string, (command: Command) => void])[] = [
@@ -16,6 +17,7 @@ const COMMANDS: readonly (readonly [string, string, (command: Command) => void])
   ["add", "run a server under the node, and mount it", defineAdd],
   ["swap", "replace a running server by a new version", defineSwap],
   ["rollback", "swap a server back to its previous version", defineRollback],
+  ["set", "change a server's grants, options and limits", defineSet],
   ["ls", "list the servers", defineList],
   ["logs", "print a server's output, starts and exits", defineLogs],
   ["restart", "restart a server", defineRestart],

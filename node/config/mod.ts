@@ -17,6 +17,7 @@ export {
   readConfig,
   refusal,
   type RetentionConfig,
+  textOf,
 } from "./schema/config.ts";
 export { CONFIG_BYTES_MAX } from "./schema/config_file.ts";
 export { Configuration, DECLARATION_NAME, endOfTrial } from "./configuration.ts";

@@ -5,6 +5,7 @@ import { splitWords } from "../../servers/ctl/mod.ts";
 import { SERVER_ENTRY, SERVER_NAME, serverIn, serverRemovedIn } from "../../node/config/mod.ts";
 import { VOLUME_NAME } from "../../node/home/mod.ts";
 import { jsonText } from "../../node/service/status_text.ts";
+import { changeSettings, SETTINGS_CHANGE } from "./change_settings.ts";
 import { addDevice, listDevices, removeDevice } from "./device_control.ts";
 import { type HostedServers, sourceOf } from "./hosted_servers.ts";
 import type { HostedServer } from "./server.ts";
@@ -50,6 +51,12 @@ async function obey(servers: HostedServers, verb: string, name: string, rest: st
       const swapped = await obeySwap(server, servers.node, wanted, probation);
       return { ...rowOf(server), ...swapped };
     }
+    case "set":
+    case "check-set": {
+      const change = checked(SETTINGS_CHANGE, parseJson(rest), "The change");
+      const changed = await changeSettings(servers, name, change, verb === "check-set");
+      return { ...rowOf(servers.required(name)), changed };
+    }
     case "check-rm":
       await checkRemovable(servers, name, rest === "purge");
       return {};
@@ -77,7 +84,7 @@ async function obey(servers: HostedServers, verb: string, name: string, rest: st
     case "dev-rm":
       return await removeDevice(servers, name);
     case "check-secret":
-    case "secret":
+    case "secret": {
       checked(z.string().regex(VOLUME_NAME), name, "The secret's name");
       if (verb === "check-secret") return { isStored: await hasSecret(servers.node.home, name) };
       await writeSecret(
@@ -85,13 +92,17 @@ async function obey(servers: HostedServers, verb: string, name: string, rest: st
         name,
         checked(z.string().nullable(), parseJson(rest), "The secret"),
       );
-      for (const { entry, swaps } of servers.all.values()) {
-        if (!entry.grants?.secrets?.includes(name)) continue;
+      const granted = [...servers.all.values()].filter(({ entry }) => entry.grants?.secrets?.includes(name));
+      for (const { swaps } of granted) {
         // A spare has read its secrets already.
         swaps.dropSpare();
         swaps.keepSpare();
       }
-      return {};
+      return {
+        granted: granted.map(({ name }) => name),
+        running: granted.filter(({ instance }) => instance).map(({ name }) => name),
+      };
+    }
   }
   throw new NineError("EINVAL", `${JSON.stringify(verb.slice(0, 40))}: write ${USAGE}`);
 }

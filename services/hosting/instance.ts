@@ -37,6 +37,9 @@ const TROUBLE_PAUSE_MS = 10;
 /** A page's worth of data and a header, also where there is no pool. */
 const MODULE_MSIZE = PAGE_BYTES + 24;
 
+const LISTENER_ADVICE =
+  ". A hosted program must speak 9P on its standard input and output. If it only listens on a socket, run it yourself, and use lux9 import";
+
 /** One process of a server, with its channels. A module is loaded at once; nothing serves before `start`. */
 export class ServerInstance {
   /** The module is imported, and has not touched its state. A program is not started yet. Rejects if the instance ends. */
@@ -110,7 +113,7 @@ export class ServerInstance {
       await launch.onReady?.();
       this.#isReady = true;
       return client;
-    });
+    }, this.#launch!.load ? "" : LISTENER_ADVICE);
   }
 
   send(order: Order, data?: Uint8Array): Promise<void> {
@@ -168,8 +171,8 @@ export class ServerInstance {
   }
 
   /** Runs a step of the start under a deadline. Its failure ends the instance, and is thrown as the reason of that end. */
-  async #step<T>(late: string, step: () => Promise<T>): Promise<T> {
-    const timer = setTimeout(() => this.kill(`${late} within ${START_MS / 1000} s`), START_MS);
+  async #step<T>(late: string, step: () => Promise<T>, advice = ""): Promise<T> {
+    const timer = setTimeout(() => this.kill(`${late} within ${START_MS / 1000} s${advice}`), START_MS);
     const ended = this.exited.then((reason) => Promise.reject(new NineError("EIO", reason)));
     try {
       return await Promise.race([ended, step().catch((thrown) => (this.#lost(thrown), ended))]);
@@ -231,8 +234,9 @@ export class ServerInstance {
       // The last words of a program that fails to start usually say why.
       const last = await within(EXIT_MS, output);
       if (this.#reason !== undefined || this.#isReady) this.#end(this.#reason ?? reason);
-      else if (last !== undefined) this.#end(`${reason}: ${last}`);
-      else if (load || !reason.startsWith("exited")) this.#end(reason);
+      else if (last !== undefined) {
+        this.#end(`${reason}: ${last}${!load && /\b(listen|bind)/i.test(last) ? LISTENER_ADVICE : ""}`);
+      } else if (load || !reason.startsWith("exited")) this.#end(reason);
       else this.#end(`${reason} before it answered in 9P on its standard output`);
     });
   }

@@ -54,6 +54,7 @@ const DRY_RUNS: readonly [string, RegExp][] = [
   ["translator rm [mine]", /remove the translator mine/],
   ["server swap [kv]", /in the server kv/],
   ["server swap kv [~/next.ts]", /by .*next\.ts/],
+  ["server set [kv] --option keys=5", /set options of kv/],
   ["server rm [kv] --purge", /remove the server kv/],
   ["server secret [word] --rm", /delete the secret word/],
   ["server secret word", /replace the secret word/],

@@ -267,7 +267,7 @@ async function noteClosedServers(tree: Tree, nodes: readonly AllowedNode[]): Pro
       if (server === undefined) continue;
       note(
         visible(
-          `The server ${server} at ${mount.path} is closed to peers, although ${path} is allowed: add "openTo: [peers]" to its entry in lux9.yaml`,
+          `The server ${server} at ${mount.path} is closed to peers, although ${path} is allowed: lux9 server set ${server} --open-to peers opens it`,
         ),
       );
     }
