@@ -85,8 +85,11 @@ Deno.test("a refused, oversized or abandoned draft changes nothing", async () =>
     await assert.rejects(refused.fsync(), { code: "EINVAL" });
     await assert.rejects(refused.close(), { code: "EINVAL" });
     const large = await tree.open("/a.txt", O.WRONLY | O.TRUNC);
-    await assert.rejects(large.write(2 ** 40, bytes("x")), { code: "EFBIG" });
+    await assert.rejects(large.setattr({ size: 2 ** 40 }), { code: "EFBIG" });
     await assert.rejects(large.close(), { code: "EIO" });
+    const gapped = await tree.open("/a.txt", O.WRONLY);
+    await assert.rejects(gapped.write(99, bytes("x")), { code: "EINVAL" });
+    await assert.rejects(gapped.close(), { code: "EIO" });
     await assert.rejects(tree.writeFile("/new.txt", new Uint8Array([255])), { code: "EILSEQ" });
     await assert.rejects(tree.stat("/new.txt"), { code: "ENOENT" });
     await assert.rejects(tree.setattr("/a.txt", { mode: 0o600 }), { code: "EPERM" });

@@ -133,7 +133,10 @@ Deno.test("the lookups after a listing share one call of list, and reads stay fr
     api: counted({ rows: counted(rows) }),
     drop: { write: (name) => delete rows[name] },
   }));
-  for (const name of await namesIn(tree, "/api/rows")) await tree.stat(`/api/rows/${name}`);
+  for (const name of await namesIn(tree, "/api/rows")) {
+    nowMs += 100;
+    await tree.stat(`/api/rows/${name}`);
+  }
   assert.ok(calls <= 3, `${calls} calls`);
   rows.row1 = "new";
   assert.equal(await tree.readText("/api/rows/row1"), "new");

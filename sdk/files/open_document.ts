@@ -1,4 +1,5 @@
 import { NineError, O } from "../../9p/mod.ts";
+import { Document } from "./description.ts";
 import type { Node } from "./nodes.ts";
 
 const DOCUMENT_BYTES_MAX = 16 * 1024 * 1024;
@@ -43,6 +44,14 @@ export class OpenDocument {
     const { length } = this.draft.bytes;
     const at = this.flags & O.APPEND ? length : offset;
     this.openedAtMs = undefined;
+    // 9pfuse appends at a length that it has cached, and the server may have shortened the text since.
+    if (at > length && this.node.item instanceof Document && this.node.item.functions.write) {
+      this.draft.state = "broken";
+      throw new NineError(
+        "EINVAL",
+        `A write at byte ${at} would leave a gap in ${this.node.path}, which has ${length}: try again in a second`,
+      );
+    }
     this.#resize(Math.max(length, at + data.length), roomBytes);
     this.draft.bytes.set(data, at);
   }

@@ -5,13 +5,17 @@ import type { Folder, Item, Items } from "./description.ts";
 /** Why a name is looked up. Only a `stat` may get an answer from an earlier call of `list`. */
 export type Purpose = "stat" | "list" | "use";
 
-/** The greatest age of a reused result, and the longest pause within a scan. */
+/** A result is reused for a second after its call, or after a scan has reached another entry. So a slow `ls -l` costs no more. */
 const REUSE_MS = 1000;
+const AGE_MS_MAX = 30_000;
+/** A longer pause ends a scan. */
+const PAUSE_MS_MAX = 5000;
 const SCANS_MAX = 64;
 
 /** A listing of a folder by one user, and the lookups that follow it without a pause. */
 interface Scan {
   usedAtMs: number;
+  readonly reachedNames: Set<string>;
   last?: { readonly items: Items; readonly atMs: number; readonly changes: number };
 }
 
@@ -19,6 +23,8 @@ interface Scan {
 export class RecentListings {
   readonly #scans = new Map<string, Scan>();
   #changes = 0;
+  /** Shared by all scans, since each lookup also passes through the folders above. */
+  #advancedAtMs = 0;
 
   /** Call it after a client's change, which may show in any folder. */
   readonly invalidate = (): void => void this.#changes++;
@@ -27,7 +33,7 @@ export class RecentListings {
   list(id: string, folder: Folder, call: Call): Later<Items> {
     if (folder.fixedItems) return folder.fixedItems;
     if (folder.find) return folder.list(call);
-    const scan = { usedAtMs: performance.now() };
+    const scan = { usedAtMs: performance.now(), reachedNames: new Set<string>() };
     evictOldest(this.#scans, SCANS_MAX);
     this.#scans.set(keyOf(id, call), scan);
     return this.#refresh(scan, folder, call);
@@ -40,15 +46,21 @@ export class RecentListings {
     const key = keyOf(id, call);
     const scan = this.#scans.get(key);
     const nowMs = performance.now();
-    if (!scan || nowMs - scan.usedAtMs > REUSE_MS) {
+    if (!scan || nowMs - scan.usedAtMs > PAUSE_MS_MAX) {
       this.#scans.delete(key);
       return then(folder.list(call), pick);
     }
     scan.usedAtMs = nowMs;
     const { last } = scan;
-    const isRecent = purpose === "stat" && last?.changes === this.#changes && nowMs - last.atMs <= REUSE_MS;
+    const isRecent = purpose === "stat" && last?.changes === this.#changes &&
+      nowMs - last.atMs <= AGE_MS_MAX && nowMs - Math.max(last.atMs, this.#advancedAtMs) <= REUSE_MS;
+    const reused = isRecent ? pick(last.items) : undefined;
+    if (reused !== undefined && !scan.reachedNames.has(name)) {
+      scan.reachedNames.add(name);
+      this.#advancedAtMs = nowMs;
+    }
     // A missing name may be new, so it is always asked for.
-    return (isRecent ? pick(last.items) : undefined) ?? then(this.#refresh(scan, folder, call), pick);
+    return reused ?? then(this.#refresh(scan, folder, call), pick);
   }
 
   #refresh(scan: Scan, folder: Folder, call: Call): Later<Items> {
