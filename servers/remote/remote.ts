@@ -26,6 +26,7 @@ import {
   untilAnswered,
 } from "../../9p/mod.ts";
 import { unless } from "../../os/mod.ts";
+import { removeByName, renameByName } from "./by_name.ts";
 import { afterChange, cloneFor, type Walked, walkWithAttr } from "./chained.ts";
 import { newFile } from "./creation.ts";
 import type { Handle } from "./handle.ts";
@@ -267,7 +268,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
             place,
             call,
             async ({ file }) => await (await file.clone(call.signal)).remove(call.signal),
-          ),
+          ).catch((thrown) => removeByName(thrown, reach, place, call)),
       );
       known!.detach(place);
     },
@@ -304,7 +305,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
             }
             const moving = move(file, to, name, call.signal, noReplace);
             await afterChange(moving, { place: dir, file: to }, undefined, call);
-          }),
+          }).catch((thrown) => renameByName(thrown, reach, place, { dir, name }, call)),
       );
       known!.move(place, dir, name);
       if (!reportsIdentities) place.unbindBelow();
