@@ -5,8 +5,14 @@ import type { Pointer } from "./owned.ts";
 /** A core module or a component, linked to the host's functions. */
 export interface Guest {
   /** Instantiates it in the store of `context`. Then calls its entry point, unless `isLoadOnly`. */
-  run(context: Pointer, options: WasiOptions, isLoadOnly: boolean): GuestEnd;
+  run(context: Pointer, options: WasiOptions, isLoadOnly: boolean, script?: LongScript): GuestEnd;
   close(): void;
+}
+
+/** A script that is worth loading only once. Only the built-in module js may get one, as its exports are called unchecked. */
+export interface LongScript {
+  readonly hash: string;
+  readonly text: string;
 }
 
 export interface GuestEnd {

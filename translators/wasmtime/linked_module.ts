@@ -1,12 +1,16 @@
 import { type WasiOptions, WasiProcess } from "../wasi/mod.ts";
 import { enter, type Left } from "./enter.ts";
-import type { Guest, GuestEnd } from "./guest.ts";
+import type { Guest, GuestEnd, LongScript } from "./guest.ts";
 import type { Host } from "./host.ts";
 import { created } from "./module.ts";
 import { Owned, type Pointer } from "./owned.ts";
 import type { Native } from "./symbols.ts";
+import { type ScriptImage, ScriptImages } from "./script_images.ts";
 
 const START = new TextEncoder().encode("_start");
+/** Of translators/gallery/js/js.c. */
+const SCRIPT_BUFFER = new TextEncoder().encode("script_buffer");
+const LOAD_SCRIPT = new TextEncoder().encode("load_script");
 const MEMORY = new TextEncoder().encode("memory");
 /** wasmtime_extern_kind_t */
 const Kind = { FUNCTION: 0, MEMORY: 3 } as const;
@@ -14,12 +18,13 @@ const Kind = { FUNCTION: 0, MEMORY: 3 } as const;
 /** A WASI preview 1 command that is ready to run. */
 export class LinkedModule implements Guest {
   readonly #linked: Owned;
+  readonly #images = new ScriptImages();
   /** sizeof(wasmtime_instance_t) */
   readonly #instance = new Uint8Array(16);
   /** sizeof(wasmtime_extern_t), a wasmtime_func_t in it begins at 8. */
   readonly #extern = new Uint8Array(32);
   readonly #func = this.#extern.subarray(8, 24);
-  /** sizeof(wasmtime_val_raw_t): `_start` takes and gives nothing. */
+  /** sizeof(wasmtime_val_raw_t): room for one argument or result. */
   readonly #values = new Uint8Array(16);
 
   constructor(readonly native: Native, readonly host: Host, linker: Pointer, module: Pointer) {
@@ -30,9 +35,12 @@ export class LinkedModule implements Guest {
     );
   }
 
-  run(context: Pointer, options: WasiOptions, isLoadOnly: boolean): GuestEnd {
+  run(context: Pointer, options: WasiOptions, isLoadOnly: boolean, script?: LongScript): GuestEnd {
     const { native, host } = this;
-    using process = new WasiProcess(options);
+    const image = script && this.#images.get(script.hash);
+    using process = new WasiProcess(
+      image === "none" ? { ...options, env: [...options.env, ["LUX9_SCRIPT", script!.text]] } : options,
+    );
     host.begin(process, context);
     try {
       let left = enter(
@@ -41,7 +49,8 @@ export class LinkedModule implements Guest {
       );
       // Without an instance there is nothing to ask: an instance of no store ends the process.
       if (left !== undefined) return { left, stopped: host.stopped };
-      if (!isLoadOnly) left = this.#start(context);
+      if (script && image !== "none") left = this.#load(context, script, image);
+      if (!isLoadOnly) left ??= this.#call(context, START);
       const memoryBytes = this.#findExport(context, MEMORY, Kind.MEMORY)
         ? host.memory.sizeOf(this.#extern)
         : 0;
@@ -55,15 +64,37 @@ export class LinkedModule implements Guest {
     this.#linked.close();
   }
 
-  #start(context: Pointer): Left | undefined {
+  /** Loads a script, or copies its image. A load that never calls the host has seen nothing of its run, so others can share it. */
+  #load(context: Pointer, { hash, text }: LongScript, image: ScriptImage | undefined): Left | undefined {
+    const { memory } = this.host;
+    this.#findExport(context, MEMORY, Kind.MEMORY);
+    memory.use(this.#extern);
+    if (image && memory.growTo(image.memoryBytes)) {
+      const into = memory.bytes;
+      for (const { at, bytes } of image.parts) into.set(bytes, at);
+      return undefined;
+    }
+    const fresh = memory.bytes.slice();
+    const code = new TextEncoder().encode(text);
+    const value = new Uint32Array(this.#values.buffer);
+    value[0] = code.length;
+    let left = this.#call(context, SCRIPT_BUFFER);
+    if (left !== undefined) return left;
+    memory.bytes.set(code, value[0]);
+    left = this.#call(context, LOAD_SCRIPT);
+    if (left === undefined) this.#images.add(hash, fresh, this.host.wasCalled ? undefined : memory.bytes);
+    return left;
+  }
+
+  #call(context: Pointer, name: Uint8Array<ArrayBuffer>): Left | undefined {
     const { native } = this;
     // The compiler has seen that it is there, and its type.
-    if (!this.#findExport(context, START, Kind.FUNCTION)) {
-      return { message: "The module exports no function _start" };
+    if (!this.#findExport(context, name, Kind.FUNCTION)) {
+      return { message: `The module exports no function ${new TextDecoder().decode(name)}` };
     }
     return enter(
       native,
-      (trap) => native.wasmtime_func_call_unchecked(context, this.#func, this.#values, 0n, trap),
+      (trap) => native.wasmtime_func_call_unchecked(context, this.#func, this.#values, 1n, trap),
     );
   }
 

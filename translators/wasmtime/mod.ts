@@ -28,3 +28,4 @@ export {
 export type { Library, Native } from "./symbols.ts";
 export { takeErrorText } from "./vector.ts";
 export { wasmOf } from "./wat.ts";
+export type { LongScript } from "./guest.ts";

@@ -11,8 +11,8 @@ export const TABLES_MAX = 4;
 export const INSTANCES_MAX = 64;
 /** Also from a host call out of a full stack there must be room for JavaScript: in a Worker, V8 has about 1 MiB in all. */
 const STACK_BYTES_MAX = 256 * 1024;
-/** How much of a memory slot stays resident between runs, cleared instead of unmapped. */
-const RESIDENT_BYTES = 2 * 1024 * 1024;
+/** How much of a memory slot stays resident between runs, cleared instead of unmapped. The heap of js begins above 2 MiB. */
+const RESIDENT_BYTES = 4 * 1024 * 1024;
 /** Wasmtime reserves 4 GiB and guard pages for each memory, so that compiled code needs no bounds checks. */
 const MEMORY_SLOT_BYTES = 2 ** 32 + 64 * 1024 * 1024;
 const TABLE_SLOT_BYTES = TABLE_ELEMENTS_MAX * 8;

@@ -240,6 +240,8 @@ export const SYMBOLS = {
   },
   /** `bool wasmtime_caller_export_get(wasmtime_caller_t *caller, const char *name, size_t name_len, own wasmtime_extern_t *item);` */
   wasmtime_caller_export_get: { parameters: ["pointer", "buffer", "usize", "buffer"], result: "bool" },
+  /** `wasmtime_error_t *wasmtime_memory_grow(wasmtime_context_t *context, const wasmtime_memory_t *memory, uint64_t delta, uint64_t *prev_size);` */
+  wasmtime_memory_grow: { parameters: ["pointer", "buffer", "u64", "buffer"], result: "pointer" },
   /** `uint8_t *wasmtime_memory_data(wasmtime_context_t *context, const wasmtime_memory_t *memory);` */
   wasmtime_memory_data: { parameters: ["pointer", "buffer"], result: "pointer" },
   /** `size_t wasmtime_memory_data_size(const wasmtime_context_t *context, const wasmtime_memory_t *memory);` */

@@ -225,7 +225,7 @@ export class Runner {
       // A store begins with its deadline passed.
       native.wasmtime_store_epoch_deadline_callback(store, this.#epoch.pointer, null, null);
       native.wasmtime_context_set_epoch_deadline(context, TICKS_BETWEEN_LOOKS);
-      this.#recordEnd(guest.run(context, options, order.isLoadOnly ?? false), outcome);
+      this.#recordEnd(guest.run(context, options, order.isLoadOnly ?? false, order.script), outcome);
       if (module.metered) {
         native.wasmtime_context_get_fuel(context, new Uint8Array(this.#fuel.buffer));
         outcome.fuel = limits.fuel! - this.#fuel[0];

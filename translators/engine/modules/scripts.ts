@@ -11,9 +11,12 @@ import {
 } from "../../script/mod.ts";
 import { EngineError } from "../failure.ts";
 import type { ModuleSource, RunRequest } from "../run.ts";
+import type { LongScript } from "../../wasmtime/mod.ts";
 
 /** Of all scripts that are kept. */
 const KEPT_CHARS_MAX = 16 * 1024 * 1024;
+/** A shorter script is parsed faster than its image is copied. */
+const LONG_CHARS_MIN = 8 * 1024;
 const NATIVE_MAX = 1000;
 
 interface Script {
@@ -37,13 +40,23 @@ export class Scripts {
   }
 
   /** The module to run, and its variables. */
-  async resolve<R extends Pick<RunRequest, "module" | "env" | "isLoadOnly">>(request: R): Promise<R> {
+  async resolve<R extends Pick<RunRequest, "module" | "env" | "isLoadOnly"> & Partial<RunRequest>>(
+    request: R,
+  ): Promise<R & { script?: LongScript }> {
     if (this.#native.has(request.module.hash)) return request;
     const script = this.#scripts.get(request.module.hash) ?? await this.#read(request.module);
     if (script === undefined) return request;
     const module = script.interpreterHash === undefined
       ? this.#interpreter ??= await interpreter()
       : { ...request.module, hash: script.interpreterHash };
+    // With fuel, every run must use the same amount.
+    const { limits, isLoadOnly } = request;
+    const isLong = script.interpreterHash === undefined && script.text.length >= LONG_CHARS_MIN;
+    if (isLong && limits && limits.fuel === undefined && !isLoadOnly) {
+      // A load that runs out of memory may end differently under another limit.
+      const hash = `${request.module.hash} ${limits.memoryBytes}`;
+      return { ...request, module, script: { hash, text: script.text } };
+    }
     const env = [...request.env ?? [], ["LUX9_SCRIPT", script.text]];
     // To load the script, its interpreter has to run.
     if (request.isLoadOnly) env.push(["LUX9_LOAD_ONLY", "1"]);

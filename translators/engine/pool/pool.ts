@@ -251,6 +251,7 @@ export class Pool {
         ...(isInline(request) && { stdin: request.stdin.bytes }),
         ...(request.isSeekable && { seekableBytes: sizeOf(request.stdin) }),
         ...(request.isLoadOnly && { isLoadOnly: true }),
+        script: request.script,
         preopens: files.admit(request.preopens ?? []),
         output: {
           inlineBytesMax: request.output.inlineBytesMax,

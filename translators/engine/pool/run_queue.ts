@@ -5,9 +5,10 @@ import type { Outcome } from "../protocol/messages.ts";
 import type { Pin } from "../modules/module_store.ts";
 import type { CallerTerms, RunRequest } from "../run.ts";
 import { EngineError } from "../failure.ts";
+import type { LongScript } from "../../wasmtime/mod.ts";
 
 export interface Job {
-  readonly request: RunRequest;
+  readonly request: RunRequest & { readonly script?: LongScript };
   readonly pin: Pin;
   /** It may run in a Worker. */
   readonly isTrusted: boolean;

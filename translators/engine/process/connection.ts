@@ -5,6 +5,7 @@ import type { FromWorker, Outcome, RunOrder } from "../protocol/messages.ts";
 import { openSpool } from "../guest/output.ts";
 import { parseReport } from "./report.ts";
 import { encode, frameFormat, type FromProcess, PIECE_BYTES_MAX, type ToProcess } from "./wire.ts";
+import { SentScripts } from "./sent_scripts.ts";
 
 const JSON_BYTES_MAX = 64 * 1024;
 const READ_BYTES = 64 * 1024;
@@ -22,6 +23,7 @@ interface Current {
 /** The node's end of the socket to a process. It holds the process to its order's limits, and spools its output. */
 export class Connection {
   readonly #stream: Duplex;
+  readonly #scripts = new SentScripts();
   #sent: Promise<void> = Promise.resolve();
   #current: Current | undefined;
   #isReady = false;
@@ -50,7 +52,8 @@ export class Connection {
 
   run(order: RunOrder): void {
     const { key, metered, file } = order.module;
-    this.#send({ ...order, module: { key, metered, file } });
+    const script = order.script && this.#scripts.toSend(order.script);
+    this.#send({ ...order, script, module: { key, metered, file } });
     this.#current = { order, spooledBytes: 0, isCalling: false };
   }
 

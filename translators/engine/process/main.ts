@@ -7,6 +7,7 @@ import { SocketLine } from "./socket_line.ts";
 import { GUEST_STACK_BYTES, THREAD_STACK_BYTES } from "./stack.ts";
 import { Ticker } from "./ticker.ts";
 import { PIECE_BYTES_MAX } from "./wire.ts";
+import { SentScripts } from "./sent_scripts.ts";
 
 const RLIMIT_STACK = 3;
 const RLIMIT_CORE = 4;
@@ -21,6 +22,7 @@ function serve(path: string): never {
   );
   const tickers = [plain, metered].map((engine) => new Ticker(path, engine));
   const line = new SocketLine();
+  const scripts = new SentScripts();
   let run = 0;
   const spools: Spools = {
     open: () => ({
@@ -39,6 +41,7 @@ function serve(path: string): never {
   for (;;) {
     const order = line.nextOrder();
     run = order.run;
+    order.script &&= scripts.received(order.script);
     const { loaded, ...outcome } = tickers[Number(order.module.metered)].during(() => runner.run(order));
     line.post({ kind: "done", run, outcome });
     // Nobody shares it here, and the runner keeps it linked.

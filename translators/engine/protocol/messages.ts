@@ -1,6 +1,7 @@
 /** The messages between the main isolate and its Workers. */
 import type { FailureReason, Limits } from "../run.ts";
 import type { FileOp, NodeCard } from "./remote_files.ts";
+import type { LongScript } from "../../wasmtime/mod.ts";
 
 /** Main isolate to a Worker. */
 export type ToWorker =
@@ -30,6 +31,7 @@ export interface RunOrder {
   /** The input's size, if the guest gets it as a regular file. */
   seekableBytes?: number;
   isLoadOnly?: boolean;
+  script?: LongScript;
   preopens: readonly { card: NodeCard; guestPath: string; writable: boolean; server: number }[];
   output: { inlineBytesMax: number; spool: string; survivesExitCode: boolean };
 }

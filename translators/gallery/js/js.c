@@ -26,10 +26,19 @@ static const char LIBRARIES[] = {
 };
 
 static JSContext *the_context;
-static JSValue on_start, on_rejection, missed = JS_UNDEFINED;
+static JSValue on_load, on_start, on_rejection, missed = JS_UNDEFINED;
 
 static JSValue failure(JSContext *context, const char *subject) {
   return JS_ThrowPlainError(context, "%s: %s", subject, strerror(errno));
+}
+
+// Of libc: finds the granted folders. That calls the host, so it waits until a script needs them.
+void _initialize(void);
+
+static void find_folders(void) {
+  static bool are_found;
+  if (!are_found) _initialize();
+  are_found = true;
 }
 
 static int descriptor(JSContext *context, JSValueConst value) {
@@ -62,6 +71,7 @@ HOST(write) {
 }
 
 HOST(open) {
+  find_folders();
   const char *path = JS_ToCString(context, args[0]);
   if (!path) return JS_EXCEPTION;
   int fd = open(path, O_RDONLY);
@@ -82,6 +92,7 @@ HOST(size) {
 }
 
 HOST(list) {
+  find_folders();
   const char *path = JS_ToCString(context, args[0]);
   if (!path) return JS_EXCEPTION;
   DIR *folder = opendir(path);
@@ -199,6 +210,7 @@ HOST(exit) { _Exit(descriptor(context, args[0])); }
 HOST(listen) {
   on_start = JS_DupValue(context, args[0]);
   on_rejection = JS_DupValue(context, args[1]);
+  on_load = JS_DupValue(context, args[2]);
   return JS_UNDEFINED;
 }
 
@@ -244,7 +256,7 @@ void record_missing_global(JSContext *context, JSAtom name, bool throws) {
 static const JSCFunctionListEntry FUNCTIONS[] = {
     ROW(read, 3),     ROW(write, 2),       ROW(open, 1),    ROW(close, 1),  ROW(size, 1),   ROW(list, 1),
     ROW(args, 0),     ROW(environment, 0), ROW(decode, 1),  ROW(encode, 1), ROW(random, 1), ROW(check, 2),
-    ROW(evaluate, 2), ROW(load, 2),        ROW(runJobs, 0), ROW(exit, 1),   ROW(listen, 2), ROW(library, 1),
+    ROW(evaluate, 2), ROW(load, 2),        ROW(runJobs, 0), ROW(exit, 1),   ROW(listen, 3), ROW(library, 1),
     ROW(skip, 1),     ROW(lastMatch, 0),
 };
 
@@ -273,10 +285,30 @@ __attribute__((export_name("prepare"))) void prepare(void) {
   JS_SetGCThreshold(runtime, 4 * 1024 * 1024);
 }
 
-// Of libc: finds the granted folders.
-void _initialize(void);
+static char *script;
+static size_t script_size;
+
+// The host writes a long script here, and calls load_script before _start. Later runs then begin with a copy of the memory.
+__attribute__((export_name("script_buffer"))) char *script_buffer(size_t size) {
+  script = js_malloc(the_context, script_size = size);
+  check_result(script ? JS_UNDEFINED : JS_EXCEPTION);
+  return script;
+}
+
+__attribute__((export_name("load_script"))) void load_script(void) {
+  JSValue text = JS_NewStringLen(the_context, script, script_size);
+  check_result(text);
+  js_free(the_context, script);
+  check_result(JS_Call(the_context, on_load, JS_UNDEFINED, 1, &text));
+  JS_FreeValue(the_context, text);
+  // As in prepare.
+  JSRuntime *runtime = JS_GetRuntime(the_context);
+  JSMemoryUsage usage;
+  JS_RunGC(runtime);
+  JS_ComputeMemoryUsage(runtime, &usage);
+  JS_SetGCThreshold(runtime, usage.malloc_size + 4 * 1024 * 1024);
+}
 
 __attribute__((export_name("_start"))) void start(void) {
-  _initialize();
   check_result(JS_Call(the_context, on_start, JS_UNDEFINED, 0, NULL));
 }

@@ -37,6 +37,7 @@ interface Host {
   listen(
     onStart: () => void,
     onRejection: (promise: object, reason: unknown, isHandled: boolean) => void,
+    onLoad: (text: string) => void,
   ): void;
 }
 

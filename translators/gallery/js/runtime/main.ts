@@ -11,6 +11,8 @@ import { runNextTimer } from "./timers.ts";
 
 /** Rejected promises that have no handler yet, with their reasons. */
 const rejected = new Map<object, unknown>();
+/** A script that the host has had loaded before the run. */
+let loaded: Script | undefined;
 
 defineGlobals();
 // Enough to reach the user's code from inside a package.
@@ -18,17 +20,27 @@ Object.assign(Error, { stackTraceLimit: 64 });
 host.listen(start, (promise, reason, isHandled) => {
   if (isHandled) rejected.delete(promise);
   else rejected.set(promise, reason);
-});
+}, load);
+
+/** Errors are kept for the run, which reports them. */
+function load(text: string): void {
+  loaded = new Script(text);
+  try {
+    host.runJobs();
+  } catch (thrown) {
+    rejected.set(loaded, thrown);
+  }
+}
 
 function start(): void {
   const args = host.args().slice(1);
   const input = Input.standard();
   const text = variable("LUX9_SCRIPT");
-  if (text === undefined) {
+  const script = text === undefined ? loaded : new Script(text);
+  if (script === undefined) {
     const code = args.find((arg) => arg.startsWith("code="))?.slice("code=".length) ?? "input";
     return finish(runOneLiner(code, input), locateInOneLiner, code);
   }
-  const script = new Script(text);
   finish(script.run(args, input), script.locate, script.code);
 }
 

@@ -12,6 +12,7 @@ export class Script {
   /** Parsed only after an error. */
   readonly #places: string;
   readonly code: string;
+  readonly #exports: Promise<Record<string, unknown>>;
 
   constructor(text: string) {
     const first = text.indexOf("\n");
@@ -19,11 +20,17 @@ export class Script {
     this.#types = JSON.parse(text.slice(0, first));
     this.#places = text.slice(first + 1, second);
     this.code = text.slice(second + 1);
+    this.#exports = this.#load();
+  }
+
+  async #load(): Promise<Record<string, unknown>> {
+    const { done, exports } = host.load(this.code, CODE);
+    await done;
+    return exports;
   }
 
   async run(args: readonly string[], input: Input): Promise<void> {
-    const { done, exports } = host.load(this.code, CODE);
-    await done;
+    const exports = await this.#exports;
     reportCaught("load");
     if (variable("LUX9_LOAD_ONLY") !== undefined) return;
     const exported = (name: string) => {
