@@ -86,3 +86,20 @@
   input: "https://a.example/x—or not\n"
   output: |
     <p><a href="https://a.example/x">https://a.example/x</a>—or not</p>
+- name: visible HTML that is left out gets a note
+  input: "<div></div>\n\n<img src=a.png>\n"
+  output: "<!-- raw HTML omitted -->\n<!-- raw HTML omitted -->\n"
+  message: "such as <img src=a.png>: unsafe=true"
+- name: an empty anchor gets only a notice
+  input: "<a name=top></a>x\n"
+  output: "<p><!-- raw HTML omitted --><!-- raw HTML omitted -->x</p>\n"
+  message: "Notice: HTML was left out"
+- name: a comment gets no note
+  input: "<!-- more -->\n"
+  output: "<!-- raw HTML omitted -->\n"
+  quiet: true
+- name: HTML is left out on request
+  with: { strip: true }
+  input: "<img src=a.png>\n"
+  output: "<!-- raw HTML omitted -->\n"
+  quiet: true

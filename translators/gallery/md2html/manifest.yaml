@@ -21,5 +21,8 @@ parameters:
     type: string
     plain: true
     description: "The input's encoding, as windows-1250 or shift_jis; without, it is sniffed"
+  - name: strip
+    type: boolean
+    description: Whether to leave out HTML in the text without a note
 limits: { memory: 512MiB, time: 60s, output: 4GiB }
 capabilities: []

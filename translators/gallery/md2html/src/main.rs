@@ -4,6 +4,7 @@ mod bare_links;
 mod chapters;
 mod front_matter;
 mod html;
+mod omitted;
 
 use std::io::{Read, Write};
 use std::process::ExitCode;
@@ -12,13 +13,19 @@ use comrak::{Arena, Options};
 use filter::{Encoding, Failure, Reading, Text, read_all};
 
 fn main() -> ExitCode {
-    filter::run(&["title", "page", "unsafe", "encoding"], |parameters, input, output| {
+    filter::run(&["title", "page", "unsafe", "strip", "encoding"], |parameters, input, output| {
         let title = parameters.text("title").unwrap_or("");
         let is_page = parameters.flag("page")? || !title.is_empty();
         let options = options(parameters.flag("unsafe")?);
         let files = read_files(Text::new(input, Encoding::given(parameters)?, Reading::Unicode))?;
         let arena = Arena::new();
         let document = chapters::parse(&arena, files, &options);
+        if !parameters.flag("strip")?
+            && !options.render.r#unsafe
+            && let Some(note) = omitted::note(document)
+        {
+            eprintln!("{note}");
+        }
         let html = html::render(document, &options, is_page.then_some(title)).map_err(Failure::input)?;
         Ok(output.write_all(html.as_bytes())?)
     })
