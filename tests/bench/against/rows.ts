@@ -5,6 +5,9 @@ import type { LabNode } from "../../mesh/lab.ts";
 import type { Network } from "../../mesh/network.ts";
 import { limitRate, removeRateLimit } from "../far_link.ts";
 import { makeFiles, untilArrived } from "../mesh/subject.ts";
+import { Tree } from "../../../9p/mod.ts";
+import { pause } from "../../../lib/async/pause.ts";
+import { postText } from "../translators/site_pages.ts";
 
 /** One version's turn at a row. */
 export interface Turn {
@@ -84,6 +87,25 @@ export const ROWS: Readonly<Record<string, (turn: Turn) => Promise<void>>> = {
     await time(async () =>
       assert.equal(await solo.run("cat", `/x/csv2json,jq:length/host/${name}`), "100000\n")
     );
+  },
+
+  async "40 uncached reads by a script with markdown-it"({ solo, name, folder, time }) {
+    await Deno.writeTextFile(
+      `${folder}/render.ts`,
+      `import markdownIt from "npm:markdown-it@14.1.0";
+       const markdown = markdownIt();
+       export default (input) => markdown.render(input.text());`,
+    );
+    await solo.run("translator", "install", `${folder}/render.ts`);
+    await using tree = await Tree.dial(`${solo.home}/run/9p`);
+    const read = async (i: number) => assert.match(await tree.readText(`/x/render/host/${name}-${i}`), /<h1/);
+    for (let i = 0; i <= 40; i++) await tree.writeFile(`/host/${name}-${i}`, postText(name, `${i}`));
+    await read(40);
+    // A node hashes a module at each use while its file is new.
+    await pause(3000);
+    await time(async () => {
+      for (let i = 0; i < 40; i++) await read(i);
+    });
   },
 
   async "4,000 reads of 64 KiB below /n"({ pair: [alpha, beta], name, load, time }) {

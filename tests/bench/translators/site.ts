@@ -12,38 +12,39 @@ import { inFolder, ok } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
 import { cpuName, median, table } from "../report.ts";
 import { LAUNCHER } from "../../../os/mod.ts";
+import { preparePython } from "../../translators/python_home.ts";
+import { countedRequests } from "./counted_requests.ts";
+import { postText, RENDERERS } from "./site_pages.ts";
 
 const VERSION = "3.1.8";
 const PACKAGES = fileURLToPath(new URL(`../../../.lux9/eleventy-${VERSION}`, import.meta.url));
 const ELEVENTY = `${PACKAGES}/node_modules/.bin/eleventy`;
 const BLOG = fileURLToPath(new URL("../../../docs/examples/blog", import.meta.url));
-const PARAGRAPH = "We walked along the *old* road, past [the mill](https://example.org/mill), until `noon`. "
-  .repeat(4);
 /** Lets a program finish its work in the background before the next measurement. */
 const REST_MS = 1500;
 const WATCHED_EDITS = 3;
 const BUILDS_MAX = 4;
 
 const { values } = parseArgs({
-  options: { posts: { type: "string", default: "1000" }, rounds: { type: "string", default: "3" } },
+  options: {
+    posts: { type: "string", default: "1000" },
+    rounds: { type: "string", default: "3" },
+    libraries: { type: "boolean" },
+  },
 });
+
+let requestCount: number | undefined;
 
 interface Builder {
   readonly command: readonly string[];
-  readonly watchFlags: readonly string[];
+  /** Without them, only the first build is measured. */
+  readonly watchFlags?: readonly string[];
   /** The text that it prints after each build in watch mode. */
   readonly finished: string;
   write(name: string, text: string): Promise<unknown>;
 }
 
 const postName = (index: number) => `posts/${2017 + index % 10}/01-01-walk-${index}`;
-
-/** Eleventy takes the title from the front matter. */
-function postText(title: string, mark: string): string {
-  return `---\ntitle: ${title}\n---\n# ${title}\n\n${mark}\n\n${
-    `## A stop\n\n${PARAGRAPH}\n\n- bread\n- water\n\n`.repeat(5)
-  }`;
-}
 
 async function writeFile(path: string, text: string): Promise<void> {
   await Deno.mkdir(dirname(path), { recursive: true });
@@ -54,7 +55,8 @@ async function writeFile(path: string, text: string): Promise<void> {
 async function measure(folder: string, builder: Builder): Promise<Map<string, number>> {
   const [program, ...args] = builder.command;
   const times = new Map<string, number[]>();
-  const build = () => mustRun(program, args, { cwd: folder, timeoutMs: 120_000 });
+  const medians = () => new Map([...times].map(([work, all]) => [work, median(all)]));
+  const build = () => mustRun(program, args, { cwd: folder, timeoutMs: 600_000 });
 
   async function time(work: string, title: string, finish: () => Promise<unknown>): Promise<void> {
     await pause(REST_MS);
@@ -80,6 +82,7 @@ async function measure(folder: string, builder: Builder): Promise<Map<string, nu
     await builder.write(`${postName(i)}.md`, postText(`Walk ${i}`, ""));
   }
   await time("first build", "Walk", build);
+  if (!builder.watchFlags) return medians();
   await time("the command again, after one edit", "Walk", build);
   await using watcher = new Deno.Command(program, {
     args: [...args, ...builder.watchFlags],
@@ -98,10 +101,10 @@ async function measure(folder: string, builder: Builder): Promise<Map<string, nu
     await time("watching, one title edited", `Hike ${round}`, nextBuild);
     await time("watching, one text edited", `Hike ${round}`, nextBuild);
   }
-  return new Map([...times].map(([work, all]) => [work, median(all)]));
+  return medians();
 }
 
-async function withLux9(folder: string): Promise<Map<string, number>> {
+async function withLux9(folder: string, renderer?: Record<string, string>): Promise<Map<string, number>> {
   await using node = await TestNode.start({ data: "volume" });
   const home = ["--home", node.home];
   await cp(BLOG, `${folder}/blog`, {
@@ -110,16 +113,39 @@ async function withLux9(folder: string): Promise<Map<string, number>> {
   });
   for (let i = 0; i < 10; i++) await writeFile(`${folder}/blog/${postName(i)}.md`, "# Walk\n");
   for (const name of ["page", "titles"]) await ok(...home, "translator", "install", `${BLOG}/${name}.ts`);
+  if (renderer) {
+    const [script] = Object.keys(renderer);
+    const isPython = script.endsWith(".py");
+    if (isPython) await preparePython(node.home);
+    for (const [name, text] of Object.entries(renderer)) await writeFile(`${folder}/script/${name}`, text);
+    await mustRun(LAUNCHER, [...home, "translator", "install", `${folder}/script/${script}`], {
+      timeoutMs: 600_000,
+    });
+    const recipe = await Deno.readTextFile(`${BLOG}/site/posts.fn`);
+    await writeFile(
+      `${folder}/blog/site/posts.fn`,
+      recipe.replace(isPython ? "page" : "md2html,page", "render"),
+    );
+  }
   await ok(...home, "put", "-r", `${folder}/blog`, "/data/");
   // This compiles the modules, which a node does once, as Eleventy is installed once.
   await ok(...home, "compute", "/data/blog/site");
   await using tree = await Tree.dial(node.socket);
-  return await measure(folder, {
+  const times = await measure(folder, {
     command: [LAUNCHER, ...home, "compute", "/data/blog/site", "--to", "public"],
-    watchFlags: ["--watch"],
+    watchFlags: renderer ? undefined : ["--watch"],
     finished: "written",
     write: (name, text) => tree.writeFile(`/data/blog/${name}`, text),
   });
+  if (renderer || requestCount !== undefined) return times;
+  for (let i = 0; i < Number(values.posts); i++) {
+    await tree.writeFile(`/data/blog/${postName(i)}.md`, postText(`Run ${i}`, ""));
+  }
+  requestCount = await countedRequests(
+    `${node.home}/run/9p`,
+    (address) => ok("compute", "--addr", address, "/data/blog/site", "--to", `${folder}/counted`),
+  );
+  return times;
 }
 
 async function withEleventy(folder: string): Promise<Map<string, number>> {
@@ -159,6 +185,11 @@ await inFolder(async (folder) => {
   for (let round = 0; round < Number(values.rounds); round++) {
     ours.push(await withLux9(`${folder}/lux9-${round}`));
     theirs.push(await withEleventy(`${folder}/eleventy-${round}`));
+    for (const [i, [name, renderer]] of Object.entries(values.libraries ? RENDERERS : {}).entries()) {
+      const times = await withLux9(`${folder}/lux9-${round}-${i}`, renderer);
+      ours[round].set(`first build with ${name}`, times.get("first build")!);
+      theirs[round].set(`first build with ${name}`, theirs[round].get("first build")!);
+    }
   }
   const rows = [...ours[0].keys()].map((work) => {
     const own = median(ours.map((times) => times.get(work)!));
@@ -169,4 +200,5 @@ await inFolder(async (folder) => {
     `${values.posts} posts, median of ${values.rounds} interleaved rounds, ${navigator.hardwareConcurrency} cores of ${await cpuName()}\n`,
   );
   console.log(table(["work", "Lux9, ms", `Eleventy ${VERSION}, ms`, "times as fast"], rows));
+  console.log(`\n9P requests in a first build: ${requestCount}`);
 });
