@@ -24,5 +24,12 @@ export { O, Qt, S } from "./qid.ts";
 export { NEW_DIRECTORY_MS, VIEW_CTIME_NSEC } from "./invalidation.ts";
 export { Reader } from "./wire/reader.ts";
 export { Writer } from "./wire/writer.ts";
-export { BULK_XATTR, mayTakeMessages, MESSAGE_BYTES_MAX, READS_XATTR } from "./xattrs.ts";
+export {
+  BATCH_BYTES_MAX,
+  BATCH_XATTR,
+  BULK_XATTR,
+  mayTakeMessages,
+  MESSAGE_BYTES_MAX,
+  READS_XATTR,
+} from "./xattrs.ts";
 export { copiedMode, looksComputed, STORED_PATH_MIN } from "./looks_computed.ts";

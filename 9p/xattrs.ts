@@ -106,3 +106,7 @@ export function checkListable(names: Iterable<string>, added: string): void {
     `The names of the file's attributes would take ${bytes} bytes, and Linux lists ${LIST_BYTES_MAX}: remove some`,
   );
 }
+
+/** Reading `NAME:FROM:JOBS[:contents]` of a computed directory computes many of its files, and tells their outcomes: JSON. */
+export const BATCH_XATTR = "user.lux9.batch";
+export const BATCH_BYTES_MAX = 2 * 1024 * 1024;

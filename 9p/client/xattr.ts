@@ -2,6 +2,7 @@ import { RemoteFile } from "./remote_file.ts";
 import { NineError } from "../../os/mod.ts";
 import { verbsOf } from "./dialects/verbs_of.ts";
 import { abandon } from "./walk.ts";
+import { BATCH_BYTES_MAX, BATCH_XATTR } from "../xattrs.ts";
 
 /** Twice Linux's XATTR_LIST_MAX: what is larger is not asked for, bytes. */
 const XATTR_BYTES_MAX = 128 * 1024;
@@ -30,8 +31,9 @@ async function readXattr(file: RemoteFile, name: string, signal?: AbortSignal): 
   }
   const attribute = new RemoteFile(client, newfid, file.qid);
   try {
-    if (size > XATTR_BYTES_MAX) {
-      throw new NineError("E2BIG", `An extended attribute of ${size} bytes; the limit is ${XATTR_BYTES_MAX}`);
+    const bytesMax = name.startsWith(`${BATCH_XATTR}:`) ? BATCH_BYTES_MAX : XATTR_BYTES_MAX;
+    if (size > bytesMax) {
+      throw new NineError("E2BIG", `An extended attribute of ${size} bytes; the limit is ${bytesMax}`);
     }
     const value = new Uint8Array(size);
     let done = 0;

@@ -1,6 +1,6 @@
 import type { Tree } from "../../9p/mod.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
-import { folderGap, gapText } from "../../lib/stages/mod.ts";
+import { folderGap, type Gap, gapText } from "../../lib/stages/mod.ts";
 import { isWithin, reasonOf, unless } from "../../os/mod.ts";
 import { visible, warn } from "../output.ts";
 import { foldersOf, orderFolder } from "./folder_files.ts";
@@ -18,13 +18,19 @@ export async function flushFolders(tree: Tree, volume: string): Promise<boolean>
   const places = (await volumesOf(tree)).find(({ name }) => name === volume)?.at ?? [];
   for (const { folder, path } of sending) {
     if (!places.some((place) => isWithin(path, place))) continue;
-    const failure = await orderFolder(tree, ["scan", folder]).catch(reasonOf);
-    const row = (await foldersOf(tree)).find((one) => one.folder === folder);
-    const gap = row && folderGap(row);
-    // A folder that is behind after a scan has only changed again since.
-    const reason = gap && gap.state !== "behind" ? gapText(gap) : failure;
+    const { gap, reason } = await flushFolder(tree, folder);
     if (reason) warn(visible(`The latest changes in ${folder} may be missing: ${reason}`));
     if (gap?.state === "failing" || gap?.state === "incomplete") hasFailed = true;
   }
   return !hasFailed;
+}
+
+/** Scans one folder. With a `reason`, its latest changes may be missing. */
+export async function flushFolder(tree: Tree, folder: string): Promise<{ gap?: Gap; reason?: string }> {
+  const failure = await orderFolder(tree, ["scan", folder]).catch(reasonOf);
+  const row = (await foldersOf(tree)).find((one) => one.folder === folder);
+  const gap = row && folderGap(row);
+  // A folder that is behind after a scan has only changed again since.
+  const reason = gap && gap.state !== "behind" ? gapText(gap) : failure;
+  return { gap, reason: reason || undefined };
 }

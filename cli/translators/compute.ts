@@ -16,6 +16,8 @@ import { Mirror } from "./outputs/mirror.ts";
 import { untilSettled } from "./outputs/settle.ts";
 import { watchChanges } from "./outputs/watch_changes.ts";
 import type { FoundOutputs } from "./outputs/find_outputs.ts";
+import { InputFolders } from "./outputs/input_folders.ts";
+import { TargetInTree } from "./outputs/target_in_tree.ts";
 
 const REDIAL_MS = 1000;
 
@@ -66,7 +68,10 @@ async function compute(given: string, { json, jobs, to, watch, strict, ...option
     mirror: to === undefined ? undefined : new Mirror(to, top),
     onMessage: (line) => json ? undefined : warn(line),
   };
+  const folders = await InputFolders.of(tree);
   if (watch) {
+    await folders.takeIn([top]);
+    for (const [folder, gap] of folders.gaps) warn(escapeLines(`${folder}: ${gap}`));
     await onPath(path, () => tree.stat(top));
     return await keepComputing(tree, where, top, pass, json);
   }
@@ -75,8 +80,9 @@ async function compute(given: string, { json, jobs, to, watch, strict, ...option
     if (!printed.has(line)) pass.onMessage(line);
     printed.add(line);
   };
+  const target = to === undefined ? undefined : await TargetInTree.find(tree, to);
   const { report, isSettled } = await untilSettled(
-    async () => (await computeAll(tree, top, { ...pass, onMessage })).report,
+    async () => (await computeAll(tree, top, { ...pass, target, folders, onMessage })).report,
   );
   if (json) printJson(report);
   else print(summaryOf(report));
@@ -107,6 +113,7 @@ async function keepComputing(
 ): Promise<never> {
   let printed: Set<string> | undefined;
   let lastGood: FoundOutputs | undefined;
+  let target: TargetInTree | undefined;
 
   async function pass(tree: Tree, stale?: Set<string>): Promise<void> {
     const known = stale && lastGood;
@@ -118,7 +125,11 @@ async function keepComputing(
       if (!printed?.has(line)) show(line);
     };
     try {
-      const { report, found } = await computeAll(tree, top, { ...options, known, onMessage });
+      // A new connection has to name the copies again, and the folder may have been added to the tree.
+      if (options.mirror && !known && target?.tree !== tree) {
+        target = await TargetInTree.find(tree, options.mirror.folder);
+      }
+      const { report, found } = await computeAll(tree, top, { ...options, known, target, onMessage });
       if (report.failed.length === 0) lastGood = found;
       const { computed, mirror, stopped } = report;
       if (stopped !== undefined) onMessage(escapeLines(stopped));

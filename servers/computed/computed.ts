@@ -69,7 +69,7 @@ export interface Computed {
   /** How its contents come about, for people. */
   explain(call: Call): Promise<unknown>;
   /** Computes it on any willing node, and says how that went. A directory tells what is cached, from the entry `from` on. */
-  make?(call: Call, options?: { from: number; withContents: boolean }): Promise<unknown>;
+  make?(call: Call, options?: { from: number; withContents: boolean; jobs?: number }): Promise<unknown>;
   /** Its direct sources. */
   sources?(call: Call): Promise<unknown>;
   /** Warnings about its contents, a line each. */

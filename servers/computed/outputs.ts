@@ -46,6 +46,7 @@ import { RecipeTexts } from "./recipe_text.ts";
 import { Removed } from "./removed.ts";
 import { attempt, recover } from "../../lib/async/later.ts";
 import { HiddenOutputs } from "./hidden_outputs.ts";
+import { BATCH_XATTR } from "../../9p/client_only.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -422,6 +423,11 @@ export async function explained(
   const [, stem = attribute, from = "0"] = /^(.*):(\d{1,9})$/.exec(attribute) ?? [];
   if ((stem === MAKE_XATTR || stem === RESULT_XATTR) && computed.make) {
     const options = { from: Number(from), withContents: stem === RESULT_XATTR };
+    return utf8.encode(JSON.stringify(await computed.make(call, options)));
+  }
+  const batch = /^(.*):(\d{1,9}):(\d{1,3})(:contents)?$/.exec(attribute);
+  if (batch?.[1] === BATCH_XATTR && computed.type === "directory" && computed.make) {
+    const options = { from: Number(batch[2]), jobs: Number(batch[3]), withContents: batch[4] !== undefined };
     return utf8.encode(JSON.stringify(await computed.make(call, options)));
   }
   if (attribute !== EXPLAIN_XATTR) {

@@ -37,6 +37,7 @@ import {
 } from "./computed.ts";
 import { explained } from "./outputs.ts";
 import { type Drafts, withTemporaryFiles } from "./temporary_files.ts";
+import { COPIES_XATTR } from "./xattrs.ts";
 
 export interface PathsOptions {
   readonly uid: Principal;
@@ -59,6 +60,8 @@ export interface PathsOptions {
   readonly refused: () => Promise<Computed>;
   /** Opens a pipeline whose input the client writes, or `JOB_NAME`. */
   readonly pipe: (pipeline: string, call: Call) => Promise<Pipe>;
+  /** Takes the paths of `COPIES_XATTR`. */
+  readonly addCopies?: (paths: readonly string[], call: Call) => Promise<void>;
   /** Whether a place of the tree is one that compute paths do not reach. */
   readonly isBeyond: (target: object) => boolean;
 }
@@ -423,6 +426,12 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
       return explained(at.computed, name, at, call);
     },
     listxattr: () => [],
+    setxattr(at, name, value, _flags, call) {
+      if (at.parent || name !== COPIES_XATTR || !value || !options.addCopies) {
+        throw new NineError("EOPNOTSUPP", "Computed files have no attributes that can be set");
+      }
+      return options.addCopies(new TextDecoder().decode(value).split("\0"), call);
+    },
   };
   const { drafts } = options;
   if (!drafts) return server as FileServer<object, unknown>;

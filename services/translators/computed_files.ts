@@ -220,6 +220,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
       isWritable: (pipeline, target) =>
         outputOf(target) === undefined &&
         then(loaded ?? computing(), ({ views }) => views.isWritable(pipeline)),
+      addCopies: async (paths, call) => (await computing()).outputs.copies.add(paths, call),
       drafts: async () => (await computing()).views,
       edit: async (place, flags, call) =>
         await (await computing()).views.open({ ...place, path: `/x${place.path}` }, flags, call),

@@ -70,6 +70,8 @@ export interface Made
   readonly cached?: readonly (readonly [string, number])[];
   /** The SHA-256 of each of those. */
   readonly hashes?: readonly string[];
+  /** Of a batch: the outcomes by name. */
+  readonly made?: readonly (readonly [string, Made])[];
   /** Where to ask on, if the directory is too long for one answer. */
   readonly next?: number;
   /** The first inputs of a failed run. */
@@ -80,6 +82,8 @@ export interface MakeOptions {
   /** For a directory: the first entry to tell about. */
   readonly from?: number;
   readonly withContents?: boolean;
+  /** For a directory: compute a batch of its files, so many at once. */
+  readonly jobs?: number;
 }
 
 /** Marks an explanation as part of `make`, whose runs may go to other nodes. */

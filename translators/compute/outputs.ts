@@ -28,6 +28,7 @@ import { Trees } from "./trees/trees.ts";
 import { UnseenNotes } from "./unseen_notes.ts";
 import { ChangeTimes } from "./change_times.ts";
 import { Asking } from "./asking.ts";
+import { PublishedCopies } from "./published_copies.ts";
 
 /** Parsed recipes are remembered up to this much text, where each counts a kilobyte more. */
 const PARSED_BYTES_MAX = 32 * 1024 * 1024;
@@ -68,6 +69,7 @@ export class Outputs {
   readonly known: HashCache;
   readonly dependents = new Dependents();
   readonly unseenNotes = new UnseenNotes();
+  readonly copies = new PublishedCopies();
   readonly jobs = new HashJobs();
   /** Waits for up to 100 ms at once and half a second in a row, and a tenth of the time in the long run. */
   readonly patience = new Patience(500, 100, 0.1);

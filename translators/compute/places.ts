@@ -2,7 +2,8 @@ import { type Call, type Entry, Errno, type FileServer, NineError, Qt } from "..
 import { errnoOf, unless } from "../../os/mod.ts";
 import { ANY_DEPTH, FILES_MAX, fits, isGlob, literal, readings } from "../recipe/mod.ts";
 import type { Exclusion } from "../recipe/exclusion.ts";
-import { noMatchText, partsOf } from "../recipe/glob.ts";
+import { matcherOf, noMatchText, partsOf } from "../recipe/glob.ts";
+import type { DotFiles } from "./dot_files.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -37,6 +38,9 @@ export interface Search {
   readonly sourceOf: (node: object) => object;
   /** The paths that the recipe leaves out. */
   readonly exclusion?: Exclusion;
+  readonly dotFiles?: DotFiles;
+  /** The paths of `PublishedCopies`. */
+  readonly copies?: ReadonlySet<string>;
   readonly call: Call;
   /** Yields between walks, and throws if the result is no longer wanted. */
   breathe(): Promise<void>;
@@ -92,7 +96,10 @@ export async function findPlaces(search: Search, dir: object, text: string): Pro
       } else {
         const found = await step(search, node, literal(name), nodes.length > 1);
         const spelled = nameIn(folder.name, literal(name));
-        if (found && !search.exclusion?.covers(spelled)) next.push({ node: found, name: spelled });
+        const isMatchedCopy = isCopy(search, node, literal(name)) && names.some(isGlob);
+        if (found && !isMatchedCopy && !search.exclusion?.covers(spelled)) {
+          next.push({ node: found, name: spelled });
+        }
       }
       // Most folders that `**` finds are expected to have no match.
       if (next.length === before && names[i - 1] !== ANY_DEPTH && search.isComputed(node)) {
@@ -198,7 +205,7 @@ async function matching(
   const { server, breathe, onLook } = search;
   if (!(server.qid(dir).type & Qt.DIR)) return [];
   onLook(folderOf(server, dir));
-  const names = await namesIn(search, dir, pattern, wantsDirectories);
+  const names = await namesIn(search, { node: dir, name: folder }, pattern, wantsDirectories);
   const found: Named[] = [];
   for (const name of names) {
     await breathe();
@@ -231,14 +238,18 @@ export function brokenLinkNote({ server }: Search, dir: object, name: string): s
 /** The matching names, sorted. Links are included, as they may lead to a file or a directory. */
 async function namesIn(
   search: Search,
-  dir: object,
+  { node: dir, name: folder }: Named,
   pattern: string,
   wantsDirectories: boolean,
 ): Promise<string[]> {
   const names: string[] = [];
-  for await (const { name, qid: { type } } of entriesIn(search, dir, (name) => fits(pattern, name))) {
+  const fitsWithDot = matcherOf(pattern);
+  const isWanted = (name: string) => name.startsWith(".") ? fitsWithDot(name) : fits(pattern, name);
+  for await (const { name, qid: { type } } of entriesIn(search, dir, isWanted)) {
     const mayBe = (type & Qt.SYMLINK) !== 0 || ((type & Qt.DIR) !== 0) === wantsDirectories;
-    if (mayBe) names.push(name);
+    if (!mayBe) continue;
+    if (!name.startsWith(".") || fits(pattern, name)) names.push(name);
+    else if (!pattern.startsWith(".")) search.dotFiles?.add(nameIn(folder, name));
   }
   return await sorted(names, search.breathe);
 }
@@ -258,10 +269,14 @@ export async function* entriesIn(
     qid: server.qid(await server.walk(dir, entry.name, call)),
   });
   for await (const entry of listing(search, listed)) {
-    if (!isWanted(entry.name)) continue;
+    if (!isWanted(entry.name) || isCopy(search, dir, entry.name)) continue;
     const found = listed === dir ? entry : await unless(["ENOENT"], walked(entry));
     if (found) yield found;
   }
+}
+
+export function isCopy(search: Search, dir: object, name: string): boolean {
+  return search.copies?.has(folderOf(search.server, listedFor(search, dir)) + name) ?? false;
 }
 
 /** The node whose listing has the names in `dir`. */
@@ -309,7 +324,7 @@ async function addFolders(search: Search, folder: Named, found: Named[]): Promis
   found.push(folder);
   const listed = listedFor(search, dir);
   search.onLook(folderOf(search.server, listed));
-  for (const name of await namesIn(search, listed, "*", true)) {
+  for (const name of await namesIn(search, { node: listed, name: folder.name }, "*", true)) {
     if (found.length > FILES_MAX) return;
     const spelled = nameIn(folder.name, name);
     if (search.exclusion?.covers(spelled)) continue;

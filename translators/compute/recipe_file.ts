@@ -11,6 +11,7 @@ import { pathOf, type Search } from "./places.ts";
 import { readsEverything } from "./cached_look.ts";
 import { type FurtherPlace, furtherPlaces } from "./further_places.ts";
 import { USING_FILES_MAX } from "../manifest/manifest.ts";
+import { DotFiles } from "./dot_files.ts";
 
 /** How many folders and missing names are recorded as a recipe's dependencies, besides its inputs. */
 const LOOKED_MAX = 10_000;
@@ -88,13 +89,16 @@ export class RecipeFile {
   ): { search: Search; depends: string[] } {
     const { files, root, isBeyond, outputOf, targetOf } = this.outputs.options;
     const depends = ownDependencies(path, stages);
+    const exclusion = exclude && new Exclusion(exclude.map((glob) => this.inputPath(path, glob)));
     const search: Search = {
       server: files,
       root: root(),
       isBeyond,
       isComputed: (node) => outputOf(node) !== undefined,
       sourceOf: (node) => targetOf?.(node) ?? node,
-      exclusion: exclude && new Exclusion(exclude.map((glob) => this.inputPath(path, glob))),
+      exclusion,
+      dotFiles: new DotFiles(exclusion),
+      copies: this.outputs.copies.of(call),
       call,
       breathe: () => asking.breathe(call.signal),
       onLook: (path) => void (depends.length < LOOKED_MAX && depends.push(path)),

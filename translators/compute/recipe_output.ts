@@ -14,6 +14,7 @@ import { findPlaces, type NamedPlace, pathOf } from "./places.ts";
 import { ownDependencies, type ReadRecipe, type RecipeFile } from "./recipe_file.ts";
 import { type Sources, sourcesOf } from "./sources.ts";
 import type { FurtherPlace } from "./further_places.ts";
+import { isWithin } from "../../os/mod.ts";
 
 /** Paths with wildcards, escapes or `..`, which need a search. */
 const NOT_PLAIN = /[*?[\\]|\.\./;
@@ -170,6 +171,13 @@ export class RecipeOutput extends PipelineOutput {
         }
       }
       request.inputs.notes.push(...search.exclusion?.notes(recipePath) ?? []);
+      // Only `lux9 compute` tells of them, since every read of the output would.
+      if (request.asking.shared.isSpread && search.dotFiles!.paths.size > 0) {
+        const taken = places.map(({ name }) => name).filter((name) => /(^|\/)\.[^./]/.test(name));
+        request.inputs.notes.push(
+          ...search.dotFiles!.notes(recipePath, (path) => taken.some((name) => isWithin(name, path))),
+        );
+      }
       const further = await this.file.findFurther(recipe, search).catch((thrown) => {
         if (!missing || call.signal.aborted) throw thrown;
         missing.push(...Object.values(recipe.using!));

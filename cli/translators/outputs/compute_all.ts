@@ -10,6 +10,9 @@ import { type Made, makeOutput } from "./make_output.ts";
 import type { Mirror, MirrorReport } from "./mirror.ts";
 import { UpstreamNotes } from "./upstream_notes.ts";
 import { isNotice } from "../../../lib/text/notice.ts";
+import { madeInBatches } from "./batches.ts";
+import type { InputFolders } from "./input_folders.ts";
+import type { TargetInTree } from "./target_in_tree.ts";
 
 /** The size of a node's cache of results. */
 export const CACHE_BYTES = 1024 ** 3;
@@ -34,6 +37,8 @@ export interface PassOptions {
   /** Whether an output with notes counts as failed. */
   readonly isStrict: boolean;
   readonly mirror: Mirror | undefined;
+  readonly target?: TargetInTree;
+  readonly folders?: InputFolders;
   /** The outputs that an earlier pass has returned, if their names are still the same. */
   readonly known?: FoundOutputs;
   /** Gets each failure and note as it comes, ready to print. */
@@ -46,7 +51,7 @@ export async function computeAll(
   top: string,
   options: PassOptions,
 ): Promise<{ report: Report; found: FoundOutputs }> {
-  const { jobs, isStrict, mirror, onMessage } = options;
+  const { jobs, isStrict, mirror, target, folders, onMessage } = options;
   const report: Report = {
     outputs: 0,
     computed: 0,
@@ -102,9 +107,24 @@ export async function computeAll(
     if (notes.length === 0) cached.set(path, { size, hash });
   }
 
-  const onUnlisted = async (dir: string, thrown: unknown) =>
-    fail(dir, await loggedReason(tree, dir, thrown) ?? reasonOf(thrown));
-  const found = options.known ?? await onPath(top, () => findOutputs(tree, top, onUnlisted));
+  async function find(): Promise<FoundOutputs> {
+    await folders?.takeIn([top]);
+    await target?.hide(mirror!.namesOfCopies([]));
+    const unlisted = new Map<string, string>();
+    const onUnlisted = async (dir: string, thrown: unknown) =>
+      void unlisted.set(dir, await loggedReason(tree, dir, thrown) ?? reasonOf(thrown));
+    const found = await onPath(top, () => findOutputs(tree, top, onUnlisted));
+    if (await folders?.takeInSources(found, [...unlisted.keys()])) return await find();
+    for (const [dir, reason] of unlisted) fail(dir, reason);
+    await target?.hide(mirror!.namesOfCopies([...found.members, ...found.singles]));
+    return found;
+  }
+
+  const found = options.known ?? await find();
+  // Any output may be a mixture of old and new inputs.
+  if ([...folders?.gaps ?? []].map(([folder, gap]) => addNotes(folder, [gap])).includes(false)) {
+    return { report, found };
+  }
   const { singles, cached, hidden, notes, absent } = found;
   const upstreamNotes = new UpstreamNotes(tree, found);
   for (const [path, warning] of hidden) {
@@ -124,8 +144,20 @@ export async function computeAll(
     ...absent,
     ...report.failed.map(({ path }) => path),
   ]);
+  const left = new Set(members);
+  const isMissing = (path: string) => !cached.has(path);
+  for await (
+    const [path, made] of madeInBatches(tree, members, {
+      jobs,
+      withContents: mirror !== undefined,
+      isMissing,
+    })
+  ) {
+    if (left.delete(path)) await finish(path, made);
+    progress.tell(summaryOf(report));
+  }
   // A recipe that reduces a folder would compute its members one by one.
-  for (const outputs of [members, singles]) {
+  for (const outputs of [[...left], singles]) {
     await mapConcurrently(outputs, jobs, async (path) => {
       if (report.stopped !== undefined) return;
       await finish(

@@ -9,7 +9,7 @@ import { explanationOf } from "../../text/explanation.ts";
 const RETRIED = ["EAGAIN", "ESTALE"];
 const RETRY_MS = [1000, 2000, 4000, 8000, 16_000];
 
-const MADE = z.object({
+export const MADE = z.object({
   size: z.number().optional(),
   hash: z.string().optional(),
   notes: z.array(z.string()).optional(),
@@ -29,10 +29,14 @@ export type Made = z.infer<typeof MADE>;
 export async function makeOutput(tree: Tree, path: string, withContents: boolean): Promise<Made> {
   for (const waitMs of RETRY_MS) {
     const made = await make(tree, path, withContents);
-    if (made.isBlocked || !RETRIED.includes(made.code ?? "")) return made;
+    if (isFinal(made)) return made;
     await pause(waitMs);
   }
   return await make(tree, path, withContents);
+}
+
+export function isFinal({ isBlocked, code = "" }: Made): boolean {
+  return isBlocked || !RETRIED.includes(code);
 }
 
 async function make(tree: Tree, path: string, withContents: boolean): Promise<Made> {

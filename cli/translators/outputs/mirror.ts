@@ -100,6 +100,14 @@ export class Mirror {
     this.#save();
   }
 
+  /** The names of the copies in the folder, of any project, and of those that these outputs will get. */
+  namesOfCopies(outputs: readonly string[]): string[] {
+    const recorded = readRecord(this.folder);
+    const begun = readJournal(this.folder).flatMap((intent) => "name" in intent ? [intent.name] : []);
+    const isFree = (name: string) => !recorded.has(name) && stampOf(join(this.folder, name)) === undefined;
+    return [...recorded.keys(), ...begun, ...outputs.map((path) => this.#nameOf(path)).filter(isFree)];
+  }
+
   /** Whether any copy of this project's outputs is still in the folder. */
   hasOwnCopies(): boolean {
     return this.#copies.entries().some(([name, { source }]) =>

@@ -3,7 +3,7 @@ import { Asking } from "../asking.ts";
 import { type Look, type Made, type MakeOptions, type Members, Output } from "../output.ts";
 import type { RecipeFile } from "../recipe_file.ts";
 import { type Sources, sourcesOf } from "../sources.ts";
-import { knownInput } from "../cached_look.ts";
+import { knownInput, readsEverything } from "../cached_look.ts";
 import { stepsOf } from "../runs/steps.ts";
 import { type Claims, EachInputs } from "./each_inputs.ts";
 import { EachOutput } from "./each_output.ts";
@@ -11,6 +11,7 @@ import { Buffer } from "node:buffer";
 import type { InputName } from "../inputs/input.ts";
 import { folderOf, reachable } from "../places.ts";
 import { withLabels } from "../runs/labels.ts";
+import { makeBatch } from "./each_batch.ts";
 
 /** An answer of `make` is an extended attribute, of which clients take 128 KiB. */
 const ANSWER_BYTES_MAX = 120 * 1024;
@@ -78,12 +79,19 @@ export class EachDirectory extends Output {
    * One answer for many files, from the entry `from` on, so that a client asks only for the missing outputs. Outputs
    * with notes are left out, as the client has to ask for those notes.
    */
-  override make(call: Call, { from = 0 }: MakeOptions = {}): Promise<Made> {
+  override make(call: Call, { from = 0, jobs, withContents }: MakeOptions = {}): Promise<Made> {
     const { outputs } = this;
     const { compute } = outputs.options;
     return this.#use(call, async (inputs) => {
       const { recipe, search } = inputs;
       if (await outputs.trees.makesTree(recipe.stages)) return {};
+      if (jobs !== undefined) {
+        // The rights of others are checked on the way to each file.
+        const mayBatch = readsEverything(call) && !call.user.exports;
+        return mayBatch
+          ? await makeBatch(this.file, this.names, inputs, { from, jobs, withContents }, call)
+          : {};
+      }
       const unlabelled = await stepsOf(compute.library, recipe.stages);
       const using: string[] = [];
       const further: InputName[] = [];

@@ -1,5 +1,5 @@
 import { NineError, Qt } from "../../../9p/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import { isWithin, unless } from "../../../os/mod.ts";
 import { Naming } from "../../recipe/naming.ts";
 import { noMatchText } from "../../recipe/glob.ts";
 import type { Request } from "../output.ts";
@@ -103,7 +103,7 @@ export class EachInputs {
     return listed;
   }
 
-  /** A warning for each glob that matches nothing, and for links that are left out. */
+  /** A warning for each glob that matches nothing, and for links and dot files that are left out. */
   async notes(): Promise<string[]> {
     const notes: string[] = [];
     for (const base of this.bases) {
@@ -111,6 +111,8 @@ export class EachInputs {
       notes.push(...await unless(["EACCES"], base.brokenLinks()) ?? []);
       await base.tryExclusion();
     }
+    const hasOwnGlob = (path: string) => this.bases.some(({ spelled }) => isWithin(spelled, path));
+    notes.push(...this.search.dotFiles!.notes(this.recipe.path, hasOwnGlob));
     return [...notes, ...this.search.exclusion?.notes(this.recipe.path) ?? []];
   }
 

@@ -27,18 +27,19 @@ export class EachPattern {
   }
 
   /** Whether a file at these names below the base is an input or, for a directory, whether inputs can be below it. */
-  matches(names: readonly string[], isDirectory: boolean): boolean {
+  matches(names: readonly string[], isDirectory: boolean, { takesDots = false } = {}): boolean {
     const parts = this.#parts;
     // The indexes of the parts that the next name may match.
     let next = new Set([0]);
     for (const name of names) {
+      const isHidden = !takesDots && name.startsWith(".");
       const after = new Set<number>();
       for (const at of next) {
         if (parts[at] === ANY_DEPTH) {
           next.add(at + 1);
-          if (!name.startsWith(".")) after.add(at);
+          if (!isHidden) after.add(at);
         } else if (at < parts.length && this.#matchers[at](name)) {
-          if (!name.startsWith(".") || parts[at].startsWith(".")) after.add(at + 1);
+          if (!isHidden || parts[at].startsWith(".")) after.add(at + 1);
         }
       }
       next = after;

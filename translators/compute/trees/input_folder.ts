@@ -4,6 +4,7 @@ import {
   brokenLinkNote,
   entriesIn,
   folderOf,
+  isCopy,
   type NamedPlace,
   nameIn,
   reachable,
@@ -30,7 +31,7 @@ export class InputFolder {
 
   /** The input of that name, if there is one. */
   async file(name: string): Promise<NamedPlace | undefined> {
-    if (!this.#matches(name, false)) return undefined;
+    if (!this.#matches(name, false) || isCopy(this.search, this.node, name)) return undefined;
     const node = await step(this.search, this.node, name, true);
     if (!node || this.search.server.qid(node).type & Qt.DIR) return undefined;
     return { node, path: reachable(this.search, node), name: nameIn(this.spelled, name) };
@@ -80,12 +81,14 @@ export class InputFolder {
     }
   }
 
-  /** A warning for each link in or below it that has the name of an input, but cannot be followed. */
+  /** A warning for each link in or below it that has the name of an input, but cannot be followed. It also fills `search.dotFiles`. */
   async brokenLinks(): Promise<string[]> {
     const { search, node } = this;
     const notes: string[] = [];
-    const mayMatch = (name: string) => this.pattern.isDeep || this.#matches(name, false);
+    const mayMatch = (name: string) =>
+      this.pattern.isDeep || name.startsWith(".") || this.#matches(name, false);
     for await (const { name, qid: { type } } of entriesIn(search, node, mayMatch)) {
+      if (name.startsWith(".")) this.#noteDotFile(name, (type & Qt.DIR) !== 0);
       if (type & Qt.DIR) {
         const below = this.descend([name]).then((folder) => folder?.brokenLinks());
         // The listing of the outputs reports a folder that cannot be searched.
@@ -97,6 +100,14 @@ export class InputFolder {
       if (notes.length >= BROKEN_LINKS_MAX) break;
     }
     return notes.slice(0, BROKEN_LINKS_MAX);
+  }
+
+  #noteDotFile(name: string, isDirectory: boolean): void {
+    const { pattern, search: { dotFiles } } = this;
+    const names = [...this.names, name];
+    const path = nameIn(this.spelled, name);
+    if (pattern.matches(names, isDirectory)) dotFiles?.taken.add(path);
+    else if (pattern.matches(names, isDirectory, { takesDots: true })) dotFiles?.add(path);
   }
 
   async #hasInputs(): Promise<boolean> {

@@ -1,0 +1,73 @@
+import { dirname } from "node:path";
+import { z } from "zod";
+import { BATCH_XATTR, type Tree } from "../../../9p/client_only.ts";
+import { joinPath } from "../../../os/mod.ts";
+import { isFinal, MADE, type Made } from "./make_output.ts";
+
+const BATCH = z.object({ made: z.array(z.tuple([z.string(), MADE])), next: z.number().optional() });
+type Batch = z.infer<typeof BATCH>;
+
+/** Fewer missing outputs of a directory are asked for one by one. */
+const OUTPUTS_MIN = 8;
+/** At the end of a batch of long runs, most nodes are idle. The first batch may be slow only because a module is compiled. */
+const SLOW_BATCHES_MAX = 2;
+const SLOW_OUTPUT_MS = 50;
+
+interface BatchOptions {
+  readonly jobs: number;
+  readonly withContents: boolean;
+  isMissing(path: string): boolean;
+}
+
+/** Has the node compute the members of directories in batches. It may leave any out, and an older node leaves all out. */
+export async function* madeInBatches(
+  tree: Tree,
+  members: readonly string[],
+  options: BatchOptions,
+): AsyncGenerator<[string, Made]> {
+  const batches = batchesOf(tree, members, options);
+  // The node works on the next batch while the copies of this one are written.
+  for (let coming = batches.next();;) {
+    const { done, value } = await coming;
+    if (done) return;
+    coming = batches.next();
+    // Writing copies never yields, so the request has to leave first.
+    await tree.stat("/");
+    yield* value.filter(([, made]) => isFinal(made));
+  }
+}
+
+async function* batchesOf(
+  tree: Tree,
+  members: readonly string[],
+  options: BatchOptions,
+): AsyncGenerator<[string, Made][]> {
+  let slowCount = 0;
+  for (const [dir, paths] of Map.groupBy(members, (path) => dirname(path))) {
+    // A batch brings the cached outputs too.
+    if (paths.filter(options.isMissing).length < Math.max(OUTPUTS_MIN, paths.length / 2)) continue;
+    for (let from = 0; slowCount < SLOW_BATCHES_MAX;) {
+      const beganMs = performance.now();
+      // Asking for each output then gives the reason.
+      const batch = await ask(tree, dir, from, options).catch(() => undefined);
+      if (!batch) break;
+      const { made, next = 0 } = batch;
+      slowCount = performance.now() - beganMs > made.length * SLOW_OUTPUT_MS ? slowCount + 1 : 0;
+      yield made.map(([name, one]) => [joinPath(dir, name), one]);
+      if (made.some(([, { isOverQuota }]) => isOverQuota)) return;
+      if (next <= from) break;
+      from = next;
+    }
+  }
+}
+
+async function ask(
+  tree: Tree,
+  dir: string,
+  from: number,
+  { jobs, withContents }: BatchOptions,
+): Promise<Batch> {
+  await using file = await tree.walk(dir, { follow: true });
+  const answer = await file.getxattr(`${BATCH_XATTR}:${from}:${jobs}${withContents ? ":contents" : ""}`);
+  return BATCH.parse(JSON.parse(new TextDecoder().decode(answer)));
+}

@@ -1,0 +1,34 @@
+import { notice } from "../../lib/text/notice.ts";
+import type { Exclusion } from "../recipe/exclusion.ts";
+
+/** The files of editors, desktops and version control, which nobody misses in an output. */
+const NEVER_MISSED =
+  /(^|\/)\.(git|gitkeep|gitignore|gitattributes|hg|svn|DS_Store|(lux9|#|_)[^/]*|[^/]*\.sw[a-p])$/;
+const NAMED_MAX = 5;
+const KEPT_MAX = 1000;
+
+/** The names that a recipe's wildcards have passed over only because they begin with a dot, during one search. */
+export class DotFiles {
+  /** As the recipe spells them. */
+  readonly paths = new Set<string>();
+  /** Those that one of its globs has matched. */
+  readonly taken = new Set<string>();
+
+  constructor(readonly exclusion: Exclusion | undefined) {}
+
+  add(path: string): void {
+    if (!this.exclusion?.covers(path) && !NEVER_MISSED.test(path) && this.paths.size < KEPT_MAX) {
+      this.paths.add(path);
+    }
+  }
+
+  /** `isTaken` tells whether another glob of the recipe has the path. */
+  notes(recipePath: string, isTaken: (path: string) => boolean): string[] {
+    const paths = [...this.paths].filter((path) => !this.taken.has(path) && !isTaken(path)).sort();
+    if (paths.length === 0) return [];
+    const named = paths.slice(0, NAMED_MAX).join(", ") + (paths.length > NAMED_MAX ? " and others" : "");
+    const text = `wildcards leave out names that begin with a dot: ${named}. ` +
+      'To include them, add a glob that has the dot, such as DIR/**/.htaccess or DIR/**/.well-known/**. To silence this, add ".*" under exclude';
+    return [`${recipePath}: ${notice(text)}`];
+  }
+}
