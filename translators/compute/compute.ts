@@ -11,7 +11,7 @@ import {
 } from "../../9p/mod.ts";
 import { type About, notesOf, Result, type ResultCache, sealOf, type Spool } from "../cache/mod.ts";
 import { Slice } from "../../lib/async/turns.ts";
-import type { FailureReason, Preopen, RunResult } from "../engine/mod.ts";
+import type { FailureReason, Preopen, RunRequest, RunResult } from "../engine/mod.ts";
 import type { Library, Module } from "../library/mod.ts";
 import { runLimits } from "../manifest/mod.ts";
 import { Job } from "./remote/job.ts";
@@ -27,6 +27,7 @@ import type { Runner } from "./runs/runner.ts";
 import { SharedRun } from "./runs/shared_run.ts";
 import { standardInput } from "./inputs/standard_input.ts";
 import { furtherOf, isInFolder, ordinaryOf } from "./runs/labels.ts";
+import { ShortRuns } from "./runs/short_runs.ts";
 
 /** Outputs up to this size are returned as bytes. Longer ones go to a file, which can be read as it grows. */
 const INLINE_BYTES_MAX = 256 * 1024;
@@ -56,6 +57,8 @@ interface Work {
   readonly askers: Askers;
   /** Where the output goes if it is long. */
   readonly spool: Spool;
+  /** Whether it is one of the many runs of `lux9 compute`. */
+  readonly isOfBuild: boolean;
   onProgress(bytes: number): void;
 }
 
@@ -75,6 +78,7 @@ interface Found {
  */
 export class Compute {
   readonly #runs = new Map<string, SharedRun>();
+  readonly #shortRuns = new ShortRuns();
   readonly #known: ComputeOptions;
 
   constructor(options: ComputeOptions) {
@@ -236,6 +240,7 @@ export class Compute {
           steps[step],
           selection ?? sources,
           user,
+          inputs.isSpread,
           step === found.step ? found.next : undefined,
         );
         selection?.release();
@@ -264,7 +269,13 @@ export class Compute {
   }
 
   /** The run for one step, maybe one that is under way already. */
-  #run(step: Step, sources: Inputs, user: User, key = keyOfStep(step, sources.list)): SharedRun {
+  #run(
+    step: Step,
+    sources: Inputs,
+    user: User,
+    isOfBuild: boolean,
+    key = keyOfStep(step, sources.list),
+  ): SharedRun {
     const { module, report } = step;
     report.key = key;
     // A module with grants may depend on any granted file, so its result is neither cached nor shared.
@@ -287,6 +298,7 @@ export class Compute {
           call,
           askers,
           spool,
+          isOfBuild,
           onProgress,
         };
         return await this.#runModule(work);
@@ -307,7 +319,7 @@ export class Compute {
   }
 
   async #runModule(
-    { step, key, sources, call, askers, spool, onProgress }: Work,
+    { step, key, sources, call, askers, spool, isOfBuild, onProgress }: Work,
   ): Promise<Result> {
     const { module, argv, tree } = step;
     const { library, cache, granted } = this.#known;
@@ -324,7 +336,7 @@ export class Compute {
     let ran: RunResult;
     try {
       if (module.grants.length > 0) await this.#preopen(module, preopens, call);
-      ran = await runner.run({
+      const request: RunRequest = {
         module: { hash: module.hash, path: module.path },
         args: [module.name, ...argv],
         env: step.env ? [...step.env, ...env ?? []] : env,
@@ -337,7 +349,8 @@ export class Compute {
         caller: call.user.name,
         sharers: askers,
         signal: call.signal,
-      });
+      };
+      ran = await (isOfBuild ? this.#shortRuns.run(runner, request) : runner.run(request));
     } finally {
       for (const { root } of preopens) granted.drop?.(root as object);
     }

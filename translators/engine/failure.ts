@@ -58,6 +58,12 @@ export function failedResult(failure: RunFailure): RunResult {
 /** Turns the Worker's outcome into a result whose error names the limit and quotes the guest's standard error. */
 export function resultOf(outcome: Outcome, { limits, output }: RunRequest): RunResult {
   const { exitCode, stderr, trap, fuel, wallUs, memoryBytes } = outcome;
+  const more = outcome.more?.map(({ bytes, ...costs }): RunResult => ({
+    ...costs,
+    output: { kind: "bytes", bytes },
+    exitCode: 0,
+    stderr: new Uint8Array(0),
+  }));
   return {
     ...(outcome.failure && { failure: explain(outcome, limits) }),
     output: outcome.length === undefined
@@ -66,6 +72,7 @@ export function resultOf(outcome: Outcome, { limits, output }: RunRequest): RunR
     exitCode,
     stderr,
     ...(trap && { trap }),
+    ...(more && { more }),
     fuel,
     wallUs,
     memoryBytes,

@@ -24,6 +24,8 @@ export interface RunRequest {
   /** Where others may wait for the same run: it has its turn as soon as one of them has. */
   readonly sharers?: Sharers;
   readonly signal?: AbortSignal;
+  /** Further runs in the same turn, each in a fresh sandbox. The engine may leave out the last ones. */
+  readonly more?: readonly { stdin: Uint8Array; seed: Uint8Array; env: NonNullable<RunRequest["env"]> }[];
 }
 
 /** The users who wait for one run. They may join and leave, the original caller included. */
@@ -98,6 +100,8 @@ export interface OutputPlan {
 /** A run's result. `failure` is absent only where the guest ended by itself with exit code 0. */
 export interface RunResult {
   readonly failure?: RunFailure;
+  /** For the first of the request's `more`. These have succeeded without notes. */
+  readonly more?: readonly RunResult[];
   /** Nothing after a failure, but for `survivesExitCode`: a spool file has been removed then. */
   readonly output: { readonly kind: "bytes"; readonly bytes: Uint8Array } | {
     readonly kind: "file";

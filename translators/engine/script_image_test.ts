@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { scriptModule } from "../script/mod.ts";
 import { engineTest, source, testEngine } from "./testing/fixture.ts";
+import { eventually } from "../../tests/support/slowness.ts";
 
 const decoder = new TextDecoder();
 
@@ -42,5 +43,31 @@ engineTest({
         }
       }
     }
+  },
+});
+
+engineTest({
+  name: "extra runs of an order have their own input and seed, and end before one that fails",
+  async fn() {
+    await using test = testEngine({ trusts: () => false });
+    const code =
+      "let runs = 0; export default (input) => [++runs, input.name, JSON.parse(input.text()), Math.random()]";
+    const module = source(scriptModule(code, {}, { files: [], lines: [] }).slice());
+    const more = ["1", "2", "x", "4"].map((text, i) => ({
+      stdin: new TextEncoder().encode(text),
+      seed: new Uint8Array(32).fill(i),
+      env: [["LUX9_NAMES", `["${i}"]`]] as const,
+    }));
+    const alone = more.map((one) =>
+      test.request(module, { ...one, stdin: { kind: "bytes", bytes: one.stdin } })
+    );
+    // On a busy machine, the turn may end early.
+    await eventually(async () => {
+      const { more: results = [] } = await test.engine.run({ ...alone[3], more });
+      for (const [i, { output }] of results.entries()) {
+        assert.deepEqual(output, (await test.engine.run(alone[i])).output);
+      }
+      return results.length === 2;
+    }, "two extra runs");
   },
 });

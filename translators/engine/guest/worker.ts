@@ -4,6 +4,7 @@ import { reasonOf, type WorkerScope } from "../../../os/mod.ts";
 import { WorkerControl } from "../protocol/control.ts";
 import type { FromWorker, Outcome, ToWorker } from "../protocol/messages.ts";
 import { Runner } from "./runner.ts";
+import { withExtraRuns } from "./extra_runs.ts";
 
 const scope = self as unknown as WorkerScope<ToWorker, FromWorker>;
 
@@ -45,7 +46,7 @@ scope.onmessage = ({ data }) => {
 
 function runOf(order: ToWorker & { kind: "run" }): Outcome {
   try {
-    return runner!.run(order);
+    return withExtraRuns(order, (one) => runner!.run(one));
   } catch (thrown) {
     const failure = { reason: "engine", detail: reasonOf(thrown) } as const;
     return { failure, exitCode: 0, stderr: new Uint8Array(0), fuel: 0n, wallUs: 0, memoryBytes: 0 };

@@ -252,6 +252,7 @@ export class Pool {
         ...(request.isSeekable && { seekableBytes: sizeOf(request.stdin) }),
         ...(request.isLoadOnly && { isLoadOnly: true }),
         script: request.script,
+        more: request.more,
         preopens: files.admit(request.preopens ?? []),
         output: {
           inlineBytesMax: request.output.inlineBytesMax,

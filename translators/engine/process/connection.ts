@@ -135,11 +135,19 @@ export class Connection {
   }
 
   #finish(
-    { order: { limits, output }, spool, spooledBytes, spoolFailure }: Current,
+    { order: { limits, output, more = [] }, spool, spooledBytes, spoolFailure }: Current,
     outcome: Outcome,
   ): Outcome {
     const { bytes, length, ...rest } = outcome;
     const hasOutput = !rest.failure || output.survivesExitCode && rest.failure.reason === "exit code";
+    const extraBytesMax = Math.min(output.inlineBytesMax, limits.outputBytes);
+    for (const [i, extra] of rest.more?.entries() ?? []) {
+      expect(
+        i < more.length && extra.bytes.length <= extraBytesMax,
+        "its extra results are beyond the order",
+      );
+      extra.bytes = extra.bytes.slice();
+    }
     expect(rest.stderr.length <= limits.stderrBytes, "its standard error is beyond the limit");
     expect(
       !hasOutput || (spooledBytes > 0 ? length === spooledBytes : bytes !== undefined &&

@@ -8,6 +8,7 @@ import { GUEST_STACK_BYTES, THREAD_STACK_BYTES } from "./stack.ts";
 import { Ticker } from "./ticker.ts";
 import { PIECE_BYTES_MAX } from "./wire.ts";
 import { SentScripts } from "./sent_scripts.ts";
+import { withExtraRuns } from "../guest/extra_runs.ts";
 
 const RLIMIT_STACK = 3;
 const RLIMIT_CORE = 4;
@@ -42,7 +43,9 @@ function serve(path: string): never {
     const order = line.nextOrder();
     run = order.run;
     order.script &&= scripts.received(order.script);
-    const { loaded, ...outcome } = tickers[Number(order.module.metered)].during(() => runner.run(order));
+    const { loaded, ...outcome } = tickers[Number(order.module.metered)].during(() =>
+      withExtraRuns(order, (one) => runner.run(one))
+    );
     line.post({ kind: "done", run, outcome });
     // Nobody shares it here, and the runner keeps it linked.
     if (loaded !== undefined) runner.drop("", loaded);

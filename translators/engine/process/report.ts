@@ -57,6 +57,8 @@ const reason = z.enum([
 const outcome = z.object({
   failure: z.object({ reason, detail: z.string() }).optional(),
   exitCode: z.int(),
+  more: z.array(z.object({ bytes, fuel: z.bigint().nonnegative(), wallUs: count, memoryBytes: count }))
+    .optional(),
   bytes: bytes.transform((view) => view.slice()).optional(),
   length: count.optional(),
   stderr: bytes.transform((view) => view.slice()),

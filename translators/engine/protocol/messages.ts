@@ -1,5 +1,5 @@
 /** The messages between the main isolate and its Workers. */
-import type { FailureReason, Limits } from "../run.ts";
+import type { FailureReason, Limits, RunRequest } from "../run.ts";
 import type { FileOp, NodeCard } from "./remote_files.ts";
 import type { LongScript } from "../../wasmtime/mod.ts";
 
@@ -32,6 +32,7 @@ export interface RunOrder {
   seekableBytes?: number;
   isLoadOnly?: boolean;
   script?: LongScript;
+  more?: RunRequest["more"];
   preopens: readonly { card: NodeCard; guestPath: string; writable: boolean; server: number }[];
   output: { inlineBytesMax: number; spool: string; survivesExitCode: boolean };
 }
@@ -59,6 +60,7 @@ export interface Outcome {
   /** Absent: the guest ended by itself with code 0. */
   failure?: { reason: FailureReason | "stale module"; detail: string };
   exitCode: number;
+  more?: Required<Pick<Outcome, "bytes" | "fuel" | "wallUs" | "memoryBytes">>[];
   /** One of the two; nothing after a failure. */
   bytes?: Uint8Array<ArrayBuffer>;
   length?: number;
