@@ -3,4 +3,4 @@
  *
  * @module
  */
-export { mem, type MemOptions } from "./mem.ts";
+export { mem, type MemOptions } from "../../9p/memory/mod.ts";

@@ -13,14 +13,14 @@ import {
   S,
   type StatFs,
   type Timestamp,
-} from "../../9p/mod.ts";
+} from "../mod.ts";
 import { checkRootAname } from "../../lib/aname.ts";
 import { withoutSetid } from "../../lib/without_setid.ts";
 import { Inode } from "./inode.ts";
 import { wallTime } from "../../lib/time/wall_clock.ts";
 import { isWithin, Place } from "./place.ts";
 import { bytesOfAttribute, bytesOfName, bytesOfText, INODE_BYTES, Space } from "./space.ts";
-import { STORED_PATH_MIN } from "../../9p/client_only.ts";
+import { STORED_PATH_MIN } from "../client_only.ts";
 
 export interface MemOptions {
   /** Owner and group of the root directory. */

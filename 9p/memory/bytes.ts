@@ -1,4 +1,4 @@
-import type { Lent, Whence } from "../../9p/mod.ts";
+import type { Lent, Whence } from "../mod.ts";
 import type { Space } from "./space.ts";
 
 const PAGE_BYTES = 64 * 1024;

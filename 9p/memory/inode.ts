@@ -1,4 +1,4 @@
-import { type Attr, type Principal, type Qid, qidType, Qt, S, type Timestamp } from "../../9p/mod.ts";
+import { type Attr, type Principal, type Qid, qidType, Qt, S, type Timestamp } from "../mod.ts";
 import { Bytes } from "./bytes.ts";
 import { Directory } from "./directory.ts";
 import type { Space } from "./space.ts";
