@@ -23,6 +23,11 @@ import {
   type StepResult,
   TIME_MS_MAX,
 } from "./modules/local_run.ts";
+import { notice } from "../../lib/text/notice.ts";
+
+const OTHER_SEED = notice(
+  "Its input is a long or slow stream, so any random numbers are the same for all such inputs, unlike on a node. Give it a file if that matters",
+);
 
 interface RunOptions {
   home?: string;
@@ -67,6 +72,8 @@ async function run(pipeline: string, file: string | undefined, options: RunOptio
   using input = await openInput(file);
   // The progress line would overwrite the user's typing.
   if (file === undefined && Deno.stdin.isTerminal()) progress.end();
+  const { isFile } = await (input?.stat() ?? Deno.stat("/proc/self/fd/0"));
+  let willEnd = isFile;
   const aborter = new AbortController();
   const stop = () => aborter.abort();
   Deno.addSignalListener("SIGINT", stop);
@@ -76,7 +83,10 @@ async function run(pipeline: string, file: string | undefined, options: RunOptio
     await using folder = await runFolder(home);
     results = await runPipeline(steps, {
       engine,
-      stdin: stdinOf(input ?? Deno.stdin),
+      stdin: stdinOf(input ?? Deno.stdin, () => willEnd = true),
+      file: input && isFile ? file : undefined,
+      willEnd: () => willEnd,
+      onOtherSeed: ({ module }) => note(`${module.name}: ${OTHER_SEED}`),
       async write(bytes) {
         progress.end();
         await writeAll(standardOutput, bytes);
@@ -135,7 +145,7 @@ async function openInput(path: string | undefined): Promise<Deno.FsFile | undefi
 }
 
 /** Read once, in order: it may be a pipe. */
-function stdinOf(file: Pick<Deno.FsFile, "read">): Stdin {
+function stdinOf(file: Pick<Deno.FsFile, "read">, onEnd: () => void): Stdin {
   let at = 0;
   let isEnded = false;
   return {
@@ -145,6 +155,7 @@ function stdinOf(file: Pick<Deno.FsFile, "read">): Stdin {
       // A terminal can give more input after its end of file.
       const count = isEnded ? null : await file.read(into);
       isEnded ||= count === null;
+      if (isEnded) onEnd();
       at += count ?? 0;
       return count ?? 0;
     },

@@ -174,7 +174,7 @@ export class MeshTranslators {
   }
 }
 
-/** A node of 0.2.0 has no code for this case. It only complains of a key in the manifest, which this node has found valid. */
+/** An older node has no code for this case. It only complains of a key in the manifest, which this node has found valid. */
 function isTooOld({ state, reason = "" }: Outcome): boolean {
-  return state === "failed" && /^manifest\.yaml:\d+.*unknown key/is.test(reason);
+  return state === "failed" && /^manifest\.yaml:\d+.*(unknown key|requires)/is.test(reason);
 }

@@ -12,6 +12,10 @@ export interface RunRequest {
   readonly limits: Limits;
   /** 32 bytes: what the guest's random generator starts from. */
   readonly seed: Uint8Array;
+  /** Replaces `seed`. It is called when the guest first wants random bytes, since it may have to wait for the whole input. */
+  readonly lateSeed?: () => Promise<Uint8Array>;
+  /** The files inside the module with that hash. The engine sets this. */
+  readonly packed?: { readonly hash: string; readonly bytes: Uint8Array };
   readonly stdin: Stdin;
   /** The guest gets its input as a regular file, which it can read at any offset. A stream needs a `size` then. */
   readonly isSeekable?: boolean;

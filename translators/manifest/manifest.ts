@@ -78,7 +78,7 @@ const manifestSchema = z.strictObject({
     .describe("the further inputs that it takes from a recipe, or true for all"),
   parameters: z.array(parameter).max(PARAMETERS_MAX).default([])
     .describe("in order; an argument without a name is for the first"),
-  requires: z.array(z.enum(["components", "exceptions"])).max(2).optional()
+  requires: z.array(z.enum(["components", "exceptions", "files"])).max(3).optional()
     .describe("added by install, so that a node whose engine lacks these features refuses the module"),
   limits: limits.default({}),
   capabilities: z.array(capability).max(16).default([])

@@ -4,13 +4,15 @@
  * @module
  */
 export { isComponent, isCoreModule, leb128, readLeb128, section, sectionsOf, vector } from "./binary.ts";
-export {
-  isScriptModule,
-  type Places,
-  SCRIPT_BYTES_MAX,
-  SCRIPT_HEAD_BYTES,
-  scriptModule,
-  scriptOf,
-} from "./script_module.ts";
-export { isPythonModule, type PythonFiles, pythonModule, pythonPartsOf } from "./python_module.ts";
+export { isScriptModule, type Places, SCRIPT_HEAD_BYTES, scriptModule, scriptOf } from "./script_module.ts";
+export { isPythonModule, pythonModule, pythonPartsOf } from "./python_module.ts";
 export { findUnboundedBuiltin } from "./component_builtins.ts";
+export {
+  PACKED_BYTES_MAX,
+  type PackedFile,
+  type PackedFiles,
+  packFiles,
+  UNPACKED_BYTES_MAX,
+  unpackedBytesOf,
+  unpackFiles,
+} from "./packed_files.ts";

@@ -1,8 +1,9 @@
 /**
- * The file of a translator in Python. Its first two sections are custom sections:
+ * The file of a translator in Python. Its first three sections are custom sections:
  *
  * 1. `lux9.python`: a `PythonScript` as JSON, which a run gets in the variable LUX9_SCRIPT
  * 2. `lux9.interpreter`: the component that runs it, compressed with gzip
+ * 3. `lux9.files`: the script, its data and its packages, as packed_files.ts describes. 0.3.0 had them in the first section
  *
  * The engine compiles the interpreter under the hash of that section, so only once for all scripts and their edits. The
  * interpreter travels with the script because no two builds of it are equal: each has its own seed for hashes, which decides
@@ -14,27 +15,27 @@ import { MODULE_HEAD, section, sectionsOf, startsWithSection, vector } from "./b
 import { refusal } from "./refusal.ts";
 import { checkedScript } from "./script_module.ts";
 
-/** Contents, compressed with zlib and in base64, by their paths below /script and /packages. */
-export type PythonFiles = Record<string, string>;
-
 export interface PythonScript {
   /** The path of the file with the function `translate`. */
   readonly main: string;
   /** The manifest's type for each parameter. */
   readonly types: Readonly<Record<string, string>>;
-  readonly files: PythonFiles;
+  /** The paths of the user's own modules, or of all files to compile. */
+  readonly sources: readonly string[];
 }
 
 const ENCODER = new TextEncoder();
 const SCRIPT = vector(ENCODER.encode("lux9.python"));
 const INTERPRETER = vector(ENCODER.encode("lux9.interpreter"));
+const FILES = vector(ENCODER.encode("lux9.files"));
 
-export function pythonModule(script: PythonScript, interpreter: Uint8Array): Uint8Array {
+export function pythonModule(script: PythonScript, interpreter: Uint8Array, files: Uint8Array): Uint8Array {
   return concatenate([
     MODULE_HEAD,
     section(0, SCRIPT, checkedScript(ENCODER.encode(JSON.stringify(script)))),
     section(0, INTERPRETER, interpreter),
-    ...refusal("This translator is in Python, and needs a Lux9 newer than 0.2.0"),
+    section(0, FILES, files),
+    ...refusal("This translator is in Python, and needs a Lux9 newer than 0.3.0"),
   ]);
 }
 
@@ -42,12 +43,15 @@ export function isPythonModule(wasm: Uint8Array): boolean {
   return startsWithSection(wasm, SCRIPT);
 }
 
-/** `interpreter` is a view. */
-export function pythonPartsOf(wasm: Uint8Array): { text: string; interpreter: Uint8Array } {
+/** `interpreter` and `files` are views. */
+export function pythonPartsOf(
+  wasm: Uint8Array,
+): { text: string; interpreter: Uint8Array; files?: Uint8Array } {
   const [script, interpreter, rest] = sectionsOf(wasm);
   if (!rest) throw new NineError("EINVAL", "The module is truncated within its script or its interpreter");
   return {
     text: new TextDecoder().decode(checkedScript(script.body.subarray(SCRIPT.length))),
     interpreter: interpreter.body.subarray(INTERPRETER.length),
+    files: rest.id === 0 ? rest.body.subarray(FILES.length) : undefined,
   };
 }

@@ -24,7 +24,7 @@ export interface Places {
 const utf8 = (text: string) => new TextEncoder().encode(text);
 const NAME = vector(utf8("lux9.script"));
 /** A run may have to copy and parse it. */
-export const SCRIPT_BYTES_MAX: number = 8 * 1024 * 1024;
+const SCRIPT_BYTES_MAX = 8 * 1024 * 1024;
 /** `isScriptModule` and `isPythonModule` look at no more. */
 export const SCRIPT_HEAD_BYTES: number = MODULE_HEAD.length + 6 + NAME.length;
 

@@ -2,8 +2,8 @@
 import { createHash } from "node:crypto";
 import { dirname, join, relative, resolve } from "node:path";
 import { z } from "zod";
-import { statIfThere } from "../../os/mod.ts";
-import { hashOf, stampsBelow } from "./source_watch.ts";
+import { scriptSources } from "./script_sources.ts";
+import { hashOf, stampsBelow, statOf } from "./source_watch.ts";
 
 const RECORD_FILE = ".built.json";
 const RECORD = z.object({ module: z.string(), sources: z.record(z.string(), z.string()) });
@@ -12,6 +12,8 @@ const CODE =
 /** The path of an import, `#include "table.inc"`, `path = "../crate"`, `//go:embed words.txt`, `replace a => ../a` */
 const MENTION = /["']([^"'\n\0]{1,255})(?=["'])|(?:go:embed |=> (?=\.\.))(\S+)/g;
 const LOCKS = ["deno.lock", "Cargo.lock"];
+/** A script's build reads these too. Its module has the types of the manifest's parameters. */
+const SETTINGS = ["manifest.yaml", "package.json", "tsconfig.json"];
 const NO_SOURCE = /\.wasm$|(^|\/)lux9\.d\.ts$/;
 const SCANNED_BYTES_MAX = 4 * 1024 * 1024;
 const SOURCES_MAX = 10_000;
@@ -32,8 +34,9 @@ export async function sourcesOf(folder: string): Promise<Sources> {
     sources.set(relative(top, path), await hashOf(path, `${info.size} ${info.mtime?.getTime()}`));
     if (!CODE.test(path) || info.size > SCANNED_BYTES_MAX) continue;
     const text = await Deno.readTextFile(path).catch(() => "");
-    // A script's module has the types of the manifest's parameters.
-    if (path === join(top, "build.json") && /"script"\s*:/.test(text)) paths.add(join(top, "manifest.yaml"));
+    const script = path === join(top, "build.json") ? /"script"\s*:\s*"([^"]+)"/.exec(text)?.[1] : undefined;
+    for (const name of script ? SETTINGS : []) paths.add(join(top, name));
+    for (const one of script?.endsWith(".py") ? await scriptSources(join(top, script)) : []) paths.add(one);
     for (const [, quoted, bare] of text.matchAll(MENTION)) {
       const name = quoted ?? bare;
       const named = resolve(dirname(path), name);
@@ -71,13 +74,4 @@ export async function changedSource(folder: string): Promise<string | undefined>
 
 async function moduleHash(folder: string): Promise<string> {
   return createHash("sha256").update(await Deno.readFile(join(folder, "module.wasm"))).digest("hex");
-}
-
-/** Most quoted texts are no paths, and fail in many ways. */
-function statOf(path: string): Deno.FileInfo | undefined {
-  try {
-    return statIfThere(path);
-  } catch {
-    return undefined;
-  }
 }

@@ -1,12 +1,15 @@
 import { dirname, join } from "node:path";
 import { unless } from "../../os/mod.ts";
-import { pythonSources, REQUIREMENTS } from "./python/sources.ts";
+import { requirementFiles } from "./python/requirements.ts";
+import { pythonSources } from "./python/sources.ts";
 
 const RELATIVE_IMPORT = /\b(?:from|import|require)[\s(]*["'](\.\.?\/[^"'\n\0]+)["']/g;
 
 /** The files that a script without a project is built from. Some may not exist. Its folder may be huge, so it is not listed. */
 export async function scriptSources(script: string): Promise<string[]> {
-  if (script.endsWith(".py")) return [...await pythonSources(script), join(dirname(script), REQUIREMENTS)];
+  if (script.endsWith(".py")) {
+    return [...(await pythonSources(script)).paths, ...await requirementFiles(dirname(script))];
+  }
   const paths = new Set([script, join(dirname(script), "package.json")]);
   for (const path of paths) {
     const text = await unless(["ENOENT", "EISDIR"], Deno.readTextFile(path)) ?? "";

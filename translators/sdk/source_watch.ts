@@ -98,3 +98,12 @@ export async function hashOf(path: string, stamp: string): Promise<string> {
     () => stamp,
   );
 }
+
+/** For a text from a source file. Most are no paths, and fail in many ways. */
+export function statOf(path: string): Deno.FileInfo | undefined {
+  try {
+    return statIfThere(path);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,6 +1,6 @@
 import type { RunRequest, RunResult, WasmEngine } from "../engine/mod.ts";
 
-const OUTPUT_BYTES_MAX = 32 * 1024 * 1024;
+const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Runs a module without input or arguments, and keeps its output in memory. */
 export async function trialRun(

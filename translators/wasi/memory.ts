@@ -33,7 +33,11 @@ export const PATH_BYTES_MAX = 4096;
 
 /** A path as the guest has it: UTF-8, without NUL. */
 export function pathAt(memory: GuestMemory, at: number, length: number): string {
-  const bytes = bytesAt(memory, at, length);
+  return pathIn(bytesAt(memory, at, length));
+}
+
+export function pathIn(bytes: Uint8Array): string {
+  const { length } = bytes;
   if (length > PATH_BYTES_MAX) {
     throw new WasiError("NAMETOOLONG", `A path of ${length} bytes; the limit is ${PATH_BYTES_MAX}`);
   }

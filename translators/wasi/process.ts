@@ -129,7 +129,7 @@ export class StringList {
 
 const ENCODER = new TextEncoder();
 
-function directoryOf(preopen: Preopen, devices: Map<FileServer, bigint>): OpenDirectory {
+export function directoryOf(preopen: Preopen, devices: Map<FileServer, bigint>): OpenDirectory {
   const { server, root, writable, call, guestPath } = preopen;
   checkNul("path of a preopened directory", guestPath);
   const device = devices.get(server) ?? BigInt(devices.size + 1);

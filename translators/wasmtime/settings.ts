@@ -26,7 +26,7 @@ export interface Settings {
 
 /** Whatever changes compiled code is in here: compiled modules are kept under it. */
 export function fingerprint({ metered }: Settings): string {
-  return `wasmtime ${WASMTIME_VERSION}, settings 2, ${metered ? "metered" : "not metered"}`;
+  return `wasmtime ${WASMTIME_VERSION}, settings 3, ${metered ? "metered" : "not metered"}`;
 }
 
 /**
@@ -52,6 +52,8 @@ export function newEngine(
   native.wasmtime_config_cranelift_nan_canonicalization_set(c, true);
   native.wasmtime_config_wasm_relaxed_simd_deterministic_set(c, true);
   native.wasmtime_config_wasm_threads_set(c, false);
+  // With this on, wasmtime 50 traps in any host call that borrows two handles, such as a component's rename.
+  native.wasmtime_config_concurrency_support_set(c, false);
   native.wasmtime_config_shared_memory_set(c, false);
   native.wasmtime_config_wasm_gc_set(c, false);
   native.wasmtime_config_wasm_function_references_set(c, false);

@@ -27,6 +27,8 @@ export const SYMBOLS = {
   wasmtime_config_async_stack_size_set: { parameters: ["pointer", "u64"], result: "void" },
   /** `void wasmtime_config_wasm_threads_set(wasm_config_t *config, bool enable);` */
   wasmtime_config_wasm_threads_set: { parameters: ["pointer", "bool"], result: "void" },
+  /** `void wasmtime_config_concurrency_support_set(wasm_config_t *config, bool enable);` */
+  wasmtime_config_concurrency_support_set: { parameters: ["pointer", "bool"], result: "void" },
   /** `void wasmtime_config_shared_memory_set(wasm_config_t *config, bool enable);` */
   wasmtime_config_shared_memory_set: { parameters: ["pointer", "bool"], result: "void" },
   /** `void wasmtime_config_wasm_gc_set(wasm_config_t *config, bool enable);` */

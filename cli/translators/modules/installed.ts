@@ -18,7 +18,7 @@ import { unless } from "../../../os/mod.ts";
 import { MANIFEST, type ModuleFiles, WASM } from "./module_files.ts";
 import { wasmShape } from "./wasm_shape.ts";
 import { PIN_FILE, PUBLISHER_FILE } from "../../../node/config/schema/package_pins.ts";
-import { isComponent, isPythonModule, sectionsOf } from "../../../translators/script/mod.ts";
+import { isComponent, isPythonModule, pythonPartsOf, sectionsOf } from "../../../translators/script/mod.ts";
 
 /** The section that declares a module's exceptions. */
 const TAG_SECTION = 13;
@@ -49,8 +49,9 @@ export async function checkForInstall(files: ModuleFiles, name: string): Promise
   return text;
 }
 
-/** The features that the module needs and Lux9 0.2.0 lacks. Such a node refuses the manifest, and keeps the version that it has. */
+/** The features that the module needs and an older Lux9 lacks. Such a node refuses the manifest, and keeps the version that it has. */
 function featuresOf(wasm: Uint8Array): Manifest["requires"] {
+  if (isPythonModule(wasm) && pythonPartsOf(wasm).files) return ["components", "files"];
   if (isComponent(wasm) || isPythonModule(wasm)) return ["components"];
   return sectionsOf(wasm).some(({ id }) => id === TAG_SECTION) ? ["exceptions"] : undefined;
 }

@@ -6,6 +6,7 @@ import { runLimits } from "../../../translators/manifest/mod.ts";
 import { argvOf, type Stage } from "../../../translators/pipeline/mod.ts";
 import { GrowingFile } from "./growing_file.ts";
 import { isScriptFile, type ModuleFiles } from "./module_files.ts";
+import { asOnNode, type LocalStage } from "./as_on_node.ts";
 
 /** The longest that the engine lets anything run, ms. */
 export const TIME_MS_MAX = 24 * 3_600_000;
@@ -42,7 +43,7 @@ export function requestOf(
       wallMs: timeMs ?? TIME_MS_MAX,
       ...timeMs === undefined && { stretchMs: module.manifest.limits.time },
     },
-    // The input is not known yet, so the seed depends only on the module and its arguments.
+    // For test cases, and for a stream whose end is not in sight.
     seed: createHash("sha256").update(JSON.stringify(["lux9 run", module.hash, ...argv])).digest(),
     stdin,
     output,
@@ -51,11 +52,12 @@ export function requestOf(
   };
 }
 
-export interface PipelineOptions {
+export interface PipelineOptions extends Pick<LocalStage, "file" | "willEnd"> {
   readonly engine: WasmEngine;
   readonly stdin: Stdin;
   /** Receives the output as it comes. An exception ends the pipeline. */
   write(bytes: Uint8Array): Promise<void>;
+  onOtherSeed(step: Step): void;
   /** Holds the output of the modules until it is read. */
   readonly folder: string;
   readonly timeMs?: number;
@@ -83,7 +85,7 @@ export async function runPipeline(steps: readonly Step[], options: PipelineOptio
   try {
     const runs = steps.map(async (step, i): Promise<RunResult> => {
       const before = files[i - 1];
-      const result = await options.engine.run(requestOf(step, {
+      const request = requestOf(step, {
         stdin: before ? { kind: "stream", read: (offset, into) => before.read(offset, into) } : options.stdin,
         // All of it goes through the file, so that its first byte is there before the last is computed.
         output: {
@@ -95,6 +97,13 @@ export async function runPipeline(steps: readonly Step[], options: PipelineOptio
         },
         timeMs: options.timeMs,
         signal: aborters[i].signal,
+      });
+      const result = await options.engine.run(asOnNode(request, {
+        ...step,
+        file: options.file,
+        isFirst: i === 0,
+        willEnd: options.willEnd,
+        onOtherSeed: () => options.onOtherSeed(step),
       }));
       if (result.output.kind === "file") files[i].grew(result.output.length);
       if (result.failure) files[i].fail(result.failure.error);

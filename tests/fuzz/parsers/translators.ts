@@ -9,9 +9,11 @@ import { Naming, namingMistake } from "../../../translators/recipe/naming.ts";
 import {
   findUnboundedBuiltin,
   isPythonModule,
+  packFiles,
   pythonModule,
   pythonPartsOf,
   section,
+  unpackFiles,
 } from "../../../translators/script/mod.ts";
 import { runModule } from "./modules.ts";
 import { hex, ofBytes, ofText, type Parser } from "./parsers.ts";
@@ -52,7 +54,11 @@ export const TRANSLATORS: Readonly<Record<string, Parser>> = {
   ),
   "modules in Python": ofBytes(
     (bytes) => isPythonModule(bytes) && pythonPartsOf(bytes),
-    pythonModule({ main: "a.py", types: {}, files: {} }, COMPONENT),
+    pythonModule({ main: "a.py", types: {}, sources: [] }, COMPONENT, COMPONENT),
+  ),
+  "packed files": ofBytes(
+    unpackFiles,
+    packFiles({ files: [{ path: "/a/b", size: 9, deflated: COMPONENT }], whole: ["/a"], omitted: ["/c"] }),
   ),
   "written dates": { ...ofText(readDate, ...DATES), count: 20 },
 };

@@ -85,7 +85,10 @@ function takes({ manifest, isScript }: Module, label: string): boolean {
   return Array.isArray(using) ? using.includes(keyIn(label)) : using === true;
 }
 
-function asksForNames({ module: { manifest: { names } }, argv }: Step): boolean {
+export function asksForNames(
+  { module, argv }: { module: Pick<Module, "manifest">; argv: Step["argv"] },
+): boolean {
+  const { names } = module.manifest;
   if (typeof names !== "string") return names === true;
   const value = argv.find((arg) => arg.startsWith(`${names}=`))?.slice(names.length + 1);
   return value !== undefined && value !== "" && value !== "false";

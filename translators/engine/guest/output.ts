@@ -154,6 +154,12 @@ export class Tail {
     this.#total += bytes.length;
   }
 
+  /** Adds a line of the host's, after ending any unfinished line of the guest's. */
+  writeLine(line: string): void {
+    const isInLine = this.#total > 0 && this.#bytes[(this.#total - 1) % this.#max] !== "\n".charCodeAt(0);
+    this.write(new TextEncoder().encode(`${isInLine ? "\n" : ""}${line}\n`));
+  }
+
   take(): Uint8Array<ArrayBuffer> {
     const size = this.#max;
     if (this.#total <= size) return this.#bytes.slice(0, this.#total);

@@ -1,6 +1,6 @@
 import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
-import { RunClock, WasiExit, type WasiOptions } from "../../wasi/mod.ts";
-import { WasiMisuse } from "../../wasi/preview2/mod.ts";
+import { WasiExit, type WasiOptions } from "../../wasi/mod.ts";
+import { type ComponentOptions, WasiMisuse } from "../../wasi/preview2/mod.ts";
 import { ChaCha20, type Preopen } from "../../wasi/mod.ts";
 import type { Answer, Line } from "../protocol/control.ts";
 import {
@@ -9,11 +9,12 @@ import {
   INSTANCES_MAX,
   type Left,
   type Library,
+  LinkedComponent,
   type Native,
   type Pointer,
   TABLES_MAX,
 } from "../../wasmtime/mod.ts";
-import { guestInput } from "./guest_input.ts";
+import { guestInput, readRange } from "./guest_input.ts";
 import { LinkError, LoadedModules, StaleModule } from "./loaded_modules.ts";
 import type { FromWorker, HostAsk, Outcome, RunOrder } from "../protocol/messages.ts";
 import { Output, type Spools, Tail } from "./output.ts";
@@ -21,6 +22,10 @@ import { GUEST_CALL, type NodeCard, RemoteFiles } from "../protocol/remote_files
 import { RunStop } from "./stop.ts";
 import { CANCELLED } from "../failure.ts";
 import { mountFurtherInputs } from "./files/further_inputs.ts";
+import { PackedTrees } from "./files/packed_trees.ts";
+import { ScriptFiles } from "./files/script_files.ts";
+import { temporaryFolder } from "./files/temporary_folder.ts";
+import { clockFor } from "./noted_clock.ts";
 
 /** Longest single wait, ms: the deadline and the order to stop are looked at in between in any case. */
 const WAIT_MS_MAX = 1000;
@@ -42,6 +47,7 @@ export class Runner {
   readonly #spools: Spools | undefined;
   readonly #post: Post;
   readonly #modules: LoadedModules;
+  readonly #packedTrees = new PackedTrees();
   readonly #epoch: Deno.UnsafeCallback<typeof EPOCH_CALLBACK>;
   readonly #fuel = new BigUint64Array(1);
   #run = 0;
@@ -109,7 +115,9 @@ export class Runner {
       this.checkpoint();
       const { linked, loaded } = this.#modules.link(order.module);
       if (loaded !== undefined) outcome.loaded = loaded;
-      this.#enterStore(order, linked, this.#wasiOptions(order, output, stderr), outcome);
+      let options = this.#wasiOptions(order, output, stderr);
+      if (linked instanceof LinkedComponent) options = this.#withComponentFiles(order, options, stderr);
+      this.#enterStore(order, linked, options, outcome);
     } catch (thrown) {
       outcome.failure = failureOf(thrown);
     } finally {
@@ -144,15 +152,15 @@ export class Runner {
   }
 
   #wasiOptions(
-    { args, env, seed, stdin, seekableBytes, preopens, limits }: RunOrder,
+    { args, env, seed, hasLateSeed, stdin, seekableBytes, preopens, limits }: RunOrder,
     output: Output,
     stderr: Tail,
   ): WasiOptions {
-    const clock = new RunClock();
+    const clock = clockFor({ args, env }, (line) => stderr.writeLine(line));
     let random: ChaCha20 | undefined;
     const inputs = mountFurtherInputs(
       env,
-      stdin ?? ((offset, count) => this.#readInput(offset, count)),
+      stdin ?? ((offset, count) => this.#awaitInput({ op: "stdin", offset, count })),
       limits.memoryBytes,
     );
     return {
@@ -185,12 +193,28 @@ export class Runner {
       },
       preopens: [...this.#preopensOf(preopens), ...inputs.preopens],
       clock,
-      random: { fill: (into) => (random ??= new ChaCha20(seed)).fill(into) },
+      random: {
+        fill: (into) =>
+          (random ??= new ChaCha20(hasLateSeed ? this.#awaitInput({ op: "seed" }).slice() : seed)).fill(into),
+      },
       sleep: (ns) => {
         this.#sleep(ns);
         clock.advance(ns);
       },
       checkpoint: () => this.checkpoint(),
+    };
+  }
+
+  #withComponentFiles({ packed, limits }: RunOrder, options: WasiOptions, stderr: Tail): ComponentOptions {
+    const preopens = [...options.preopens, temporaryFolder(limits.memoryBytes)];
+    if (!packed) return { ...options, preopens };
+    const ask = (offset: number, count: number) => this.#ask({ op: "packed", offset, count }).raw;
+    const tree = this.#packedTrees.get(packed.hash, () => readRange(ask, 0, packed.size));
+    const files = new ScriptFiles(tree, (line) => stderr.writeLine(line));
+    return {
+      ...options,
+      preopens: [...preopens, files.preopenAt("/")],
+      packedFile: (path) => files.contents(path),
     };
   }
 
@@ -282,12 +306,12 @@ export class Runner {
     }, () => Math.min(until, this.#deadline, this.#stretchEnd) - performance.now());
   }
 
-  #readInput(offset: number, count: number): Answer["raw"] {
+  #awaitInput(ask: HostAsk): Answer["raw"] {
     const leftMs = this.#stretchEnd - performance.now();
     this.#stretchEnd = Infinity;
     let raw: Answer["raw"] | undefined;
     try {
-      return raw = this.#ask({ op: "stdin", offset, count }).raw;
+      return raw = this.#ask(ask).raw;
     } finally {
       this.#stretchEnd = performance.now() + (raw?.length ? this.#stretchMs : leftMs);
     }

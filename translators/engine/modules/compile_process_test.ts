@@ -37,7 +37,7 @@ engineTest({
     await using test = testEngine();
     const mebibyte = gzipSync(new Uint8Array(1024 ** 2));
     const interpreter = Buffer.concat(Array(129).fill(mebibyte));
-    const bytes = pythonModule({ main: "", types: {}, files: {} }, interpreter);
+    const bytes = pythonModule({ main: "", types: {}, sources: [] }, interpreter, new Uint8Array(0));
     const { failure } = await test.engine.run(test.request({ bytes, hash: source(interpreter).hash }));
     assert.match(failure!.error.message, /interpreter.*134217728 bytes.*lux9 translator build/);
     assert.equal(failure!.reason, "oversized module");

@@ -14,7 +14,7 @@ import type { ModuleSource, RunRequest } from "../run.ts";
 import type { LongScript } from "../../wasmtime/mod.ts";
 
 /** Of all scripts that are kept. */
-const KEPT_CHARS_MAX = 16 * 1024 * 1024;
+const KEPT_CHARS_MAX = 64 * 1024 * 1024;
 /** A shorter script is parsed faster than its image is copied. */
 const LONG_CHARS_MIN = 8 * 1024;
 const NATIVE_MAX = 1000;
@@ -23,6 +23,7 @@ interface Script {
   readonly text: string;
   /** Of the interpreter inside the module. Without one, the module js runs the script. */
   readonly interpreterHash?: string;
+  readonly files?: Uint8Array;
 }
 
 /** Puts an interpreter in the place of a module that only carries a script. */
@@ -60,7 +61,8 @@ export class Scripts {
     const env = [...request.env ?? [], ["LUX9_SCRIPT", script.text]];
     // To load the script, its interpreter has to run.
     if (request.isLoadOnly) env.push(["LUX9_LOAD_ONLY", "1"]);
-    return { ...request, module, env, isLoadOnly: false };
+    const packed = script.files && { hash: request.module.hash, bytes: script.files };
+    return { ...request, module, env, packed, isLoadOnly: false };
   }
 
   ranByItself({ hash }: ModuleSource): void {
@@ -99,15 +101,19 @@ export class Scripts {
   }
 
   #keep(hash: string, script: Script): Script {
-    this.#keptChars += script.text.length;
-    for (const [oldest, { text }] of this.#scripts) {
+    this.#keptChars += sizeOf(script);
+    for (const [oldest, kept] of this.#scripts) {
       if (this.#keptChars <= KEPT_CHARS_MAX) break;
       this.#scripts.delete(oldest);
-      this.#keptChars -= text.length;
+      this.#keptChars -= sizeOf(kept);
     }
     this.#scripts.set(hash, script);
     return script;
   }
+}
+
+function sizeOf({ text, files }: Script): number {
+  return text.length + (files?.length ?? 0);
 }
 
 async function interpreter(): Promise<ModuleSource> {
@@ -121,8 +127,8 @@ function carriesScript(head: Uint8Array): boolean {
 
 async function scriptIn(wasm: Uint8Array): Promise<Script> {
   if (isScriptModule(wasm)) return { text: scriptOf(wasm) };
-  const { text, interpreter } = pythonPartsOf(wasm);
-  return { text, interpreterHash: await hashOf(interpreter) };
+  const { text, interpreter, files } = pythonPartsOf(wasm);
+  return { text, files: files?.slice(), interpreterHash: await hashOf(interpreter) };
 }
 
 async function hashOf(bytes: Uint8Array): Promise<string> {

@@ -248,6 +248,8 @@ export class Pool {
         env: request.env ?? [],
         limits: request.limits,
         seed: request.seed,
+        ...(request.lateSeed && { hasLateSeed: true }),
+        ...(request.packed && { packed: { hash: request.packed.hash, size: request.packed.bytes.length } }),
         ...(isInline(request) && { stdin: request.stdin.bytes }),
         ...(request.isSeekable && { seekableBytes: sizeOf(request.stdin) }),
         ...(request.isLoadOnly && { isLoadOnly: true }),
@@ -356,9 +358,7 @@ export class Pool {
       port.refuse(call, thrown);
     };
     try {
-      const reply = ask.op === "stdin"
-        ? readInput(current.job.request, ask.offset, member.scratch.subarray(0, ask.count))
-        : current.files.answer(ask);
+      const reply = replyTo(ask, member);
       if (!(reply instanceof Promise)) return port.answer(call, reply.value, reply.raw);
       reply.then(
         (reply) => member.current === current && port.answer(call, reply.value, reply.raw),
@@ -447,6 +447,20 @@ function isInline(
   request: RunRequest,
 ): request is RunRequest & { stdin: { kind: "bytes"; bytes: Uint8Array } } {
   return request.stdin.kind === "bytes" && request.stdin.bytes.length <= STDIN_INLINE_BYTES_MAX;
+}
+
+function replyTo(ask: HostAsk, { current, scratch }: Member): Later<Reply> {
+  const { job: { request }, files } = current!;
+  switch (ask.op) {
+    case "stdin":
+      return readInput(request, ask.offset, scratch.subarray(0, ask.count));
+    case "packed":
+      return { raw: request.packed?.bytes.subarray(ask.offset, ask.offset + ask.count) };
+    case "seed":
+      return then(request.lateSeed?.() ?? request.seed, (raw) => ({ raw }));
+    default:
+      return files.answer(ask);
+  }
 }
 
 /** The input from that offset on, at most as long as `into`. A stream is read into it. */

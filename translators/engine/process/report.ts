@@ -25,7 +25,8 @@ const op = <Name extends string, Shape extends z.ZodRawShape>(names: Name[], sha
 const holding = op(["hold", "drop"], { node });
 const ask = z.discriminatedUnion("op", [
   holding,
-  op(["stdin"], { offset, count: length }),
+  op(["stdin", "packed"], { offset, count: length }),
+  op(["seed"], {}),
   op(["getattr", "readlink", "statfs", "remove"], { node, handle: handle.optional() }),
   op(["walk"], { node, name }),
   op(["setattr"], { node, handle: handle.optional(), change }),

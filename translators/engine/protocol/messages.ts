@@ -26,6 +26,10 @@ export interface RunOrder {
   env: readonly (readonly [string, string])[];
   limits: Limits;
   seed: Uint8Array;
+  /** The real seed has to be asked for. */
+  hasLateSeed?: boolean;
+  /** The module's own files, which are asked for in pieces unless an earlier run has them. */
+  packed?: { hash: string; size: number };
   /** Absent: asked for in pieces. */
   stdin?: Uint8Array;
   /** The input's size, if the guest gets it as a regular file. */
@@ -53,7 +57,7 @@ export type FromWorker =
   | { kind: "progress"; run: number; bytes: number }
   | { kind: "done"; run: number; outcome: Outcome };
 
-export type HostAsk = FileOp | { op: "stdin"; offset: number; count: number };
+export type HostAsk = FileOp | { op: "stdin" | "packed"; offset: number; count: number } | { op: "seed" };
 
 /** How a run ended, as its Worker saw it. */
 export interface Outcome {

@@ -1,28 +1,57 @@
-import { basename, dirname, join } from "node:path";
-import { statIfThere, unless } from "../../../os/mod.ts";
-import { stampsBelow } from "../source_watch.ts";
+/** Finds the user's files that go into a Python translator. All others stay out, since it may be sent to other nodes. */
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { isWithin, statIfThere, unless } from "../../../os/mod.ts";
+import { statOf } from "../source_watch.ts";
+import { declaredPaths, filesBelow } from "./data_files.ts";
 
-export const REQUIREMENTS = "requirements.txt";
 /** `from a.b import c` or `import a.b as c, d` */
 const IMPORT = /(?:^|[;:])\s*(?:from[ \t]+([^\s.]+)\S*[ \t]+import\b|import[ \t]+([^#;\n]+))/gm;
+const QUOTED = /["']([^"'\n\0]{1,255})(?=["'])/g;
 
-/**
- * The paths of a script and of the modules and packages beside it that it imports. Other files stay out of the translator,
- * which may be sent to other nodes.
- */
-export async function pythonSources(script: string): Promise<string[]> {
-  const folder = dirname(script);
+export interface PythonSources {
+  /** The script, the modules and packages beside it that it imports, and the files in their lists `lux9_files`. */
+  readonly paths: readonly string[];
+  /** The folders whose files are all among those. */
+  readonly whole: readonly string[];
+  /** Other files and folders that exist, and whose paths the code has in quotes. They are spelled as there. */
+  readonly omitted: readonly string[];
+  /** Mistakes in `lux9_files`. They fail a build, but not a watch for changes. */
+  readonly problems: readonly string[];
+}
+
+export async function pythonSources(script: string): Promise<PythonSources> {
+  const folder = resolve(dirname(script));
   const paths = new Set([join(folder, basename(script))]);
-  const names = new Set<string>();
-  for (const path of paths) {
-    if (!path.endsWith(".py")) continue;
-    for (const name of importedNames(await unless(["ENOENT"], Deno.readTextFile(path)) ?? "")) {
-      if (names.has(name)) continue;
-      names.add(name);
-      for (const file of await filesOfModule(join(folder, name))) paths.add(file);
+  const whole = new Set<string>();
+  const modules = new Set<string>();
+  const quoted = new Set<string>();
+  const problems: string[] = [];
+
+  async function add(path: string): Promise<void> {
+    if (!statIfThere(path)?.isDirectory) paths.add(path);
+    else if (!whole.has(path)) {
+      whole.add(path);
+      for (const file of await filesBelow(path)) paths.add(file);
     }
   }
-  return [...paths];
+
+  for (const path of paths) {
+    if (!path.endsWith(".py")) continue;
+    const source = await unless(["ENOENT"], Deno.readTextFile(path)) ?? "";
+    for (const name of importedNames(source)) {
+      if (modules.has(name)) continue;
+      modules.add(name);
+      for (const found of await pathsOfModule(join(folder, name))) await add(found);
+    }
+    const onProblem = (text: string) => problems.push(`${relative(folder, path)}: ${text}`);
+    for (const found of await declaredPaths(source, folder, onProblem)) await add(found);
+    for (const [, text] of source.matchAll(QUOTED)) quoted.add(text);
+  }
+  const omitted = [...quoted].filter((text) => {
+    const path = resolve(folder, text);
+    return !paths.has(path) && !isWithin(folder, path) && statOf(path) !== undefined;
+  });
+  return { paths: [...paths], whole: [...whole], omitted, problems };
 }
 
 function importedNames(source: string): string[] {
@@ -31,10 +60,9 @@ function importedNames(source: string): string[] {
     .flatMap((item) => /^\p{ID_Continue}+/u.exec(item.trim())?.[0] ?? []);
 }
 
-async function filesOfModule(base: string): Promise<string[]> {
-  if (!statIfThere(base)?.isDirectory) return statIfThere(`${base}.py`) ? [`${base}.py`] : [];
-  const isPackage = statIfThere(join(base, "__init__.py")) !== undefined;
-  if (!isPackage && statIfThere(`${base}.py`)) return [`${base}.py`];
+async function pathsOfModule(base: string): Promise<string[]> {
+  if (statOf(join(base, "__init__.py"))) return [base];
+  if (statOf(`${base}.py`)) return [`${base}.py`];
   // A folder called csv is more likely to hold the user's data than a package's.
-  return [...(await stampsBelow(base, new Map(), isPackage ? /./ : /\.py$/)).keys()];
+  return statOf(base)?.isDirectory ? await filesBelow(base, /\.py$/) : [];
 }

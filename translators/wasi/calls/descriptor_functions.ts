@@ -52,7 +52,7 @@ function setSize(process: WasiProcess, _memory: GuestMemory, fd: number, size: b
   return Errno.SUCCESS;
 }
 
-function sizeOf(size: bigint): number {
+export function sizeOf(size: bigint): number {
   if (size > OFFSET_MAX) {
     throw new WasiError("FBIG", `A file of ${size} bytes; the limit is ${OFFSET_MAX}`);
   }

@@ -10,12 +10,13 @@ import {
   OpenFile,
   openFlags,
 } from "../descriptor.ts";
-import { checkRights } from "../descriptors.ts";
+import { checkRights, type Descriptors } from "../descriptors.ts";
 import { Errno, WasiError } from "../errno.ts";
 import { type WasiFunction, wasiFunction } from "../function.ts";
 import { checkInside, type GuestMemory, pathAt } from "../memory.ts";
 import { now } from "../now.ts";
-import { FILE_MODE, lastOf } from "./path_functions.ts";
+import { FILE_MODE } from "./path_operations.ts";
+import { lastOf } from "./path_functions.ts";
 import type { WasiProcess } from "../process.ts";
 import { type Last, type Place, resolve } from "./resolve.ts";
 import { DIRECTORY_RIGHTS, FILE_RIGHTS, Right, rightsOf, TREE_RIGHTS } from "../rights.ts";
@@ -52,19 +53,29 @@ function pathOpen(
   if (oflags & Oflag.TRUNC && !mayTruncate(directory)) checkRights(directory, Right.PATH_FILESTAT_SET_SIZE);
   const last = lastOf(lookupflags);
   const wanted: Wanted = { oflags, base: rightsOf(base), inheriting: rightsOf(inheriting), fdflags };
-  checkWanted(wanted, directory);
   const text = pathAt(memory, path, length);
   checkInside(memory, result, 4);
-  // Before a file is made for a descriptor that there is no room for.
-  process.descriptors.free();
-  // "O_EXCL: if pathname is a symbolic link, then open fails regardless of where it points."
-  const atEnd = creates && oflags & Oflag.EXCL ? "entry" : last;
-  const descriptor = openAt(directory, text, atEnd, wanted);
-  memory.view.setUint32(result, process.descriptors.add(descriptor), true);
+  memory.view.setUint32(result, openAt(process.descriptors, directory, text, last, wanted), true);
   return Errno.SUCCESS;
 }
 
-function openAt(
+/** Returns the number of the new descriptor. */
+export function openAt(
+  descriptors: Descriptors,
+  directory: OpenDirectory,
+  path: string,
+  last: Last,
+  wanted: Wanted,
+): number {
+  checkWanted(wanted, directory);
+  // Before a file is made for a descriptor that there is no room for.
+  descriptors.free();
+  // "O_EXCL: if pathname is a symbolic link, then open fails regardless of where it points."
+  const atEnd = wanted.oflags & Oflag.CREAT && wanted.oflags & Oflag.EXCL ? "entry" : last;
+  return descriptors.add(openOrCreate(directory, path, atEnd, wanted));
+}
+
+function openOrCreate(
   directory: OpenDirectory,
   path: string,
   last: Last,

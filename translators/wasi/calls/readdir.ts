@@ -25,7 +25,7 @@ const ENTRY_BYTES = Size.DIRENT + 8;
 const ENCODER = new TextEncoder();
 
 /** An entry as a guest sees it. */
-interface Seen {
+export interface Seen {
   readonly next: bigint;
   readonly inode: U64;
   readonly filetype: number;
@@ -60,6 +60,11 @@ function readdir(
   }
   memory.view.setUint32(result, used, true);
   return Errno.SUCCESS;
+}
+
+/** The entries without `.` and `..`. They are fetched one by one, so that an unfinished listing holds little memory. */
+export function entriesOf(directory: OpenDirectory): Generator<Seen> {
+  return entries(directory, AFTER_DOTS, ENTRY_BYTES);
 }
 
 /** The entries after the cookie. The server is asked for about as many as fit into `bytes`. */

@@ -1,20 +1,23 @@
 /**
- * The imports of the world `wasi:cli/command` 0.2, for a filter. Streams, clocks and randomness are those that a core module
- * gets. There are no files and no sockets, so their methods are left out: no guest can get a handle to call them on.
+ * The imports of the world `wasi:cli/command` 0.2, for a filter. Streams, files, clocks and randomness are those that a core
+ * module gets. There are no sockets, so their methods are left out: no guest can get a handle to call them on.
  */
 import { WasiExit } from "../stop.ts";
 import {
   ALWAYS_READY,
   type ComponentProcess,
+  type HostFunction,
   PIECE_BYTES_MAX,
   STDERR,
   STDOUT,
   WasiMisuse,
 } from "./process.ts";
 import type { CallArguments, Resource, Value } from "./value.ts";
+import { errnoForGuest } from "./error_code.ts";
+import { FILESYSTEM_TYPES, getDirectories } from "./filesystem.ts";
 
-export type HostFunction = (process: ComponentProcess, args: CallArguments) => Value | undefined;
-
+/** The only import beyond WASI: translators/sdk/python/runtime/translator.wit explains it. */
+const PACKED = "lux9:python/packed";
 const OK = { isOk: true };
 const CLOSED = { isOk: false, value: { variant: "closed" } };
 const DENIED = { isOk: false, value: { enum: "access-denied" } };
@@ -27,6 +30,9 @@ export const INTERFACE_OF_RESOURCE: Readonly<Record<Resource, string>> = {
   "output-stream": "wasi:io/streams",
   "pollable": "wasi:io/poll",
   "network": "wasi:sockets/network",
+  "error": "wasi:io/error",
+  "descriptor": "wasi:filesystem/types",
+  "directory-entry-stream": "wasi:filesystem/types",
 };
 
 export const INTERFACES: Readonly<Record<string, Readonly<Record<string, HostFunction>>>> = {
@@ -45,27 +51,28 @@ export const INTERFACES: Readonly<Record<string, Readonly<Record<string, HostFun
   "wasi:cli/terminal-stdin": { "get-terminal-stdin": () => null },
   "wasi:cli/terminal-stdout": { "get-terminal-stdout": () => null },
   "wasi:cli/terminal-stderr": { "get-terminal-stderr": () => null },
+  "wasi:io/error": { "[method]error.to-debug-string": (_, args) => `errno ${args.id(0)}` },
   "wasi:io/poll": {
     "[method]pollable.ready": (process, args) => process.isReady(args.id(0)),
     "[method]pollable.block": (process, args) => void process.poll([args.id(0)]),
     "poll": (process, args) => process.poll(args.ids(0)),
   },
   "wasi:io/streams": {
-    "[method]input-stream.read": read,
-    "[method]input-stream.blocking-read": read,
-    "[method]input-stream.skip": skip,
-    "[method]input-stream.blocking-skip": skip,
+    "[method]input-stream.read": onStream(read),
+    "[method]input-stream.blocking-read": onStream(read),
+    "[method]input-stream.skip": onStream(skip),
+    "[method]input-stream.blocking-skip": onStream(skip),
     "[method]input-stream.subscribe": (process) => process.open("pollable", ALWAYS_READY),
     "[method]output-stream.check-write": () => ({ isOk: true, value: BigInt(PIECE_BYTES_MAX) }),
-    "[method]output-stream.write": write,
-    "[method]output-stream.blocking-write-and-flush": write,
+    "[method]output-stream.write": onStream(write),
+    "[method]output-stream.blocking-write-and-flush": onStream(write),
     "[method]output-stream.flush": () => OK,
     "[method]output-stream.blocking-flush": () => OK,
     "[method]output-stream.subscribe": (process) => process.open("pollable", ALWAYS_READY),
-    "[method]output-stream.write-zeroes": writeZeroes,
-    "[method]output-stream.blocking-write-zeroes-and-flush": writeZeroes,
-    "[method]output-stream.splice": splice,
-    "[method]output-stream.blocking-splice": splice,
+    "[method]output-stream.write-zeroes": onStream(writeZeroes),
+    "[method]output-stream.blocking-write-zeroes-and-flush": onStream(writeZeroes),
+    "[method]output-stream.splice": onStream(splice),
+    "[method]output-stream.blocking-splice": onStream(splice),
   },
   "wasi:clocks/monotonic-clock": {
     "now": ({ options }) => options.clock.monotonicNs(),
@@ -82,7 +89,9 @@ export const INTERFACES: Readonly<Record<string, Readonly<Record<string, HostFun
   "wasi:random/insecure-seed": {
     "insecure-seed": (process) => ({ tuple: [randomU64(process), randomU64(process)] }),
   },
-  "wasi:filesystem/preopens": { "get-directories": () => [] },
+  "wasi:filesystem/preopens": { "get-directories": getDirectories },
+  "wasi:filesystem/types": FILESYSTEM_TYPES,
+  [PACKED]: { "read-base64": ({ options }, args) => options.packedFile?.(args.path(0))?.toBase64() ?? "" },
   "wasi:sockets/network": {},
   "wasi:sockets/instance-network": { "instance-network": (process) => process.open("network") },
   "wasi:sockets/ip-name-lookup": { "resolve-addresses": () => DENIED },
@@ -90,8 +99,9 @@ export const INTERFACES: Readonly<Record<string, Readonly<Record<string, HostFun
   "wasi:sockets/udp-create-socket": { "create-udp-socket": () => DENIED },
 };
 
-/** `wasi:io/poll` for the import `wasi:io/poll@0.2.6`. Undefined for a name that is not of WASI 0.2. */
+/** `wasi:io/poll` for the import `wasi:io/poll@0.2.6`. Undefined for a name that a component may not import. */
 export function interfaceOf(name: string): string | undefined {
+  if (name === PACKED) return name;
   return /^(wasi:[^@]+)@0\.2\.\d+$/.exec(name)?.[1];
 }
 
@@ -99,17 +109,29 @@ function exit(code: number): never {
   throw new WasiExit(code);
 }
 
+/** Turns the failure of a file into a `stream-error`. */
+function onStream(method: HostFunction): HostFunction {
+  return (process, args) => {
+    try {
+      return method(process, args);
+    } catch (thrown) {
+      const error = process.open("error", errnoForGuest(thrown));
+      return { isOk: false, value: { variant: "last-operation-failed", value: error } };
+    }
+  };
+}
+
 function read(process: ComponentProcess, args: CallArguments): Value {
-  const bytes = process.read(args.u64(1));
+  const bytes = process.read(args.id(0), args.u64(1));
   return bytes ? { isOk: true, value: bytes } : CLOSED;
 }
 
 function skip(process: ComponentProcess, args: CallArguments): Value {
-  return countOf(process.read(args.u64(1)));
+  return countOf(process.read(args.id(0), args.u64(1)));
 }
 
 function splice(process: ComponentProcess, args: CallArguments): Value {
-  const bytes = process.read(args.u64(2));
+  const bytes = process.read(args.id(1), args.u64(2));
   if (bytes) process.write(args.id(0), bytes);
   return countOf(bytes);
 }

@@ -3,6 +3,8 @@
  *
  * @module
  */
-export { type HostFunction, INTERFACE_OF_RESOURCE, interfaceOf, INTERFACES } from "./interfaces.ts";
-export { ComponentProcess, WasiMisuse } from "./process.ts";
+export { INTERFACE_OF_RESOURCE, interfaceOf, INTERFACES } from "./interfaces.ts";
+export { pathIn } from "../memory.ts";
+export { type ComponentOptions, ComponentProcess, type HostFunction, WasiMisuse } from "./process.ts";
 export { type CallArguments, type Resource, RESOURCES, type Value } from "./value.ts";
+export { WasiError } from "../errno.ts";

@@ -1,5 +1,13 @@
 import type { WasiOptions } from "../process.ts";
-import type { Resource, Value } from "./value.ts";
+import { ComponentFiles, readStream, writeStream } from "./files.ts";
+import type { CallArguments, Resource, Value } from "./value.ts";
+
+export type HostFunction = (process: ComponentProcess, args: CallArguments) => Value | undefined;
+
+export interface ComponentOptions extends WasiOptions {
+  /** The contents of a file that the translator carries, if it has one at that path. */
+  readonly packedFile?: (path: string) => Uint8Array | undefined;
+}
 
 /** Each handle takes memory outside the guest's limit. */
 const HANDLES_MAX = 16_384;
@@ -15,13 +23,14 @@ export class WasiMisuse extends Error {}
 
 /** The state of one run of a component. */
 export class ComponentProcess {
+  readonly files = new ComponentFiles();
   /** When each timer is due on the monotonic clock, by the id of its pollable. */
   readonly #timers = new Map<number, bigint>();
   #lastTimer = ALWAYS_READY;
   #handles = 0;
   #inputOffset = 0;
 
-  constructor(readonly options: WasiOptions) {}
+  constructor(readonly options: ComponentOptions) {}
 
   open(resource: Resource, id = 0): Value {
     if (++this.#handles > HANDLES_MAX) throw new WasiMisuse(`it holds more than ${HANDLES_MAX} handles`);
@@ -31,21 +40,32 @@ export class ComponentProcess {
   drop(resource: Resource, id: number): void {
     this.#handles--;
     if (resource === "pollable") this.#timers.delete(id);
+    else this.files.drop(resource, id);
   }
 
-  /** Undefined at the end of the input. */
-  read(lengthMax: bigint): Uint8Array | undefined {
-    const { stdin } = this.options;
+  /** Undefined at the end of the stream. */
+  read(id: number, lengthMax: bigint): Uint8Array | undefined {
     const into = new Uint8Array(Math.min(Number(lengthMax), PIECE_BYTES_MAX));
     if (into.length === 0) return into;
-    const count = "readAt" in stdin ? stdin.readAt(into, this.#inputOffset) : stdin.read(into);
-    this.#inputOffset += count;
+    const stream = this.files.streams.get(id);
+    const count = stream ? readStream(stream, into) : this.#readInput(into);
     return count === 0 ? undefined : into.subarray(0, count);
   }
 
-  write(stream: number, bytes: Uint8Array): void {
-    const output = stream === STDOUT ? this.options.stdout : this.options.stderr;
-    for (let done = 0; done < bytes.length;) done += output.write(bytes.subarray(done));
+  #readInput(into: Uint8Array): number {
+    const { stdin } = this.options;
+    const count = "readAt" in stdin ? stdin.readAt(into, this.#inputOffset) : stdin.read(into);
+    this.#inputOffset += count;
+    return count;
+  }
+
+  write(id: number, bytes: Uint8Array): void {
+    const stream = this.files.streams.get(id);
+    const output = id === STDOUT ? this.options.stdout : this.options.stderr;
+    for (let done = 0; done < bytes.length;) {
+      const rest = bytes.subarray(done);
+      done += stream ? writeStream(stream, rest) : output.write(rest);
+    }
   }
 
   timer(dueNs: bigint): Value {

@@ -1,5 +1,15 @@
+import type { Change } from "../../../9p/mod.ts";
+
 /** The resources that a guest can hold. A resource's index here is its type for the engine. */
-export const RESOURCES = ["input-stream", "output-stream", "pollable", "network"] as const;
+export const RESOURCES = [
+  "input-stream",
+  "output-stream",
+  "pollable",
+  "network",
+  "error",
+  "descriptor",
+  "directory-entry-stream",
+] as const;
 export type Resource = typeof RESOURCES[number];
 
 /** A result of a host function. A number is a u32, a bigint a u64, and `null` an option's `none`. */
@@ -13,8 +23,9 @@ export type Value =
   | Value[]
   | { readonly tuple: Value[] }
   | { readonly record: Readonly<Record<string, Value>> }
-  /** A case without a payload. */
-  | { readonly variant: string }
+  | { readonly some: Value }
+  | { readonly flags: readonly string[] }
+  | { readonly variant: string; readonly value?: Value }
   | { readonly enum: string }
   | { readonly isOk: boolean; readonly value?: Value }
   | { readonly resource: Resource; readonly id: number };
@@ -26,6 +37,11 @@ export interface CallArguments {
   /** Of a `result`. */
   isOk(index: number): boolean;
   bytes(index: number): Uint8Array;
+  /** Of a string. Throws a WasiError unless it can be a path. */
+  path(index: number): string;
+  /** The names of the flags that are set. */
+  flags(index: number): string[];
+  newTimestamp(index: number): Change["mtime"];
   /** Of a resource. */
   id(index: number): number;
   /** Of a list of resources. */

@@ -6,6 +6,8 @@ import {
   INTERFACES,
   type Resource,
   RESOURCES,
+  WasiError,
+  WasiMisuse,
 } from "../../wasi/preview2/mod.ts";
 import { created, refuse } from "../module.ts";
 import { Owned } from "../owned.ts";
@@ -98,8 +100,12 @@ export class ComponentHost {
 
   #newDestructor(resource: Resource): Deno.UnsafeCallback<typeof DESTRUCTOR> {
     return new Deno.UnsafeCallback(DESTRUCTOR, (_data, _context, id) => {
-      this.process?.drop(resource, id);
-      return null;
+      try {
+        this.process?.drop(resource, id);
+        return null;
+      } catch (thrown) {
+        return this.#stop(thrown);
+      }
     });
   }
 
@@ -114,10 +120,14 @@ export class ComponentHost {
         if (result !== undefined) new Uint8Array(valuesAt(results, 1n)).set(encode(native, context!, result));
         return null;
       } catch (thrown) {
-        // No exception may pass through native code.
-        this.stopped = thrown;
-        return native.wasmtime_error_new(LEAVE);
+        return this.#stop(thrown);
       }
     });
+  }
+
+  /** No exception may pass through native code. The guest may have caused it, as by a wrong handle. */
+  #stop(thrown: unknown): Deno.PointerValue {
+    this.stopped = thrown instanceof WasiError ? new WasiMisuse(thrown.message) : thrown;
+    return this.native.wasmtime_error_new(LEAVE);
   }
 }

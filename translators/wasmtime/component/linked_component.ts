@@ -1,5 +1,5 @@
-import { ComponentProcess } from "../../wasi/preview2/mod.ts";
-import { WasiExit, type WasiOptions } from "../../wasi/mod.ts";
+import { type ComponentOptions, ComponentProcess } from "../../wasi/preview2/mod.ts";
+import { WasiExit } from "../../wasi/mod.ts";
 import { enter, type Left } from "../enter.ts";
 import type { Guest, GuestEnd } from "../guest.ts";
 import type { Owned, Pointer } from "../owned.ts";
@@ -23,12 +23,9 @@ export class LinkedComponent implements Guest {
     this.#run = component.findRun()!;
   }
 
-  run(context: Pointer, options: WasiOptions, isLoadOnly: boolean): GuestEnd {
+  run(context: Pointer, options: ComponentOptions, isLoadOnly: boolean): GuestEnd {
     const { host, component } = this;
     const { native } = host;
-    if (options.preopens.some(({ guestPath }) => guestPath !== "/using")) {
-      return { left: { message: "A component cannot read granted folders: build it for WASI preview 1" } };
-    }
     host.process = new ComponentProcess(options);
     host.stopped = undefined;
     try {
@@ -46,6 +43,7 @@ export class LinkedComponent implements Guest {
       if (left === undefined && !isLoadOnly) left = this.#callRun(context, instance);
       return { left, stopped: host.stopped };
     } finally {
+      host.process.files.descriptors.closeAll();
       host.process = undefined;
     }
   }

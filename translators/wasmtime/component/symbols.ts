@@ -149,4 +149,6 @@ export const COMPONENT_SYMBOLS = {
   wasmtime_component_valtuple_new: { parameters: ["buffer", "usize", "buffer"], result: "void" },
   /** `void valrecord_new(valrecord_t *out, size_t size, const valrecord_entry_t *ptr);` */
   wasmtime_component_valrecord_new: { parameters: ["buffer", "usize", "buffer"], result: "void" },
+  /** `void valflags_new(valflags_t *out, size_t size, const wasm_name_t *ptr);` */
+  wasmtime_component_valflags_new: { parameters: ["buffer", "usize", "buffer"], result: "void" },
 } as const;

@@ -1,8 +1,9 @@
 /**
  * Converts between JavaScript and `wasmtime_component_val_t` (wasmtime/component/val.h): kind[1] pad[7] payload[24].
  * A string or list has the payload size[8] data[8], a result is_ok[1] pad[7] value[8], and a variant name[16] value[8].
+ * An option is a pointer to its value, and flags are a vector of names.
  */
-import { type CallArguments, RESOURCES, type Value, WasiMisuse } from "../../wasi/preview2/mod.ts";
+import { type CallArguments, pathIn, RESOURCES, type Value, WasiMisuse } from "../../wasi/preview2/mod.ts";
 import { created } from "../module.ts";
 import { Owned, type Pointer } from "../owned.ts";
 import type { Native } from "../symbols.ts";
@@ -25,9 +26,11 @@ const Kind = {
   ENUM: 17,
   OPTION: 18,
   RESULT: 19,
+  FLAGS: 20,
   RESOURCE: 21,
 } as const;
 const ENCODER = new TextEncoder();
+const DECODER = new TextDecoder();
 
 /** The memory of `count` values. It is valid until the host call returns. */
 export function valuesAt(address: bigint, count: bigint): ArrayBuffer {
@@ -36,6 +39,14 @@ export function valuesAt(address: bigint, count: bigint): ArrayBuffer {
     Deno.UnsafePointer.create(address)!,
     Number(count) * VALUE_BYTES,
   );
+}
+
+/** The items of the vector at an offset. They are valid until the host call returns. */
+function itemsAt(view: DataView, at: number, itemBytes = 1): ArrayBuffer {
+  const count = Number(view.getBigUint64(at, true));
+  if (count === 0) return new ArrayBuffer(0);
+  const items = Deno.UnsafePointer.create(view.getBigUint64(at + 8, true))!;
+  return Deno.UnsafePointerView.getArrayBuffer(items, count * itemBytes);
 }
 
 /** Reads an array of values. No payload is taken for a pointer before its kind has been checked. */
@@ -64,6 +75,37 @@ export class ValueReader implements CallArguments {
     const bytes = new Uint8Array(list.#length);
     for (let i = 0; i < bytes.length; i++) bytes[i] = list.u8(i);
     return bytes;
+  }
+
+  path(index: number): string {
+    return pathIn(new Uint8Array(itemsAt(this.#view, this.#payload(index, Kind.STRING))));
+  }
+
+  flags(index: number): string[] {
+    const names = new DataView(itemsAt(this.#view, this.#payload(index, Kind.FLAGS), VEC_BYTES));
+    return Array.from(
+      { length: names.byteLength / VEC_BYTES },
+      (_, i) => DECODER.decode(itemsAt(names, i * VEC_BYTES)),
+    );
+  }
+
+  newTimestamp(index: number): ReturnType<CallArguments["newTimestamp"]> {
+    const at = this.#payload(index, Kind.VARIANT);
+    const address = this.#view.getBigUint64(at + VEC_BYTES, true);
+    if (address === 0n) return DECODER.decode(itemsAt(this.#view, at)) === "now" ? "now" : undefined;
+    const datetime = new ValueReader(this.native, this.context, valuesAt(address, 1n));
+    return { sec: Number(datetime.#field(0).u64(0)), nsec: datetime.#field(1).#u32(0) };
+  }
+
+  /** A field of the record that is the first value. */
+  #field(position: number): ValueReader {
+    const fields = itemsAt(this.#view, this.#payload(0, Kind.RECORD), FIELD_BYTES);
+    const start = position * FIELD_BYTES + VEC_BYTES;
+    return new ValueReader(this.native, this.context, fields.slice(start, start + VALUE_BYTES));
+  }
+
+  #u32(index: number): number {
+    return this.#view.getUint32(this.#payload(index, Kind.U32), true);
   }
 
   id(index: number): number {
@@ -97,8 +139,7 @@ export class ValueReader implements CallArguments {
   }
 
   #list(index: number): ValueReader {
-    const at = this.#payload(index, Kind.LIST);
-    const values = valuesAt(this.#view.getBigUint64(at + 8, true), this.#view.getBigUint64(at, true));
+    const values = itemsAt(this.#view, this.#payload(index, Kind.LIST), VALUE_BYTES);
     return new ValueReader(this.native, this.context, values);
   }
 
@@ -166,8 +207,19 @@ function writePayload(
     native.wasmtime_component_valrecord_new(payload, BigInt(entries.length), fields);
     return Kind.RECORD;
   }
+  if ("some" in value) {
+    words[0] = boxed(native, context, value.some);
+    return Kind.OPTION;
+  }
+  if ("flags" in value) {
+    const names = new Uint8Array(new ArrayBuffer(value.flags.length * VEC_BYTES));
+    value.flags.forEach((name, i) => writeText(native, name, names.subarray(i * VEC_BYTES)));
+    native.wasmtime_component_valflags_new(payload, BigInt(value.flags.length), names);
+    return Kind.FLAGS;
+  }
   if ("variant" in value) {
     writeText(native, value.variant, payload);
+    words[2] = boxed(native, context, value.value);
     return Kind.VARIANT;
   }
   if ("enum" in value) {
@@ -176,11 +228,7 @@ function writePayload(
   }
   if ("isOk" in value) {
     words[0] = BigInt(value.isOk);
-    if (value.value !== undefined) {
-      words[1] = Deno.UnsafePointer.value(
-        native.wasmtime_component_val_new(encode(native, context, value.value)),
-      );
-    }
+    words[1] = boxed(native, context, value.value);
     return Kind.RESULT;
   }
   const type = RESOURCES.indexOf(value.resource);
@@ -191,6 +239,12 @@ function writePayload(
   );
   words[0] = Deno.UnsafePointer.value(any);
   return Kind.RESOURCE;
+}
+
+/** The address of a copy in native memory, or 0 for no value. */
+function boxed(native: Native, context: Pointer, value: Value | undefined): bigint {
+  if (value === undefined) return 0n;
+  return Deno.UnsafePointer.value(native.wasmtime_component_val_new(encode(native, context, value)));
 }
 
 function encodeAll(native: Native, context: Pointer, values: readonly Value[]): Uint8Array<ArrayBuffer> {

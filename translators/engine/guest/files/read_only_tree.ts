@@ -31,6 +31,8 @@ export interface TreeNode {
   /** Absent for a folder. */
   readonly file?: TreeFile;
   bytes?: Uint8Array;
+  /** The children by position, once they were listed. */
+  listed?: readonly TreeNode[];
 }
 
 /** The root of a tree with these files, and the folders that lead to them. If two paths conflict, the first wins. */
@@ -99,7 +101,8 @@ export class ReadOnlyTree implements FileServer<TreeNode> {
 
   list(dir: TreeNode, _handle: unknown, cookie: U64, max: number): Entry[] {
     const first = Number(cookie);
-    return [...dir.children.values()].slice(first, first + max)
+    dir.listed ??= [...dir.children.values()];
+    return dir.listed.slice(first, first + max)
       .map((node, i) => ({ name: node.name, qid: node.qid, mode: modeOf(node), cookie: first + i + 1 }));
   }
 }

@@ -4,20 +4,25 @@ import codecs
 import csv
 import functools
 import io
+import itertools
 import json
 import os
+import pathlib
 import sys
 
+USING = "/using"
 UTF16_MARKS = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
+
+# The contents of the further inputs that are single files, by their keys.
+single_inputs = {}
 
 
 class Input:
-    def __init__(self, source, names=None, ranges=(), further=None):
+    def __init__(self, source, names=None, ranges=()):
         """`source` is bytes or a stream. `ranges` has the start and end of each file, if there are several."""
         self._source = source
         self._names = names
         self._ranges = ranges
-        self._further = further or {}
 
     @property
     def name(self):
@@ -31,9 +36,7 @@ class Input:
         return self._names[0]
 
     def using(self, key):
-        if key not in self._further:
-            raise ValueError(f"There is no further input {key}: add `using: {{{key}: PATH}}` to the recipe")
-        return self._further[key]
+        return further_input(key)
 
     def bytes(self):
         if not isinstance(self._source, bytes):
@@ -58,13 +61,16 @@ class Input:
 
     def _lines_with_ends(self):
         if len(self._ranges) > 1:
-            yield from io.StringIO(self.text())
+            for file in self.files():
+                yield from file._lines_with_ends()
             return
         stream = self._stream()
         start = stream.readline()
         if start.startswith(UTF16_MARKS):
             start += stream.read()
-        yield from io.StringIO(decode_file(start))
+        text = decode_file(start)
+        # Only a file without any LF has lines that end with CR.
+        yield from io.StringIO(text, newline="\n" if "\n" in text else "")
         yield from map(decode_line, stream)
 
     def _stream(self):
@@ -75,6 +81,43 @@ class Input:
             raise ValueError("The input is a stream, and was read already: call bytes() or text() first to keep it")
         self._source = None
         return source
+
+
+class FurtherInput(Input):
+    """A file or folder below /using. It can stand for its path, and is read only when its contents are wanted."""
+
+    def __init__(self, key, paths):
+        """Each of `paths` is KEY/NAME. A single file has none."""
+        self._key = key
+        self._paths = paths
+        self._names = [path.partition("/")[2] for path in paths]
+
+    def __fspath__(self):
+        return f"{USING}/{self._key}"
+
+    @functools.cached_property
+    def _contents(self):
+        return [pathlib.Path(USING, path).read_bytes() for path in self._paths] or [single_inputs[self._key]]
+
+    @functools.cached_property
+    def _source(self):
+        return b"".join(self._contents)
+
+    @functools.cached_property
+    def _ranges(self):
+        return list(itertools.pairwise(itertools.accumulate(map(len, self._contents), initial=0)))
+
+
+@functools.cache
+def further_input(key):
+    in_folders = json.loads(os.environ.get("LUX9_USING_FILES", "[]"))
+    paths = [path for path in in_folders if path == key or path.startswith(key + "/")]
+    if paths or key in single_inputs:
+        return FurtherInput(key, paths)
+    folder, _, name = key.partition("/")
+    if any(path.startswith(folder + "/") for path in in_folders):
+        raise ValueError(f"The further input {folder} has no file {name}")
+    raise ValueError(f"There is no further input {key}: add `using: {{{folder}: PATH}}` to the recipe")
 
 
 class Lines:
@@ -118,11 +161,11 @@ def standard_input():
     keys = json.loads(os.environ.get("LUX9_USING", "[]"))
     offset = ranges[len(keys)][0] if keys else 0
     leading = stream.read(offset)
+    single_inputs.update({key: leading[start:end] for key, (start, end) in zip(keys, ranges)})
     return Input(
         stream,
         names=json.loads(os.environ.get("LUX9_NAMES", "null")),
         ranges=[(start - offset, end - offset) for start, end in ranges[len(keys):]],
-        further={key: Input(leading[start:end]) for key, (start, end) in zip(keys, ranges)},
     )
 
 

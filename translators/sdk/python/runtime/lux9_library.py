@@ -3,20 +3,23 @@
 import importlib
 import os
 import tokenize
-
-from lux9_files import FILES, pack
+import zlib
 
 # A frozen module, such as os, does not know its real place.
 FOLDER = os.path.dirname(tokenize.__file__)
 
+# The compressed source of each module, by its path.
+SOURCES = {}
+
 # These cost a run nothing. Any other module is compiled in each run that imports it.
 PRELOADED = """
     __future__ _strptime argparse ast base64 bisect calendar collections.abc configparser contextlib copy csv dataclasses
-    datetime decimal difflib email.parser email.policy email.utils encodings.cp1252 encodings.cp437 encodings.latin_1
-    encodings.utf_16 encodings.utf_8_sig enum fnmatch fractions functools glob gzip hashlib heapq hmac html.parser
-    importlib.metadata importlib.resources inspect ipaddress json logging mimetypes pathlib pickle pkgutil platform pprint
-    random re shlex statistics string struct tarfile tempfile textwrap tomllib typing unicodedata urllib.parse uuid
-    xml.dom.minidom xml.etree.ElementTree zipfile
+    datetime decimal difflib email.parser email.policy email.utils encodings.ascii encodings.cp1252 encodings.cp437
+    encodings.latin_1 encodings.unicode_escape encodings.utf_16 encodings.utf_8_sig enum fnmatch fractions functools
+    getpass glob gzip hashlib heapq hmac html.parser importlib.abc importlib.metadata importlib.readers
+    importlib.resources inspect ipaddress json logging mimetypes pathlib pickle pkgutil platform pprint random re secrets
+    shlex statistics string struct subprocess tarfile tempfile textwrap tomllib typing unicodedata urllib.parse
+    urllib.request uuid xml.dom.minidom xml.etree.ElementTree xml.sax.saxutils zipfile zoneinfo
 """.split()
 
 # Tests, and programs for a desktop.
@@ -31,4 +34,4 @@ def load():
         for name in names:
             if name.endswith(".py"):
                 with open(os.path.join(folder, name), "rb") as file:
-                    FILES[file.name] = pack(file.read())
+                    SOURCES[file.name] = zlib.compress(file.read())

@@ -3,7 +3,8 @@ The program of the Python interpreter. Its top level runs once, when componentiz
 each run. translators/script/python_module.ts describes the variable LUX9_SCRIPT.
 """
 
-import collections.abc
+import binascii
+import errno
 import gc
 import importlib.util
 import inspect
@@ -12,16 +13,18 @@ import marshal
 import os
 import random
 import sys
+import tempfile
 import traceback
 import warnings
+import zlib
 
-import lux9_files
+import lux9_imports
+import lux9_libc
 import lux9_library
+from lux9_imports import SCRIPT
 from lux9_input import standard_input
+from lux9_output import BUFFER_BYTES, NotJson, write_result
 
-SCRIPT = "/script"
-PACKAGES = "/packages"
-BUFFER_BYTES = 64 * 1024
 FRAMES_MAX = 4
 ERROR_CHARS_MAX = 250
 PARSERS = {"string": str, "integer": int, "number": float, "boolean": lambda text: text == "true"}
@@ -33,11 +36,11 @@ class Run:
         prepare(script)
         try:
             if "LUX9_COMPILE" in os.environ:
-                write_result(bytecode_of(script["files"]))
+                write_result(bytecode_of(script["sources"]))
             elif "LUX9_LOAD_ONLY" in os.environ:
                 load(script["main"])
             else:
-                write_result(call(load(script["main"]), script["types"]))
+                translate_input(load(script["main"]), script["types"])
         except SystemExit as stop:
             fail(stop.code if isinstance(stop.code, str) else f"The script exited with {stop.code or 0} before its result")
         except BaseException as error:
@@ -46,33 +49,30 @@ class Run:
 
 
 def prepare(script):
-    lux9_files.FILES.update(script["files"])
-    lux9_files.mount()
-    sys.path[:] = [SCRIPT, lux9_library.FOLDER, PACKAGES]
     # componentize-py leaves it unbuffered, and each call leaves the sandbox.
     sys.stdin = open(0, "r", BUFFER_BYTES, "utf-8", closefd=False)
     # As console.log does in TypeScript, print() makes a note and cannot spoil the output.
     sys.stdout = sys.stderr
     sys.stderr.reconfigure(encoding="utf-8", errors="backslashreplace")
     random.seed(os.urandom(16))
+    lux9_imports.install(script["main"], script["sources"])
 
 
-def bytecode_of(files):
+def bytecode_of(paths):
+    """Yields the path, the size and the compressed bytecode of each file."""
     warnings.simplefilter("ignore")
-    compiled = {}
-    for path in files:
-        if not path.endswith(".py"):
-            continue
+    for path in paths:
         try:
-            code = lux9_files.code_of(path)
+            code = compile(lux9_imports.read_packed(path), path, "exec")
         except SyntaxError:
             # Packages have files that they never import. Importing this one reports the error.
             continue
-        compiled[path + "c"] = lux9_files.pack(marshal.dumps(code))
-    return compiled
+        data = marshal.dumps(code)
+        yield [lux9_imports.BYTECODE + path, len(data), binascii.b2a_base64(zlib.compress(data), newline=False).decode()]
 
 
 def load(path):
+    os.chdir(SCRIPT)
     # Under a fixed name, as the file may be called csv.py or clean-up.py.
     name = "__translator__"
     spec = importlib.util.spec_from_file_location(name, path)
@@ -99,32 +99,33 @@ def call(translate, types):
     return translate(standard_input())
 
 
-def write_result(result):
+def translate_input(translate, types):
+    result = call(translate, types)
     if result is None:
         fail('translate() returned nothing: return the output, or "" for an empty file. print() only makes notes')
-    with open(1, "wb", BUFFER_BYTES, closefd=False) as output:
-        if isinstance(result, collections.abc.Iterator):
-            for piece in result:
-                output.write(bytes_of(piece, indent=None))
-        else:
-            output.write(bytes_of(result, indent=2))
+    try:
+        write_result(result)
+    except NotJson as error:
+        fail(f"{place_of(result, translate)}{error}")
 
 
-def bytes_of(piece, indent):
-    if isinstance(piece, str):
-        return piece.encode()
-    if isinstance(piece, (bytes, bytearray, memoryview)):
-        return piece
-    return json.dumps(piece, indent=indent, ensure_ascii=False, allow_nan=False).encode() + b"\n"
+def place_of(result, translate):
+    """The line of the last yield, or else the first line of the function."""
+    if frame := getattr(result, "gi_frame", None):
+        return f"{shown(frame.f_code.co_filename)}:{frame.f_lineno}: "
+    code = getattr(translate, "__code__", None)
+    return f"{shown(code.co_filename)}:{code.co_firstlineno}: " if code else ""
 
 
 def describe(error):
     """The error with its place in the script. It is short, as a failed read quotes only the end of the message."""
-    if isinstance(error, SyntaxError) and error.filename in lux9_files.FILES:
+    if isinstance(error, SyntaxError) and str(error.filename).endswith(".py"):
         return f"{shown(error.filename)}:{error.lineno}: {type(error).__name__}: {error.msg}"
     text = "out of memory" if isinstance(error, MemoryError) else str(error)
-    if isinstance(error, ModuleNotFoundError) and error.name:
-        text += ". " + import_advice(error.name.partition(".")[0])
+    if isinstance(error, ImportError):
+        text = lux9_imports.explain(error)
+    elif isinstance(error, OSError) and error.errno == errno.EROFS:
+        text += ". A translator can write only below /tmp, and returns its output"
     places = [
         f"{shown(frame.f_code.co_filename)}:{line}"
         for frame, line in traceback.walk_tb(error.__traceback__)
@@ -133,14 +134,6 @@ def describe(error):
     message = ": ".join([*places[-1:], type(error).__name__, text[:ERROR_CHARS_MAX]])
     callers = ", ".join(reversed(places[-FRAMES_MAX:-1]))
     return f"{message} (called from {callers})" if callers else message
-
-
-def import_advice(package):
-    if package in sys.stdlib_module_names:
-        return "Python for WebAssembly lacks this part of the standard library"
-    if lux9_files.names_in(f"{PACKAGES}/{package}"):
-        return "If that module is native code, use a package in pure Python"
-    return "List its package in requirements.txt beside the script"
 
 
 def shown(path):
@@ -152,7 +145,9 @@ def fail(message):
     os._exit(1)
 
 
+lux9_libc.install()
 lux9_library.load()
+tempfile.tempdir = "/tmp"
 # A collection would write to every object of the snapshot, and so copy its pages in each run.
 gc.collect()
 gc.freeze()

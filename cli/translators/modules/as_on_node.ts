@@ -1,0 +1,67 @@
+/** Gives a stage of `lux9 run` the file name and the random numbers that a node gives it for /x/PIPELINE/FILE. */
+import { createHash } from "node:crypto";
+import { basename } from "node:path";
+import { keyOf } from "../../../translators/compute/key.ts";
+import { asksForNames } from "../../../translators/compute/runs/labels.ts";
+import type { RunRequest } from "../../../translators/engine/mod.ts";
+import { galleryFolder } from "../../../translators/gallery/mod.ts";
+import { isPythonModule, isScriptModule } from "../../../translators/script/mod.ts";
+import { HashedInput } from "./hashed_input.ts";
+import { isGalleryName } from "./local_modules.ts";
+import { type ModuleFiles, WASM } from "./module_files.ts";
+
+export interface LocalStage {
+  readonly module: ModuleFiles;
+  readonly argv: readonly string[];
+  /** The pipeline's input, if that is a regular file with a name. */
+  readonly file: string | undefined;
+  readonly isFirst: boolean;
+  /** Whether the pipeline's input is sure to end. */
+  willEnd(): boolean;
+  /** Called if the module draws random numbers, and its input's hash cannot be known yet. */
+  onOtherSeed(): void;
+}
+
+export function asOnNode(request: RunRequest, stage: LocalStage): RunRequest {
+  const { module, argv, file } = stage;
+  const hasName = file !== undefined && asksForNames(stage);
+  const env = hasName ? [["LUX9_NAMES", JSON.stringify([basename(file)])] as const] : undefined;
+  if (request.stdin.kind !== "stream" || !mayBeRandom(stage)) return { ...request, env };
+
+  function seedFor(inputHash: string | undefined): Uint8Array {
+    if (inputHash === undefined) {
+      stage.onOtherSeed();
+      return request.seed;
+    }
+    const isScript = isScriptModule(module.bytes) || isPythonModule(module.bytes) || undefined;
+    const installed = { ...module, isScript, size: module.bytes.length, grants: [] };
+    return Uint8Array.fromHex(keyOf({ module: installed, argv, env, inputs: [inputHash] }));
+  }
+
+  if (stage.isFirst && file !== undefined) {
+    return {
+      ...request,
+      env,
+      lateSeed: () => hashOfFile(file).then(seedFor),
+    };
+  }
+  const input = new HashedInput(request.stdin.read);
+  return {
+    ...request,
+    env,
+    stdin: { kind: "stream", read: (offset, into) => input.read(offset, into) },
+    lateSeed: () => input.hash(stage.willEnd).then(seedFor),
+  };
+}
+
+/** Most built-in modules draw random numbers only for hash tables, and so need not wait for their input. */
+function mayBeRandom({ module: { name, path }, argv }: LocalStage): boolean {
+  const isBuiltIn = isGalleryName(name) && path === `${galleryFolder(name)}/${WASM}`;
+  return !isBuiltIn || name === "js" || name === "sql" && argv.some((arg) => /random/i.test(arg));
+}
+
+async function hashOfFile(path: string): Promise<string> {
+  const hash = createHash("sha256");
+  for await (const piece of (await Deno.open(path)).readable) hash.update(piece);
+  return hash.digest("hex");
+}
