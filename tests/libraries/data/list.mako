@@ -1,0 +1,3 @@
+% for name, price in rows:
+${name | h} costs ${price}
+% endfor
