@@ -7,6 +7,8 @@ COPY . /src
 RUN tar -xzf "$(/src/lux9 task bundle /tmp)" -C /opt
 
 FROM ${BASE}
+# Hosted programs need the certificates for HTTPS, and lux9 exec and cpu need bubblewrap.
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates bubblewrap && rm -rf /var/lib/apt/lists/*
 COPY --from=build /opt/lux9 /opt/lux9
 RUN ln -s /opt/lux9/lux9 /usr/local/bin/lux9 && useradd --uid 1000 --create-home lux9
 USER 1000:1000

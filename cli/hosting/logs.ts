@@ -1,5 +1,5 @@
 import type { Command } from "../command_line/command.ts";
-import { NineError, pieces } from "../../9p/mod.ts";
+import { pieces } from "../../9p/mod.ts";
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
 import { printBytes } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
@@ -9,7 +9,8 @@ export function defineLogs(command: Command): void {
     .argument("<server>", "its name")
     .option("-f, --follow", "go on to print new lines, also across restarts and swaps")
     .details(`
-Lines that the server printed begin with |. The others are the node's. The node keeps the newest lines in memory.
+Lines that the server printed begin with |. The others are the node's. The node keeps the newest lines in memory, also
+those of a server that could not be added.
 
 Examples:
   lux9 server logs weather
@@ -20,7 +21,8 @@ Examples:
 async function logs(name: string, { follow, ...where }: Where & { follow?: boolean }): Promise<void> {
   await using tree = await reach(where);
   if (!(await askServers<ServerRow[]>(tree, ["ls"])).some((server) => server.name === name)) {
-    throw new NineError("ENOENT", `There is no server ${JSON.stringify(name)}: lux9 server ls lists them`);
+    // It may be one that could not be added.
+    return printBytes(new TextEncoder().encode(await askServers<string>(tree, ["log", name])));
   }
   await using file = await tree.open(`/proc/${name}/${follow ? "log.follow" : "log"}`);
   // The node has escaped the server's text.

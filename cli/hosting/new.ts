@@ -1,10 +1,9 @@
 import type { Command } from "../command_line/command.ts";
 import { NineError } from "../../os/mod.ts";
 import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../../node/home/mod.ts";
-import { LUX9_IMPORTS } from "../../sdk/launch/mod.ts";
 import { Exit } from "../exit.ts";
 import { print, shellWord, visible } from "../output.ts";
-import { VERSION } from "../version.ts";
+import { linkLibrary } from "./link_library.ts";
 
 const MAIN = `import { document, files, NineError } from "lux9";
 
@@ -48,7 +47,8 @@ export function defineNew(command: Command): void {
     .argument("<name>", "the server's name, and its folder's unless --dir is given")
     .option("--dir <folder>", "an empty or new folder")
     .details(`
-The folder gets main.ts, main_test.ts, and a deno.json that tells an editor where "lux9" is installed.
+The folder gets main.ts, main_test.ts, and a deno.json that tells an editor where "lux9" is. All three can be committed:
+on another machine, lux9 server test links the project to the Lux9 that is installed there.
 
 Examples:
   lux9 server new weather
@@ -70,11 +70,7 @@ async function make(name: string, { dir = name }: { dir?: string }): Promise<voi
   const files = {
     "main.ts": MAIN,
     "main_test.ts": TEST,
-    // Later updates remove the folder of this version.
-    "deno.json": `${JSON.stringify({ imports: LUX9_IMPORTS, exclude: [".lux9/"] }, null, 2)}\n`.replaceAll(
-      `/versions/${VERSION}/`,
-      "/versions/current/",
-    ),
+    "deno.json": `${JSON.stringify({ imports: await linkLibrary(dir), exclude: [".lux9/"] }, null, 2)}\n`,
   };
   for (const [file, text] of Object.entries(files)) {
     await Deno.writeTextFile(`${dir}/${file}`, text, { createNew: true });

@@ -1,5 +1,5 @@
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
-import { print, printJson, visible } from "../output.ts";
+import { print, printJson, visible, warn } from "../output.ts";
 import { reach, type Where } from "../reach.ts";
 
 export interface Options extends Where {
@@ -10,6 +10,7 @@ export interface Options extends Where {
 export async function commandServer(words: readonly string[], options: Options): Promise<void> {
   await using tree = await reach(options);
   const row = await askServers(tree, words);
+  if (row.warning) warn(visible(row.warning));
   if (options.json) printJson(row);
   else print(visible(sentenceOf(row, words[0])));
 }

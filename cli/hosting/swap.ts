@@ -2,7 +2,7 @@ import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
 import { waitSecondsOf } from "../command_line/option_values.ts";
-import { print, printJson, visible } from "../output.ts";
+import { print, printJson, visible, warn } from "../output.ts";
 import { reach, withWhere } from "../reach.ts";
 import type { Options } from "./report.ts";
 import { sourceOf } from "./source.ts";
@@ -49,7 +49,7 @@ export function defineRollback(command: Command): void {
     .option(...DRY_RUN)
     .details(`
 A rollback is a swap to the node's copy of the previous version. The server's state goes along, and is not rolled back. A second
-rollback undoes the first.
+rollback undoes the first. It is refused if the node has no copy.
 
 Examples:
   lux9 server rollback weather`)
@@ -78,6 +78,7 @@ async function swap(
     return would([`replace ${from} in the server ${name} by ${next}`], options.json);
   }
   const row = await askServers<Swapped>(tree, [verb, name, order]);
+  if (row.warning) warn(visible(row.warning));
   if (options.json) return printJson(row);
   const probation = row.probationSeconds > 0 ? `, on probation for ${row.probationSeconds} s` : "";
   print(visible(`${row.name} now runs ${row.source}${probation}`));

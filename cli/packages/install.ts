@@ -26,11 +26,13 @@ import { packageFolder } from "../../node/config/schema/package_pins.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 import { localEngine } from "../translators/modules/engine.ts";
 import { tryLoading } from "../translators/modules/try_loading.ts";
+import { keyAndValue, more } from "../hosting/setting_flags.ts";
 
 interface Options extends HomeOptions {
   readonly yes?: boolean;
   readonly at?: string;
   readonly device?: string;
+  readonly option?: readonly string[];
 }
 
 interface Found {
@@ -44,6 +46,7 @@ export function defineInstall(command: Command): void {
     .argument("[package]", "[REGISTRY/]NAME[@VERSION] (default: fetch all that lux9.yaml pins)")
     .option("--at <path>", "where to mount a server or driver (default: /NAME)")
     .option("--device <file>", "the device that a driver may use; it gets the path as its option device")
+    .option("--option <key=value>", "pass a text to a server or driver, in its context's options", more)
     .option("-y, --yes", "grant the rights without asking")
     .option(...DRY_RUN)
     .details(`
@@ -99,11 +102,17 @@ async function install(wanted: string | undefined, options: Options): Promise<vo
   }
   const { withdrawn, hash } = found[0].listed;
   if (withdrawn !== undefined) throw new Exit("failed", `${wanted} was withdrawn: ${visible(withdrawn)}`);
+  if (options.option && found[0].listed.kind === "translator") {
+    throw new Exit("usage", `${name} is a translator, which takes no --option`);
+  }
   if (old && (options.at ?? options.device) !== undefined) {
     throw new Exit(
       "usage",
       `${name} is installed: change its path or device in lux9.yaml, and run lux9 apply`,
     );
+  }
+  if (old?.server && options.option) {
+    throw new Exit("usage", `${name} is installed: change its options with lux9 server set ${name}`);
   }
   await (old?.hash === hash ? restore(node, old) : activate(node, found[0], old, options));
 }
@@ -184,6 +193,7 @@ async function activate(
   if (isTranslator && (options.at ?? options.device) !== undefined) {
     throw new Exit("usage", `${name} is a translator, which takes neither --at nor --device`);
   }
+  const settings = options.option && Object.fromEntries(options.option.map(keyAndValue));
   if (node.isDry) {
     return would([
       old ? `replace ${name} ${old.version} by ${version}` : `install ${name} ${version} from ${registry}`,
@@ -249,7 +259,7 @@ async function activate(
   } else if (old) {
     await node.order("server", name, JSON.stringify({ module, grants: wanted }));
   } else {
-    const entry = { module, at, grants: wanted, ...device && { options: { device } } };
+    const entry = { module, at, grants: wanted, options: device ? { ...settings, device } : settings };
     await askServers(tree, ["add", name, JSON.stringify(entry)]);
   }
   print(`${old ? "Updated" : "Installed"} ${name} ${version}`);

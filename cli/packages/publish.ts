@@ -1,17 +1,16 @@
 import { hostname } from "node:os";
-import { relative } from "node:path";
 import type { Command } from "../command_line/command.ts";
 import { temporaryFolder } from "../machine_paths.ts";
 import { portableManifest } from "../../translators/library/mod.ts";
 import { exists, isWithin, NineError } from "../../os/mod.ts";
-import { hashFile } from "../../node/releases/manifest/mod.ts";
+import { hashFile, listFiles } from "../../node/releases/manifest/mod.ts";
 import {
   type Package,
   publishPackage,
   SERVER_PACKAGE,
   withdrawPackage,
 } from "../../services/packages/registry/mod.ts";
-import { sourceFiles } from "../../sdk/launch/mod.ts";
+import { resolveCode, writeCode } from "../../sdk/launch/mod.ts";
 import { checkedYaml } from "../../lib/yaml/mod.ts";
 import { checkForInstall } from "../translators/modules/installed.ts";
 import { currentModule } from "../translators/modules/current_module.ts";
@@ -30,7 +29,8 @@ export function definePublish(command: Command): void {
   withPublishOptions(command, REGISTRY)
     .argument("[folder]", `a translator with ${MANIFEST}, or a server or driver with ${DESCRIPTOR}`, ".")
     .details(`
-Of a server, only the main module and the files that it imports are published. ${DESCRIPTOR} has its name, version and
+Of a server, only the main module and the files that it imports are published, with a lock file of its npm packages.
+${DESCRIPTOR} has its name, version and
 description, and the grants that it asks for.
 
 Examples:
@@ -45,9 +45,9 @@ Examples:
         }
         using held = new DisposableStack();
         const source = await Deno.realPath(given);
-        const folder = exists(`${source}/${DESCRIPTOR}`) ? source : await portableTranslator(source, held);
-        const { paths, ...facts } =
-          await (exists(`${folder}/${DESCRIPTOR}`) ? serverAt(folder) : translatorAt(folder));
+        const { folder, paths, ...facts } = exists(`${source}/${DESCRIPTOR}`)
+          ? await serverAt(source, held)
+          : await translatorAt(await portableTranslator(source, held));
         const files = await Promise.all(
           paths.sort().map(async (path) => {
             const found = await hashFile(`${folder}/${path}`);
@@ -83,7 +83,7 @@ export function defineWithdraw(command: Command): void {
     );
 }
 
-type Described = Omit<Package, "files" | "publisher"> & { paths: string[] };
+type Described = Omit<Package, "files" | "publisher"> & { folder: string; paths: string[] };
 
 /** The folder, or a temporary copy if older nodes could not read its manifest. */
 async function portableTranslator(folder: string, held: DisposableStack): Promise<string> {
@@ -101,23 +101,38 @@ async function translatorAt(folder: string): Promise<Described> {
   const files = await readModuleFiles(folder);
   await checkForInstall(files, files.name);
   const { name, version, description } = files.manifest;
-  return { name, version, kind: "translator", description, main: WASM, grants: {}, paths: [MANIFEST, WASM] };
+  return {
+    name,
+    version,
+    kind: "translator",
+    description,
+    main: WASM,
+    grants: {},
+    folder,
+    paths: [MANIFEST, WASM],
+  };
 }
 
-async function serverAt(folder: string): Promise<Described> {
+/** Writes the files to be published into a temporary folder. */
+async function serverAt(folder: string, held: DisposableStack): Promise<Described> {
   const file = `${folder}/${DESCRIPTOR}`;
   const { isFile, size } = await Deno.stat(file);
   if (!isFile || size > DESCRIPTOR_BYTES_MAX) {
     throw new NineError("EFBIG", `${file} must be a file of at most ${DESCRIPTOR_BYTES_MAX} bytes`);
   }
   const { value } = checkedYaml(SERVER_PACKAGE, await Deno.readFile(file), file, DESCRIPTOR_BYTES_MAX);
-  const cache = await Deno.makeTempDir({ prefix: "lux9-publish-" });
-  const sources = await sourceFiles(`${folder}/${value.main}`, cache).finally(() =>
-    Deno.remove(cache, { recursive: true })
-  );
-  const outside = sources.find((path) => !isWithin(path, folder));
+  const temporary = await Deno.makeTempDir({ dir: temporaryFolder(), prefix: "lux9-publish-" });
+  held.defer(() => Deno.removeSync(temporary, { recursive: true }));
+  const resolved = await resolveCode(`${folder}/${value.main}`, `${temporary}/downloads`);
+  const outside = resolved.files.find((path) => !isWithin(path, folder));
   if (outside) {
     throw new NineError("EINVAL", `The server imports ${outside}: a package has all its files in its folder`);
   }
-  return { ...value, paths: sources.map((path) => relative(folder, path)) };
+  for (const path of resolved.files) {
+    // A link could publish a private file.
+    if (!(await Deno.lstat(path)).isFile) throw new NineError("EINVAL", `${path} is not a regular file`);
+  }
+  const copy = `${temporary}/package`;
+  await writeCode(resolved, folder, copy);
+  return { ...value, folder: copy, paths: (await listFiles(copy)).map(({ path }) => path) };
 }

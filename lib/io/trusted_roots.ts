@@ -1,14 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { getCACertificates } from "node:tls";
 import { NineError, reasonOf } from "../../os/mod.ts";
+import { CERTIFICATE_BUNDLES } from "./certificate_bundles.ts";
 
-/** Where Debian, Fedora, SUSE and Alpine collect the system's authorities. */
-const BUNDLES = [
-  "/etc/ssl/certs/ca-certificates.crt",
-  "/etc/pki/tls/certs/ca-bundle.crt",
-  "/etc/ssl/ca-bundle.pem",
-  "/etc/ssl/cert.pem",
-];
 const FILE_BYTES_MAX = 4 * 1024 * 1024;
 const PEM = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
@@ -45,7 +39,7 @@ async function systemRoots(): Promise<string[]> {
   const known = new Set(roots.map(compact));
   const chosen = Deno.env.get("SSL_CERT_FILE");
   if (!chosen && Deno.env.get("SSL_CERT_DIR")) return roots;
-  for (const file of chosen ? [chosen] : BUNDLES) {
+  for (const file of chosen ? [chosen] : CERTIFICATE_BUNDLES) {
     // A system has at most some of these files.
     const blocks = await blocksIn(file).catch(() => undefined);
     if (blocks) return [...roots, ...blocks.filter((pem) => !known.has(compact(pem)) && isCertificate(pem))];

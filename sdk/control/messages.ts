@@ -29,8 +29,10 @@ export interface Load {
     readonly group: string;
     readonly gid: number;
   };
-  /** Only for Lux9's own servers that call libc, such as `host`. Others lose FFI before their module is imported. */
+  /** For unconfined servers, and Lux9's own that call libc, such as `host`. */
   readonly keepsFfi?: boolean;
+  /** Only the kernel confines the process. Others lose FFI before their module is imported. */
+  readonly allowsAll?: boolean;
 }
 
 /** From the node to the process. The process also exits when the channel ends. */

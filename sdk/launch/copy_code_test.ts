@@ -8,7 +8,12 @@ async function project(sources: Record<string, string>) {
     await Deno.mkdir(dirname(`${top}/src/${name}`), { recursive: true });
     await Deno.writeTextFile(`${top}/src/${name}`, text);
   }
-  const folders = { cache: `${top}/cache`, packages: `${top}/packages` };
+  const folders = {
+    cache: `${top}/cache`,
+    packages: `${top}/packages`,
+    downloads: `${top}/downloads`,
+    locked: `${top}/locked`,
+  };
   return {
     top,
     copy: (name: string, into = "copy") => copyCode(`${top}/src/${name}`, `${top}/${into}`, folders),
@@ -32,7 +37,6 @@ Deno.test("copyCode copies a module with its imports, and nothing else", async (
   const names = (folder: string) =>
     [...Deno.readDirSync(`${top}/copy/${folder}`)].map(({ name }) => name).sort();
   assert.deepEqual([names("a b"), names("shared")], [["late.ts", "main.ts"], ["data.json", "x.ts"]]);
-  assert.equal(await Deno.realPath(`${top}/cache/npm`), await Deno.realPath(`${top}/packages/npm`));
 
   assert.equal((await copy("a b/main.ts", "same")).digest, first.digest);
   await Deno.writeTextFile(`${top}/src/shared/data.json`, "2");

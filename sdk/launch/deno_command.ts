@@ -1,6 +1,9 @@
 import { dirname } from "node:path";
-import { denoPath } from "../../os/mod.ts";
-import { installed, PLAIN_ENV, PLAIN_FLAGS } from "./installation.ts";
+import { CERTIFICATE_BUNDLES } from "../../lib/io/certificate_bundles.ts";
+import { denoPath, exists } from "../../os/mod.ts";
+import { type ImportMap, importMapFlag } from "./import_maps.ts";
+import { LOCKED_REGISTRY } from "./locked_packages.ts";
+import { installed, LUX9_IMPORTS, PLAIN_ENV, PLAIN_FLAGS } from "./installation.ts";
 
 /** Deno's permissions for the server's code. The kernel's fences are the first line; these are the second. */
 export interface Permissions {
@@ -10,8 +13,14 @@ export interface Permissions {
   readonly write: readonly string[];
   /** `HOST:PORT`, as for `--allow-net`. */
   readonly net?: readonly string[];
-  /** For unconfined servers, and Lux9's own that call libc. It goes with `keepsFfi`. */
-  readonly isTrusted?: boolean;
+  /** Deno checks nothing, and leaves that to the kernel. The order `load` must say so too. */
+  readonly allowsAll?: boolean;
+}
+
+/** How a version finds its dependencies. */
+export interface Dependencies {
+  readonly importMap: ImportMap | undefined;
+  readonly lockFile: string | undefined;
 }
 
 export interface DenoCommand {
@@ -28,7 +37,11 @@ const RUNTIME = ["9p", "lib", "os", "sdk", "servers"].map(installed);
 /**
  * The command that starts a server's process, which then waits for `load`. `cacheFolder` is the `cache` of `copyCode`.
  */
-export function denoCommand(cacheFolder: string, permissions: Permissions): DenoCommand {
+export function denoCommand(
+  cacheFolder: string,
+  permissions: Permissions,
+  { importMap, lockFile }: Dependencies,
+): DenoCommand {
   return {
     words: [
       denoPath(),
@@ -36,26 +49,42 @@ export function denoCommand(cacheFolder: string, permissions: Permissions): Deno
       ...PLAIN_FLAGS,
       "--no-prompt",
       "--cached-only",
-      `--import-map=${installed("sdk/launch/import_map.json")}`,
+      ...lockFile ? [`--lock=${lockFile}`, "--frozen"] : ["--no-lock"],
+      importMap
+        ? importMapFlag(importMap, LUX9_IMPORTS)
+        : `--import-map=${installed("sdk/launch/import_map.json")}`,
       "--v8-flags=--max-semi-space-size=4,--expose-gc",
       ...flagsOf(permissions),
       `--preload=${installed("os/no_inspector.ts")}`,
       installed("sdk/process/main.ts"),
     ],
     // One arena, as malloc_trim leaves the ends of the others alone.
-    env: { ...PLAIN_ENV, ...registryEnv(), DENO_DIR: cacheFolder, NO_COLOR: "1", MALLOC_ARENA_MAX: "1" },
+    env: {
+      ...PLAIN_ENV,
+      ...lockFile ? { NPM_CONFIG_REGISTRY: `https://${LOCKED_REGISTRY}/` } : registryEnv(),
+      ...permissions.net?.length ? certificatesEnv() : {},
+      DENO_DIR: cacheFolder,
+      NO_COLOR: "1",
+      MALLOC_ARENA_MAX: "1",
+    },
     runtime: RUNTIME,
   };
 }
 
-/** Deno keeps packages below the name of their registry. A password in its URL is not for the server. */
+/** Deno would otherwise also read each file in /etc/ssl/certs, and fail at a link to a folder that the server may not read. */
+function certificatesEnv(): Record<string, string> {
+  const bundle = CERTIFICATE_BUNDLES.find(exists);
+  return bundle ? { DENO_TLS_CA_STORE: "system,mozilla", SSL_CERT_FILE: bundle } : {};
+}
+
+/** Lux9 0.3.0 kept a version's packages below the name of the installation's registry. A password in its URL is not for the server. */
 function registryEnv(): Record<string, string> {
   const registry = URL.parse(Deno.env.get("NPM_CONFIG_REGISTRY") ?? "");
   return registry ? { NPM_CONFIG_REGISTRY: registry.origin + registry.pathname } : {};
 }
 
-function flagsOf({ read, write, net = [], isTrusted }: Permissions): string[] {
-  if (isTrusted) return ["--allow-all"];
+function flagsOf({ read, write, net = [], allowsAll }: Permissions): string[] {
+  if (allowsAll) return ["--allow-all"];
   // An empty list would allow everything.
   const allow = (kind: string, list: readonly string[]) =>
     list.length === 0 ? [] : [`--allow-${kind}=${list.map(withoutComma).join(",")}`];
@@ -63,6 +92,7 @@ function flagsOf({ read, write, net = [], isTrusted }: Permissions): string[] {
     // The environment holds nothing but the variables above, and many npm packages read it.
     "--allow-env",
     "--allow-ffi",
+    "--allow-sys",
     ...allow("read", [...RUNTIME, ...read, ...write]),
     ...allow("write", write),
     // Deno has no form for one port of any host. The kernel holds the server to the port.

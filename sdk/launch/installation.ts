@@ -12,14 +12,5 @@ export const LUX9_IMPORTS: Readonly<Record<string, string>> = Object.fromEntries
 );
 
 /** Makes Deno ignore the files and settings of whatever project a server's code lies in. */
-export const PLAIN_FLAGS: readonly string[] = ["--quiet", "--no-config", "--no-lock", "--no-remote"];
+export const PLAIN_FLAGS: readonly string[] = ["--quiet", "--no-config", "--no-remote"];
 export const PLAIN_ENV = { DENO_NO_PACKAGE_JSON: "1", DENO_NO_UPDATE_CHECK: "1" } as const;
-
-/** Additions to this process's environment, for a Deno that may fetch npm packages into `denoDir`. */
-export function fetchingEnv(denoDir: string): Record<string, string> {
-  return {
-    ...PLAIN_ENV,
-    DENO_DIR: denoDir,
-    DENO_TLS_CA_STORE: Deno.env.get("DENO_TLS_CA_STORE") ?? "system,mozilla",
-  };
-}

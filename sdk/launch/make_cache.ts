@@ -13,7 +13,7 @@ export async function makeCache(folder: string): Promise<void> {
   try {
     // If this fails, the server's process compiles.
     await new Deno.Command(denoPath(), {
-      args: ["cache", ...PLAIN_FLAGS, installed("sdk/process/main.ts")],
+      args: ["cache", ...PLAIN_FLAGS, "--no-lock", installed("sdk/process/main.ts")],
       env: { ...PLAIN_ENV, DENO_DIR: fresh },
       cwd: fresh,
       stdin: "null",

@@ -1,4 +1,5 @@
 import { NineError, PROGRAM_ROOT, reasonOf } from "../../os/mod.ts";
+import { withConfinementAdvice } from "./confinement_advice.ts";
 
 const REASON_CHARS_MAX = 1000;
 /** The grants that give each of Deno's permissions. */
@@ -29,7 +30,8 @@ export function logFault(thrown: unknown, during = ""): void {
 
 /** Deno's advice about a flag is of no use to a server. */
 function messageOf(thrown: unknown): string {
-  return reasonOf(thrown).replace(
+  if (thrown instanceof NineError) return thrown.message;
+  return withConfinementAdvice(reasonOf(thrown)).replace(
     /, run again with the --allow-(\w+) flag/,
     (_, kind) => kind in GRANTS ? `: grant it in lux9.yaml, with ${GRANTS[kind]}` : ", which no server has",
   );

@@ -13,7 +13,9 @@ const REQUIRED = ["attach", "qid", "name", "parent", "walk", "getattr"] as const
 /** Imports the server's module. */
 export async function loadModule(order: Load): Promise<Loaded> {
   // Code that may call native functions is not held by any other permission.
-  if (!order.keepsFfi) Deno.permissions.revokeSync({ name: "ffi" });
+  if (!order.keepsFfi && !order.allowsAll) Deno.permissions.revokeSync({ name: "ffi" });
+  // The kernel refuses to list them. Packages ask in passing, as by `process.report` when they choose a native addon.
+  if (!order.keepsFfi) Deno.networkInterfaces = () => [];
   const module: ServerModule = await import(order.module);
   if (typeof module.default !== "function") checkServer(module.default, "The module's default export");
   return { order, module };

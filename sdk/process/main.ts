@@ -10,7 +10,7 @@ import { troubleReporter } from "./trouble_reporter.ts";
 import { keepHeapTrimmed } from "./keep_heap_trimmed.ts";
 
 const channel = new ControlChannel<Order, Report>(new DescriptorStream(FD.control), (json) => json as Order);
-// Before the module is loaded, which ends the permission for FFI.
+// Before the module is loaded, which may end the permission for FFI.
 const duplex = Object.assign(new DescriptorStream(FD.served), { pages: mapPages(FD.pages) });
 let loading: Promise<Loaded> | undefined;
 let served: Served | undefined;

@@ -1,8 +1,8 @@
 import { rm } from "node:fs/promises";
 import { z } from "zod";
-import { type Call, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
+import { type Call, NineError } from "../../9p/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
-import { SERVER_ENTRY, SERVER_NAME, serverIn, serverRemovedIn } from "../../node/config/mod.ts";
+import { SERVER_ENTRY, SERVER_NAME, serverRemovedIn } from "../../node/config/mod.ts";
 import { VOLUME_NAME } from "../../node/home/mod.ts";
 import { jsonText } from "../../node/service/status_text.ts";
 import { changeSettings, SETTINGS_CHANGE } from "./change_settings.ts";
@@ -11,17 +11,17 @@ import { type HostedServers, sourceOf } from "./hosted_servers.ts";
 import type { HostedServer } from "./server.ts";
 import { foldersOf, hasSecret, writeSecret } from "./server_home.ts";
 import { checkSwap, obeySwap, ROLLBACK_ORDER, SWAP_ORDER } from "./swap/mod.ts";
-import { keepVersion } from "./versions.ts";
+import { addServer } from "./add_server.ts";
 import { DEVICE_ENTRY, DEVICE_NAME } from "./devices/settings.ts";
 
 const USAGE =
-  "ls, add NAME JSON, swap NAME [JSON], rollback NAME [JSON], rm NAME [purge], start NAME, stop NAME, restart NAME, secret NAME JSON, dev-ls, dev-add NAME JSON or dev-rm NAME; check-swap, check-rollback, check-rm and check-secret change nothing";
+  "ls, log NAME, add NAME JSON, swap NAME [JSON], rollback NAME [JSON], rm NAME [purge], start NAME, stop NAME, restart NAME, secret NAME JSON, dev-ls, dev-add NAME JSON or dev-rm NAME; check-swap, check-rollback, check-rm and check-secret change nothing";
 
 /** Answers a line of `/servers.ctl` with JSON. A server's entry or a secret follows its name as JSON, as it is or quoted as one word. */
 export async function answerControl(servers: HostedServers, line: string, { user }: Call): Promise<string> {
   const [, verb, name = "", rest = ""] = /^\s*(\S*)(?:\s+(\S+))?(?:\s+(.*?))?\s*$/s.exec(line)!;
   const answer = await obey(servers, verb, name, rest.startsWith("'") ? splitWords(rest)[0] : rest);
-  if (verb !== "ls" && verb !== "dev-ls" && !verb.startsWith("check-")) {
+  if (!["ls", "log", "dev-ls"].includes(verb) && !verb.startsWith("check-")) {
     // The rest of the line may be a secret.
     const action = `server ${verb} ${name}`;
     servers.node.audit.recordCommand(user.name, action, "/servers.ctl");
@@ -33,8 +33,14 @@ async function obey(servers: HostedServers, verb: string, name: string, rest: st
   switch (verb) {
     case "ls":
       return [...servers.all.values()].map(rowOf);
-    case "add":
-      return await add(servers, checked(SERVER_NAME, name, "The server's name"), rest);
+    case "log":
+      return (servers.all.get(name)?.log ?? servers.failedLogs.get(name) ?? servers.required(name).log)
+        .text();
+    case "add": {
+      checked(SERVER_NAME, name, "The server's name");
+      const warning = await addServer(servers, name, checked(SERVER_ENTRY, parseJson(rest), "The server"));
+      return { ...rowOf(servers.required(name)), warning };
+    }
     case "swap":
     case "check-swap":
     case "rollback":
@@ -119,38 +125,6 @@ function rowOf({ name, entry, child, instance, trouble }: HostedServer): Record<
     version: instance?.launch?.version ?? entry.version ?? null,
     ...trouble && { trouble },
   };
-}
-
-/** A server that does not start is taken out again. */
-async function add(servers: HostedServers, name: string, json: string) {
-  const { configuration, home } = servers.node;
-  const given = checked(SERVER_ENTRY, parseJson(json), "The server");
-  function requireFree(): void {
-    const there = [...servers.all.values()].find((one) =>
-      one.name === name || given.at && one.entry.at === given.at
-    );
-    if (there?.name === name) {
-      throw new NineError("EEXIST", `There is a server ${name} already: lux9 server swap replaces it`);
-    }
-    if (there || servers.node.namespace.mounts().some(({ path }) => path === given.at)) {
-      throw new NineError("EEXIST", `Something is mounted at ${given.at} already: choose another path`);
-    }
-  }
-  requireFree();
-  const entry = { ...given, version: await keepVersion(home, name, given) };
-  await configuration.edit(`server add ${name}`, (text) => {
-    requireFree();
-    if (configuration.parse(text).servers?.[name] === undefined) return serverIn(text, name, entry);
-    throw new NineError("EEXIST", `lux9.yaml has a server ${name} that was never applied: run lux9 apply`);
-  });
-  const server = servers.required(name);
-  try {
-    if (!entry.lazy) await server.whenServing(undefined, 1);
-  } catch (thrown) {
-    await remove(servers, name, false);
-    throw new NineError(errnoOf(thrown), `${reasonOf(thrown)}. It was not added`);
-  }
-  return rowOf(server);
 }
 
 /** Keeps the server's state, unless it is to be purged. That also works for a server that was removed earlier. */

@@ -12,13 +12,18 @@ import {
 import { machineGrants } from "./launch.ts";
 import { showInProc } from "./proc_folder.ts";
 import { HostedServer } from "./server.ts";
+import type { ServerLog } from "./server_log.ts";
 import { codeOf } from "./swap/mod.ts";
-import { checkCode, hasSource, unnamedCopy, unpin } from "./versions.ts";
+import { checkCode, checkVersion, hasSource, unnamedCopy, unpin } from "./versions.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
 
 /** The servers of a node, as the configuration in force has them. */
 export class HostedServers {
   readonly all = new Map<string, HostedServer>();
+  /** Starts each server that `lux9 server add` is adding. `apply` waits for that, so that a failure undoes the configuration. */
+  readonly adding = new Map<string, (server: HostedServer) => Promise<void>>();
+  /** The logs of the last servers that could not be added. */
+  readonly failedLogs = new Map<string, ServerLog>();
 
   /** `onReady` is called whenever a server has begun to serve. */
   constructor(readonly node: ServiceContext, readonly onReady: () => void) {}
@@ -68,6 +73,7 @@ export class HostedServers {
       try {
         await checkGrants(machineGrants(entry, this.node.home), this.node.home, this.node.declared.home);
         await checkCode(this.node.home, name, entry);
+        if (this.node.configuration.purpose === "rollback") await checkVersion(this.node.home, name, entry);
       } catch (thrown) {
         const mount = [...isolatedMounts(next)].find(([, other]) => other === name)?.[0];
         const path = mount ? ["mounts", next.mounts.indexOf(mount)] : ["servers", name];
@@ -78,7 +84,7 @@ export class HostedServers {
   }
 
   /**
-   * Throws if a server that worked does not work with its new entry. It does not wait for a new server: one that cannot
+   * Throws if a server that worked does not work with its new entry. Only `adding` makes it wait for a new server: another one that cannot
    * start shows in the status. Swaps come first, since undoing them loses no state, as undoing a stop would.
    */
   async apply(config: Config): Promise<void> {
@@ -103,7 +109,10 @@ export class HostedServers {
       if (this.#readsSource(entry)) await unpin(this.node.home, name, entry);
       added.push(this.#add(name, entry));
     }
-    for (const { entry, child } of added) if (!entry.lazy) child.send("need");
+    for (const server of added.filter(({ entry }) => !entry.lazy)) {
+      await this.adding.get(server.name)?.(server);
+      server.child.send("need");
+    }
     for (const server of kept) {
       // Only a swap changes the code.
       const code = config.servers?.[server.name] && codeOf(server.entry);

@@ -1,17 +1,17 @@
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { isMeasuring, measure } from "../../machine/mod.ts";
 import { FD, type Load } from "../../sdk/control/mod.ts";
-import { denoCommand, makeCache } from "../../sdk/launch/mod.ts";
+import { denoCommand, linkPackages, lockedFolders, makeCache, readImports } from "../../sdk/launch/mod.ts";
 import type { Claim } from "../../servers/remote/mod.ts";
-import type { ConfinedOptions, Grants } from "../../lib/supervisor/confine/mod.ts";
+import { type ConfinedOptions, type Grants, landlockAbi } from "../../lib/supervisor/confine/mod.ts";
 import { codeIndex, type WantedServer } from "../../node/config/mod.ts";
 import { type DeviceWatch, driverLaunch } from "./devices/driver_launch.ts";
-import { withUserFolder } from "../../node/users/mod.ts";
+import { languageOf, linkData, pathIn, programOf } from "./programs/mod.ts";
 import { claimOf, isPlainStore } from "./claims.ts";
 import { foldersOf, readSecrets, secretsFolder } from "./server_home.ts";
 import type { ServerLog } from "./server_log.ts";
-import { versionOf } from "./versions.ts";
+import { type Version, versionOf } from "./versions.ts";
 import type { DeviceEntry } from "./devices/settings.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
 
@@ -38,15 +38,18 @@ export async function launchOf(
   { home, users: { owner, principals }, owned, declared }: ServiceContext,
   log: ServerLog,
 ): Promise<Launch> {
-  const { state, cache, packages } = foldersOf(home, name);
+  const folders = foldersOf(home, name);
+  const { state } = folders;
   const secretNames = entry.grants?.secrets ?? [];
   const [version, secrets] = await Promise.all([
     versionOf(home, name, entry),
     readSecrets(home, secretNames),
     Deno.mkdir(state, { recursive: true, mode: 0o700 }),
-    // Measuring empties the cache.
-    entry.exec || isMeasuring() ? undefined : makeCache(cache),
   ]);
+  const [locked, importMap] = version && entry.module
+    ? await Promise.all([lockedFolders(version.folder, folders.locked), readImports(version.folder)])
+    : [];
+  const { cache, packages } = locked ?? folders;
   log.hide(Object.values(secrets));
   if (version?.pin && entry.version !== undefined && entry.version !== version.digest) {
     log.add("lux9", `this home has no copy of version ${entry.version}: the source is now ${version.digest}`);
@@ -67,7 +70,8 @@ export async function launchOf(
   };
   const launch = { attach, version: version?.digest, onReady: version?.pin, watch: driver?.watch };
   if (entry.exec) {
-    const at = codeIndex(entry.exec);
+    // A script behind flags that runs in place is an argument like any other.
+    const at = version || codeIndex(entry.exec) === 1 ? codeIndex(entry.exec) : 0;
     const command = entry.exec.map((word, i) =>
       i === at && version ? version.main : i <= at && word.includes("/") ? pathIn(home, word) : word
     );
@@ -75,12 +79,15 @@ export async function launchOf(
     const env = secretNames.length > 0 ? { CREDENTIALS_DIRECTORY: secretsFolder(home) } : undefined;
     const code = secretNames.map((secret) => join(secretsFolder(home), secret));
     if (at > 0 && command[at].includes("/")) code.push(command[at]);
+    if (version) code.push(version.folder);
+    const others = version ? await prepareProgram(home, entry, version) : [];
     if (isMeasuring()) {
       const programs = command.slice(0, at + 1).filter((word) => word.startsWith("/"));
-      await measure({ kind: "server", name, words: command, code: programs, cache });
+      await measure({ kind: "server", name, words: command, code: [...programs, ...others], cache });
     }
     return { ...launch, process: { ...process, command, env, code } };
   }
+  if (locked) await linkPackages(locked);
   if (isMeasuring()) {
     await measure(
       version
@@ -93,18 +100,21 @@ export async function launchOf(
         }
         : { kind: "built-in", name, words: [entry.builtin ?? name], code: [], cache },
     );
-    await makeCache(cache);
   }
+  // Measuring empties the cache.
+  await makeCache(cache);
   const isHost = entry.builtin === "host";
   const handsOver = entry.part === "/net";
   const isTrusted = isHost || handsOver || driver !== undefined || grants.unconfined === true;
+  // Deno refuses SQLite's VACUUM and native addons unless it allows everything. The kernel confines the module as it does any program.
+  const allowsAll = isTrusted || version !== undefined && landlockAbi() > 0;
   const own = version ? [version.folder, packages] : [];
   const { words, env, runtime } = denoCommand(cache, {
     read: [...own, ...await withRealPaths(grants.read ?? [])],
     write: await withRealPaths([state, ...grants.write ?? [], ...grants.devices ?? []]),
-    net: grants.network ? ["*:*"] : [...grants.connect ?? [], ...grants.listen ?? []],
-    isTrusted,
-  });
+    net: grants.network || grants.unconfined ? ["*:*"] : [...grants.connect ?? [], ...grants.listen ?? []],
+    allowsAll,
+  }, { importMap, lockFile: locked?.lockFile });
   const gid = principals.gid(owned.gid);
   return {
     ...launch,
@@ -116,6 +126,7 @@ export async function launchOf(
       stateFolder: state,
       secrets,
       keepsFfi: isTrusted,
+      allowsAll,
       module: version
         ? pathToFileURL(version.main).href
         : entry.main ?? import.meta.resolve(`../../servers/${entry.builtin}/main.ts`),
@@ -132,6 +143,18 @@ export async function launchOf(
   };
 }
 
+/** Links a program's copy to the data that it is granted now. Returns the files of the copy other than the program. */
+async function prepareProgram(
+  home: string,
+  entry: WantedServer,
+  { folder, main, original }: Version,
+): Promise<string[]> {
+  if (original === undefined) return [];
+  const { interpreter, read, write } = programOf(home, entry, main);
+  const files = await linkData(folder, original, [...read, ...write], await languageOf(main, interpreter));
+  return files.filter((file) => file !== main).sort();
+}
+
 /** The grants that the kernel enforces, with absolute paths. */
 export function machineGrants({ grants = {} }: WantedServer, home: string): Grants {
   const { tree: _tree, secrets: _secrets, ...rest } = grants;
@@ -143,8 +166,4 @@ export function machineGrants({ grants = {} }: WantedServer, home: string): Gran
 async function withRealPaths(paths: readonly string[]): Promise<string[]> {
   const real = await Promise.all(paths.map((path) => Deno.realPath(path).catch(() => path)));
   return [...new Set([...paths, ...real])];
-}
-
-function pathIn(home: string, path: string): string {
-  return resolve(home, withUserFolder(path));
 }

@@ -11,3 +11,4 @@ export type { DeviceRow } from "./device_control.ts";
 export { HostedServers } from "./hosted_servers.ts";
 export { grantRules } from "./tree_grants.ts";
 export type { NetChannel } from "./net_channel.ts";
+export { foldersOf } from "./server_home.ts";

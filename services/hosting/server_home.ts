@@ -5,12 +5,21 @@ import { Errno, errnoOf, NineError, replaceFile, unless } from "../../os/mod.ts"
 export function foldersOf(
   home: string,
   name: string,
-): Record<"top" | "state" | "cache" | "packages" | "versions" | "history", string> {
+): Record<"top" | "state" | "cache" | "packages" | "downloads" | "locked" | "versions" | "history", string> {
   const top = join(home, "servers", name);
   const [state, cache, packages, versions] = ["state", "cache", "packages", "versions"].map((one) =>
     join(top, one)
   );
-  return { top, state, cache, packages, versions, history: join(top, "history.json") };
+  return {
+    top,
+    state,
+    cache,
+    packages,
+    versions,
+    downloads: join(top, "downloads"),
+    locked: join(top, "locked"),
+    history: join(top, "history.json"),
+  };
 }
 
 /** One file for each secret, readable by the owner alone. */

@@ -4,12 +4,12 @@
  */
 import { createHash } from "node:crypto";
 import { readdir, rm } from "node:fs/promises";
-import { basename, join, relative, resolve } from "node:path";
-import { errnoOf, exists, NineError, replaceFile } from "../../os/mod.ts";
-import { copyCode } from "../../sdk/launch/mod.ts";
+import { dirname, join, relative, resolve } from "node:path";
+import { Errno, errnoOf, exists, isWithin, NineError, reasonOf, replaceFile, unless } from "../../os/mod.ts";
+import { copyCode, lockedFolders } from "../../sdk/launch/mod.ts";
 import { readMounts } from "../../servers/host/mod.ts";
 import { codeIndex, Generations, type WantedServer } from "../../node/config/mod.ts";
-import { withUserFolder } from "../../node/users/mod.ts";
+import { canRunInPlace, copyProgram, programOf, sourceFile } from "./programs/mod.ts";
 import { foldersOf } from "./server_home.ts";
 import { packageFolder, pinIn } from "../../node/config/schema/package_pins.ts";
 
@@ -18,6 +18,8 @@ export interface Version {
   /** The copy, and the module or program in it. */
   readonly folder: string;
   readonly main: string;
+  /** The folder that the copy was made from. Absent for a copy by Lux9 0.3.0. */
+  readonly original?: string;
   /** Makes the entry run this copy from now on. Absent if it does already. */
   pin?(): Promise<void>;
 }
@@ -28,23 +30,36 @@ interface Pin {
   readonly digest: string;
   /** Relative to the copy. */
   readonly main: string;
+  /** Absent in the pins of Lux9 0.3.0, which copied only one file of a program. */
+  readonly isWhole?: boolean;
 }
 
 const KEPT_VERSIONS = 10;
 const DIGEST_LENGTH = 16;
-const PROGRAM_BYTES_MAX = 512 * 1024 * 1024;
-/** Programs here are kept up to date by the machine's packages, and often need files beside them. */
-const INSTALLED = /^\/(usr|s?bin|opt|nix|gnu|snap)\/|\/s?bin\/[^/]+$/;
 
-/** Copies an entry's code as it is now, on the owner's word. Returns its `version`; undefined where there is nothing to copy. */
+/** Copies an entry's code as it is now, on the owner's word. Returns its `version`; undefined if the code runs in place. */
 export async function keepVersion(
   home: string,
   name: string,
   entry: WantedServer,
+  warn?: (text: string) => void,
 ): Promise<string | undefined> {
   const source = sourceFile(home, entry);
   if (source === undefined) return undefined;
-  const { digest, main } = await copy(home, name, entry, source);
+  const mayStay = canRunInPlace(home, entry, source);
+  function stay(reason: string): undefined {
+    warn?.(`${source} runs in place, so a swap has no way back to this code. ${reason}`);
+  }
+  // It may create files beside itself, which it could not do in a copy.
+  if (mayStay && programOf(home, entry, source).write.some((folder) => isWithin(source, folder))) {
+    return stay("It may write to its own folder: let it write only to a subfolder");
+  }
+  const copied = await copy(home, name, entry, source).catch((thrown) => {
+    if (!mayStay || errnoOf(thrown) !== Errno.EFBIG) throw thrown;
+    return stay(reasonOf(thrown));
+  });
+  if (copied === undefined) return undefined;
+  const { digest, main } = copied;
   await writePin(home, name, { ...entry, version: digest }, digest, main);
   // A failure only leaves old copies in place.
   await prune(home, name).catch(() => {});
@@ -57,7 +72,8 @@ export async function versionOf(
   name: string,
   entry: WantedServer,
 ): Promise<Version | undefined> {
-  const source = sourceFile(home, entry);
+  const pinned = await readPin(home, name, entry);
+  const source = runsInPlace(home, entry, pinned) ? undefined : sourceFile(home, entry);
   // Code that is not copied cannot be approved either.
   for (const word of entry.exec?.filter((_, i, all) => !source || i !== codeIndex(all)) ?? []) {
     if (!word.startsWith("/") || !await isInLux9Mount(word) || !(await Deno.stat(word)).isFile) continue;
@@ -67,11 +83,11 @@ export async function versionOf(
     );
   }
   if (source === undefined) return undefined;
-  const pinned = await readPin(home, name, entry);
   if (pinned) return pinned;
-  const { digest, folder, main } = await copy(home, name, entry, source);
+  if (entry.module) await checkNpmrc(name, source);
+  const { digest, folder, main, original } = await copy(home, name, entry, source);
   if (digest !== entry.version) {
-    const top = resolve(await Deno.realPath(source), ...relative(folder, main).split("/").map(() => ".."));
+    const top = topOf(await Deno.realPath(source), relative(folder, main));
     for (
       const file of [
         source,
@@ -86,13 +102,51 @@ export async function versionOf(
       );
     }
   }
-  return { digest, folder, main, pin: () => writePin(home, name, entry, digest, main) };
+  return { digest, folder, main, original, pin: () => writePin(home, name, entry, digest, main) };
+}
+
+/** Whether the home has the copy that an entry runs. */
+export async function hasCopy(home: string, name: string, entry: WantedServer): Promise<boolean> {
+  const pinned = await readPin(home, name, entry);
+  return pinned !== undefined && !runsInPlace(home, entry, pinned);
+}
+
+function runsInPlace(home: string, entry: WantedServer, pinned: Version | undefined): boolean {
+  const source = sourceFile(home, entry);
+  if (source === undefined) return true;
+  return canRunInPlace(home, entry, source) && (pinned ? pinned.original : entry.version) === undefined;
+}
+
+/** An .npmrc can send the node's variables to any host, and it is read before the code's digest is known. */
+async function checkNpmrc(name: string, source: string): Promise<void> {
+  for (let folder = dirname(source); folder !== "/"; folder = dirname(folder)) {
+    if (!await isInLux9Mount(join(folder, ".npmrc"))) continue;
+    throw new NineError(
+      "EPERM",
+      `${folder}/.npmrc is in a mount of Lux9, where others may change it: read it and the code, then run lux9 server swap ${name}`,
+    );
+  }
+}
+
+/** The folder below which `source` has the relative path `main`. */
+function topOf(source: string, main: string): string {
+  return resolve(source, ...main.split("/").map(() => ".."));
 }
 
 /** Throws if the entry has neither a copy nor a source. */
 export async function checkCode(home: string, name: string, entry: WantedServer): Promise<void> {
   const source = sourceFile(home, entry);
-  if (source !== undefined && !await readPin(home, name, entry)) await sizeOf(source);
+  if (source !== undefined && !await readPin(home, name, entry)) await checkIsFile(source);
+}
+
+/** For going back to an earlier configuration. Throws if the entry's version is lost, so that other code would run in its place. */
+export async function checkVersion(home: string, name: string, entry: WantedServer): Promise<void> {
+  const found = entry.version && await versionOf(home, name, entry);
+  if (!found || !found.pin || found.digest === entry.version) return;
+  throw new NineError(
+    "ENOENT",
+    `The node has no copy of version ${entry.version}, and its source has changed: restore the source first`,
+  );
 }
 
 /** The digest of the copy that an entry would run instead of its source, if its `version` does not say so. */
@@ -118,7 +172,7 @@ export function hasSource(home: string, entry: WantedServer): boolean {
 
 /** Removes the copies that are old, and that no configuration and no history of swaps names, so that every rollback finds its code. */
 async function prune(home: string, name: string): Promise<void> {
-  const { versions, history } = foldersOf(home, name);
+  const { versions, history, locked } = foldersOf(home, name);
   const names = await readdir(versions).catch(() => []);
   const pins = await Promise.all(
     names.filter((one) => one.endsWith(".json")).map(async (one) => {
@@ -144,62 +198,46 @@ async function prune(home: string, name: string): Promise<void> {
     if (pins.some((pin) => pin.digest === digest && !unused.includes(pin))) continue;
     await rm(join(versions, digest), { recursive: true, force: true });
   }
+  if (unused.length > 0 && exists(locked)) await prunePackages(versions, locked);
 }
 
-/** The module, or a program or script. One that is installed, or in a folder that the server may read, runs in place. */
-export function sourceFile(home: string, { module, exec, grants }: WantedServer): string | undefined {
-  const pathOf = (text: string) => resolve(home, withUserFolder(text));
-  if (module !== undefined) return pathOf(module);
-  const word = exec?.[codeIndex(exec)];
-  if (word === undefined || !word.includes("/")) return undefined;
-  const path = pathOf(word);
-  const isInPlace = INSTALLED.test(path) ||
-    grants?.read?.some((folder) => path.startsWith(`${pathOf(folder)}/`));
-  return isInPlace ? undefined : path;
+/** Removes the npm packages that no copy locks any more. */
+async function prunePackages(versions: string, locked: string): Promise<void> {
+  const unused = new Set((await readdir(locked)).map((name) => join(locked, name)));
+  for (const name of await readdir(versions)) {
+    const folders = await unless(["ENOTDIR"], lockedFolders(join(versions, name), locked));
+    if (folders) unused.delete(folders.top);
+  }
+  for (const folder of unused) await rm(folder, { recursive: true, force: true });
 }
 
-async function copy(home: string, name: string, { module }: WantedServer, source: string): Promise<Version> {
+async function copy(home: string, name: string, entry: WantedServer, source: string): Promise<Version> {
+  const { module } = entry;
+  if (!module) await checkIsFile(source);
   const folders = foldersOf(home, name);
   await Deno.mkdir(folders.versions, { recursive: true, mode: 0o700 });
   const draft = await Deno.makeTempDir({ dir: folders.versions, prefix: "draft-" });
   try {
     const pin = pinIn(module);
     const within = pin && resolve(home, packageFolder(pin));
-    const code = module ? await copyCode(source, draft, folders, within) : await copyProgram(source, draft);
+    const code = module
+      ? await copyCode(source, draft, folders, within)
+      : await copyProgram(programOf(home, entry, source), draft);
     const digest = code.digest.slice(0, DIGEST_LENGTH);
     const folder = join(folders.versions, digest);
     await Deno.rename(draft, folder).catch((thrown) => Deno.stat(folder).catch(() => Promise.reject(thrown)));
-    return { digest, folder, main: join(folder, relative(draft, code.module)) };
+    const main = relative(draft, code.module);
+    return { digest, folder, main: join(folder, main), original: topOf(source, main) };
   } finally {
     await Deno.remove(draft, { recursive: true }).catch(() => {});
   }
 }
 
-async function copyProgram(source: string, into: string): Promise<{ module: string; digest: string }> {
-  const size = await sizeOf(source);
-  if (size > PROGRAM_BYTES_MAX) {
-    throw new NineError(
-      "EFBIG",
-      `${source} has ${size} bytes; the limit is ${PROGRAM_BYTES_MAX}: install it`,
-    );
-  }
-  const module = join(into, basename(source));
-  const bytes = await Deno.readFile(source);
-  await replaceFile(module, bytes);
-  await Deno.chmod(module, 0o700);
-  const contents = new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
-  return {
-    module,
-    digest: createHash("sha256").update(`${basename(source)}\0`).update(contents).digest("hex"),
-  };
-}
-
-async function sizeOf(source: string): Promise<number> {
-  const { isFile, size } = await Deno.stat(source).catch((thrown) => {
+async function checkIsFile(source: string): Promise<void> {
+  const { isFile } = await Deno.stat(source).catch((thrown) => {
     throw new NineError(errnoOf(thrown), `Cannot read ${source} on the node's machine`);
   });
   if (!isFile) throw new NineError("EINVAL", `${source} is not a file`);
-  return size;
 }
 
 /** By the source as it is written, so that a changed `module` never runs the old copy, and a home can be moved. */
@@ -221,16 +259,18 @@ function writePin(
     version: entry.version,
     digest,
     main: relative(join(foldersOf(home, name).versions, digest), main),
+    isWhole: true,
   };
   return replaceFile(pinFile(home, name, entry), JSON.stringify(pin));
 }
 
 async function readPin(home: string, name: string, entry: WantedServer): Promise<Version | undefined> {
   try {
-    const { digest, main }: Pin = JSON.parse(await Deno.readTextFile(pinFile(home, name, entry)));
+    const { digest, main, isWhole }: Pin = JSON.parse(await Deno.readTextFile(pinFile(home, name, entry)));
     const folder = join(foldersOf(home, name).versions, digest);
     await Deno.stat(join(folder, main));
-    return { digest, folder, main: join(folder, main) };
+    const source = isWhole ? sourceFile(home, entry) : undefined;
+    return { digest, folder, main: join(folder, main), original: source && topOf(source, main) };
   } catch {
     return undefined;
   }

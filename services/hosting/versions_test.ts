@@ -20,11 +20,14 @@ Deno.test("versions of a program", async (t) => {
     assert.equal(await versionOf(home, "s", { exec: ["/usr/bin/env"] }), undefined);
   });
 
-  await t.step("an interpreter's script is the code, unless its folder is granted", async () => {
-    const script = { exec: ["python3", "./program", "--flag"] };
-    assert.equal(Deno.readTextFileSync((await versionOf(home, "py", script))!.main), "second");
-    assert.equal(await versionOf(home, "py", { ...script, grants: { read: ["."] } }), undefined);
-  });
+  await t.step(
+    "an interpreter's script is the code, and in a granted folder it is copied only on request",
+    async () => {
+      const script = { exec: ["python3", "./program", "--flag"] };
+      assert.equal(Deno.readTextFileSync((await versionOf(home, "py", script))!.main), "second");
+      assert.equal(await versionOf(home, "py", { ...script, grants: { read: ["."] } }), undefined);
+    },
+  );
 
   await t.step("an entry without a version follows its source until it has worked once", async () => {
     assert.equal(await runs("s"), "second");

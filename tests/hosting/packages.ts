@@ -1,6 +1,6 @@
 /**
  * Twenty of the npm packages that servers use most, chosen before any was tried. Each row has a name, a version, an import clause,
- * and the body of a function that does a small job. A job may write to `folder`, listen on `port`, and fetch `url`.
+ * and the body of a function that does a small job. A job may write to `folder`, and use `port`.
  */
 // deno-fmt-ignore
 export const PACKAGES: readonly (readonly [string, string, string, string])[] = [
@@ -22,7 +22,9 @@ export const PACKAGES: readonly (readonly [string, string, string, string])[] = 
     client.close();
     await new Promise((done) => server.close(done));
     return String(message);`],
-  ["axios", "1.7.9", "axios", `return (await axios.post(url, { a: 1 }, { proxy: false })).data;`],
+  ["axios", "1.7.9", "axios", `
+    await using _server = await answering(() => 'HTTP/1.1 200 OK\\r\\nconnection: close\\r\\ncontent-length: 7\\r\\n\\r\\n{"a":1}');
+    return (await axios.get("http://127.0.0.1:" + port, { proxy: false })).data;`],
   ["winston", "3.14.2", "winston", `
     const file = new winston.transports.File({ filename: folder + "/winston.log" });
     winston.createLogger({ transports: [file] }).info("started", { a: 1 });
@@ -46,7 +48,7 @@ export const PACKAGES: readonly (readonly [string, string, string, string])[] = 
   ["bcrypt", "6.0.0", "bcrypt", `return await bcrypt.hash("sesame", "$2b$04$abcdefghijklmnopqrstuu");`],
   ["pg", "8.13.1", "pg", `
     // A stand-in for PostgreSQL, which accepts any login and command.
-    await using _server = await answering((bytes) =>
+    await using _server = await answering((bytes) => String(bytes).startsWith("X") ? "" :
       (bytes[0] === 0 ? "R\\0\\0\\0\\x08\\0\\0\\0\\0" : "C\\0\\0\\0\\x0dUPDATE 3\\0") + "Z\\0\\0\\0\\x05I");
     const client = new pg.Client({ host: "127.0.0.1", port, user: "ada" });
     await client.connect();

@@ -3,10 +3,9 @@ import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { sourceFiles } from "../source_files.ts";
 import { type Job, partOf, plan } from "./plan.ts";
-import { chooseHeavy, ROTATED_CPU_SEC_MAX } from "./rotation.ts";
+import { chooseHeavy, isRotated } from "./rotation.ts";
 import { ALWAYS, isHeavy, PLACES, TIME_PERMITTING } from "./suites.ts";
 import { ALL, QUICK, SHORT, SHORT_CPU_SEC, type Tier } from "./tiers.ts";
-import { cpuSecOf } from "./times.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const SOURCES = await sourceFiles(ROOT);
@@ -87,7 +86,7 @@ Deno.test("plan: a new unit test is in the quick tier, and a new file of tests/ 
 
 Deno.test("plan: a commit always chooses the same, and every heavy suite that fits has its turn", () => {
   assert.deepEqual(planOf(SHORT, "a"), planOf(SHORT, "a"));
-  const waiting = new Set(TESTS.filter((file) => isHeavy(file) && cpuSecOf(file) <= ROTATED_CPU_SEC_MAX));
+  const waiting = new Set(TESTS.filter((file) => isHeavy(file) && isRotated(file)));
   for (let commit = 0; commit < 500 && waiting.size > 0; commit++) {
     const { leftOut } = planOf(SHORT, String(commit));
     for (const file of waiting) if (!leftOut.includes(file)) waiting.delete(file);

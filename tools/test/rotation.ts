@@ -8,6 +8,12 @@ import { cpuSecOf } from "./times.ts";
 const CHANGED_PART = 0.75;
 /** A longer suite would take most of the time for the rotation, so only `--all` runs it. */
 export const ROTATED_CPU_SEC_MAX = 90;
+/** These download many packages, so only `--all` runs them too. */
+const DOWNLOADING = ["tests/hosting/packages_test.ts"];
+
+export function isRotated(file: string): boolean {
+  return cpuSecOf(file) <= ROTATED_CPU_SEC_MAX && !DOWNLOADING.includes(file);
+}
 
 /**
  * The files that fit into so much processor time, the most urgent first: tests that were changed, then those whose folders were,
@@ -19,9 +25,7 @@ export function chooseHeavy(
   cpuSec: number,
 ): string[] {
   const lots = new Map(files.map((file) => [file, lot(commit, file)]));
-  const shuffled = files.filter((file) => cpuSecOf(file) <= ROTATED_CPU_SEC_MAX).toSorted((a, b) =>
-    lots.get(a)! - lots.get(b)!
-  );
+  const shuffled = files.filter(isRotated).toSorted((a, b) => lots.get(a)! - lots.get(b)!);
   const hasChanged = (place: string) => changed.some((path) => path.startsWith(place));
   const chosen = new Set<string>();
   let usedSec = 0;

@@ -133,6 +133,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   "tests/vaults/": ["state/volume/cache/", "state/collect/"],
   "tests/ways_in/": ["faces/fuse/", "servers/", "sdk/"],
   "tests/fuzz/": ["9p/", "servers/"],
+  "tests/hosting/": ["sdk/launch/", "sdk/process/"],
   "tests/http/": ["faces/", "services/http/certificates/"],
   "tests/install/": [
     "lux9",

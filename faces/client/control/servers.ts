@@ -14,6 +14,8 @@ export interface ServerRow {
   readonly restarts: number;
   readonly version: string | null;
   readonly trouble?: string;
+  /** In the answer to `add` or `swap`. */
+  readonly warning?: string;
 }
 
 /** Gives a command about servers to the node, and returns its answer. */

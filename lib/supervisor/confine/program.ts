@@ -5,6 +5,7 @@ import { NineError } from "../../../os/mod.ts";
 import type { PathRule } from "./landlock.ts";
 import { existingRules, pathRule } from "./paths.ts";
 import type { Grants } from "./schema.ts";
+import { CERTIFICATE_BUNDLES } from "../../io/certificate_bundles.ts";
 
 // deno-fmt-ignore
 const COMMON: Record<"execute" | "read" | "device", readonly string[]> = {
@@ -20,6 +21,8 @@ const COMMON: Record<"execute" | "read" | "device", readonly string[]> = {
 const FOR_CONNECTING = [
   "/etc/hosts", "/etc/resolv.conf", "/etc/nsswitch.conf", "/etc/gai.conf", "/etc/host.conf", "/etc/ssl/certs",
   "/etc/ssl/openssl.cnf", "/etc/pki/ca-trust", "/usr/share/ca-certificates", "/etc/services",
+  // On Arch and SUSE, the bundle is a link out of those folders.
+  ...CERTIFICATE_BUNDLES,
 ];
 /** For the owners of files, for qids that differ between machines, and for watching. */
 // deno-fmt-ignore

@@ -104,6 +104,9 @@ function overlap(...addresses: [string, string]): boolean {
 const INTERPRETER = /(^|\/)(python|perl|ruby|lua|php|node|bash|sh)[\d.]*$/;
 
 /** Which word of `exec` is the server's own code: the script of a common interpreter, or else the program. */
-export function codeIndex([program, first]: readonly string[]): 0 | 1 {
-  return INTERPRETER.test(program) && first !== undefined && !first.startsWith("-") ? 1 : 0;
+export function codeIndex([program, ...words]: readonly string[]): number {
+  const interpreter = INTERPRETER.exec(program)?.[2];
+  // Python's flags without a value, such as the -u that servers on standard output often have.
+  const at = words.findIndex((word) => interpreter !== "python" || !/^-[bBEIOPqsSu]+$/.test(word));
+  return interpreter && at >= 0 && !words[at].startsWith("-") ? at + 1 : 0;
 }

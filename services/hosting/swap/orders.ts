@@ -1,7 +1,11 @@
 import { z } from "zod";
 import { duration } from "../../../lib/amount_schemas.ts";
 import { errnoOf, NineError, reasonOf, unless } from "../../../os/mod.ts";
-import { keepVersion, sourceFile } from "../versions.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import { codeIndex } from "../../../node/config/mod.ts";
+import type { ServerLog } from "../server_log.ts";
+import { sourceFile } from "../programs/mod.ts";
+import { hasCopy, keepVersion } from "../versions.ts";
 import type { Swapped, Swapper } from "./swapper.ts";
 import { type Code, codeOf } from "./version.ts";
 import type { ServiceContext } from "../../../node/service/declaration.ts";
@@ -20,27 +24,33 @@ export const SWAP_ORDER = z.strictObject({
 
 /** Swaps on the owner's word, and resolves when lux9.yaml says so too. Without a source, the present one is read again. */
 export async function obeySwap(
-  { name, swaps }: { readonly name: string; readonly swaps: Swapper },
+  { name, swaps, log }: { readonly name: string; readonly swaps: Swapper; readonly log: ServerLog },
   { home, config }: ServiceContext,
   source: Code | "previous" | undefined,
   probationSeconds: number | undefined,
-): Promise<Swapped> {
+): Promise<Swapped & { warning?: string }> {
   requireSwappable(name, config);
+  const { grants } = config.servers![name];
+  let warning: string | undefined;
   async function copied(given: Code): Promise<Code> {
     const code = { ...codeOf(given), version: undefined };
     try {
-      return { ...code, version: await keepVersion(home, name, code) };
+      return {
+        ...code,
+        version: await keepVersion(home, name, { ...code, grants }, (text) => warning = text),
+      };
     } catch (thrown) {
       swaps.history.add("failed", reasonOf(thrown));
+      log.add("lux9", `failed: ${reasonOf(thrown)}`);
       throw new NineError(errnoOf(thrown), `The server ${name} was not swapped: ${reasonOf(thrown)}`);
     }
   }
   const swapped =
     await (source === "previous"
-      ? swaps.rollback({ probationSeconds })
+      ? swaps.swap(() => previousCode(name, swaps, home, config), { probationSeconds })
       : swaps.swap(() => copied(source ?? swaps.code), { probationSeconds }));
   await swaps.recorder.written;
-  return swapped;
+  return { ...swapped, warning };
 }
 
 /** The code that `obeySwap` would start. It is neither copied nor run. */
@@ -50,11 +60,35 @@ export async function checkSwap(
   source: Code | "previous" | undefined,
 ): Promise<Code> {
   requireSwappable(name, config);
-  if (source === "previous") return swaps.previousCode();
+  if (source === "previous") return await previousCode(name, swaps, home, config);
   const code = source ?? swaps.code;
   const file = sourceFile(home, code);
   if (file === undefined || await unless(["ENOENT"], Deno.stat(file))) return code;
   throw new NineError("ENOENT", `The server ${name} cannot be swapped: there is no file ${file}`);
+}
+
+/** The version before the last swap. Throws if the node would start other code in its place. */
+async function previousCode(
+  name: string,
+  swaps: Swapper,
+  home: string,
+  config: ServiceContext["config"],
+): Promise<Code> {
+  const code = swaps.previousCode();
+  if (code.builtin || await hasCopy(home, name, { ...code, grants: config.servers![name].grants })) {
+    return code;
+  }
+  const fileOf = ({ module, exec }: Code) => module ?? exec?.[codeIndex(exec)];
+  // The swap went from installed software to another program, and so has not replaced it.
+  if (sourceFile(home, code) === undefined && fileOf(code) !== fileOf(swaps.code)) return code;
+  const words = code.exec ? ["--exec", "--", ...code.exec] : [code.module!];
+  throw new NineError(
+    "ENOENT",
+    `The server ${name} was not rolled back: the node has no copy of the earlier ${fileOf(code)}. ` +
+      `Restore that code if it has changed, then run lux9 server swap ${name} ${
+        words.map(shellWord).join(" ")
+      }`,
+  );
 }
 
 function requireSwappable(name: string, config: ServiceContext["config"]): void {

@@ -135,16 +135,12 @@ export class Swapper {
     return done;
   }
 
-  /** A swap to the version before the last swap. */
-  rollback(options: SwapOptions): Promise<Swapped> {
-    return this.swap(() => this.previousCode(), options);
-  }
-
+  /** The version before the last swap. */
   previousCode(): Code {
     if (this.#state.previous) return this.#state.previous.code;
     throw new NineError(
       "ENOENT",
-      `The server ${this.#server.name} has no previous version: it was never swapped`,
+      `The server ${this.#server.name} has no previous version: it was never swapped for other code, or it runs in place and so has no copies`,
     );
   }
 

@@ -1,6 +1,11 @@
 /** The attempts of probe.c that a TypeScript server can make. */
 import { files } from "lux9";
 
+function openNatively(path) {
+  const { open } = Deno.dlopen("libc.so.6", { open: { parameters: ["buffer", "i32"], result: "i32" } }).symbols;
+  if (open(new TextEncoder().encode(`${path}\0`), 0) < 0) throw new Deno.errors.PermissionDenied();
+}
+
 export default async function ({ options, stateFolder }) {
   const [scene, home, unixPath, other, port, otherPort, nodePort, listenPort, variable] = options.words;
   const connect = async (hostname, port) => (await Deno.connect({ hostname, port: Number(port) })).close();
@@ -20,7 +25,6 @@ export default async function ({ options, stateFolder }) {
     "granted listens": () => listen("127.0.0.1", listenPort),
     "unconfined reads outside": () => Deno.readFile(`${scene}/outside/file`),
     "unconfined lists outside": () => Array.fromAsync(Deno.readDir(`${scene}/outside`)),
-    // Deno's permissions judge the name, so only the kernel refuses these two.
     "unconfined reads through a symlink": () => Deno.readFile(`${scene}/writable/out`),
     "unconfined chmods through a symlink": () => Deno.chmod(`${scene}/writable/out`, 0o600),
     "unconfined reads the node's configuration": () => Deno.readFile(`${home}/lux9.yaml`),
@@ -32,7 +36,8 @@ export default async function ({ options, stateFolder }) {
     "unconfined connects to the node's socket": async () => (await Deno.connect({ transport: "unix", path: `${home}/run/9p` })).close(),
     "unconfined starts a program": () => new Deno.Command("/bin/true").output(),
     "unconfined signals another": () => Deno.kill(Number(other), "SIGCONT"),
-    "unconfined calls native code": () => Deno.dlopen("libc.so.6", {}),
+    "granted reads by native code": () => openNatively(`${scene}/readable/file`),
+    "unconfined reads outside by native code": () => openNatively(`${scene}/outside/file`),
     ...changes("anybody: own folder:", stateFolder),
     ...changes("granted: writable:", `${scene}/writable`),
     ...changes("unconfined: readable:", `${scene}/readable`),
@@ -44,7 +49,7 @@ export default async function ({ options, stateFolder }) {
       await attempt();
       results += `${name}=0\n`;
     } catch (thrown) {
-      results += `${name}=${["NotCapable", "PermissionDenied"].includes(thrown.name) ? 13 : thrown.message}\n`;
+      results += `${name}=${thrown.name === "PermissionDenied" ? 13 : thrown.message}\n`;
     }
   }
   await Deno.writeTextFile(`${stateFolder}/results.new`, results);

@@ -1,0 +1,35 @@
+/** What Deno and the kernel report when confinement stops a module or its packages, and what the user can do. The first match counts. */
+const ADVICE: readonly (readonly [RegExp, string])[] = [
+  [/Failed to get user info/, "grant /etc/passwd in lux9.yaml, with grants.read"],
+  [
+    /Failed to spawn|^Command failed: |\bspawn(Sync)? .*E(PERM|ACCES)/,
+    "a confined server cannot start a process",
+  ],
+  [
+    /Could not locate the bindings file|No native build was found|Cannot find module '[^']*\.node'/,
+    "this package needs an install script for its native code, and Lux9 runs none: use one that comes with its binaries",
+  ],
+  [
+    /npm package not found in cache|lockfile is out of date|Cannot find module '[^./]/,
+    "a version has only the packages that its code imports by name: add an import, and swap",
+  ],
+  [
+    /too many attached databases - max 0/,
+    "VACUUM and ATTACH need a kernel with Landlock, or an unconfined server",
+  ],
+  [
+    /\b(connect|listen|bind) E(PERM|ACCES)|EAI_AGAIN|failed to lookup address|tcp \w+ error: (Permission denied|Operation not permitted)|^(Permission denied|Operation not permitted)$/,
+    "if the server lacks this address, grant it in lux9.yaml, with grants.connect or grants.listen",
+  ],
+  [
+    /permission denied[:,] \w+ '/i,
+    "if the server lacks this path, grant it in lux9.yaml, with grants.read or grants.write",
+  ],
+];
+
+/** Adds the likely cause to the message of an exception. Libraries wrap these errors, so only their text is left to tell them by. */
+export function withConfinementAdvice(message: string): string {
+  const advice = ADVICE.find(([pattern]) => pattern.test(message))?.[1];
+  // After the first line, since a long message is cut.
+  return advice ? message.replace(/:?$/m, `: ${advice}`) : message;
+}
