@@ -105,6 +105,8 @@ export const TIME_PERMITTING: readonly Suite[] = [
 const LIGHT_CPU_SEC_MAX = 4;
 /** Light whatever it takes, so that `./lux9 test` has the rules of 9P. */
 const ALSO_LIGHT = "tests/conformance/mem_test.ts";
+/** Heavy whatever they take, since the tests in services/hosting already start servers at every commit. */
+const ALSO_HEAVY = "tests/hosting/";
 
 /** A suite watches its own folder, and tests/NAME the folders of that name in the source. These watch more. */
 const WATCHED: Readonly<Record<string, readonly string[]>> = {
@@ -170,7 +172,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
 const SELF_CONTAINED = ["9p/", "lib/", "mesh/", "namespace/", "node/", "policies/", "state/"];
 
 export function isHeavy(file: string): boolean {
-  return cpuSecOf(file) > LIGHT_CPU_SEC_MAX && file !== ALSO_LIGHT;
+  return file.startsWith(ALSO_HEAVY) || cpuSecOf(file) > LIGHT_CPU_SEC_MAX && file !== ALSO_LIGHT;
 }
 
 /** The places in which a change makes the short tier prefer this file. */
@@ -189,6 +191,7 @@ export function needsPrograms(file: string): boolean {
 export const PLACES: readonly string[] = [
   ...[...ALWAYS, ...TIME_PERMITTING].map(({ place }) => place),
   ALSO_LIGHT,
+  ALSO_HEAVY,
   ...Object.entries(WATCHED).flat(2),
   ...SELF_CONTAINED,
   ...SEEDED,
