@@ -83,10 +83,34 @@ interopTest(
       const blog = "/n/desk/data/blog";
       await tree.writeFile(
         "/data/far.fn",
-        `from: ${blog}/posts/20*/*.md\nusing: {template: ${blog}/index.jinja}\npipe: titles,template\n`,
+        `from: ${blog}/posts/20*/*.md\nusing: {template: ${blog}/index.jinja, templates: ${blog}/templates}\npipe: titles,template,page\n`,
       );
       assert.match(await laptop.run("explain", "--json", "/data/far"), /"node": ?"desk"/);
       assert.match(await tree.readText("/data/far"), /12-30-first-light.html">First light/);
     });
+
+    await t.step(
+      "an edit of an included template, through 9pfuse, rebuilds the pages on both nodes",
+      async () => {
+        await Deno.writeTextFile(`${mount.directory}/data/blog/templates/menu.html`, "<nav>A new menu</nav>");
+        const pages = ["index.html", "posts/2025/12-30-first-light.html"];
+        for (
+          const path of [
+            "/data/far",
+            ...pages.flatMap((page) => [`${SITE}/${page}`, `/n/desk${SITE}/${page}`]),
+          ]
+        ) {
+          const isNew = async () => (await mustRun("cat", [mount.directory + path])).includes("A new menu");
+          await until(`${path} has the new menu`, isNew, 60_000);
+        }
+        await desk.run("compute", SITE, "--to", `${folder}/public`, "--strict");
+        for (const page of pages) {
+          assert.match(
+            await Deno.readTextFile(`${folder}/public/${page}`),
+            /A new menu/,
+          );
+        }
+      },
+    );
   },
 );

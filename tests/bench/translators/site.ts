@@ -159,7 +159,11 @@ async function withEleventy(folder: string): Promise<Map<string, number>> {
   const listing = async (name: string, front: string) =>
     `---\n${front}\neleventyImport: {collections: [post]}\n---\n{% set posts = collections.post %}` +
     (await read(name)).replace("post.title", "post.data.title");
-  await write("_includes/layout.njk", (await read("layout.html")).replace("content }}", "content | safe }}"));
+  await write("_includes/menu.html", await read("templates/menu.html"));
+  await write(
+    "_includes/layout.njk",
+    (await read("templates/layout.html")).replace("content }}", "content | safe }}"),
+  );
   await write("index.njk", await listing("index.jinja", "layout: layout.njk"));
   await write("feed.njk", await listing("feed.jinja", "permalink: feed.xml"));
   await write(
