@@ -2,6 +2,7 @@ import type { FileServer } from "../9p/mod.ts";
 import type { Mount } from "./mount.ts";
 import type { Node } from "./node.ts";
 import { namesOf, type Tree } from "./tree.ts";
+import { ANY_NAME } from "../policies/mod.ts";
 
 type Names = readonly string[];
 
@@ -16,6 +17,9 @@ export type Origin =
    * is shown as a directory, `names` leads from there to the file.
    */
   | { readonly kind: "mirror"; target(inner: object): object | undefined; names?(inner: object): Names };
+
+/** For the names of a file in a server: the names of other files there that can be read or changed through it. */
+export type NamesBehind = (names: Names) => Names[];
 
 /** Where a file is kept, by whichever mount or bind it is reached. */
 export interface Location {
@@ -86,7 +90,7 @@ export class Aliases {
   /** Whether a file of that name surely has no paths but those through its directory: no mount begins at such a name. */
   followsDirectory(mount: Mount, name: string): boolean {
     const mounts = this.#mounts.get(storeOf(mount));
-    if (!mounts?.has(mount)) return false;
+    if (!mounts?.has(mount) || mount.source.namesBehind) return false;
     for (const { server, root, source: { origin } } of mounts.keys()) {
       if (server.name(root) === name || origin?.kind === "store" && origin.root.at(-1) === name) return false;
     }
@@ -99,13 +103,20 @@ export class Aliases {
     for (const [mount, point] of this.#mounts.get(store) ?? []) {
       const root = storeNames(mount, namesIn(mount.server, mount.root));
       if (root.every((name, i) => name === names[i])) paths.push(point.concat(names.slice(root.length)));
+      else if (names.at(-1) === ANY_NAME && names.slice(0, -1).every((name, i) => name === root[i])) {
+        // One of the directory's files is bound there.
+        paths.push([...point, ANY_NAME]);
+      }
     }
     return paths;
   }
 
   #ofFile(mount: Mount, names: Names): Names[] {
     const paths = this.inStore(storeOf(mount), storeNames(mount, names));
-    const { origin } = mount.source;
+    const { origin, namesBehind } = mount.source;
+    if (namesBehind) {
+      paths.push(...namesBehind(names).flatMap((other) => this.inStore(storeOf(mount), other)));
+    }
     if (origin?.kind === "snapshots") paths.push(...this.inStore(origin.store, names.slice(1)));
     return paths;
   }

@@ -1,5 +1,5 @@
 import { type FileServer, pathOfText, type Qid, type U64, type Watch } from "../9p/mod.ts";
-import type { Origin } from "./aliases.ts";
+import type { NamesBehind, Origin } from "./aliases.ts";
 import { Node } from "./node.ts";
 import type { Point } from "./point.ts";
 
@@ -13,6 +13,7 @@ export class Source {
   isExclusive = false;
   watch: Watch | undefined;
   origin: Origin | undefined;
+  namesBehind: NamesBehind | undefined;
   readonly #saltLow: number;
   readonly #saltHigh: number;
   /** Maps foreign paths of 2^53 and above to smaller ones. */

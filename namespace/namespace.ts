@@ -9,7 +9,7 @@ import {
 } from "../9p/mod.ts";
 import { Subscribers } from "../os/mod.ts";
 import type { Action, Policy } from "../policies/mod.ts";
-import type { Aliases, Origin } from "./aliases.ts";
+import type { Aliases, NamesBehind, Origin } from "./aliases.ts";
 import { audited } from "./audited.ts";
 import type { Auditor } from "./auditor.ts";
 import { BorrowGate } from "./borrow_gate.ts";
@@ -44,6 +44,8 @@ export interface MountOptions {
   readonly watch?: Watch;
   /** Where its files come from, so that a rule holds for them through every server that shows them. */
   readonly origin?: Origin;
+  /** So that a rule for one of its files holds through every way to that file. */
+  readonly namesBehind?: NamesBehind | undefined;
   /** The result of an earlier attach that is still mounted. The server is then not asked again. */
   readonly root?: object;
 }
@@ -129,6 +131,7 @@ export class Namespace {
     source.isExclusive = isFirst && (options.isExclusive ?? false);
     source.watch = isFirst ? options.watch : undefined;
     source.origin ??= options.origin;
+    source.namesBehind = options.namesBehind;
     await this.#add(source, root, at, options, call);
   }
 

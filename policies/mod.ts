@@ -6,7 +6,7 @@
 export { type Export, isLog, isOnTheWay, namesOnTheWay } from "./exported.ts";
 export { GlobIndex, literalOf, sampleOf, splitPath, stemOf } from "./glob.ts";
 export { may } from "./may.ts";
-export { Policy } from "./policy.ts";
+export { ANY_NAME, Policy } from "./policy.ts";
 export { Access, accessAt, eventInScopes } from "./scopes.ts";
 export { type Position, Zone } from "./position.ts";
 export {

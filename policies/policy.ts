@@ -1,6 +1,6 @@
-import { globTrie, type TrieNode } from "./glob_trie.ts";
+import { globTrie, TrieNode } from "./glob_trie.ts";
 import { Position, Zone, zoneOf } from "./position.ts";
-import type { Roles, Rule } from "./rule.ts";
+import { governs, type Roles, type Rule } from "./rule.ts";
 
 /** Above these counts, the cached positions and steps are dropped and rebuilt on demand. */
 const POSITIONS_MAX = 10_000;
@@ -8,6 +8,13 @@ const STEPS_MAX = 50_000;
 
 /** The control paths by which a text for `/agreed/policies` is judged. Never change them: all releases must judge alike. */
 const AGREED_CONTROL = ["agreed", "dag", "log", "mesh", "policies", "quota", "sync", "translators"];
+
+/**
+ * As the last name of a path, it stands for a control file that acts on every file in that directory. Writing to it is denied by
+ * any rule that keeps the user from reading or changing one of them. No file has this name.
+ */
+export const ANY_NAME = "\0";
+const ON_CONTENTS = ["read", "write", "create", "remove"] as const;
 
 /** Rules compiled to an automaton over the names of a path. Its states are built when a path first reaches them. */
 export class Policy {
@@ -50,6 +57,7 @@ export class Policy {
   }
 
   #step(from: Position, name: string): Position {
+    if (name === ANY_NAME) return this.#position(from.branches.map(denialsIn), from.zone);
     // A rule for "é" holds however the accent is encoded.
     const normal = /[^ -~]/.test(name) ? name.normalize() : name;
     const entered: TrieNode[] = [];
@@ -83,4 +91,15 @@ export class Policy {
     this.#stepped = [];
     this.#root = this.#position([this.#trie], Zone.ROOT);
   }
+}
+
+/** A branch for `ANY_NAME`. Its negative id is that of no branch in the trie. */
+function denialsIn({ id, ending, passing }: TrieNode): TrieNode {
+  const branch = new TrieNode(-1 - id, false);
+  for (const rule of [...ending, ...passing]) {
+    if (rule.effect === "deny" && ON_CONTENTS.some((action) => governs(rule, action))) {
+      branch.ending.push({ ...rule, actions: ["write"] });
+    }
+  }
+  return branch;
 }

@@ -1,9 +1,10 @@
 import { type Call, type FileServer, plainAttr, type Principal, S } from "../../9p/mod.ts";
-import type { Namespace } from "../../namespace/mod.ts";
+import type { MountOptions, Namespace } from "../../namespace/mod.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
 import { type Config, isolatedMounts, type MountConfig, type PartServers } from "../config/mod.ts";
 import { fixedTree } from "./fixed_tree.ts";
 import { isBelow } from "./entries.ts";
+import { kvNamesBehind } from "./kv_names.ts";
 
 type Server = FileServer<object>;
 type Owned = { readonly uid: Principal; readonly gid: Principal };
@@ -45,7 +46,7 @@ export class ServerMounts {
     for (const { name, at, openTo } of placed.sort((a, b) => b.at.length - a.at.length)) {
       const isExportable = openTo?.includes("peers");
       const label = `srv:${name}${isExportable ? " (open to peers)" : ""}`;
-      await draft.mount(this.filesOf(name), at, this.call, { label, isExportable });
+      await draft.mount(this.filesOf(name), at, this.call, { label, isExportable, ...waysIn(config, name) });
     }
   }
 
@@ -55,13 +56,18 @@ export class ServerMounts {
     if (await draft.walkPath("/srv", this.call).then(() => true, () => false)) return;
     await draft.mount(this.srv, "/srv", this.call, { label: "srv" });
     for (const name of Object.keys(config.servers ?? {})) {
-      await draft.mount(this.filesOf(name), `/srv/${name}`, this.call, { label: `srv:${name}` });
+      await draft.mount(this.filesOf(name), `/srv/${name}`, this.call, {
+        label: `srv:${name}`,
+        ...waysIn(config, name),
+      });
     }
   }
 
   /** A text that changes whenever other mounts would be made. */
   places(config: Config): string {
-    const places = Object.entries(config.servers ?? {}).map(([name, { at, openTo }]) => [name, at, openTo]);
+    const places = Object.entries(config.servers ?? {}).map((
+      [name, { at, openTo, builtin }],
+    ) => [name, at, openTo, builtin === "kv"]);
     const parts = [...this.parts(config)].map(([name, { part }]) => [name, part]);
     return JSON.stringify([places, [...isolatedMounts(config).values()], parts]);
   }
@@ -75,4 +81,8 @@ export class ServerMounts {
     ];
     return "bind" in mount && roots.some((root) => mount.bind.startsWith(`${root}/`));
   }
+}
+
+function waysIn({ servers }: Config, name: string): Pick<MountOptions, "namesBehind"> {
+  return { namesBehind: servers?.[name].builtin === "kv" ? kvNamesBehind : undefined };
 }

@@ -9,6 +9,7 @@ import {
   serverSide,
 } from "../../9p/mod.ts";
 import {
+  ANY_NAME,
   type Decision,
   EVERYONE,
   Policy,
@@ -100,7 +101,8 @@ export class Adviser {
       const sync = decide(policy, { ...request, may: "sync", path: volume.path }, this.#surroundings);
       notes.push(`${beyondRules(volume)}; for ${request.who} that is ${sync.effect}`);
     }
-    return { effect, rule, aliases: this.#surroundings.aliases(names).slice(1).map(pathOf).sort(), notes };
+    const aliases = this.#surroundings.aliases(names).slice(1).filter((one) => !one.includes(ANY_NAME));
+    return { effect, rule, aliases: aliases.map(pathOf).sort(), notes };
   }
 
   /** Runs all expectations and looks at all rules, as they would be with the drafts. */
