@@ -16,6 +16,7 @@ import type { AllowedNode } from "../../../services/mesh/mod.ts";
 import type { Explanation } from "../../../services/policies/mod.ts";
 import { DRY_RUN, would } from "../../command_line/dry_run.ts";
 import { deniedIn } from "../../../services/mesh/export_edits.ts";
+import { ownerOnlyWarnings, uncheckedWarning } from "./owner_only_files.ts";
 
 interface Options extends Where {
   inherit?: boolean;
@@ -90,6 +91,7 @@ async function allow(node: string, typed: string | undefined, options: Options):
   const words = path === undefined ? ["grant", node, ...grants] : ["allow", node, path];
   let reading: Explanation | undefined;
   let isMissing = false;
+  let exposed: string[] = [];
   const unattested = await withMesh(options, async (tree) => {
     if (path === undefined) await requireGrants(tree);
     await orderMesh(tree, [...words, ...rights]);
@@ -98,6 +100,9 @@ async function allow(node: string, typed: string | undefined, options: Options):
       const explain = { who: `node:${node}`, may: "read", path };
       reading = await askIn<Explanation>(tree, { explain }).catch(() => undefined);
       isMissing = await tree.stat(path).then(() => false, (thrown) => errnoOf(thrown) === Errno.ENOENT);
+      if (!isMissing && (require || reading?.effect !== "deny")) {
+        exposed = await ownerOnlyWarnings(tree, node, path).catch(() => [uncheckedWarning(node, path)]);
+      }
     }
     return require &&
       (await meshStatusOf(tree)).unattested?.find((one) => one.node === node && one.of === path);
@@ -107,6 +112,7 @@ async function allow(node: string, typed: string | undefined, options: Options):
     ? []
     : [{ path, write: write === true, compute: compute === true, require }];
   printLines(sentences({ node, paths, net, listen, cpu, dev: devices }));
+  for (const line of exposed) note(visible(line));
   if (isMissing) note(visible(`The tree of this node has no ${path} yet: see lux9 ls /`));
   if (unattested) note(unattestedText(unattested));
   else if (!require && reading?.effect === "deny") {
