@@ -9,11 +9,16 @@ import { type Qid, Qt } from "./qid.ts";
  * - `waiting`: a read waits for the next bytes of this open file. A mount may read ahead.
  * - `stream`: a true stream, such as a connection or a serial line. Offsets mean nothing, a write goes on while a read waits,
  *   and a mount reads only when a program asks.
+ * - `queue`: messages, each acknowledged by the read behind it. Only the first read waits. Nobody may read ahead.
+ * - `endless-queue`: the same, but any read may wait, and the file has no end.
  */
 export const READS_XATTR = "user.lux9.reads";
 
 /** A file has this attribute if each write to it is one message, which a client must not split. It is in no list, and empty unless the file's volume has a bound. */
 export const MESSAGES_XATTR = "user.lux9.messages";
+
+/** After a Txattrwalk to it, the fid's clunk counts as a lost connection, and so stores no draft. The answer is ENODATA. */
+export const DISCARD_XATTR = "lux9.discard";
 
 /** No message is longer. */
 export const MESSAGE_BYTES_MAX = 64 * 1024;

@@ -76,7 +76,14 @@ export async function reach(where: Where, stop?: AbortSignal): Promise<Tree> {
     const timeout = AbortSignal.timeout(ANSWER_MS_MAX);
     const signal = stop ? AbortSignal.any([timeout, stop]) : timeout;
     const dial = () =>
-      Tree.dial(address, { ...processClaim(), aname: where.aname, principals: machinePrincipals(), signal });
+      Tree.dial(address, {
+        ...processClaim(),
+        aname: where.aname,
+        principals: machinePrincipals(),
+        signal,
+        // `explainErrors` adds them below the errno's phrase.
+        asksForReasons: false,
+      });
     const tree = await dial().catch((thrown) => awaitSuccessor(where, dial, signal, thrown));
     await joinBorrows(tree, signal);
     explainErrors(tree);

@@ -26,9 +26,9 @@ export interface ServerModule {
   readonly default: AnyFileServer | ((context: Context) => Later<AnyFileServer>);
   /** With `liveOptions` in lux9.yaml, takes the changed `options` of a server that runs. */
   configure?(options: Context["options"]): Later<void>;
-  /** In a swap, returns the state that the next version gets. */
+  /** Before a swap or an idle stop, returns the state that the next process gets. */
   save?(): Later<unknown>;
-  /** In a swap, takes the state that the previous version saved. */
+  /** Takes the state that the previous process saved. */
   restore?(state: never): Later<void>;
   /** Called before an orderly exit, after the last request. */
   stop?(): Later<void>;

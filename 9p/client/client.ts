@@ -9,6 +9,7 @@ import {
   LEASES_VERSION,
   NOTAG,
   PAGED_VERSION,
+  REASONS_TAG,
   typeName,
 } from "../wire/codec.ts";
 import { type Dialect, DIALECTS } from "../wire/field.ts";
@@ -213,6 +214,13 @@ export class Client implements AsyncDisposable {
     this.#send("Tflush", PING_TAG, { oldtag: NOTAG });
   }
 
+  /** Asks a Lux9 node to send the texts of its servers' errors, which 9P2000.L has no field for. Call it before attaching. */
+  askForReasons(): void {
+    if (this.end || this.dialect !== "9P2000.L") return;
+    this.#pings++;
+    this.#send("Tflush", PING_TAG, { oldtag: REASONS_TAG });
+  }
+
   /** The requests that have no reply yet, by the name of the reply that they expect. */
   get awaited(): MessageName[] {
     return this.#requests.all().map(([, { expected }]) => expected);
@@ -220,7 +228,8 @@ export class Client implements AsyncDisposable {
 
   /**
    * Flushes the requests that expect one of these replies. Each settles as flush(5) says: with its reply if that comes
-   * first, else with `RECALLED`.
+   * first, else with `RECALLED`. Servers also flush writes that are half done, so a write counts as recalled only if its
+   * answer is EINTR, and otherwise fails with EIO.
    */
   recall(replies: ReadonlySet<MessageName>): void {
     for (const [tag, { expected }] of this.#requests.all()) {
@@ -357,6 +366,18 @@ export class Client implements AsyncDisposable {
     return [...this.#owed].find(({ page }) => page === number)?.promise;
   }
 
+  /** If a request on the fid was abandoned: the bytes that its reply brings, or undefined once it has ended without any. */
+  owedData(fid: number): Promise<Uint8Array | undefined> | undefined {
+    const owed = [...this.#owed].findLast(({ fids }) => fids.includes(fid));
+    return owed?.promise.then(() => {
+      if (owed.data !== "lost") return owed.data;
+      throw new NineError(
+        "EIO",
+        "A cancelled read was answered too late, and its bytes are lost: open the file again",
+      );
+    });
+  }
+
   #clunkUnlessSuspended(fid: number): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#clunking.set(resolve, fid);
@@ -478,10 +499,16 @@ export class Client implements AsyncDisposable {
     else this.#requests.remove(tag);
     this.#paid(waiting);
     // The caller already got EINTR.
-    if (waiting.owed) return;
+    if (waiting.owed) {
+      if (reply.kind === "Rread") waiting.owed.data = reply.data.slice();
+      if (reply.kind === "Rpread") waiting.owed.data = "lost";
+      return;
+    }
     if (reply.kind === waiting.expected) waiting.take(reply);
     else if (reply.kind === "Rerror" || reply.kind === "Rlerror") {
-      const error = Object.assign(errorOf(reply, reason), { replyNumber: this.#errorReplies });
+      const error = Object.assign(errorOf(reply, reason, this.hasLeases), {
+        replyNumber: this.#errorReplies,
+      });
       waiting.fail(waiting.cancelled?.reason === RECALLED && error.errno === Errno.EINTR ? RECALLED : error);
     } else this.#broken(`${reply.kind} instead of ${waiting.expected}`, waiting);
   }
@@ -497,7 +524,9 @@ export class Client implements AsyncDisposable {
     this.#paid(waiting);
     if (!waiting.answered && !waiting.owed) {
       waiting.unlisten();
-      waiting.fail(waiting.cancelled!.reason);
+      const { reason } = waiting.cancelled!;
+      const isWrite = (UNPAGED[waiting.expected] ?? waiting.expected) === "Rwrite";
+      waiting.fail(reason === RECALLED && isWrite ? unfinishedWrite() : reason);
     }
   }
 
@@ -581,6 +610,13 @@ function unknownEnd(request: string, ms: number): NineError {
   return new NineError(
     "EINTR",
     `A ${request} was cancelled, and the server did not answer its flush within ${ms} ms: it may have taken effect`,
+  );
+}
+
+function unfinishedWrite(): NineError {
+  return new NineError(
+    "EIO",
+    "The write did not finish before the server was swapped: it may have taken effect, and was not sent again",
   );
 }
 

@@ -12,6 +12,7 @@ export { dial } from "../net.ts";
 export { readPage } from "./listing.ts";
 export { ConnectionLost, FAREWELL, isLost, RECALLED } from "./connection_lost.ts";
 export { namesOf, pathOf, splitPath } from "./path.ts";
+export { type QueueMessage, QueueReader } from "./queue_reader.ts";
 export { pieces, readInto, type ReadOptions } from "./reading.ts";
 export { move, rename } from "./rename.ts";
 export { attemptFailed, type Away, connectionLost, patienceMs, SUCCESSOR_MS } from "./reconnect/away.ts";

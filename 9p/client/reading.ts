@@ -1,4 +1,8 @@
 import type { RemoteFile } from "./remote_file.ts";
+import { onAbort } from "../../lib/async/or_aborted.ts";
+import { concatenate } from "../../lib/concatenate.ts";
+import { NineError } from "../../os/mod.ts";
+import { MESSAGE_BYTES_MAX, READS_XATTR } from "../xattrs.ts";
 
 /** Read-ahead, in bytes and requests. */
 const AHEAD_BYTES = 4 * 1024 * 1024;
@@ -90,4 +94,119 @@ export async function readInto(
     if (done === into.byteLength) break;
   }
   return done;
+}
+
+/** The default size limit. */
+const WHOLE_BYTES_MAX = 64 * 1024 * 1024;
+/** How long the rest of a generated file may take after the caller's signal has aborted. */
+const REST_MS = 1000;
+/** No connection cuts a read shorter than this, whatever its msize is. */
+const UNCUT_BYTES = 200;
+
+interface Reading {
+  readonly file: RemoteFile;
+  readonly path: string;
+  readonly most: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** The contents of an open file. An abort does not throw away bytes that the server cannot give again. */
+export async function readWhole(
+  file: RemoteFile,
+  path: string,
+  bytesMax: number | undefined,
+  signal: AbortSignal | undefined,
+): Promise<Uint8Array> {
+  const reading = { file, path, most: bytesMax ?? WHOLE_BYTES_MAX, signal };
+  const { size, mode } = await file.getattr(signal);
+  // The question costs round trips. A limit matters only for a queue, whose files are the owner's alone.
+  const mayEndEarly = signal !== undefined || bytesMax !== undefined && (mode & 0o777) === 0o400;
+  switch (mayEndEarly && size === 0 && file.qid.version === 0 && await readsOf(file, signal)) {
+    case "queue":
+      return await readQueue(reading);
+    case "endless-queue":
+      throw new NineError(
+        "EINVAL",
+        `${
+          JSON.stringify(path)
+        } never ends, so its messages would be lost: read next or drain, or use QueueReader`,
+      );
+    case "finite":
+      return await readGenerated(reading);
+    default:
+      return await readRest(reading, size);
+  }
+}
+
+async function readsOf(file: RemoteFile, signal: AbortSignal | undefined): Promise<string | undefined> {
+  if (file.client.dialect !== "9P2000.L") return undefined;
+  // Servers refuse unknown attributes with various errors. After an abort or a lost connection, the first read fails too.
+  const value = await file.getxattr(READS_XATTR, signal).catch(() => undefined);
+  return value && new TextDecoder().decode(value);
+}
+
+async function readRest(reading: Reading, size: number, first?: Uint8Array): Promise<Uint8Array> {
+  const { file, most, signal } = reading;
+  const parts = first ? [first] : [];
+  let total = first?.length ?? 0;
+  for await (const piece of pieces(file, { offset: total, size, signal })) {
+    total += piece.byteLength;
+    if (total > most) break;
+    parts.push(piece.slice());
+  }
+  if (total > most) throw tooLarge(reading);
+  return concatenate(parts);
+}
+
+/** The server has done its work at the first read, so the caller gets the result even if the time has just run out. */
+async function readGenerated(reading: Reading): Promise<Uint8Array> {
+  const { file, signal } = reading;
+  const first = await file.readBytes(0, file.iounit, signal);
+  if (first.length === 0) return first;
+  const later = new AbortController();
+  using timers = new DisposableStack();
+  using _listener = onAbort(signal, () => timers.use(setTimeout(() => later.abort(signal!.reason), REST_MS)));
+  return await readRest({ ...reading, signal: later.signal }, 0, first);
+}
+
+/** Returns every message that may have been acknowledged. At an abort or the limit, the others stay in the queue. */
+async function readQueue(reading: Reading): Promise<Uint8Array> {
+  const { file, most, signal } = reading;
+  let message = await readMessage(file, 0, signal);
+  if (message.length > most) throw tooLarge(reading);
+  const taken: Uint8Array[] = [];
+  for (let total = 0; message.length > 0 && total + message.length <= most;) {
+    taken.push(message);
+    total += message.length;
+    // If the acknowledgement fails, the message is at worst delivered twice.
+    message = await readMessage(file, total).catch(() => new Uint8Array());
+    if (signal?.aborted) break;
+  }
+  return concatenate(taken);
+}
+
+/**
+ * The whole message that begins at `offset` of a queue's open file; empty at the file's end. This acknowledges the message
+ * before it, and never this one. `signal` cancels only the wait for the first bytes.
+ */
+export async function readMessage(
+  file: RemoteFile,
+  offset: number,
+  signal?: AbortSignal,
+): Promise<Uint8Array> {
+  let message = await file.readBytes(offset, MESSAGE_BYTES_MAX, signal);
+  while (message.length >= UNCUT_BYTES && message.length <= MESSAGE_BYTES_MAX) {
+    // A read behind the last byte would be the acknowledgement, so that byte is read again.
+    const rest = await file.readBytes(offset + message.length - 1, MESSAGE_BYTES_MAX);
+    if (rest.length <= 1) break;
+    message = concatenate([message, rest.subarray(1)]);
+  }
+  return message;
+}
+
+function tooLarge({ path, most }: Reading): NineError {
+  return new NineError(
+    "EFBIG",
+    `${JSON.stringify(path)} has more than the ${most} bytes that are allowed here`,
+  );
 }

@@ -32,6 +32,8 @@ export interface Owed extends PromiseWithResolvers<void> {
   readonly fids: readonly number[];
   /** The page that went with it. */
   readonly page: number | undefined;
+  /** The bytes of a read that was answered after all. Those in a page are not kept. */
+  data?: Uint8Array | "lost";
 }
 
 /** Requests have the tags below this, and the Tflush for tag t has the tag FLUSH_TAG + t, so that it always finds one. */

@@ -1,6 +1,5 @@
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { type Address, parseAddress } from "../address.ts";
-import { concatenate } from "../../lib/concatenate.ts";
 import { dial } from "../net.ts";
 import { NONUNAME } from "../principal.ts";
 import { O, S } from "../qid.ts";
@@ -11,11 +10,11 @@ import { Client, type ClientOptions } from "./client.ts";
 import type { NewFile, RemoteEntry } from "./dialects/verbs.ts";
 import { RemoteFile } from "./remote_file.ts";
 import { namesOf, splitPath } from "./path.ts";
-import { pieces } from "./reading.ts";
 import { rename } from "./rename.ts";
 import { resolve } from "./resolve.ts";
 import { abandon } from "./walk.ts";
-import { type Source, writeAll, writeFrom } from "./writing.ts";
+import { type Source, wholeOrDiscarded, writeAll, writeFrom } from "./writing.ts";
+import { readWhole } from "./reading.ts";
 
 export interface AttachOptions {
   /** The claimed user name, which the server may ignore. Default: `none`. */
@@ -27,8 +26,10 @@ export interface AttachOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The default size limit of `readFile`. */
-const WHOLE_BYTES_MAX = 64 * 1024 * 1024;
+interface DialOptions extends ClientOptions, AttachOptions {
+  /** Whether errors of a node's hosted servers have the server's text as their message. Default: true. */
+  readonly asksForReasons?: boolean;
+}
 
 /**
  * A server's tree by paths. Symbolic links on the way are followed; the last name is followed by calls on
@@ -41,10 +42,11 @@ export class Tree implements AsyncDisposable {
   private constructor(readonly client: Client, readonly root: RemoteFile) {}
 
   /** Connects and attaches; closing the tree closes the connection. `address` is one, or a dial string. */
-  static async dial(address: Address | string, options: ClientOptions & AttachOptions = {}): Promise<Tree> {
+  static async dial(address: Address | string, options: DialOptions = {}): Promise<Tree> {
     const where = typeof address === "string" ? parseAddress(address) : address;
     const client = await Client.start(await dial(where, options.signal), options);
     try {
+      if (options.asksForReasons ?? true) client.askForReasons();
       const tree = await Tree.attach(client, options);
       tree.#owned = client;
       return tree;
@@ -127,24 +129,10 @@ export class Tree implements AsyncDisposable {
     await file.setattr(change, signal);
   }
 
-  /** The whole contents. EFBIG beyond `bytesMax`. */
+  /** The whole contents. EFBIG beyond `bytesMax`. Messages that were taken from a queue are returned despite an abort. */
   async readFile(path: string, bytesMax?: number, signal?: AbortSignal): Promise<Uint8Array> {
-    const most = bytesMax ?? WHOLE_BYTES_MAX;
     await using file = await this.open(path, O.RDONLY, signal);
-    const { size } = await file.getattr(signal);
-    const parts: Uint8Array[] = [];
-    let total = 0;
-    for await (const piece of pieces(file, { size, signal })) {
-      total += piece.byteLength;
-      if (total > most) {
-        throw new NineError(
-          "EFBIG",
-          `${JSON.stringify(path)} has more than the ${most} bytes that are allowed here`,
-        );
-      }
-      parts.push(piece.slice());
-    }
-    return concatenate(parts);
+    return await readWhole(file, path, bytesMax, signal);
   }
 
   /** The whole contents as UTF-8. EFBIG beyond `bytesMax`. */
@@ -160,9 +148,11 @@ export class Tree implements AsyncDisposable {
     signal?: AbortSignal,
   ): Promise<void> {
     await using file = await this.openOrCreate(path, mode, signal);
-    if (typeof data === "string") await writeAll(file, 0, new TextEncoder().encode(data), signal);
-    else if (data instanceof Uint8Array) await writeAll(file, 0, data, signal);
-    else await writeFrom(file, 0, data, signal);
+    const contents = typeof data === "string" ? new TextEncoder().encode(data) : data;
+    const writing = contents instanceof Uint8Array
+      ? writeAll(file, 0, contents, signal)
+      : writeFrom(file, 0, contents, signal);
+    await wholeOrDiscarded<unknown>(file, writing, signal);
   }
 
   /** The entries of a directory, in the server's order. */

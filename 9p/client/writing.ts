@@ -1,5 +1,5 @@
 import { ioBuffer } from "../../lib/io/io_buffer.ts";
-import { mayTakeMessages, MESSAGES_XATTR } from "../xattrs.ts";
+import { DISCARD_XATTR, mayTakeMessages, MESSAGES_XATTR } from "../xattrs.ts";
 import type { RemoteFile } from "./remote_file.ts";
 import { requestsAhead } from "./reading.ts";
 
@@ -148,5 +148,28 @@ class Window {
 
   throwIfFailed(): void {
     if (this.#failure) throw this.#failure.thrown;
+  }
+}
+
+/** Tells a server that stores a file at its close not to do so. Call it just before the close, which need not wait for it. */
+export function discardDraft(file: RemoteFile): void {
+  if (file.qid.version !== 0 || file.client.dialect !== "9P2000.L") return;
+  // The answer is always an error: there is no such attribute.
+  file.getxattr(DISCARD_XATTR).catch(() => {});
+}
+
+/** Waits for the writing of a file's whole contents. If this side gives up, as at a time-out, the part is not stored. */
+export async function wholeOrDiscarded<T>(
+  file: RemoteFile,
+  writing: Promise<T>,
+  signal?: AbortSignal,
+): Promise<T> {
+  try {
+    return await writing;
+  } catch (thrown) {
+    // The server knows of a write that it has refused.
+    const isRefusal = (thrown as { replyNumber?: number } | null)?.replyNumber !== undefined;
+    if (signal?.aborted || !isRefusal) discardDraft(file);
+    throw thrown;
   }
 }

@@ -8,6 +8,7 @@ import { type Call, type FileServer, type Later, then, type User } from "./file_
 import { LockQueue } from "./locks/lock_queue.ts";
 import type { Request } from "./request.ts";
 import { Turn } from "./turn.ts";
+import { serverReasonFor } from "./reply_lerror.ts";
 
 /** version(5) leaves the smallest msize open; below this a directory entry would hardly fit (rule R03). */
 export const MSIZE_MIN = 256;
@@ -105,7 +106,8 @@ export class Engine {
   }
 
   report(report: ErrorReport): void {
-    this.#onError(report);
+    const reason = serverReasonFor(report.user, report.thrown);
+    this.#onError(reason === undefined ? report : { ...report, reason });
   }
 
   /** For an error that no client asked about, such as one while closing for a client that has gone. */
@@ -181,7 +183,10 @@ export class Engine {
     const remove = () => use.removeOnClose ? this.server.remove?.(fid.node, request) : undefined;
     let closed: Later<void> | undefined;
     try {
-      closed = this.server.close?.(fid.node, use.handle, request);
+      const call: Call = fid.isDiscarded
+        ? { user: request.user, signal: request.signal, session: request.session, dropped: true }
+        : request;
+      closed = this.server.close?.(fid.node, use.handle, call);
     } catch (thrown) {
       return then(remove(), () => {
         throw thrown;

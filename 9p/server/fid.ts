@@ -4,6 +4,7 @@ import type { Account } from "./accounts.ts";
 import type { Call, User } from "./file_server.ts";
 import type { Request } from "./request.ts";
 import type { KernelInode } from "./kernel_inode.ts";
+import type { LateRead } from "./late_read.ts";
 
 /** A fid's use beyond naming a file. */
 export type Use =
@@ -49,6 +50,9 @@ export class Fid {
   readonly pending = new Set<Request>();
   /** How much its last read has brought. */
   lastReadBytes = 0;
+  lateRead: LateRead | undefined;
+  /** Its client has given up writing the file: see `DISCARD_XATTR`. */
+  isDiscarded = false;
   /** Whether its file takes writes that the client may have split, from the first such write on. */
   wholeCheck: Promise<void> | "passed" | undefined;
   /** Only for the files of 9pfuse. */

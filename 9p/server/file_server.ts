@@ -7,7 +7,7 @@
  *
  * Every function answers either at once, by a value, or later, by a Promise. Do what takes no time at once: a Promise
  * costs a turn of the event loop. A slow call must end soon after `call.signal` is aborted (the client sent Tflush or
- * has gone); it then throws anything, and nothing of it is shown.
+ * has gone); it then throws the signal's reason if it has had no effect, and otherwise answers as usual.
  *
  * A node is what a fid binds to: one name of one file in one place. It must be the same object whenever the same place
  * is walked to while somebody holds it, it follows its file through renames, and after its removal it goes on serving
@@ -62,7 +62,7 @@ export interface Call {
   readonly session?: object;
   /** Tells it from the other requests of its session that are under way. */
   readonly tag?: number;
-  /** The session has ended. In `close`: the client did not close the file itself. */
+  /** The session has ended. In `close`: the client did not close the file itself, or gave up writing it. */
   readonly dropped?: boolean;
   /** In `getattr`: the client takes the size for the truth, so a length that is not known yet is worth waiting for. */
   readonly needsLength?: boolean;

@@ -1,14 +1,15 @@
 import type { Request } from "./request.ts";
+import type { User } from "./file_server.ts";
 
 const REASON_CHARS_MAX = 1000;
 
 /**
- * Replies with Rlerror. Where the listener explains errors, the reason follows the errno: `size[4] Rlerror tag[2] ecode[4]
+ * Replies with Rlerror. If the client takes reasons, the reason follows the errno: `size[4] Rlerror tag[2] ecode[4]
  * reason[s]`. Only Lux9's own client reads that.
  */
 export function replyLerror(request: Request, errno: number, thrown: unknown): void {
-  const { listener, outlet, msize } = request.session;
-  const reason = request.dropped ? undefined : listener.explain?.(thrown);
+  const { outlet, msize } = request.session;
+  const reason = request.dropped ? undefined : reasonToSend(request, thrown);
   const { out } = outlet;
   const start = out.length;
   request.reply("Rlerror", { ecode: errno });
@@ -16,4 +17,20 @@ export function replyLerror(request: Request, errno: number, thrown: unknown): v
   // A UTF-16 unit takes at most three bytes.
   out.string(reason.slice(0, Math.min(REASON_CHARS_MAX, (msize - (out.length - start) - 2) / 3)));
   out.end(start);
+}
+
+function reasonToSend({ session, user }: Request, thrown: unknown): string | undefined {
+  if (session.listener.explain) return session.listener.explain(thrown);
+  // Every release that asks for leases also reads reasons.
+  return session.takesReasons || session.leases ? serverReasonFor(user, thrown) : undefined;
+}
+
+/**
+ * The text of a hosted server's error that this user may see; undefined for other errors. Such an error has a `message` that is
+ * fit for anybody, and an `ownerMessage` that may quote an exception (../client/error_reply.ts).
+ */
+export function serverReasonFor({ standing, scopes }: User, thrown: unknown): string | undefined {
+  const { message, ownerMessage } = (thrown ?? {}) as { message?: string; ownerMessage?: string };
+  if (ownerMessage === undefined) return undefined;
+  return standing === "owner" && scopes === undefined ? ownerMessage : message;
 }

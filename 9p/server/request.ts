@@ -4,6 +4,7 @@ import type { Job } from "./accounts.ts";
 import type { Fid } from "./fid.ts";
 import type { Forwarding, ForwardingCall } from "./forwarding.ts";
 import type { Session } from "./session.ts";
+import type { LateRead } from "./late_read.ts";
 
 const NOBODY: User = { name: "none", groups: new Set(), standing: "none" };
 
@@ -20,6 +21,8 @@ export class Request implements ForwardingCall {
   needsLength = false;
   needsSameFile = false;
   forwarding: Forwarding | undefined;
+  /** Set for a read of a stream or generated file that the server did not answer at once. */
+  consuming: LateRead & { readonly fid: Fid } | undefined;
   /** Called once, before its reply is written or when it ends without one. */
   beforeEnd: (() => void) | undefined;
   /** Set while a gate holds it. */

@@ -16,6 +16,7 @@ import type { LeaseServer, Listener } from "./listener.ts";
 import type { Replies } from "./replies.ts";
 import { replyLerror } from "./reply_lerror.ts";
 import { Request } from "./request.ts";
+import { FLUSHED_READ_MS, isCancellation, keepLateRead } from "./late_read.ts";
 
 /** Where a session's replies go: the buffer that leaves in one write, and a word that something is in it. */
 export interface Outlet extends GateClient {
@@ -34,7 +35,7 @@ export interface Outlet extends GateClient {
   holdRoom(): number;
 }
 
-/** Requests without side effects: when one is flushed, the session does not wait for it to end. */
+/** When one of these is flushed, the session does not wait for it to end. The exception is a read that may consume. */
 const HARMLESS = new Set([
   "Tread",
   "Tpread",
@@ -92,6 +93,8 @@ export class Session {
   unboundFid: number | undefined;
   /** See `Client.askForFarewell`. */
   takesFarewell = false;
+  /** See `Client.askForReasons`. */
+  takesReasons = false;
   /** Set if the client is a node that caches this tree. */
   leases: LeaseServer | undefined;
   readonly server: FileServer;
@@ -204,7 +207,8 @@ export class Session {
     later.catch((thrown) => {
       // A flushed request that was given up without effect has no reply at all (rule R30). Any other reason
       // is reported.
-      if (!request.flushed || thrown instanceof NineError) this.fail(request, thrown);
+      const isGivenUp = request.consuming ? isCancellation(thrown) : !(thrown instanceof NineError);
+      if (!request.flushed || !isGivenUp) this.fail(request, thrown);
     }).finally(() => this.settle(request));
   }
 
@@ -227,9 +231,18 @@ export class Session {
 
   /** Ends a request that its client does not want any more (rules R30 to R32). */
   flush(request: Request): void {
+    if (request.flushed && request.consuming) return;
     request.flushed = true;
     request.abort();
-    if (request.heldAs ? this.#queue!.cancel(request.heldAs) : HARMLESS.has(request.name)) {
+    const { consuming } = request;
+    if (consuming) {
+      const timer = setTimeout(() => {
+        keepLateRead(consuming.fid, consuming);
+        request.dropped = true;
+        this.settle(request);
+      }, FLUSHED_READ_MS);
+      request.onDone(() => clearTimeout(timer));
+    } else if (request.heldAs ? this.#queue!.cancel(request.heldAs) : HARMLESS.has(request.name)) {
       request.dropped = true;
       this.settle(request);
     }

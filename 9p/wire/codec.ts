@@ -26,6 +26,12 @@ export const PAGED_VERSION = "9P2000.L.pages";
 /** 9P2000.L with the messages of leases. Older nodes and other servers answer it with 9P2000.L. */
 export const LEASES_VERSION = "9P2000.L.leases";
 
+/** A client asks for the reasons of errors by a Tflush of this tag, which none of its requests has. Other servers just answer Rflush. */
+export const REASONS_TAG = 0xfffd;
+
+/** As a reason, a server's process sends the text for everybody, this character, and the text for the owner if that differs. */
+export const REASON_SEPARATOR = "\0";
+
 /** All messages of one dialect. */
 export interface Codec {
   readonly dialect: Dialect;

@@ -13,6 +13,8 @@ export interface FileFunctions {
   write?(text: string, call: Call): Later<unknown>;
   /** In place of `write`, for binary data or any size. It learns of no truncation or close. `data` may be kept. */
   writeBytes?(data: Uint8Array, offset: number, call: Call): Later<unknown>;
+  /** The stream has an end, as an export has. A swap then never starts it again: its reader gets the rest, or EIO. */
+  readonly isFinite?: boolean;
   /** Permission bits. Default: everybody may read, and the node's owner may write. */
   readonly mode?: number;
   /** False hides the file from listings, so that `grep -r` does not wait for a stream. */
@@ -160,7 +162,7 @@ function checkKeys(kind: string, functions: object, known: readonly string[]): v
 export type FullItem = FileFunctions | Document | Folder;
 
 const FUNCTIONS = ["read", "stream", "write", "writeBytes"] as const;
-const KEYS: readonly string[] = [...FUNCTIONS, "mode", "isListed"];
+const KEYS: readonly string[] = [...FUNCTIONS, "mode", "isListed", "isFinite"];
 
 /** Turns the short forms of an item into a full one. Throws for anything else. */
 export function spellOut(item: Item, path: string): FullItem {

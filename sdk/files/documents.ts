@@ -5,6 +5,7 @@ import { bytesOf, Document } from "./description.ts";
 import type { Node, Nodes } from "./nodes.ts";
 import { noRoom, OpenDocument } from "./open_document.ts";
 import { NewDocument, TemporaryFile } from "./temporary_file.ts";
+import { answeredIfCancelled } from "./cancelled.ts";
 
 /** For all drafts and temporary files of a server. */
 const UNSAVED_BYTES_MAX = 64 * 1024 * 1024;
@@ -116,7 +117,7 @@ export class Documents {
       const bytes = draft.appendedAt === undefined
         ? draft.bytes
         : concatenate([await contentsOf(item, node.path, call), draft.bytes.subarray(draft.appendedAt)]);
-      await this.store(item, node, bytes, call);
+      await answeredIfCancelled(this.store(item, node, bytes, call), node.path, call);
     } catch (thrown) {
       file.refusal = { thrown };
       throw thrown;

@@ -34,6 +34,8 @@ import { type Draft, OpenDocument } from "./open_document.ts";
 import { OpenFile } from "./open_file.ts";
 import { NewDocument, TemporaryFile, VIM_PROBE } from "./temporary_file.ts";
 import { UNSAVED } from "./unsaved_files.ts";
+import { answeredIfCancelled } from "./cancelled.ts";
+import type { SavedStream } from "./stream_reader.ts";
 
 /** The user and group of all files. A server's process shows this name to the node as the node's owner. */
 export const OWNER = "owner";
@@ -160,8 +162,9 @@ export function files(items: Items | Folder): FileServer {
       );
     },
     create: (dir, name, { mode }, flags, call) => changes.create(dir, name, mode, flags, call),
-    remove: (node, call) => changes.remove(node, call),
-    rename: (node, dir, name, noReplace, call) => changes.rename(node, dir, name, noReplace, call),
+    remove: (node, call) => answeredIfCancelled(changes.remove(node, call), node.path, call),
+    rename: (node, dir, name, noReplace, call) =>
+      answeredIfCancelled(changes.rename(node, dir, name, noReplace, call), node.path, call),
     fsync: (_node, handle, _dataOnly, call) =>
       handle instanceof OpenDocument ? documents.sync(handle, call) : undefined,
     close(_node, handle, call) {
@@ -195,9 +198,15 @@ export function files(items: Items | Folder): FileServer {
       return handle instanceof OpenFile ? handle.stream?.save() ?? handle.bytes : handle.entries;
     },
     restoreHandle(node, handle, saved) {
+      if (handle instanceof OpenDocument && (saved as SavedStream | null)?.pieces) {
+        throw new NineError(
+          "EBUSY",
+          `${node.path} is being read, and is no stream in this version: close it first`,
+        );
+      }
       if (handle instanceof OpenDocument) return handle.restore(saved);
       const draft = saved as Partial<Draft> | null;
-      if (draft?.state === "changed") {
+      if (draft?.state === "changed" || draft?.state === "broken") {
         throw new NineError(
           "EBUSY",
           `${node.path} is being written, and is no document in this version: close it first`,

@@ -2,6 +2,7 @@ import { type Call, canRead, canWrite, type Later, NineError, then } from "../..
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { bytesOf, type Contents, type FileFunctions } from "./description.ts";
 import { type SavedStream, StreamReader } from "./stream_reader.ts";
+import { answeredIfCancelled } from "./cancelled.ts";
 
 /** Below the pieces in which programs copy, so that a large file is refused instead of arriving as several texts. */
 const TEXT_BYTES_MAX = 32 * 1024;
@@ -42,7 +43,7 @@ export class OpenFile {
     const done = file.write
       ? file.write(this.#textOf(data), call)
       : file.writeBytes!(data.slice(), offset, call);
-    return then(done, () => count);
+    return then(answeredIfCancelled(done, this.path, call), () => count);
   }
 
   close(): void {
@@ -53,7 +54,7 @@ export class OpenFile {
   /** Takes the contents or the stream's state that the previous version saved. */
   restore(saved: unknown): void {
     if (saved instanceof Uint8Array) this.bytes = saved;
-    else if (this.file.stream && Array.isArray((saved as SavedStream | null)?.pieces)) {
+    else if (Array.isArray((saved as SavedStream | null)?.pieces)) {
       this.#openStream().restore(saved as SavedStream);
     }
   }
@@ -73,7 +74,8 @@ export class OpenFile {
   async #readLater(offset: number, max: number, call: Call): Promise<Uint8Array> {
     // Another read of the same stream may have taken the piece.
     while (!this.#isReady) {
-      await orAborted(this.#fill() ?? Promise.resolve(), call.signal);
+      // A stream keeps its piece for the next read. A `read` that has begun may have an effect, so it is answered.
+      await orAborted(this.#fill() ?? Promise.resolve(), this.stream && call.signal);
     }
     return this.#take(offset, max);
   }

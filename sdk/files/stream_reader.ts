@@ -10,7 +10,7 @@ const AHEAD_PIECES_MAX = 10_000;
 export interface SavedStream {
   readonly pieces: Uint8Array[];
   /** Absent if the next version's stream follows the pieces. */
-  readonly end?: "done" | "gap";
+  readonly end?: "done" | "gap" | "unfinished";
 }
 
 /** One reader's place in a `stream` of `files`. */
@@ -49,7 +49,8 @@ export class StreamReader {
     this.#wasQuiet = false;
     for (let bytes = 0; this.#end === undefined; bytes += this.#pieces.at(-1)?.byteLength ?? 0) {
       const pulled = this.pull().then(() => true);
-      const leftMs = this.#pulledAtMs + quietMs - performance.now();
+      // A finite stream can only go on if it is read to its end here.
+      const leftMs = (this.file.isFinite ? endMs : this.#pulledAtMs + quietMs) - performance.now();
       this.#wasQuiet = leftMs <= 0 || !await within(leftMs, pulled);
       const isFull = bytes > AHEAD_BYTES_MAX || this.#pieces.length > AHEAD_PIECES_MAX;
       if (this.#wasQuiet || isFull || performance.now() > endMs) return;
@@ -58,16 +59,21 @@ export class StreamReader {
 
   /** A stream that is not waiting may hold pieces, which end with this process. */
   save(): SavedStream {
+    if (this.file.isFinite && this.#end !== "done") return { pieces: this.#pieces, end: "unfinished" };
     const isWaiting = this.#end === undefined && (this.#pulling || this.#wasQuiet);
     return { pieces: this.#pieces, end: this.#end === "done" ? "done" : isWaiting ? undefined : "gap" };
   }
 
   restore({ pieces, end }: SavedStream): void {
     this.#pieces = pieces;
-    const lost =
-      `The server was swapped while this reader of ${this.path} was too far behind, so output is lost: open it again`;
-    this.#end = end === "gap" ? { thrown: new NineError("EIO", lost) } : end;
-    if (end === undefined) void this.pull();
+    if (end === "done") this.#end = end;
+    else if (end === undefined && this.file.stream && !this.file.isFinite) void this.pull();
+    else {
+      const when = end === "gap"
+        ? `while this reader of ${this.path} was too far behind, so output is lost`
+        : `before the end of ${this.path}, so the output is incomplete`;
+      this.#end = { thrown: new NineError("EIO", `The server was swapped ${when}: open it again`) };
+    }
   }
 
   close(): void {

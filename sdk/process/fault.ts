@@ -1,5 +1,6 @@
 import { NineError, PROGRAM_ROOT, reasonOf } from "../../os/mod.ts";
 import { withConfinementAdvice } from "./confinement_advice.ts";
+import { failedPathOf } from "./tree_errors.ts";
 
 const REASON_CHARS_MAX = 1000;
 /** The grants that give each of Deno's permissions. */
@@ -30,6 +31,8 @@ export function logFault(thrown: unknown, during = ""): void {
 
 /** Deno's advice about a flag is of no use to a server. */
 function messageOf(thrown: unknown): string {
+  const path = failedPathOf(thrown);
+  if (path !== undefined) return `${path} in the node's tree: ${reasonOf(thrown)}`;
   if (thrown instanceof NineError) return thrown.message;
   return withConfinementAdvice(reasonOf(thrown)).replace(
     /, run again with the --allow-(\w+) flag/,

@@ -15,12 +15,16 @@ import { describeFault, logFault } from "./fault.ts";
 import type { Loaded } from "./load_server.ts";
 import type { Served } from "./serve.ts";
 import { warmUp } from "./warm_up.ts";
+import { within } from "../../lib/async/pause.ts";
+import { keepLateRead } from "../../9p/outcomes/mod.ts";
 
 interface Saved {
   readonly state: unknown;
   /** The results of `saveHandle`, by fid. */
   readonly handles: Map<number, unknown>;
   readonly files?: UnsavedFiles;
+  /** The outcomes of reads that ended after the node had taken them back, by fid. One without bytes has failed. */
+  readonly reads: Map<number, { readonly offset: number; readonly bytes?: Uint8Array }>;
 }
 
 /** A stream that gives nothing for so long has no backlog. */
@@ -28,9 +32,12 @@ const QUIET_MS = 10;
 /** The time for a new stream to reach its first wait. */
 const SUBSCRIBE_MS = 2;
 const READ_AHEAD_MS = 1000;
+/** A read that takes longer counts as waiting for an event, and is sent to the next version. */
+const LATE_READ_MS = 3500;
 
 const pieces: Uint8Array[] = [];
 let handles: Saved["handles"] = new Map();
+let reads: Saved["reads"] = new Map();
 
 /** Runs the code that clients will wait for. `unstarted` is the module of a process that does not serve yet. */
 export async function prepare(unstarted: Loaded | undefined): Promise<void> {
@@ -43,13 +50,15 @@ export async function save(served: Served, channel: ControlChannel<Order, Report
   let saved: Saved;
   let bytes: Uint8Array;
   try {
+    const reads = await finishReads(served);
     await readStreamsAhead(served, QUIET_MS);
     saved = {
       state: await served.module.save?.(),
       handles: savedHandles(served),
+      reads,
       files: unsavedFilesOf(served.engine.server),
     };
-    bytes = saved.state === undefined && saved.handles.size === 0 && !saved.files
+    bytes = saved.state === undefined && !hasHandles(saved) && !saved.files
       ? new Uint8Array()
       : serialize(saved);
     if (bytes.byteLength > SAVED_BYTES_MAX) {
@@ -62,12 +71,29 @@ export async function save(served: Served, channel: ControlChannel<Order, Report
     logFault(thrown, "save: ");
     return await channel.send({ kind: "unsaved", reason: describeFault(thrown) });
   }
-  const facts = { hasHandles: saved.handles.size > 0, hasStop: served.module.stop !== undefined };
+  const facts = { hasHandles: hasHandles(saved), hasStop: served.module.stop !== undefined };
   for (let at = 0; at === 0 || at < bytes.byteLength; at += DATA_BYTES_MAX) {
     const isLast = at + DATA_BYTES_MAX >= bytes.byteLength;
     const piece = bytes.subarray(at, at + DATA_BYTES_MAX);
     await channel.send({ kind: "saved", isLast, ...facts }, piece);
   }
+}
+
+function hasHandles({ handles, reads }: Saved): boolean {
+  return handles.size + reads.size > 0;
+}
+
+/** Waits for reads that the server has not cancelled, so that the next version does not repeat their effects. */
+async function finishReads({ session }: Served): Promise<Saved["reads"]> {
+  const ended: Saved["reads"] = new Map();
+  const ending = [...session.fids].flatMap(([number, { lateRead }]) =>
+    lateRead?.data.then(
+      (bytes) => bytes && ended.set(number, { offset: lateRead.offset, bytes }),
+      () => ended.set(number, { offset: lateRead.offset }),
+    ) ?? []
+  );
+  if (ending.length > 0) await within(LATE_READ_MS, Promise.all(ending));
+  return ended;
 }
 
 async function readStreamsAhead({ session }: Served, quietMs: number): Promise<void> {
@@ -98,6 +124,7 @@ export async function restore({ module, engine }: Served, mayDrop = false): Prom
   const saved: Saved = deserialize(Buffer.concat(pieces.splice(0)));
   handles = saved.handles;
   restoreUnsavedFiles(engine.server, saved.files);
+  reads = saved.reads;
   if (saved.state === undefined) return;
   if (module.restore) {
     await module.restore(saved.state as never);
@@ -118,10 +145,19 @@ export async function adopt(served: Served, pairs: Uint8Array): Promise<void> {
   const view = new DataView(pairs.buffer, pairs.byteOffset, pairs.byteLength);
   for (let at = 0; at < pairs.byteLength; at += 8) {
     const saved = handles.get(view.getUint32(at, true));
-    const { node, handle } = session.fids.get(view.getUint32(at + 4, true))!;
+    const read = reads.get(view.getUint32(at, true));
+    const fid = session.fids.get(view.getUint32(at + 4, true))!;
+    const { node, handle } = fid;
+    if (read) {
+      const data = read.bytes
+        ? Promise.resolve(read.bytes)
+        : Promise.reject(new NineError("EIO", "The read failed while the server was being swapped"));
+      keepLateRead(fid, { offset: read.offset, data });
+    }
     if (saved !== undefined) await (server as SwappableServer).restoreHandle?.(node, handle, saved);
   }
   handles = new Map();
+  reads = new Map();
   // Streams must listen before the held writes arrive.
   await readStreamsAhead(served, SUBSCRIBE_MS);
 }

@@ -2,6 +2,7 @@ import { Client, type FileServer, NineError, Tree } from "../../9p/mod.ts";
 import { DescriptorStream } from "../../lib/io/descriptor_stream.ts";
 import { FD, type Load } from "../control/mod.ts";
 import type { Context, ServerModule } from "../mod.ts";
+import { notingPath, notingPaths } from "./tree_errors.ts";
 
 export interface Loaded {
   readonly order: Load;
@@ -50,7 +51,10 @@ function contextOf(
   setTrouble: Context["setTrouble"],
 ): Context {
   let tree: Promise<Tree> | undefined;
-  const connect = async () =>
-    Tree.attach(await Client.start(new DescriptorStream(FD.tree)), { uname: `srv:${name}` });
+  async function connect(): Promise<Tree> {
+    const client = await Client.start(new DescriptorStream(FD.tree));
+    client.askForReasons();
+    return notingPaths(await notingPath("/", Tree.attach(client, { uname: `srv:${name}` })));
+  }
   return { name, stateFolder, owner, secrets, options, setTrouble, tree: () => tree ??= connect() };
 }

@@ -133,6 +133,8 @@ export function queueFiles(queues: Queues, owner: Context["owner"]): SwappableSe
       if (name === MESSAGES_XATTR && (SENDS[kind] || kind === "ctl")) return new Uint8Array();
       // Never "waiting": a mount would read ahead, and so acknowledge messages that no program has handled.
       if (name === READS_XATTR && IN_ROOT.includes(kind)) return utf8.encode("finite");
+      if (name === READS_XATTR && (kind === "next" || kind === "drain")) return utf8.encode("queue");
+      if (name === READS_XATTR && kind === "receive") return utf8.encode("endless-queue");
       throw new NineError("ENODATA", `There is no attribute ${JSON.stringify(name)}`);
     },
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { served } from "../../9p/client/testing/served.ts";
-import { type FileServer, O, type RemoteFile, Tree } from "../../9p/mod.ts";
+import { type FileServer, O, QueueReader, type RemoteFile, Tree } from "../../9p/mod.ts";
 import { until } from "../../tests/support/slowness.ts";
 import { queueFiles } from "./files.ts";
 import { Queues } from "./queues.ts";
@@ -149,4 +149,55 @@ Deno.test("queue: listings, limits, removal and bad input", async () => {
   await waiting;
   await it.tree.mkdir("/q");
   await assert.rejects(sender.write(0, new Uint8Array(1)), { code: "ENOENT" });
+});
+
+Deno.test("queue: readText returns what it has taken, whichever request its time-out meets", async () => {
+  await using it = await rig({ attempts: 100 });
+  const worker = await it.dial();
+  for (const name of ["next", "drain"]) {
+    for (let requests = 1; requests < 12; requests++) {
+      for (const job of "abc") await it.send(`${job}\n`);
+      const timeout = new AbortController();
+      let left = requests;
+      worker.client.observer = { sent: () => --left === 0 && timeout.abort(), answered() {} };
+      const taken = await worker.readText(`/q/${name}`, undefined, timeout.signal).catch(() => "");
+      assert.equal(taken + await worker.readText("/q/drain"), "a\nb\nc\n", `${name}, request ${requests}`);
+    }
+  }
+  for (const job of "abc") await it.send(job);
+  await assert.rejects(worker.readText("/q/receive", 100), { code: "EINVAL" });
+  assert.deepEqual([await worker.readText("/q/drain", 5), await worker.readText("/q/drain", 5)], [
+    "a\nb\n",
+    "c\n",
+  ]);
+});
+
+Deno.test("QueueReader: a message of many reads stays until it is acknowledged", async () => {
+  await using it = await rig();
+  await using narrow = await Tree.dial(it.server.address, { msize: 1024 });
+  const jobs = new QueueReader(narrow, "/q");
+  await assert.rejects(jobs.receive(AbortSignal.timeout(1)), { name: "TimeoutError" });
+  for (const length of [1, 1000, 1999, 65536]) {
+    const bytes = crypto.getRandomValues(new Uint8Array(length));
+    await it.tree.writeFile("/q/send", bytes);
+    const first = await jobs.receive();
+    await first.release();
+    await assert.rejects(first.ack(), { code: "EBADF" });
+    await using again = await jobs.receive();
+    assert.deepEqual([again.bytes, (await it.status()).held], [bytes, 1]);
+    await again.ack();
+    assert.equal((await it.status()).bytes, 0);
+  }
+});
+
+Deno.test("QueueReader: its example gives a failed job back", async () => {
+  await using it = await rig();
+  const source = Deno.readTextFileSync(new URL("../../9p/client/queue_reader.ts", import.meta.url));
+  const example = source.split(/```(?:ts)?/)[1].replace(/^ \*/gm, "").replace("/queue/jobs", "/q")
+    .replace("lux9/9p", import.meta.resolve("../../9p/mod.ts"));
+  const { work } = await import(`data:application/typescript,${encodeURIComponent(example)}`);
+  await it.send("job");
+  await assert.rejects(work(it.tree, (job: string) => Promise.reject(new Error(job))), { message: "job" });
+  await work(it.tree, (job: string) => assert.equal(job, "job"));
+  assert.equal((await it.status()).bytes, 0);
 });

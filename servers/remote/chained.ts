@@ -4,6 +4,7 @@
  */
 import type { Attr, CachingCall, RemoteFile } from "../../9p/mod.ts";
 import type { Place } from "./place.ts";
+import { discardDraft } from "../../9p/outcomes/mod.ts";
 
 /** A new fid, and the attributes of its file where they came with it. */
 export interface Walked {
@@ -37,6 +38,8 @@ export async function cloneFor(
     await (acting ?? action(file));
     return file;
   } catch (thrown) {
+    // An open that was given up may still succeed, and begin an empty draft.
+    if (signal.aborted) discardDraft(file);
     file.letGo();
     throw thrown;
   }

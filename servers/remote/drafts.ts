@@ -26,9 +26,14 @@ export class Drafts {
     this.#unsynced.delete(handle);
   }
 
+  /** Whether the file has changes that its close would store. */
+  async has(handle: Handle): Promise<boolean> {
+    return await this.#unsynced.get(handle) ?? false;
+  }
+
   /** For a file whose connection ended before its close was answered. */
   async checkNotLost(handle: Handle): Promise<void> {
-    if (!await this.#unsynced.get(handle)) return;
+    if (!await this.has(handle)) return;
     throw new NineError(
       "EIO",
       `The connection to ${this.reach.link.name} was lost before the file was closed, so it may be unchanged: write it again`,

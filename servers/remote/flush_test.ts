@@ -253,3 +253,64 @@ Deno.test("a remove that was flushed and not done leaves the fid as it was", asy
   await assert.rejects(removing, { name: "AbortError" });
   assert.equal((await idle.getattr()).size, 4);
 });
+
+/** Its files are streams: each read consumes a number, and each write is counted. */
+function numbers(beforeAnswer: () => Promise<unknown> = () => Promise.resolve()) {
+  const files = mem() as FileServer;
+  const counts = { reads: 0, writes: 0 };
+  const server: FileServer = {
+    ...files,
+    qid: (node) => ({ ...files.qid(node), version: 0 }),
+    async read() {
+      const number = ++counts.reads;
+      await beforeAnswer();
+      return Uint8Array.of(number, number);
+    },
+    write: () => (counts.writes++, 1),
+  };
+  return { server, counts };
+}
+
+Deno.test("a flushed read that has consumed something is answered", async () => {
+  const aborter = new AbortController();
+  const { server } = numbers(() => (aborter.abort(), tree.root.getattr()));
+  await using there = await served(server);
+  await using tree: Tree = await Tree.dial(there.address);
+  await using file = await tree.create("/numbers", 0o644, O.RDWR);
+  assert.deepEqual([...await file.readBytes(0, 9, aborter.signal)], [1, 1]);
+});
+
+for (const slow of ["server", "link"]) {
+  Deno.test(`the bytes of a flushed read that a slow ${slow} brings go to the next read`, async () => {
+    const answer = Promise.withResolvers<void>();
+    const { server, counts } = numbers(slow === "server" ? () => answer.promise : undefined);
+    await using both = await chain(server);
+    await using file = await both.here.create("/numbers", 0o644, O.RDWR);
+    const goOn = slow === "server" ? answer.resolve : both.freeze();
+    const aborter = new AbortController();
+    const reading = file.readBytes(0, 9, aborter.signal);
+    await until("the read has arrived", () => counts.reads === 1);
+    aborter.abort();
+    await assert.rejects(reading, { name: "AbortError" });
+    if (slow === "server") await until("the flush is answered", () => both.between.inFlight === 0);
+    goOn();
+    const read = [
+      ...await file.readBytes(0, 1),
+      ...await file.readBytes(1, 9),
+      ...await file.readBytes(2, 9),
+    ];
+    assert.deepEqual(read, [1, 1, 2, 2]);
+  });
+}
+
+Deno.test("a write to a stream whose outcome is unknown fails with EIO, which no program retries", async () => {
+  const { server, counts } = numbers();
+  await using both = await chain(server);
+  await using file = await both.here.create("/numbers", 0o644, O.RDWR);
+  const thaw = both.freeze();
+  const aborter = new AbortController();
+  const writing = file.write(0, Uint8Array.of(1), aborter.signal);
+  await until("the write has arrived", () => counts.writes === 1);
+  aborter.abort();
+  await assert.rejects(writing, { code: "EIO" }).finally(thaw);
+});

@@ -11,6 +11,7 @@ import {
 } from "../../9p/mod.ts";
 import type { Life } from "./link.ts";
 import type { Place } from "./place.ts";
+import type { LateRead } from "../../9p/outcomes/mod.ts";
 
 /** An open remote file. After its connection has ended, it is reopened when next needed. */
 export interface Handle {
@@ -32,6 +33,7 @@ export interface Handle {
   page?: Listing & { readonly cookie: U64 };
   /** A read or write was sent since the file was opened, or since a read from its start. */
   isUsed?: boolean;
+  lateRead?: LateRead | undefined;
   /** Why it cannot be reopened. */
   failure?: unknown;
   reopening?: Promise<void> | undefined;

@@ -33,6 +33,7 @@ import { withCopy } from "../../lib/pages/spare_page.ts";
 import type { Life, Link } from "./link.ts";
 import { nowhere, type Reach, SAME } from "./reach.ts";
 import type { LockedFiles } from "./locked_files.ts";
+import { discardDraft, keepLateRead, readAfterLate } from "../../9p/outcomes/mod.ts";
 
 /** How long to wait for a lock that the previous connection may still hold. */
 const LOCK_WAIT_MS = 1000;
@@ -66,7 +67,8 @@ export class OpenFiles {
     return opened;
   }
 
-  async close(handle: Handle, signal: AbortSignal): Promise<void> {
+  /** `isDropped`: the client has gone or given up, so its draft must not be stored. */
+  async close(handle: Handle, signal: AbortSignal, isDropped = false): Promise<void> {
     const { life, file } = handle;
     this.handles.delete(handle);
     // An abandoned read must not reopen the file.
@@ -79,6 +81,7 @@ export class OpenFiles {
         this.link.watch();
         if (handle.unsynced && inPlace(handle) === SAME) this.#saving.add(handle);
         else this.link.stopWaiting(file.fid);
+        if (isDropped && await this.#drafts.has(handle)) discardDraft(file);
         await file.close(signal);
       }
     } catch (thrown) {
@@ -100,9 +103,17 @@ export class OpenFiles {
     handle: Handle,
     offset: number,
     into: Uint8Array,
-    { signal, keepsData, forwarding }: CachingCall & ForwardingCall,
+    { user, signal, keepsData, forwarding }: CachingCall & ForwardingCall,
   ): Promise<Uint8Array> {
     const most = into.byteLength;
+    if (handle.lateRead) {
+      return readAfterLate(
+        handle,
+        { offset, count: most },
+        signal,
+        (own) => this.read(handle, offset, own, { user, signal }),
+      );
+    }
     if (offset === 0 && !canWrite(handle.flags)) handle.isUsed = false;
     const read = keepsData
       ? async (file: RemoteFile) => into.subarray(0, await file.read(offset, into, signal))
@@ -118,7 +129,13 @@ export class OpenFiles {
       return count === bytes!.length ? bytes! : bytes!.subarray(0, count);
     };
     const chosen = this.#isBulk(handle, most) ? paced : read;
-    return this.use(handle, signal, (file) => (handle.isUsed = true, chosen(file)), inPlace(handle));
+    const request = inPlace(handle);
+    const reading = this.use(handle, signal, (file) => (handle.isUsed = true, chosen(file)), request);
+    return request === SAME ? reading : reading.catch((thrown) => {
+      const data = signal.aborted && handle.file.client.owedData(handle.file.fid);
+      if (data) keepLateRead(handle, { offset, data });
+      throw thrown;
+    });
   }
 
   #isBulk(handle: Handle, bytes: number): boolean {
@@ -138,7 +155,8 @@ export class OpenFiles {
 
   #write(handle: Handle, offset: number, bytes: Uint8Array, signal: AbortSignal): Promise<number> {
     const appends = (handle.flags & O.APPEND) !== 0 || (handle.file.qid.type & Qt.APPEND) !== 0;
-    return this.use(handle, signal, async (file) => {
+    const request = appends ? ONCE : inPlace(handle);
+    const written = this.use(handle, signal, async (file) => {
       const { life } = handle;
       handle.isUsed = true;
       const at = appendsHere(handle) ? (await file.getattr(signal)).size : offset;
@@ -153,7 +171,14 @@ export class OpenFiles {
       handle.unsynced ??= { era: life.era, wallMs: Date.now(), monotonicMs: performance.now() };
       this.#drafts.changed(handle);
       return count;
-    }, appends ? ONCE : inPlace(handle));
+    }, request);
+    return request === SAME ? written : written.catch((thrown) => {
+      // Programs repeat a write after EINTR, so only the server itself may say that.
+      const isUnanswered = thrown instanceof NineError && thrown.errno === Errno.EINTR &&
+        thrown !== RECALLED &&
+        thrown !== signal.reason && !("replyNumber" in thrown);
+      throw isUnanswered ? new NineError("EIO", thrown.message) : thrown;
+    });
   }
 
   /**

@@ -241,7 +241,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       const send = (file: RemoteFile) => file.make(name, newFile(what, file.client), call.signal);
       return (await makeName(dir, name, call, send)).found ?? await made(dir, name, call);
     },
-    close: (_place, handle, { signal }) => files.close(handle, signal),
+    close: (_place, handle, { signal, dropped }) => files.close(handle, signal, dropped),
 
     read: (_place, handle, offset, into, call) => files.read(handle, offset, into, call),
     write: (_place, handle, offset, data, call) => files.write(handle, offset, data, call),

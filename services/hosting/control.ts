@@ -72,6 +72,7 @@ async function obey(servers: HostedServers, verb: string, name: string, rest: st
     case "start":
     case "restart": {
       const server = servers.required(name);
+      if (verb === "restart") server.swaps.idleState = undefined;
       if (verb === "restart" || !server.isServing) server.restart();
       await server.whenServing(undefined, 1);
       return rowOf(server);

@@ -12,7 +12,7 @@ import { ServerInstance } from "./instance.ts";
 import { launchOf } from "./launch.ts";
 import { ServerLog } from "./server_log.ts";
 import { ServerTree } from "./server_tree.ts";
-import { Swapper } from "./swap/mod.ts";
+import { prepare, save, Swapper } from "./swap/mod.ts";
 import type { Server, ServiceContext } from "../../node/service/declaration.ts";
 
 export interface Surroundings {
@@ -322,10 +322,26 @@ export class HostedServer {
       if (this.#instance !== instance || isUsed() || this.#tree.idleMs < idleSeconds * 1000) {
         return this.#watchIdleness();
       }
-      if (!this.isServing) return;
-      this.#isRetiring = true;
-      instance.stop();
-      this.#idleTimer = setTimeout(() => instance.kill("idle"), STOP_MS);
+      if (this.isServing) {
+        void this.#retire(instance, () => !isUsed() && this.#tree.idleMs >= idleSeconds * 1000);
+      }
     }, leftMs > 0 ? leftMs : idleSeconds * 1000);
+  }
+
+  /** Stops an idle instance, and keeps its state for the next. It stays if it cannot save, or was used while it saved. */
+  async #retire(instance: ServerInstance, isIdle: () => boolean): Promise<void> {
+    const { requests } = this.handover;
+    const saved = await prepare(instance).then(() => save(instance)).catch((thrown) => {
+      if (this.#instance === instance) {
+        this.log.add("lux9", `is idle, but keeps running: ${reasonOf(thrown)}`);
+      }
+    });
+    if (this.#instance !== instance || !this.isServing) return;
+    if (!saved || this.handover.requests !== requests || !isIdle()) return this.#watchIdleness();
+    this.swaps.idleState = saved.pieces.length > 0 ? saved : undefined;
+    this.#isRetiring = true;
+    instance.stop();
+    clearTimeout(this.#idleTimer);
+    this.#idleTimer = setTimeout(() => instance.kill("idle"), STOP_MS);
   }
 }

@@ -1,8 +1,19 @@
-import { type Attr, type Call, type Later, pathOfText, plainAttr, type Qid, Qt, S } from "../../9p/mod.ts";
+import {
+  type Attr,
+  type Call,
+  type Later,
+  NineError,
+  pathOfText,
+  plainAttr,
+  type Qid,
+  Qt,
+  S,
+} from "../../9p/mod.ts";
 import type { WantedServer } from "../../node/config/mod.ts";
 import { within } from "../../lib/async/pause.ts";
 import { untrusted } from "./untrusted.ts";
 import type { Server, ServiceContext } from "../../node/service/declaration.ts";
+import { isUnscopedOwner } from "../../node/users/mod.ts";
 
 export interface ServerTreeOptions {
   readonly name: string;
@@ -136,7 +147,7 @@ export class ServerTree {
     this.#uses++;
     let unwatch: (() => void) | undefined;
     try {
-      if (!this.#options.isServing()) await this.#options.whenServing(call.signal);
+      if (!this.#options.isServing()) await this.#untilServing(call);
       if (this.#innerRoot === undefined) {
         unwatch = this.#watch("getattr");
         this.#innerRoot = await this.#inner.attach("", call);
@@ -147,6 +158,20 @@ export class ServerTree {
     } finally {
       unwatch?.();
       this.#done();
+    }
+  }
+
+  /** The reason of a failed start may quote an exception, which only the owner may see. */
+  async #untilServing({ signal, user }: Call): Promise<void> {
+    try {
+      await this.#options.whenServing(signal);
+    } catch (thrown) {
+      if (signal.aborted || isUnscopedOwner(user)) throw thrown;
+      const { name } = this.#options;
+      throw new NineError(
+        "ENOTCONN",
+        `The server ${name} is not running: lux9 status tells the node's owner why`,
+      );
     }
   }
 

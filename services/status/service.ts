@@ -3,6 +3,10 @@ import { DISK_FULL, roomAt } from "../../state/disk/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import { declareService, DESCRIPTION } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
+import type { Call } from "../../9p/mod.ts";
+import { isUnscopedOwner } from "../../node/users/mod.ts";
+
+const FOR_OWNER = "only the node's owner sees the reason";
 
 /** `/status`: the process, its listeners, what it holds, and whether its disk is full. */
 export const status = declareService({
@@ -10,16 +14,22 @@ export const status = declareService({
   needs: { volumes },
   paths: { status: DESCRIPTION, "status.json": DESCRIPTION },
   start(node, { volumes: { volumes } }) {
-    function now(): Record<string, unknown> {
+    function now({ user }: Call): Record<string, unknown> {
       const isFull = volumes.isAnyFull || existsSync(node.home) && roomAt(node.home).free === 0;
       const troubled = volumes.withCacheTrouble();
       const cache = `full or incomplete in ${troubled.join(", ")}: see lux9 volume cache ${troubled[0]}`;
-      return { ...node.status(), ...isFull && { disk: DISK_FULL }, ...troubled.length > 0 && { cache } };
+      const own = node.status();
+      // These may quote a server's exception.
+      if (own.serverTrouble && !isUnscopedOwner(user)) {
+        own.serverTrouble = FOR_OWNER;
+        if (own.mountTrouble) own.mountTrouble = FOR_OWNER;
+      }
+      return { ...own, ...isFull && { disk: DISK_FULL }, ...troubled.length > 0 && { cache } };
     }
     return {
       files: {
-        status: { text: () => statusText(now()) },
-        "status.json": { text: () => jsonText(now()) },
+        status: { text: (call) => statusText(now(call)) },
+        "status.json": { text: (call) => jsonText(now(call)) },
       },
     };
   },

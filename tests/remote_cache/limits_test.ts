@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { LEASES_MAX } from "../../9p/leases/mod.ts";
 import { call, owned } from "../../mesh/remote_trees/mounts/testing/nodes.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
-import type { FileServer } from "../../9p/mod.ts";
+import { type FileServer, NineError } from "../../9p/mod.ts";
 import { World } from "./world.ts";
+import { readErrors } from "../../faces/client/control/error_log.ts";
 
 Deno.test("the limits of the cache", async (t) => {
   await using world = await World.start();
@@ -94,4 +95,20 @@ Deno.test("the limits of the cache", async (t) => {
     await world.pass(3000);
     assert.equal(world.bytes, bytes);
   });
+});
+
+Deno.test("another node gets the reasons of hosted servers, without the owner's part, and no others", async () => {
+  await using world = await World.start();
+  const tree = await world.client(world.near);
+  const fails = (more: object) => ({
+    text: () => Promise.reject(Object.assign(new NineError("EINVAL", "Write a city"), more)),
+  });
+  const server = ctl({ hosted: fails({ ownerMessage: "private" }), other: fails({}) }, owned) as FileServer<
+    object
+  >;
+  await world.far.policies.namespace.mount(server, "/mem/s", call, { label: "s", isExportable: true });
+  for (const [name, reason] of [["hosted", "Write a city"], ["other", "Invalid argument"]]) {
+    await assert.rejects(world.run(tree.readText(`/n/far/mem/s/${name}`)), { code: "EINVAL" });
+    assert.equal((await readErrors(tree)).findLast(({ code }) => code === "EINVAL")?.reason, reason);
+  }
 });

@@ -6,7 +6,7 @@ import { DISK_FREE_XATTR, seekXattr } from "../../xattrs.ts";
 import type { RemoteFile } from "../remote_file.ts";
 import { pieces } from "../reading.ts";
 import type { Tree } from "../tree.ts";
-import { type Source, writeFrom } from "../writing.ts";
+import { type Source, wholeOrDiscarded, writeFrom } from "../writing.ts";
 import {
   type CopyAttr,
   copyAttr,
@@ -150,7 +150,8 @@ class File implements CopySink {
   }
 
   async write(source: Source, { size, isSparse, onWritten, signal }: WriteOptions): Promise<void> {
-    const end = await writeFrom(this.file, 0, source, signal, onWritten, { size, isSparse });
+    const writing = writeFrom(this.file, 0, source, signal, onWritten, { size, isSparse });
+    const end = await wholeOrDiscarded(this.file, writing, signal);
     if (isSparse) await this.file.setattr({ size: end }, signal);
   }
 

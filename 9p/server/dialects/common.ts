@@ -2,14 +2,22 @@
 import { is9pfuse, isPlan9Kernel } from "../../error_text.ts";
 import { O, type Qid, Qt } from "../../qid.ts";
 import { Errno, NineError } from "../../../os/mod.ts";
-import { codecOf, IOHDRSZ, LEASES_VERSION, NOFID, NOTAG, PAGED_VERSION } from "../../wire/codec.ts";
+import {
+  codecOf,
+  IOHDRSZ,
+  LEASES_VERSION,
+  NOFID,
+  NOTAG,
+  PAGED_VERSION,
+  REASONS_TAG,
+} from "../../wire/codec.ts";
 import { type Dialect, DIALECTS } from "../../wire/field.ts";
 import { type Body, type Message, MESSAGES } from "../../wire/messages.ts";
 import { readDirectory } from "./classic_directory.ts";
 import { type Engine, MSIZE_MIN } from "../engine.ts";
 import type { Fid } from "../fid.ts";
 import { isDirectory, listing, type OpenUse } from "../fid.ts";
-import { type Call, type Later, then } from "../file_server.ts";
+import { type Call, type FileServer, type Later, then } from "../file_server.ts";
 import { Forwarding } from "../forwarding.ts";
 import type { Handlers } from "./handlers.ts";
 import { checkName } from "./names.ts";
@@ -18,6 +26,7 @@ import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { attempt } from "../../../lib/async/later.ts";
 import { noteWalked } from "./changed_files.ts";
+import { readAfterLate } from "../late_read.ts";
 
 /** The most of a listing that one reply carries, bytes: making millions of entries at once would hold up everybody. */
 export const LISTED_BYTES_MAX = 256 * 1024;
@@ -89,6 +98,9 @@ export const common: Handlers<
 
   Tflush(session, { oldtag }, request) {
     if (oldtag === NOTAG) session.takesFarewell = true;
+    if (oldtag === REASONS_TAG && session.fids.size === 0) {
+      session.takesReasons = true;
+    }
     const old = oldtag === request.tag ? undefined : session.waiting(oldtag);
     if (!old) return request.reply("Rflush", {});
     // Whatever becomes of the old request, its reply (if any) leaves first.
@@ -151,7 +163,7 @@ export const common: Handlers<
       out.u32(0);
       const into = out.reserve(room);
       if (room >= LENT_BYTES_MIN) request.forwarding = new Forwarding(into);
-      const now = session.server.read(fid.node, handle, offset, into, request);
+      const now = readFile(session, fid, offset, into, request);
       if (typeof now === "number") {
         out.patch32(start + 7, now);
         out.commit(now);
@@ -320,6 +332,37 @@ function replyLater(session: Session, fid: Fid, data: Uint8Array, request: Reque
 /** Rule R20: a file that is generated on reading has version 0. */
 function isStream(qid: Qid): boolean {
   return qid.version === 0;
+}
+
+/** Reads from the fid's open file; the reply is the caller's. */
+export function readFile(
+  { server }: Session,
+  fid: Fid,
+  offset: number,
+  into: Uint8Array,
+  request: Request,
+): number | Promise<Uint8Array> {
+  const data = fid.lateRead
+    ? readLate(server, fid, offset, into.length, request)
+    : server.read!(fid.node, fid.handle, offset, into, request);
+  if (typeof data !== "number" && isStream(server.qid(fid.node))) request.consuming = { fid, offset, data };
+  return data;
+}
+
+/** Apart from `readFile`, which would otherwise allocate a closure's context for every read. */
+function readLate(
+  server: FileServer,
+  fid: Fid,
+  offset: number,
+  count: number,
+  call: Call,
+): Promise<Uint8Array> {
+  return readAfterLate(
+    fid,
+    { offset, count },
+    call.signal,
+    (into) => server.read!(fid.node, fid.handle, offset, into, call),
+  );
 }
 
 /** Writes to the fid's open file; the reply is the caller's. */

@@ -5,7 +5,7 @@ import { NineError } from "../../../os/mod.ts";
 import { O, S } from "../../qid.ts";
 import { IOHDRSZ } from "../../wire/codec.ts";
 import { type Message, MESSAGES } from "../../wire/messages.ts";
-import { BULK_XATTR } from "../../xattrs.ts";
+import { BULK_XATTR, DISCARD_XATTR } from "../../xattrs.ts";
 import {
   becomeFile,
   isExists,
@@ -253,6 +253,10 @@ export const linux: Handlers<
     if (newfid !== number) session.checkFree(newfid);
     else if (fid.isOpen) {
       throw new NineError("EBADF", "An open fid cannot become an attribute: give another newfid");
+    }
+    if (name === DISCARD_XATTR) {
+      fid.isDiscarded = true;
+      throw new NineError("ENODATA", "The draft will be discarded");
     }
     if (name === BULK_XATTR && session.engine.openBulk && newfid !== number) {
       return session.during(fid, request, openBulk(session, fid, newfid, request));

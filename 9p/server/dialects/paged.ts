@@ -5,19 +5,19 @@ import { isDirectory } from "../fid.ts";
 import { type Later, then } from "../file_server.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
-import { writeFile } from "./common.ts";
+import { readFile, writeFile } from "./common.ts";
 import type { Handlers } from "./handlers.ts";
 
 export const paged: Handlers<"Tpread" | "Tpwrite"> = {
   Tpread: (session, { fid: number, offset, count, page }, request) =>
     withPage(session, page, count, request, (into) => {
       const fid = session.fid(number, request);
-      const { handle } = fid.asFile().opened("read");
+      fid.asFile().opened("read");
       const { server } = session;
       if (isDirectory(server.qid(fid.node))) throw new NineError("EISDIR", "Tpread of a directory");
       if (!server.read) throw new NineError("EOPNOTSUPP", "The file server cannot read files");
       const read = then(
-        server.read(fid.node, handle, offset, into, request) as Later<number | Uint8Array>,
+        readFile(session, fid, offset, into, request) as Later<number | Uint8Array>,
         (data) => {
           if (request.dropped) return;
           request.reply("Rpread", { count: typeof data === "number" ? data : copy(data, into) });

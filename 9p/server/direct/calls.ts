@@ -4,6 +4,7 @@ import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import { type Call, type Later, then, type User } from "../file_server.ts";
 import { pathOf } from "../request.ts";
 import { isHarmless } from "../session.ts";
+import { FLUSHED_READ_MS } from "../late_read.ts";
 
 /** A call's subject, for the log. `request` is the 9P message that would do the same. */
 export interface Subject {
@@ -18,6 +19,8 @@ export interface Subject {
   readonly bytes?: number;
   /** Called if a gate holds the call: it must stop using the caller's buffer. */
   readonly keep?: () => void;
+  /** Set for a read that may consume. Called with its outcome if it does not end soon after an interruption. */
+  readonly onLate?: ((outcome: Promise<unknown>) => void) | undefined;
 }
 
 class SessionCall implements Call {
@@ -147,11 +150,19 @@ export class Calls {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     later.then(resolve, reject);
     let isInterrupted = false;
+    let timer: ReturnType<typeof setTimeout> | undefined;
     const interrupt = () => {
       isInterrupted = true;
       call.abort();
-      // A request without effects is not waited for (rule R30).
-      if (isHarmless(subject.request)) reject();
+      if (subject.onLate) {
+        timer ??= setTimeout(() => {
+          subject.onLate!(later);
+          reject();
+        }, FLUSHED_READ_MS);
+      } else if (isHarmless(subject.request)) {
+        // A request without effects is not waited for (rule R30).
+        reject();
+      }
     };
     const pending = { subject, tag: call.tag, signal, interrupt, ended: promise.catch(() => {}) };
     this.#pending.add(pending);
@@ -163,6 +174,7 @@ export class Calls {
       const isGivenUp = isInterrupted && (!(thrown instanceof NineError) || thrown.errno === Errno.EINTR);
       throw isGivenUp ? new NineError("EINTR", "The call was interrupted") : this.#reported(subject, thrown);
     } finally {
+      if (timer !== undefined) clearTimeout(timer);
       signal.removeEventListener("abort", interrupt);
       this.#pending.delete(pending);
     }

@@ -87,3 +87,20 @@ Deno.test("directSession: a read that never ends is given up, and a close waits 
   await closing;
   assert.deepEqual([order, state.errors], [["written", "closed"], []]);
 });
+
+Deno.test("directSession: an interrupted read of a stream loses no bytes", async () => {
+  let answer = Promise.withResolvers<Uint8Array>();
+  const { a, file } = await two({
+    qid: () => ({ type: Qt.DIR, version: 0, path: 1 }),
+    read: () => (answer = Promise.withResolvers()).promise,
+  });
+  const open = await a.open(file, O.RDONLY, call);
+  const read = async (offset: number, signal: AbortSignal) =>
+    await a.read(file, open, offset, new Uint8Array(9), { user, signal });
+  const answered = read(0, AbortSignal.abort());
+  answer.resolve(Uint8Array.of(1));
+  assert.deepEqual(await answered, Uint8Array.of(1));
+  await assert.rejects(read(1, AbortSignal.abort()), { code: "EINTR" });
+  answer.resolve(Uint8Array.of(2));
+  assert.deepEqual(await read(1, call.signal), Uint8Array.of(2));
+});

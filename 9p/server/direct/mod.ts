@@ -20,6 +20,7 @@ import {
 import { turns } from "../../../lib/async/turns.ts";
 import { Calls } from "./calls.ts";
 import { type OpenFile, OpenFiles } from "./open_files.ts";
+import { keepLateRead, readAfterLate } from "../late_read.ts";
 
 /** Disposing of it closes all that is open and lets go of all that is held, as the end of a connection does. */
 export interface DirectSession extends AsyncDisposable {
@@ -116,12 +117,20 @@ export function directSession(engine: Engine, user: User, session?: object): Dir
       calls.run({ request: "Tclunk", node, closes: open }, by, (call) => files.close(open, call)),
 
     read(node, open, offset, into, by) {
-      const bytesMax = tree.qid(node).version === 0 ? STREAM_BYTES_MAX : calls.account.readBytesMax;
+      const isStream = tree.qid(node).version === 0;
+      const bytesMax = isStream ? STREAM_BYTES_MAX : calls.account.readBytesMax;
       const room = into.byteLength > bytesMax ? into.subarray(0, bytesMax) : into;
       let own: Uint8Array | undefined;
       const keep = () => own = new Uint8Array(room.byteLength);
-      const subject = { request: "Tread", node, open, bytes: room.byteLength, keep };
+      const onLate = isStream
+        ? (data: Promise<unknown>) => keepLateRead(open, { offset, data: data as Promise<Uint8Array> })
+        : undefined;
+      const subject = { request: "Tread", node, open, bytes: room.byteLength, keep, onLate };
       return calls.run<number | Uint8Array>(subject, by, (call) => {
+        if (open.lateRead) {
+          const readAnew = (fresh: Uint8Array) => tree.read!(node, open.handle, offset, fresh, call);
+          return readAfterLate(open, { offset, count: subject.bytes }, call.signal, readAnew);
+        }
         const read = tree.read?.(node, open.handle, offset, own ?? room, call) ??
           lacks("EOPNOTSUPP", "read files");
         return own && typeof read === "number" ? own.subarray(0, read) : read;

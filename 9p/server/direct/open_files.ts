@@ -5,6 +5,7 @@ import { type Call, type FileLocks, type Later, type LockRequest, then } from ".
 import { type Lock, LockType } from "../locks/lock_table.ts";
 import type { Calls } from "./calls.ts";
 import { always } from "../../../lib/async/later.ts";
+import type { LateRead } from "../late_read.ts";
 
 /** The handle of a direct session: what an open fid is to a 9P session. */
 export interface OpenFile {
@@ -15,6 +16,7 @@ export interface OpenFile {
   readonly file: U64;
   /** The file's claim for exclusive use. */
   readonly exclusive: U64 | undefined;
+  lateRead?: LateRead | undefined;
 }
 
 /** The open files of a direct session. Exclusive use and locks hold between it and all other sessions of the engine. */

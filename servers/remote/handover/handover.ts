@@ -19,9 +19,12 @@ import { KeptQids } from "./kept_qids.ts";
 
 /** Reads may wait for ever. They are taken back as soon as nothing else is under way. */
 const WAITING: ReadonlySet<MessageName> = new Set(["Rread"]);
-/** A write to a full queue, or the opening of a fifo, waits too. They first get `GRACE_MS` to finish. */
-const BLOCKED: ReadonlySet<MessageName> = new Set([...WAITING, "Rwrite", "Ropen", "Rlopen"]);
+/** The opening of a fifo waits too. It first gets `GRACE_MS` to finish. */
+const BLOCKED: ReadonlySet<MessageName> = new Set([...WAITING, "Ropen", "Rlopen"]);
 const GRACE_MS = 100;
+/** A cancelled write may be half done, so writes get most of the time that a swap may hold requests. */
+const WRITES: ReadonlySet<MessageName> = new Set(["Rwrite"]);
+const WRITE_MS = 4000;
 const LOOK_MS = 2;
 /** How long clients get to close a file that has lost its name, and how often that is checked. */
 const NAMELESS_MS = 2000;
@@ -53,7 +56,7 @@ export class Handover {
   /** The files that were open when the hold began. */
   #carried: Handle[] = [];
 
-  constructor(remote: Remote) {
+  constructor(remote: Remote, readonly writeMs = WRITE_MS) {
     this.#files = openFilesOf.get(remote.server)!;
     this.server = this.#qids.showIn(gated(remote.server, this.#gate));
   }
@@ -64,8 +67,8 @@ export class Handover {
   }
 
   /**
-   * Holds new requests, and resolves when none is under way. Requests that wait are flushed, and are sent again after
-   * `release`, which must follow in any case. Throws EBUSY if a file stays open that no path leads to.
+   * Holds new requests, and resolves when none is under way. Requests that wait are flushed. Those without an effect are sent
+   * again after `release`, which must follow in any case. Throws EBUSY if a file stays open that no path leads to.
    */
   async hold(signal: AbortSignal): Promise<void> {
     const { link, handles } = this.#files;
@@ -149,10 +152,12 @@ export class Handover {
 
   async #drain(signal: AbortSignal): Promise<void> {
     const gate = this.#gate;
-    const lateMs = performance.now() + GRACE_MS;
+    const beganMs = performance.now();
     while (!gate.isIdle) {
       const client = this.#files.link.current?.client;
-      if (performance.now() >= lateMs) client?.recall(BLOCKED);
+      const waitedMs = performance.now() - beganMs;
+      if (waitedMs >= this.writeMs) client?.recall(WRITES);
+      if (waitedMs >= GRACE_MS) client?.recall(BLOCKED);
       // A write that is still under way may be handing its data to a waiting read, whose reply a flush would drop.
       else if (client?.awaited.every((reply) => WAITING.has(reply))) client.recall(WAITING);
       const { promise, resolve } = Promise.withResolvers<void>();

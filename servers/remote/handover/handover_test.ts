@@ -12,13 +12,13 @@ const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (data: Uint8Array) => new TextDecoder().decode(data);
 
 /** A client of `first`, through a remote that can be handed over. */
-async function rig(first: FileServer) {
+async function rig(first: FileServer, writeMs?: number) {
   const stack = new AsyncDisposableStack();
   const connect = async (server: FileServer) =>
     stack.use(await Client.start(await dial(stack.use(await served(server)).address)));
   let client = await connect(first);
   const through = stack.use(remote(() => Promise.resolve(client), { redials: false }));
-  const handover = new Handover(through);
+  const handover = new Handover(through, writeMs);
   const node = stack.use(await served(handover.server as FileServer));
   const tree = async () => stack.use(await Tree.dial(node.address));
   return {
@@ -110,7 +110,7 @@ Deno.test("Handover: a read and a write that wait on a stream are answered by th
     read: (_node, _handle, _offset, _into, call) => wait(call.signal),
     write: (_node, _handle, _offset, _data, call) =>
       wait(call.signal).catch(() => Promise.reject(new NineError("EINTR", "Flushed"))),
-  });
+  }, 0);
   await using file = await it.here.create("/events", 0o644, O.RDWR);
   const reading = file.readBytes(0, 10);
   const writing = file.write(0, bytes("text"));
@@ -135,4 +135,24 @@ Deno.test("Handover: refuses a version that lacks an open file, and waits until 
   assert.ok(!isSwapped);
   await file.close();
   await swapping;
+});
+
+Deno.test("Handover: a write that is flushed without an answer fails, and is not sent again", async () => {
+  const files = mem() as FileServer;
+  let writes = 0;
+  await using it = await rig({
+    ...files,
+    write: (
+      _node,
+      _handle,
+      _offset,
+      _data,
+      call,
+    ) => (writes++, orAborted(new Promise<never>(() => {}), call.signal)),
+  }, 0);
+  await using file = await it.here.create("/mail", 0o644, O.WRONLY | O.APPEND);
+  const failing = assert.rejects(file.write(0, bytes("text")), { code: "EIO" });
+  await until("the write has arrived", () => writes === 1);
+  await Promise.all([it.swap(files), failing]);
+  assert.equal(await it.here.readText("/mail"), "");
 });

@@ -8,3 +8,4 @@ export { checkSwap, obeySwap, ROLLBACK_ORDER, SWAP_ORDER } from "./orders.ts";
 export { Swapper } from "./swapper.ts";
 export { codeOf } from "./version.ts";
 export { StateCopy } from "./state_copy.ts";
+export { prepare, save } from "./transfer.ts";

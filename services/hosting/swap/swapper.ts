@@ -18,7 +18,7 @@ import { History } from "./history.ts";
 import { Recorder } from "./recorder.ts";
 import { Spare } from "./spare.ts";
 import { stopInstance, SwapJobs, type Swappable } from "./swap_jobs.ts";
-import type { Saved } from "./transfer.ts";
+import { type Saved, startWith } from "./transfer.ts";
 import { type Code, codeOf, Version } from "./version.ts";
 import { WayBack } from "./way_back.ts";
 import type { ServiceContext } from "../../../node/service/declaration.ts";
@@ -58,6 +58,8 @@ export class Swapper {
   readonly history: History;
   readonly recorder: Recorder;
   readonly spare = new Spare();
+  /** The state that the server saved before its idle stop, until another instance serves. */
+  idleState: Saved | undefined;
   readonly #server: Swappable;
   readonly #node: ServiceContext;
   readonly #log: (text: string) => void;
@@ -152,13 +154,21 @@ export class Swapper {
 
   /** Starts that instance. */
   async start(instance: ServerInstance): Promise<Client> {
-    if (!this.#isRestarted(instance)) return await this.#wayBack.start(instance);
-    await this.#running!.jobs.copyState();
-    return await instance.start();
+    const saved = this.idleState;
+    if (!this.#isRestarted(instance)) {
+      if (!saved) return await this.#wayBack.start(instance);
+      await this.#wayBack.copy.putBack();
+      return await startWith(instance, saved, true);
+    }
+    const { jobs } = this.#running!;
+    jobs.saved = saved;
+    await jobs.copyState();
+    return await (saved ? startWith(instance, saved, jobs.terms.isUndo) : instance.start());
   }
 
   /** The supervisor's instance serves. */
   onReady(instance: ServerInstance): void {
+    this.idleState = undefined;
     if (this.#isRestarted(instance)) this.#take({ kind: "done" });
     else if (this.#state.abandoned) {
       this.#await(this.#forget(this.#state.abandoned));
@@ -183,6 +193,7 @@ export class Swapper {
       phase.name === "stopping" && !(this.#state.swap?.job === "restart" && phase.by === "restart")
     ) {
       this.#fallback = undefined;
+      this.idleState = undefined;
       // A restart is to take up changes of the machine, such as a granted file that was replaced.
       if (phase.name === "stopping" && phase.by === "restart") this.dropSpare();
       this.#take({
@@ -394,7 +405,10 @@ export class Swapper {
     const { jobs, pauseMs } = this.#running ?? {};
     const texts: Record<SwapNote, () => string> = {
       load: () => `loading ${jobs!.version} beside ${current}`,
-      restart: () => "nothing serves, so the new version starts without a state",
+      restart: () =>
+        `nothing serves, so the new version starts ${
+          this.idleState ? "with the state of the idle stop" : "without a state"
+        }`,
       hold: () => "holding requests",
       save: () => "saving the state",
       stop: () => "stopping the old version, before the new one opens its files",

@@ -1,8 +1,11 @@
 /** The node's side of the orders that move a server's state to its next instance. A program has none of them. */
-import { NineError } from "../../../9p/mod.ts";
+import { type Client, NineError } from "../../../9p/mod.ts";
 import { DATA_BYTES_MAX, SAVED_BYTES_MAX } from "../../../sdk/control/mod.ts";
 import type { FidPair } from "../../../servers/remote/handover/mod.ts";
 import type { ServerInstance } from "../instance.ts";
+import { Serial } from "../../../lib/async/serial.ts";
+import { STEP_MS } from "../../../lib/supervisor/swap_step.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
 
 /** A server's state. The node does not look into it. */
 export interface Saved {
@@ -13,6 +16,7 @@ export interface Saved {
 }
 
 const prepared = new WeakMap<ServerInstance, Promise<unknown>>();
+const saves = new WeakMap<ServerInstance, Serial>();
 
 /** Resolves when the instance has loaded its module, and the code for the orders below. */
 export async function prepare(instance: ServerInstance): Promise<void> {
@@ -24,12 +28,20 @@ export async function prepare(instance: ServerInstance): Promise<void> {
   await prepared.get(instance);
 }
 
-export async function save(instance: ServerInstance, signal: AbortSignal): Promise<Saved> {
+/** Saves take turns: a swap must not take the answer that was meant for an idle stop. */
+export function save(instance: ServerInstance, signal?: AbortSignal): Promise<Saved> {
+  return saves.getOrInsertComputed(instance, () => new Serial()).run(() =>
+    orAborted(askToSave(instance, signal), signal)
+  );
+}
+
+async function askToSave(instance: ServerInstance, signal: AbortSignal | undefined): Promise<Saved> {
+  signal?.throwIfAborted();
   const saved = { pieces: [] as Uint8Array[], hasHandles: false, hasStop: true };
   if (isProgram(instance)) return saved;
   let bytes = 0;
   await instance.ask({ kind: "save" }, ({ message, data }) => {
-    signal.throwIfAborted();
+    signal?.throwIfAborted();
     if (message.kind === "unsaved") {
       throw new NineError("EIO", `the old version's save failed: ${message.reason}`);
     }
@@ -56,6 +68,15 @@ export async function restore(instance: ServerInstance, { pieces }: Saved, mayDr
     ({ message }) => message.kind === "restored",
     pieces.at(-1),
   );
+}
+
+/** Starts an instance with the state that the last one saved before its idle stop. */
+export async function startWith(instance: ServerInstance, saved: Saved, mayDrop: boolean): Promise<Client> {
+  await prepare(instance);
+  const client = await instance.start();
+  using _timer = setTimeout(() => instance.kill("did not restore its state"), STEP_MS.switch);
+  await restore(instance, saved, mayDrop);
+  return client;
 }
 
 /** Has the instance give its reopened files their saved state. */
