@@ -25,7 +25,7 @@ export async function projectAround(folder: string): Promise<Project | undefined
   return { folder: dirname(config), lockFile: isOwn ? lockFile : undefined };
 }
 
-async function isWorkspace(folder: string): Promise<boolean> {
+export async function isWorkspace(folder: string): Promise<boolean> {
   for (const name of [...DENO_CONFIGS, "package.json"]) {
     const config = await readConfig(WORKSPACE, join(folder, name));
     if (config?.workspace || config?.workspaces) return true;
