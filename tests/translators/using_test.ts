@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { Tree } from "../../9p/mod.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 import { scriptModule } from "../../translators/script/mod.ts";
 import { run } from "../interop/command.ts";
@@ -6,12 +7,15 @@ import { interopTest } from "../interop/interop_test_case.ts";
 import { text } from "../support/read_tree.ts";
 import { computingNode, whyNot } from "./computing_node.ts";
 
-/** Evaluates its input as an expression. */
-const SCRIPT = "export default (input) => String(eval(input.text()))";
+/** Evaluates its input as an expression. It is as long as a script with packages, so its runs start from an image. */
+const SCRIPT = "export default (input) => String(eval(input.text()))".padEnd(10_000);
 const LIST = "input.using('t').files().map((file) => `${file.name}=${file.text()}`)";
 
 interopTest("a recipe uses folders and patterns", whyNot(), async (t) => {
-  await using computing = await computingNode([], { data: "volume" });
+  await using computing = await computingNode([], {
+    data: "volume",
+    listen: ["tcp!127.0.0.1!PORT,users=trust"],
+  });
   const { tree, node } = computing;
   await tree.mkdir("/translators/eval");
   await tree.writeFile("/translators/eval/module.wasm", scriptModule(SCRIPT, {}, { files: [], lines: [] }));
@@ -63,12 +67,26 @@ interopTest("a recipe uses folders and patterns", whyNot(), async (t) => {
     assert.equal(await output(), "b.html=new,d=C");
   });
 
-  await t.step("--strict accepts a notice, and no other note", async () => {
+  await t.step(
+    "a user gets no result from a file or folder that they may not read, also from the cache",
+    async () => {
+      await using other = await Tree.dial(node.address(), { nUname: 4242 });
+      for (const path of ["/data/t [1]/parts/d", "/data/t [1]/parts"]) {
+        const owners = await resultOf({ t: "t [1]" }, LIST);
+        assert.equal(await text(other, "/data/out"), owners);
+        await tree.setattr(path, { mode: 0o700 });
+        await assert.rejects(text(other, "/data/out"), { code: "EACCES" });
+        await tree.setattr(path, { mode: 0o755 });
+      }
+    },
+  );
+
+  await t.step("--strict accepts the notice about the clock, and no other note", async () => {
     const compute = () => run(LAUNCHER, ["--home", node.home, "compute", "/data/out", "--strict"]);
-    await resultOf({}, "console.error('Notice: harmless')");
+    await resultOf({}, "Date.now()");
     const { code, stderr } = await compute();
     assert.equal(code, 0, stderr);
-    assert.match(stderr, /eval: Notice: harmless/);
+    assert.match(stderr, /eval: Notice: .* read the clock/);
     await resultOf({}, "console.error('Bad row: Notice: harmless')");
     assert.equal((await compute()).code, 1);
   });

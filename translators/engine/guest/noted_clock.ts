@@ -8,10 +8,10 @@ const NOTICE = notice(
 
 /** The clock of a run. Only scripts get a notice for reading the date, since compiled runtimes such as Go's always read it. */
 export function clockFor(
-  { args, env }: Pick<RunOrder, "args" | "env">,
+  { args, env, script }: Pick<RunOrder, "args" | "env" | "script">,
   onNote: (line: string) => void,
 ): RunClock {
-  const isScript = args[0] === "js" || env.some(([name]) => name === "LUX9_SCRIPT");
+  const isScript = script !== undefined || args[0] === "js" || env.some(([name]) => name === "LUX9_SCRIPT");
   return isScript ? new NotedClock(onNote) : new RunClock();
 }
 

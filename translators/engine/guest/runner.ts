@@ -152,11 +152,11 @@ export class Runner {
   }
 
   #wasiOptions(
-    { args, env, seed, hasLateSeed, stdin, seekableBytes, preopens, limits }: RunOrder,
+    { args, env, script, seed, hasLateSeed, stdin, seekableBytes, preopens, limits }: RunOrder,
     output: Output,
     stderr: Tail,
   ): WasiOptions {
-    const clock = clockFor({ args, env }, (line) => stderr.writeLine(line));
+    const clock = clockFor({ args, env, script }, (line) => stderr.writeLine(line));
     let random: ChaCha20 | undefined;
     const inputs = mountFurtherInputs(
       env,
