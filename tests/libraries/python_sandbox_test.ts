@@ -72,6 +72,15 @@ interopTest(
         assert.match((await translate(engine, module, fill, { limits })).error!, /temporary folder is full/);
       });
 
+      await t.step("the run's seed decides the random numbers", async () => {
+        const code = "__import__('random').random()";
+        assert.deepEqual(await run(code), await run(code));
+        assert.notDeepEqual(
+          await run(code),
+          await translate(engine, module, code, { seed: new Uint8Array(32) }),
+        );
+      });
+
       await t.step("a returned buffer gives its contents", async () => {
         for (
           const file of [

@@ -1,6 +1,7 @@
 """Makes import use the standard library inside the snapshot, and the bytecode that the build has packed."""
 
 import binascii
+import functools
 import importlib.machinery
 import importlib.metadata
 import importlib.util
@@ -25,6 +26,10 @@ NATIVE_PACKAGES = "/native.json"
 Loader = importlib.machinery.SourceFileLoader
 read_file = Loader.get_data
 list_for_metadata = importlib.metadata.FastPath.children
+# A search for plugins must not give a notice about listing the script's folder.
+importlib.metadata.FastPath.children = lambda path: [] if path.root == SCRIPT else list_for_metadata(path)
+# Freeing these in each run would write to many pages of the snapshot.
+finders_of_build = sys.path_importer_cache
 
 
 def install(main, sources):
@@ -39,10 +44,9 @@ def install(main, sources):
 
     sys.path[:] = [SCRIPT, lux9_library.FOLDER, PACKAGES]
     sys.path_hooks[:] = [finder_for]
-    sys.path_importer_cache.clear()
+    sys.path_importer_cache = {}
     Loader.get_data = get_data
     Loader.get_code = get_code
-    importlib.metadata.FastPath.children = lambda path: [] if path.root == SCRIPT else list_for_metadata(path)
     for path in sources:
         if path != main:
             unload_namesake(path)
@@ -56,10 +60,9 @@ class Finder:
         self.paths = paths
 
     def find_spec(self, name, target=None):
+        if spec := module_in(self.path, name, self.paths.__contains__):
+            return spec
         base = os.path.join(self.path, name.rpartition(".")[2])
-        for path in (base + "/__init__.py", base + ".py"):
-            if path in self.paths:
-                return importlib.util.spec_from_file_location(name, path)
         prefix = base + "/"
         if self.paths is lux9_library.SOURCES or not any(path.startswith(prefix) for path in self.paths):
             return None
@@ -71,8 +74,21 @@ class Finder:
         return pkgutil.iter_importer_modules(folder_finder(self.path), prefix)
 
 
+class FolderFinder(importlib.machinery.FileFinder):
+    """Tries the packed bytecode first, which takes fewer calls of the host than a search of the folder."""
+
+    def find_spec(self, name, target=None):
+        return module_in(self.path, name, bytecode_of) or super().find_spec(name, target)
+
+
+def module_in(folder, name, exists):
+    base = os.path.join(folder, name.rpartition(".")[2])
+    path = next(filter(exists, (base + "/__init__.py", base + ".py")), None)
+    return path and importlib.util.spec_from_file_location(name, path)
+
+
 def folder_finder(folder):
-    return importlib.machinery.FileFinder(folder, (Loader, [".py"]))
+    return FolderFinder(folder, (Loader, [".py"]))
 
 
 def is_within(path, folder):
@@ -83,13 +99,18 @@ def read_packed(path):
     return binascii.a2b_base64(packed.read_base64(path))
 
 
+@functools.lru_cache(maxsize=1)
+def bytecode_of(path):
+    return read_packed(f"{BYTECODE}{path}")
+
+
 def get_data(loader, path):
     source = lux9_library.SOURCES.get(path)
     return zlib.decompress(source) if source else read_packed(os.fspath(path)) or read_file(loader, path)
 
 
 def get_code(loader, name):
-    bytecode = read_packed(f"{BYTECODE}{loader.path}")
+    bytecode = bytecode_of(loader.path)
     return marshal.loads(bytecode) if bytecode else compile(get_data(loader, loader.path), loader.path, "exec")
 
 

@@ -11,7 +11,6 @@ import inspect
 import json
 import marshal
 import os
-import random
 import sys
 import tempfile
 import traceback
@@ -25,6 +24,7 @@ from lux9_imports import SCRIPT
 from lux9_input import standard_input
 from lux9_output import BUFFER_BYTES, NotJson, write_result
 
+OBJECTS_BETWEEN_COLLECTIONS = 50_000
 FRAMES_MAX = 4
 ERROR_CHARS_MAX = 250
 PARSERS = {"string": str, "integer": int, "number": float, "boolean": lambda text: text == "true"}
@@ -54,7 +54,6 @@ def prepare(script):
     # As console.log does in TypeScript, print() makes a note and cannot spoil the output.
     sys.stdout = sys.stderr
     sys.stderr.reconfigure(encoding="utf-8", errors="backslashreplace")
-    random.seed(os.urandom(16))
     lux9_imports.install(script["main"], script["sources"])
 
 
@@ -77,7 +76,12 @@ def load(path):
     name = "__translator__"
     spec = importlib.util.spec_from_file_location(name, path)
     module = sys.modules[name] = importlib.util.module_from_spec(spec)
+    # Imports make many objects and little garbage.
+    thresholds = gc.get_threshold()
+    gc.set_threshold(OBJECTS_BETWEEN_COLLECTIONS)
     spec.loader.exec_module(module)
+    gc.freeze()
+    gc.set_threshold(*thresholds)
     if not callable(getattr(module, "translate", None)):
         fail(f"{shown(path)} has no function translate: write def translate(input): return input.text()")
     return module.translate
@@ -150,4 +154,6 @@ lux9_library.load()
 tempfile.tempdir = "/tmp"
 # A collection would write to every object of the snapshot, and so copy its pages in each run.
 gc.collect()
+# Fills the gaps in the heap. Otherwise a run's new objects would land all over the snapshot, with the same effect.
+PADDING = [bytes(size) for size in (400, 200, 100, 40, 8) for _ in range(2000)] + [object() for _ in range(20_000)]
 gc.freeze()
