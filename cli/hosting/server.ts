@@ -9,6 +9,7 @@ import { defineSecret } from "./secret.ts";
 import { defineRollback, defineSwap } from "./swap.ts";
 import { defineTest } from "./run_tests.ts";
 import { defineSet } from "./set.ts";
+import { defineExport, defineImport } from "./transfer.ts";
 
 /** In the order in which a server's author needs them. */
 const COMMANDS: readonly (readonly [string, string, (command: Command) => void])[] = [
@@ -23,6 +24,8 @@ const COMMANDS: readonly (readonly [string, string, (command: Command) => void])
   ["restart", "restart a server", defineRestart],
   ["stop", "stop a server", defineStop],
   ["start", "start a stopped server", defineStart],
+  ["export", "write a server's state to an archive", defineExport],
+  ["import", "replace a server's state by an exported one", defineImport],
   ["rm", "stop a server, and remove it from lux9.yaml", defineRemove],
   ["secret", "store a secret that servers can be granted", defineSecret],
 ];

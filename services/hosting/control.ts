@@ -13,9 +13,10 @@ import { foldersOf, hasSecret, writeSecret } from "./server_home.ts";
 import { checkSwap, obeySwap, ROLLBACK_ORDER, SWAP_ORDER } from "./swap/mod.ts";
 import { addServer } from "./add_server.ts";
 import { DEVICE_ENTRY, DEVICE_NAME } from "./devices/settings.ts";
+import { transferState } from "./state_transfer.ts";
 
 const USAGE =
-  "ls, log NAME, add NAME JSON, swap NAME [JSON], rollback NAME [JSON], rm NAME [purge], start NAME, stop NAME, restart NAME, secret NAME JSON, dev-ls, dev-add NAME JSON or dev-rm NAME; check-swap, check-rollback, check-rm and check-secret change nothing";
+  "ls, log NAME, add NAME JSON, swap NAME [JSON], rollback NAME [JSON], set NAME JSON, export NAME ID, import NAME ID, rm NAME [purge], start NAME, stop NAME, restart NAME, secret NAME JSON, dev-ls, dev-add NAME JSON or dev-rm NAME; check-swap, check-rollback, check-set, check-export, check-import, check-rm and check-secret change nothing";
 
 /** Answers a line of `/servers.ctl` with JSON. A server's entry or a secret follows its name as JSON, as it is or quoted as one word. */
 export async function answerControl(servers: HostedServers, line: string, { user }: Call): Promise<string> {
@@ -63,6 +64,11 @@ async function obey(servers: HostedServers, verb: string, name: string, rest: st
       const changed = await changeSettings(servers, name, change, verb === "check-set");
       return { ...rowOf(servers.required(name)), changed };
     }
+    case "export":
+    case "check-export":
+    case "import":
+    case "check-import":
+      return await transferState(servers, verb, name, rest);
     case "check-rm":
       await checkRemovable(servers, name, rest === "purge");
       return {};

@@ -7,5 +7,5 @@
 export { checkSwap, obeySwap, ROLLBACK_ORDER, SWAP_ORDER } from "./orders.ts";
 export { Swapper } from "./swapper.ts";
 export { codeOf } from "./version.ts";
-export { StateCopy } from "./state_copy.ts";
-export { prepare, save } from "./transfer.ts";
+export { prepare, save, type Saved } from "./transfer.ts";
+export { copyFolder, StateCopy } from "./state_copy.ts";

@@ -35,11 +35,7 @@ export class StateCopy {
     const copying = this.#turn.run(async () => {
       await this.#remove();
       await Deno.mkdir(this.#files, { recursive: true, mode: 0o700 });
-      await copyEntries(this.stateFolder, this.#files, (from, to) => {
-        signal.throwIfAborted();
-        return copyFile(from, to);
-      });
-      signal.throwIfAborted();
+      await copyFolder(this.stateFolder, this.#files, signal);
       this.#isWhole = true;
       this.setDue(true);
     });
@@ -84,6 +80,15 @@ export class StateCopy {
     this.setDue(false);
     await rm(this.#top, { recursive: true, force: true });
   }
+}
+
+/** Copies a state folder that no process uses into an empty folder. */
+export async function copyFolder(folder: string, into: string, signal?: AbortSignal): Promise<void> {
+  await copyEntries(folder, into, (from, to) => {
+    signal?.throwIfAborted();
+    return copyFile(from, to);
+  });
+  signal?.throwIfAborted();
 }
 
 /** Sockets and fifos are left out: they hold no state. */

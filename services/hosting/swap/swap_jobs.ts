@@ -32,6 +32,8 @@ export interface SwapTerms {
   readonly isUndo: boolean;
   /** The swap fails if the state folder cannot be copied. */
   readonly needsCopy: boolean;
+  /** For an export: runs while no instance has the state, in place of the copy for the way back. */
+  readonly whileStopped?: (saved: Saved, signal: AbortSignal) => Promise<void>;
 }
 
 /** How long a process that has hung up may take to exit, which gives the better reason. */
@@ -89,7 +91,9 @@ export class SwapJobs {
         this.#isOutdated = this.#early !== undefined && await this.#keepsFiles();
         if (this.#isOutdated) await this.abandon();
         signal.throwIfAborted();
-        return this.#early ? undefined : void await this.copyState();
+        if (this.terms.whileStopped) await this.terms.whileStopped(this.saved!, signal);
+        else if (!this.#early) await this.copyState();
+        return undefined;
       case "switch":
         if (this.#isOutdated) await this.#replaceNext(this.version.code, signal);
         await this.#switch(false, signal);
@@ -168,6 +172,7 @@ export class SwapJobs {
   }
 
   #keepsFiles(): Promise<boolean> {
+    if (this.terms.whileStopped) return Promise.resolve(true);
     return keepsFiles([this.terms.before, this.server.entry], this.wayBack.copy.stateFolder);
   }
 }

@@ -17,7 +17,7 @@ import { unpin } from "../versions.ts";
 import { History } from "./history.ts";
 import { Recorder } from "./recorder.ts";
 import { Spare } from "./spare.ts";
-import { stopInstance, SwapJobs, type Swappable } from "./swap_jobs.ts";
+import { stopInstance, SwapJobs, type Swappable, type SwapTerms } from "./swap_jobs.ts";
 import { type Saved, startWith } from "./transfer.ts";
 import { type Code, codeOf, Version } from "./version.ts";
 import { WayBack } from "./way_back.ts";
@@ -29,7 +29,7 @@ const RETIRE_MS = 10;
 /** One failed start may be an accident. Waiting requests fail at the third. */
 const UNSTARTABLE_STARTS = 2;
 
-export interface SwapOptions {
+export interface SwapOptions extends Pick<SwapTerms, "whileStopped"> {
   readonly probationSeconds?: number | undefined;
   /** lux9.yaml names the new version already. */
   readonly isApplied?: boolean;
@@ -260,14 +260,14 @@ export class Swapper {
 
   async #swap(next: Version, options: SwapOptions): Promise<Swapped> {
     const { name, entry: before, child } = this.#server;
-    const { isApplied = false, isUndo = false, entry = before } = options;
+    const { isApplied = false, isUndo = false, entry = before, whileStopped } = options;
     if (this.#isClosed) throw new NineError("ENOENT", `The server ${name} was removed`);
     const probationSeconds = options.probationSeconds ?? entry.probation ?? PROBATION_SECONDS;
     const wasStopped = child.state.phase.name === "stopped";
     const old = this.#state.current;
     // A full disk must not keep a grant from being withdrawn, or a configuration from going back.
     const needsCopy = !wasStopped && !isUndo && next.id !== old.id;
-    const jobs = new SwapJobs(this.#server, this.#wayBack, next, { before, isUndo, needsCopy });
+    const jobs = new SwapJobs(this.#server, this.#wayBack, next, { before, isUndo, needsCopy, whileStopped });
     if (options.entry) this.#server.entry = { ...entry, ...old.code };
     const { promise } = this.#running = { jobs, isApplied, ...Promise.withResolvers() };
     this.#take({ kind: "swap", next, probationMs: probationSeconds * 1000, isApplied });
