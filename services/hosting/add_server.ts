@@ -67,7 +67,10 @@ export async function addServer(
 
 function requireFree(servers: HostedServers, name: string, { at }: ServerEntry): void {
   if (servers.all.has(name)) {
-    throw new NineError("EEXIST", `There is a server ${name} already: lux9 server swap replaces it`);
+    throw new NineError(
+      "EEXIST",
+      `There is a server ${name} already: lux9 server set ${name} changes its grants and options, and lux9 server swap ${name} its code`,
+    );
   }
   const isTaken = servers.all.values().some(({ entry }) => entry.at === at) ||
     servers.node.namespace.mounts().some(({ path }) => path === at);

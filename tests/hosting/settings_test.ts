@@ -44,6 +44,7 @@ Deno.test("the settings of an existing server", async (t) => {
     );
     await assert.rejects(node.order("check-set", "s", { limits: { memory: "lots" } }), /like 256M/);
     assert.match((await lux9(...set, "--option", "broken=1")).err, /a broken option/);
+    await assert.rejects(node.order("add", "s", { module }), /lux9 server set s/);
     assert.deepEqual([entry(), await node.read("/srv/s/count")], [first, "3"]);
   });
 
