@@ -2,7 +2,7 @@ import type { U64 } from "../qid.ts";
 import { NineError } from "../../os/mod.ts";
 import { checkName } from "../server/dialects/names.ts";
 import type { Page, RemoteEntry } from "./dialects/verbs.ts";
-import { requestPage } from "./p9ufs_listing.ts";
+import { verbsOf } from "./dialects/verbs_of.ts";
 import type { RemoteFile } from "./remote_file.ts";
 
 /** The largest request of a listing. Any stat of 9P2000 fits into it. */
@@ -50,6 +50,28 @@ export async function readPage(dir: RemoteFile, at: U64, bytes: number, signal?:
     }
   }
   return client.dialect === "9P2000" ? withoutRepeats(dir, at, page) : page;
+}
+
+/** Open directories whose first page looked like one of p9ufs. */
+const suspects = new WeakSet<RemoteFile>();
+/** Few servers need this, and short commands must start fast. */
+const loadP9ufs = (): Promise<typeof import("./p9ufs_listing.ts")> =>
+  import(import.meta.resolve("./p9ufs_listing.ts"));
+
+/** A page of a listing. Only directories of p9ufs cost more than one request. */
+async function requestPage(
+  dir: RemoteFile,
+  at: U64,
+  count: number,
+  signal?: AbortSignal,
+): Promise<Page> {
+  const fresh = suspects.has(dir) ? await (await loadP9ufs()).pageByNewFid(dir, at, signal) : undefined;
+  if (fresh) return fresh;
+  const page = await verbsOf(dir.client).list(dir.fid, at, count, signal);
+  if (at === 0 && page.hasQidTypes && page.entries.every(({ cookie }, i) => cookie === i + 1)) {
+    suspects.add(dir);
+  }
+  return page;
 }
 
 /** A union directory of Plan 9 lists a name once for each member that has it. A walk finds only the first. */

@@ -8,27 +8,12 @@ import type { Page } from "./dialects/verbs.ts";
 import { verbsOf } from "./dialects/verbs_of.ts";
 import type { RemoteFile } from "./remote_file.ts";
 
-/** Open directories whose first page looked like one of that server. */
-const suspects = new WeakSet<RemoteFile>();
-
-/** A page of a listing. Only directories of such a server cost more than one request. */
-export async function requestPage(
+/** Undefined if the server turns out to be another. */
+export async function pageByNewFid(
   dir: RemoteFile,
   at: U64,
-  count: number,
   signal?: AbortSignal,
-): Promise<Page> {
-  const fresh = suspects.has(dir) ? await pageByNewFid(dir, at, signal) : undefined;
-  if (fresh) return fresh;
-  const page = await verbsOf(dir.client).list(dir.fid, at, count, signal);
-  if (at === 0 && page.hasQidTypes && page.entries.every(({ cookie }, i) => cookie === i + 1)) {
-    suspects.add(dir);
-  }
-  return page;
-}
-
-/** Undefined if the server turns out to be another. */
-async function pageByNewFid(dir: RemoteFile, at: U64, signal?: AbortSignal): Promise<Page | undefined> {
+): Promise<Page | undefined> {
   // Other servers refuse to clone an open fid. Any lasting error comes again with the plain request.
   await using fresh = await dir.clone(signal).catch(() => undefined);
   if (!fresh) return undefined;
