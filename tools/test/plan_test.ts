@@ -87,7 +87,7 @@ Deno.test("plan: a new unit test is in the quick tier, and a new file of tests/ 
 Deno.test("plan: a commit always chooses the same, and every heavy suite that fits has its turn", () => {
   assert.deepEqual(planOf(SHORT, "a"), planOf(SHORT, "a"));
   const waiting = new Set(TESTS.filter((file) => isHeavy(file) && isRotated(file)));
-  for (let commit = 0; commit < 3000 && waiting.size > 0; commit++) {
+  for (let commit = 0; commit < 500 && waiting.size > 0; commit++) {
     const { leftOut } = planOf(SHORT, String(commit));
     for (const file of waiting) if (!leftOut.includes(file)) waiting.delete(file);
   }

@@ -33,7 +33,7 @@ export const SHORT: Tier = {
 };
 
 /** The processor time that the short tier plans for, in the seconds of times.json. */
-export const SHORT_CPU_SEC = 2100;
+export const SHORT_CPU_SEC = 2200;
 
 /** `./lux9 test --all`. */
 export const ALL: Tier = {
