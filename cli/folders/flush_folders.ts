@@ -3,7 +3,7 @@ import { volumesOf } from "../../faces/client/control/mod.ts";
 import { folderGap, type Gap, gapText } from "../../lib/stages/mod.ts";
 import { isWithin, reasonOf, unless } from "../../os/mod.ts";
 import { visible, warn } from "../output.ts";
-import { foldersOf, orderFolder } from "./folder_files.ts";
+import { type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
 
 /**
  * Brings the changes of a volume's synced folders into it, before a state of it is kept. Warns of those that may be
@@ -26,11 +26,14 @@ export async function flushFolders(tree: Tree, volume: string): Promise<boolean>
 }
 
 /** Scans one folder. With a `reason`, its latest changes may be missing. */
-export async function flushFolder(tree: Tree, folder: string): Promise<{ gap?: Gap; reason?: string }> {
+export async function flushFolder(
+  tree: Tree,
+  folder: string,
+): Promise<{ row?: FolderRow; gap?: Gap; reason?: string }> {
   const failure = await orderFolder(tree, ["scan", folder]).catch(reasonOf);
   const row = (await foldersOf(tree)).find((one) => one.folder === folder);
   const gap = row && folderGap(row);
   // A folder that is behind after a scan has only changed again since.
   const reason = gap && gap.state !== "behind" ? gapText(gap) : failure;
-  return { gap, reason: reason || undefined };
+  return { row, gap, reason: reason || undefined };
 }

@@ -2,7 +2,7 @@ import type { Tree } from "../../9p/client_only.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
-import { reasonOf } from "../../os/mod.ts";
+import { exists, reasonOf } from "../../os/mod.ts";
 import type { Command } from "../command_line/command.ts";
 import { numberWithin } from "../command_line/option_values.ts";
 import { Exit } from "../exit.ts";
@@ -59,8 +59,20 @@ Examples:
 }
 
 async function compute(given: string, { json, jobs, to, watch, strict, ...options }: Options): Promise<void> {
-  const { paths: [path], where } = await locate([given], options, { prefersHere: true });
+  // The tree's meaning of `.` or `data` would publish the outputs of other projects.
+  const isStrict = to !== undefined && !given.startsWith("/") && exists(given);
+  const { paths: [path], where } = await locate([given], options, {
+    prefersHere: true,
+    needsVolume: true,
+    isStrict,
+  });
   const top = cleanPath(path);
+  if (isStrict && top === "/" && path === given) {
+    throw new Exit(
+      "usage",
+      "This folder is neither synced, served nor mounted: name the project's path in the tree, or / for all outputs",
+    );
+  }
   await using tree = await reach(where);
   const pass: PassOptions = {
     jobs,
@@ -68,19 +80,19 @@ async function compute(given: string, { json, jobs, to, watch, strict, ...option
     mirror: to === undefined ? undefined : new Mirror(to, top),
     onMessage: (line) => json ? undefined : warn(line),
   };
-  const folders = await InputFolders.of(tree);
+  const target = to === undefined ? undefined : await TargetInTree.find(tree, to);
+  const folders = await InputFolders.of(tree, target);
   if (watch) {
     await folders.takeIn([top]);
     for (const [folder, gap] of folders.gaps) warn(escapeLines(`${folder}: ${gap}`));
     await onPath(path, () => tree.stat(top));
-    return await keepComputing(tree, where, top, pass, json);
+    return await keepComputing(tree, where, top, { ...pass, target }, json);
   }
   const printed = new Set<string>();
   const onMessage = (line: string) => {
     if (!printed.has(line)) pass.onMessage(line);
     printed.add(line);
   };
-  const target = to === undefined ? undefined : await TargetInTree.find(tree, to);
   const { report, isSettled } = await untilSettled(
     async () => (await computeAll(tree, top, { ...pass, target, folders, onMessage })).report,
   );
@@ -113,7 +125,7 @@ async function keepComputing(
 ): Promise<never> {
   let printed: Set<string> | undefined;
   let lastGood: FoundOutputs | undefined;
-  let target: TargetInTree | undefined;
+  let { target } = options;
 
   async function pass(tree: Tree, stale?: Set<string>): Promise<void> {
     const known = stale && lastGood;

@@ -1,9 +1,10 @@
 /** `compute --to` publishes one version of all its inputs, and only those. */
 import assert from "node:assert/strict";
-import { mustRun } from "../interop/command.ts";
+import { mustRun, run } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { computingNode, whyNot } from "./computing_node.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 
 interopTest("complete builds", whyNot(), (t) =>
   inFolder(async (top) => {
@@ -40,6 +41,22 @@ interopTest("complete builds", whyNot(), (t) =>
         assert.match((await compute("/data/project/css", "project/_site")).out, /^2 outputs/);
       }
       assert.equal(await tree.readText("/data/project/css/_site/a.css"), "a\n");
+    });
+
+    await t.step("a deleted target is built again, and another build's target gets a notice", async () => {
+      await sh(`cd project; printf 'each: "**/*.txt"\npipe: head\n' >txt.fn`);
+      const build = (to: string) => compute("/data/project/txt", to);
+      await build("project/_text");
+      assert.match((await build("elsewhere")).err, /Notice: .* also searches _text,/);
+      await sh("rm -r project/_text");
+      assert.match((await build("project/_text")).out, /^200 outputs.* 0 failed; 200 written/);
+    });
+
+    await t.step("a dot means the project, and never all outputs of the node", async () => {
+      await sh("mkdir project/small; printf 'from: ../a.css\npipe: head\n' >project/small/b.fn");
+      const build = (cwd: string) => run(LAUNCHER, [...home, "compute", ".", "--to", `${top}/dot`], { cwd });
+      assert.match((await build(`${top}/project/small`)).stdout, /^1 output:/);
+      assert.match((await build(top)).stderr, /neither synced/);
     });
 
     await t.step("dot files get a notice, until they are included or excluded", async () => {

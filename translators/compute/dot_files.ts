@@ -4,6 +4,8 @@ import type { Exclusion } from "../recipe/exclusion.ts";
 /** The files of editors, desktops and version control, which nobody misses in an output. */
 const NEVER_MISSED =
   /(^|\/)\.(git|gitkeep|gitignore|gitattributes|hg|svn|DS_Store|(lux9|#|_)[^/]*|[^/]*\.sw[a-p])$/;
+/** `compute --to` leaves this file in its folder. */
+export const COPIES_RECORD = ".lux9-outputs.json";
 const NAMED_MAX = 5;
 const KEPT_MAX = 1000;
 
@@ -13,6 +15,8 @@ export class DotFiles {
   readonly paths = new Set<string>();
   /** Those that one of its globs has matched. */
   readonly taken = new Set<string>();
+  /** The folders with the copies of another build that a search in depth has entered. */
+  readonly targets = new Set<string>();
 
   constructor(readonly exclusion: Exclusion | undefined) {}
 
@@ -25,10 +29,17 @@ export class DotFiles {
   /** `isTaken` tells whether another glob of the recipe has the path. */
   notes(recipePath: string, isTaken: (path: string) => boolean): string[] {
     const paths = [...this.paths].filter((path) => !this.taken.has(path) && !isTaken(path)).sort();
-    if (paths.length === 0) return [];
+    const notes = [...this.targets].slice(0, NAMED_MAX).map((folder) =>
+      `${recipePath}: ${
+        notice(
+          `** also searches ${folder}, which has the copies of another lux9 compute --to. If they are no inputs, name it under exclude`,
+        )
+      }`
+    );
+    if (paths.length === 0) return notes;
     const named = paths.slice(0, NAMED_MAX).join(", ") + (paths.length > NAMED_MAX ? " and others" : "");
     const text = `wildcards leave out names that begin with a dot: ${named}. ` +
       'To include them, add a glob that has the dot, such as DIR/**/.htaccess or DIR/**/.well-known/**. To silence this, add ".*" under exclude';
-    return [`${recipePath}: ${notice(text)}`];
+    return [...notes, `${recipePath}: ${notice(text)}`];
   }
 }

@@ -3,7 +3,7 @@ import { errnoOf, unless } from "../../os/mod.ts";
 import { ANY_DEPTH, FILES_MAX, fits, isGlob, literal, readings } from "../recipe/mod.ts";
 import type { Exclusion } from "../recipe/exclusion.ts";
 import { matcherOf, noMatchText, partsOf } from "../recipe/glob.ts";
-import type { DotFiles } from "./dot_files.ts";
+import { COPIES_RECORD, type DotFiles } from "./dot_files.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -241,12 +241,14 @@ async function namesIn(
   { node: dir, name: folder }: Named,
   pattern: string,
   wantsDirectories: boolean,
+  isBelowBase = false,
 ): Promise<string[]> {
   const names: string[] = [];
   const fitsWithDot = matcherOf(pattern);
   const isWanted = (name: string) => name.startsWith(".") ? fitsWithDot(name) : fits(pattern, name);
   for await (const { name, qid: { type } } of entriesIn(search, dir, isWanted)) {
     const mayBe = (type & Qt.SYMLINK) !== 0 || ((type & Qt.DIR) !== 0) === wantsDirectories;
+    if (name === COPIES_RECORD && isBelowBase) search.dotFiles?.targets.add(folder);
     if (!mayBe) continue;
     if (!name.startsWith(".") || fits(pattern, name)) names.push(name);
     else if (!pattern.startsWith(".")) search.dotFiles?.add(nameIn(folder, name));
@@ -324,7 +326,9 @@ async function addFolders(search: Search, folder: Named, found: Named[]): Promis
   found.push(folder);
   const listed = listedFor(search, dir);
   search.onLook(folderOf(search.server, listed));
-  for (const name of await namesIn(search, { node: listed, name: folder.name }, "*", true)) {
+  for (
+    const name of await namesIn(search, { node: listed, name: folder.name }, "*", true, found.length > 1)
+  ) {
     if (found.length > FILES_MAX) return;
     const spelled = nameIn(folder.name, name);
     if (search.exclusion?.covers(spelled)) continue;

@@ -172,7 +172,7 @@ export class RecipeOutput extends PipelineOutput {
       }
       request.inputs.notes.push(...search.exclusion?.notes(recipePath) ?? []);
       // Only `lux9 compute` tells of them, since every read of the output would.
-      if (request.asking.shared.isSpread && search.dotFiles!.paths.size > 0) {
+      if (request.asking.shared.isSpread) {
         const taken = places.map(({ name }) => name).filter((name) => /(^|\/)\.[^./]/.test(name));
         request.inputs.notes.push(
           ...search.dotFiles!.notes(recipePath, (path) => taken.some((name) => isWithin(name, path))),

@@ -5,6 +5,7 @@ import { SOURCES_XATTR } from "../../../servers/computed/xattrs.ts";
 import { aliasesOf } from "./aliases.ts";
 import type { FoundOutputs } from "./find_outputs.ts";
 import { notice } from "../../../lib/text/notice.ts";
+import type { TargetInTree } from "./target_in_tree.ts";
 
 const SOURCES = z.object({
   inputs: z.array(z.object({ path: z.string(), computed: z.boolean() })),
@@ -18,9 +19,13 @@ export class InputFolders {
   /** The folders whose changes may be missing, with the reasons. */
   readonly gaps = new Map<string, string>();
 
-  private constructor(readonly tree: Tree, readonly unscanned: Map<string, readonly string[]>) {}
+  private constructor(
+    readonly tree: Tree,
+    readonly unscanned: Map<string, readonly string[]>,
+    readonly target?: TargetInTree,
+  ) {}
 
-  static async of(tree: Tree): Promise<InputFolders> {
+  static async of(tree: Tree, target?: TargetInTree): Promise<InputFolders> {
     const rows: { folder: string; path: string; direction?: string }[] = JSON.parse(
       await unless(["ENOENT", "EACCES"], tree.readText("/folders.json")) ?? "[]",
     );
@@ -33,7 +38,7 @@ export class InputFolders {
         );
       }
     }
-    return new InputFolders(tree, unscanned);
+    return new InputFolders(tree, unscanned, target);
   }
 
   /** Scans the folders at, above and below these paths. Returns whether there was any. */
@@ -46,7 +51,12 @@ export class InputFolders {
       }
       this.unscanned.delete(folder);
       const { flushFolder } = await import("../../folders/flush_folders.ts");
-      const { reason } = await flushFolder(this.tree, folder);
+      const { row, reason } = await flushFolder(this.tree, folder);
+      // `rm -r _site` is a large deletion, but it leaves all inputs as they are.
+      if (
+        row?.state === "held" &&
+        await this.target?.hideDeleted(row) === row.deletions.tree + row.deletions.folder
+      ) continue;
       if (reason) this.gaps.set(folder, `Its latest changes may be missing: ${reason}`);
     }
     return this.unscanned.size < before;

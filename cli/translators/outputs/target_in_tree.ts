@@ -1,11 +1,12 @@
 import { join, relative } from "node:path";
 import type { Tree } from "../../../9p/client_only.ts";
-import { isWithin, reasonOf } from "../../../os/mod.ts";
+import { exists, isWithin, reasonOf, unless } from "../../../os/mod.ts";
 import { COPIES_XATTR } from "../../../servers/computed/xattrs.ts";
 import { visible, warn } from "../../output.ts";
 import { nodeFolders } from "../../paths/in_folder.ts";
 import { inMount, realPathOf } from "../../paths/in_mount.ts";
 import { aliasesOf } from "./aliases.ts";
+import { parseRecord, RECORD_NAME } from "./mirror_record.ts";
 
 /** With one more path, and in UTF-8, this still fits an attribute. */
 const CHARS_AT_ONCE = 16 * 1024;
@@ -33,9 +34,29 @@ export class TargetInTree {
     return places.length > 0 ? new TargetInTree(tree, folder, places) : undefined;
   }
 
+  /** Hides the copies that were deleted from the folder, and that the tree still has. Returns their number. */
+  async hideDeleted(synced: { folder: string; path: string }): Promise<number> {
+    const real = realPathOf(this.folder);
+    const root = realPathOf(synced.folder);
+    if (real === root || !isWithin(real, root)) return 0;
+    const top = join(synced.path, relative(root, real));
+    const record = await unless(["ENOENT"], this.tree.readText(join(top, RECORD_NAME)));
+    const names = record === undefined
+      ? []
+      : [RECORD_NAME, ...parseRecord(record, join(top, RECORD_NAME)).keys()];
+    const deleted: string[] = [];
+    for (const name of names) {
+      if (!exists(join(real, name)) && await unless(["ENOENT"], this.tree.stat(join(top, name)))) {
+        deleted.push(name);
+      }
+    }
+    await this.hide(deleted);
+    return deleted.length;
+  }
+
   /** `names` are relative to the folder. */
   async hide(names: readonly string[]): Promise<void> {
-    const fresh = new Set(names).difference(this.#told);
+    const fresh = new Set([RECORD_NAME, ...names]).difference(this.#told);
     if (fresh.size === 0 || this.#hasFailed) return;
     const texts = [""];
     for (const name of fresh) {

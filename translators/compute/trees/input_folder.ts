@@ -13,6 +13,7 @@ import {
   subfolder,
 } from "../places.ts";
 import type { EachPattern } from "./each_pattern.ts";
+import { COPIES_RECORD } from "../dot_files.ts";
 
 /** Further broken links are named once these are mended. */
 const BROKEN_LINKS_MAX = 10;
@@ -106,6 +107,7 @@ export class InputFolder {
     const { pattern, search: { dotFiles } } = this;
     const names = [...this.names, name];
     const path = nameIn(this.spelled, name);
+    if (name === COPIES_RECORD && this.names.length > 0) dotFiles?.targets.add(this.spelled);
     if (pattern.matches(names, isDirectory)) dotFiles?.taken.add(path);
     else if (pattern.matches(names, isDirectory, { takesDots: true })) dotFiles?.add(path);
   }
