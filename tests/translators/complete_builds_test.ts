@@ -40,6 +40,7 @@ interopTest("complete builds", whyNot(), (t) =>
       for (let build = 0; build < 3; build++) {
         assert.match((await compute("/data/project/css", "project/_site")).out, /^2 outputs/);
       }
+      assert.match((await compute("/data/project/css", "project/_preview")).out, /^2 outputs/);
       assert.equal(await tree.readText("/data/project/css/_site/a.css"), "a\n");
     });
 

@@ -109,7 +109,7 @@ export async function computeAll(
 
   async function find(): Promise<FoundOutputs> {
     await folders?.takeIn([top]);
-    await target?.hide(mirror!.namesOfCopies([]));
+    await target?.hide([...mirror!.namesOfCopies([]), ...mirror!.namesOfCopiesBeside()]);
     const unlisted = new Map<string, string>();
     const onUnlisted = async (dir: string, thrown: unknown) =>
       void unlisted.set(dir, await loggedReason(tree, dir, thrown) ?? reasonOf(thrown));

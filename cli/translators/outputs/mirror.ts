@@ -1,8 +1,16 @@
 import { createHash } from "node:crypto";
 import { closeSync, lstatSync, openSync, rmdirSync, writeFileSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
-import { Errno, errnoOf, exists, isWithin, NineError, removeQuietly } from "../../../os/mod.ts";
-import { addToJournal, type Copy, isInside, readJournal, readRecord, writeRecord } from "./mirror_record.ts";
+import { basename, dirname, join, resolve } from "node:path";
+import { Errno, errnoOf, exists, isWithin, NineError, removeQuietly, unlessSync } from "../../../os/mod.ts";
+import {
+  addToJournal,
+  type Copy,
+  isInside,
+  readJournal,
+  readRecord,
+  RECORD_NAME,
+  writeRecord,
+} from "./mirror_record.ts";
 
 const PIECE_BYTES = 64 * 1024;
 
@@ -106,6 +114,22 @@ export class Mirror {
     const begun = readJournal(this.folder).flatMap((intent) => "name" in intent ? [intent.name] : []);
     const isFree = (name: string) => !recorded.has(name) && stampOf(join(this.folder, name)) === undefined;
     return [...recorded.keys(), ...begun, ...outputs.map((path) => this.#nameOf(path)).filter(isFree)];
+  }
+
+  /** The copies of this project in the folders beside this one, such as a preview. Their names begin with `..`. */
+  namesOfCopiesBeside(): string[] {
+    const parent = dirname(resolve(this.folder));
+    const names: string[] = [];
+    for (
+      const { name, isDirectory } of unlessSync(["ENOENT", "EACCES"], () => [...Deno.readDirSync(parent)]) ??
+        []
+    ) {
+      if (!isDirectory || name === basename(resolve(this.folder))) continue;
+      const copies = unlessSync(["EINVAL", "EACCES"], () => readRecord(join(parent, name)));
+      if (!copies?.values().some(({ source }) => source === this.#source)) continue;
+      for (const copy of [RECORD_NAME, ...copies.keys()]) names.push(join("..", name, copy));
+    }
+    return names;
   }
 
   /** Whether any copy of this project's outputs is still in the folder. */
