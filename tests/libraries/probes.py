@@ -31,6 +31,19 @@ def temporary_files():
     yield os.path.exists(folder)
 
 
+def archived():
+    import tarfile
+
+    with tempfile.TemporaryDirectory() as folder:
+        path = pathlib.Path(folder, "a")
+        path.write_text("x")
+        before = path.stat().st_mtime
+        time.sleep(0.03)
+        path.write_text("y")
+        with tarfile.open(f"{folder}/a.tar", "w") as archive:
+            return archive.gettarinfo(path).mode & 0o700, path.stat().st_mtime > before
+
+
 def database():
     import sqlite3
     with tempfile.NamedTemporaryFile() as file:

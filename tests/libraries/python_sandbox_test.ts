@@ -40,7 +40,14 @@ interopTest(
       const declared =
         "[(path.name, path.read_text()) for path in pathlib.Path('declared').resolve().rglob('*')]";
       for (
-        const code of ["list(temporary_files())", "database()", "list(dates())", "statistics.OWN", declared]
+        const code of [
+          "list(temporary_files())",
+          "database()",
+          "archived()",
+          "list(dates())",
+          "statistics.OWN",
+          declared,
+        ]
       ) {
         await t.step(`${code} is as in python3`, async () => {
           const output = await python3(script, `ascii(${code})`);

@@ -7,7 +7,10 @@ import { FILE_TIME_SEC } from "./read_only_tree.ts";
 
 /** An empty /tmp in memory, for one run. */
 export function temporaryFolder(bytesMax: number): Preopen {
-  const files = mem({ bytesMax, clock: () => ({ sec: FILE_TIME_SEC, nsec: 0 }) });
+  let micros = 0;
+  // Libraries take files of the same size and time for equal, so each change is a microsecond later.
+  const clock = () => ({ sec: FILE_TIME_SEC + Math.floor(++micros / 1e6), nsec: micros % 1e6 * 1000 });
+  const files = mem({ bytesMax, clock });
   const server: typeof files = {
     ...files,
     write(...args) {

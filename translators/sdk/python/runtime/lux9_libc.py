@@ -3,7 +3,9 @@
 import calendar
 import functools
 import locale
+import os
 import re
+import stat
 import sys
 import time
 
@@ -29,6 +31,17 @@ def install():
     # datetime looks this function up at each call.
     time.strftime = strftime
     locale._setlocale = setlocale
+    os.stat, os.lstat, os.fstat = map(with_permissions, (os.stat, os.lstat, os.fstat))
+
+
+def with_permissions(plain_stat):
+    """WASI has no permission bits, so tarfile and zipfile would store files that nobody may read."""
+
+    def corrected(*args, **keywords):
+        result_type, ((mode, *fields), times) = plain_stat(*args, **keywords).__reduce__()
+        return result_type((mode | (0o755 if stat.S_ISDIR(mode) else 0o644), *fields), times)
+
+    return corrected
 
 
 def strftime(pattern, moment=None, /):
