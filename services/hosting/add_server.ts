@@ -7,6 +7,7 @@ import { foldersOf } from "./server_home.ts";
 import { ServerLog } from "./server_log.ts";
 import { StateCopy } from "./swap/mod.ts";
 import { keepVersion } from "./versions.ts";
+import { withStartAdvice } from "./programs/mod.ts";
 
 const FAILED_LOGS_MAX = 16;
 
@@ -58,7 +59,7 @@ export async function addServer(
     if (!startFailure || servers.all.has(name)) throw thrown;
     throw new NineError(
       errnoOf(thrown),
-      `${reasonOf(startFailure)}. It was not added: see lux9 server logs ${name}`,
+      `${withStartAdvice(reasonOf(startFailure), given)}. It was not added: see lux9 server logs ${name}`,
     );
   } finally {
     servers.adding.delete(name);

@@ -9,7 +9,7 @@ import { Errno, errnoOf, exists, isWithin, NineError, reasonOf, replaceFile, unl
 import { copyCode, lockedFolders } from "../../sdk/launch/mod.ts";
 import { readMounts } from "../../servers/host/mod.ts";
 import { codeIndex, Generations, type WantedServer } from "../../node/config/mod.ts";
-import { canRunInPlace, copyProgram, programOf, sourceFile } from "./programs/mod.ts";
+import { canRunInPlace, changedLiveCode, copyProgram, programOf, sourceFile } from "./programs/mod.ts";
 import { foldersOf } from "./server_home.ts";
 import { packageFolder, pinIn } from "../../node/config/schema/package_pins.ts";
 
@@ -36,6 +36,7 @@ interface Pin {
 
 const KEPT_VERSIONS = 10;
 const DIGEST_LENGTH = 16;
+const NAMED_FILES_MAX = 5;
 
 /** Copies an entry's code as it is now, on the owner's word. Returns its `version`; undefined if the code runs in place. */
 export async function keepVersion(
@@ -109,6 +110,26 @@ export async function versionOf(
 export async function hasCopy(home: string, name: string, entry: WantedServer): Promise<boolean> {
   const pinned = await readPin(home, name, entry);
   return pinned !== undefined && !runsInPlace(home, entry, pinned);
+}
+
+/** A warning for a rollback to this entry, if its copy may load code that has changed since. */
+export async function liveCodeWarning(
+  home: string,
+  name: string,
+  entry: WantedServer,
+): Promise<string | undefined> {
+  const pinned = entry.exec && await readPin(home, name, entry);
+  const source = sourceFile(home, entry);
+  if (!pinned || !source) return undefined;
+  const files = await changedLiveCode(programOf(home, entry, source), {
+    ...pinned,
+    original: pinned.original ?? dirname(source),
+  });
+  if (files.length === 0) return undefined;
+  const list = files.slice(0, NAMED_FILES_MAX).join(", ") +
+    (files.length > NAMED_FILES_MAX ? " and more" : "");
+  return `The rollback may be incomplete. This code has changed, and the server can load it from outside the node's copy: ${list}. ` +
+    `If the server uses it, restore it and run lux9 server restart ${name}`;
 }
 
 function runsInPlace(home: string, entry: WantedServer, pinned: Version | undefined): boolean {

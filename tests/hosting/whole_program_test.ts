@@ -59,6 +59,56 @@ interopTest(
       assert.equal(textOf("a"), "old 2");
     });
 
+    await t.step("code in another granted folder is rolled back, and data there stays live", async () => {
+      const code = (text: string) => ({
+        "d/lib/linked.py": `A = "${text}"`,
+        "d/common/shared.py": `B = "${text}"`,
+        "d/data/text": text,
+      });
+      writeFiles(home, {
+        ...code("1"),
+        "d/app/app.py": SERVER,
+        "d/private.py": "",
+        "d/app/words.py": `import os, sys
+sys.path.insert(0, os.path.dirname(__file__) + "/../common")
+import alias, shared
+TEXT = alias.A + shared.B + open(os.path.dirname(__file__) + "/../data/text").read()`,
+      });
+      Deno.symlinkSync("../lib/linked.py", `${home}/d/app/alias.py`);
+      Deno.symlinkSync("../private.py", `${home}/d/app/ungranted.py`);
+      const { version } = await node.order("add", "d", {
+        exec: [PYTHON, "d/app/app.py"],
+        grants: { read: ["d/app", "d/lib", "d/common", "d/data"] },
+      });
+      assert.deepEqual(await copied("d", version), [
+        "app/alias.py",
+        "app/app.py",
+        "app/words.py",
+        "common/shared.py",
+      ]);
+      writeFiles(home, code("2"));
+      await node.order("swap", "d");
+      assert.equal((await node.order("rollback", "d")).warning, undefined);
+      assert.equal(textOf("d"), "112");
+    });
+
+    await t.step("a rollback names changed code that is loaded by its absolute path", async () => {
+      writeFiles(home, {
+        "e/app.py": `import sys; sys.path.insert(0, "${home}/e")\n${SERVER}`,
+        "e/words.py": 'TEXT = "old"',
+      });
+      await node.order("add", "e", { exec: [PYTHON, "e/app.py"], grants: { read: ["e"] } });
+      writeFiles(home, { "e/words.py": 'TEXT = "new"' });
+      await node.order("swap", "e");
+      assert.match(`${(await node.order("rollback", "e")).warning}`, /may be incomplete.*e\/words\.py/);
+    });
+
+    await t.step("a wrapper that cannot start its program gets advice", async () => {
+      const exec = ["env", "X=1", PYTHON, `${home}/e/app.py`];
+      await assert.rejects(node.order("add", "wrapped", { exec }), /without a wrapper/);
+      await assert.rejects(node.order("swap", "e", { exec }), /without a wrapper/);
+    });
+
     await t.step("a program in bin gets what it imports, and survives a broken swap", async () => {
       writeFiles(`${home}/b/bin`, {
         "app": `#!${PYTHON}\n${SERVER}`,

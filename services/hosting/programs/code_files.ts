@@ -19,7 +19,7 @@ const NOT_OWN = /^(\.|(node_modules|site-packages|__pycache__)$)/;
 /** A subfolder counts as data once so many entries in it were no code, so that a large one does not slow a swap. */
 const DATA_ENTRIES = 5000;
 export const FILES_MAX = 2000;
-const SCRIPT_BYTES_MAX = 4 * 1024 * 1024;
+export const SCRIPT_BYTES_MAX = 4 * 1024 * 1024;
 
 /** The pattern for the code files of a script's language, or for the libraries of a compiled program. */
 export async function languageOf(source: string, interpreter: string | undefined): Promise<RegExp> {
@@ -62,12 +62,21 @@ export async function codeBelow(
   return files;
 }
 
-/** The modules and packages beside a Python script that it imports. Its folder may hold much else, which it must not get. */
-export async function importedBy(script: string, language: RegExp): Promise<string[]> {
+/**
+ * The modules and packages beside a Python script that it imports. Its folder may hold much else, which it must not get.
+ * Also all code of each of the `granted` folders from which it imports something.
+ */
+export async function importedBy(
+  script: string,
+  language: RegExp,
+  granted: readonly string[],
+  skipped: readonly string[],
+): Promise<string[]> {
   if (language !== PYTHON) return [];
   const folder = dirname(script);
   const files = new Set([script]);
   const names = new Set<string>();
+  const unused = new Set(granted);
   for (const file of files) {
     const info = statIfThere(file);
     if (files.size > FILES_MAX || !info?.isFile || info.size > SCRIPT_BYTES_MAX) continue;
@@ -81,6 +90,13 @@ export async function importedBy(script: string, language: RegExp): Promise<stri
       const path = join(folder, name);
       if (exists(`${path}.py`)) files.add(`${path}.py`);
       for (const found of await codeBelow(path, language, [])) files.add(found);
+      for (const other of unused) {
+        if (basename(other) !== name && ![name, `${name}.py`].some((one) => exists(join(other, one)))) {
+          continue;
+        }
+        unused.delete(other);
+        for (const found of await codeBelow(other, language, skipped)) files.add(found);
+      }
     }
   }
   return [...files];

@@ -4,7 +4,7 @@ import { dirname, join, relative } from "node:path";
 import { mapConcurrently } from "../../../lib/async/slots.ts";
 import { isWithin, NineError, replaceFile, statIfThere } from "../../../os/mod.ts";
 import { codeBelow, FILES_MAX, importedBy, languageOf, overlaps } from "./code_files.ts";
-import { isInBin } from "./is_installed.ts";
+import { isInBin, isInstalled } from "./is_installed.ts";
 import { checkLinkable } from "./link_data.ts";
 
 export interface Program {
@@ -18,6 +18,8 @@ export interface Program {
 
 const BYTES_MAX = 512 * 1024 * 1024;
 const FILES_AT_ONCE = 8;
+/** A granted path that takes more `..` from the code is no part of its project. */
+const LEVELS_UP_MAX = 3;
 
 /** Copies a program and the code that belongs to it. Throws EFBIG if that is too much. */
 export async function copyProgram(
@@ -25,7 +27,7 @@ export async function copyProgram(
   into: string,
 ): Promise<{ module: string; digest: string }> {
   const { source, read, write } = program;
-  const { top, files } = await codeOf(program);
+  const { top, project, files } = await codeOf(program);
   const bytes = files.reduce((sum, file) => sum + Deno.statSync(file).size, 0);
   if (files.length > FILES_MAX || bytes > BYTES_MAX) {
     throw new NineError(
@@ -36,9 +38,14 @@ export async function copyProgram(
   await checkLinkable(
     files.map(dirname).filter((folder) => [...read, ...write].some((one) => isWithin(folder, one))),
   );
-  const realTop = await Deno.realPath(top);
+  // Below a `write` grant, the server could replace a granted folder by a link.
+  const readable = [
+    project,
+    ...read.filter((path) => statIfThere(path) && !write.some((one) => isWithin(path, one))),
+  ];
+  const realFolders = await Promise.all(readable.map((path) => Deno.realPath(path)));
   const hashes = await mapConcurrently(files, FILES_AT_ONCE, async (file) => {
-    const contents = file === source ? await Deno.readFile(file) : await readWithin(file, realTop);
+    const contents = file === source ? await Deno.readFile(file) : await readWithin(file, realFolders);
     if (contents === undefined) return undefined;
     const copy = join(into, relative(top, file));
     await replaceFile(copy, contents);
@@ -54,30 +61,44 @@ export async function copyProgram(
   return { module: join(into, relative(top, source)), digest: hash.digest("hex") };
 }
 
-/** The files, the program first, and the folder that the copy stands for. */
+/** The files, the program first. The copy stands for `top`, which spans the program's `project` and the granted paths near it. */
 async function codeOf(
   { source, interpreter, read, write }: Program,
-): Promise<{ top: string; files: string[] }> {
+): Promise<{ top: string; project: string; files: string[] }> {
   const language = await languageOf(source, interpreter);
   const [granted] = [...read, ...write].filter((folder) => isWithin(dirname(source), folder))
     .sort((a, b) => b.length - a.length);
-  let top = granted ?? dirname(source);
-  const found = await importedBy(source, language);
+  let project = granted ?? dirname(source);
+  const nearby = join(dirname(source), "../".repeat(LEVELS_UP_MAX), ".");
+  const neighbours = (granted || isInBin(source) ? [...read, ...write] : [])
+    .filter((path) => isWithin(path, nearby) && !isWithin(path, project) && !isInstalled(path));
+  const libraries = neighbours.filter((path) => !write.some((one) => isWithin(path, one)));
+  const found = await importedBy(source, language, libraries, write);
   for (const folder of new Set(granted ? [granted, dirname(source)] : [])) {
     found.push(...await codeBelow(folder, language, write));
   }
   if (isInBin(source)) {
-    const project = join(source, "../..");
-    if (isWithin(top, project)) top = project;
+    const prefix = join(source, "../..");
+    if (isWithin(project, prefix)) project = prefix;
     // A program may read the `lib` beside its `bin` without a grant.
-    found.push(...await codeBelow(join(project, "lib"), interpreter ? language : /./, write));
+    found.push(...await codeBelow(join(prefix, "lib"), interpreter ? language : /./, write));
   }
-  return { top, files: [...new Set([source, ...found.filter((file) => statIfThere(file)?.isFile).sort()])] };
+  let top = project;
+  while (!neighbours.every((path) => isWithin(path, top))) top = dirname(top);
+  return {
+    top,
+    project,
+    files: [...new Set([source, ...found.filter((file) => statIfThere(file)?.isFile).sort()])],
+  };
 }
 
-/** Undefined if a symlink leads out of the folder. The server may have made that link, to be given a copy of a private file. */
-async function readWithin(path: string, realFolder: string): Promise<Uint8Array<ArrayBuffer> | undefined> {
+/** Undefined if a symlink leads out of the folders. The server may have made that link, to be given a copy of a private file. */
+async function readWithin(
+  path: string,
+  realFolders: readonly string[],
+): Promise<Uint8Array<ArrayBuffer> | undefined> {
   await using file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
-  if (!isWithin(await Deno.readLink(`/proc/self/fd/${file.fd}`), realFolder)) return undefined;
+  const real = await Deno.readLink(`/proc/self/fd/${file.fd}`);
+  if (!realFolders.some((folder) => isWithin(real, folder))) return undefined;
   return await file.readFile();
 }

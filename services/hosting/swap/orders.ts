@@ -4,8 +4,8 @@ import { errnoOf, NineError, reasonOf, unless } from "../../../os/mod.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { codeIndex } from "../../../node/config/mod.ts";
 import type { ServerLog } from "../server_log.ts";
-import { sourceFile } from "../programs/mod.ts";
-import { hasCopy, keepVersion } from "../versions.ts";
+import { sourceFile, withStartAdvice } from "../programs/mod.ts";
+import { hasCopy, keepVersion, liveCodeWarning } from "../versions.ts";
 import type { Swapped, Swapper } from "./swapper.ts";
 import { type Code, codeOf } from "./version.ts";
 import type { ServiceContext } from "../../../node/service/declaration.ts";
@@ -45,10 +45,21 @@ export async function obeySwap(
       throw new NineError(errnoOf(thrown), `The server ${name} was not swapped: ${reasonOf(thrown)}`);
     }
   }
+  async function previous(): Promise<Code> {
+    const code = await previousCode(name, swaps, home, config);
+    warning = await liveCodeWarning(home, name, { ...code, grants })
+      .catch((thrown) =>
+        `The rollback may be incomplete, since the granted code could not be checked: ${reasonOf(thrown)}`
+      );
+    return code;
+  }
   const swapped =
     await (source === "previous"
-      ? swaps.swap(() => previousCode(name, swaps, home, config), { probationSeconds })
-      : swaps.swap(() => copied(source ?? swaps.code), { probationSeconds }));
+      ? swaps.swap(previous, { probationSeconds })
+      : swaps.swap(() => copied(source ?? swaps.code), { probationSeconds }).catch((thrown) => {
+        const reason = withStartAdvice(reasonOf(thrown), source ?? swaps.code);
+        throw reason === reasonOf(thrown) ? thrown : new NineError(errnoOf(thrown), reason);
+      }));
   await swaps.recorder.written;
   return { ...swapped, warning };
 }
