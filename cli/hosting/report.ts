@@ -1,6 +1,7 @@
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
 import { print, printJson, visible, warn } from "../output.ts";
 import { reach, type Where } from "../reach.ts";
+import { noteExposed } from "./note_exposed.ts";
 
 export interface Options extends Where {
   readonly json?: boolean;
@@ -11,6 +12,7 @@ export async function commandServer(words: readonly string[], options: Options):
   await using tree = await reach(options);
   const row = await askServers(tree, words);
   if (row.warning) warn(visible(row.warning));
+  if (words[0] === "add") await noteExposed(tree, row);
   if (options.json) printJson(row);
   else print(visible(sentenceOf(row, words[0])));
 }

@@ -1,5 +1,5 @@
 import type { Command } from "../command_line/command.ts";
-import { askServers } from "../../faces/client/control/mod.ts";
+import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 import { Exit } from "../exit.ts";
 import { print, printJson, visible } from "../output.ts";
@@ -14,6 +14,7 @@ import {
   wholeNumber,
   withGrants,
 } from "./setting_flags.ts";
+import { noteExposed } from "./note_exposed.ts";
 
 interface SetOptions
   extends Options, SettingFlags, Partial<Record<"memory" | "cpu" | "processes", string | number>> {
@@ -65,11 +66,12 @@ async function set(name: string, given: SetOptions): Promise<void> {
   }
   await using tree = await reach(given);
   const words = [given.dryRun ? "check-set" : "set", name, JSON.stringify({ ...change, remove: given.rm })];
-  const answer = await askServers<{ changed: Record<string, unknown> }>(tree, words);
+  const answer = await askServers<ServerRow & { changed: Record<string, unknown> }>(tree, words);
   const lines = Object.entries(answer.changed).map(([key, value]) =>
     `${key} of ${name} to ${value === null ? "none" : JSON.stringify(value)}`
   );
   if (given.dryRun) return would(lines.map((line) => `set ${line}`), given.json);
+  if (lines.length > 0) await noteExposed(tree, answer);
   if (given.json) return printJson(answer);
   if (lines.length === 0) print(visible(`${name} has these settings already`));
   for (const line of lines) print(visible(`Set ${line}`));

@@ -7,6 +7,7 @@ import { reach, withWhere } from "../reach.ts";
 import type { Options } from "./report.ts";
 import { sourceOf } from "./source.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { noteExposed } from "./note_exposed.ts";
 
 interface SwapOptions extends Options {
   exec?: boolean;
@@ -79,6 +80,7 @@ async function swap(
   }
   const row = await askServers<Swapped>(tree, [verb, name, order]);
   if (row.warning) warn(visible(row.warning));
+  await noteExposed(tree, row);
   if (options.json) return printJson(row);
   const probation = row.probationSeconds > 0 ? `, on probation for ${row.probationSeconds} s` : "";
   print(visible(`${row.name} now runs ${row.source}${probation}`));

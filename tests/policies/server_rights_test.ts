@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
-import { ownerOnlyWarnings } from "../../cli/mesh/subcommands/owner_only_files.ts";
+import { ownerOnlyWarnings, serverWarnings } from "../../cli/mesh/subcommands/owner_only_files.ts";
 import { hostingNode } from "../../services/hosting/testing/hosting.ts";
 import { until } from "../support/slowness.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
@@ -62,6 +62,14 @@ Deno.test("a server's errors and files reach the right people", async (t) => {
     await node.write("/policies/s.yaml", 'rules: [{ deny: all, who: "node:beta", path: /s/denied }]');
     const lines = await ownerOnlyWarnings(owner, "beta", "/s");
     assert.deepEqual(lines.filter((line) => line.startsWith(" ")), ["  /s/session (mode 0600)"]);
+  });
+
+  await t.step("opening a server below an export names them too", async () => {
+    const allowed = [{ node: "beta", paths: [{ path: "/s", write: false, compute: false }] }];
+    const after = async (remove: boolean) =>
+      serverWarnings(owner, await node.order("set", "s", { openTo: ["peers"], remove }), allowed);
+    assert.deepEqual(await after(true), []);
+    assert.ok((await after(false)).includes("  /s/session (mode 0600)"));
   });
 
   await t.step("an exception at its start reaches only the owner", async () => {
