@@ -34,6 +34,7 @@ import type { Life, Link } from "./link.ts";
 import { nowhere, type Reach, SAME } from "./reach.ts";
 import type { LockedFiles } from "./locked_files.ts";
 import { discardDraft, keepLateRead, readAfterLate } from "../../9p/outcomes/mod.ts";
+import { append } from "./refused_appends.ts";
 
 /** How long to wait for a lock that the previous connection may still hold. */
 const LOCK_WAIT_MS = 1000;
@@ -166,6 +167,8 @@ export class OpenFiles {
           bytes.length,
           (from, count) => file.write(at + from, bytes.subarray(from, from + count), signal),
         )
+        : handle.flags & O.APPEND && !appendsHere(handle)
+        ? append(this.reach, handle, at, bytes, signal)
         : file.write(at, bytes, signal);
       const count = await (this.locked?.changing(handle.place, file, writing) ?? writing);
       handle.unsynced ??= { era: life.era, wallMs: Date.now(), monotonicMs: performance.now() };

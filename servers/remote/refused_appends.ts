@@ -1,0 +1,73 @@
+/**
+ * p9ufs opens a file with O_APPEND and writes with Go's `File.WriteAt`, which refuses every write to such a file. Appends to such
+ * a server go to the file's length through a second fid. They take turns, but can collide with those of the server's other clients.
+ */
+import {
+  type Client,
+  Errno,
+  errnoOf,
+  O,
+  READS_XATTR,
+  type RemoteFile,
+  S,
+  UPTIME_XATTR,
+} from "../../9p/mod.ts";
+import type { Handle } from "./handle.ts";
+import type { Reach } from "./reach.ts";
+
+/** The connections to such servers, each with the end of its last append. */
+const turns = new WeakMap<Client, Promise<unknown>>();
+const NOTHING = new Uint8Array();
+
+/** Writes to a file that is open with O_APPEND in 9P2000.L. */
+export async function append(
+  reach: Reach,
+  handle: Handle,
+  offset: number,
+  bytes: Uint8Array,
+  signal: AbortSignal,
+): Promise<number> {
+  const { file } = handle;
+  if (!turns.has(file.client)) {
+    try {
+      return await file.write(offset, bytes, signal);
+    } catch (thrown) {
+      if (errnoOf(thrown) !== Errno.EIO || !await refusesAppends(reach, handle, signal).catch(() => false)) {
+        throw thrown;
+      }
+    }
+  }
+  const written = Promise.resolve(turns.get(file.client)).then(async () => {
+    await using plain = await openPlain(reach, handle, signal);
+    return await plain.write((await plain.getattr(signal)).size, bytes, signal);
+  });
+  turns.set(file.client, Promise.allSettled([written]));
+  return await written;
+}
+
+/** Whether even an empty write fails, and only with O_APPEND. Then the failed write had no effect, and may be sent again. */
+async function refusesAppends(reach: Reach, handle: Handle, signal: AbortSignal): Promise<boolean> {
+  const { file } = handle;
+  // Only a file on a disk is tried: to a control file, an empty write is a message.
+  const { mode, ctimeNsec } = await file.getattr(signal);
+  if ((mode & S.IFMT) !== S.IFREG || ctimeNsec === 0) return false;
+  // From Lux9, EIO may mean that the outcome is unknown.
+  const marks = await Promise.allSettled(
+    [UPTIME_XATTR, READS_XATTR].map((name) => file.getxattr(name, signal)),
+  );
+  if (marks.some((mark) => mark.status === "fulfilled" && mark.value.length > 0)) return false;
+  if (await file.write(0, NOTHING, signal).then(() => undefined, errnoOf) !== Errno.EIO) return false;
+  await using plain = await openPlain(reach, handle, signal);
+  await plain.write(0, NOTHING, signal);
+  return true;
+}
+
+function openPlain(reach: Reach, { place, user }: Handle, signal: AbortSignal): Promise<RemoteFile> {
+  return reach.once(place, { signal, user }, async ({ file }) => {
+    const clone = await file.clone(signal);
+    return await clone.open(O.WRONLY, signal).catch((thrown) => {
+      clone.letGo();
+      throw thrown;
+    });
+  });
+}
