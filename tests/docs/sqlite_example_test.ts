@@ -8,6 +8,8 @@ import { Lab } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
 import { tempFolder } from "../policies/ruled_node.ts";
 import { checkPage, ROOT } from "./page.ts";
+import { DatabaseSync } from "node:sqlite";
+import { csvOf } from "../../docs/examples/sqlite/sql.ts";
 
 const SCHEMA = `
   CREATE TABLE bands (name TEXT PRIMARY KEY, fans INTEGER CHECK (fans >= 0), logo BLOB, upper AS (upper(name)));
@@ -80,3 +82,11 @@ interopTest(
     }
   },
 );
+
+Deno.test("a query of the SQLite example may end in a comment", () => {
+  using db = new DatabaseSync(":memory:");
+  for (const end of ["; -- it's; done", "; /* a */ ;\n", " -- hi"]) {
+    assert.equal(csvOf(db, `select '; --' as a${end}`), "a\n; --\n");
+  }
+  assert.throws(() => csvOf(db, "select 1; select 2"), { code: "EINVAL" });
+});

@@ -6,6 +6,8 @@ export type Row = Record<string, SQLOutputValue>;
 
 const ROWS_MAX = 100_000;
 const SQLITE_BUSY = 5;
+/** A quoted text or name, which is captured, or a comment. */
+const QUOTED_OR_COMMENT = /('[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\])|--[^\n]*|\/\*.*?(?:\*\/|$)/gs;
 
 /** The rows of a statement. SQLite's complaints, such as a violated constraint, become answers to the client. */
 export function select(db: DatabaseSync, sql: string, ...values: SQLOutputValue[]): Row[] {
@@ -26,7 +28,8 @@ export function select(db: DatabaseSync, sql: string, ...values: SQLOutputValue[
 
 /** Bounds a query's result. Only a SELECT is valid as a subquery, so the result cannot change the database. */
 export function limited(sql: string, rowsMax = ROWS_MAX + 1): string {
-  return `SELECT * FROM (${sql.trimEnd().replace(/;$/, "")}\n) LIMIT ${rowsMax}`;
+  const query = sql.replace(QUOTED_OR_COMMENT, (_all, text) => text ?? " ").replace(/(?<![;\s])[;\s]+$/, "");
+  return `SELECT * FROM (${query}\n) LIMIT ${rowsMax}`;
 }
 
 /** A query's result with a header line. NULL is an empty field, and a blob is hexadecimal. */
