@@ -13,7 +13,7 @@ export interface FileFunctions {
   write?(text: string, call: Call): Later<unknown>;
   /** In place of `write`, for binary data or any size. It learns of no truncation or close. `data` may be kept. */
   writeBytes?(data: Uint8Array, offset: number, call: Call): Later<unknown>;
-  /** The stream has an end, as an export has. A swap then never starts it again: its reader gets the rest, or EIO. */
+  /** The stream or `read` has an end, as an export has. A swap then never starts it again: its reader gets the rest, or EIO. */
   readonly isFinite?: boolean;
   /** Permission bits. Default: everybody may read, and the node's owner may write. */
   readonly mode?: number;

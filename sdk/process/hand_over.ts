@@ -32,7 +32,7 @@ const QUIET_MS = 10;
 /** The time for a new stream to reach its first wait. */
 const SUBSCRIBE_MS = 2;
 const READ_AHEAD_MS = 1000;
-/** A read that takes longer counts as waiting for an event, and is sent to the next version. */
+/** A read that takes longer counts as waiting for an event, and is sent to the next version, unless its file is marked as finite. */
 const LATE_READ_MS = 3500;
 
 const pieces: Uint8Array[] = [];
@@ -93,6 +93,13 @@ async function finishReads({ session }: Served): Promise<Saved["reads"]> {
     ) ?? []
   );
   if (ending.length > 0) await within(LATE_READ_MS, Promise.all(ending));
+  for (const [number, { lateRead, handle }] of session.fids) {
+    if (!lateRead || ended.has(number) || !(handle instanceof OpenFile) || handle.file.stream) continue;
+    if (handle.file.isFinite) ended.set(number, { offset: lateRead.offset });
+    else {console.error(
+        `The read of ${handle.path} is still running, so the next version repeats it. To make it fail instead, set isFinite: true`,
+      );}
+  }
   return ended;
 }
 

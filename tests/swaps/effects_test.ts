@@ -18,6 +18,7 @@ export default files({
   send: { write: (text, { signal }) => (state.sent.push(text), sleep(parseInt(text), undefined, { signal })) },
   ticket: () => sleep(20, String(++state.tickets)),
   slowTicket: () => sleep(2500, String(++state.tickets)),
+  stuck: { isFinite: true, read: () => state.isTaken ? "again" : new Promise(() => state.isTaken = true) },
   short: { isFinite: true, async *stream() { yield "1"; yield await sleep(50, "2"); } },
   long: { isFinite: true, async *stream() { yield "1"; yield "2"; await new Promise(() => {}); } },
 });`;
@@ -151,7 +152,11 @@ Deno.test("a server's effects across a swap", async (t) => {
     await using short = await node.client.open("/s/short");
     await using long = await node.client.open("/s/long");
     for (const file of [short, long]) assert.equal(text(await file.readBytes(0, 9)), "1");
-    const [ticket] = await Promise.all([node.read("/s/slowTicket"), node.order("swap", "s")]);
+    const [ticket] = await Promise.all([
+      node.read("/s/slowTicket"),
+      assert.rejects(node.read("/s/stuck"), { code: "EIO" }),
+      node.order("swap", "s"),
+    ]);
     for (const file of [short, long]) assert.equal(text(await file.readBytes(1, 9)), "2");
     assert.equal(text(await short.readBytes(2, 9)), "");
     await assert.rejects(long.readBytes(2, 9), { code: "EIO" });
