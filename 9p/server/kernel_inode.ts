@@ -12,6 +12,8 @@ export class KernelInode {
   opens: number[] = [];
   /** The kernel appends at this length, even after its attributes have expired. */
   size: number | undefined;
+  /** The name by which the kernel found the file. */
+  name: string | undefined;
   #attr: Pick<Attr, "mode" | "mtimeSec"> | undefined;
   #expiresMs = 0;
 

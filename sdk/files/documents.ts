@@ -127,9 +127,10 @@ export class Documents {
   }
 
   /** Gives a document its whole new contents. */
-  async store(item: Document, { path }: Node, bytes: Uint8Array, call: Call): Promise<void> {
+  async store(item: Document, { path, slot }: Node, bytes: Uint8Array, call: Call): Promise<void> {
     const { functions } = item;
     checkUser(item, path, call);
+    if (item instanceof TemporaryFile) this.nodes.temporaryStore?.put(slot, { ...item.unsaved, bytes });
     try {
       if (functions.write) await functions.write(textOf(bytes, path), call);
       else await functions.writeBytes!(bytes.slice(), call);

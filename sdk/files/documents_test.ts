@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { O, type Tree } from "../../9p/mod.ts";
+import { O, Tree } from "../../9p/mod.ts";
 import { connect, document, files, folder, type FolderFunctions, NineError } from "../mod.ts";
+import { served } from "../../9p/client/testing/served.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const namesIn = (tree: Tree, path: string) => Array.fromAsync(tree.list(path), ({ name }) => name);
@@ -140,4 +141,24 @@ Deno.test("a folder without documents stays read-only", async () => {
   assert.equal((await tree.stat("/")).mode & 0o777, 0o555);
   await assert.rejects(tree.writeFile("/ctl.tmp", ""), { code: "EROFS" });
   await assert.rejects(tree.remove("/ctl"), { code: "EROFS" });
+});
+
+Deno.test("a name that only resembles a temporary file's is refused", async () => {
+  await using tree = await connect(notes().server);
+  await assert.rejects(tree.create("/report.tmp", 0o600, O.WRONLY), { code: "EPERM" });
+  await assert.rejects(tree.create("/sediments", 0o600, O.WRONLY), { code: "EEXIST" });
+  for (const name of ["sedAb12Cd", "new.txt.tmp", ".a.txt.71.tmp", "tmpa1b2c3d4.tmp"]) {
+    await (await tree.create(`/${name}`, 0o600, O.WRONLY)).close();
+  }
+});
+
+Deno.test("9pfuse looks a name up again after an editor has moved its file away", async () => {
+  await using there = await served(notes().server);
+  await using tree = await Tree.dial(there.address, { uname: "owner", dialects: ["9P2000"], msize: 8192 });
+  const inodes = [await tree.walk("/a.txt"), await tree.walk("/a.txt")];
+  await tree.rename("/a.txt", "/backup.txt");
+  await tree.writeFile("/a.txt", "new");
+  await assert.rejects((await inodes[0].clone()).open(O.WRONLY), { code: "ESTALE" });
+  await tree.remove("/backup.txt");
+  await assert.rejects((await inodes[1].clone()).open(O.RDONLY), { code: "ESTALE" });
 });

@@ -3,7 +3,15 @@ import { Document, Folder } from "./description.ts";
 import { checkUser, contentsOf, type Documents } from "./documents.ts";
 import { newDocument, type Node, type Nodes, slotOf } from "./nodes.ts";
 import { noRoom, type OpenDocument } from "./open_document.ts";
-import { isVimSwapFile, looksTemporary, NewDocument, TemporaryFile, VIM_PROBE } from "./temporary_file.ts";
+import {
+  isVimSwapFile,
+  looksLikeWord,
+  looksTemporary,
+  NewDocument,
+  TemporaryFile,
+  VIM_PROBE,
+  withoutSuffix,
+} from "./temporary_file.ts";
 
 const UNSAVED_FILES_MAX = 1024;
 
@@ -22,7 +30,7 @@ export class FolderChanges {
     return this.#change(dir, [name], call, async (folder) => {
       if (await nodes.child(dir, name, "use", call)) throw exists(dir, name);
       if (nodes.unsaved.size >= UNSAVED_FILES_MAX) throw noRoom(`${dir.path}/${name}`);
-      const item = await newFile(dir, folder, name, mode, call);
+      const item = await newFile(nodes, dir, folder, name, mode, call);
       const node = nodes.intern(dir, name, item);
       // An appender must not replace the lines that another has saved meanwhile.
       const handle = await documents.open(node, item, flags & ~O.TRUNC, call);
@@ -45,7 +53,7 @@ export class FolderChanges {
         if (item instanceof Folder) await this.#checkEmpty(node, call);
         await functions.remove(node.name, call);
       }
-      nodes.unsaved.delete(node.slot);
+      nodes.dropUnsaved(node.slot);
       for (const file of documents.writersOf(node)) file.isRemoved = true;
     });
   }
@@ -74,16 +82,16 @@ export class FolderChanges {
       if (target?.item instanceof Folder) await this.#checkEmpty(target, call);
       if (folder.functions.rename && !(item instanceof TemporaryFile)) {
         await folder.functions.rename(node.name, name, call);
-        nodes.unsaved.delete(slotOf(dir, name));
+        nodes.dropUnsaved(slotOf(dir, name));
       } else {
         await this.#moveContents(
           node,
           folder,
-          target ?? nodes.intern(dir, name, await newFile(dir, folder, name, 0o666, call)),
+          target ?? nodes.intern(dir, name, await newFile(nodes, dir, folder, name, 0o666, call)),
           call,
         );
       }
-      nodes.unsaved.delete(node.slot);
+      nodes.dropUnsaved(node.slot);
       nodes.move(node, name);
     });
   }
@@ -128,19 +136,44 @@ export class FolderChanges {
 }
 
 /** The document for a new name: the server's own if it takes the name, and otherwise a temporary file. */
-async function newFile(dir: Node, folder: Folder, name: string, mode: number, call: Call): Promise<Document> {
-  const isTemporary = looksTemporary(name, mode);
+async function newFile(
+  nodes: Nodes,
+  dir: Node,
+  folder: Folder,
+  name: string,
+  mode: number,
+  call: Call,
+): Promise<Document> {
+  const isTemporary = looksTemporary(name, mode) ||
+    await isNamedAfterDocument(nodes, dir, folder, name, call);
   // Without `remove`, an editor's files would stay in the server for ever.
   const isOffered = folder.functions.remove ? !isVimSwapFile(name) : !isTemporary && name !== VIM_PROBE;
   const made = isOffered ? await newDocument(folder, name, call) : undefined;
   if (made) return made;
-  if (isTemporary) {
+  if (isTemporary && !looksLikeWord(name)) {
     return new TemporaryFile({ folder: dir.id, name, user: call.user.name, bytes: new Uint8Array() });
   }
   throw new NineError(
-    "EPERM",
+    // If mkstemp(3) has drawn such a name by chance, EEXIST makes it draw another.
+    isTemporary ? "EEXIST" : "EPERM",
     `The server takes no new file named ${JSON.stringify(name)} in ${dir.path || "/"}`,
   );
+}
+
+/** True for `a.md.tmp` if the folder has or takes `a.md`, and for `a.tmp` or `.a.md.71.tmp` if it lists `a.md`. */
+async function isNamedAfterDocument(
+  nodes: Nodes,
+  dir: Node,
+  folder: Folder,
+  name: string,
+  call: Call,
+): Promise<boolean> {
+  const target = withoutSuffix(name);
+  if (target === name || /^\.*$/.test(target)) return false;
+  const stemOf = (name: string) => /[^.]+/.exec(name)?.[0];
+  return await nodes.child(dir, target, "use", call) !== undefined ||
+    Object.keys(await folder.list(call)).some((other) => stemOf(other) === stemOf(target)) ||
+    await newDocument(folder, target, call) !== undefined;
 }
 
 function parentOf({ parent }: Node): Node {

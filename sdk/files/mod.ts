@@ -18,4 +18,9 @@ export {
 export { files, OWNER } from "./files.ts";
 export { OpenFile } from "./open_file.ts";
 export type { SwappableServer } from "./swappable_server.ts";
-export { restoreUnsavedFiles, type UnsavedFiles, unsavedFilesOf } from "./unsaved_files.ts";
+export {
+  keepTemporaryFiles,
+  restoreUnsavedFiles,
+  type UnsavedFiles,
+  unsavedFilesOf,
+} from "./unsaved_files.ts";

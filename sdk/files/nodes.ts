@@ -13,6 +13,7 @@ import { evictOldest } from "../../lib/evict_oldest.ts";
 import { Document, Folder, type FullItem, type Item, spellOut } from "./description.ts";
 import { type Purpose, RecentListings } from "./recent_listings.ts";
 import { NewDocument, TemporaryFile, type UnsavedFile } from "./temporary_file.ts";
+import { STORE_NAME, type TemporaryStore } from "./temporary_store.ts";
 
 const REMEMBERED_MAX = 16_384;
 
@@ -53,6 +54,8 @@ export class Nodes {
   readonly listings = new RecentListings();
   /** By slot. */
   unsaved = new Map<string, UnsavedFile>();
+  /** Absent for a server without a state folder, as in a test. */
+  temporaryStore: TemporaryStore | undefined;
   /** The ids that differ from their slots. Clients expect a file to keep its qid through a rename. */
   movedIds = new Map<string, string>();
   readonly #held = new Map<Qid["path"], Node>();
@@ -70,6 +73,11 @@ export class Nodes {
 
   drop(node: Node): void {
     if (--node.holders === 0) this.#held.delete(node.qid.path);
+  }
+
+  dropUnsaved(slot: string): void {
+    if (this.unsaved.get(slot)?.bytes) this.temporaryStore?.remove(slot);
+    this.unsaved.delete(slot);
   }
 
   /** Whether clients may make files in a folder, if only temporary ones. */
@@ -109,7 +117,7 @@ export class Nodes {
       (item) => this.listings.list(dir.id, item as Folder, call),
     );
     return then(listed, (items) => {
-      const entries = Object.entries(items);
+      const entries = Object.entries(items).filter(([name]) => name !== STORE_NAME);
       for (const file of this.unsaved.values()) {
         const isShown = file.bytes && file.folder === dir.id && file.user === call.user.name;
         if (isShown && !Object.hasOwn(items, file.name)) entries.push([file.name, new TemporaryFile(file)]);
@@ -137,6 +145,7 @@ export class Nodes {
   }
 
   #find(dir: Node, name: string, purpose: Purpose, call: Call): Later<Item | undefined> {
+    if (name === STORE_NAME) return undefined;
     return then(this.present(dir, purpose, call), (item) => {
       const folder = item as Folder;
       const file = this.unsaved.size > 0 ? this.unsaved.get(slotOf(dir, name)) : undefined;

@@ -1,9 +1,11 @@
 import { Document } from "./description.ts";
 
-/** The names that vim, emacs, GNOME, JetBrains and scripts give to backups, and to new contents before they rename them. */
-const TEMPORARY = /~$|^#.+#$|^\.goutputstream-|___jb_(tmp|old)___$|\.(tmp|new)$|\.tmp[.-]?\w+$/;
-/** Names from mkstemp(3) in sed, perl, rsync, mktemp and Python. They could be words, so they count only for private files. */
-const RANDOM = /^(sed|XX|\..+\.)\w{6}$|^tmp(\.\w{10}|\w{8})$/;
+/** The names that vim, emacs, GNOME and JetBrains give to backups, and to new contents before they rename them. */
+const TEMPORARY = /~$|^#.+#$|^\.goutputstream-|___jb_(tmp|old)___$/;
+/** Scripts add these to the name of the file that they replace. */
+const SUFFIX = /\.(new|tmp([.-]?\w+)?)$/;
+/** Names from mkstemp(3) in sed, perl, rsync, mktemp, Rust and Python. They could be words, so they count only for private files. */
+const RANDOM = /^(sed|XX|\.tmp|\..+\.)\w{6}$|^tmp(\.\w{10}|\w{8})$/;
 
 /** vim makes a file of this name to learn whether it may save by moving the old file away. */
 export const VIM_PROBE = "4913";
@@ -13,7 +15,17 @@ export function isVimSwapFile(name: string): boolean {
 }
 
 export function looksTemporary(name: string, mode: number): boolean {
-  return isVimSwapFile(name) || TEMPORARY.test(name) || RANDOM.test(name) && (mode & 0o077) === 0;
+  return isVimSwapFile(name) || TEMPORARY.test(name) ||
+    (RANDOM.test(name) || RANDOM.test(withoutSuffix(name))) && (mode & 0o077) === 0;
+}
+
+export function withoutSuffix(name: string): string {
+  return name.replace(SUFFIX, "");
+}
+
+/** Whether a name of mkstemp's form is more likely a person's, such as `sediments`. `mv` also creates its copy as a private file. */
+export function looksLikeWord(name: string): boolean {
+  return RANDOM.test(name) && /^[a-z_.]+\d*$/.test(name);
 }
 
 /** A file that a client has made, and that the server's code does not list. */
@@ -26,7 +38,7 @@ export interface UnsavedFile {
   bytes?: Uint8Array;
 }
 
-/** An editor's file beside a document. It lives in memory, and the server's code never sees it. */
+/** An editor's file beside a document. The server's code never sees it. */
 export class TemporaryFile extends Document {
   constructor(readonly unsaved: UnsavedFile) {
     super({ read: () => unsaved.bytes!, writeBytes: (data) => unsaved.bytes = data, mode: 0o600 });

@@ -3,6 +3,7 @@ import { DescriptorStream } from "../../lib/io/descriptor_stream.ts";
 import { FD, type Load } from "../control/mod.ts";
 import type { Context, ServerModule } from "../mod.ts";
 import { notingPath, notingPaths } from "./tree_errors.ts";
+import { keepTemporaryFiles } from "../files/mod.ts";
 
 export interface Loaded {
   readonly order: Load;
@@ -27,11 +28,12 @@ export async function makeServer(
   { order, module }: Loaded,
   setTrouble: Context["setTrouble"],
 ): Promise<FileServer> {
-  if (typeof module.default !== "function") return module.default;
-  return checkServer(
+  const server = typeof module.default !== "function" ? module.default : checkServer(
     await module.default(contextOf(order, setTrouble)),
     "The result of the module's default function",
   );
+  keepTemporaryFiles(server, order.stateFolder);
+  return server;
 }
 
 function checkServer(server: FileServer | undefined, subject: string): FileServer {

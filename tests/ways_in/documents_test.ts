@@ -19,6 +19,7 @@ const EDITS = [
   ["sed -i s/one/1/ a; sed -i /two/d a; echo 5 >>a", "1\n3\n4\n5\n"],
   [`${VIM} -s -c 1d -c w -c 1d -c wq a`, "4\n5\n"],
   [`${VIM} -s -c 1s/4/bad/ -c w -c q! a || true`, "4\n5\n"],
+  [": >a", ""],
   ["for i in 6 7; do echo $i >a.tmp; mv a.tmp a; done", "7\n"],
   ["perl -pi -e s/7/8/ a", "8\n"],
 ];
@@ -48,7 +49,7 @@ for (const { name, missing, mount } of MOUNTS) {
   });
 }
 
-Deno.test("drafts, new documents and temporary files survive a swap", async () => {
+Deno.test("drafts, new documents and temporary files survive a swap, and the latter a restart", async () => {
   await using node = await hostingNode();
   const tree = node.client;
   await node.order("add", "s", ENTRY);
@@ -62,4 +63,12 @@ Deno.test("drafts, new documents and temporary files survive a swap", async () =
     await file.close();
   }
   for (const path of paths) assert.equal(await tree.readText(path), "before after");
+
+  for (const name of ["a.tmp", "a.new", "a~"]) await tree.writeFile(`/s/fixed/${name}`, name);
+  await tree.rename("/s/fixed/a.new", "/s/fixed/a");
+  await tree.remove("/s/fixed/a~");
+  await node.order("restart", "s");
+  assert.equal(await tree.readText("/s/fixed/a.tmp"), "a.tmp");
+  await tree.remove("/s/fixed/a.tmp");
+  assert.deepEqual([...Deno.readDirSync(`${node.home}/servers/s/state`)], []);
 });

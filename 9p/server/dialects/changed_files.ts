@@ -47,6 +47,7 @@ export function noteWalked(session: Session, fid: Fid, original: Fid | undefined
   if (!isCached(session, fid)) return;
   fid.inode = original?.inode ?? take(created, session, session.server.qid(fid.node).path) ??
     new KernelInode();
+  fid.inode.name ??= session.server.name(fid.node);
 }
 
 export function noteCreated(session: Session, number: number): void {
@@ -82,7 +83,11 @@ export function openToRead<T>(
   if (!inode) return open();
   request.needsSameFile = true;
   const openIfCurrent = () => then(checkNotReplaced(fid, request), open);
-  return then(orReplacement(fid, request, openIfCurrent, openOther), (reply) => {
+  const opening = then(
+    checkNotMovedAway(inode, fid, request),
+    () => orReplacement(fid, request, openIfCurrent, openOther),
+  );
+  return then(opening, (reply) => {
     const opened = noteOpened(request.session, number, inode);
     return then(opened && waitIfOutdated(inode, opened, request), () => reply);
   });
@@ -115,7 +120,7 @@ export function openToWrite<T>(
   const { inode } = fid;
   if (!inode) return open();
   const checked = then(
-    checkNotReplaced(fid, request),
+    then(checkNotMovedAway(inode, fid, request), () => checkNotReplaced(fid, request)),
     () => flags & O.TRUNC ? undefined : checkLength(inode, fid, request),
   );
   return then(then(checked, open), (reply) => {
@@ -153,7 +158,10 @@ function statByName(inode: KernelInode, fid: Fid, request: Request, stat: () => 
     session.fids.get(inode.opens.findLast((number) => isOpenOn(session, number, inode)) ?? -1);
   const open = lastOpen();
   if (!open) {
-    return orReplacement(fid, request, stat, (node) => session.server.getattr(node, undefined, request));
+    return recover(
+      () => orReplacement(fid, request, stat, (node) => session.server.getattr(node, undefined, request)),
+      (thrown) => then(checkNotMovedAway(inode, fid, request), () => Promise.reject(thrown)),
+    );
   }
   const statOpen = () => session.server.getattr(open.node, open.handle, request);
   // A served folder finds a file that has lost its name only by its handle.
@@ -202,6 +210,27 @@ function checkNotReplaced({ node, root }: Fid, request: Request): Later<void> {
     if (server.qid(found).path === server.qid(node).path) return;
     throw new NineError("ESTALE", "Another client has just replaced the file: try again in a second");
   });
+}
+
+/**
+ * Throws, once, if the file was renamed and another has taken its name, as when vim saves. 9pfuse makes a new inode for each
+ * lookup of a folder, and the kernel applies a rename to only one of them. In the others, the old name still leads to this file.
+ */
+function checkNotMovedAway(inode: KernelInode, { node, root }: Fid, request: Request): Later<void> {
+  const { server } = request.session;
+  const { name } = inode;
+  if (name === undefined || node === root || name === server.name(node)) return;
+  return then(
+    recover<unknown>(() => server.walk(server.parent(node), name, request), () => undefined),
+    (found) => {
+      if (found === undefined || server.qid(found).path === server.qid(node).path) return;
+      inode.name = server.name(node);
+      throw new NineError(
+        "ESTALE",
+        "The file was just renamed, and another has its name: try again in a second",
+      );
+    },
+  );
 }
 
 async function walkAgain(session: Session, fid: Fid, node: unknown, request: Request): Promise<unknown> {
