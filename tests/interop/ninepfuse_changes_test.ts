@@ -29,6 +29,7 @@ const STORIES = [
     Object.values(PROGRAMS).map((program) => `seq 1000 >$FAR; ls -l $F >/dev/null; ${change}; ${program}`)
   ),
   "echo a >$F; echo b >>$FAR; echo c >>$F; echo d >>$F; echo e >>$FAR; echo f >>$F; cat $FAR",
+  "echo a >$FAR; cat $F; rm $FAR; echo b >>$F; cat $FAR",
   "seq 900 >$FAR; cat $F; seq 500 >>$FAR; cp $F got; cat got",
   `saw() { until grep -qs $1 seen; do sleep .1; done; }
    seq -f old%g 3 >$FAR; timeout 50 tail -s .2 -n +1 -F $F >seen 2>/dev/null & saw old3; sleep 1.5

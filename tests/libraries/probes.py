@@ -41,7 +41,9 @@ def archived():
         time.sleep(0.03)
         path.write_text("y")
         with tarfile.open(f"{folder}/a.tar", "w") as archive:
-            return archive.gettarinfo(path).mode & 0o700, path.stat().st_mtime > before
+            mode = archive.gettarinfo(path).mode & 0o700
+            path.chmod(0o750)
+            return mode, os.stat(shutil.copy2(path, f"{folder}/b")).st_mode, path.stat().st_mtime > before
 
 
 def database():

@@ -49,8 +49,10 @@ interopTest("complete builds", whyNot(), (t) =>
       const build = (to: string) => compute("/data/project/txt", to);
       await build("project/_text");
       assert.match((await build("elsewhere")).err, /Notice: .* also searches _text,/);
-      await sh("rm -r project/_text");
+      await sh("rm -r project/_text project/_preview");
       assert.match((await build("project/_text")).out, /^200 outputs.* 0 failed; 200 written/);
+      await sh("rm elsewhere/.lux9-outputs.json");
+      assert.match((await build("elsewhere")).err, /If that record was lost/);
     });
 
     await t.step("a dot means the project, and never all outputs of the node", async () => {

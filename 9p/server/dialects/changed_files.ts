@@ -119,8 +119,15 @@ export function openToWrite<T>(
 ): Later<T> {
   const { inode } = fid;
   if (!inode) return open();
+  const checkCurrent = () =>
+    recover(() => checkNotReplaced(fid, request), (thrown) => {
+      // After a new lookup, `>` and `>>` create the file.
+      throw errnoOf(thrown) === Errno.ENOENT
+        ? new NineError("ESTALE", "Another client has just removed the file")
+        : thrown;
+    });
   const checked = then(
-    then(checkNotMovedAway(inode, fid, request), () => checkNotReplaced(fid, request)),
+    then(checkNotMovedAway(inode, fid, request), checkCurrent),
     () => flags & O.TRUNC ? undefined : checkLength(inode, fid, request),
   );
   return then(then(checked, open), (reply) => {

@@ -9,10 +9,11 @@ import { findOutputs, type FoundOutputs } from "./find_outputs.ts";
 import { type Made, makeOutput } from "./make_output.ts";
 import type { Mirror, MirrorReport } from "./mirror.ts";
 import { UpstreamNotes } from "./upstream_notes.ts";
-import { isNotice } from "../../../lib/text/notice.ts";
+import { isNotice, notice } from "../../../lib/text/notice.ts";
 import { madeInBatches } from "./batches.ts";
 import type { InputFolders } from "./input_folders.ts";
 import type { TargetInTree } from "./target_in_tree.ts";
+import { RECORD_NAME } from "./mirror_record.ts";
 
 /** The size of a node's cache of results. */
 export const CACHE_BYTES = 1024 ** 3;
@@ -170,6 +171,12 @@ export async function computeAll(
     });
   }
   mirror?.end();
+  if (mirror?.unrecorded.length) {
+    addNotes(mirror.folder, [notice(
+      `${RECORD_NAME} does not list ${mirror.unrecorded.toSorted()[0]}, which equals an output. ` +
+        "If that record was lost, the copies of deleted inputs stay here too: remove the old copies, and run the command again",
+    )]);
+  }
   if (isEmpty && mirror?.hasOwnCopies()) {
     fail(
       top,

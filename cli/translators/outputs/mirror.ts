@@ -35,6 +35,8 @@ export class Mirror {
   #report: MirrorReport = { written: 0, removed: 0, kept: [] };
   #isUnsaved = false;
   #temporaries = 0;
+  /** The files that equal an output in this pass, but are not recorded as copies. */
+  unrecorded: string[] = [];
 
   constructor(readonly folder: string, readonly top: string) {
     this.#source = sourceOf(top);
@@ -45,6 +47,7 @@ export class Mirror {
     Deno.mkdirSync(this.folder, { recursive: true });
     this.#copies = readRecord(this.folder);
     this.#recover();
+    this.unrecorded = [];
     this.#report = { written: 0, removed: 0, kept: [] };
     const names = outputs.map((path) => this.#nameOf(path));
     // A directory whose recipe has a mistake shows as one file, so the copies below an output stay too.
@@ -202,6 +205,7 @@ export class Mirror {
   /** The file has the right contents already. Somebody else's file stays theirs. */
   #confirm(name: string, hash: string): void {
     const copy = this.#copies.get(name);
+    if (!copy) this.unrecorded.push(name);
     if (!copy || copy.hash === hash && copy.source === this.#source && !copy.successor) return;
     this.#set(name, { hash, stamp: stampOf(join(this.folder, name)) });
   }

@@ -1,5 +1,5 @@
 import { join, relative } from "node:path";
-import type { Tree } from "../../../9p/client_only.ts";
+import { Qt, type Tree } from "../../../9p/client_only.ts";
 import { exists, isWithin, reasonOf, unless } from "../../../os/mod.ts";
 import { COPIES_XATTR } from "../../../servers/computed/xattrs.ts";
 import { visible, warn } from "../../output.ts";
@@ -34,20 +34,23 @@ export class TargetInTree {
     return places.length > 0 ? new TargetInTree(tree, folder, places) : undefined;
   }
 
-  /** Hides the copies that were deleted from the folder, and that the tree still has. Returns their number. */
+  /** Hides the copies that were deleted from the folder or from one beside it, and that the tree still has. Returns their number. */
   async hideDeleted(synced: { folder: string; path: string }): Promise<number> {
     const real = realPathOf(this.folder);
     const root = realPathOf(synced.folder);
     if (real === root || !isWithin(real, root)) return 0;
-    const top = join(synced.path, relative(root, real));
-    const record = await unless(["ENOENT"], this.tree.readText(join(top, RECORD_NAME)));
-    const names = record === undefined
-      ? []
-      : [RECORD_NAME, ...parseRecord(record, join(top, RECORD_NAME)).keys()];
+    const parent = join(synced.path, relative(root, real), "..");
     const deleted: string[] = [];
-    for (const name of names) {
-      if (!exists(join(real, name)) && await unless(["ENOENT"], this.tree.stat(join(top, name)))) {
-        deleted.push(name);
+    for (
+      const { name: folder, qid } of await unless(["ENOENT"], Array.fromAsync(this.tree.list(parent))) ?? []
+    ) {
+      const recordPath = join(parent, folder, RECORD_NAME);
+      const record = qid.type & Qt.DIR && await unless(["ENOENT"], this.tree.readText(recordPath));
+      for (const name of record ? [RECORD_NAME, ...parseRecord(record, recordPath).keys()] : []) {
+        const onDisk = join(real, "..", folder, name);
+        if (!exists(onDisk) && await unless(["ENOENT"], this.tree.stat(join(parent, folder, name)))) {
+          deleted.push(relative(real, onDisk));
+        }
       }
     }
     await this.hide(deleted);

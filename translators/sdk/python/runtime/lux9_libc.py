@@ -25,6 +25,8 @@ PADDINGS = {"-": " ", "_": " ", "0": "0"}
 
 plain_strftime = time.strftime
 plain_setlocale = locale._setlocale
+# The modes that the script has set, by inode and device.
+permissions = {}
 
 
 def install():
@@ -32,6 +34,7 @@ def install():
     time.strftime = strftime
     locale._setlocale = setlocale
     os.stat, os.lstat, os.fstat = map(with_permissions, (os.stat, os.lstat, os.fstat))
+    os.chmod = os.fchmod = chmod
 
 
 def with_permissions(plain_stat):
@@ -39,9 +42,15 @@ def with_permissions(plain_stat):
 
     def corrected(*args, **keywords):
         result_type, ((mode, *fields), times) = plain_stat(*args, **keywords).__reduce__()
-        return result_type((mode | (0o755 if stat.S_ISDIR(mode) else 0o644), *fields), times)
+        usual = 0o755 if stat.S_ISDIR(mode) else 0o644
+        return result_type((mode | permissions.get(tuple(fields[:2]), usual), *fields), times)
 
     return corrected
+
+
+def chmod(path, mode, **keywords):
+    found = os.stat(path, **keywords)
+    permissions[found.st_ino, found.st_dev] = stat.S_IMODE(mode)
 
 
 def strftime(pattern, moment=None, /):
