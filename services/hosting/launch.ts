@@ -7,7 +7,7 @@ import type { Claim } from "../../servers/remote/mod.ts";
 import { type ConfinedOptions, type Grants, landlockAbi } from "../../lib/supervisor/confine/mod.ts";
 import { codeIndex, type WantedServer } from "../../node/config/mod.ts";
 import { type DeviceWatch, driverLaunch } from "./devices/driver_launch.ts";
-import { languageOf, linkData, pathIn, programOf } from "./programs/mod.ts";
+import { keepLinking, languageOf, linkData, pathIn, programOf } from "./programs/mod.ts";
 import { claimOf, isPlainStore } from "./claims.ts";
 import { foldersOf, readSecrets, secretsFolder } from "./server_home.ts";
 import type { ServerLog } from "./server_log.ts";
@@ -27,6 +27,8 @@ export interface Launch {
   readonly version?: string;
   /** Of a driver whose device can be unplugged. */
   readonly watch?: DeviceWatch;
+  /** Keeps the links from a program's copy to its data up to date, until the process has ended. */
+  followData?(ended: Promise<unknown>): Promise<void>;
   /** Pins a copy that was made for this start. Until one works, each start takes the source anew, so a fix is picked up. */
   onReady?(): Promise<void>;
 }
@@ -80,12 +82,12 @@ export async function launchOf(
     const code = secretNames.map((secret) => join(secretsFolder(home), secret));
     if (at > 0 && command[at].includes("/")) code.push(command[at]);
     if (version) code.push(version.folder);
-    const others = version ? await prepareProgram(home, entry, version) : [];
+    const { others = [], followData } = version ? await prepareProgram(home, entry, version) : {};
     if (isMeasuring()) {
       const programs = command.slice(0, at + 1).filter((word) => word.startsWith("/"));
       await measure({ kind: "server", name, words: command, code: [...programs, ...others], cache });
     }
-    return { ...launch, process: { ...process, command, env, code } };
+    return { ...launch, followData, process: { ...process, command, env, code } };
   }
   if (locked) await linkPackages(locked);
   if (isMeasuring()) {
@@ -143,16 +145,21 @@ export async function launchOf(
   };
 }
 
-/** Links a program's copy to the data that it is granted now. Returns the files of the copy other than the program. */
+/** Links a program's copy to the data that it is granted now. `others` are the files of the copy other than the program. */
 async function prepareProgram(
   home: string,
   entry: WantedServer,
   { folder, main, original }: Version,
-): Promise<string[]> {
-  if (original === undefined) return [];
+): Promise<{ others?: string[] } & Pick<Launch, "followData">> {
+  if (original === undefined) return {};
   const { interpreter, read, write } = programOf(home, entry, main);
-  const files = await linkData(folder, original, [...read, ...write], await languageOf(main, interpreter));
-  return files.filter((file) => file !== main).sort();
+  const granted = [...read, ...write];
+  const language = await languageOf(main, interpreter);
+  const files = await linkData(folder, original, granted, language);
+  return {
+    others: files.filter((file) => file !== main).sort(),
+    followData: (ended) => keepLinking(folder, original, granted, language, ended),
+  };
 }
 
 /** The grants that the kernel enforces, with absolute paths. */

@@ -172,7 +172,10 @@ export class HostedServer {
   /** For a swap: see `Swappable`. */
   replaceInstance(instance: ServerInstance | undefined): (reason: string) => void {
     this.#instance = undefined;
-    if (instance) this.#adopt(instance);
+    if (instance) {
+      this.#adopt(instance);
+      this.#followData(instance);
+    }
     this.#configure();
     this.#onChange();
     this.#watchIdleness();
@@ -262,6 +265,7 @@ export class HostedServer {
     run.ready();
     this.swaps.onReady(instance);
     this.#watchDevice(instance);
+    this.#followData(instance);
     this.#watchIdleness();
     this.#around.onReady();
   }
@@ -296,6 +300,12 @@ export class HostedServer {
       }
       this.#run!.exited(hasRetired ? undefined : reason);
     });
+  }
+
+  #followData({ launch, exited }: ServerInstance): void {
+    launch?.followData?.(exited).catch((thrown) =>
+      this.log.add("lux9", `new files beside its code appear only after a restart: ${reasonOf(thrown)}`)
+    );
   }
 
   #watchDevice(instance: ServerInstance): void {

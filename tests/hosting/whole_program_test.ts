@@ -5,6 +5,7 @@ import { keepVersion } from "../../services/hosting/versions.ts";
 import { mustRun } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { writeFiles } from "./write_files.ts";
+import { until } from "../support/slowness.ts";
 
 const PYTHON = "/usr/bin/python3";
 /** A 9P server with an empty root, which writes `words.TEXT` into its state folder. */
@@ -57,6 +58,10 @@ interopTest(
       assert.equal(textOf("a"), "new 2");
       await node.order("rollback", "a");
       assert.equal(textOf("a"), "old 2");
+      for (const name of ["soon", "later"]) {
+        writeFiles(home, { [`a/src/${name}`]: "" });
+        await until("new data is linked", () => exists(`${home}/servers/a/versions/${version}/src/${name}`));
+      }
     });
 
     await t.step("code in another granted folder is rolled back, and data there stays live", async () => {

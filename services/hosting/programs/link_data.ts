@@ -1,10 +1,12 @@
-import { join } from "node:path";
+import { dirname, join, relative } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { mapConcurrently } from "../../../lib/async/slots.ts";
-import { exists, NineError, unless } from "../../../os/mod.ts";
+import { exists, isWithin, NineError, unless } from "../../../os/mod.ts";
 import { overlaps } from "./code_files.ts";
 
 const LINKS_AT_ONCE = 16;
 const LINKS_MAX = 10_000;
+const LOOK_MS = 500;
 
 /**
  * Gives the copy of a program a symlink to each granted file and folder beside its original, so that a path relative to the
@@ -43,6 +45,42 @@ export async function linkData(
     (name) => unless(["EEXIST", "ENOSPC"], Deno.symlink(join(original, name), join(copy, name))),
   );
   return files;
+}
+
+/**
+ * Links again whenever a granted folder of code changes, until `ended`. It polls, because setting up a watch would block the node
+ * if the folder is in one of its own mounts.
+ */
+export async function keepLinking(
+  copy: string,
+  original: string,
+  granted: readonly string[],
+  language: RegExp,
+  ended: Promise<unknown>,
+): Promise<void> {
+  let hasEnded = false;
+  ended.then(() => hasEnded = true);
+  const folders = new Set<string>();
+  for (const file of await linkData(copy, original, granted, language)) {
+    for (let at = dirname(file); isWithin(at, copy); at = dirname(at)) {
+      const folder = join(original, relative(copy, at));
+      if (granted.some((one) => isWithin(folder, one))) folders.add(folder);
+    }
+  }
+  const timeOf = (folder: string) =>
+    Deno.stat(folder).then(({ ctime, mtime }) => `${Number(ctime)} ${Number(mtime)}`, () => "gone");
+  let seen: string | undefined;
+  let linked: string | undefined;
+  while (folders.size > 0) {
+    await sleep(LOOK_MS, undefined, { ref: false });
+    if (hasEnded) return;
+    const times = String(await mapConcurrently([...folders], LINKS_AT_ONCE, timeOf));
+    if (times === linked) continue;
+    await linkData(copy, original, granted, language);
+    // Two changes can have the same time, so it counts only when it is seen again.
+    if (times === seen) linked = times;
+    seen = times;
+  }
 }
 
 /** Throws EFBIG if these folders of code hold so much data that linking it would slow every start. */

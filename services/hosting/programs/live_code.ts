@@ -40,9 +40,11 @@ export async function changedLiveCode(
       if (real === undefined || path === source || isWithin(path, folder)) continue;
       const copy = copies.get(real);
       if (!named.has(top) && (copy || copiedFolders.has(dirname(real)))) continue;
-      if ((await Deno.stat(real)).ctime! <= copiedAt) continue;
+      // Deno rounds ctime down to a second, and `cp -p` sets mtime back.
+      const { ctime, mtime } = await Deno.stat(real);
+      const isNewer = ctime! > copiedAt || mtime! > copiedAt;
       const before = copy && await scriptOf(copy);
-      if (before === undefined || before !== await scriptOf(real)) changed.add(path);
+      if (before === undefined ? isNewer : before !== await scriptOf(real)) changed.add(path);
     }
   }
   return [...changed].sort();

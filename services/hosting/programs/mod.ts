@@ -5,7 +5,7 @@
  */
 export { copyProgram } from "./copy_program.ts";
 export { canRunInPlace, pathIn, programOf, sourceFile } from "./source_file.ts";
-export { linkData } from "./link_data.ts";
+export { keepLinking, linkData } from "./link_data.ts";
 export { languageOf } from "./code_files.ts";
 export { changedLiveCode } from "./live_code.ts";
 export { withStartAdvice } from "./start_advice.ts";
