@@ -17,7 +17,7 @@ import markdownIt from "npm:markdown-it@14.1.0";
 import nunjucks from "npm:nunjucks@3.2.4/browser/nunjucks.js";
 const markdown = markdownIt({ html: true });
 export default function (input) {
-  const [, title, body] = /^(?:---\ntitle: (.*?)\n---\n)?(.*)/s.exec(input.text());
+  const [, title, body] = /^(?:---\ntitle: (.*?)\n---\n)?(.*)/s.exec(input.text())!;
   const loader = { getSource: (path) => ({ path, src: input.using("templates/" + path).text() }) };
   return new nunjucks.Environment(loader, { autoescape: false }).render("layout.html", { title, content: markdown.render(body) });
 }`,
