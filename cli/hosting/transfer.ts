@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import type { Tree } from "../../9p/mod.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
-import { NineError, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, NineError, unless } from "../../os/mod.ts";
 import type { Command } from "../command_line/command.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 import { Exit } from "../exit.ts";
@@ -64,10 +64,20 @@ async function exportState(name: string, file: string, options: Options): Promis
   if (options.dryRun) {
     return would([`${old ? "replace" : "write"} ${file} with the state of ${name}`], options.json);
   }
+  let isCopied = false;
   const answer = await inTransfer(folders, async (folder) => {
     const copied = await askServers<object>(tree, ["export", name, basename(folder)]);
+    isCopied = true;
     await (await loadArchive()).packState(folder, file);
     return copied;
+  }).catch((thrown) => {
+    if (isCopied || errnoOf(thrown) !== Errno.ENOSPC) throw thrown;
+    const top = dirname(folders.transfer);
+    throw new NineError(
+      "ENOSPC",
+      `There is no room in ${top} for the copy that an export makes, even of a stopped server. ` +
+        `Free some space there, or run lux9 server stop ${name} and copy ${top}/state with cp -a`,
+    );
   });
   if (options.json) return printJson({ name, file, ...answer, leftOut: folders.grantedFolders });
   print(visible(`Exported the state of ${name} to ${file}`));

@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { errnoOf, NineError, reasonOf, replaceFile, syncFile, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf, replaceFile, syncFile, unless } from "../../os/mod.ts";
 import { DATA_BYTES_MAX, SAVED_BYTES_MAX } from "../../sdk/control/mod.ts";
 import type { HostedServers } from "./hosted_servers.ts";
 import type { HostedServer } from "./server.ts";
@@ -62,6 +62,10 @@ async function exportState(server: HostedServer, state: string, folder: string):
     await requireState(server, state);
     const { pauseMs } = await swaps.swap(() => swaps.code, { probationSeconds: 0, whileStopped: copy }).catch(
       (thrown) => {
+        // Stopping the server would not help. A failed swap may have its cause only in its text.
+        if (errnoOf(thrown) === Errno.ENOSPC || /no space left|disk is full/i.test(reasonOf(thrown))) {
+          throw new NineError("ENOSPC", reasonOf(thrown));
+        }
         const advice =
           `To export only its state folder, without a time limit, run lux9 server stop ${name} first`;
         throw new NineError(errnoOf(thrown), `An export needs a swap. ${reasonOf(thrown)}. ${advice}`);

@@ -91,6 +91,17 @@ Deno.test("server export and import", async (t) => {
   });
 });
 
+Deno.test("an export says where it needs room", async () => {
+  await using node = await hostingNode();
+  await node.order("add", "kv", { builtin: "kv" });
+  await node.order("stop", "kv");
+  using stack = new DisposableStack();
+  stack.adopt(Deno.copyFile, (real) => Deno.copyFile = real);
+  Deno.copyFile = () => Deno.writeTextFile("/dev/full", "x");
+  const { err } = await lux9("server", "export", "kv", `${node.home}/kv.tar`, "--home", node.home);
+  assert.match(err, /no room in .*servers\/kv .* even of a stopped server/);
+});
+
 Deno.test("docs/how-to/server-backups.md: every command of its sessions prints what it shows", async (t) => {
   using folder = tempFolder();
   const env = { XDG_DATA_HOME: `${folder.path}/home`, PATH: `${ROOT}:${Deno.env.get("PATH")}` };
