@@ -100,8 +100,12 @@ export class Documents {
         if (!call.dropped) await this.save(file, call);
       } finally {
         this.#writers.delete(file);
-        const { unsaved } = this.nodes;
-        if (!unsaved.get(node.slot)?.bytes && this.writersOf(node).length === 0) unsaved.delete(node.slot);
+        const hasFailed = file.draft.state !== "saved" && !file.isRemoved;
+        if (hasFailed) this.nodes.noteFailedSave(node);
+        const bytes = this.nodes.unsaved.get(node.slot)?.bytes;
+        // A temporary file that never got its contents would pass for a backup.
+        const isUseless = !bytes || hasFailed && bytes.length === 0;
+        if (isUseless && this.writersOf(node).length === 0) this.nodes.dropUnsaved(node.slot);
       }
     });
   }
@@ -120,9 +124,11 @@ export class Documents {
       await answeredIfCancelled(this.store(item, node, bytes, call), node.path, call);
     } catch (thrown) {
       file.refusal = { thrown };
+      this.nodes.noteFailedSave(node);
       throw thrown;
     }
     draft.state = "saved";
+    this.nodes.failedSaves.delete(node.id);
     if (file.flags & O.APPEND) draft.appendedAt = draft.bytes.length;
   }
 

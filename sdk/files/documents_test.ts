@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
-import { O, Tree } from "../../9p/mod.ts";
+import { O, pathOfText, Tree } from "../../9p/mod.ts";
 import { connect, document, files, folder, type FolderFunctions, NineError } from "../mod.ts";
 import { served } from "../../9p/client/testing/served.ts";
+import { keepTemporaryFiles } from "./unsaved_files.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const namesIn = (tree: Tree, path: string) => Array.fromAsync(tree.list(path), ({ name }) => name);
@@ -147,7 +148,16 @@ Deno.test("a name that only resembles a temporary file's is refused", async () =
   await using tree = await connect(notes().server);
   await assert.rejects(tree.create("/report.tmp", 0o600, O.WRONLY), { code: "EPERM" });
   await assert.rejects(tree.create("/sediments", 0o600, O.WRONLY), { code: "EEXIST" });
-  for (const name of ["sedAb12Cd", "new.txt.tmp", ".a.txt.71.tmp", "tmpa1b2c3d4.tmp"]) {
+  for (
+    const name of [
+      "sedAb12Cd",
+      "new.txt.tmp",
+      "x.txt.part",
+      "x.txt.partial",
+      ".a.txt.71.tmp",
+      "tmpa1b2c3d4.tmp",
+    ]
+  ) {
     await (await tree.create(`/${name}`, 0o600, O.WRONLY)).close();
   }
 });
@@ -161,4 +171,30 @@ Deno.test("9pfuse looks a name up again after an editor has moved its file away"
   await assert.rejects((await inodes[0].clone()).open(O.WRONLY), { code: "ESTALE" });
   await tree.remove("/backup.txt");
   await assert.rejects((await inodes[1].clone()).open(O.RDONLY), { code: "ESTALE" });
+});
+
+Deno.test("a document whose last save failed replaces no other", async () => {
+  const { texts, server } = notes();
+  await using tree = await connect(server);
+  await tree.writeFile("/b.txt", "");
+  await assert.rejects(tree.writeFile("/b.txt", "bad"));
+  await tree.rename("/b.txt", "/c.txt");
+  await assert.rejects(tree.rename("/c.txt", "/a.txt"), { code: "EIO" });
+  assert.equal(texts.get("a.txt"), "old text");
+  await tree.writeFile("/c.txt", "good");
+  await tree.rename("/c.txt", "/a.txt");
+});
+
+Deno.test("a temporary file whose save failed replaces nothing, and leaves nothing behind", async () => {
+  using stack = new DisposableStack();
+  const state = stack.adopt(Deno.makeTempDirSync(), (path) => Deno.removeSync(path, { recursive: true }));
+  const { texts, server } = notes();
+  keepTemporaryFiles(server, state);
+  Deno.mkdirSync(`${state}/.lux9-temporary`);
+  Deno.symlinkSync("/dev/full", `${state}/.lux9-temporary/${pathOfText("/a.tmp")}.part`);
+  await using tree = await connect(server);
+  await assert.rejects(tree.writeFile("/a.tmp", "new"));
+  await assert.rejects(tree.rename("/a.tmp", "/a.txt"));
+  assert.equal(texts.get("a.txt"), "old text");
+  assert.deepEqual([await namesIn(tree, "/"), [...Deno.readDirSync(state)]], [["a.txt"], []]);
 });

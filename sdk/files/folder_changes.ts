@@ -32,6 +32,7 @@ export class FolderChanges {
       if (nodes.unsaved.size >= UNSAVED_FILES_MAX) throw noRoom(`${dir.path}/${name}`);
       const item = await newFile(nodes, dir, folder, name, mode, call);
       const node = nodes.intern(dir, name, item);
+      nodes.failedSaves.delete(node.id);
       // An appender must not replace the lines that another has saved meanwhile.
       const handle = await documents.open(node, item, flags & ~O.TRUNC, call);
       if (item instanceof TemporaryFile) nodes.unsaved.set(node.slot, item.unsaved);
@@ -70,6 +71,12 @@ export class FolderChanges {
       // The program may have closed the file already: a mount sends the close later.
       for (const file of documents.writersOf(node)) {
         if (file.user === call.user.name) await documents.save(file, call);
+      }
+      if (nodes.failedSaves.has(node.id) && (target || node.item instanceof TemporaryFile)) {
+        throw new NineError(
+          "EIO",
+          `The last save of ${node.path} failed, so it cannot replace ${name}: write it again`,
+        );
       }
       const item = await nodes.present(node, "use", call);
       checkUser(item, node.path, call);

@@ -58,6 +58,8 @@ export class Nodes {
   temporaryStore: TemporaryStore | undefined;
   /** The ids that differ from their slots. Clients expect a file to keep its qid through a rename. */
   movedIds = new Map<string, string>();
+  /** The ids of files whose last save failed. Their writers may not know, since 9pfuse and shells ignore an error of close. */
+  failedSaves = new Set<string>();
   readonly #held = new Map<Qid["path"], Node>();
   /** The ids of folders in which a document was seen. */
   readonly #withDocuments = new Set<string>();
@@ -73,6 +75,11 @@ export class Nodes {
 
   drop(node: Node): void {
     if (--node.holders === 0) this.#held.delete(node.qid.path);
+  }
+
+  noteFailedSave({ id }: Node): void {
+    evictOldest(this.failedSaves, REMEMBERED_MAX);
+    this.failedSaves.add(id);
   }
 
   dropUnsaved(slot: string): void {

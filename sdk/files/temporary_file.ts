@@ -2,8 +2,8 @@ import { Document } from "./description.ts";
 
 /** The names that vim, emacs, GNOME and JetBrains give to backups, and to new contents before they rename them. */
 const TEMPORARY = /~$|^#.+#$|^\.goutputstream-|___jb_(tmp|old)___$/;
-/** Scripts add these to the name of the file that they replace. */
-const SUFFIX = /\.(new|tmp([.-]?\w+)?)$/;
+/** Scripts and downloaders add these to the name of the file that they replace. */
+const SUFFIX = /\.(new|part|partial|crdownload|tmp([.-]?\w+)?)$/;
 /** Names from mkstemp(3) in sed, perl, rsync, mktemp, Rust and Python. They could be words, so they count only for private files. */
 const RANDOM = /^(sed|XX|\.tmp|\..+\.)\w{6}$|^tmp(\.\w{10}|\w{8})$/;
 

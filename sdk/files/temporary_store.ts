@@ -42,13 +42,22 @@ export class TemporaryStore {
     const head = new TextEncoder().encode(`${JSON.stringify([slot, folder, name, user])}\n`);
     const path = this.#pathOf(slot);
     Deno.mkdirSync(this.#folder, { recursive: true });
-    Deno.writeFileSync(`${path}.part`, concatenate([head, bytes]));
-    Deno.renameSync(`${path}.part`, path);
+    try {
+      Deno.writeFileSync(`${path}.part`, concatenate([head, bytes]));
+      Deno.renameSync(`${path}.part`, path);
+    } catch (thrown) {
+      this.#removeFiles([`${path}.part`]);
+      throw thrown;
+    }
   }
 
   remove(slot: string): void {
     const path = this.#pathOf(slot);
-    for (const file of [path, `${path}.part`].filter((one) => exists(one))) Deno.removeSync(file);
+    this.#removeFiles([path, `${path}.part`]);
+  }
+
+  #removeFiles(paths: string[]): void {
+    for (const file of paths.filter((one) => exists(one))) Deno.removeSync(file);
     if (exists(this.#folder) && [...Deno.readDirSync(this.#folder)].length === 0) {
       Deno.removeSync(this.#folder);
     }

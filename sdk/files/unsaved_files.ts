@@ -2,7 +2,7 @@
 import type { Nodes } from "./nodes.ts";
 import { TemporaryStore } from "./temporary_store.ts";
 
-export type UnsavedFiles = Pick<Nodes, "unsaved" | "movedIds">;
+export type UnsavedFiles = Pick<Nodes, "unsaved" | "movedIds" | "failedSaves">;
 
 /** The property under which a server of `files` has them. It survives `{ ...server }`. */
 export const UNSAVED = Symbol("unsaved files");
@@ -11,7 +11,8 @@ type Carrier = { [UNSAVED]?: Nodes };
 
 export function unsavedFilesOf(server: object): UnsavedFiles | undefined {
   const own = (server as Carrier)[UNSAVED];
-  return own?.unsaved.size ? { unsaved: own.unsaved, movedIds: own.movedIds } : undefined;
+  if (!own?.unsaved.size) return undefined;
+  return { unsaved: own.unsaved, movedIds: own.movedIds, failedSaves: own.failedSaves };
 }
 
 export function restoreUnsavedFiles(server: object, files: UnsavedFiles | undefined): void {

@@ -45,6 +45,8 @@ interface Temporary {
   holds: number;
   /** When it was created or last emptied. Its program reads the view at about that time. */
   begunMs: number;
+  /** A change has failed since then, so the text is incomplete. */
+  isBroken?: boolean;
 }
 
 /** A file that is not renamed so long after its last write goes to the refused texts. */
@@ -93,15 +95,22 @@ export function withTemporaryFiles<N extends { renamedTo?: N }>(
     await (await options.drafts()).discard(text, keptName);
   }
 
-  function changing(file: Temporary): TemporaryText {
+  function edit(file: Temporary, change: (text: TemporaryText) => void): void {
     file.qid.version++;
     file.timer.refresh();
-    return file.text;
+    try {
+      change(file.text);
+    } catch (thrown) {
+      file.isBroken = true;
+      throw thrown;
+    }
   }
 
   function truncate(file: Temporary, size: number): void {
-    changing(file).truncate(size);
-    if (size === 0) file.begunMs = Date.now();
+    edit(file, (text) => text.truncate(size));
+    if (size > 0) return;
+    file.begunMs = Date.now();
+    file.isBroken = false;
   }
 
   async function save({ text, begunMs }: Temporary, view: N, call: Call): Promise<void> {
@@ -180,6 +189,12 @@ export function withTemporaryFiles<N extends { renamedTo?: N }>(
       const file = unsaved(node) ?? fixed(inner.name(shown(node)));
       const view = await inner.walk(dir, name, call);
       if (noReplace) throw new NineError("EEXIST", `${name} exists`);
+      if (file.isBroken) {
+        throw new NineError(
+          "EIO",
+          `A write to the temporary file failed, so it cannot replace ${name}: write it again`,
+        );
+      }
       await save(file, view, call);
       if (node.renamedTo) return;
       node.renamedTo = view;
@@ -214,8 +229,7 @@ export function withTemporaryFiles<N extends { renamedTo?: N }>(
         : inner.read!(node, handle, offset, into, call),
     write(node, handle, offset, data, call) {
       if (!isOwn(handle)) return inner.write!(node, handle, offset, data, call);
-      const text = changing(temporaries.get(node)!);
-      text.write(handle === APPENDING ? text.size : offset, data);
+      edit(temporaries.get(node)!, (text) => text.write(handle === APPENDING ? text.size : offset, data));
       return data.byteLength;
     },
     getxattr: (node, name, call) => inner.getxattr!(shown(node), name, call),

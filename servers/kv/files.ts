@@ -183,6 +183,7 @@ export function kvFiles(
       const replaced = opens.find(dir.view, name, user);
       if (replaced && noReplace) throw exists(name);
       if (key.name === name) return;
+      if (replaced) opens.prepareToReplace(node.view, key, user);
       const view = store.view(node.view, user);
       if (opens.isNew(key)) key.name = name;
       else {

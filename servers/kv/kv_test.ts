@@ -279,3 +279,18 @@ Deno.test("kv: a rollback is a commit, and history is bounded", async () => {
   assert.deepEqual(await it.status(), { commit: 13, oldest: 12, keys: 1, bytes: 15_000, transactions: 0 });
   assert.equal(it.store.history.db.all("SELECT name FROM versions").length, 2);
 });
+
+Deno.test("kv: a key whose last write failed replaces no other", async () => {
+  await using it = await rig();
+  await it.put("/keys/a", "old");
+  await it.put("/keys/tmp", "");
+  const file = await it.tree.open("/keys/tmp", O.WRONLY);
+  await assert.rejects(file.write(VALUE_BYTES_MAX, bytes("x")), { code: "EFBIG" });
+  await assert.rejects(it.tree.rename("/keys/tmp", "/keys/a"), { code: "EIO" });
+  await file.close();
+  await assert.rejects(it.tree.rename("/keys/tmp", "/keys/a"), { code: "EIO" });
+  await using closedLate = await it.tree.open("/keys/tmp", O.WRONLY);
+  await closedLate.write(0, bytes("new"));
+  await it.tree.rename("/keys/tmp", "/keys/a");
+  assert.deepEqual(await it.keys(), { a: "new" });
+});

@@ -35,12 +35,15 @@ export interface OpenFile {
 
 /** A truncation by name belongs to an open that came at most so long before it. */
 const OPENING_MS = 5000;
+const FAILED_KEYS_MAX = 16_384;
 const EMPTY = new Uint8Array();
 
 /** Each open file has its own copy of a value. Writes change the copy, which is stored whole at close or fsync. */
 export class OpenFiles {
   readonly newKeys = new Set<NewKey>();
   readonly #files = new Set<OpenFile>();
+  /** The keys whose last draft was discarded, by `idOf`. */
+  readonly #failedKeys = new Set<string>();
 
   constructor(readonly store: Store) {}
 
@@ -149,6 +152,7 @@ export class OpenFiles {
       const value = isWhole ? bytes : joined(view.value(key.name), bytes.subarray(appendedAt));
       view.update([{ ...key, value }], { user, action: "write" });
       this.newKeys.delete(key as NewKey);
+      this.#failedKeys.delete(idOf(address.view, key.file));
     }
     if (contents.isCounted) this.store.countDraft(address.view, -1);
     contents.isCounted = false;
@@ -156,9 +160,27 @@ export class OpenFiles {
     if (flags & O.APPEND) contents.appendedAt = contents.bytes.length;
   }
 
+  /** Throws if the last write to a key that is about to replace another has failed. 9pfuse and shells ignore an error of close. */
+  prepareToReplace(view: number, key: Key, user: string): void {
+    const files = [...this.#files].filter((one) => one.key?.view === view && one.key.file === key.file);
+    // A mount may send the close after the rename. A new key can wait for it, as it replaces nothing until it is stored.
+    for (const file of files) if (!this.isNew(key) || file.contents.state === "failed") this.sync(file, user);
+    if (!this.#failedKeys.has(idOf(view, key.file))) return;
+    throw new NineError(
+      "EIO",
+      `The last write to ${
+        JSON.stringify(key.name)
+      } failed, so it cannot replace another key: write it again`,
+    );
+  }
+
   /** Discards the draft, if there still is one. */
   close(file: OpenFile): void {
     this.#files.delete(file);
+    if (file.key && file.contents.state !== "stored") {
+      const [oldest] = this.#failedKeys.add(idOf(file.key.view, file.key.file));
+      if (this.#failedKeys.size > FAILED_KEYS_MAX) this.#failedKeys.delete(oldest);
+    }
     const open = [...this.#files];
     for (const key of this.newKeys) {
       if (key.file === file.key?.file && !open.some((one) => one.key?.file === key.file)) {
@@ -198,6 +220,10 @@ export class OpenFiles {
         `the limits are ${OPENS_MAX} and ${OPEN_BYTES_MAX}: close some`,
     );
   }
+}
+
+function idOf(view: number, file: number): string {
+  return `${view}/${file}`;
 }
 
 function joined(first: Uint8Array, second: Uint8Array): Uint8Array {
