@@ -18,6 +18,7 @@ import { watchChanges } from "./outputs/watch_changes.ts";
 import type { FoundOutputs } from "./outputs/find_outputs.ts";
 import { InputFolders } from "./outputs/input_folders.ts";
 import { TargetInTree } from "./outputs/target_in_tree.ts";
+import { DEFAULT_JOBS } from "./outputs/batches.ts";
 
 const REDIAL_MS = 1000;
 
@@ -38,7 +39,7 @@ export function define(command: Command): void {
       "--jobs <n>",
       "how many outputs are under way at once, on all nodes together",
       numberWithin(1, 64),
-      16,
+      DEFAULT_JOBS,
     )
     .option("--to <dir>", "keep copies of the outputs in this ordinary folder")
     .option("--watch", "keep running, and compute again after each change")

@@ -8,6 +8,7 @@ import { makeFiles, untilArrived } from "../mesh/subject.ts";
 import { Tree } from "../../../9p/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { postText } from "../translators/site_pages.ts";
+import { mustRun } from "../../interop/command.ts";
 
 /** One version's turn at a row. */
 export interface Turn {
@@ -96,7 +97,16 @@ export const ROWS: Readonly<Record<string, (turn: Turn) => Promise<void>>> = {
        const markdown = markdownIt();
        export default (input) => markdown.render(input.text());`,
     );
-    await solo.run("translator", "install", `${folder}/render.ts`);
+    // The lab's nodes cannot reach npm.
+    await mustRun(Deno.execPath(), [
+      "bundle",
+      "--no-config",
+      "--platform=browser",
+      "-o",
+      "render.js",
+      "render.ts",
+    ], { cwd: folder });
+    await solo.run("translator", "install", `${folder}/render.js`);
     await using tree = await Tree.dial(`${solo.home}/run/9p`);
     const read = async (i: number) => assert.match(await tree.readText(`/x/render/host/${name}-${i}`), /<h1/);
     for (let i = 0; i <= 40; i++) await tree.writeFile(`/host/${name}-${i}`, postText(name, `${i}`));
