@@ -13,9 +13,9 @@ import { visible } from "./base/words.ts";
 import { forgetCopies, forgetPinned, pinningUsers } from "./offline/users.ts";
 import {
   failure,
+  failureToast,
   heading,
   iconButton,
-  lastingToast,
   linkButton,
   messageOf,
   toasts,
@@ -30,29 +30,36 @@ interface ViewRow extends Destination {
   load(): Promise<{ view: View }>;
 }
 
+/** In the order of the navigation. A name is part of the view's address, so it stays when the title changes. */
 const VIEWS: readonly ViewRow[] = [
   { name: "overview", title: "Overview", listedFor: "owner", load: () => import("./views/overview.ts") },
   { name: "files", title: "Files", hasPath: true, load: () => Promise.resolve(files) },
-  { name: "time", title: "Time", hasPath: true, load: () => import("./views/time.ts") },
+  { name: "time", title: "History", hasPath: true, load: () => import("./views/time.ts") },
   { name: "conflicts", title: "Conflicts", load: () => import("./views/conflicts.ts") },
-  { name: "compute", title: "Compute", hasPath: true, load: () => import("./views/compute.ts") },
-  { name: "mesh", title: "Mesh", load: () => import("./views/mesh.ts") },
+  { name: "links", title: "Links", group: "Share and sync", load: () => import("./views/links.ts") },
+  { name: "mesh", title: "Mesh", group: "Share and sync", load: () => import("./views/mesh.ts") },
+  { name: "pinned", title: "Offline", group: "Share and sync", load: () => import("./views/pinned.ts") },
   {
     name: "advice",
     title: "Advice",
-    isMinor: true,
+    group: "Tools",
     listedFor: "owner",
     load: () => import("./views/advice.ts"),
   },
   {
+    name: "compute",
+    title: "Compute",
+    group: "Tools",
+    hasPath: true,
+    load: () => import("./views/compute.ts"),
+  },
+  {
     name: "servers",
     title: "Servers",
-    isMinor: true,
+    group: "Tools",
     listedFor: "owner",
     load: () => import("./views/servers.ts"),
   },
-  { name: "links", title: "Links", isMinor: true, load: () => import("./views/links.ts") },
-  { name: "pinned", title: "Offline", isMinor: true, load: () => import("./views/pinned.ts") },
   { name: "ask", title: "Ask", listedFor: "nobody", load: () => import("./views/ask.ts") },
   { name: "more", title: "More", listedFor: "nobody", load: () => import("./views/more.ts") },
 ];
@@ -73,7 +80,7 @@ document.documentElement.style.colorScheme = localStorage.getItem(THEME) ?? "";
 addEventListener("unhandledrejection", (event) => {
   // An ended session has its own message.
   if (event.reason?.name === "AbortError" || hasStatus(event.reason, 401)) event.preventDefault();
-  else lastingToast(messageOf(event.reason));
+  else failureToast(messageOf(event.reason));
 });
 addEventListener("beforeunload", (event) => {
   if (document.querySelector("[data-unsaved], [data-working]")) event.preventDefault();
@@ -100,7 +107,7 @@ async function start(): Promise<void> {
   connection.addEventListener("signedout", async () => {
     await forgetSession();
     if (!document.querySelector("[data-unsaved]")) return location.reload();
-    lastingToast(SESSION_ENDED);
+    failureToast(SESSION_ENDED);
   });
   await forgetCopies(session.user);
   if (pinningUsers().includes(session.user)) (await import("./offline/pinned.ts")).pinnedOf(session.user);
@@ -121,7 +128,7 @@ function connectionStatus(): HTMLElement {
   const status = h("aside", { class: "offline", "aria-label": "Connection", "aria-live": "polite" });
   connection.addEventListener("offline", () => {
     status.textContent ||= pinningUsers().length > 0
-      ? "Offline. Edits in pinned folders wait here until the node is back."
+      ? "Offline. Edits in offline folders wait here until the node is back."
       : "Offline. You see what was here when you last looked.";
   });
   connection.addEventListener("online", () => {
@@ -224,7 +231,7 @@ async function route(): Promise<void> {
         chosen.title,
         "This cannot be shown",
         linkButton("files", "Back to your files", link("files", home)),
-        awaitsNode && pinningUsers().length > 0 && linkButton("pinned", "Pinned folders", link("pinned")),
+        awaitsNode && pinningUsers().length > 0 && linkButton("pinned", "Offline folders", link("pinned")),
       ),
       failure(thrown),
     ];

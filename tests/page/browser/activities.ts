@@ -187,7 +187,8 @@ export async function compute(me: Person): Promise<void> {
     "/data/sensors/readings.csv",
     `time,sensor,celsius\n${await lab.read("/data/sensors/today.csv")}`,
   );
-  await me.follow("Compute", "data", "sensors", "readings.csv");
+  await me.goTo("Compute");
+  await me.follow("data", "sensors", "readings.csv");
   await me.press("Add csv2json");
   await me.find("checkbox", "types").check();
   await me.find("columnheader", "celsius").waitFor();
@@ -212,7 +213,7 @@ export async function inviting(me: Person): Promise<void> {
   const { page, lab } = me;
   await lab.lux9("mesh", "init", "home", "--name", "desk");
   await lab.lux9("share", "data");
-  await me.follow("Mesh");
+  await me.goTo("Mesh");
   await me.press("Invite a node");
   await me.find("combobox", "Role").selectOption("vault");
   await me.press("Create invitation");
@@ -248,7 +249,7 @@ export async function conflicts(me: Person): Promise<void> {
   for (const path of paths) await Promise.all([lab.put(path, texts[0]), lab.put(path, texts[1], "second")]);
   await me.sees(/behind/, me.find("region", "laptop"));
   await me.check("mesh");
-  await me.follow("Conflicts");
+  await me.follow(/^Conflicts/);
   await lab.second("mesh", "resume");
   for (const path of paths) await me.find("link", path).waitFor();
   const current = await Promise.all(paths.map((path) => lab.read(path)));
@@ -274,7 +275,7 @@ export async function conflicts(me: Person): Promise<void> {
 }
 
 export async function revoking(me: Person): Promise<void> {
-  await me.follow("Mesh");
+  await me.goTo("Mesh");
   await me.lab.second("subscribe", "data", "--contents", "on-demand", "--yes");
   await until("the node knows that the laptop depends on it", () =>
     me.page.evaluate(async () => {

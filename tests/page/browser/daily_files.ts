@@ -86,9 +86,13 @@ export async function zipping(me: Person): Promise<void> {
     const texts = await Promise.all(paths.map((path) => me.lab.read(`/x/zip/data/got.zip/desk/${path}`)));
     return paths.filter((_, i) => texts[i]);
   }
-  assert.deepEqual(await namesIn(() => me.find("link", "Zip").click()), ["a2.txt", "a10.txt", "old/b.txt"]);
+  assert.deepEqual(await namesIn(() => me.find("link", "Download").click()), [
+    "a2.txt",
+    "a10.txt",
+    "old/b.txt",
+  ]);
   for (const name of ["old", "a2.txt"]) await me.find("checkbox", `Select ${name}`).check();
-  assert.deepEqual(await namesIn(() => me.press("Zip")), ["a2.txt", "old/b.txt"]);
+  assert.deepEqual(await namesIn(() => me.press("Download")), ["a2.txt", "old/b.txt"]);
   await me.press("Clear the selection");
 }
 

@@ -80,7 +80,7 @@ export async function overview(me: Person): Promise<void> {
   await me.press("Restore only this file");
   await until("the file is back", () => existsSync(`${folder}/lost.txt`));
 
-  await me.follow("Mesh");
+  await me.goTo("Mesh");
   await me.find("img", "Routes. desk to laptop: direct").waitFor();
   assert.deepEqual(JSON.parse(await lab.lux9("cat", "/routes.json")).nodes, [{
     name: "laptop",

@@ -71,7 +71,7 @@ export class Person {
   async check(state: string): Promise<void> {
     const { page } = this;
     // A message may cover a control, or leave while axe looks at it.
-    await page.evaluate(() => document.querySelector(".message")?.remove());
+    await page.evaluate(() => document.querySelectorAll(".message").forEach((one) => one.remove()));
     if (SCREENSHOTS) await page.screenshot({ path: `${SCREENSHOTS}/${this.size}-${state}.png` });
     if (!await page.evaluate("'axe' in window")) await page.evaluate(AXE);
     const audit = () =>

@@ -25,7 +25,7 @@ export async function pinning(me: Person): Promise<void> {
   for (const [name, text] of Object.entries(FILES)) await lab.put(`${TRIP}/${name}`, text);
   await lab.put(`${TRIP}/screen.png`, new Uint8Array(await page.screenshot()));
   await me.open("files", TRIP);
-  await me.press("Pin");
+  await me.press("Keep offline");
   await me.sees("You can now read and edit this folder offline");
   // The copies follow the node.
   await lab.put(`${TRIP}/late.txt`, "came after the pin");
@@ -51,7 +51,7 @@ export async function computingOffline(me: Person): Promise<void> {
   await me.press("Show a list");
   await me.follow("costs.csv");
   await me.find("cell", "120").waitFor();
-  await me.follow("Compute");
+  await me.goTo("Compute");
   await me.press("Add csv2json");
   await me.find("checkbox", "types").check();
   await me.press("Add jq");
@@ -157,7 +157,7 @@ export async function comingBack(me: Person): Promise<void> {
     [`${TRIP}/clash.md`, plan("Train", "Home")],
     [`${TRIP}/data.json`, FILES["data.json"].replace("1", "10")],
   ]);
-  await me.follow("Conflicts", `${TRIP}/clash.md`);
+  await me.follow(/^Conflicts/, `${TRIP}/clash.md`);
   await me.press("Keep other");
   await me.sees("Resolved clash.md");
   assert.equal(await lab.read(`${TRIP}/clash.md`), plan("Train", "Home"));

@@ -116,7 +116,7 @@ async function phone(me: Person): Promise<void> {
   await me.open("files", DOCUMENTS);
   await me.sees("packing list.txt");
   const files = await page.screenshot();
-  await me.follow("Mesh");
+  await me.follow(/^More/, "Mesh");
   await me.sees("is up to date", me.find("region", "laptop"));
   const mesh = await page.screenshot();
 

@@ -78,7 +78,7 @@ export async function scopedToken(me: Person): Promise<void> {
   await me.press("Switch between dark and light");
   assert.equal(await page.evaluate(() => getComputedStyle(document.body).colorScheme), "light");
   for (const folder of ["notes", "inbox"]) await lab.put(`/data/${folder}/a.conflict-687ad3b3-4bdae1ad`, "");
-  await me.follow("Conflicts");
+  await me.follow(/^Conflicts/);
   assert.deepEqual(await page.getByRole("main").getByRole("link").allInnerTexts(), ["/data/notes/a"]);
   await lab.revokeScopedTokens();
   await me.sees("Sign in to Lux9");

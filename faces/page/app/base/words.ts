@@ -11,10 +11,12 @@ export function sizeText(bytes: number): string {
   return `${(bytes / 1000 ** power).toFixed(power && 1)} ${["B", "kB", "MB", "GB", "TB"][power]}`;
 }
 
-const TIME = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
+const TIME = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+const EXACT_TIME = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
 
-export function timeText(iso: string): string {
-  return Number.isNaN(Date.parse(iso)) ? iso : TIME.format(new Date(iso));
+/** Seconds are for telling versions apart. */
+export function timeText(iso: string, { withSeconds = false } = {}): string {
+  return Number.isNaN(Date.parse(iso)) ? iso : (withSeconds ? EXACT_TIME : TIME).format(new Date(iso));
 }
 
 export function plural(count: number, noun: string): string {

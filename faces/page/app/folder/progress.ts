@@ -1,6 +1,6 @@
 import { div, h, span } from "../base/dom.ts";
 import { plural, visible } from "../base/words.ts";
-import { iconButton, lastingToast, messageOf, toast, toasts } from "../parts/controls.ts";
+import { failureToast, iconButton, messageOf, toast, toasts } from "../parts/controls.ts";
 
 export interface Job<Item> {
   /** As in "The upload stopped" and "Uploaded 3 files". */
@@ -45,7 +45,7 @@ export async function withProgress<Item extends { readonly name: string }>(
     );
     return true;
   } catch (thrown) {
-    lastingToast(
+    failureToast(
       `The ${words.job} stopped at ${label.textContent}, after ${plural(counts.done, words.noun)}. `,
       !cancel.signal.aborted && messageOf(thrown),
     );

@@ -1,6 +1,6 @@
 import { type Child, h } from "../base/dom.ts";
 import { isWithin, link } from "../base/paths.ts";
-import { button, lastingToast, linkButton, toast } from "../parts/controls.ts";
+import { button, failureToast, linkButton, toast } from "../parts/controls.ts";
 import { icon } from "../parts/icon.ts";
 import { canPin, pinningUsers } from "./users.ts";
 
@@ -8,10 +8,10 @@ import { canPin, pinningUsers } from "./users.ts";
 export async function pinButton(path: string, user: string): Promise<Child> {
   if (!canPin) return undefined;
   const load = async () => (await import("./pinned.ts")).pinnedOf(user);
-  const done = linkButton("pinned", "Pinned", link("pinned"));
+  const done = linkButton("pinned", "Kept offline", link("pinned"));
   const pins = pinningUsers().includes(user) ? await (await load()).store.pins() : [];
   if (pins.some((pin) => isWithin(path, pin.path))) return done;
-  const element = button([icon("pinned"), "Pin"], async () => {
+  const element = button([icon("pinned"), "Keep offline"], async () => {
     const pinned = await load();
     toast("Copying the folder to this device…");
     await pinned.pin(path);
@@ -19,7 +19,7 @@ export async function pinButton(path: string, user: string): Promise<Child> {
     const pin = (await pinned.store.pins()).find((one) => one.path === path);
     if (pin?.copiedAt && !pin.missing && pin.translators) {
       toast("You can now read and edit this folder offline");
-    } else {lastingToast(
+    } else {failureToast(
         "Not all of the folder is on this device. ",
         h("a", { href: link("pinned") }, "See why"),
       );}

@@ -14,8 +14,19 @@ export function toast(...content: Child[]): void {
   setTimeout(() => shown.remove(), TOAST_MS);
 }
 
+/** Stays until the user dismisses it. No later message replaces it, unless that has the same text. */
+export function failureToast(...content: Child[]): HTMLElement {
+  const shown = lastingToast(content);
+  for (const old of toasts.querySelectorAll(".failed")) {
+    if (old.textContent === shown.textContent) old.remove();
+  }
+  shown.classList.add("failed");
+  return shown;
+}
+
+/** Stays until the next message. */
 export function lastingToast(...content: Child[]): HTMLElement {
-  toasts.querySelector(".message")?.remove();
+  toasts.querySelector(".message:not(.failed)")?.remove();
   const shown = div(
     "toast message",
     span("grow", content),
@@ -66,11 +77,11 @@ export function pathHeading(view: string, path: string, ...actions: Child[]): HT
     h(
       "a",
       { href: link(i === 0 ? "files" : view, names.slice(0, i + 1).join("/") || "/") },
-      visible(name) || "Tree",
+      visible(name) || "All files",
     )
   );
   return heading(
-    nameOf(path) || "Tree",
+    nameOf(path) || "All files",
     path === "/" ? "All that this node serves" : h("nav", { class: "crumbs", "aria-label": "Path" }, crumbs),
     actions,
   );

@@ -1,4 +1,4 @@
-import { fill, h, span } from "../base/dom.ts";
+import { div, fill, h, span } from "../base/dom.ts";
 import { link } from "../base/paths.ts";
 import { icon, type IconName } from "./icon.ts";
 
@@ -6,18 +6,20 @@ export interface Destination {
   readonly name: IconName;
   readonly title: string;
   readonly hasPath?: boolean;
-  /** On a phone it is behind More. */
-  readonly isMinor?: boolean;
+  /** The daily views have no group. On a phone, the groups are behind More. */
+  readonly group?: "Share and sync" | "Tools";
 }
 
 export const nav = h("nav", { "aria-label": "Views" });
-export const moreLinks = h("ul", { class: "list" });
+export const moreLinks = div("stack");
 const counts = new Map<string, number>();
 let redraw = () => {};
 
 /** `subject` is the file or folder that goes along from view to view. */
 export function drawNavigation(all: readonly Destination[], current: string, subject: string): void {
-  const minor = all.filter(({ isMinor }) => isMinor);
+  const minor = all.filter(({ group }) => group);
+  const groups = [...new Set(minor.map(({ group }) => group))];
+  const membersOf = (group?: string) => all.filter((one) => one.group === group);
   function anchor({ name, title, hasPath }: Destination, classes?: string): HTMLElement {
     const standsFor = (name === "more" ? minor.map((one) => one.name) : []).concat(name);
     const count = standsFor.reduce((sum, one) => sum + (counts.get(one) ?? 0), 0);
@@ -36,10 +38,21 @@ export function drawNavigation(all: readonly Destination[], current: string, sub
   redraw = () => {
     fill(
       nav,
-      all.map((one) => anchor(one, one.isMinor ? "minor" : undefined)),
+      membersOf(undefined).map((one) => anchor(one)),
+      groups.map((group) => div("minor", div("group", group), membersOf(group).map((one) => anchor(one)))),
       anchor({ name: "more", title: "More" }, "more"),
     );
-    fill(moreLinks, minor.map((one) => h("li", {}, anchor(one, "grow"))));
+    fill(
+      moreLinks,
+      groups.map((group) => [
+        h("h2", {}, group),
+        h(
+          "ul",
+          { class: "card list" },
+          membersOf(group).map((one) => h("li", {}, anchor(one, "grow"))),
+        ),
+      ]),
+    );
   };
   redraw();
 }

@@ -42,7 +42,7 @@ async function folder(place: Place): Promise<Child> {
         mayChange && changing("Move", ({ transfer }) => transfer("move", path, chosen)),
         changing("Copy", ({ transfer }) => transfer("copy", path, chosen)),
         chosen.every((one) => parentOf(one.path) === path) &&
-          button("Zip", async () => (await loadActions()).downloadZip(path, chosen)),
+          button("Download", async () => (await loadActions()).downloadZip(path, chosen)),
         mayChange && chosen.length === 1 && changing("Rename", ({ rename }) => rename(chosen[0])),
         mayChange && changing("Delete", ({ remove }) => remove(chosen)),
       );
@@ -53,7 +53,7 @@ async function folder(place: Place): Promise<Child> {
   }
   const uploadHere = (items: Item[]) => change(({ upload }) => upload(path, items));
   const forReaders = path !== "/" && [
-    linkButton("download", "Zip", apiUrl("zip", { path }), `${nameOf(path)}.zip`),
+    linkButton("download", "Download", apiUrl("zip", { path }), `${nameOf(path)}.zip`),
     button([icon("links"), "Share"], async () => (await loadActions()).share(path)),
     await pinButton(path, user),
   ];

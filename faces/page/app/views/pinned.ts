@@ -13,9 +13,12 @@ import { evictionWarning } from "../base/eviction.ts";
 const ROWS_MAX = 200;
 
 export const view: View = async ({ user, signal }) => {
-  const top = heading("Offline", "Pinned folders, which you can edit without the node");
+  const top = heading("Offline", "Folders on this device, which you can edit without the node");
   if (!canPin) {
-    return [top, div("card", empty("pinned", "Pinning needs HTTPS", "Browsers allow it on localhost too."))];
+    return [
+      top,
+      div("card", empty("pinned", "Offline folders need HTTPS", "Browsers allow it on localhost too.")),
+    ];
   }
   const pinned = pinnedOf(user);
   const body = div("stack");
@@ -37,15 +40,15 @@ export const view: View = async ({ user, signal }) => {
           button("Dismiss all", () => pinned.drop("notices", IDBKeyRange.upperBound(notices.at(-1)!.key))),
         ),
       section("Folders", pins, pinRow) ||
-        div("card", empty("pinned", "No pinned folders", "Open a folder and press Pin.")),
+        div("card", empty("pinned", "No offline folders", "Open a folder and press Keep offline.")),
     );
   }
 
   function pinRow(pin: Pin): Child {
-    const unpin = button("Unpin", () => pinned.unpin(pin.path));
+    const unpin = button("Remove copy", () => pinned.unpin(pin.path));
     return [
       lines(pin.path, span("muted", pinText(pin)), pin.trouble && span("trouble", pin.trouble)),
-      Object.assign(unpin, { ariaLabel: `Unpin ${visible(pin.path)}` }),
+      Object.assign(unpin, { ariaLabel: `Remove copy of ${visible(pin.path)}` }),
     ];
   }
 
