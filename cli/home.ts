@@ -37,11 +37,6 @@ export function homePath(option: string | undefined): string {
   );
 }
 
-/** Where a home lists the folders that are shared in place. Most homes do not have it. */
-export function placementsFolder(home: string): string {
-  return joinPath(home, "in-place");
-}
-
 /** Exit code 2 for a folder that is no home, before anything is written to it. */
 export function checkHome(folder: string, advice = ""): void {
   if (isHome(folder)) return;

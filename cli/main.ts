@@ -1,6 +1,5 @@
-import { surviveAbandonedPromises } from "../os/mod.ts";
+import { Errno, errnoOf, surviveAbandonedPromises } from "../os/mod.ts";
 import { Exit, EXITS } from "./exit.ts";
-import { adviseIfFull } from "./full_disk.ts";
 import { warn } from "./output.ts";
 import { plainCall } from "./command_line/plain_call.ts";
 import { readArguments } from "./command_line/raw_arguments.ts";
@@ -9,6 +8,8 @@ import { withErrnoName } from "./on_path.ts";
 
 const loadDispatch = (): Promise<typeof import("./dispatch.ts")> =>
   import(import.meta.resolve("./dispatch.ts"));
+const loadFullDisk = (): Promise<typeof import("./full_disk.ts")> =>
+  import(import.meta.resolve("./full_disk.ts"));
 const loadSystemTools = (): Promise<typeof import("./system_tools.ts")> =>
   import(import.meta.resolve("./system_tools.ts"));
 
@@ -26,7 +27,7 @@ async function main(typed: readonly string[]): Promise<number> {
       return thrown.code;
     }
     warn(withErrnoName(thrown));
-    adviseIfFull(thrown);
+    if (errnoOf(thrown) === Errno.ENOSPC) (await loadFullDisk()).adviseIfFull(thrown);
     // A child that started elsewhere would misread relative paths.
     if (thrown instanceof Deno.errors.PermissionDenied && (await loadSystemTools()).childFolder()) {
       warn("You may not enter the working directory, so no program starts in it: change to another with cd");

@@ -1,9 +1,9 @@
-import { escapeJson, escapeLines, escapeText } from "../lib/text/escape.ts";
+import { escapeJson, escapeLines, visible } from "../lib/text/escape.ts";
 import { shellWord } from "../lib/text/shell_word.ts";
 import { standardOutput } from "./output_streams.ts";
 import { progress, styledError, widthOf } from "./terminal/mod.ts";
 
-export { shellWord };
+export { shellWord, visible };
 
 const utf8 = new TextEncoder();
 const LINES_AT_ONCE = 1000;
@@ -59,14 +59,6 @@ export function warn(message: string): void {
 export function note(line: string): void {
   progress.erase();
   console.error(line);
-}
-
-/**
- * Escapes untrusted text for a terminal. Backslashes are doubled, so that escapes are unambiguous, except in `\xf6`, the
- * notation for names that are not UTF-8, and in `'\''`, the quote in a command that the user will copy.
- */
-export function visible(text: string): string {
-  return escapeText(text.replace(/\\(?!x|'')/g, "\\\\"));
 }
 
 /** A word for a printed command. Characters that `visible` would change are written as bytes, in the shell's `$'…'`. */

@@ -1,7 +1,7 @@
 import { Errno, type ErrnoName, errnoName } from "./errno.ts";
 
 /**
- * The one error class. `errno` is a Linux number and is all that a client is sure to see; the message is for the log
+ * The error of an operation. `errno` is a Linux number and is all that a client is sure to see; the message is for the log
  * (`/log/errors`, `lux9 why`) and says what came, what was allowed and what to do.
  */
 export class NineError extends Error {
@@ -67,5 +67,24 @@ export function unlessSync<T>(codes: readonly ErrnoName[], act: () => T): T | un
   } catch (thrown) {
     if (codes.some((code) => Errno[code] === errnoOf(thrown))) return undefined;
     throw thrown;
+  }
+}
+
+/** The exit codes, and their text in `lux9 help`. */
+export const EXITS = {
+  done: { code: 0, meaning: "done" },
+  failed: { code: 1, meaning: "the operation failed, or a part of it" },
+  usage: { code: 2, meaning: "the command line is wrong" },
+  unreachable: { code: 3, meaning: "the node cannot be reached" },
+  interrupted: { code: 130, meaning: "stopped by ^C" },
+} as const;
+
+/** Ends a command or a job with a message that is complete, or empty if the reasons were reported. */
+export class Exit extends Error {
+  readonly code: number;
+
+  constructor(how: keyof typeof EXITS, message: string) {
+    super(message);
+    this.code = EXITS[how].code;
   }
 }

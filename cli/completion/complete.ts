@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Qt, type Tree } from "../../9p/mod.ts";
-import { meshStatusOf } from "../mesh/order_mesh.ts";
+import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { rootCommand } from "../dispatch.ts";
 import { reach } from "../reach.ts";

@@ -11,8 +11,8 @@ import { progress } from "../terminal/mod.ts";
 import { interruptible } from "../interrupt.ts";
 import { loggedReason } from "../on_path.ts";
 import { previewCopy } from "./preview.ts";
-import { Pace } from "../terminal/pace.ts";
-import { TreeSize } from "./tree_size.ts";
+import { Pace } from "../../services/jobs/pace.ts";
+import { TreeSize } from "../../services/jobs/tree_size.ts";
 import { DatabaseCopies } from "./database_copies.ts";
 
 const loadStreamTree = (): Promise<typeof import("./stream_tree.ts")> =>

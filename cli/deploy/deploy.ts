@@ -9,7 +9,7 @@ import type { Architecture } from "../machine/architectures.ts";
 import { copyOwnLux9 } from "../machine/lux9_copy.ts";
 import { runTool } from "../machine/tools.ts";
 import { absolute, temporaryFolder } from "../machine_paths.ts";
-import { meshStatusOf } from "../mesh/order_mesh.ts";
+import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
 import { plural, print, printJson, visible } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";

@@ -3,7 +3,7 @@ import type { Tree } from "../../9p/mod.ts";
 import { createInvitation } from "../../faces/client/invitation/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
 import type { Architecture } from "../machine/architectures.ts";
-import { meshStatusOf, orderMesh, readMesh } from "../mesh/order_mesh.ts";
+import { meshStatusOf, orderMesh, readMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 import { recordDeclared, repeatedConfig } from "../init/repeated_config.ts";
 import { shellWord } from "../output.ts";

@@ -5,7 +5,7 @@ import { locate } from "../paths/locate.ts";
 import { note, plural, printJson, printTable, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { inVolume } from "../paths/volume_path.ts";
+import { inVolume } from "../../services/jobs/volume_path.ts";
 
 type Shown = UsageReport & { readonly path: string; readonly volume: string };
 

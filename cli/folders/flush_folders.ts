@@ -3,7 +3,7 @@ import { volumesOf } from "../../faces/client/control/mod.ts";
 import { folderGap, type Gap, gapText } from "../../lib/stages/mod.ts";
 import { isWithin, reasonOf, unless } from "../../os/mod.ts";
 import { visible, warn } from "../output.ts";
-import { type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
+import { type FolderRow, foldersOf, orderFolder } from "../../services/jobs/folders/folder_files.ts";
 
 /**
  * Brings the changes of a volume's synced folders into it, before a state of it is kept. Warns of those that may be

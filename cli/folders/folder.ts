@@ -1,23 +1,30 @@
 import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
-import { exists, LAUNCHER, resolvePath, unless } from "../../os/mod.ts";
+import { LAUNCHER } from "../../os/mod.ts";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { Exit } from "../exit.ts";
-import { addFolder, folderOf, type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
-import { amountOf, checkComplete, noteLines, orderAndReport, syncFolder } from "./sync_folder.ts";
+import {
+  folderOf,
+  type FolderRow,
+  foldersOf,
+  orderFolder,
+} from "../../services/jobs/folders/folder_files.ts";
+import {
+  amountOf,
+  checkComplete,
+  noteLines,
+  orderAndReport,
+} from "../../services/jobs/folders/sync_folder.ts";
 import { defineRemove } from "./remove_folder.ts";
-import { print, printJson, printTable, shellWord, visible, warn } from "../output.ts";
+import { print, printJson, printTable, shellWord, visible } from "../output.ts";
 import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
-import { basename } from "node:path";
 import { runAttached } from "../command_line/attached.ts";
-import { freePath, meshSyncWords } from "./default_place.ts";
 import { THIN_HELP, thinOption } from "./thin.ts";
-import { wantsSharing } from "./wants_sharing.ts";
-import { checkFolder } from "./folder_space.ts";
 import { massDeletionText } from "../../services/folders/mass_deletion_text.ts";
-import { addFlags } from "../../services/folders/sync/add_flags.ts";
+import { setUpFolder } from "../../services/jobs/folders/set_up_folder.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 interface AddOptions extends Where {
   receiveOnly?: boolean;
@@ -123,63 +130,8 @@ async function add(
     throw new Exit("usage", `${visible(path)} is not a path of the tree, such as /data/notes`);
   }
   await using tree = await reach(where);
-  const folder = await folderOf(tree, given);
-  const synced = await foldersOf(tree);
-  const before = synced.find((one) => one.folder === folder);
-  // Making a folder thin to free space must not start sending changes that it has kept back.
-  let direction = before && thin !== undefined ? before.direction : "both";
-  if (receiveOnly) direction = "receive-only";
-  if (sendOnly) direction = "send-only";
-  path ??= before?.path;
-  if (path === undefined) {
-    checkNotMovedThin(folder, synced);
-    warnOfMoves(folder, synced);
-    const mounts: { path: string }[] = JSON.parse(await tree.readText("/ns.json"));
-    path = freePath(`/data/${basename(folder)}`, [...mounts, ...synced].map((one) => one.path));
-    const mesh = await unless(["ENOENT"], tree.readText("/mesh/status.json"));
-    const isInMesh = mesh !== undefined && JSON.parse(mesh).mesh;
-    // A folder that only receives gives nothing away, and `addInMesh` refuses --no-wait.
-    if (isInMesh && (receiveOnly || !wait || await wantsSharing(tree, folder, path))) {
-      return await addInMesh(await meshSyncWords(tree, folder), direction, { thin, wait, ...where });
-    }
-  }
-  const wanted = { folder, path: resolvePath(path), direction, thin };
-  wanted.thin = await checkFolder(tree, wanted);
-  if (wait) await syncFolder(tree, wanted);
-  else await addFolder(tree, wanted);
-}
-
-/** Without its path, a moved thin folder would be added a second time, and its volume would stay without the large files. */
-function checkNotMovedThin(folder: string, synced: readonly FolderRow[]): void {
-  const gone = synced.find((one) =>
-    one.thin && basename(one.folder) === basename(folder) && !exists(one.folder)
-  );
-  if (gone === undefined) return;
-  const commands = `lux9 folder rm ${shellWord(gone.folder)} --force && lux9 folder add ${
-    shellWord(folder)
-  } ${shellWord(gone.path)}${addFlags(gone)}`;
-  throw new Exit(
-    "usage",
-    visible(
-      `The thin folder ${gone.folder} is missing. If this is another folder, give a PATH. If you moved it here: ${commands}`,
-    ),
-  );
-}
-
-/** A moved folder that is added without its path would look in sync, but get no changes from its former volume. */
-function warnOfMoves(folder: string, synced: readonly FolderRow[]): void {
-  for (const gone of synced.filter((one) => !exists(one.folder))) {
-    const commands = [
-      `lux9 folder rm ${shellWord(folder)}`,
-      `lux9 folder rm ${shellWord(gone.folder)}${gone.thin ? " --force" : ""}`,
-      `lux9 folder add ${shellWord(folder)} ${shellWord(gone.path)}${addFlags(gone)}`,
-    ];
-    warn(
-      visible(
-        `${gone.folder} is missing. If you moved it here, continue its sync with: ${commands.join(" && ")}`,
-      ),
-    );
-  }
+  const inMesh = await setUpFolder(TERMINAL, tree, given, { path, receiveOnly, sendOnly, thin, wait });
+  if (inMesh) await addInMesh(inMesh.words, inMesh.direction, { thin, wait, ...where });
 }
 
 async function addInMesh(
@@ -264,7 +216,7 @@ function orderOf(verb: string, help: string): (command: Command) => void {
   return onFolder(
     verb,
     help,
-    async (tree, folder) => checkComplete(await orderAndReport(tree, verb, folder)),
+    async (tree, folder) => checkComplete(await orderAndReport(TERMINAL, tree, verb, folder)),
   );
 }
 

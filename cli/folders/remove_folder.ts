@@ -7,7 +7,12 @@ import { volumesOf } from "../../faces/client/control/mod.ts";
 import { print, shellWord, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";
-import { folderOf, type FolderRow, foldersOf, orderFolder } from "./folder_files.ts";
+import {
+  folderOf,
+  type FolderRow,
+  foldersOf,
+  orderFolder,
+} from "../../services/jobs/folders/folder_files.ts";
 import { addFlags } from "../../services/folders/sync/add_flags.ts";
 
 interface Options extends Where {

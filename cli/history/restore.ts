@@ -1,6 +1,6 @@
 import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
-import { whereWords } from "../command_line/where_words.ts";
+import { whereWords } from "../../services/jobs/where_words.ts";
 import { insideOf, restoreSnapshot, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { momentText } from "../text/field_text.ts";
@@ -8,7 +8,7 @@ import { plural, print, printedWord, printLines, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";
 import { treePath } from "../paths/locate.ts";
-import { inVolume } from "../paths/volume_path.ts";
+import { inVolume } from "../../services/jobs/volume_path.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { confirmed } from "../terminal/confirmed.ts";
 import { lineOf } from "./diff.ts";

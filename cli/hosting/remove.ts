@@ -1,5 +1,5 @@
 import type { Command } from "../command_line/command.ts";
-import { whereWords } from "../command_line/where_words.ts";
+import { whereWords } from "../../services/jobs/where_words.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
 import { print, printJson, visible } from "../output.ts";
 import { reach, withWhere } from "../reach.ts";

@@ -5,7 +5,7 @@ import { print, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { readSecret } from "../terminal/read_secret.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
-import { whereWords } from "../command_line/where_words.ts";
+import { whereWords } from "../../services/jobs/where_words.ts";
 
 /** With its escapes, it must fit a line of a control file. */
 const SECRET_BYTES_MAX = 6000;

@@ -5,7 +5,7 @@ import { yamlText } from "../../lib/yaml/mod.ts";
 import { contentsOf } from "../configuration/request.ts";
 import { Exit } from "../exit.ts";
 import { checkRemovalHolds, meshOf, unusedText, usesInvitation } from "../mesh/joining.ts";
-import { usualNodeName } from "../mesh/node_name.ts";
+import { usualNodeName } from "../../services/jobs/mesh/node_name.ts";
 import { NAME, type Wishes, wishesOf } from "./questions.ts";
 import type { Report } from "./steps.ts";
 import type { Survey } from "./survey.ts";

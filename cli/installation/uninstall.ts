@@ -8,7 +8,7 @@ import { Exit } from "../exit.ts";
 import { absolute } from "../machine_paths.ts";
 import { homePath, isHome, USUAL_HOME } from "../home.ts";
 import { isCommitted, readPlacements, restoreCommand } from "../sharing/placements/mod.ts";
-import { realFolder } from "../mount/mounts.ts";
+import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { print, shellWord, table, visible } from "../output.ts";
 import { findTool, run } from "../system_tools.ts";
 import { reach } from "../reach.ts";

@@ -9,7 +9,7 @@ import { withUserFolder } from "../../node/users/mod.ts";
 import { isWithin, NineError, resolvePath, unless } from "../../os/mod.ts";
 import { addSubcommands, subcommand } from "../command_line/subcommands.ts";
 import { Exit } from "../exit.ts";
-import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { note, plural, print, printJson, printLines, printTable, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";

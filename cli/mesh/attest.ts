@@ -6,7 +6,7 @@ import type { Command } from "../command_line/command.ts";
 import { ask } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { attestationLines, requireOption } from "./attestation_lines.ts";
-import { meshStatusOf } from "./order_mesh.ts";
+import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "./with_mesh.ts";
 import { onPath } from "../on_path.ts";
 import { printJson, printLines, visible } from "../output.ts";

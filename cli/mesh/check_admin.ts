@@ -1,6 +1,6 @@
 import { refuse } from "../command_line/dry_run.ts";
 import type { Where } from "../reach.ts";
-import { meshStatusOf } from "./order_mesh.ts";
+import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "./with_mesh.ts";
 import { findMember } from "../../lib/text/mesh_names.ts";
 

@@ -3,7 +3,7 @@ import type { Command } from "../command_line/command.ts";
 import { createInvitation, USES_MAX } from "../../faces/client/invitation/mod.ts";
 import { numberWithin, secondsOf } from "../command_line/option_values.ts";
 import { forwardAdvice } from "./forward_advice.ts";
-import { meshStatusOf } from "./order_mesh.ts";
+import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "./with_mesh.ts";
 import { withVaultWarnings } from "./with_vault_warnings.ts";
 import { momentText } from "../text/field_text.ts";
@@ -11,9 +11,10 @@ import { note, plural, print, printJson } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 import { checkAdmin } from "./check_admin.ts";
-import { announceLosses } from "../announce_losses.ts";
+import { announceLosses } from "../../services/jobs/announce_losses.ts";
 import { cancelInvitation, listInvitations } from "./open_invitations.ts";
 import { warnAfterRevocation, warnBeforeRevocation } from "./revocation_warnings.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 interface Options extends Where {
   role: "admin" | "member" | "reader" | "relay" | "vault";
@@ -79,7 +80,10 @@ async function invite(
   if (where.dryRun) {
     await checkAdmin(where, [replace!], false, true);
     await withMesh(where, (tree) => warnBeforeRevocation(tree, replace!));
-    await withMesh(where, (tree) => announceLosses(tree, { kind: "mesh", words: ["revoke", replace!] }));
+    await withMesh(
+      where,
+      (tree) => announceLosses(TERMINAL, tree, { kind: "mesh", words: ["revoke", replace!] }),
+    );
     return would([`remove ${replace} from the mesh, and invite a node to take its name`], json);
   }
   const until = Math.floor(Date.now() / 1000) + Math.ceil(expires);

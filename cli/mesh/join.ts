@@ -1,6 +1,7 @@
 import type { Command } from "../command_line/command.ts";
-import { usualNodeName } from "./node_name.ts";
-import { joinMesh, otherNameText } from "./joining.ts";
+import { usualNodeName } from "../../services/jobs/mesh/node_name.ts";
+import { joinMesh } from "./joining.ts";
+import { otherNameText } from "../../services/jobs/mesh/join_mesh.ts";
 import { note, print } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
 import { progress } from "../terminal/mod.ts";

@@ -9,21 +9,15 @@ import {
   takesNewIdentity,
 } from "../../mesh/runtime/mod.ts";
 import type { Tree } from "../../9p/mod.ts";
-import { order } from "../../faces/client/control/mod.ts";
 import { isInMesh, keyFileOf, volumeFolder, volumesIn } from "../../node/home/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { note, print, warn } from "../output.ts";
 import { reach, type Where } from "../reach.ts";
 import { VERSION } from "../version.ts";
-import { usualNodeName } from "./node_name.ts";
-import { meshStatusOf } from "./order_mesh.ts";
+import { usualNodeName } from "../../services/jobs/mesh/node_name.ts";
+import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { withHome } from "./take_home.ts";
-
-interface Joined {
-  readonly mesh: string;
-  readonly node: string;
-  readonly isRunning: boolean;
-}
+import { joinByNode, type Joined, otherNameText } from "../../services/jobs/mesh/join_mesh.ts";
 
 /** Through the node if one runs. */
 export function joinMesh(where: Where, invitation: string, name: string): Promise<Joined> {
@@ -43,12 +37,6 @@ export function joinMesh(where: Where, invitation: string, name: string): Promis
       isRunning: false,
     };
   });
-}
-
-async function joinByNode(tree: Tree, invitation: string, name: string): Promise<Joined> {
-  // Chat programs wrap the line.
-  await order(tree, ["mesh", "join", invitation.replace(/\s+/g, ""), name], "/ctl");
-  return { ...await meshStatusOf(tree), isRunning: true };
 }
 
 /** A volume takes a new key when its database is a new file, which on a cloned disk it is not. */
@@ -124,10 +112,4 @@ export function unusedText({ id, mesh, node }: Standing, invitation: string): st
     ? ""
     : ". The invitation is for another mesh: run lux9 mesh leave first";
   return `The invitation was not used: this node is in the mesh ${mesh} already, and keeps the name ${node}${other}`;
-}
-
-export function otherNameText(wanted: string, given: string): string {
-  return given.startsWith(`${wanted}-`)
-    ? `The name ${wanted} belongs to another node, or a removed one. lux9 invite --replace ${wanted} passes it on, and removes that node from the mesh`
-    : `The invitation replaces ${given}, so this node has that name instead of ${wanted}`;
 }

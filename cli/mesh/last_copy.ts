@@ -1,7 +1,7 @@
 import { Errno, errnoOf, type Tree } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
 import { visible, warn } from "../output.ts";
-import { meshStatusOf, orderMesh } from "./order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { amountText, shortfalls } from "./volume_row.ts";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
 

@@ -2,7 +2,7 @@
 import type { Tree } from "../../9p/mod.ts";
 import { plural, print, printJson, printLines, table, visible, warn } from "../output.ts";
 import { momentText } from "../text/field_text.ts";
-import { meshStatusOf, orderMesh, readMesh } from "./order_mesh.ts";
+import { meshStatusOf, orderMesh, readMesh } from "../../services/jobs/mesh/order_mesh.ts";
 
 export async function listInvitations(tree: Tree, json: boolean | undefined): Promise<void> {
   const { invitations = [] } = await meshStatusOf(tree);

@@ -3,7 +3,7 @@ import type { Tree } from "../../9p/mod.ts";
 import type { VotersStatus } from "../../mesh/consensus/agreed/mod.ts";
 import { plural, visible, warn } from "../output.ts";
 import { momentText } from "../text/field_text.ts";
-import { meshStatusOf, readMesh } from "./order_mesh.ts";
+import { meshStatusOf, readMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { askPublishers } from "../../faces/client/modules/mod.ts";
 
 /** Says what will stop working. The removal of a stolen machine is urgent, so a check that fails is left out. */

@@ -8,7 +8,7 @@ import { homeOf } from "../home.ts";
 import { note } from "../output.ts";
 import { reach, type Where } from "../reach.ts";
 import { VERSION } from "../version.ts";
-import { meshStatusOf, readMesh } from "./order_mesh.ts";
+import { meshStatusOf, readMesh } from "../../services/jobs/mesh/order_mesh.ts";
 
 /** How long a node that runs for one command waits for the other members. */
 const MEET_MS = 3000;

@@ -1,7 +1,8 @@
 import type { Tree } from "../../9p/mod.ts";
 import { type LoggedError, readErrors } from "../../faces/client/control/mod.ts";
 import { visible, warn } from "../output.ts";
-import { announceLosses } from "../announce_losses.ts";
+import { announceLosses } from "../../services/jobs/announce_losses.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 /**
  * Runs a command that may end a node's right to write, and prints the failures of vaults meanwhile.
@@ -13,7 +14,7 @@ export async function withVaultWarnings<Result>(
   words: string[] | undefined,
   command: () => Promise<Result>,
 ): Promise<Result> {
-  const announced = words ? await announceLosses(tree, { kind: "mesh", words }) : [];
+  const announced = words ? await announceLosses(TERMINAL, tree, { kind: "mesh", words }) : [];
   const known = new Set((await vaultErrors(tree)).map(({ time }) => time));
   const result = await command();
   for (const { time, reason } of await vaultErrors(tree)) {

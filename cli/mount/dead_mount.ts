@@ -1,5 +1,6 @@
 import { unmount } from "./unmount.ts";
-import { mountedAt, waitForMount } from "./mounts.ts";
+import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
+import { waitForMount } from "./mounts.ts";
 import { warn } from "../output.ts";
 
 /** A dead mount fails at once. One that takes longer than this waits for its node, ms. */

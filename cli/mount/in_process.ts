@@ -5,7 +5,7 @@ import { machinePrincipals } from "../../node/users/mod.ts";
 import { isWithin } from "../../os/mod.ts";
 import { prepareMount } from "./prepare_mount.ts";
 import { Exit } from "../exit.ts";
-import { realFolder } from "./mounts.ts";
+import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { warn } from "../output.ts";
 import { addressOf } from "../reach.ts";
 import { clearDeadMount } from "./dead_mount.ts";

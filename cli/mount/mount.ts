@@ -1,6 +1,6 @@
 import type { Command } from "../command_line/command.ts";
 import { clearDeadMount } from "./dead_mount.ts";
-import { realFolder } from "./mounts.ts";
+import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { type MountOptions, withListedOptions } from "./options.ts";
 import { prepareMount } from "./prepare_mount.ts";
 import { withWhere } from "../reach.ts";

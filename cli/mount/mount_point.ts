@@ -3,7 +3,7 @@ import { userFolder } from "../../node/users/mod.ts";
 import { dataFolder } from "../machine_paths.ts";
 import { homePath, isHome } from "../home.ts";
 import { isWithin, PROGRAM_ROOT } from "../../os/mod.ts";
-import { mountedAt, realFolder } from "./mounts.ts";
+import { mountedAt, realFolder } from "../../servers/host/mounts/mount_table.ts";
 
 /** A path that a mount must not hide, and its description. */
 export interface Needed {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mountedAt, realFolder } from "./mounts.ts";
+import { mountedAt, realFolder } from "../../servers/host/mounts/mount_table.ts";
 
 Deno.test("realFolder: symlinks in the path and at its end, and paths that lead nowhere", async () => {
   const folder = await Deno.realPath(await Deno.makeTempDir());

@@ -4,7 +4,7 @@ import { escapeLines } from "../../lib/text/escape.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { unmount } from "./unmount.ts";
 import { Exit } from "../exit.ts";
-import { mountedAt } from "./mounts.ts";
+import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { findFusermount } from "./fuse_missing.ts";
 import { startSweeper } from "./sweeper.ts";
 

@@ -1,6 +1,6 @@
 import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
-import { mountedAt, realFolder } from "./mounts.ts";
+import { mountedAt, realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { unmount } from "./unmount.ts";
 import { print } from "../output.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";

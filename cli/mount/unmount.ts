@@ -1,7 +1,8 @@
 import { Exit } from "../exit.ts";
 import type { Mounted } from "../../servers/host/mod.ts";
 import { findFusermount } from "./fuse_missing.ts";
-import { isFuse, isOurs, mountedAt, waitForMount } from "./mounts.ts";
+import { isFuse, isOurs, waitForMount } from "./mounts.ts";
+import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { shellWord } from "../output.ts";
 import { findTool, run } from "../system_tools.ts";
 

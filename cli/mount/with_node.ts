@@ -2,7 +2,7 @@ import { formatAddress, reasonOf } from "../../9p/mod.ts";
 import type { RunningNode } from "../../services/mod.ts";
 import { prepareMount } from "./prepare_mount.ts";
 import { unmount } from "./unmount.ts";
-import { mountedAt, realFolder } from "./mounts.ts";
+import { mountedAt, realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { warn } from "../output.ts";
 import { addressOf } from "../reach.ts";
 import { clearDeadMount } from "./dead_mount.ts";

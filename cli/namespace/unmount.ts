@@ -1,6 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
-import { isOurs, mountedAt, realFolder } from "../mount/mounts.ts";
+import { isOurs } from "../mount/mounts.ts";
+import { mountedAt, realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { shellWord } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";

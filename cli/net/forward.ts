@@ -5,7 +5,7 @@ import { homeOf } from "../home.ts";
 import { Exit } from "../exit.ts";
 import { addressText, Forwarder } from "./forwarder.ts";
 import { Explained, type HostAndPort, reasonAt } from "./remote_net.ts";
-import { meshStatusOf } from "../mesh/order_mesh.ts";
+import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { whyUnconnected } from "../mesh/why_unconnected.ts";
 import { print, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";

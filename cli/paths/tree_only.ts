@@ -1,7 +1,7 @@
 import { Exit } from "../exit.ts";
 import { shellWord, visible } from "../output.ts";
 import type { Where } from "../reach.ts";
-import { whereWords } from "../command_line/where_words.ts";
+import { whereWords } from "../../services/jobs/where_words.ts";
 import { locate } from "./locate.ts";
 
 /** For `rm` and `mv`, which take only paths of the tree: the refusal of each path of this machine, with the path to use. */

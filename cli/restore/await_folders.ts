@@ -3,7 +3,7 @@ import { folderGap } from "../../lib/stages/mod.ts";
 import { isWithin, joinPath, unless } from "../../os/mod.ts";
 import type { LinkStatus, Review } from "../../services/links/mod.ts";
 import { Exit } from "../exit.ts";
-import { type FolderRow, foldersOf, orderFolder } from "../folders/folder_files.ts";
+import { type FolderRow, foldersOf, orderFolder } from "../../services/jobs/folders/folder_files.ts";
 import { shellWord, visible } from "../output.ts";
 import { ask } from "../../faces/client/control/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";

@@ -4,9 +4,9 @@ import { isWithin, joinPath, unless } from "../../os/mod.ts";
 import { IGNORE_FILE, IgnoreRules, splitCompanion } from "../../services/folders/sync/mod.ts";
 import { attempt, Disk } from "../../services/folders/sync/disk/disk.ts";
 import { CACHE_TAG, Exclusions } from "../../services/folders/sync/ignore/exclusions.ts";
-import { whereWords } from "../command_line/where_words.ts";
+import { whereWords } from "../../services/jobs/where_words.ts";
 import { Exit } from "../exit.ts";
-import { type FolderRow, foldersOf } from "../folders/folder_files.ts";
+import { type FolderRow, foldersOf } from "../../services/jobs/folders/folder_files.ts";
 import { plural, printedWord, visible } from "../output.ts";
 import type { Where } from "../reach.ts";
 

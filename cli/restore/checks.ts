@@ -2,7 +2,7 @@
 import type { Files } from "../../faces/files/mod.ts";
 import { checkNoJournal, compareEntries, type Past, pathAt } from "../../faces/restore/mod.ts";
 import { Errno, errnoOf, joinPath, reasonOf } from "../../os/mod.ts";
-import { whereWords } from "../command_line/where_words.ts";
+import { whereWords } from "../../services/jobs/where_words.ts";
 import { Exit } from "../exit.ts";
 import { checkReadable } from "../../faces/client/history/mod.ts";
 import { note, printedWord, visible } from "../output.ts";

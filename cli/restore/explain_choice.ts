@@ -4,7 +4,7 @@ import type { FileInfo, Files } from "../../faces/files/mod.ts";
 import { isEqual, isSameVersion, type Moment, type Past, pathAt } from "../../faces/restore/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { unless } from "../../os/mod.ts";
-import { whereWords } from "../command_line/where_words.ts";
+import { whereWords } from "../../services/jobs/where_words.ts";
 import { note, plural, printedWord, visible, warn } from "../output.ts";
 import type { Where } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";

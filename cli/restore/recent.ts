@@ -3,7 +3,7 @@ import { historyOf } from "../../faces/client/history/mod.ts";
 import type { Files } from "../../faces/files/mod.ts";
 import { PACKABLE, SCRATCH, splitGitPath, STATE } from "../../lib/git_layout.ts";
 import { joinPath, unless } from "../../os/mod.ts";
-import { foldersOf } from "../folders/folder_files.ts";
+import { foldersOf } from "../../services/jobs/folders/folder_files.ts";
 import { note, print, printJson, printTable, shellWord, visible } from "../output.ts";
 import { momentText } from "../text/field_text.ts";
 import { pastOf, renameTargets, stepsOf } from "../../faces/restore/mod.ts";

@@ -3,11 +3,8 @@ import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
 import { remoteSide, S, type Tree } from "../../9p/mod.ts";
 import { order, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
-import { statIfThere } from "../../os/mod.ts";
-import { machineSide } from "../copy/machine_side.ts";
+import { machineSide } from "../../services/jobs/machine_side.ts";
 import { Exit } from "../exit.ts";
-import { foldersOf, removeNewVolume } from "../folders/folder_files.ts";
-import { syncFolder } from "../folders/sync_folder.ts";
 import { THIN_HELP, thinOption } from "../folders/thin.ts";
 import {
   homeForPlacement,
@@ -18,32 +15,31 @@ import {
   replaceFolder,
 } from "./placements/mod.ts";
 import { requireOption } from "../mesh/attestation_lines.ts";
-import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
-import { realFolder } from "../mount/mounts.ts";
+import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { onPath } from "../on_path.ts";
 import { note, print, shellWord, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { transfer } from "../copy/transfer.ts";
-import { keepLocal, localOption } from "../volumes/local_globs.ts";
-import type { MeshStatus } from "../../services/mesh/mod.ts";
-import { announceLosses } from "../announce_losses.ts";
-import { volumeNameOf } from "../folders/default_place.ts";
-import { findMember, findShare } from "../../lib/text/mesh_names.ts";
-import { checkFolder } from "../folders/folder_space.ts";
-import { checkSpace } from "../folders/check_space.ts";
-import { whereWords } from "../command_line/where_words.ts";
+import { keepLocal } from "../../services/jobs/sharing/keep_local.ts";
+import { localOption } from "../volumes/local_globs.ts";
+import { volumeNameOf } from "../../services/jobs/folders/default_place.ts";
+import { findShare } from "../../lib/text/mesh_names.ts";
+import { checkSpace } from "../../services/jobs/folders/check_space.ts";
+import { whereWords } from "../../services/jobs/where_words.ts";
+import {
+  checkName,
+  checkTerms,
+  type ShareOptions,
+  shareSynced,
+  shareVolume,
+} from "../../services/jobs/sharing/share.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
-interface Options extends Where {
-  with?: string;
-  readOnly?: boolean;
-  require?: string;
+interface Options extends Where, ShareOptions {
   owner?: string;
-  as?: string;
   inPlace?: boolean;
-  sync?: boolean;
-  sendOnly?: boolean;
-  thin?: boolean;
   local?: string[];
 }
 
@@ -98,7 +94,9 @@ async function share(what: string, options: Options): Promise<void> {
   if (options.owner !== undefined) {
     return await withMesh(options, (tree) => handOver(tree, what, options.owner!));
   }
-  if (options.sync) return await withMesh(options, (tree) => shareSynced(tree, realFolder(what), options));
+  if (options.sync) {
+    return await withMesh(options, (tree) => shareSynced(TERMINAL, tree, realFolder(what), options));
+  }
   if (options.inPlace) return await shareAsPlacement(realFolder(what), options);
   await withMesh(options, async (tree) => {
     const isFolder = what.includes("/");
@@ -107,7 +105,7 @@ async function share(what: string, options: Options): Promise<void> {
     }
     const name = isFolder ? await importFolder(tree, what, options) : what;
     if (!isFolder) await keepLocal(tree, (await volumeOf(tree, name)).name, options.local);
-    await shareVolume(tree, name, options);
+    await shareVolume(TERMINAL, tree, name, options);
   });
 }
 
@@ -131,54 +129,6 @@ async function handOver(tree: Tree, typed: string, owner: string): Promise<void>
       `Changes that ${sharer} has not sent yet stay on that node. To get them, hand the volume back until it is in sync`,
     );
   }
-}
-
-/** After an interruption, the same command goes on where it was. */
-async function shareSynced(tree: Tree, folder: string, options: Options): Promise<void> {
-  await checkTerms(tree, options);
-  const synced = (await foldersOf(tree)).find((one) => one.folder === folder);
-  const volumes = await volumesOf(tree);
-  const own = volumes.find(({ at }) => synced && at.includes(synced.path));
-  if (synced && !own) {
-    const advice = `share that volume, or run lux9 folder rm ${
-      shellWord(folder)
-    } and then this command again. The history so far stays at ${synced.path}`;
-    throw new Exit(
-      "failed",
-      visible(`${folder} is synced with ${synced.path}, a part of a volume: ${advice}`),
-    );
-  }
-  const name = own?.name ?? options.as ?? volumeNameOf(folder);
-  const path = synced?.path ?? `/vol/${name}`;
-  // An attempt that failed has left its volume empty.
-  const left = volumes.find((one) => one.name === name);
-  if (!own) {
-    if (!statIfThere(folder)?.isDirectory) throw new Exit("failed", `${visible(folder)} is not a folder`);
-    if (
-      left &&
-      (!left.at.includes(`/vol/${name}`) || (await Array.fromAsync(tree.list(`/vol/${name}`))).length > 0)
-    ) {
-      throw new Exit("failed", `This node already has a volume ${name}: choose another name with --as`);
-    }
-    await checkName(tree, name, folder, "--sync");
-  }
-  const direction = options.sendOnly ? "send-only" : synced?.direction ?? "both";
-  const thin = await checkFolder(tree, { folder, path, direction, thin: options.thin }, { volume: name });
-  if (!left) await order(tree, ["volume", "create", name], "/ctl");
-  let isAdded = false;
-  await syncFolder(
-    tree,
-    { folder, path, direction, thin },
-    {
-      meanwhile() {
-        isAdded = true;
-        return shareVolume(tree, name, options);
-      },
-    },
-  ).catch(async (thrown) => {
-    if (!left && !isAdded) await removeNewVolume(tree, name);
-    throw thrown;
-  });
 }
 
 async function shareAsPlacement(folder: string, options: Options): Promise<void> {
@@ -205,24 +155,11 @@ async function shareAsPlacement(folder: string, options: Options): Promise<void>
   });
   // Mounting a folder again does not change who has the volume.
   const due = terms ?? (await isShared(tree, placement.name) ? undefined : placement.terms);
-  if (due) await shareVolume(tree, placement.name, due);
+  if (due) await shareVolume(TERMINAL, tree, placement.name, due);
   else if (!await isShared(tree, placement.name)) {
     print(`It was unshared: lux9 share ${placement.name} shares it again, with all nodes`);
   }
   markShared(home, placement);
-}
-
-/** Checks that the mesh would accept the share, before a folder is copied. */
-async function checkTerms(tree: Tree, { with: nodes }: Options): Promise<void> {
-  const { members } = await meshStatusOf(tree);
-  const role = members.find(({ way }) => way === "self")?.role;
-  if (role !== undefined && role !== "admin" && role !== "member") {
-    throw new Exit(
-      "failed",
-      `This node is a ${role} and cannot share: lux9 mesh role on an admin changes that`,
-    );
-  }
-  for (const node of nodes?.split(",") ?? []) findMember(members, node);
 }
 
 /** Checks that a folder fits into the new volume `name`. */
@@ -232,66 +169,11 @@ async function checkCopy(tree: Tree, name: string, folder: string, options: Opti
     if (options[option] !== undefined) words.push(`--${option}`, options[option]);
   }
   if (options.readOnly) words.push("--read-only");
-  await checkSpace(tree, { volume: name, folder, direction: "once" }, {
+  await checkSpace(TERMINAL, tree, { volume: name, folder, direction: "once" }, {
     // A synced folder would share the files that --local keeps on this node.
     path: options.local ? undefined : `/vol/${name}`,
     thinCommand: words.map(shellWord).join(" ") + whereWords(options),
   });
-}
-
-/** A second volume of the same name would never exchange with the first. */
-async function checkName(tree: Tree, name: string, folder: string, how = "--in-place"): Promise<void> {
-  const other = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
-  if (other === undefined) return;
-  const takeUp = other.access === undefined
-    ? ""
-    : ` To keep this folder the same as that: lux9 subscribe ${name} ${how} ${shellWord(folder)}.`;
-  throw new Exit(
-    "failed",
-    visible(
-      `${other.sharer} already shares a volume ${name}.${takeUp} To share another volume, name it with --as`,
-    ),
-  );
-}
-
-async function shareVolume(
-  tree: Tree,
-  name: string,
-  { with: nodes, readOnly, require, sync }: Options,
-): Promise<void> {
-  const terms = [...nodes === undefined ? [] : [`with=${nodes}`], ...readOnly ? ["read-only"] : []];
-  const words = ["share", name, ...terms, ...require ? [`require=${require}`] : []];
-  const before = (await meshStatusOf(tree)).volumes.find(({ here }) => here?.name === name);
-  if (before && (nodes !== undefined || require)) await announceLosses(tree, { kind: "mesh", words });
-  await orderMesh(tree, words);
-  const whom = (nodes === undefined ? "all nodes of the mesh" : nodes.split(",").join(", ")) +
-    (require ? `, while they attest as ${require}` : "");
-  const { volumes } = await meshStatusOf(tree);
-  const known = volumes.find(({ here }) => here?.name === name)?.name ?? name;
-  const how = `lux9 subscribe ${shellWord(known)}${sync ? " --sync FOLDER" : ""}`;
-  print(`The volume ${visible(name)} is shared with ${visible(whom)}. To get it there: ${how}`);
-  if (before) noteDroppedTerms(before, { with: nodes, readOnly, require });
-  const other = volumes.find((one) => one.name === name && one.name !== known);
-  if (other === undefined) return;
-  warn(
-    `${other.sharer} shares another volume ${name}, so this one is ${known} in the mesh, and the two never exchange. ` +
-      `To make them one: lux9 subscribe ${name} --merge`,
-  );
-}
-
-function noteDroppedTerms(before: MeshStatus["volumes"][number], options: Options): void {
-  const nodes = options.with?.split(",");
-  const dropped = (before.with ?? before.holders).filter((node) =>
-    node !== before.sharer && nodes && !nodes.includes(node)
-  );
-  if (dropped.length > 0) {
-    note(`It is no longer shared with ${visible(dropped.join(", "))}: --with replaces the list`);
-  }
-  if (before.with && !nodes) note("It is no longer limited to some nodes: --with keeps that");
-  if (before.isReadOnly && !options.readOnly) note("It is no longer read-only: --read-only keeps that");
-  if (before.require && !options.require) {
-    note(`It no longer requires attestation: --require ${before.require} keeps that`);
-  }
 }
 
 /** A new volume with all that is in a folder. */

@@ -4,14 +4,15 @@ import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { placementToRestore, restoreFolder } from "./placements/mod.ts";
 import { warnOfMissing } from "../mesh/last_copy.ts";
-import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
 import { note, print, visible } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
-import { announceLosses } from "../announce_losses.ts";
+import { announceLosses } from "../../services/jobs/announce_losses.ts";
 import { exactName, findShare } from "../../lib/text/mesh_names.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 export function define(command: Command): void {
   withWhere(command)
@@ -36,13 +37,13 @@ async function unshare(volume: string, { restore, ...where }: Where & { restore?
       const { placement, shared } = await placementToRestore(tree, home, volume);
       if (shared !== undefined) {
         await checkMayUnshare(tree, shared);
-        await announceLosses(tree, { kind: "mesh", words: ["unshare", shared.name] });
+        await announceLosses(TERMINAL, tree, { kind: "mesh", words: ["unshare", shared.name] });
       }
       if (where.dryRun) return would([`make ${placement.folder} a plain folder, and stop sharing it`]);
       await restoreFolder(tree, home, placement);
       if (shared === undefined) return;
       name = shared.name;
-    } else await announceLosses(tree, { kind: "mesh", words: ["unshare", name] });
+    } else await announceLosses(TERMINAL, tree, { kind: "mesh", words: ["unshare", name] });
     const before = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
     if (where.dryRun) {
       await checkMayUnshare(tree, before ?? refuse(`No volume ${name} is shared: see lux9 mesh status`));

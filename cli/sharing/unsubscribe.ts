@@ -3,13 +3,14 @@ import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { placementOf, placementToRestore, removeShownFolder, restoreFolder } from "./placements/mod.ts";
 import { orderIfKept, warnOfMissing } from "../mesh/last_copy.ts";
-import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
 import { print, visible } from "../output.ts";
 import { type Where, withWhere } from "../reach.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
-import { announceLosses } from "../announce_losses.ts";
+import { announceLosses } from "../../services/jobs/announce_losses.ts";
 import { exactName, findShare } from "../../lib/text/mesh_names.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 interface Options extends Where {
   drop?: boolean;
@@ -47,13 +48,16 @@ async function unsubscribe(volume: string, { drop, yes, restore, ...where }: Opt
     if (restore) {
       const { placement, shared } = await placementToRestore(tree, home!, volume);
       if (shared) {
-        await announceLosses(tree, { kind: "mesh", words: ["unsubscribe", shared.name, ...options] });
+        await announceLosses(TERMINAL, tree, {
+          kind: "mesh",
+          words: ["unsubscribe", shared.name, ...options],
+        });
       }
       if (where.dryRun) would([`make ${placement.folder} a plain folder`]);
       else await restoreFolder(tree, home!, placement);
       if (shared === undefined && !drop) return;
       name = shared?.name ?? volume;
-    } else await announceLosses(tree, { kind: "mesh", words: ["unsubscribe", name, ...options] });
+    } else await announceLosses(TERMINAL, tree, { kind: "mesh", words: ["unsubscribe", name, ...options] });
     const shared = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
     if (where.dryRun) {
       if (!shared?.here) {

@@ -5,7 +5,7 @@ import { order, volumesOf } from "../../faces/client/control/mod.ts";
 import { resolvePath } from "../../os/mod.ts";
 import { Publisher } from "../../node/releases/repository/mod.ts";
 import { Exit } from "../exit.ts";
-import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { print, printJson, visible, warn } from "../output.ts";
 import {
   isShared,

@@ -16,7 +16,7 @@ import {
 import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { secondsOf } from "../command_line/option_values.ts";
-import { meshStatusOf } from "../mesh/order_mesh.ts";
+import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { note } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 

@@ -2,7 +2,7 @@
 import type { Tree } from "../../9p/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
-import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import type { RepositoryKind } from "./publishing.ts";
 
 export interface Takeover {

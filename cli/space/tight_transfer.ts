@@ -4,9 +4,10 @@ import { unless, unlessSync } from "../../os/mod.ts";
 import { localHomeOf, shortageFor } from "../../services/space/copy_space.ts";
 import { diskAt } from "../../services/space/disk_space.ts";
 import { needOn } from "../../services/space/shortage.ts";
-import { inVolume } from "../paths/volume_path.ts";
-import { checkNeeds, reportShortage, tellReading } from "./report_shortage.ts";
+import { inVolume } from "../../services/jobs/volume_path.ts";
+import { checkNeeds, reportShortage, tellReading } from "../../services/jobs/report_shortage.ts";
 import type { ListedFile } from "./transfer_space.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 interface TightTransfer {
   readonly source: Place;
@@ -32,11 +33,15 @@ export async function checkTightTransfer(tree: Tree, transfer: TightTransfer): P
       direction: "once",
     } as const;
     const way = "To see the space that the volumes and their history take: lux9 du";
-    return reportShortage(await shortageFor(tree, plan, { onProgress: tellReading }), [way]);
+    return reportShortage(
+      TERMINAL,
+      await shortageFor(tree, plan, { onProgress: (bytes) => tellReading(TERMINAL, bytes) }),
+      [way],
+    );
   }
   // Within a volume, a copy shares all its contents.
   if (place && files && placeOf(source)?.volume === place.volume) return;
-  checkNeeds([needOn({ device: "", mount: target.path, kind: "unknown", freeBytes }, bytes, 0)]);
+  checkNeeds(TERMINAL, [needOn({ device: "", mount: target.path, kind: "unknown", freeBytes }, bytes, 0)]);
 }
 
 /** A file that the target has is skipped or replaced, so only its growth counts, and not for certain. */
@@ -52,5 +57,5 @@ async function checkOnMachine({ source, target, files = [] }: TightTransfer): Pr
     if (old) bytesMin += Math.min(0, size - old.size);
     else if (!isSparse) bytesMin += (await source.side.firstHole?.(path) ?? size) / (nlink || 1);
   }
-  checkNeeds([needOn(diskAt(target.path, { usesReserve: true }), bytes, bytesMin)]);
+  checkNeeds(TERMINAL, [needOn(diskAt(target.path, { usesReserve: true }), bytes, bytesMin)]);
 }

@@ -1,4 +1,5 @@
 import { escapeText } from "../../lib/text/escape.ts";
+import { timeText } from "../../lib/text/time_text.ts";
 
 /** The terminal that shows the progress line. */
 export interface ProgressTerminal {
@@ -76,11 +77,6 @@ export class Progress {
     this.terminal.write(`\r\x1b[K\x1b[?7l${text.slice(0, columns - 1)}\x1b[?7h`);
     this.#isDrawn = true;
   }
-}
-
-export function timeText(seconds: number): string {
-  if (seconds >= 3600) return `${Math.floor(seconds / 3600)} h ${Math.floor(seconds / 60) % 60} min`;
-  return seconds < 60 ? `${seconds} s` : `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
 }
 
 /** This process's progress line. A background job does not draw it. */

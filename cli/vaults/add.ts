@@ -1,44 +1,26 @@
 import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { note, plural, print, printJson, shellWord, visible, warn } from "../output.ts";
+import { print, printJson } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
-import {
-  announceVaultLosses,
-  askVaults,
-  loadFormat,
-  readPaperKey,
-  vaultArgument,
-  vaultsOf,
-} from "./client.ts";
-import { reportSynced } from "./list.ts";
-import type { VaultPlan } from "../../services/vaults/mod.ts";
-import { refuse, would } from "../command_line/dry_run.ts";
-import { volumeOf } from "../../faces/client/control/mod.ts";
-import { type BucketOptions, vaultWithSettings, withBucket } from "./bucket_options.ts";
+import { readPaperKey } from "./client.ts";
+import type { BucketOptions } from "../../services/jobs/vaults/bucket_settings.ts";
+import { vaultWithSettings, withBucket } from "./bucket_options.ts";
 import { THIN_HELP, thinOption } from "../folders/thin.ts";
-import type { Tree } from "../../9p/mod.ts";
-import type { Source, SourceOptions } from "./source/mod.ts";
 import { Exit } from "../exit.ts";
-import { checkCompression } from "./upgrade.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
+import type { BackupOptions } from "../../services/jobs/vaults/back_up.ts";
+import type { Source } from "../../services/jobs/vaults/find_source.ts";
 
-interface Options extends WhereAndJson, BucketOptions, SourceOptions {
+interface Options extends WhereAndJson, BucketOptions, BackupOptions {
   key?: string;
-  newKey?: boolean;
-  withoutMesh?: boolean;
-  renewLocks?: boolean;
-  compress?: boolean;
 }
 
-const loadSpace = (): Promise<typeof import("../folders/check_space.ts")> =>
-  import(import.meta.resolve("../folders/check_space.ts"));
-
 /** Loaded late, as the code for folders would slow the start of every other vault command. */
-const loadSource = (): Promise<typeof import("./source/mod.ts")> =>
-  import(import.meta.resolve("./source/mod.ts"));
-
-const KEEP_BOTH_KEYS =
-  "The vault may not have the new paper key. Keep the old paper too: lux9 vault check shows which key opens it";
+const loadJob = (): Promise<typeof import("../../services/jobs/vaults/back_up.ts")> =>
+  import(import.meta.resolve("../../services/jobs/vaults/back_up.ts"));
+const loadPreview = (): Promise<typeof import("./preview_source.ts")> =>
+  import(import.meta.resolve("./preview_source.ts"));
 
 export function defineAdd(command: Command): void {
   withBucket(withWhere(command))
@@ -88,126 +70,25 @@ Examples:
 }
 
 async function add(what: string, name: string, options: Options): Promise<void> {
-  const { key, newKey, renewLocks, compress, json, dryRun } = options;
+  const { key, newKey, renewLocks, json, dryRun } = options;
   if (renewLocks !== undefined && !name.startsWith("s3://")) {
     throw new Exit("usage", "--renew-locks and --no-renew-locks are for a vault named s3://BUCKET/PREFIX");
   }
-  const { findSource, knownOf, previewSource, withVolume } = await loadSource();
-  if (dryRun && !newKey) return await previewSource(what, name, options);
+  if (dryRun && !newKey) return await (await loadPreview()).previewSource(what, name, options);
   const given = key === undefined ? undefined : await readPaperKey(key);
-  const { path } = vaultArgument(name);
-  const withSettings = dryRun ? undefined : vaultWithSettings(name, options);
-  await withNode(options, async (tree) => {
-    const source = findSource(what, path, options, await knownOf(tree));
-    const { volume } = source;
-    if (dryRun) {
-      if (source.isNew) refuse(`${source.named!.folder} has no vault yet`);
-      await volumeOf(tree, volume);
-      await announceVaultLosses(tree, { kind: "new-key", volume, vault: name });
-      return would(
-        [`replace the paper key of ${volume} in ${name}, and use the new key for later vaults`],
-        json,
-      );
+  if (dryRun) return await (await loadPreview()).previewNewKey(what, name, options);
+  const { settings } = vaultWithSettings(name, options);
+  const job = await loadJob();
+  function handOverKey(paperKey: string | undefined, { volume, named }: Source): string | undefined {
+    if (json) printJson({ volume, vault: name, paperKey, folder: named?.folder, ...named?.survey });
+    else if (paperKey) {
+      print("Paper key, to write down and keep away from this machine and the vault. It is not shown again:");
+      print(`  ${paperKey}\n`);
     }
-    await withVolume(tree, source, {
-      vault: path,
-      compress,
-      json,
-      async plan() {
-        const plan = await askVaults<VaultPlan>(tree, {
-          do: "plan",
-          volume,
-          vault: withSettings,
-          isNewKey: newKey,
-        });
-        if (source.entry && !plan.takesSource) {
-          throw new Exit(
-            "failed",
-            "The node runs a version without backup folders: restart it with lux9 down && lux9 up --detach",
-          );
-        }
-        if (plan.isEmpty && path !== undefined) {
-          await (await loadSpace()).checkSpace(tree, { volume, vault: path, compresses: compress });
-        }
-        return plan;
-      },
-      add: (source, plan) => addPlanned(tree, { source, name, plan, given }, options),
-    });
-  });
-}
-
-/** `given` is the paper key that the user has entered. */
-async function addPlanned(
-  tree: Tree,
-  { source, name, plan, given }: { source: Source; name: string; plan: VaultPlan; given?: string },
-  { newKey, withoutMesh, renewLocks, compress, takeOver, twoWay, json }: Options,
-): Promise<void> {
-  const { addWithSource, reportSource } = await loadSource();
-  const { volume, named } = source;
-  const { needsKey, others } = plan;
-  const vault = vaultArgument(name);
-  if (newKey) await announceVaultLosses(tree, { kind: "new-key", volume, vault: name });
-  const { newPaperKey, paperRecipient } = await loadFormat();
-  const made = newKey || needsKey && given === undefined ? await newPaperKey() : undefined;
-  const recipient = (made ?? given) && await paperRecipient((made ?? given)!);
-  // Before anything is sealed for the key, so that no failure can lose it.
-  if (json) printJson({ volume, vault: name, paperKey: made, folder: named?.folder, ...named?.survey });
-  else if (made) {
-    print("Paper key, to write down and keep away from this machine and the vault. It is not shown again:");
-    print(`  ${made}\n`);
+    return paperKey;
   }
-  const row = await addWithSource(tree, source, {
-    do: "add",
-    volume,
-    vault,
-    recipient,
-    paperKey: given,
-    isWithoutMesh: withoutMesh,
-    compresses: compress,
-    takesOver: takeOver,
-    isTwoWay: twoWay,
-    renewsLocks: renewLocks,
-  }).catch((thrown) => {
-    if (newKey) warn(KEEP_BOTH_KEYS);
-    throw thrown;
-  });
-  if (others?.count) warn(visible(otherVolumesText(others, name)));
-  for (const other of newKey ? (await vaultsOf(tree)).vaults : []) {
-    if (other.paperKey === undefined || other.paperKey === row.paperKey) continue;
-    const command = `lux9 vault add ${shellWord(other.volume)} ${shellWord(other.vault)} --key -`;
-    warn(
-      visible(
-        `${other.volume} in ${other.vault} still opens only with the paper key ${other.paperKey}. To give it the new one: ${command}`,
-      ),
-    );
-  }
-  if (row.sameDisk) warn(visible(`${row.vault}: ${row.sameDisk}`));
-  if (row.upgrade) note(visible(row.upgrade));
-  try {
-    reportSynced([row], { isQuiet: json });
-  } catch (thrown) {
-    await reportSource(tree, source, { isComplete: false, json });
-    throw thrown;
-  }
-  const mayBeUnseen = row.isGuest || row.risks?.some(({ kind }) => kind === "guest-key");
-  if (!json && !made && !given && !mayBeUnseen) {
-    print(`It opens with the paper key ${visible(row.paperKey!)}, which was printed earlier`);
-  } else if (!json && made) print(`lux9 vault ls calls this paper key ${visible(row.paperKey!)}`);
-  await reportSource(tree, source, { isComplete: true, json });
-  checkCompression(row, compress);
-  if (renewLocks && !row.objectLock?.isRenewed) {
-    throw new Exit("failed", "The node runs a version that renews no locks: upgrade and restart it");
-  }
-}
-
-function otherVolumesText({ count, names }: NonNullable<VaultPlan["others"]>, vault: string): string {
-  const named = names.length === 0 ? "" : ` (${names.length < count ? "including " : ""}${names.join(", ")})`;
-  return `Keep the old paper: the new key does not open ${
-    plural(count, "other volume")
-  } in ${vault}${named}, which this node does not back up there. ` +
-    `lux9 vault history ${shellWord(vault)} lists what the old key still opens. ` +
-    `On a node that backs up such a volume, give the new key to lux9 vault add VOLUME ${
-      shellWord(vault)
-    } --key -. ` +
-    "If no such node is left, begin with lux9 vault restore and the old key";
+  await withNode(
+    options,
+    (tree) => job.backUp(TERMINAL, tree, { what, name, settings, given, handOverKey }, options),
+  );
 }

@@ -1,13 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
-import { vaultArgument } from "./client.ts";
-
-export interface BucketOptions {
-  endpoint?: string;
-  region?: string;
-  virtualHost?: boolean;
-  singleWriter?: boolean;
-}
+import { vaultArgument } from "../../services/jobs/vaults/client.ts";
+import { type BucketOptions, bucketSettings } from "../../services/jobs/vaults/bucket_settings.ts";
 
 export function withBucket(command: Command): Command {
   return command
@@ -33,12 +27,9 @@ export function vaultWithSettings(
   if (!id !== !secret) {
     throw new Exit("usage", "Only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set: set both");
   }
-  const settings = {
-    endpoint: endpoint && (URL.parse(endpoint)?.href.replace(/\/$/, "") ?? endpoint),
-    region,
-    isVirtualHost: virtualHost,
-    isSingleWriter: singleWriter,
-    keys: id ? { id, secret, token: Deno.env.get("AWS_SESSION_TOKEN") || undefined } : undefined,
-  };
+  const keys = id && secret
+    ? { id, secret, token: Deno.env.get("AWS_SESSION_TOKEN") || undefined }
+    : undefined;
+  const settings = bucketSettings({ endpoint, region, virtualHost, singleWriter }, keys);
   return { ...vaultArgument(name), settings };
 }

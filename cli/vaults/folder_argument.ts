@@ -3,15 +3,15 @@ import type { Tree } from "../../9p/mod.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { exists, isWithin, reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
-import { volumeNameOf } from "../folders/default_place.ts";
-import { foldersOf } from "../folders/folder_files.ts";
+import { volumeNameOf } from "../../services/jobs/folders/default_place.ts";
+import { foldersOf } from "../../services/jobs/folders/folder_files.ts";
 import { homeOf } from "../home.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { realFolder } from "../mount/mounts.ts";
+import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { note, visible, warn } from "../output.ts";
-import { inVolume } from "../paths/volume_path.ts";
+import { inVolume } from "../../services/jobs/volume_path.ts";
 import type { Where } from "../reach.ts";
-import { vaultsOf } from "./client.ts";
+import { vaultsOf } from "../../services/jobs/vaults/client.ts";
 
 /** These only read a vault, and also work on a machine that has never had the folder. */
 const READING = ["restore", "history", "mount", "check"];

@@ -1,15 +1,12 @@
 import type { Command } from "../command_line/command.ts";
 import { gapText } from "../../lib/stages/mod.ts";
-import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { print, printJson, printTable, shellWord, visible, warn } from "../output.ts";
+import { print, printJson, printTable, shellWord, visible } from "../output.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
-import { askVaults, vaultsOf } from "./client.ts";
-import type { VaultRow } from "../../services/vaults/mod.ts";
-
-/** A vault after an exchange, with the incidents that it met. */
-export type Synced = VaultRow & { readonly incidents: readonly string[] };
+import { askVaults, vaultsOf } from "../../services/jobs/vaults/client.ts";
+import { reportSynced, type Synced } from "../../services/jobs/vaults/report_synced.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 export function defineList(command: Command): void {
   withWhere(command)
@@ -34,33 +31,14 @@ Examples:
       async (volume: string | undefined, { heal, json, ...where }: WhereAndJson & { heal?: boolean }) => {
         const rows = await withNode(
           where,
-          (tree) => askVaults<Synced[]>(tree, { do: "sync", volume, heals: heal }),
+          (tree) => askVaults<Synced[]>(TERMINAL, tree, { do: "sync", volume, heals: heal }),
         );
         if (json) {
           printJson(rows);
         }
-        reportSynced(rows, { isQuiet: json });
+        reportSynced(TERMINAL, rows, { isQuiet: json });
       },
     );
-}
-
-/** Exits with 1 unless every exchange was completed, and each stage before it. */
-export function reportSynced(rows: readonly Synced[], { isQuiet }: { isQuiet?: boolean }): void {
-  let hasFailed = false;
-  for (const { volume, vault, state, reason, incidents, gaps = [], risks = [] } of rows) {
-    const about = visible(`${volume} in ${vault}`);
-    for (const text of incidents) warn(`${about}: ${visible(text)}`);
-    for (const { text } of risks) warn(`${about}: ${visible(text)}`);
-    // Changes that were made after the exchange began are no failure.
-    const isDone = ["current", "behind", "working"].includes(state);
-    if (!isDone || reason !== undefined) warn(`${about}: ${visible(reason ?? state)}`);
-    for (const gap of gaps) warn(`${about}: ${visible(gapText(gap))}`);
-    const isComplete = isDone && gaps.every(({ state }) => state === "unknown");
-    if (isComplete && !isQuiet) print(`${about} is up to date${gaps.length > 0 ? " with this node" : ""}`);
-    else if (isDone && !isQuiet) print(`${about} may lack changes, and has the rest`);
-    hasFailed ||= !isComplete || risks.some(({ kind }) => kind === "object-lock");
-  }
-  if (hasFailed) throw new Exit("failed", "");
 }
 
 async function list({ json, ...where }: WhereAndJson): Promise<void> {

@@ -10,7 +10,7 @@ import { homeOf } from "../home.ts";
 import { startDaemon } from "../mount/background.ts";
 import { clearDeadMount } from "../mount/dead_mount.ts";
 import { fuseMissing } from "../mount/fuse_missing.ts";
-import { realFolder } from "../mount/mounts.ts";
+import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { checkFolder } from "../mount/prepare_mount.ts";
 import { startMount } from "../mount/running.ts";
 import { print, shellWord, visible, warn } from "../output.ts";

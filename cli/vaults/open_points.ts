@@ -19,7 +19,8 @@ import { interruptible } from "../interrupt.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { note, visible, warn } from "../output.ts";
 import { reach, type Where } from "../reach.ts";
-import { type BucketOptions, vaultWithSettings } from "./bucket_options.ts";
+import type { BucketOptions } from "../../services/jobs/vaults/bucket_settings.ts";
+import { vaultWithSettings } from "./bucket_options.ts";
 import { readPaperKey } from "./client.ts";
 import { otherKeysText } from "../../services/vaults/other_keys.ts";
 

@@ -5,11 +5,13 @@ import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { plural, print, printJson, visible } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
-import { askVaults, KEY_HELP, loadFormat, readPaperKey, vaultArgument } from "./client.ts";
-import { reportSynced, type Synced } from "./list.ts";
+import { askVaults, loadFormat, vaultArgument } from "../../services/jobs/vaults/client.ts";
+import { KEY_HELP, readPaperKey } from "./client.ts";
+import { reportSynced, type Synced } from "../../services/jobs/vaults/report_synced.ts";
 import { marksOf, pointRow, retentionText } from "./point_text.ts";
 import { momentText } from "../text/field_text.ts";
 import type { Point } from "../../services/vaults/head/mod.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 interface Options extends WhereAndJson {
   key?: string;
@@ -55,7 +57,7 @@ async function prune(volume: string, name: string, options: Options): Promise<vo
     ];
     if (where.dryRun) {
       const command = { do: "preview-prune", volume, vault: vaultArgument(name), shortens: shorten, points };
-      const deleted = await askVaults<Point[]>(tree, command);
+      const deleted = await askVaults<Point[]>(TERMINAL, tree, command);
       effects.push(`delete ${plural(deleted.length, "restore point")} of ${volume} in ${name}`);
       return would([...effects, ...deleted.map(deletionText)], json);
     }
@@ -65,9 +67,14 @@ async function prune(volume: string, name: string, options: Options): Promise<vo
     }
     const paper = await (await loadFormat()).paperRecipient(await readPaperKey(key));
     const prunes = { paper, shortens: shorten, points, forgetsDamaged: damaged };
-    const row = await askVaults<Synced>(tree, { do: "prune", volume, vault: vaultArgument(name), prunes });
+    const row = await askVaults<Synced>(TERMINAL, tree, {
+      do: "prune",
+      volume,
+      vault: vaultArgument(name),
+      prunes,
+    });
     if (json) printJson(row);
-    reportSynced([row], { isQuiet: json });
+    reportSynced(TERMINAL, [row], { isQuiet: json });
     if (!json && row.retention) print(`It keeps ${retentionText(row.retention)}`);
   });
 }

@@ -3,8 +3,9 @@ import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { print, printJson, visible, warn } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
-import { announceVaultLosses, askVaults, vaultArgument } from "./client.ts";
+import { announceVaultLosses, askVaults, vaultArgument } from "../../services/jobs/vaults/client.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 interface Options extends WhereAndJson {
   drop?: boolean;
@@ -48,7 +49,7 @@ async function remove(
     }
     await withNode(
       where,
-      (tree) => askVaults(tree, { do: "forget", volume, vault: vaultArgument(name), id: forget }),
+      (tree) => askVaults(TERMINAL, tree, { do: "forget", volume, vault: vaultArgument(name), id: forget }),
     );
     return json
       ? printJson({ volume, vault: name, forgotten: forget })
@@ -56,7 +57,7 @@ async function remove(
   }
   const change = { kind: drop ? "drop-vault" : "remove-vault", volume, vault: name } as const;
   if (where.dryRun) {
-    const row = await withNode(where, (tree) => announceVaultLosses(tree, change));
+    const row = await withNode(where, (tree) => announceVaultLosses(TERMINAL, tree, change));
     if (row === undefined) return refuse(`${volume} has no vault ${name}: see lux9 vault ls`);
     return would([drop ? `delete ${volume} from ${name}` : `stop storing ${volume} in ${name}`], json);
   }
@@ -67,8 +68,8 @@ async function remove(
     );
   }
   const { warnings = [] } = await withNode(where, async (tree) => {
-    await announceVaultLosses(tree, change);
-    return await askVaults<{ warnings?: string[] }>(tree, {
+    await announceVaultLosses(TERMINAL, tree, change);
+    return await askVaults<{ warnings?: string[] }>(TERMINAL, tree, {
       do: "rm",
       volume,
       vault: vaultArgument(name),

@@ -8,10 +8,13 @@ import { plural, print, printJson, shellWord, visible, warn } from "../output.ts
 import { type WhereAndJson, withWhere } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { askVaults, boundIn, KEY_HELP, loadFormat, readPaperKey, vaultsOf } from "./client.ts";
+import { askVaults, loadFormat, vaultsOf } from "../../services/jobs/vaults/client.ts";
+import { boundIn, KEY_HELP, readPaperKey } from "./client.ts";
 import type { RestoreRow } from "../../services/vaults/mod.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
-import { type BucketOptions, vaultWithSettings, withBucket } from "./bucket_options.ts";
+import type { BucketOptions } from "../../services/jobs/vaults/bucket_settings.ts";
+import { vaultWithSettings, withBucket } from "./bucket_options.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 interface Options extends WhereAndJson, BucketOptions {
   key?: string;
@@ -114,7 +117,7 @@ async function restore(
     takesOver: options.takeOver,
   };
   const { rows, meshVolumes } = await withNode(where, async (tree) => {
-    const rows = await askVaults<RestoreRow[]>(tree, command);
+    const rows = await askVaults<RestoreRow[]>(TERMINAL, tree, command);
     const status = await unless(["ENOENT", "EACCES"], tree.readText("/mesh/status.json"));
     const meshVolumes: { name: string }[] = JSON.parse(status ?? "{}").volumes ?? [];
     return { rows, meshVolumes };
@@ -173,7 +176,7 @@ async function check(
     for (const { volume, vault } of wanted) {
       const command = { do: "check", volume, vault: vaultWithSettings(vault, where), paperKey };
       rows.push(
-        ...await askVaults<RestoreRow[]>(tree, command).catch((thrown) => {
+        ...await askVaults<RestoreRow[]>(TERMINAL, tree, command).catch((thrown) => {
           // The other vaults are still checked.
           if (own.length === 0) throw thrown;
           return [{ volume: volume!, vault, problems: [thrown.message] }];

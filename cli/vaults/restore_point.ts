@@ -15,12 +15,12 @@ import {
 } from "../../services/vaults/points/mod.ts";
 import { COMPANIONS } from "../../state/store/sqlite_files.ts";
 import { would } from "../command_line/dry_run.ts";
-import { machineSide } from "../copy/machine_side.ts";
+import { machineSide } from "../../services/jobs/machine_side.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { plural, print, printJson, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
-import { Pace } from "../terminal/pace.ts";
+import { Pace } from "../../services/jobs/pace.ts";
 import { momentText } from "../text/field_text.ts";
 import { choosePoint } from "./choose_point.ts";
 import { type PointsOptions, withPoints } from "./open_points.ts";
@@ -28,13 +28,14 @@ import { marksOf, pointRow } from "./point_text.ts";
 import { restoreShortage } from "../../services/vaults/archive/restore_shortage.ts";
 import { diskAt } from "../../services/space/disk_space.ts";
 import { allocatedAt } from "../../services/space/local_files.ts";
-import { reportShortage } from "../space/report_shortage.ts";
+import { reportShortage } from "../../services/jobs/report_shortage.ts";
 import { homeOf } from "../home.ts";
 import { volumeFolder } from "../../node/home/mod.ts";
 import { forgetReplacedPacks } from "../../services/vaults/objects/mod.ts";
 import { pointGapText } from "../../lib/stages/mod.ts";
 import { trustIn } from "../../services/vaults/archive/restored_entry.ts";
 import { rightsForVolume, rightsWarnings } from "./restore_rights.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 const NAMES_SHOWN = 10;
 
@@ -116,7 +117,7 @@ async function checkFits(
     isVolume,
     begunBytes: () => allocatedAt(folder),
   });
-  reportShortage(shortage, [
+  reportShortage(TERMINAL, shortage, [
     "lux9 vault restore with --path PATH restores a part, and with --to FOLDER it writes to another disk",
   ]);
 }

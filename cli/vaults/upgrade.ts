@@ -2,9 +2,9 @@ import type { Command } from "../command_line/command.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { print, printJson, visible, warn } from "../output.ts";
 import { type WhereAndJson, withWhere } from "../reach.ts";
-import { askVaults, vaultArgument } from "./client.ts";
-import { reportSynced, type Synced } from "./list.ts";
-import { Exit } from "../exit.ts";
+import { askVaults, vaultArgument } from "../../services/jobs/vaults/client.ts";
+import { reportSynced, type Synced } from "../../services/jobs/vaults/report_synced.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 export function defineUpgrade(command: Command): void {
   withWhere(command)
@@ -23,24 +23,10 @@ Examples:
 async function upgrade(volume: string, name: string, { json, ...where }: WhereAndJson): Promise<void> {
   const row = await withNode(
     where,
-    (tree) => askVaults<Synced>(tree, { do: "upgrade", volume, vault: vaultArgument(name) }),
+    (tree) => askVaults<Synced>(TERMINAL, tree, { do: "upgrade", volume, vault: vaultArgument(name) }),
   );
   if (json) printJson(row);
-  reportSynced([row], { isQuiet: json });
+  reportSynced(TERMINAL, [row], { isQuiet: json });
   if (!json) print("It keeps restore points, and an older lux9 cannot open it");
   if (row.upgrade) warn(visible(row.upgrade));
-}
-
-/** Exits unless the vault follows `--compress` or `--no-compress`. */
-export function checkCompression(
-  { compresses = false, upgrade }: Synced,
-  isWanted: boolean | undefined,
-): void {
-  if (isWanted === undefined || isWanted === compresses) return;
-  throw new Exit(
-    "failed",
-    upgrade
-      ? "The vault cannot compress in its present format: run this again once it is upgraded"
-      : "The vault's compression is unchanged: run this on a node that may change the volume, and runs this version",
-  );
 }

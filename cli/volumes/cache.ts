@@ -10,8 +10,10 @@ import { note, print, printJson, visible } from "../output.ts";
 import { locate } from "../paths/locate.ts";
 import { type Where, withWhere } from "../reach.ts";
 import { confirmed } from "../terminal/confirmed.ts";
-import { askVaults, boundIn, vaultArgument, vaultsOf } from "../vaults/client.ts";
-import { inVolume } from "../paths/volume_path.ts";
+import { askVaults, vaultArgument, vaultsOf } from "../../services/jobs/vaults/client.ts";
+import { boundIn } from "../vaults/client.ts";
+import { inVolume } from "../../services/jobs/volume_path.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 interface Options extends Where {
   vault?: string;
@@ -68,7 +70,7 @@ async function cache(
     await volumeOf(tree, volume);
     if (size === "none") {
       if (where.dryRun) return would([`end the bound of ${volume}, and fetch all its contents`], json);
-      await askVaults(tree, { do: "unbound", volume });
+      await askVaults(TERMINAL, tree, { do: "unbound", volume });
     } else if (bytes !== undefined) {
       const command = {
         do: "bound",
@@ -77,7 +79,7 @@ async function cache(
         to: vault && vaultArgument(vault),
         isPreview: where.dryRun,
       };
-      const plan = await askVaults<BoundPlan>(tree, command);
+      const plan = await askVaults<BoundPlan>(TERMINAL, tree, command);
       if (plan.needsConfirmation) {
         note(
           `${volume} has no vault that this node writes to. Its contents would leave to a node that keeps all of it, ` +
@@ -93,7 +95,7 @@ async function cache(
       }
       if (plan.needsConfirmation) {
         confirmed("Go on?", yes, "No bound was set");
-        await askVaults(tree, { ...command, isConfirmed: true });
+        await askVaults(TERMINAL, tree, { ...command, isConfirmed: true });
       }
     }
     await show(tree, volume, json, size !== undefined);
@@ -118,7 +120,7 @@ async function pin(given: string, { remove = false, json, ...options }: Options)
         json,
       );
     }
-    await askVaults(tree, { do: "pin", volume: name, path: inside, removes: remove });
+    await askVaults(TERMINAL, tree, { do: "pin", volume: name, path: inside, removes: remove });
     await show(tree, name, json, false);
   });
 }

@@ -16,12 +16,13 @@ import { checkVolumeArgument } from "../sync/written_name.ts";
 import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { interruptible } from "../interrupt.ts";
-import { Pace } from "../terminal/pace.ts";
+import { Pace } from "../../services/jobs/pace.ts";
 import { diskAt } from "../../services/space/disk_space.ts";
 import { needOn } from "../../services/space/shortage.ts";
-import { checkNeeds, thisCommandWith } from "../space/report_shortage.ts";
+import { checkNeeds } from "../../services/jobs/report_shortage.ts";
 import { allocatedAt } from "../../services/space/local_files.ts";
 import { cloningFolder } from "../../state/volume/copies/cloning_folder.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 interface Options {
   home?: string;
@@ -125,8 +126,9 @@ async function clone(
 function checkFits(folder: string, bytesAll: number): void {
   const bytes = bytesAll - allocatedAt(cloningFolder(folder));
   checkNeeds(
+    TERMINAL,
     [needOn(diskAt(folder), bytes, bytes)],
-    `To fetch files only when they are read: ${thisCommandWith("--contents", "on-demand")}`,
+    `To fetch files only when they are read: ${TERMINAL.commandWith("--contents", "on-demand")}`,
   );
 }
 

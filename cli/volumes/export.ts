@@ -10,15 +10,16 @@ import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { exportTree } from "./archive/volume_export.ts";
 import { interruptible } from "../interrupt.ts";
-import { TreeSize } from "../copy/tree_size.ts";
-import { Pace } from "../terminal/pace.ts";
+import { TreeSize } from "../../services/jobs/tree_size.ts";
+import { Pace } from "../../services/jobs/pace.ts";
 import { remoteSide, type Tree } from "../../9p/mod.ts";
 import { flushFolders } from "../folders/flush_folders.ts";
 import { diskAt } from "../../services/space/disk_space.ts";
 import { needOn } from "../../services/space/shortage.ts";
-import { checkNeeds } from "../space/report_shortage.ts";
+import { checkNeeds } from "../../services/jobs/report_shortage.ts";
 import { askSize } from "../../services/space/volume_size.ts";
 import { fstatSync } from "node:fs";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 interface Options extends Where {
   snapshot?: string;
@@ -82,5 +83,5 @@ async function checkFits(tree: Tree, volume: string, snapshot: string | undefine
   const bytes = (await askSize(tree, question))?.bytes ?? 0;
   if (bytes <= disk.freeBytes) return;
   const exact = snapshot === undefined ? await askSize(tree, { ...question, isExact: true }) : undefined;
-  checkNeeds([needOn(disk, bytes, exact?.denseBytes ?? 0)]);
+  checkNeeds(TERMINAL, [needOn(disk, bytes, exact?.denseBytes ?? 0)]);
 }

@@ -1,5 +1,5 @@
 import { fstatSync } from "node:fs";
-import { Pace } from "../terminal/pace.ts";
+import { Pace } from "../../services/jobs/pace.ts";
 import type { Command } from "../command_line/command.ts";
 import { order, volumesOf } from "../../faces/client/control/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
@@ -18,8 +18,9 @@ import { previewImport } from "./archive/preview_import.ts";
 import { VOLUME_NAME } from "../../node/home/mod.ts";
 import { diskAt } from "../../services/space/disk_space.ts";
 import { needOn } from "../../services/space/shortage.ts";
-import { checkNeeds } from "../space/report_shortage.ts";
+import { checkNeeds } from "../../services/jobs/report_shortage.ts";
 import { localHomeOf } from "../../services/space/copy_space.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 interface Options extends Where {
   over?: boolean;
@@ -73,7 +74,7 @@ async function run(name: string, { over, encoding, ...where }: Options): Promise
   let found = (await volumesOf(tree)).find((one) => one.name === name);
   const home = bytesAll > 0 && !where.dryRun && !found?.cache?.bytesMax ? await localHomeOf(tree) : undefined;
   // Only unpacking the archive would tell how much of it is headers, zeros and duplicates.
-  if (home !== undefined) checkNeeds([needOn(diskAt(`${home}/volumes/${name}`), bytesAll, 0)]);
+  if (home !== undefined) checkNeeds(TERMINAL, [needOn(diskAt(`${home}/volumes/${name}`), bytesAll, 0)]);
   if (found === undefined) {
     if (where.dryRun) {
       if (!VOLUME_NAME.test(name)) {

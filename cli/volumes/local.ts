@@ -1,7 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import { order, volumeOf } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
-import { keepLocal } from "./local_globs.ts";
+import { keepLocal } from "../../services/jobs/sharing/keep_local.ts";
 import { note, print, printJson, visible } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";

@@ -1,15 +1,8 @@
 import { Option } from "commander";
 import { collect } from "../command_line/arguments.ts";
-import type { Tree } from "../../9p/mod.ts";
-import { order } from "../../faces/client/control/mod.ts";
 
 /** `--local GLOB`, any number of times. */
 export function localOption(): Option {
   return new Option("--local <glob>", "folders that stay on this node (repeatable)")
     .argParser(collect);
-}
-
-/** Adds globs to those of a volume, whose first copy may still be on its way. */
-export async function keepLocal(tree: Tree, name: string, globs: readonly string[] = []): Promise<void> {
-  if (globs.length > 0) await order(tree, ["volume", "local", name, ...globs], "/ctl");
 }

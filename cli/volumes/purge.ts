@@ -1,5 +1,5 @@
 import type { Command } from "../command_line/command.ts";
-import { whereWords } from "../command_line/where_words.ts";
+import { whereWords } from "../../services/jobs/where_words.ts";
 import { order, purgeOf, volumeOf, volumesOf, type VolumeStatus } from "../../faces/client/control/mod.ts";
 import type { PurgeReport } from "../../state/volume/mod.ts";
 import { Exit } from "../exit.ts";
@@ -7,15 +7,15 @@ import { locate } from "../paths/locate.ts";
 import { plural, print, printJson, shellWord, visible, warn } from "../output.ts";
 import { reach, type Where, withWhere } from "../reach.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { inVolume } from "../paths/volume_path.ts";
+import { inVolume } from "../../services/jobs/volume_path.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
 import { isWithin, joinPath, reasonOf, unless } from "../../os/mod.ts";
 import { pastOf } from "../../faces/restore/mod.ts";
-import { vaultsOf } from "../vaults/client.ts";
+import { vaultsOf } from "../../services/jobs/vaults/client.ts";
 import type { VaultRow } from "../../services/vaults/mod.ts";
-import { type FolderRow, foldersOf } from "../folders/folder_files.ts";
+import { type FolderRow, foldersOf } from "../../services/jobs/folders/folder_files.ts";
 
 interface Options extends Where {
   yes?: boolean;

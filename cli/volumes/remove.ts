@@ -15,9 +15,10 @@ import { reach, type Where, withWhere } from "../reach.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { hasBound } from "./has_bound.ts";
-import { announceLosses } from "../announce_losses.ts";
+import { announceLosses } from "../../services/jobs/announce_losses.ts";
 import { reasonOf, unless } from "../../os/mod.ts";
 import { KEPT_DIRECTORY } from "../../state/store/thin_rows.ts";
+import { TERMINAL } from "../terminal_front_end.ts";
 
 interface Options extends Where {
   yes?: boolean;
@@ -71,7 +72,7 @@ async function announce(volume: string, where: Where): Promise<void> {
     );
   }
   if (tree && await unless(["ENOENT", "EACCES"], tree.stat("/mesh"))) {
-    await announceLosses(tree, { kind: "remove-volume", volume });
+    await announceLosses(TERMINAL, tree, { kind: "remove-volume", volume });
   }
   if (tree || where.addr !== undefined || !isInMesh(homeOf(where.home))) return;
   const { removalLossesAtRest }: typeof import("../../services/vaults/mod.ts") = await import(

@@ -38,3 +38,11 @@ function escapeChar(char: string): string {
 function bigintAsString(_key: string, value: unknown): unknown {
   return typeof value === "bigint" ? value.toString() : value;
 }
+
+/**
+ * Escapes untrusted text for a terminal. Backslashes are doubled, so that escapes are unambiguous, except in `\xf6`, the
+ * notation for names that are not UTF-8, and in `'\''`, the quote in a command that the user will copy.
+ */
+export function visible(text: string): string {
+  return escapeText(text.replace(/\\(?!x|'')/g, "\\\\"));
+}

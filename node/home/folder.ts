@@ -42,3 +42,8 @@ export function isInMesh(home: string): boolean {
   if (!exists(`${home}/.`)) return false;
   return isPresent(joinPath(home, "mesh", "operations"));
 }
+
+/** Where a home lists the folders that are shared in place. Most homes do not have it. */
+export function placementsFolder(home: string): string {
+  return joinPath(home, "in-place");
+}

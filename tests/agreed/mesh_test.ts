@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { O } from "../../9p/mod.ts";
 import { ask } from "../../cli/agreed/ask.ts";
-import { meshStatusOf, orderMesh } from "../../cli/mesh/order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { mountOwn, rigMissing, sh } from "../interop/fuse/rig.ts";
 import { inFolder, lux9, ok, run } from "../support/lux9_command.ts";

@@ -1,7 +1,7 @@
 /** Plain folders on the nodes of a mesh, with a user in each, and the promises that they are held to. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { Tree } from "../../9p/mod.ts";
-import { foldersOf, orderFolder } from "../../cli/folders/folder_files.ts";
+import { foldersOf, orderFolder } from "../../services/jobs/folders/folder_files.ts";
 import { usageOf } from "../../faces/client/control/mod.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";
 import { statIfThere, unless } from "../../os/mod.ts";

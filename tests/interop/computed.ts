@@ -1,5 +1,5 @@
 /** Runs the flows of computed files on a node of its own, with data made for it. */
-import { mountedAt } from "../../cli/mount/mounts.ts";
+import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { mustRun } from "./command.ts";
 import { type DataSize, writeData } from "./flows/computed_data.ts";
 import { flowsHere, flowsInGuest, type FlowsResult, SHORT } from "./flows/flows.ts";

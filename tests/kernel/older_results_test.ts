@@ -1,7 +1,7 @@
 import "./older_results.ts";
 import assert from "node:assert/strict";
 import { closeSync, openSync } from "node:fs";
-import { mountedAt } from "../../cli/mount/mounts.ts";
+import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { isOutputOf } from "../../faces/fuse/kernel/caller.ts";
 import { PROGRAM_ROOT } from "../../os/mod.ts";
 import { Disk } from "../../services/folders/sync/disk/disk.ts";

@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { errnoName, errnoOf, Tree as NodeTree } from "../../9p/mod.ts";
 import { Qt } from "../../9p/qid.ts";
-import { mountedAt } from "../../cli/mount/mounts.ts";
+import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import type { Client } from "../conformance/client.ts";
 import { mustRun, run } from "../interop/command.ts";
 import { guard } from "../interop/guard.ts";

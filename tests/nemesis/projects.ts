@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Tree } from "../../9p/mod.ts";
-import { type FolderRow, foldersOf, orderFolder } from "../../cli/folders/folder_files.ts";
+import { type FolderRow, foldersOf, orderFolder } from "../../services/jobs/folders/folder_files.ts";
 import { Random } from "../fuzz/random.ts";
 import { until } from "../support/slowness.ts";
 import { mustBecomeNone, mustBeNone } from "./checks.ts";

@@ -1,8 +1,7 @@
 /** Thin folders on disks that are full, small, slow or without hard links, in a mesh with the release before them. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import * as fs from "node:fs";
-import { foldersOf } from "../../cli/folders/folder_files.ts";
+import { foldersOf } from "../../services/jobs/folders/folder_files.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { KEPT_DIRECTORY } from "../../state/store/thin_rows.ts";
 import { limitRate, removeRateLimit } from "../bench/far_link.ts";
@@ -17,6 +16,7 @@ import { until, within } from "../support/slowness.ts";
 import { addOnCard, LoopDisk, loopDisksMissing } from "./loop_disk.ts";
 import { below, listingOf } from "./photo_model.ts";
 import { LAUNCHER } from "../../os/mod.ts";
+import * as fs from "node:fs";
 
 const MB = 1_000_000;
 const missing = await loopDisksMissing() ?? await networkMissing() ?? await releaseMissing(GUEST_RELEASE);

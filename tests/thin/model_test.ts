@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { foldersOf, orderFolder } from "../../cli/folders/folder_files.ts";
+import { foldersOf, orderFolder } from "../../services/jobs/folders/folder_files.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";
 import { unless } from "../../os/mod.ts";
 import { Random } from "../fuzz/random.ts";

@@ -4,7 +4,7 @@ import { reasonOf, unless } from "../../../os/mod.ts";
 import { hasDatabaseSize, isHot } from "../../../state/store/sqlite_files.ts";
 import { Exit } from "../../exit.ts";
 import { visible, warn } from "../../output.ts";
-import { machineSide } from "../machine_side.ts";
+import { machineSide } from "../../../services/jobs/machine_side.ts";
 import { type DatabaseFiles, databaseFiles, isUnchanged, withSuffix } from "./database_files.ts";
 
 const SQLITE_CORRUPT = 11;

@@ -1,13 +1,13 @@
 import { Option } from "commander";
 import { parseDocument } from "yaml";
 import type { Command } from "../../command_line/command.ts";
-import { whereWords } from "../../command_line/where_words.ts";
+import { whereWords } from "../../../services/jobs/where_words.ts";
 import type { Tree } from "../../../9p/mod.ts";
 import { rightsOf, withdrawnIn } from "../../../node/config/mod.ts";
 import { Errno, errnoOf, isWithin, NineError, unless } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { requireOption, unattestedText } from "../attestation_lines.ts";
-import { meshStatusOf, orderMesh, readMesh } from "../order_mesh.ts";
+import { meshStatusOf, orderMesh, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { note, print, printJson, printLines, visible } from "../../output.ts";
 import { askIn } from "../../policies/ask.ts";

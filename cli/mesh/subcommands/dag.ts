@@ -2,7 +2,7 @@ import { Option } from "commander";
 import type { Command } from "../../command_line/command.ts";
 import type { DrawnBlock } from "../../../mesh/consensus/agreed/mod.ts";
 import { dagSvg } from "../dag_svg.ts";
-import { readMesh } from "../order_mesh.ts";
+import { readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { plural, print, printJson, table, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";

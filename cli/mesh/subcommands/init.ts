@@ -1,17 +1,15 @@
 import type { Command } from "../../command_line/command.ts";
-import { recoverySigner, recoveryText } from "../../../mesh/membership/mod.ts";
-import { control } from "../../control.ts";
-import { usualNodeName } from "../node_name.ts";
+import { recoverySigner } from "../../../mesh/membership/mod.ts";
+import { usualNodeName } from "../../../services/jobs/mesh/node_name.ts";
 import { withHome } from "../take_home.ts";
 import { print, printJson } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { reach, type Where, withWhere } from "../../reach.ts";
+import { createMesh, newRecoveryKey } from "../../../services/jobs/mesh/create_mesh.ts";
 
 interface Options extends Where {
   name?: string;
   json?: boolean;
 }
-
-const RECOVERY_BYTES = 16;
 
 export function defineInit(command: Command): void {
   withWhere(command)
@@ -31,11 +29,14 @@ Examples:
 }
 
 async function init(mesh: string, { name = usualNodeName(), json, ...where }: Options): Promise<void> {
-  const recovery = recoveryText(crypto.getRandomValues(new Uint8Array(RECOVERY_BYTES)));
+  const recovery = newRecoveryKey();
   const { key } = recoverySigner(recovery);
   await withHome(
     where,
-    () => control(["mesh", "init", mesh, name, key], where),
+    async () => {
+      await using tree = await reach(where);
+      await createMesh(tree, mesh, name, recovery);
+    },
     async (home) => {
       const { loadMesh } = await import("../../../services/mod.ts");
       const { readConfig } = await import("../../../node/config/mod.ts");

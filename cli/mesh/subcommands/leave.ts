@@ -1,11 +1,12 @@
 import type { Command } from "../../command_line/command.ts";
 import { Exit } from "../../exit.ts";
-import { meshStatusOf, orderMesh } from "../order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { note, print } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
 import { DRY_RUN, would } from "../../command_line/dry_run.ts";
-import { announceLosses } from "../../announce_losses.ts";
+import { announceLosses } from "../../../services/jobs/announce_losses.ts";
+import { TERMINAL } from "../../terminal_front_end.ts";
 
 interface Options extends Where {
   yes?: boolean;
@@ -32,7 +33,7 @@ async function leave({ yes, ...where }: Options): Promise<void> {
         `Two homes may have this key, as after a copy, so the original stays a member. If it is gone, run lux9 mesh revoke ${node} on an admin`,
       );
     }
-    await announceLosses(tree, { kind: "mesh", words: ["leave"] });
+    await announceLosses(TERMINAL, tree, { kind: "mesh", words: ["leave"] });
     if (where.dryRun) return would([`take this node out of the mesh ${mesh}`]);
     if (!yes) {
       const last = members.length === 1 ? ", which then has no node left" : "";

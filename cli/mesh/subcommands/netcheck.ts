@@ -1,6 +1,6 @@
 import type { Command } from "../../command_line/command.ts";
 import { forwardAdvice } from "../forward_advice.ts";
-import { meshStatusOf, readMesh } from "../order_mesh.ts";
+import { meshStatusOf, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { whyUnconnected } from "../why_unconnected.ts";
 import { withMesh } from "../with_mesh.ts";
 import { print, printBytes, visible } from "../../output.ts";

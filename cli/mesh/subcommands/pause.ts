@@ -1,11 +1,12 @@
 import type { Command } from "../../command_line/command.ts";
 import type { Tree } from "../../../9p/mod.ts";
-import { meshStatusOf, orderMesh } from "../order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { note, print, shellWord, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
-import { announceLosses } from "../../announce_losses.ts";
+import { announceLosses } from "../../../services/jobs/announce_losses.ts";
 import { findShare } from "../../../lib/text/mesh_names.ts";
+import { TERMINAL } from "../../terminal_front_end.ts";
 
 export function definePause(command: Command): void {
   withWhere(command)
@@ -24,7 +25,7 @@ Examples:
         const names = volume === undefined
           ? []
           : [findShare((await meshStatusOf(tree)).volumes, volume).name];
-        await announceLosses(tree, { kind: "mesh", words: ["pause", ...names] });
+        await announceLosses(TERMINAL, tree, { kind: "mesh", words: ["pause", ...names] });
         await orderMesh(tree, words);
       });
       print(

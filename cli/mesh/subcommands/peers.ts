@@ -1,5 +1,5 @@
 import type { Command } from "../../command_line/command.ts";
-import { meshStatusOf, readMesh } from "../order_mesh.ts";
+import { meshStatusOf, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { peerRow } from "../peer_row.ts";
 import { whyUnconnected } from "../why_unconnected.ts";
 import { withMesh } from "../with_mesh.ts";

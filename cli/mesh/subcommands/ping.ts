@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from "commander";
 import type { Command } from "../../command_line/command.ts";
-import { meshStatusOf, readMesh } from "../order_mesh.ts";
+import { meshStatusOf, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { whyUnconnected } from "../why_unconnected.ts";
 import { withMesh } from "../with_mesh.ts";
 import { Exit } from "../../exit.ts";

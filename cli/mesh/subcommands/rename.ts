@@ -1,7 +1,7 @@
 import type { Command } from "../../command_line/command.ts";
 import { print, visible } from "../../output.ts";
 import { type Where, withWhere } from "../../reach.ts";
-import { orderMesh } from "../order_mesh.ts";
+import { orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 
 export function defineRename(command: Command): void {

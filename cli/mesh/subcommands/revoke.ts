@@ -1,5 +1,5 @@
 import type { Command } from "../../command_line/command.ts";
-import { orderMesh } from "../order_mesh.ts";
+import { orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { withVaultWarnings } from "../with_vault_warnings.ts";
 import { recoveryWords } from "../recovery_key.ts";
@@ -8,7 +8,8 @@ import { warnAfterRevocation, warnBeforeRevocation } from "../revocation_warning
 import { type Where, withWhere } from "../../reach.ts";
 import { DRY_RUN, would } from "../../command_line/dry_run.ts";
 import { checkAdmin } from "../check_admin.ts";
-import { announceLosses } from "../../announce_losses.ts";
+import { announceLosses } from "../../../services/jobs/announce_losses.ts";
+import { TERMINAL } from "../../terminal_front_end.ts";
 
 interface Options extends Where {
   recovery?: boolean;
@@ -41,7 +42,7 @@ async function revoke(node: string, { recovery, ...where }: Options): Promise<vo
     await checkAdmin(where, [node], recovery);
     await withMesh(where, async (tree) => {
       await warnBeforeRevocation(tree, node);
-      await announceLosses(tree, { kind: "mesh", words: ["revoke", node] });
+      await announceLosses(TERMINAL, tree, { kind: "mesh", words: ["revoke", node] });
     });
     return would([`remove ${node} from the mesh`]);
   }

@@ -1,6 +1,6 @@
 import { Argument } from "commander";
 import type { Command } from "../../command_line/command.ts";
-import { meshStatusOf, orderMesh } from "../order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { withVaultWarnings } from "../with_vault_warnings.ts";
 import { recoveryWords } from "../recovery_key.ts";

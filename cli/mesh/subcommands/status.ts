@@ -1,5 +1,5 @@
 import type { Command } from "../../command_line/command.ts";
-import { meshStatusOf } from "../order_mesh.ts";
+import { meshStatusOf } from "../../../services/jobs/mesh/order_mesh.ts";
 import { transferRows } from "../transfer_rows.ts";
 import { volumeRow } from "../volume_row.ts";
 import { withMesh } from "../with_mesh.ts";

@@ -2,7 +2,7 @@ import { Argument } from "commander";
 import type { Command } from "../../command_line/command.ts";
 import type { VotersStatus } from "../../../mesh/consensus/agreed/mod.ts";
 import { Exit } from "../../exit.ts";
-import { orderMesh, readMesh } from "../order_mesh.ts";
+import { orderMesh, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { recoveryWords } from "../recovery_key.ts";
 import { withMesh } from "../with_mesh.ts";
 import { plural, print, printJson, table, visible } from "../../output.ts";

@@ -24,8 +24,9 @@ import { MASTER_KEY_BYTES } from "./recovery_key.ts";
 import { type KeyOptions, newSecret } from "./secret_source.ts";
 import { diskAt } from "../../../services/space/disk_space.ts";
 import { needOn } from "../../../services/space/shortage.ts";
-import { checkNeeds } from "../../space/report_shortage.ts";
+import { checkNeeds } from "../../../services/jobs/report_shortage.ts";
 import { allocatedAt } from "../../../services/space/local_files.ts";
+import { TERMINAL } from "../../terminal_front_end.ts";
 
 const RENAME_EXCHANGE = 2;
 const LIST_FILES =
@@ -59,7 +60,7 @@ export async function encryptHome(
     await discardUnfinished(home, container);
     // The plain files are erased only after their copy is checked.
     const bytes = allocatedAt(home);
-    checkNeeds([needOn(diskAt(container, { usesReserve: true }), bytes, bytes)]);
+    checkNeeds(TERMINAL, [needOn(diskAt(container, { usesReserve: true }), bytes, bytes)]);
     const secret = await newSecret(options);
     checkOutside(secret.source, [path, home]);
     const master = randomBytes(MASTER_KEY_BYTES);

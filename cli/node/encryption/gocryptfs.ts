@@ -3,7 +3,7 @@ import { withAppArmorAdvice } from "../../../lib/apparmor_advice.ts";
 import { closeInheritedOnExec } from "../../../os/libc/mod.ts";
 import { Exit } from "../../exit.ts";
 import { fuseMissing } from "../../mount/fuse_missing.ts";
-import { mountedAt } from "../../mount/mounts.ts";
+import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
 import { unmount } from "../../mount/unmount.ts";
 import { findTool, runDaemon } from "../../system_tools.ts";
 import type { Method } from "./method.ts";

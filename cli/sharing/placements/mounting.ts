@@ -5,7 +5,7 @@ import { Exit } from "../../exit.ts";
 import { mountInBackground } from "../../mount/background.ts";
 import { clearDeadMount } from "../../mount/dead_mount.ts";
 import { entriesIn } from "../../mount/mount_point.ts";
-import { mountedAt } from "../../mount/mounts.ts";
+import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
 import { print, shellWord, visible, warn } from "../../output.ts";
 import { addressOf, reach } from "../../reach.ts";
 import { volumeOf } from "../../../faces/client/control/mod.ts";

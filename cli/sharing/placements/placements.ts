@@ -1,10 +1,9 @@
 /** Which folders show a volume: one file for each in `HOME/in-place`. */
 import { lstatSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { replaceFileSync } from "../../../os/mod.ts";
-import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
+import { Errno, errnoOf, reasonOf, replaceFileSync } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
-import { placementsFolder } from "../../home.ts";
+import { placementsFolder } from "../../../node/home/folder.ts";
 import { warn } from "../../output.ts";
 
 export interface Placement {

@@ -4,11 +4,9 @@ import { volumeOf, volumesOf } from "../../../faces/client/control/mod.ts";
 import { adoptFolder, pathOfVolume, placementOf, whileUnmounted } from "./mod.ts";
 import { plural, print, visible, warn } from "../../output.ts";
 import { mergeInto } from "../../mesh/merge_volumes.ts";
-import { meshStatusOf, orderMesh } from "../../mesh/order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { exactName } from "../../../lib/text/mesh_names.ts";
-
-/** The suffix of a volume that was renamed for the shared one, and of a file that differs from the shared one. */
-export const BEFORE = "before";
+import { BEFORE } from "../../../services/jobs/sharing/subscribe.ts";
 
 /** Merges the volume with the id `own` into the volume `name`. A folder that showed the first now shows the second. */
 export async function takeUpVolume(

@@ -1,5 +1,5 @@
 import { pathOfBytes } from "../../../9p/client_only.ts";
-import { NineError } from "../../../os/mod.ts";
+import { joinPath, NineError, resolvePath } from "../../../os/mod.ts";
 
 /** One mount of this machine. */
 export interface Mounted {
@@ -48,4 +48,23 @@ function unescape(text: string): string {
   if (!/[\\\x80-\xff]/.test(text)) return text;
   const raw = text.replace(/\\([0-7]{3})/g, (_, octal) => String.fromCharCode(parseInt(octal, 8)));
   return pathOfBytes(Uint8Array.from(raw, (char) => char.charCodeAt(0))) ?? raw;
+}
+
+/**
+ * The folder's path without symlinks, as the kernel lists it. A mount on it is not accessed, since a dead server would
+ * hang. A path that does not resolve is unchanged.
+ */
+export function realFolder(folder: string): string {
+  const path = resolvePath(folder);
+  try {
+    const inRealParent = joinPath(Deno.realPathSync(joinPath(path, "..")), path.slice(path.lastIndexOf("/")));
+    return mountedAt(inRealParent) ? inRealParent : Deno.realPathSync(inRealParent);
+  } catch {
+    return path;
+  }
+}
+
+/** The topmost mount on the folder; undefined if it is no mount point. `folder` is a `realFolder`. */
+export function mountedAt(folder: string): Mounted | undefined {
+  return readMounts().findLast((mount) => mount.path === folder);
 }

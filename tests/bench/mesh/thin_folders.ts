@@ -4,9 +4,8 @@
  *     deno task bench-thin --only space --gibibytes 10
  */
 import { randomFillSync } from "node:crypto";
-import * as fs from "node:fs";
 import { parseArgs } from "node:util";
-import { orderFolder } from "../../../cli/folders/folder_files.ts";
+import { orderFolder } from "../../../services/jobs/folders/folder_files.ts";
 import { PROGRAM_ROOT } from "../../../os/mod.ts";
 import { roomAt } from "../../../state/disk/mod.ts";
 import { bundledCheckout } from "../../../tools/test/bundled_checkout.ts";
@@ -18,6 +17,7 @@ import { limitRate } from "../far_link.ts";
 import { untilIdle } from "../idle.ts";
 import { median } from "../report.ts";
 import { HOSTS, makeFiles, pathOfFile } from "./subject.ts";
+import * as fs from "node:fs";
 
 const MIB = 2 ** 20;
 const PHOTO_BYTES = 4 * MIB;

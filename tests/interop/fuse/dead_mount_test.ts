@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mountedAt } from "../../../cli/mount/mounts.ts";
+import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
 import { interopTest } from "../interop_test_case.ts";
 import { Rig, rigMissing, sh } from "./rig.ts";
 import { LAUNCHER } from "../../../os/mod.ts";

@@ -1,6 +1,6 @@
 /** The life of a mount that the node serves itself. */
 import assert from "node:assert/strict";
-import { mountedAt } from "../../../cli/mount/mounts.ts";
+import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
 import { eventually } from "../../support/slowness.ts";
 import { Tree } from "../../../9p/mod.ts";
 import { interopTest } from "../interop_test_case.ts";

@@ -1,7 +1,7 @@
 /** `lux9 share DIR --in-place`, also where it is killed. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { mountedAt } from "../../../cli/mount/mounts.ts";
+import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
 import { interopTest } from "../interop_test_case.ts";
 import { Rig, rigMissing, sh } from "./rig.ts";
 import { LAUNCHER } from "../../../os/mod.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
-import { mountedAt } from "../../../cli/mount/mounts.ts";
+import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
 import { run } from "../command.ts";
 import { interopTest } from "../interop_test_case.ts";
 import { workThroughCrashes } from "./crashes.ts";

@@ -1,6 +1,6 @@
 /** A node that can be killed and started again, and mounts by Lux9's own daemon. Nothing of them outlives a test. */
 import { fuseMissing } from "../../../cli/mount/fuse_missing.ts";
-import { mountedAt } from "../../../cli/mount/mounts.ts";
+import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
 import { eventually } from "../../support/slowness.ts";
 import { mustRun, run, which } from "../command.ts";
 import { guard } from "../guard.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { joinAtStart } from "../../../cli/mesh/joining.ts";
-import { meshStatusOf } from "../../../cli/mesh/order_mesh.ts";
+import { meshStatusOf } from "../../../services/jobs/mesh/order_mesh.ts";
 import { order } from "../../../faces/client/control/mod.ts";
 import { treeOf } from "../../agreed/local_node.ts";
 import { until } from "../../support/slowness.ts";

@@ -1,15 +1,14 @@
 import type { Tree } from "../../../9p/mod.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { pause } from "../../../lib/async/pause.ts";
-import { addFolder, foldersOf } from "../../folders/folder_files.ts";
-import { folderAdvice, FullDiskWatch } from "../../folders/full_disk_watch.ts";
-import { markOf, tellProgress } from "../../folders/sync_folder.ts";
-import { interruptible } from "../../interrupt.ts";
-import { warn } from "../../output.ts";
-import { Pace } from "../../terminal/pace.ts";
-import { askVaults } from "../client.ts";
-import type { Synced } from "../list.ts";
+import { addFolder, foldersOf } from "../folders/folder_files.ts";
+import { folderAdvice, FullDiskWatch } from "../folders/full_disk_watch.ts";
+import { markOf, tellProgress } from "../folders/sync_folder.ts";
+import { Pace } from "../pace.ts";
+import { askVaults } from "./client.ts";
+import type { Synced } from "./report_synced.ts";
 import type { Source } from "./find_source.ts";
+import type { FrontEnd } from "../front_end.ts";
 
 const LOOK_MS = 500;
 const UNFINISHED =
@@ -17,22 +16,29 @@ const UNFINISHED =
 
 /** Gives the node the command `add`, and shows the folder's scan until the upload begins. */
 export async function addWithSource(
+  ui: FrontEnd,
   tree: Tree,
   { entry, named, isNew }: Source,
   command: object,
 ): Promise<Synced> {
   // This also tells the user what a thin folder changes in a volume that exists.
-  if (entry?.thin && !isNew) await addFolder(tree, { ...entry, direction: entry.direction ?? "both" });
-  return await interruptible(() => UNFINISHED, async (signal) => {
+  if (entry?.thin && !isNew) await addFolder(ui, tree, { ...entry, direction: entry.direction ?? "both" });
+  return await ui.interruptible(() => UNFINISHED, async (signal) => {
     const over = new AbortController();
-    const adding = askVaults<Synced>(tree, { ...command, source: entry }).finally(() => over.abort());
-    const showing = named && showScan(tree, named.top, named.survey.bytes, over.signal);
+    const adding = askVaults<Synced>(ui, tree, { ...command, source: entry }).finally(() => over.abort());
+    const showing = named && showScan(ui, tree, named.top, named.survey.bytes, over.signal);
     const [row] = await orAborted(Promise.all([adding, showing]), signal).finally(() => over.abort());
     return row;
   });
 }
 
-async function showScan(tree: Tree, folder: string, bytesAll: number, signal: AbortSignal): Promise<void> {
+async function showScan(
+  ui: FrontEnd,
+  tree: Tree,
+  folder: string,
+  bytesAll: number,
+  signal: AbortSignal,
+): Promise<void> {
   const pace = new Pace();
   let disk: FullDiskWatch | undefined;
   let full: string | undefined;
@@ -40,10 +46,10 @@ async function showScan(tree: Tree, folder: string, bytesAll: number, signal: Ab
     const row = (await foldersOf(tree)).find((row) => row.folder === folder);
     if (signal.aborted || row?.state === "synced") return;
     if (row === undefined) continue;
-    if (row.state === "syncing") tellProgress(pace, row, bytesAll);
+    if (row.state === "syncing") tellProgress(ui, pace, row, bytesAll);
     if (full !== undefined) continue;
     disk ??= new FullDiskWatch(tree, folderAdvice(row));
     full = await disk.look(markOf(row));
-    if (full !== undefined) warn(full);
+    if (full !== undefined) ui.warn(full);
   }
 }

@@ -1,12 +1,12 @@
 import type { Tree } from "../../../9p/mod.ts";
 import { order } from "../../../faces/client/control/mod.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
-import { Exit } from "../../exit.ts";
-import { foldersOf, removeNewVolume } from "../../folders/folder_files.ts";
-import { checkFolder } from "../../folders/folder_space.ts";
-import { checkThin } from "../../folders/thin.ts";
+import { Exit } from "../../../os/mod.ts";
+import { foldersOf, removeNewVolume } from "../folders/folder_files.ts";
+import { checkFolder } from "../folders/folder_space.ts";
+import { checkThin } from "../folders/thin.ts";
 import type { Source } from "./find_source.ts";
-import { interruptible } from "../../interrupt.ts";
+import type { FrontEnd } from "../front_end.ts";
 
 const NO_BACKUP = "The folder is not backed up yet: run the command again";
 
@@ -15,6 +15,7 @@ const NO_BACKUP = "The folder is not backed up yet: run the command again";
  * vault, nothing is left behind. `add` gets the source with the user's answer about a thin folder.
  */
 export async function withVolume<Plan>(
+  ui: FrontEnd,
   tree: Tree,
   source: Source,
   { vault, compress, json, plan, add }: {
@@ -32,8 +33,8 @@ export async function withVolume<Plan>(
     return await add(source, await plan());
   }
   const copy = { volume, vault, compresses: compress, backup: entry.backup };
-  const thin = await checkFolder(tree, { ...entry, direction: "both" }, copy, { isQuiet: json });
-  const planned = await interruptible(() => NO_BACKUP, async (signal) => {
+  const thin = await checkFolder(ui, tree, { ...entry, direction: "both" }, copy, { isQuiet: json });
+  const planned = await ui.interruptible(() => NO_BACKUP, async (signal) => {
     await order(tree, ["volume", "create", volume], "/ctl");
     return await orAborted(plan(), signal).catch(async (thrown) => {
       await removeNewVolume(tree, volume);

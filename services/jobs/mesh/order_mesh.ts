@@ -1,7 +1,7 @@
-import { Errno, errnoOf, NineError, type Tree } from "../../9p/mod.ts";
-import { order, reasonOnPath } from "../../faces/client/control/mod.ts";
-import { Exit } from "../exit.ts";
-import type { MeshStatus } from "../../services/mesh/mod.ts";
+import { Errno, errnoOf, NineError, type Tree } from "../../../9p/mod.ts";
+import { order, reasonOnPath } from "../../../faces/client/control/mod.ts";
+import { Exit } from "../../../os/mod.ts";
+import type { MeshStatus } from "../../mesh/mod.ts";
 
 const IN_NO_MESH =
   "This node is in no mesh: lux9 mesh init NAME founds one, and lux9 join INVITATION joins one";

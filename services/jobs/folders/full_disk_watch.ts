@@ -1,9 +1,10 @@
-import type { Tree } from "../../9p/mod.ts";
-import { localHomeOf, shortageFor } from "../../services/space/copy_space.ts";
-import { diskAt } from "../../services/space/disk_space.ts";
-import { shellWord, visible } from "../output.ts";
+import type { Tree } from "../../../9p/mod.ts";
+import { localHomeOf, shortageFor } from "../../space/copy_space.ts";
+import { diskAt } from "../../space/disk_space.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import { visible } from "../../../lib/text/escape.ts";
 import type { FolderRow } from "./folder_files.ts";
-import { bytesText } from "../../lib/text/bytes_text.ts";
+import { bytesText } from "../../../lib/text/bytes_text.ts";
 import { planAt } from "./folder_space.ts";
 
 /** Writers stop a little before the last free byte. */

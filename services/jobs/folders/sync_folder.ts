@@ -1,20 +1,20 @@
-import { remoteSide, type Tree } from "../../9p/mod.ts";
-import { pause } from "../../lib/async/pause.ts";
-import { orAborted } from "../../lib/async/or_aborted.ts";
-import { folderGap, gapText } from "../../lib/stages/mod.ts";
-import { Exit } from "../exit.ts";
-import { interruptible } from "../interrupt.ts";
-import { plural, print, shellWord, visible, warn } from "../output.ts";
-import { progress } from "../terminal/mod.ts";
-import { bytesText } from "../../lib/text/bytes_text.ts";
+import { remoteSide, type Tree } from "../../../9p/mod.ts";
+import { pause } from "../../../lib/async/pause.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { folderGap, gapText } from "../../../lib/stages/mod.ts";
+import { Errno, errnoOf, Exit } from "../../../os/mod.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import { visible } from "../../../lib/text/escape.ts";
+import { bytesText } from "../../../lib/text/bytes_text.ts";
 import { addFolder, type FolderRow, foldersOf, orderFolder, type WantedFolder } from "./folder_files.ts";
 import { THIN_PRICE } from "./thin.ts";
-import { Pace } from "../terminal/pace.ts";
-import { TreeSize } from "../copy/tree_size.ts";
-import { machineSide } from "../copy/machine_side.ts";
-import { Errno, errnoOf } from "../../os/mod.ts";
+import { Pace } from "../pace.ts";
+import { TreeSize } from "../tree_size.ts";
+import { machineSide } from "../machine_side.ts";
 import { folderAdvice, fullDiskAdvice, FullDiskWatch } from "./full_disk_watch.ts";
 import { peerGaps } from "./peer_gaps.ts";
+import type { FrontEnd } from "../front_end.ts";
+import { counted } from "../../../lib/text/counted.ts";
 
 const LOOK_MS = 500;
 const SETTLE_MS = 2000;
@@ -31,18 +31,19 @@ interface SyncOptions {
 
 /** Adds a folder, or changes its settings, and waits until it is in sync. */
 export async function syncFolder(
+  ui: FrontEnd,
   tree: Tree,
   wanted: WantedFolder,
   { meanwhile, awaitsPeers }: SyncOptions = {},
 ): Promise<void> {
   const { folder, path } = wanted;
-  await addFolder(tree, wanted);
+  await addFolder(ui, tree, wanted);
   await meanwhile?.();
-  const row = await orderAndReport(tree, awaitsPeers ? "scan" : "wait", folder);
+  const row = await orderAndReport(ui, tree, awaitsPeers ? "scan" : "wait", folder);
   const bytes = row?.bytes ?? 0;
-  if (row?.thin) print(`The folder is thin. ${THIN_PRICE}`);
+  if (row?.thin) ui.print(`The folder is thin. ${THIN_PRICE}`);
   else if (bytes > 0) {
-    print(
+    ui.print(
       `The volume keeps its own copy (up to ${bytesText(bytes)}) and the history. To see its size: lux9 du ${
         shellWord(path)
       }`,
@@ -53,15 +54,15 @@ export async function syncFolder(
 }
 
 /** Shows how a first copy of `bytesAll` fills a folder, until the folder awaits no more files or has a problem. */
-export async function showArrival(tree: Tree, folder: string, bytesAll: number): Promise<void> {
+export async function showArrival(ui: FrontEnd, tree: Tree, folder: string, bytesAll: number): Promise<void> {
   const pace = new Pace();
   let bytesBefore = 0;
   let disk: FullDiskWatch | undefined;
-  await interruptible(() => GOES_ON, async (signal) => {
+  await ui.interruptible(() => GOES_ON, async (signal) => {
     for (;;) {
       const row = (await foldersOf(tree)).find((row) => row.folder === folder);
       if (row?.state !== "syncing" || row.files > 0 && !row.awaitedBytes && !row.copyingBytes) return;
-      tellProgress(pace, row, bytesAll);
+      tellProgress(ui, pace, row, bytesAll);
       disk ??= new FullDiskWatch(tree, folderAdvice(row));
       const full = await disk.look(markOf(row));
       if (full !== undefined) throw new Exit("failed", full);
@@ -80,11 +81,12 @@ export function markOf({ files, bytes, copyingBytes, awaitedBytes }: FolderRow):
 }
 
 export function tellProgress(
+  ui: FrontEnd,
   pace: Pace,
   { files, bytes, copyingBytes = 0 }: FolderRow,
   bytesAll: number,
 ): void {
-  progress.tell(`${plural(files, "file")}, ${pace.text(bytes + copyingBytes, bytesAll)}`);
+  ui.progress.tell(`${counted(files, "file")}, ${pace.text(bytes + copyingBytes, bytesAll)}`);
 }
 
 /** Exits with 1 if names have failed. `orderAndReport` has listed them. */
@@ -94,16 +96,22 @@ export function checkComplete(row: FolderRow | undefined): void {
 
 /** Gives an order that ends when the folder is in sync, shows the progress, and prints the outcome. */
 export async function orderAndReport(
+  ui: FrontEnd,
   tree: Tree,
   verb: string,
   folder: string,
 ): Promise<FolderRow | undefined> {
   const rowOf = async () => (await foldersOf(tree)).find((row) => row.folder === folder);
-  await interruptible(() => GOES_ON, async (signal) => {
+  await ui.interruptible(() => GOES_ON, async (signal) => {
     const over = new AbortController();
     const first = await rowOf();
-    using local = new TreeSize(() => ({ side: machineSide(), path: folder }), ".lux9ignore");
-    using remote = first && new TreeSize(() => ({ side: remoteSide(tree), path: first.path }), ".lux9ignore");
+    using local = new TreeSize(
+      () => ({ side: machineSide(), path: folder }),
+      ".lux9ignore",
+      ui.showsProgress,
+    );
+    using remote = first &&
+      new TreeSize(() => ({ side: remoteSide(tree), path: first.path }), ".lux9ignore", ui.showsProgress);
     const ordered = giveOrder(tree, verb, folder).finally(() => over.abort());
     const pace = new Pace();
     const disk = new FullDiskWatch(tree, folderAdvice(first ?? { folder }));
@@ -111,10 +119,10 @@ export async function orderAndReport(
     const showing = (async () => {
       while (await pause(LOOK_MS, over.signal), !over.signal.aborted) {
         const row = await rowOf();
-        if (row) tellProgress(pace, row, Math.max(local.bytes ?? 0, remote?.bytes ?? 0));
+        if (row) tellProgress(ui, pace, row, Math.max(local.bytes ?? 0, remote?.bytes ?? 0));
         if (!row || full !== undefined) continue;
         full = await disk.look(markOf(row));
-        if (full !== undefined) warn(full);
+        if (full !== undefined) ui.warn(full);
       }
     })();
     await orAborted(Promise.all([ordered, showing]), signal).finally(() => over.abort());
@@ -126,27 +134,27 @@ export async function orderAndReport(
     row = await rowOf();
   }
   if (row === undefined) return undefined;
-  if (row.notice) warn(visible(row.notice));
-  if (row.ignoreWarning) warn(visible(row.ignoreWarning));
-  for (const line of noteLines(row.problems)) warn(line);
+  if (row.notice) ui.warn(visible(row.notice));
+  if (row.ignoreWarning) ui.warn(visible(row.ignoreWarning));
+  for (const line of noteLines(row.problems)) ui.warn(line);
   if (row.state !== "synced" && row.state !== "syncing") {
     const isListed = row.state === "incomplete";
     const what = isListed && !row.unconfirmed
-      ? `${plural(row.problems.count, "name")} could not be synced. The node goes on trying`
+      ? `${counted(row.problems.count, "name")} could not be synced. The node goes on trying`
       : row.reason;
     const advice = await fullDiskAdvice(tree, row);
-    if (advice !== undefined) warn(advice);
+    if (advice !== undefined) ui.warn(advice);
     if (!isListed) throw new Exit("failed", visible(what ?? row.state));
-    warn(what!);
+    ui.warn(what!);
   }
   const gaps = await peerGaps(tree, row.path);
   for (const gap of gaps) {
-    warn(visible(`The nodes may have different files, as ${gapText(gap)}: see lux9 folder ls there`));
+    ui.warn(visible(`The nodes may have different files, as ${gapText(gap)}: see lux9 folder ls there`));
   }
   const state = row.state === "synced" && row.unsynced.count === 0 && gaps.length === 0
     ? "is in sync"
     : "syncs";
-  print(`${visible(folder)} ${state} with ${visible(row.path)}: ${amountOf(row)}`);
+  ui.print(`${visible(folder)} ${state} with ${visible(row.path)}: ${amountOf(row)}`);
   return row;
 }
 
@@ -161,7 +169,7 @@ async function giveOrder(tree: Tree, verb: string, folder: string): Promise<void
 }
 
 export function amountOf({ files, bytes }: Pick<FolderRow, "files" | "bytes">): string {
-  return `${plural(files, "file")}, ${bytesText(bytes)}`;
+  return `${counted(files, "file")}, ${bytesText(bytes)}`;
 }
 
 export function noteLines({ count, first }: FolderRow["problems"], max = SHOWN_MAX): string[] {

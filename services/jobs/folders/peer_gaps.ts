@@ -1,7 +1,7 @@
-import type { Tree } from "../../9p/mod.ts";
-import { type Gap, needsAttention } from "../../lib/stages/mod.ts";
-import { isWithin, unless } from "../../os/mod.ts";
-import type { MeshStatus } from "../../services/mesh/mod.ts";
+import type { Tree } from "../../../9p/mod.ts";
+import { type Gap, needsAttention } from "../../../lib/stages/mod.ts";
+import { isWithin, unless } from "../../../os/mod.ts";
+import type { MeshStatus } from "../../mesh/mod.ts";
 
 /** The folders on connected nodes that sync with the volume of a path, and will not catch up by themselves. */
 export async function peerGaps(tree: Tree, path: string): Promise<Gap[]> {

@@ -1,5 +1,5 @@
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { timeText } from "./progress.ts";
+import { timeText } from "../../lib/text/time_text.ts";
 
 const SAMPLE_MS = 1000;
 /** The rate is the mean since the oldest of these, so that it follows a link that becomes faster or slower. */

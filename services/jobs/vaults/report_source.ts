@@ -1,17 +1,19 @@
 import type { Tree } from "../../../9p/mod.ts";
-import type { Survey } from "../../../services/folders/survey_folder.ts";
-import { foldersOf } from "../../folders/folder_files.ts";
-import { fullDiskAdvice } from "../../folders/full_disk_watch.ts";
-import { amountOf, noteLines } from "../../folders/sync_folder.ts";
-import { THIN_PRICE } from "../../folders/thin.ts";
-import { realFolder } from "../../mount/mounts.ts";
-import { print, visible, warn } from "../../output.ts";
+import type { Survey } from "../../folders/survey_folder.ts";
+import { foldersOf } from "../folders/folder_files.ts";
+import { fullDiskAdvice } from "../folders/full_disk_watch.ts";
+import { amountOf, noteLines } from "../folders/sync_folder.ts";
+import { THIN_PRICE } from "../folders/thin.ts";
+import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
+import { visible } from "../../../lib/text/escape.ts";
 import type { Source } from "./find_source.ts";
+import type { FrontEnd } from "../front_end.ts";
 
 const SHOWN_MAX = 10;
 
 /** The last lines of `lux9 vault add FOLDER`: the folder, its files, and all that the backup does not cover. */
 export async function reportSource(
+  ui: FrontEnd,
   tree: Tree,
   { named, entry }: Source,
   { isComplete, json }: { isComplete: boolean; json?: boolean },
@@ -20,12 +22,12 @@ export async function reportSource(
   if (!named || !row) return;
   const { folder, survey } = named;
   for (const text of [row.notice, row.ignoreWarning, await fullDiskAdvice(tree, row)]) {
-    if (text !== undefined) warn(visible(text));
+    if (text !== undefined) ui.warn(visible(text));
   }
-  if (json) return noteLines(row.problems).forEach((line) => warn(line));
-  if (entry?.thin) print(`The folder is thin. ${THIN_PRICE}`);
+  if (json) return noteLines(row.problems).forEach((line) => ui.warn(line));
+  if (entry?.thin) ui.print(`The folder is thin. ${THIN_PRICE}`);
   const amount = amountOf(realFolder(row.folder) === folder ? row : survey);
-  print(
+  ui.print(
     visible(
       isComplete
         ? `Backed up ${folder}: ${amount}`
@@ -34,15 +36,15 @@ export async function reportSource(
   );
   const surveyed = new Set(survey.leftOut.map(({ path }) => path));
   const { count, first } = row.problems;
-  printLeftOut([...survey.leftOut, ...first.filter(({ path }) => !surveyed.has(path))]);
-  if (count > first.length) print(`Not covered: ${count - first.length} more names with problems`);
+  printLeftOut(ui, [...survey.leftOut, ...first.filter(({ path }) => !surveyed.has(path))]);
+  if (count > first.length) ui.print(`Not covered: ${count - first.length} more names with problems`);
 }
 
 /** One line for each reason, so that many excluded names cannot hide a mount. */
-function printLeftOut(leftOut: Survey["leftOut"]): void {
+function printLeftOut(ui: FrontEnd, leftOut: Survey["leftOut"]): void {
   for (const [reason, all] of Map.groupBy(leftOut, ({ reason }) => reason)) {
     const paths = all.slice(0, SHOWN_MAX).map(({ path }) => path).join(", ");
     const more = all.length > SHOWN_MAX ? ` and ${all.length - SHOWN_MAX} more` : "";
-    print(visible(`Not covered: ${paths}${more} (${reason})`));
+    ui.print(visible(`Not covered: ${paths}${more} (${reason})`));
   }
 }

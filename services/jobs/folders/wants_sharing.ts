@@ -1,15 +1,21 @@
 import { basename } from "node:path";
-import type { Tree } from "../../9p/mod.ts";
-import { Exit } from "../exit.ts";
+import type { Tree } from "../../../9p/mod.ts";
+import { Exit } from "../../../os/mod.ts";
 import { meshStatusOf } from "../mesh/order_mesh.ts";
-import { shellWord, visible, warn } from "../output.ts";
-import { saysYes } from "../terminal/confirmed.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import { visible } from "../../../lib/text/escape.ts";
+import type { FrontEnd } from "../front_end.ts";
 
 /**
  * Decides whether `folder add FOLDER` in a mesh shares the folder, or syncs it with `privatePath` in the volume `data`.
  * Outside a mesh the same command is private, so a terminal asks. Scripts rely on the sharing, and get a warning.
  */
-export async function wantsSharing(tree: Tree, folder: string, privatePath: string): Promise<boolean> {
+export async function wantsSharing(
+  ui: FrontEnd,
+  tree: Tree,
+  folder: string,
+  privatePath: string,
+): Promise<boolean> {
   const { volumes } = await meshStatusOf(tree);
   const name = basename(folder);
   const readers = volumes.some((volume) => volume.name === name)
@@ -20,11 +26,15 @@ export async function wantsSharing(tree: Tree, folder: string, privatePath: stri
   const command = isDataShared
     ? `lux9 volume create NAME && ${add} /vol/NAME`
     : `${add} ${shellWord(privatePath)}`;
-  if (!Deno.stdin.isTerminal() || !Deno.stdout.isTerminal()) {
-    warn(visible(`Without a PATH, this shares ${folder} with ${readers}. The private form is: ${command}`));
+  if (!ui.canAsk) {
+    ui.warn(
+      visible(`Without a PATH, this shares ${folder} with ${readers}. The private form is: ${command}`),
+    );
     return true;
   }
-  if (saysYes(visible(`Share ${folder} with ${readers}? Otherwise it stays on this machine.`))) return true;
+  if (ui.saysYes(visible(`Share ${folder} with ${readers}? Otherwise it stays on this machine.`))) {
+    return true;
+  }
   if (!isDataShared) return false;
   throw new Exit(
     "failed",

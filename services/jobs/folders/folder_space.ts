@@ -1,19 +1,21 @@
-import type { Tree } from "../../9p/mod.ts";
-import { volumesOf } from "../../faces/client/control/mod.ts";
-import { unless, unlessSync } from "../../os/mod.ts";
-import type { MeshStatus } from "../../services/mesh/mod.ts";
-import { checkPlace } from "../../services/folders/check_place.ts";
-import { localHomeOf, type PlannedCopy } from "../../services/space/copy_space.ts";
+import type { Tree } from "../../../9p/mod.ts";
+import { volumesOf } from "../../../faces/client/control/mod.ts";
+import { unless, unlessSync } from "../../../os/mod.ts";
+import type { MeshStatus } from "../../mesh/mod.ts";
+import { checkPlace } from "../../folders/check_place.ts";
+import { localHomeOf, type PlannedCopy } from "../../space/copy_space.ts";
 import { foldersOf, type WantedFolder } from "./folder_files.ts";
 import { checkThin } from "./thin.ts";
-import { inVolume } from "../paths/volume_path.ts";
+import { inVolume } from "../volume_path.ts";
 import { checkSpace, type SpaceOptions } from "./check_space.ts";
+import type { FrontEnd } from "../front_end.ts";
 
 /**
  * The checks before a folder is added, which change nothing. `plan` describes a volume that is not here yet.
  * Returns whether the folder is to be thin, or undefined to leave that as it is.
  */
 export async function checkFolder(
+  ui: FrontEnd,
   tree: Tree,
   { folder, path, direction, thin }: WantedFolder,
   plan?: PlannedCopy,
@@ -31,7 +33,7 @@ export async function checkFolder(
   }
   plan ??= await planAt(tree, path);
   if (plan === undefined) return thin;
-  return await checkSpace(tree, { ...plan, folder, direction, thin: thin ?? before?.thin }, {
+  return await checkSpace(ui, tree, { ...plan, folder, direction, thin: thin ?? before?.thin }, {
     ...options,
     path,
   });

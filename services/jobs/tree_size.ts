@@ -4,7 +4,7 @@ import type { Place } from "../../9p/mod.ts";
 /** A shorter copy shows no time left, and is not slowed by a second walk. */
 const AFTER_MS = 1000;
 
-/** Adds up the files below a path while they are copied, for the time left. Only a terminal shows that. */
+/** Adds up the files below a path while they are copied, for the time left. Nothing is counted unless that is shown. */
 export class TreeSize implements Disposable {
   /** Undefined until all are counted. */
   bytes: number | undefined;
@@ -13,8 +13,8 @@ export class TreeSize implements Disposable {
   readonly #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** With a file named `rules`, some files may not be copied, and the size stays unknown. */
-  constructor(placeOf: () => Place, readonly rules?: string) {
-    if (!Deno.stderr.isTerminal()) return;
+  constructor(placeOf: () => Place, readonly rules?: string, isShown = Deno.stderr.isTerminal()) {
+    if (!isShown) return;
     // The copy itself reports a file that cannot be read.
     const count = async () => this.bytes = await this.#sizeOf(placeOf()) || undefined;
     this.#timer = setTimeout(() => count().catch(() => {}), AFTER_MS);

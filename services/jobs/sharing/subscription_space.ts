@@ -1,15 +1,15 @@
-import type { Tree } from "../../9p/mod.ts";
-import { localHomeOf, type PlannedCopy } from "../../services/space/copy_space.ts";
-import { whereWords } from "../command_line/where_words.ts";
+import type { Tree } from "../../../9p/mod.ts";
+import { localHomeOf, type PlannedCopy } from "../../space/copy_space.ts";
+import { type NodeChoice, whereWords } from "../where_words.ts";
 import type { WantedFolder } from "../folders/folder_files.ts";
-import { shellWord } from "../output.ts";
-import type { Where } from "../reach.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
 import { checkSpace } from "../folders/check_space.ts";
 import { checkFolder } from "../folders/folder_space.ts";
-import { diskAt } from "../../services/space/disk_space.ts";
-import { needOn, shortageOf } from "../../services/space/shortage.ts";
-import { askSize } from "../../services/space/volume_size.ts";
-import { reportShortage } from "../space/report_shortage.ts";
+import { diskAt } from "../../space/disk_space.ts";
+import { needOn, shortageOf } from "../../space/shortage.ts";
+import { askSize } from "../../space/volume_size.ts";
+import { reportShortage } from "../report_shortage.ts";
+import type { FrontEnd } from "../front_end.ts";
 
 interface Subscription extends Required<Pick<PlannedCopy, "volume" | "shared" | "inside" | "isOnDemand">> {
   /** The copy is here with all contents. */
@@ -23,9 +23,10 @@ interface Subscription extends Required<Pick<PlannedCopy, "volume" | "shared" | 
 
 /** Exits unless a subscription may fit. Returns whether its folder is to be thin. */
 export async function checkSubscription(
+  ui: FrontEnd,
   tree: Tree,
   subscription: Subscription,
-  where: Where,
+  where: NodeChoice,
 ): Promise<boolean | undefined> {
   const { volume, shared, inside, isOnDemand, isComplete, synced, adopted } = subscription;
   const plan = { volume, inside, isOnDemand, shared: isComplete ? undefined : shared };
@@ -35,17 +36,18 @@ export async function checkSubscription(
     ? []
     : [`To fetch files only when they are read: ${command(shared, "--contents", "on-demand")}`];
   if (synced) {
-    if (subscription.isWholeFirst) await checkSpace(tree, plan, { ways });
+    if (subscription.isWholeFirst) await checkSpace(ui, tree, plan, { ways });
     const subfolder = `${shared}${inside.replace(/\/$/, "")}/SUBFOLDER`;
     ways.push(`To sync only a part: ${command(subfolder, "--sync", synced.folder)}`);
-    return await checkFolder(tree, synced, plan, { ways });
+    return await checkFolder(ui, tree, synced, plan, { ways });
   }
   if (adopted === undefined && (isOnDemand || isComplete)) return undefined;
-  return await checkSpace(tree, { ...plan, folder: adopted, direction: "once" }, { ways });
+  return await checkSpace(ui, tree, { ...plan, folder: adopted, direction: "once" }, { ways });
 }
 
 /** Nodes up to 0.3.0 tell a volume's size only with its first copy. Warns if those `bytes` may not fit. */
 export async function warnOfLateSize(
+  ui: FrontEnd,
   tree: Tree,
   volume: string,
   bytes: number,
@@ -57,5 +59,5 @@ export async function warnOfLateSize(
   if (folder !== undefined) needs.push(needOn(diskAt(folder), bytes, 0));
   const shortage = shortageOf(needs);
   if (shortage === undefined || await askSize(tree, { of: "shared", volume, path: "/" })) return;
-  reportShortage(shortage, [`To stop the copy: lux9 mesh pause ${shellWord(volume)}`]);
+  reportShortage(ui, shortage, [`To stop the copy: lux9 mesh pause ${shellWord(volume)}`]);
 }

@@ -2,18 +2,19 @@ import { relative, resolve } from "node:path";
 import type { Tree } from "../../../9p/mod.ts";
 import { volumesOf, type VolumeStatus } from "../../../faces/client/control/mod.ts";
 import { withUserFolder } from "../../../node/users/mod.ts";
-import { isWithin, statIfThere, unlessSync } from "../../../os/mod.ts";
-import { checkPlace } from "../../../services/folders/check_place.ts";
-import { FOLDER_ENTRY, type FolderEntry } from "../../../services/folders/settings.ts";
-import { type Survey, surveyFolder } from "../../../services/folders/survey_folder.ts";
-import { localHomeOf } from "../../../services/space/copy_space.ts";
-import { vaultsOf } from "../client.ts";
-import { foldersOf } from "../../folders/folder_files.ts";
-import { Exit } from "../../exit.ts";
-import { volumeNameOf } from "../../folders/default_place.ts";
-import { realFolder } from "../../mount/mounts.ts";
-import { note, shellWord, visible, warn } from "../../output.ts";
-import { inVolume } from "../../paths/volume_path.ts";
+import { Exit, isWithin, statIfThere, unlessSync } from "../../../os/mod.ts";
+import { checkPlace } from "../../folders/check_place.ts";
+import { FOLDER_ENTRY, type FolderEntry } from "../../folders/settings.ts";
+import { type Survey, surveyFolder } from "../../folders/survey_folder.ts";
+import { localHomeOf } from "../../space/copy_space.ts";
+import { vaultsOf } from "./client.ts";
+import { foldersOf } from "../folders/folder_files.ts";
+import { volumeNameOf } from "../folders/default_place.ts";
+import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import { visible } from "../../../lib/text/escape.ts";
+import { inVolume } from "../volume_path.ts";
+import type { FrontEnd } from "../front_end.ts";
 
 export interface SourceOptions {
   readonly thin?: boolean;
@@ -44,6 +45,7 @@ export interface Source {
 
 /** Finds what the first argument of `lux9 vault add` means, and changes nothing. `vault` is the vault's path, if it has one. */
 export function findSource(
+  ui: FrontEnd,
   what: string,
   vault: string | undefined,
   options: SourceOptions,
@@ -52,7 +54,7 @@ export function findSource(
   const isDirectory = unlessSync(["EACCES"], () => statIfThere(what))?.isDirectory === true;
   const isVolume = what === "data" || known.volumes.some(({ name }) => name === what);
   if (!what.includes("/") && (isVolume || !isDirectory)) {
-    return volumeSource(what, isDirectory, options, known);
+    return volumeSource(ui, what, isDirectory, options, known);
   }
   if (!isDirectory) throw failure(`${what} is not a folder: name one, or a volume without a slash`);
   const folder = realFolder(what);
@@ -60,7 +62,9 @@ export function findSource(
   const synced = known.folders.find((one) =>
     one.backup ? realFolder(one.folder) === folder : isWithin(folder, realFolder(one.folder))
   );
-  const source = synced ? syncedSource(synced, options, known) : newSource(folder, vault, options, known);
+  const source = synced
+    ? syncedSource(ui, synced, options, known)
+    : newSource(ui, folder, vault, options, known);
   const { folder: top, backup } = source.entry ?? synced!;
   const only = relative(realFolder(top), folder);
   const survey = surveyFolder(realFolder(top), {
@@ -76,12 +80,18 @@ export function findSource(
   return { ...source, named: { folder, top, survey } };
 }
 
-function volumeSource(volume: string, isDirectory: boolean, options: SourceOptions, known: Known): Source {
+function volumeSource(
+  ui: FrontEnd,
+  volume: string,
+  isDirectory: boolean,
+  options: SourceOptions,
+  known: Known,
+): Source {
   const folders = known.folders.filter(({ path }) =>
     unlessSync(["EINVAL"], () => inVolume(known.volumes, path).volume.name) === volume
   );
   if (isDirectory && !folders.some(({ folder }) => isWithin(realFolder(volume), realFolder(folder)))) {
-    warn(
+    ui.warn(
       visible(
         `This backs up the volume ${volume}, and not the folder ${
           resolve(volume)
@@ -101,7 +111,7 @@ function volumeSource(volume: string, isDirectory: boolean, options: SourceOptio
   return { volume, entry: own && changedEntry(own, options) };
 }
 
-function syncedSource(synced: FolderEntry, options: SourceOptions, known: Known): Source {
+function syncedSource(ui: FrontEnd, synced: FolderEntry, options: SourceOptions, known: Known): Source {
   const { name } = inVolume(known.volumes, synced.path).volume;
   if (synced.direction === "receive-only") {
     throw failure(
@@ -111,7 +121,7 @@ function syncedSource(synced: FolderEntry, options: SourceOptions, known: Known)
     );
   }
   if (!options.json && !synced.backup) {
-    note(
+    ui.note(
       visible(`${synced.folder} is synced with ${synced.path}, so the vault stores the whole volume ${name}`),
     );
   }
@@ -133,13 +143,19 @@ function changedEntry(before: FolderEntry, options: SourceOptions): FolderEntry 
   return checked({ folder, path, direction, thin, backup });
 }
 
-function newSource(folder: string, vault: string | undefined, options: SourceOptions, known: Known): Source {
+function newSource(
+  ui: FrontEnd,
+  folder: string,
+  vault: string | undefined,
+  options: SourceOptions,
+  known: Known,
+): Source {
   if (vault !== undefined && isWithin(realFolder(vault), folder)) {
     throw failure(
       `${vault} is inside ${folder}, so the vault would store itself: choose a folder on another disk`,
     );
   }
-  const volume = freeName(known.volumes, volumeNameOf(folder).slice(0, 60) || "folder");
+  const volume = freeName(ui, known.volumes, volumeNameOf(folder).slice(0, 60) || "folder");
   if (options.takeOver) {
     throw failure(
       `${folder} has no backup to take over: first run lux9 vault restore, and then lux9 folder add`,
@@ -195,12 +211,12 @@ function checked(entry: FolderEntry): FolderEntry {
   throw failure(`${entry.folder} cannot be backed up as one folder: add the folders in it`);
 }
 
-function freeName(volumes: readonly VolumeStatus[], wanted: string): string {
+function freeName(ui: FrontEnd, volumes: readonly VolumeStatus[], wanted: string): string {
   let name = wanted;
   for (let i = 2; name === "data" || volumes.some((one) => one.name === name); i++) name = `${wanted}-${i}`;
   const [namesake] = volumes.find((one) => one.name === wanted)?.at ?? [];
   if (namesake) {
-    note(
+    ui.note(
       visible(
         `This node has a volume ${wanted}, so the folder gets the new volume ${name}. To go on with a restored volume instead, use lux9 folder add FOLDER ${
           shellWord(namesake)

@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import type { Tree } from "../../9p/mod.ts";
+import type { Tree } from "../../../9p/mod.ts";
 import { meshStatusOf } from "../mesh/order_mesh.ts";
 
 /** Notes the path in `taken`. */

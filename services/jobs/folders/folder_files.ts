@@ -1,11 +1,12 @@
-import type { Tree } from "../../9p/mod.ts";
-import type { FolderRow } from "../../services/folders/settings.ts";
-import { resolvePath, unless, unlessSync } from "../../os/mod.ts";
-import { order, volumesOf, type VolumeStatus } from "../../faces/client/control/mod.ts";
-import { THIN_SNAPSHOTS } from "../../lib/text/thin_snapshots.ts";
-import { note, plural, warn } from "../output.ts";
-import { inVolume } from "../paths/volume_path.ts";
-import { realFolder } from "../mount/mounts.ts";
+import type { Tree } from "../../../9p/mod.ts";
+import type { FolderRow } from "../../folders/settings.ts";
+import { resolvePath, unless, unlessSync } from "../../../os/mod.ts";
+import { order, volumesOf, type VolumeStatus } from "../../../faces/client/control/mod.ts";
+import { THIN_SNAPSHOTS } from "../../../lib/text/thin_snapshots.ts";
+import { inVolume } from "../volume_path.ts";
+import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
+import type { FrontEnd } from "../front_end.ts";
+import { counted } from "../../../lib/text/counted.ts";
 
 export type { FolderRow };
 
@@ -22,19 +23,23 @@ export function orderFolder(tree: Tree, words: readonly string[]): Promise<void>
 export type WantedFolder = Pick<FolderRow, "folder" | "path" | "direction" | "thin">;
 
 /** Adds a folder or changes its settings, and does not wait for its files. */
-export async function addFolder(tree: Tree, { folder, path, direction, thin }: WantedFolder): Promise<void> {
+export async function addFolder(
+  ui: FrontEnd,
+  tree: Tree,
+  { folder, path, direction, thin }: WantedFolder,
+): Promise<void> {
   const words = ["add", folder, path, direction];
   if (thin !== undefined) words.push(thin ? "thin" : "ordinary");
   const before = thin ? await volumeAt(tree, path) : undefined;
   await orderFolder(tree, words);
   if (before === undefined || before.folderBytes !== undefined) return;
   if (before.snapshots.length > 0) {
-    warn(`${before.name} has ${plural(before.snapshots.length, "snapshot")}. ${THIN_SNAPSHOTS}`);
+    ui.warn(`${before.name} has ${counted(before.snapshots.length, "snapshot")}. ${THIN_SNAPSHOTS}`);
   }
   if (!before.cache?.bytesMax) return;
-  note(`The cache limit of ${before.name} has ended, since a thin folder needs none`);
+  ui.note(`The cache limit of ${before.name} has ended, since a thin folder needs none`);
   if ((await volumeAt(tree, path))?.contents === "on-demand") {
-    warn(
+    ui.warn(
       "The volume's files outside this folder are still fetched on demand, and now stay once they are read",
     );
   }

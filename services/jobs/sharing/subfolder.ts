@@ -1,8 +1,9 @@
 /** `lux9 subscribe VOLUME/SUBFOLDER`. */
-import type { Tree } from "../../9p/mod.ts";
-import { askSize, type SizeQuestion } from "../../services/space/volume_size.ts";
-import { Exit } from "../exit.ts";
-import { shellWord, visible } from "../output.ts";
+import type { Tree } from "../../../9p/mod.ts";
+import { askSize, type SizeQuestion } from "../../space/volume_size.ts";
+import { Exit } from "../../../os/mod.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import { visible } from "../../../lib/text/escape.ts";
 
 /** `inside` is the path from the volume's root, which is `/` for the whole volume. */
 export function splitSubfolder(

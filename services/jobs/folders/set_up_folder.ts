@@ -1,0 +1,121 @@
+import type { Tree } from "../../../9p/mod.ts";
+import { order, volumesOf } from "../../../faces/client/control/mod.ts";
+import { exists, Exit, resolvePath, unless } from "../../../os/mod.ts";
+import { addFolder, folderOf, type FolderRow, foldersOf, removeNewVolume } from "./folder_files.ts";
+import { syncFolder } from "./sync_folder.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import { visible } from "../../../lib/text/escape.ts";
+import { checkFolder } from "./folder_space.ts";
+import { basename } from "node:path";
+import { freePath, meshSyncWords } from "./default_place.ts";
+import { wantsSharing } from "./wants_sharing.ts";
+import { addFlags } from "../../folders/sync/add_flags.ts";
+import type { FrontEnd } from "../front_end.ts";
+
+interface FolderOptions {
+  /** A directory in a volume. */
+  readonly path?: string;
+  readonly receiveOnly?: boolean;
+  readonly sendOnly?: boolean;
+  readonly thin?: boolean;
+  readonly wait: boolean;
+}
+
+/** The job of `lux9 folder add`. For a folder that is to be shared, it changes nothing and returns the command that shares it. */
+export async function setUpFolder(
+  ui: FrontEnd,
+  tree: Tree,
+  given: string,
+  { path, receiveOnly, sendOnly, thin, wait }: FolderOptions,
+): Promise<{ words: string[]; direction: string } | undefined> {
+  const folder = await folderOf(tree, given);
+  const synced = await foldersOf(tree);
+  const before = synced.find((one) => one.folder === folder);
+  // Making a folder thin to free space must not start sending changes that it has kept back.
+  let direction = before && thin !== undefined ? before.direction : "both";
+  if (receiveOnly) direction = "receive-only";
+  if (sendOnly) direction = "send-only";
+  path ??= before?.path;
+  if (path === undefined) {
+    checkNotMovedThin(folder, synced);
+    warnOfMoves(ui, folder, synced);
+    const mounts: { path: string }[] = JSON.parse(await tree.readText("/ns.json"));
+    path = freePath(`/data/${basename(folder)}`, [...mounts, ...synced].map((one) => one.path));
+    const mesh = await unless(["ENOENT"], tree.readText("/mesh/status.json"));
+    const isInMesh = mesh !== undefined && JSON.parse(mesh).mesh;
+    // A folder that only receives gives nothing away, and the command refuses --no-wait.
+    if (isInMesh && (receiveOnly || !wait || await wantsSharing(ui, tree, folder, path))) {
+      return { words: await meshSyncWords(tree, folder), direction };
+    }
+  }
+  const wanted = { folder, path: resolvePath(path), direction, thin };
+  wanted.thin = await checkFolder(ui, tree, wanted);
+  if (wait) await syncFolder(ui, tree, wanted);
+  else await addFolder(ui, tree, wanted);
+}
+
+/** Syncs a folder with a new volume. Unlike a folder in /data, it can later be shared and backed up by itself. */
+export async function setUpInNewVolume(
+  ui: FrontEnd,
+  tree: Tree,
+  given: string,
+  name: string,
+  options: Pick<FolderOptions, "sendOnly" | "thin">,
+): Promise<void> {
+  const folder = await folderOf(tree, given);
+  const synced = await foldersOf(tree);
+  const before = synced.find((one) => one.folder === folder);
+  if (before) throw new Exit("failed", visible(`${folder} is already synced with ${before.path}`));
+  checkNotMovedThin(folder, synced);
+  warnOfMoves(ui, folder, synced);
+  if ((await volumesOf(tree)).some((one) => one.name === name)) {
+    throw new Exit("failed", `This node already has a volume ${name}: choose another name for the volume`);
+  }
+  const wanted = {
+    folder,
+    path: `/vol/${name}`,
+    direction: options.sendOnly ? "send-only" : "both",
+    thin: options.thin,
+  } as const;
+  const thin = await checkFolder(ui, tree, wanted, { volume: name });
+  await order(tree, ["volume", "create", name], "/ctl");
+  try {
+    await syncFolder(ui, tree, { ...wanted, thin });
+  } catch (thrown) {
+    if (!(await foldersOf(tree)).some(({ path }) => path === wanted.path)) await removeNewVolume(tree, name);
+    throw thrown;
+  }
+}
+
+/** Without its path, a moved thin folder would be added a second time, and its volume would stay without the large files. */
+function checkNotMovedThin(folder: string, synced: readonly FolderRow[]): void {
+  const gone = synced.find((one) =>
+    one.thin && basename(one.folder) === basename(folder) && !exists(one.folder)
+  );
+  if (gone === undefined) return;
+  const commands = `lux9 folder rm ${shellWord(gone.folder)} --force && lux9 folder add ${
+    shellWord(folder)
+  } ${shellWord(gone.path)}${addFlags(gone)}`;
+  throw new Exit(
+    "usage",
+    visible(
+      `The thin folder ${gone.folder} is missing. If this is another folder, give a PATH. If you moved it here: ${commands}`,
+    ),
+  );
+}
+
+/** A moved folder that is added without its path would look in sync, but get no changes from its former volume. */
+function warnOfMoves(ui: FrontEnd, folder: string, synced: readonly FolderRow[]): void {
+  for (const gone of synced.filter((one) => !exists(one.folder))) {
+    const commands = [
+      `lux9 folder rm ${shellWord(folder)}`,
+      `lux9 folder rm ${shellWord(gone.folder)}${gone.thin ? " --force" : ""}`,
+      `lux9 folder add ${shellWord(folder)} ${shellWord(gone.path)}${addFlags(gone)}`,
+    ];
+    ui.warn(
+      visible(
+        `${gone.folder} is missing. If you moved it here, continue its sync with: ${commands.join(" && ")}`,
+      ),
+    );
+  }
+}

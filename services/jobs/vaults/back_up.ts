@@ -1,0 +1,159 @@
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import { visible } from "../../../lib/text/escape.ts";
+import { announceVaultLosses, askVaults, loadFormat, vaultArgument, vaultsOf } from "./client.ts";
+import { reportSynced, type Synced } from "./report_synced.ts";
+import type { VaultPlan } from "../../vaults/mod.ts";
+import type { Tree } from "../../../9p/mod.ts";
+import { Exit } from "../../../os/mod.ts";
+import { checkSpace } from "../folders/check_space.ts";
+import type { FrontEnd } from "../front_end.ts";
+import { addWithSource } from "./add_with_source.ts";
+import { findSource, knownOf, type Source, type SourceOptions } from "./find_source.ts";
+import { reportSource } from "./report_source.ts";
+import { withVolume } from "./with_volume.ts";
+import { counted } from "../../../lib/text/counted.ts";
+
+const KEEP_BOTH_KEYS =
+  "The vault may not have the new paper key. Keep the old paper too: lux9 vault check shows which key opens it";
+
+export interface BackupOptions extends SourceOptions {
+  newKey?: boolean;
+  withoutMesh?: boolean;
+  renewLocks?: boolean;
+  compress?: boolean;
+}
+
+interface Backup {
+  /** A volume, or a folder of this machine. */
+  readonly what: string;
+  /** The vault: a folder, a bucket or a node. */
+  readonly name: string;
+  /** Of a bucket. */
+  readonly settings?: Record<string, unknown>;
+  /** The paper key that the user has entered. */
+  readonly given?: string;
+  /** Gets a new paper key if the vault needs one, and returns the new key that the user has now. */
+  handOverKey(paperKey: string | undefined, source: Source): string | undefined;
+}
+
+/** The job of `lux9 vault add`. It ends after the first upload. */
+export async function backUp(
+  ui: FrontEnd,
+  tree: Tree,
+  backup: Backup,
+  options: BackupOptions,
+): Promise<void> {
+  const { newKey, compress, json } = options;
+  const { name, path } = vaultArgument(backup.name);
+  const source = findSource(ui, backup.what, path, options, await knownOf(tree));
+  const { volume } = source;
+  await withVolume(ui, tree, source, {
+    vault: path,
+    compress,
+    json,
+    async plan() {
+      const plan = await askVaults<VaultPlan>(ui, tree, {
+        do: "plan",
+        volume,
+        vault: { name, path, settings: backup.settings },
+        isNewKey: newKey,
+      });
+      if (source.entry && !plan.takesSource) {
+        throw new Exit(
+          "failed",
+          "The node runs a version without backup folders: restart it with lux9 down && lux9 up --detach",
+        );
+      }
+      if (plan.isEmpty && path !== undefined) {
+        await checkSpace(ui, tree, { volume, vault: path, compresses: compress });
+      }
+      return plan;
+    },
+    add: (source, plan) => addPlanned(ui, tree, { ...backup, source, plan }, options),
+  });
+}
+
+async function addPlanned(
+  ui: FrontEnd,
+  tree: Tree,
+  { source, name, plan, given, handOverKey }: Backup & { source: Source; plan: VaultPlan },
+  { newKey, withoutMesh, renewLocks, compress, takeOver, twoWay, json }: BackupOptions,
+): Promise<void> {
+  const { volume } = source;
+  const { needsKey, others } = plan;
+  const vault = vaultArgument(name);
+  if (newKey) await announceVaultLosses(ui, tree, { kind: "new-key", volume, vault: name });
+  const { newPaperKey, paperRecipient } = await loadFormat();
+  const isKeyDue = newKey || needsKey && given === undefined;
+  // Before anything is sealed for the key, so that no failure can lose it.
+  const made = handOverKey(isKeyDue ? await newPaperKey() : undefined, source);
+  const recipient = (made ?? given) && await paperRecipient((made ?? given)!);
+  const row = await addWithSource(ui, tree, source, {
+    do: "add",
+    volume,
+    vault,
+    recipient,
+    paperKey: given,
+    isWithoutMesh: withoutMesh,
+    compresses: compress,
+    takesOver: takeOver,
+    isTwoWay: twoWay,
+    renewsLocks: renewLocks,
+  }).catch((thrown) => {
+    if (newKey) ui.warn(KEEP_BOTH_KEYS);
+    throw thrown;
+  });
+  if (others?.count) ui.warn(visible(otherVolumesText(others, name)));
+  for (const other of newKey ? (await vaultsOf(tree)).vaults : []) {
+    if (other.paperKey === undefined || other.paperKey === row.paperKey) continue;
+    const command = `lux9 vault add ${shellWord(other.volume)} ${shellWord(other.vault)} --key -`;
+    ui.warn(
+      visible(
+        `${other.volume} in ${other.vault} still opens only with the paper key ${other.paperKey}. To give it the new one: ${command}`,
+      ),
+    );
+  }
+  if (row.sameDisk) ui.warn(visible(`${row.vault}: ${row.sameDisk}`));
+  if (row.upgrade) ui.note(visible(row.upgrade));
+  try {
+    reportSynced(ui, [row], { isQuiet: json });
+  } catch (thrown) {
+    await reportSource(ui, tree, source, { isComplete: false, json });
+    throw thrown;
+  }
+  const mayBeUnseen = row.isGuest || row.risks?.some(({ kind }) => kind === "guest-key");
+  if (!json && !made && !given && !mayBeUnseen) {
+    ui.print(`It opens with the paper key ${visible(row.paperKey!)}, which was printed earlier`);
+  } else if (!json && made) ui.print(`lux9 vault ls calls this paper key ${visible(row.paperKey!)}`);
+  await reportSource(ui, tree, source, { isComplete: true, json });
+  checkCompression(row, compress);
+  if (renewLocks && !row.objectLock?.isRenewed) {
+    throw new Exit("failed", "The node runs a version that renews no locks: upgrade and restart it");
+  }
+}
+
+function otherVolumesText({ count, names }: NonNullable<VaultPlan["others"]>, vault: string): string {
+  const named = names.length === 0 ? "" : ` (${names.length < count ? "including " : ""}${names.join(", ")})`;
+  return `Keep the old paper: the new key does not open ${
+    counted(count, "other volume")
+  } in ${vault}${named}, which this node does not back up there. ` +
+    `lux9 vault history ${shellWord(vault)} lists what the old key still opens. ` +
+    `On a node that backs up such a volume, give the new key to lux9 vault add VOLUME ${
+      shellWord(vault)
+    } --key -. ` +
+    "If no such node is left, begin with lux9 vault restore and the old key";
+}
+
+/** Exits unless the vault follows `--compress` or `--no-compress`. */
+function checkCompression(
+  { compresses = false, upgrade }: Synced,
+  isWanted: boolean | undefined,
+): void {
+  if (isWanted === undefined || isWanted === compresses) return;
+  throw new Exit(
+    "failed",
+    upgrade
+      ? "The vault cannot compress in its present format: run this again once it is upgraded"
+      : "The vault's compression is unchanged: run this on a node that may change the volume, and runs this version",
+  );
+}
