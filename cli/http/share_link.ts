@@ -1,5 +1,5 @@
 import type { Command } from "../command_line/command.ts";
-import { ShareLinks } from "../../faces/access/mod.ts";
+import { markMissing, ShareLinks } from "../../faces/access/mod.ts";
 import { reachableSite } from "../../lib/io/reachable.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { NineError } from "../../os/mod.ts";
@@ -74,13 +74,19 @@ async function create(given: string, options: Options): Promise<void> {
 }
 
 async function list(options: Options): Promise<void> {
-  const links = await ofPresentUsers(homeOf(options.home), linksOf(options).list());
+  const stored = await ofPresentUsers(homeOf(options.home), linksOf(options).list());
+  // Links can be listed without a node, but their paths cannot be checked then.
+  await using tree = stored.length > 0 ? await reach(options).catch(() => undefined) : undefined;
+  const links = tree ? await markMissing(tree, stored) : stored;
   if (options.json) return printJson(links);
   if (links.length === 0) return note("There are no links: lux9 share-link create PATH makes one");
   const rows = links.map(({ id, user = "(owner)", expires, path }) =>
     [id, user, minute(expires), path].map(visible)
   );
   printLines(table([["ID", "USER", "EXPIRES", "PATH"], ...rows]));
+  for (const { id, path } of links.filter(({ isMissing }) => isMissing)) {
+    note(`The link ${id} is broken: ${visible(path)} was moved or deleted. Put it back, or revoke the link`);
+  }
 }
 
 async function revoke(ids: readonly string[], options: Options): Promise<void> {

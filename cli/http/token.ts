@@ -1,15 +1,25 @@
 import { InvalidArgumentError } from "commander";
 import type { Command } from "../command_line/command.ts";
 import { NineError, reasonOf, type Scope } from "../../9p/mod.ts";
-import { formatScope, isLive, parseScope, type Token, TOKEN_TEXT, Tokens } from "../../faces/access/mod.ts";
+import {
+  Devices,
+  formatScope,
+  isLive,
+  parseScope,
+  type Token,
+  TOKEN_TEXT,
+  Tokens,
+} from "../../faces/access/mod.ts";
 import { httpFolder, prepareHome } from "../../node/home/mod.ts";
 import { loadUsers } from "../../node/users/mod.ts";
 import { homeOf } from "../home.ts";
 import { secondsOf } from "../command_line/option_values.ts";
-import { note, print, printJson, printLines, table, visible } from "../output.ts";
+import { note, print, printJson, printLines, table, visible, warn } from "../output.ts";
 import { subcommand } from "../command_line/subcommands.ts";
 import { ofPresentUsers } from "./present_users.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { revokeDevices } from "../../faces/client/devices/mod.ts";
+import { reach } from "../reach.ts";
 
 interface Options {
   readonly home?: string;
@@ -59,7 +69,7 @@ Examples:
   add("ls", "list tokens and browser sessions", "--json").alias("list").option("--json", "as JSON").action(
     list,
   );
-  add("revoke", "end tokens and their sessions at once", "3f9c01b2d4e6")
+  add("revoke", "end devices or tokens, and all access they gave", "3f9c01b2d4e6")
     .argument("<id...>", "an id from lux9 token ls, or the token itself")
     .option(...DRY_RUN)
     .action(revoke);
@@ -99,11 +109,8 @@ async function checkedUser(name: string, home: string): Promise<string | undefin
 }
 
 async function list(options: Options): Promise<void> {
-  const live = tokensOf(options).list().filter((token) =>
-    token.kind !== "ticket" && isLive(token, Date.now())
-  );
-  const tokens = await ofPresentUsers(homeOf(options.home), live);
-  if (options.json) return printJson(tokens.map(withoutHash));
+  const tokens = await ofPresentUsers(homeOf(options.home), devicesOf(options).list());
+  if (options.json) return printJson(tokens.filter((token) => isLive(token, Date.now())).map(withoutHash));
   if (tokens.length === 0) return note("There are no tokens: lux9 token create makes one");
   const rows = tokens.map((token) => {
     const { id, kind, user = "(owner)", scopes, name = "" } = token;
@@ -112,20 +119,25 @@ async function list(options: Options): Promise<void> {
   printLines(table([["ID", "KIND", "USER", "SCOPE", "EXPIRES", "NAME"], ...rows]));
 }
 
-async function revoke(ids: readonly string[], options: Options): Promise<void> {
+async function revoke(given: readonly string[], options: Options): Promise<void> {
+  const ids = given.map((id) => TOKEN_TEXT.exec(id)?.[1] ?? id);
+  const devices = devicesOf(options);
   if (options.dryRun) {
-    const known = tokensOf(options).list().map(({ id }) => id);
-    return would(
-      ids.map((id) => TOKEN_TEXT.exec(id)?.[1] ?? id).map((id) =>
-        known.includes(id) ? `revoke the token ${id}` : refuse(`No token has the id ${id}: see lux9 token ls`)
-      ),
+    return would(ids.flatMap((id) => [
+      devices.tokens.get(id)
+        ? `revoke the token ${id}`
+        : refuse(`No token has the id ${id}: see lux9 token ls`),
+      ...devices.dependents(id).map(({ kind, name }) => `end its ${kind} ${name}`),
+    ]));
+  }
+  for (const { kind, name } of await revokeDevices(devices, ids, () => reach(options))) {
+    note(`Ended its ${kind} ${visible(name)}`);
+  }
+  for (const id of ids.filter((id) => devices.untracedLinks(id) > 0)) {
+    warn(
+      `${id} signed in under an older Lux9, and the links that it made then still work: see lux9 share-link ls`,
     );
   }
-  // A mistyped id must not leave the other tokens in force.
-  const ends = await Promise.allSettled(
-    ids.map((id) => tokensOf(options).revoke(TOKEN_TEXT.exec(id)?.[1] ?? id)),
-  );
-  for (const end of ends) if (end.status === "rejected") throw end.reason;
 }
 
 /** Collects `--scope` for commander. */
@@ -144,7 +156,12 @@ function tokensOf({ home }: Options): Tokens {
   return new Tokens(httpFolder(homeOf(home)));
 }
 
+function devicesOf({ home }: Options): Devices {
+  return new Devices(httpFolder(homeOf(home)));
+}
+
 function expiry(token: Token): string {
+  if (!isLive(token, Date.now())) return "ended";
   return token.expires?.replace(/:[^:]*$/, "Z") ?? "never";
 }
 

@@ -22,7 +22,7 @@ export async function printPhoneLink(home: string, origin: string): Promise<void
     ...renderUnicodeCompact(link, { border: 2 }).split("\n").map((line) =>
       styled(["white", "bgBlack"], line)
     ),
-    `Scan this within ${TICKET_MINUTES} minutes. It works once, and signs in as you for a week:`,
+    `Scan this within ${TICKET_MINUTES} minutes. It works once, and signs in as you:`,
     link,
   ]);
 }

@@ -1,8 +1,11 @@
 /**
- * Who may come in by HTTP: tokens, their scopes, and share links. Commands use it without a node.
+ * Who may come in by HTTP: tokens, their scopes, sign-ins, and share links. Commands use it without a node.
  *
  * @module
  */
+export { type Dependent, Devices } from "./devices.ts";
+export { cancelRevokedInvitations, recordInvitation } from "./invitation_records.ts";
+export { endSession, renewSession, startSession } from "./sessions.ts";
 export { formatScope, parseScope } from "./scope.ts";
-export { ShareLinks, tokenOfLink } from "./share_links.ts";
+export { markMissing, ShareLinks, tokenOfLink } from "./share_links.ts";
 export { type Grant, isLive, type Token, TOKEN_TEXT, Tokens } from "./tokens.ts";

@@ -1,6 +1,7 @@
 import { namesOf, NineError, O, S, type Tree } from "../../9p/mod.ts";
 import { isWithin, unless } from "../../os/mod.ts";
-import { isLive, type Token, Tokens } from "./tokens.ts";
+import { lineageOf, type Token, Tokens } from "./tokens.ts";
+import { within } from "../../lib/async/pause.ts";
 
 /** A share link as its maker sees it. */
 export interface ShareLink {
@@ -10,12 +11,16 @@ export interface ShareLink {
   readonly user?: string;
   readonly created: string;
   readonly expires: string;
+  /** Set by `markMissing`. */
+  readonly isMissing?: boolean;
 }
 
 const LINK_PATH = "/link";
 const DAY_MS = 86_400_000;
 const USUAL_MS = 7 * DAY_MS;
 const DAYS_MAX = 366;
+/** A list waits no longer for a path on a server that does not answer. */
+const CHECK_MS = 2000;
 /** Of one user. */
 const LINKS_MAX = 1000;
 
@@ -46,10 +51,9 @@ export class ShareLinks {
       throw new NineError("EACCES", `${path} is in no scope of the token, so the token cannot share it`);
     }
     await checkShareable(tree, path);
-    const parent = maker && lastingId(maker);
-    const endMs = Date.parse(parent && this.tokens.parent(parent)?.expires || expires.toISOString());
+    const lineage = maker && lineageOf(maker);
     const all = this.tokens.list();
-    const ended = all.filter((link) => !this.#works(link));
+    const ended = all.filter((link) => !this.tokens.works(link));
     // Only tidying: these links are refused already, and the next new link tries again.
     await Promise.allSettled(ended.map(({ id }) => this.tokens.revoke(id)));
     if (all.filter((link) => link.user === maker?.user && !ended.includes(link)).length >= LINKS_MAX) {
@@ -59,8 +63,8 @@ export class ShareLinks {
       kind: "link",
       user: maker?.user,
       scopes: [{ path, write: false }],
-      parent,
-      expires: new Date(Math.min(+expires, endMs)).toISOString(),
+      ...lineage,
+      expires: this.tokens.cappedEnd(+expires, lineage?.parent),
     });
     const secret = Uint8Array.fromHex(text.slice("lux9_".length)).toBase64({ alphabet: "base64url" });
     return { ...shown(token), url: `${LINK_PATH}/${secret}/` };
@@ -70,9 +74,9 @@ export class ShareLinks {
   list(asker?: Token): ShareLink[] {
     const isVisible = ({ user, parent }: Token) =>
       asker?.scopes
-        ? parent !== undefined && parent === lastingId(asker)
+        ? parent !== undefined && parent === lineageOf(asker).parent
         : !asker?.user || user === asker.user;
-    return this.tokens.list().filter((link) => this.#works(link) && isVisible(link)).map(shown);
+    return this.tokens.list().filter((link) => this.tokens.works(link) && isVisible(link)).map(shown);
   }
 
   /** Takes an id, or the link itself. */
@@ -91,10 +95,6 @@ export class ShareLinks {
     }
     return id;
   }
-
-  #works(link: Token): boolean {
-    return isLive(link, Date.now()) && !this.tokens.isRevoked(link);
-  }
 }
 
 /** The text of the token that a link's URL stands for. */
@@ -103,9 +103,18 @@ export function tokenOfLink(url: string): string | undefined {
   return secret && `lux9_${Uint8Array.fromBase64(secret, { alphabet: "base64url" }).toHex()}`;
 }
 
-/** The token that a link ends with. A link outlives the browser's session that made it. */
-function lastingId({ kind, id, parent }: Token): string | undefined {
-  return kind === "token" ? id : parent;
+/** Marks the links at whose path nothing is now, as after a rename. A path that cannot be checked stays unmarked. */
+export async function markMissing(tree: Tree, links: readonly ShareLink[]): Promise<ShareLink[]> {
+  const marked = [...links];
+  await within(
+    CHECK_MS,
+    Promise.allSettled(links.map(async (link, i) => {
+      if (!await unless(["ENOENT", "ENOTDIR"], tree.stat(link.path))) {
+        marked[i] = { ...link, isMissing: true };
+      }
+    })),
+  );
+  return [...marked];
 }
 
 function shown({ id, scopes, user, created, expires }: Token): ShareLink {

@@ -132,6 +132,7 @@ const DESCRIBED: readonly RouteConfig[] = [{
   method: "post",
   operationId: "signIn",
   summary: "Trade a token for a browser's cookie",
+  description: 'Where a proxy uses the Authorization header, send the JSON body {"token": TOKEN} instead.',
   responses: { 200: json(Session, "The cookie is set") },
 }, {
   ...session,

@@ -1,6 +1,6 @@
 import { createRoute, z } from "@hono/zod-openapi";
 import { reachableSite } from "../../lib/io/reachable.ts";
-import { ShareLinks } from "../access/mod.ts";
+import { markMissing, ShareLinks } from "../access/mod.ts";
 import type { FaceNode } from "../http/mod.ts";
 import { type Api, json, jsonBody, TreePath } from "./schemas.ts";
 
@@ -14,7 +14,10 @@ const fields = {
   created: z.iso.datetime(),
   expires: z.iso.datetime(),
 };
-const Link = z.object(fields).openapi("Link");
+const Link = z.object({
+  ...fields,
+  isMissing: z.boolean().optional().describe("Nothing is at its path now, as after a rename"),
+}).openapi("Link");
 const NewLink = z.object({
   ...fields,
   url: z.string().describe("A path on this host. It is not shown again"),
@@ -74,16 +77,11 @@ export function linkRoutes(api: Api, { folder, hasUser, outerUrls }: FaceNode): 
     const site = reachableSite(outerUrls());
     return c.json({ ...link, url: c.env.base + link.url, publicUrl: site && site + link.url }, 201);
   });
-  api.openapi(LIST, (c) => {
+  api.openapi(LIST, async (c) => {
     const { path } = c.req.valid("query");
-    return c.json(
-      {
-        links: links.list(c.env.caller.token).filter((link) =>
-          hasUser(link.user) && (!path || link.path === path)
-        ),
-      },
-      200,
-    );
+    const { files, token } = c.env.caller;
+    const listed = links.list(token).filter((link) => hasUser(link.user) && (!path || link.path === path));
+    return c.json({ links: await markMissing(files.tree, listed) }, 200);
   });
   api.openapi(REVOKE, async (c) => {
     await links.revoke(c.req.valid("param").id, c.env.caller.token);

@@ -1,4 +1,5 @@
 import type { FaceNode } from "../http/mod.ts";
+import { deviceRoutes } from "./devices.ts";
 import { fileRoutes } from "./files.ts";
 import { linkRoutes } from "./links.ts";
 import { adviceRoutes } from "./node/advice.ts";
@@ -23,6 +24,7 @@ export const ROUTES: readonly ((api: Api, node: FaceNode) => void)[] = [
   searchRoutes,
   zipRoutes,
   linkRoutes,
+  deviceRoutes,
   historyRoutes,
   snapshotRoutes,
   conflictRoutes,

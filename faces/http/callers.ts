@@ -27,7 +27,7 @@ export class Callers {
   /** The caller with this token. Throws 401 unless it is valid now. */
   async of(text: string): Promise<Caller> {
     const known = this.#known.get(text);
-    if (known && this.#isValid(known.token)) return await known.caller;
+    if (known && this.tokens.works(known.token)) return await known.caller;
     const token = await this.verify(text);
     if (token.kind === "ticket") {
       throw new HttpError(401, "EACCES", "A ticket is only for signing in to the page");
@@ -36,9 +36,12 @@ export class Callers {
   }
 
   /** Throws 401 unless the token is valid now. */
-  async verify(text: string): Promise<Token> {
-    const token = await this.tokens.find(text);
-    if (token && this.#isValid(token) && this.hasUser(token.user)) return token;
+  async verify(text: string, shelf: Tokens = this.tokens): Promise<Token> {
+    const token = await shelf.find(text);
+    if (token && shelf.works(token) && this.hasUser(token.user)) return token;
+    if (token?.kind === "session") {
+      throw new HttpError(401, "EACCES", "This sign-in has ended: sign in again");
+    }
     const reason = token && !isLive(token, Date.now())
       ? `expired at ${token.expires}`
       : token && !this.hasUser(token.user)
@@ -71,11 +74,7 @@ export class Callers {
     return known;
   }
 
-  #isValid(token: Token): boolean {
-    return isLive(token, Date.now()) && !this.tokens.isRevoked(token);
-  }
-
   #sweep(): void {
-    for (const { token, ending } of this.#known.values()) if (!this.#isValid(token)) ending.abort();
+    for (const { token, ending } of this.#known.values()) if (!this.tokens.works(token)) ending.abort();
   }
 }

@@ -1,5 +1,5 @@
 import { Hono } from "hono";
-import type { Scope } from "../../9p/mod.ts";
+import type { Scope, Tree } from "../../9p/mod.ts";
 import type { Grant, Token } from "../access/mod.ts";
 import type { Files } from "../files/mod.ts";
 import { errorResponse, HttpError } from "./errors.ts";
@@ -26,6 +26,8 @@ export interface FaceEnv {
     readonly caller: Caller;
     /** The prefix that a proxy puts before the node's paths, as `/files`. A request's URL comes without it; an answer's URLs need it. */
     readonly base: string;
+    /** With `signIn: "none"`: the hosts, with their ports, that the browser may have in its address bar. */
+    readonly hosts?: readonly string[];
   };
 }
 
@@ -39,6 +41,10 @@ export interface FaceNode {
   hasUser(name: string | undefined): boolean;
   /** Resolves when the node has answered a new client. */
   ping(): Promise<void>;
+  /** For the node's own bookkeeping. Whatever a caller asks for goes through `Caller.files`. */
+  connectAsOwner(): Promise<Tree>;
+  /** Of the node's own certificate authority, if a listener uses it. */
+  fingerprint(): Promise<string | undefined>;
   /** Of the listeners that serve other machines. */
   outerUrls(): readonly string[];
 }

@@ -1,12 +1,12 @@
-import { tokenOfLink } from "../access/mod.ts";
+import { renewSession, tokenOfLink } from "../access/mod.ts";
 import { baseOf, withoutBase } from "./base.ts";
 import type { Callers } from "./callers.ts";
 import { errorResponse, HttpError, statusOf } from "./errors.ts";
 import type { Caller, Face, FaceNode } from "./face.ts";
 import { rawPath } from "./paths.ts";
 import { noticePage } from "./plain_page.ts";
-import { answerSession, credentialOf, SESSION_PATH } from "./session.ts";
-import { checkOrigin, checkUrl, type Site } from "./site.ts";
+import { answerSession, credentialOf, hasProxyPassword, SESSION_PATH } from "./session.ts";
+import { checkOrigin, checkUrl, publicHosts, type Site } from "./site.ts";
 
 /** Every answer has these, unless its face sets them. The sandbox gives a user's HTML no scripts and no origin. */
 const DEFAULT_HEADERS = Object.entries({
@@ -37,7 +37,7 @@ export class Gate {
   /** Never throws. */
   async answer(request: Request, site: Site, peer: Deno.NetAddr): Promise<Response> {
     this.askedAtMs = performance.now();
-    const response = await this.#pass(request, site, peer).catch(errorResponse);
+    const response = await this.#pass(request, site, peer).catch((thrown) => refusal(request, thrown));
     const { status, headers } = response;
     if (status === 101) return response;
     if (status === 401) {
@@ -49,6 +49,12 @@ export class Gate {
     // Deno and proxies make an ETag weak when they compress, and If-Match refuses those.
     headers.set("cache-control", `${headers.get("cache-control") ?? "no-store"}, no-transform`);
     for (const [name, value] of DEFAULT_HEADERS) if (!headers.has(name)) headers.set(name, value);
+    // At a 401, a browser would forget the proxy's password and ask for it again. The page goes by WWW-Authenticate.
+    const isOfPage = status === 401 && request.headers.get("sec-fetch-site") === "same-origin" &&
+      headers.get("www-authenticate")!.startsWith("Bearer");
+    if (isOfPage && hasProxyPassword(request.headers)) {
+      return new Response(response.body, { status: 403, headers });
+    }
     return response;
   }
 
@@ -75,7 +81,7 @@ export class Gate {
     const face = this.#faceOf(request);
     if (!face) throw new HttpError(404, "ENOENT", "There is no such route: /api lists them");
     if (face.signIn === "none" || face.answersOptions && request.method === "OPTIONS") {
-      return await (await this.#load(face)).fetch(request, { base });
+      return await (await this.#load(face)).fetch(request, { base, hosts: publicHosts(request.url, site) });
     }
     if (face.signIn === "link") {
       // Links are followed from other sites, and no cookie counts here.
@@ -92,6 +98,7 @@ export class Gate {
       return await answerSession(request, cookieSite, peer, this.callers);
     }
     const caller = await this.callers.of(credentialOf(request, cookieSite));
+    renewSession(caller.token, this.callers.tokens);
     site.assign(peer, caller.tokenId);
     return await this.#forward(face, request, caller, base);
   }
@@ -114,4 +121,11 @@ export class Gate {
   #load(face: Face): ReturnType<Face["load"]> {
     return this.#loaded.getOrInsertComputed(face, () => face.load(this.node));
   }
+}
+
+/** A person who opens the page under an unknown host name gets the reason as a page. */
+function refusal({ headers }: Request, thrown: unknown): Response {
+  const isForPerson = thrown instanceof HttpError && thrown.status === 421 &&
+    headers.get("accept")?.includes("text/html");
+  return isForPerson ? noticePage(421, thrown.message) : errorResponse(thrown);
 }

@@ -1,4 +1,6 @@
-import { isLive, type Token, type Tokens } from "../access/mod.ts";
+import { endSession, renewSession, startSession, Tokens } from "../access/mod.ts";
+import { readBody } from "./body.ts";
+import { browserName } from "./browser_name.ts";
 import type { Callers } from "./callers.ts";
 import { HttpError } from "./errors.ts";
 import { isFromUser } from "./peer_user.ts";
@@ -7,14 +9,22 @@ import type { Site } from "./site.ts";
 type CookieSite = Pick<Site, "isSecure" | "port" | "base">;
 
 export const SESSION_PATH = "/api/v1/session";
-const SESSION_MS = 7 * 86_400_000;
-/** Per token. The oldest session is dropped first. */
-const SESSIONS_MAX = 16;
+/** The longest that browsers allow. The node decides when a session ends. */
+const COOKIE_MS = 400 * 86_400_000;
+const BODY_BYTES_MAX = 4096;
+
+/** Whether a request has a password that is no token. Proxies pass their own on. */
+export function hasProxyPassword(headers: Headers): boolean {
+  const [, value] = /^basic +(\S+)$/i.exec(headers.get("authorization") ?? "") ?? [];
+  return value !== undefined && !passwordOf(value).startsWith("lux9_");
+}
 
 /** The token that a request carries: as a bearer token, as a password, or in the cookie. Throws 401 if it has none. */
 export function credentialOf({ headers }: Request, site: CookieSite): string {
   const [, scheme, value] = /^(bearer|basic) +(\S+)$/i.exec(headers.get("authorization") ?? "") ?? [];
-  if (scheme) return scheme.toLowerCase() === "basic" ? passwordOf(value) : value;
+  if (scheme && !hasProxyPassword(headers)) {
+    return scheme.toLowerCase() === "basic" ? passwordOf(value) : value;
+  }
   const cookie = new RegExp(`(?:^|; *)${cookieName(site)}=(\\w+)`).exec(headers.get("cookie") ?? "");
   if (cookie) return cookie[1];
   throw new HttpError(
@@ -31,7 +41,9 @@ export async function answerSession(
   peer: Deno.NetAddr,
   callers: Callers,
 ): Promise<Response> {
-  const token = await callers.verify(credentialOf(request, site));
+  const text = await tokenInBody(request) ?? credentialOf(request, site);
+  const tickets = new Tokens(callers.tokens.httpFolder, "tickets");
+  const token = await callers.verify(text, await tickets.find(text) ? tickets : callers.tokens);
   if (token.uid !== undefined && !await isFromUser(peer, site.port, token.uid)) {
     throw new HttpError(
       401,
@@ -41,45 +53,37 @@ export async function answerSession(
   }
   const { user = callers.owner, scopes } = token;
   const who = { user, isOwner: token.user === undefined && !scopes, scopes };
+  const browser = browserName(request.headers.get("user-agent") ?? "");
   switch (request.method) {
     case "GET":
-      return Response.json(who);
     case "POST":
-      // A session cannot prolong itself.
-      if (token.kind === "session") return Response.json(who);
+      if (token.kind === "session") {
+        renewSession(token, callers.tokens);
+        return Response.json(who, { headers: cookie(site, text, COOKIE_MS) });
+      }
+      if (request.method === "GET") return Response.json(who);
       return Response.json(who, {
-        headers: cookie(site, await startSession(token, callers.tokens), SESSION_MS),
+        headers: cookie(site, await startSession(token, callers.tokens, browser), COOKIE_MS),
       });
     case "DELETE":
-      if (token.kind === "session") await callers.tokens.revoke(token.id);
+      if (token.kind === "session") await endSession(token, callers.tokens);
       return new Response(null, { status: 204, headers: cookie(site, "", 0) });
     default:
       throw new HttpError(405, "EINVAL", "Use GET, POST or DELETE", { allow: "GET, POST, DELETE" });
   }
 }
 
-async function startSession(
-  { id, kind, user, scopes, name, expires }: Token,
-  tokens: Tokens,
-): Promise<string> {
-  // Of two requests with one ticket, the second fails here.
-  if (kind === "ticket") await tokens.revoke(id);
-  const parent = kind === "ticket" ? undefined : id;
-  const endMs = Math.min(Date.now() + SESSION_MS, parent && expires ? Date.parse(expires) : Infinity);
-  const { text } = await tokens.create({
-    kind: "session",
-    user,
-    scopes,
-    name,
-    parent,
-    expires: new Date(endMs).toISOString(),
-  });
-  const others = tokens.list().filter((one) => one.kind !== "token");
-  const surplus = others.filter((one) => one.parent === parent).slice(0, -SESSIONS_MAX);
-  const ended = others.filter((one) => surplus.includes(one) || !isLive(one, Date.now()));
-  // Tidying must not fail a sign-in. The next one tries again.
-  await Promise.allSettled(ended.map((one) => tokens.revoke(one.id)));
-  return text;
+/** The page sends its token as `{"token": …}`, since a proxy's password may occupy the Authorization header. */
+async function tokenInBody(request: Request): Promise<string | undefined> {
+  if (request.method !== "POST" || !request.headers.get("content-type")?.includes("json")) return undefined;
+  const text = new TextDecoder().decode(await readBody(request, BODY_BYTES_MAX));
+  try {
+    const { token } = JSON.parse(text);
+    return typeof token === "string" ? token : undefined;
+  } catch {
+    // Clients that send the token in a header may send any body.
+    return undefined;
+  }
 }
 
 /** Cookies ignore ports, so two nodes on one host need two names. A `__Host-` cookie would go to all paths of the host. */

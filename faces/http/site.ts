@@ -10,6 +10,8 @@ export interface Site {
   /** Browsers reach it by TLS: its own or a proxy's. */
   readonly isSecure: boolean;
   readonly port: number;
+  /** The port at which a proxy shows it, if the listener names one. */
+  readonly proxyPort?: number;
   /** The path below which a proxy shows it, or "". */
   readonly base: string;
   /** Assigns a connection to a token. An unassigned one is closed after a while. */
@@ -34,7 +36,9 @@ export function checkUrl(url: string, site: Site): void {
     throw new HttpError(
       421,
       "EACCES",
-      `This node does not answer to ${JSON.stringify(name)}: its owner can add name=HOST to the listener`,
+      `This node does not answer to ${JSON.stringify(name)}: its owner can add name=HOST to the listener${
+        site.isSecure ? "" : ", and behind-proxy if a proxy serves HTTPS for it"
+      }`,
     );
   }
   if (TOKEN_TEXT.test(url)) {
@@ -53,13 +57,34 @@ export function checkOrigin({ headers, url }: Request, site: Site): void {
   const relation = headers.get("sec-fetch-site");
   const origin = headers.get("origin");
   const isRelated = relation === null || relation === "same-origin" || relation === "none";
-  const isOwn = origin === null || origin === `${site.isSecure ? "https" : "http"}://${hostOf(url)}` ||
-    // A proxy may have changed the Host header.
-    site.isSecure && site.names.some((name) => origin === `https://${name}`) &&
-      !site.names.includes(hostOf(url).replace(/:\d+$/, ""));
-  if (!isRelated || !isOwn) {
-    throw new NineError("EACCES", "Pages of other sites may not send requests to this node");
-  }
+  const refusal = "Pages of other sites may not send requests to this node";
+  if (!isRelated) throw new NineError("EACCES", refusal);
+  if (origin === null) return;
+  const own = publicHosts(url, site).map((host) => `${site.isSecure ? "https" : "http"}://${host}`);
+  if (own.includes(origin)) return;
+  const page = URL.parse(origin);
+  if (!page) throw new NineError("EACCES", refusal);
+  const remedy = page.protocol === "https:"
+    ? `the node's listener needs the options behind-proxy,name=${page.host}`
+    : "it must serve HTTPS, and the node's listener needs the options behind-proxy,name=HOST";
+  throw new NineError(
+    "EACCES",
+    `${refusal}: the page is at ${page.origin}, and the node at ${
+      own[0]
+    }. If the page's address is your proxy, ${remedy}`,
+  );
+}
+
+/**
+ * The hosts, with their ports, at which a browser may have sent a request. A proxy may have removed the port from the Host
+ * header, or replaced the header. Only the listener's options make up for that, and no other header.
+ */
+export function publicHosts(url: string, { isSecure, names, proxyPort }: Site): string[] {
+  const host = hostOf(url);
+  if (!isSecure) return [host];
+  const withPort = (name: string) => proxyPort === undefined ? name : `${name}:${proxyPort}`;
+  const replaced = names.includes(host.replace(/:\d+$/, "")) ? [] : names.map(withPort);
+  return [...replaced, names.includes(host) ? withPort(host) : host].map((one) => one.replace(/:443$/, ""));
 }
 
 function hostOf(url: string): string {

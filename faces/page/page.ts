@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import type { Context, Hono } from "hono";
 import { faceApp, type FaceEnv, HttpError } from "../http/mod.ts";
 import type { OfflineFile } from "./offline_files.ts";
+import { startFailure, STYLE_SOURCE } from "./start_failure.ts";
 
 const APP = fileURLToPath(new URL("app/", import.meta.url));
 const TYPES: Record<string, string> = {
@@ -25,10 +26,15 @@ export function page(): Hono<FaceEnv> {
   const pathOf = (name: string) => name === "index.html" ? "/" : `/app/${name}`;
   const app = faceApp();
   app.get("/app/files.json", (c) => c.json(names.map((name) => c.env.base + pathOf(name))));
-  for (const name of names) {
+  const index = readFileSync(`${APP}index.html`, "utf8");
+  app.get("/", (c) => {
+    const body = index.replace("</body>", (end) => startFailure(`${hostsOf(c)[0]}${c.env.base}/`) + end);
+    return send(c, { type: TYPES[".html"], etag: etagOf(body), read: () => body });
+  });
+  for (const name of names.filter((name) => name !== "index.html")) {
     const stored = readFileSync(APP + name);
     const body = name.endsWith(".ts") ? stripTypeScriptTypes(stored.toString()) : new Uint8Array(stored);
-    const etag = `"${createHash("sha256").update(body).digest("base64url")}"`;
+    const etag = etagOf(body);
     app.get(pathOf(name), (c) => send(c, { type: TYPES[extname(name)], etag, read: () => body }));
   }
   let offline: Promise<Map<string, OfflineFile>> | undefined;
@@ -51,7 +57,7 @@ function send(c: Context<FaceEnv>, { type, etag, read }: OfflineFile, moreScript
     status: isKnown ? 304 : 200,
     headers: {
       "Content-Type": type,
-      "Content-Security-Policy": policy(new URL(c.req.url).host, c.env.base, moreScripts),
+      "Content-Security-Policy": policy(hostsOf(c), c.env.base, moreScripts),
       "Cache-Control": "no-cache",
       "Service-Worker-Allowed": `${c.env.base}/`,
       ETag: etag,
@@ -59,13 +65,23 @@ function send(c: Context<FaceEnv>, { type, etag, read }: OfflineFile, moreScript
   });
 }
 
-function policy(host: string, base: string, moreScripts: string): string {
+function etagOf(body: string | Uint8Array): string {
+  return `"${createHash("sha256").update(body).digest("base64url")}"`;
+}
+
+function hostsOf(c: Context<FaceEnv>): readonly string[] {
+  return c.env.hosts ?? [new URL(c.req.url).host];
+}
+
+function policy(hosts: readonly string[], base: string, moreScripts: string): string {
   // 'self' would cover users' scripts below /api. A policy cannot name an IPv6 address.
-  const own = /^[a-z0-9.-]+(:\d+)?$/.test(host) ? `${host}${base}/app/` : "'self'";
+  const own = hosts.map((host) => /^[a-z0-9.-]+(:\d+)?$/.test(host) ? `${host}${base}/app/` : "'self'").join(
+    " ",
+  );
   return [
     "default-src 'none'",
     `script-src ${own}${moreScripts}`,
-    `style-src ${own}`,
+    `style-src ${own} ${STYLE_SOURCE}`,
     "img-src 'self' data: blob:",
     "media-src 'self'",
     "connect-src 'self'",

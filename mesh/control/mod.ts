@@ -4,7 +4,7 @@
  * @module
  */
 export { runCommand } from "./commands.ts";
-export { signerOf } from "./member_commands.ts";
+export { cancel as cancelInvitation, signerOf } from "./member_commands.ts";
 export { ControlLine } from "./control_line.ts";
 export { meshFiles } from "./mesh_files.ts";
 export { metricsText } from "./metrics.ts";

@@ -76,6 +76,8 @@ export interface MeshStatus {
   /** The invitations by which a node can still join; absent if there are none. `expires` is in seconds since 1970. */
   readonly invitations?: readonly {
     readonly id: string;
+    /** The public key that belongs to its secret. */
+    readonly key: string;
     /** The node that made it. */
     readonly by: string;
     readonly role: Member["role"] | "guest";
@@ -125,6 +127,7 @@ export function meshStatus(mesh: RunningMesh, volumes: readonly VolumeStatus[]):
       usesLeft: uses - joined.length,
       expires,
       id: invitationId(invitation),
+      key: invitation.key,
       by: mesh.nameOf(by),
       ...guestVolume(kept.membership, { only }),
       ...replaces !== undefined && { replaces },

@@ -6,7 +6,7 @@ import { unless } from "../../os/mod.ts";
 const WRITE_MS_MAX = 60_000;
 
 /**
- * When a valid token or public link last came back from a backup; 0 if none did. Its file is written once, so one that was
+ * When a valid token or public link last came back from a backup; 0 if none did. Its file is never replaced, so one that was
  * created later than the token is a copy. This also works on a node that has no peer to compare itself with.
  */
 export async function tokensRestoredMs(home: string): Promise<number> {

@@ -107,7 +107,9 @@ export class Listener implements Site {
   /** Where a browser finds it. */
   get url(): string {
     const { tls, hostname, names } = this.wanted;
-    if (tls.by === "proxy") return `https://${names[0]}${this.base}`;
+    if (tls.by === "proxy") {
+      return `https://${names[0]}${this.proxyPort ? `:${this.proxyPort}` : ""}${this.base}`;
+    }
     const address = hostname.includes(":") ? `[${hostname}]` : hostname;
     const own = this.#isLocalhost || ["0.0.0.0", "::"].includes(hostname) ? "localhost" : address;
     if (tls.by === "nobody") return `http://${own}:${this.port}`;
@@ -121,6 +123,10 @@ export class Listener implements Site {
     if (isLoopback(hostname)) return undefined;
     const name = (tls.by === "mesh" ? names : this.names).find((one) => !isLoopback(one));
     return `https://${name ?? (hostname.includes(":") ? `[${hostname}]` : hostname)}:${this.port}`;
+  }
+
+  get proxyPort(): number | undefined {
+    return this.wanted.proxyPort;
   }
 
   get base(): string {

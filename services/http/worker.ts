@@ -46,11 +46,21 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
     const tree = await Tree.dial({ net: "unix", path: socket }, options);
     return new Files(tree, parts.journalOf(grant, () => tree.client.end !== undefined));
   }
+  const connectAsOwner = () =>
+    Tree.dial({ net: "unix", path: socket }, { uname: delegatedUname({}), principals });
   async function ping(): Promise<void> {
-    await using _tree = await Tree.dial({ net: "unix", path: socket }, {
-      uname: delegatedUname({}),
-      principals,
-    });
+    await using _tree = await connectAsOwner();
+  }
+  async function fingerprint(): Promise<string | undefined> {
+    if (!listens.some(({ tls }) => tls.by === "mesh")) return undefined;
+    const { authorityIn }: typeof import("./certificates/mod.ts") = await import(
+      import.meta.resolve("./certificates/mod.ts")
+    );
+    const { fingerprintOf }: typeof import("../../faces/certificates/mod.ts") = await import(
+      import.meta.resolve("../../faces/certificates/mod.ts")
+    );
+    const authority = await authorityIn(folder);
+    return authority && fingerprintOf(authority.cert);
   }
   const sweep = (): Promise<void> => parts.sweep(connect).finally(() => setTimeout(sweep, PATIENCE_MS));
   sweep();
@@ -60,7 +70,7 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
   const outerUrls = () => listeners.flatMap(({ outerUrl }) => outerUrl ?? []);
   const gate = new Gate(
     FACES,
-    { version, home, folder, parts, hasUser: isUser, outerUrls, ping },
+    { version, home, folder, parts, hasUser: isUser, outerUrls, ping, connectAsOwner, fingerprint },
     callers,
     visitors,
   );

@@ -44,6 +44,7 @@ import { changeExport, changeGrant } from "./right_lines.ts";
 import { networkInterfaces } from "../../lib/io/network_interfaces.ts";
 import { BoundNames } from "./bound_names.ts";
 import { endOwnFork } from "./end_own_fork.ts";
+import { cancelPendingInvitations } from "./revoked_invitations.ts";
 
 /** The services that the mesh needs. */
 export interface NodeMeshParts extends Pick<VolumeHost, "copyFromVault" | "foldersOf"> {
@@ -112,6 +113,7 @@ export class NodeMesh {
     const mesh = this.#running(folder, new StoredMembership(folder));
     folder.notePlace();
     await this.#serve(mesh);
+    await cancelPendingInvitations(home, mesh).catch((thrown) => this.#trouble("mesh", thrown));
     mesh.start().catch((thrown) => this.#trouble("mesh", thrown));
   }
 

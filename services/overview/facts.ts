@@ -28,6 +28,11 @@ export interface Facts {
   readonly succeeded?: ReadonlyMap<string, string | undefined>;
   readonly mesh?: MeshStatus;
   readonly vaults?: readonly VaultRow[];
-  readonly links?: readonly { readonly id: string; readonly path: string; readonly expires: string }[];
+  readonly links?: readonly {
+    readonly id: string;
+    readonly path: string;
+    readonly expires: string;
+    readonly isMissing?: boolean;
+  }[];
   readonly failures: readonly Line[];
 }

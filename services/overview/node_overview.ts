@@ -1,5 +1,5 @@
 import { type Duplex, type Listener, NineError, Tree, type User } from "../../9p/mod.ts";
-import { ShareLinks } from "../../faces/access/mod.ts";
+import { markMissing, ShareLinks } from "../../faces/access/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { splitWords } from "../../lib/text/words.ts";
 import { httpFolder } from "../../node/home/mod.ts";
@@ -44,7 +44,7 @@ export class NodeOverview {
         vaults: await host.vaults(),
         status: await read("/status.json"),
         advice: await read("/advice.json"),
-        links: new ShareLinks(httpFolder(host.home)).list(),
+        links: await markMissing(tree, new ShareLinks(httpFolder(host.home)).list()),
         succeeded: this.#succeeded,
         failures,
       });

@@ -78,12 +78,12 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
   const all = [
     ...stages,
     ...backups,
-    ...links.map(({ id, path, expires }): Line => (
+    ...links.map(({ id, path, expires, isMissing }): Line => (
       {
         kind: "link",
         name: path,
         level: "ok",
-        text: `public until ${expires.slice(0, 10)}`,
+        text: `public until ${expires.slice(0, 10)}${isMissing ? ", but nothing is at this path now" : ""}`,
         command: commandOf("share-link", "revoke", id),
       }
     )),

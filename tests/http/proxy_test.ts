@@ -30,7 +30,7 @@ Deno.test("below a proxy's path, every URL that the node gives has that path", a
         await expect(200, rig.fetch(pathname));
       }
     }
-    assert.match(await header(200, "content-security-policy", "/"), /script-src [^ ]+.my.files.app.;/);
+    assert.match(await header(200, "content-security-policy", "/"), /script-src( [^ ]+.my.files.app.)+;/);
     assert.deepEqual((await (await rig.fetch(`${passed}/api/openapi.json`)).json()).servers, [{ url: base }]);
     assert.match(
       await header(200, "set-cookie", "/api/v1/session", { method: "POST" }),

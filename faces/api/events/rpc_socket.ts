@@ -2,7 +2,7 @@
 import { concatenate } from "../../../lib/concatenate.ts";
 import { escapeJson } from "../../../lib/text/escape.ts";
 import { NineError } from "../../../os/mod.ts";
-import { isLive, Tokens } from "../../access/mod.ts";
+import { Tokens } from "../../access/mod.ts";
 import { fileRoutes, FILES_PATH } from "../../contents/mod.ts";
 import { type Caller, errorResponse, type FaceEnv, type FaceNode, HttpError } from "../../http/mod.ts";
 import { api } from "../api.ts";
@@ -71,7 +71,7 @@ export class RpcSocket {
     }
     if (socket.bufferedAmount > UNSENT_BYTES_MAX) return socket.close(1008, "Read the answers");
     // Revoking holds from the next request on, as in HTTP.
-    if (!isLive(caller.token, Date.now()) || this.#server.tokens.isRevoked(caller.token)) {
+    if (!this.#server.tokens.works(caller.token)) {
       return socket.close(1008, "The token has ended");
     }
     let message: unknown;

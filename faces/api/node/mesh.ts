@@ -7,6 +7,7 @@ import { type Api, json, jsonBody } from "../schemas.ts";
 import { unless } from "../../../os/mod.ts";
 import { load } from "./lazy.ts";
 import { Word } from "./word.ts";
+import type { FaceNode } from "../../http/mod.ts";
 
 const tags = ["mesh"];
 const text = z.string();
@@ -117,17 +118,18 @@ const REVOKE = createRoute({
   responses: { 204: { description: "It is removed" } },
 });
 
-export function meshRoutes(api: Api): void {
+export function meshRoutes(api: Api, node: FaceNode): void {
   api.openapi(STATUS, async (c) => c.json(await statusOf(c.env.caller.files.tree), 200));
   api.openapi(INVITE, async (c) => {
     const { tree } = c.env.caller.files;
     const { role, seconds, uses } = c.req.valid("json");
     const until = Math.floor(Date.now() / 1000) + seconds;
-    const [{ createInvitation }, { renderSVG }] = await Promise.all([
+    const [{ createInvitation, tieInvitation }, { renderSVG }] = await Promise.all([
       load("client/invitation"),
       import("uqr"),
     ]);
     const invitation = await createInvitation(tree, await statusOf(tree), { role, until, uses });
+    await tieInvitation(tree, invitation, node.folder, c.env.caller.token);
     // Capital letters make a smaller picture, and mean the same.
     const qrSvg = renderSVG(invitation.toUpperCase(), { border: 4 });
     return c.json({ invitation, expires: new Date(until * 1000).toISOString(), qrSvg }, 201);

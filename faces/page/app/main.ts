@@ -38,6 +38,7 @@ const VIEWS: readonly ViewRow[] = [
   { name: "conflicts", title: "Conflicts", load: () => import("./views/conflicts.ts") },
   { name: "links", title: "Links", group: "Share and sync", load: () => import("./views/links.ts") },
   { name: "mesh", title: "Mesh", group: "Share and sync", load: () => import("./views/mesh.ts") },
+  { name: "devices", title: "Devices", group: "Share and sync", load: () => import("./views/devices.ts") },
   { name: "pinned", title: "Offline", group: "Share and sync", load: () => import("./views/pinned.ts") },
   {
     name: "advice",

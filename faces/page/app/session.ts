@@ -1,6 +1,6 @@
 import { forgetLooks } from "./folder/looks.ts";
 import { forgetCopies } from "./offline/users.ts";
-import { apiUrl, get, hasStatus, request } from "./base/api.ts";
+import { apiUrl, get, hasStatus, post, request } from "./base/api.ts";
 import { forgetSpots } from "./base/history.ts";
 import { BASE } from "./base/paths.ts";
 import { forgetAll, startKeeping } from "./base/seen.ts";
@@ -45,7 +45,7 @@ export async function forgetSession(): Promise<void> {
 }
 
 export async function signIn(token: string): Promise<void> {
-  await request(apiUrl("session"), { method: "POST", headers: { Authorization: `Bearer ${token}` } });
+  await post("session", { token });
   localStorage.removeItem(SIGNING_OUT);
   // The stored data may be another user's.
   await forgetAll();

@@ -29,7 +29,7 @@ export function signInForm(trouble?: unknown): HTMLElement {
         h("code", {}, "lux9 open"),
         " on the node, or paste a token from ",
         h("code", {}, "lux9 token create"),
-        ".",
+        ". Or choose Devices in a signed-in browser, and scan a new QR code.",
       ),
       field("Token", token),
       error,

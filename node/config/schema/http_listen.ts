@@ -22,11 +22,14 @@ export interface HttpListen extends Endpoint {
   /** The names and addresses by which clients reach it. */
   readonly names: readonly string[];
   readonly tls: HttpTls;
+  /** The port at which a proxy shows it, from `name=HOST:PORT`. */
+  readonly proxyPort?: number;
   /** The path below which a proxy shows it, as `/files`. */
   readonly path?: string;
 }
 
 const OPTION = /^(?:(name|path|cert|key|acme|email|challenge)=(.+)|behind-proxy|mesh-ca)$/;
+const NAME = /^([a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?)(?::([1-9]\d{0,4}))?$/i;
 const PATH = /^(\/[\w~-][\w.~-]{0,63}){1,8}$/;
 const OWN_ROUTE = /^\/(api|app|dav|mcp|trust)(\/|$)/;
 const WAYS =
@@ -39,14 +42,27 @@ export function parseHttpListen(text: string): HttpListen {
   const endpoint = parseEndpoint(address, "127.0.0.1");
   const options = new Map<string, string>();
   const names: string[] = [];
+  const ports = new Set<number | undefined>();
   for (const word of words) {
     const [whole, key = word, value = ""] = OPTION.exec(word) ?? [];
     if (!whole) refuse(`${JSON.stringify(word)} is not an option of an HTTP listener: write ${WAYS}`);
-    if (key !== "name") options.set(key, value);
-    else if (/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/i.test(value)) names.push(value.toLowerCase());
-    else refuse(`${JSON.stringify(value)} is not a host name or an IPv4 address`);
+    if (key !== "name") {
+      options.set(key, value);
+      continue;
+    }
+    const [, name, port] = NAME.exec(value) ?? [];
+    if (!name || Number(port) > 65_535) {
+      refuse(`${JSON.stringify(value)} is not a host name or an IPv4 address`);
+    }
+    names.push(name.toLowerCase());
+    ports.add(port ? Number(port) : undefined);
   }
   const tls = tlsOf(options, endpoint);
+  const [proxyPort] = ports;
+  if (ports.size > 1) {
+    refuse(`The names in ${text} have different ports: give each port a listener of its own`);
+  }
+  if (proxyPort && tls.by !== "proxy") refuse("name=HOST:PORT needs behind-proxy: leave out the port");
   if (tls.by === "nobody" && !LOOPBACK.test(endpoint.hostname)) {
     refuse(
       `${address} can be reached from other machines, and without TLS anyone on the way reads tokens and files. Add ${WAYS}`,
@@ -61,7 +77,7 @@ export function parseHttpListen(text: string): HttpListen {
       `path=${path} must be a path such as /files, which does not begin with api, app, dav, mcp or trust`,
     );
   }
-  return { ...endpoint, names, tls, ...path && { path } };
+  return { ...endpoint, names, tls, ...path && { path }, ...proxyPort && { proxyPort } };
 }
 
 function tlsOf(options: ReadonlyMap<string, string>, { hostname }: Endpoint): HttpTls {

@@ -51,7 +51,7 @@ export class Person {
 
   async #navigate(hash: string | null, go: () => Promise<unknown>): Promise<void> {
     if (new URL(this.page.url()).hash === hash) return;
-    const old = await this.page.locator("h1").elementHandle();
+    const old = await this.page.locator("main h1").elementHandle();
     await go();
     await old!.waitForElementState("hidden");
   }

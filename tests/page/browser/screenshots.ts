@@ -24,7 +24,7 @@ export async function takeScreenshots(lab: Lab, scratch: string, output: string)
   await shareAndBackUp(lab, scratch);
   await page.goto(await lab.signInUrl());
   const me = new Person(page, lab, "desktop");
-  for (const [name, scene] of Object.entries({ overview, photos, compute, time, phone })) {
+  for (const [name, scene] of Object.entries({ overview, photos, compute, time, devices, phone })) {
     await scene(me);
     await page.screenshot({ path: `${output}/${name}.png` });
     console.log(`Wrote ${output}/${name}.png`);
@@ -92,6 +92,12 @@ async function time(me: Person): Promise<void> {
   await me.lab.put(PLAN, tripPlan("Night train on Thursday", "A day in Sintra", "Fado on Saturday"));
   await me.open("time", PLAN);
   await me.sees("Fado", me.page.getByRole("insertion"));
+}
+
+async function devices(me: Person): Promise<void> {
+  await me.lab.lux9("token", "create", "--name", "Photo frame", "--scope", "/vol/Pictures:read");
+  await me.follow("Devices");
+  await me.sees("Photo frame");
 }
 
 /** Puts three screens of a phone's size side by side. */

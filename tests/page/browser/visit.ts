@@ -112,6 +112,7 @@ export async function launch(
   stack: AsyncDisposableStack,
   path: string,
   size: keyof typeof SIZES,
+  moreArgs: readonly string[] = [],
 ): Promise<BrowserContext> {
   // The suite finds processes that are left over by a variable.
   const env = Object.entries(Deno.env.toObject()).filter(([name]) => /^(PATH$|LUX9_)/.test(name));
@@ -130,6 +131,7 @@ export async function launch(
         "--disable-quic",
         "--no-proxy-server",
         "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1",
+        ...moreArgs,
       ],
     }),
   );

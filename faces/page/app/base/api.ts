@@ -94,15 +94,21 @@ export async function requestNode(url: string, init: RequestInit = {}): Promise<
   const wasOffline = isOffline();
   reach = "there";
   if (wasOffline) connection.dispatchEvent(new Event("online"));
-  if (response.status === 401) {
+  if (response.ok) return response;
+  // The status does not tell: behind a proxy with a password it is 403, and a 401 is the proxy's.
+  if (
+    response.headers.get("WWW-Authenticate") === 'Bearer realm="Lux9"' ||
+    response.status === 401 && said?.code
+  ) {
     connection.dispatchEvent(new Event("signedout"));
     // The node's own text is for those who send a token.
-    if (!new Headers(init.headers).has("Authorization")) throw new ApiError(401, SESSION_ENDED);
+    throw new ApiError(401, url === apiUrl("session") && init.body ? said?.message : SESSION_ENDED);
   }
-  if (!response.ok) {
-    throw new ApiError(response.status, said?.message ?? `The node answered ${response.status}`);
-  }
-  return response;
+  if (response.status === 401) throw new ApiError(407, "The proxy asks for its password: reload this page");
+  const reason = response.status === 413
+    ? "This is too large for the proxy: raise client_max_body_size (nginx) or max_size (Caddy)"
+    : `The node or its proxy answered ${response.status}`;
+  throw new ApiError(response.status, said?.message ?? reason);
 }
 
 /** Asks until the node answers. The answer also tells whether the token was revoked. */

@@ -1,12 +1,14 @@
-import { apiUrl, connection, probe } from "./api.ts";
+import { apiUrl, connection, isOffline, probe } from "./api.ts";
 import { isWithin } from "./paths.ts";
 
 const RETRY_MS = 3000;
 const POLL_MS = 2000;
+const BLIND_MS = 5000;
 const GATHER_MS = 300;
 const REST_MS_MAX = 10_000;
 /** They get no paths where anything may have changed. */
 const listeners = new Set<(paths: string[]) => void>();
+let isHearing = false;
 
 connection.addEventListener("online", () => announce([]));
 
@@ -15,18 +17,40 @@ export function announce(paths: string[]): void {
   for (const listener of listeners) listener(paths);
 }
 
-/** Follows the node's events for as long as the page is open. */
+/** Follows the node's events for as long as the page is open. While none get through, the views are read at intervals. */
 export function followChanges(): void {
-  const socket = new WebSocket(location.origin.replace("http", "ws") + apiUrl("events"));
-  socket.onmessage = ({ data }) => {
+  listen(true);
+  poll(
+    new AbortController().signal,
+    () => Promise.resolve(isHearing || isOffline() || announce([])),
+    BLIND_MS,
+  );
+}
+
+/** Some proxies pass no WebSocket, so server-sent events are tried after one that stayed silent. */
+function listen(isSocket: boolean): void {
+  const url = location.origin + apiUrl("events");
+  const source = isSocket ? new WebSocket(url.replace("http", "ws")) : new EventSource(url);
+  const ended = new AbortController();
+  source.onmessage = ({ data }: MessageEvent) => {
+    isHearing = true;
     const { path, from } = JSON.parse(data);
     // The first message has no path, so every view that loaded before the socket was ready reads again.
     announce([path, from].filter(Boolean));
   };
-  socket.onclose = () => {
+  function end(): void {
+    ended.abort();
+    source.close();
+    if (isSocket && !isHearing && !document.hidden) return listen(false);
+    isHearing = false;
     probe();
-    setTimeout(followChanges, RETRY_MS);
-  };
+    const retry = () => listen(true);
+    if (document.hidden && !isSocket) document.addEventListener("visibilitychange", retry, { once: true });
+    else setTimeout(retry, RETRY_MS);
+  }
+  source.addEventListener(isSocket ? "close" : "error", end, { signal: ended.signal });
+  // A stream takes one of the six connections that all tabs share, so a hidden tab gives it up.
+  if (!isSocket) document.addEventListener("visibilitychange", end, { signal: ended.signal });
 }
 
 /**

@@ -10,6 +10,7 @@ interface Link {
   readonly path: string;
   readonly user?: string;
   readonly expires: string;
+  readonly isMissing?: boolean;
 }
 
 const LIFETIMES_HOURS = { "An hour": 1, "A day": 24, "A week": 7 * 24, "30 days": 30 * 24 };
@@ -50,7 +51,7 @@ export async function linkList(path: string | undefined, whenEmpty: Child): Prom
     const links = all.filter((one) => path === undefined || one.path === path);
     fill(element, links.length > 0 ? div("card", h("ul", { class: "list" }, links.map(row))) : whenEmpty);
   }
-  function row({ id, path: target, user, expires }: Link): HTMLElement {
+  function row({ id, path: target, user, expires, isMissing }: Link): HTMLElement {
     async function revoke(): Promise<void> {
       await request(apiUrl(`links/${encodeURIComponent(id)}`), { method: "DELETE" });
       toast("The link no longer works");
@@ -63,6 +64,8 @@ export async function linkList(path: string | undefined, whenEmpty: Child): Prom
         "grow lines",
         path === undefined && h("a", { href: link("files", target) }, visible(target)),
         span("muted", `Link ${id}`, user && ` by ${visible(user)}`, `, until ${timeText(expires)}`),
+        isMissing &&
+          span("trouble", "Broken: this was renamed, moved or deleted. Put it back, or share it again."),
       ),
       Object.assign(button("Revoke", revoke), { ariaLabel: `Revoke link ${id}` }),
     );

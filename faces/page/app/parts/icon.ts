@@ -8,6 +8,8 @@ const PATHS = {
   compute: "M13 2 4 14h7l-1 8 10-13h-7z",
   mesh: "M9 3h6v5H9zM2 16h6v5H2zm14 0h6v5h-6zM10 8l-5 8m9-8 5 8M8 19h8",
   node: "M4 5h16v11H4zM2 20h20",
+  devices: "M7 3h10v18H7zm4 15h2",
+  token: "M11 12a4 4 0 1 0-8 0 4 4 0 0 0 8 0h10v4m-4-4v3",
   theme: `${RING}v18m0-13h8m-8 4h9m-9 4h8`,
   leave: "M10 4H5v16h5m5-12 4 4-4 4m4-4H9",
   add: "M12 5v14M5 12h14",
