@@ -225,13 +225,14 @@ export class Namespace {
   }
 
   /** The mount points, and whether they show files that this node stores: in a volume, in memory, or in a folder of the machine. */
-  places(): { path: string; isStored: boolean; isOfMachine: boolean }[] {
+  places(): { path: string; isStored: boolean; isOfMachine: boolean; stores: (string | undefined)[] }[] {
     return Array.from(this.#tree.root.mounted(), ({ path, members }) => {
       const stored = members.filter(({ source }) => source.isExclusive || source.origin?.kind === "store");
       return {
         path,
         isStored: stored.length > 0,
         isOfMachine: stored.some(({ source }) => !source.isExclusive),
+        stores: members.map(({ source: { origin } }) => origin?.kind === "store" ? origin.store : undefined),
       };
     });
   }

@@ -61,6 +61,11 @@ export function scoped(
     if (mount?.source.origin?.kind === "mirror") return Access.WRITE;
     if (mount && openToScopes.has(mount.server)) return Access.WRITE;
     const path = tree.path(node, name);
+    // The node's own file is filtered by the reader's scopes. A user's file of that name stays closed.
+    if (path === "/places.json") {
+      if (name !== undefined) return Access.PASS;
+      return mount?.label === "ctl" && mount.point === tree.root ? Access.READ : Access.NONE;
+    }
     return ALWAYS_READ.test(path) ? Access.READ : ALWAYS_PASS.test(path) ? Access.PASS : Access.NONE;
   }
 

@@ -1,5 +1,5 @@
 import type { Command } from "../command_line/command.ts";
-import { Errno, errnoOf, isLinkTo, isSamePlace, remoteSide, type Tree } from "../../9p/mod.ts";
+import { Errno, errnoOf, isLinkTo, isSamePlace, Qt, remoteSide, type Tree } from "../../9p/mod.ts";
 import { eachSource, operandsOf } from "../copy/each_source.ts";
 import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
@@ -73,8 +73,14 @@ async function move(
     throw new Exit("failed", `${visible(from)} and ${visible(to)} are the same file`);
   }
   // A missing source is reported under its own path.
-  const { size } = await onPath(from, () => tree.stat(from));
+  const { size, qid } = await onPath(from, () => tree.stat(from));
   await checkConflictClosed(tree, to);
+  if (qid.type & Qt.DIR) {
+    const { confirmEndOfSync }: typeof import("./confirm_end_of_sync.ts") = await import(
+      import.meta.resolve("./confirm_end_of_sync.ts")
+    );
+    await confirmEndOfSync(tree, from, "Moving", { dryRun });
+  }
   if (dryRun) {
     return print(`Would move ${visible(from)} to ${visible(to)}${areBothThere ? ", and replace it" : ""}`);
   }

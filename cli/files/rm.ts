@@ -56,6 +56,12 @@ async function rm(paths: string[], options: Options): Promise<void> {
         throw new Exit("failed", "It is a directory: add -r to remove it with everything in it");
       }
       await checkConflictClosed(tree, path);
+      if (isDirectory) {
+        const { confirmEndOfSync }: typeof import("./confirm_end_of_sync.ts") = await import(
+          import.meta.resolve("./confirm_end_of_sync.ts")
+        );
+        await confirmEndOfSync(tree, path, "Deleting", options);
+      }
       if (options.dryRun) {
         print(`Would remove ${visible(path)}${isDirectory ? " with everything in it" : ""}`);
         continue;

@@ -19,6 +19,7 @@ import { VERSION } from "../version.ts";
 import { subcommand } from "../command_line/subcommands.ts";
 import { Connection } from "./connection.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { reportUnreachedFolders } from "./unreached_folders.ts";
 
 interface Options {
   readonly home?: string;
@@ -72,6 +73,7 @@ async function serve({ scope: scopes = USUAL_SCOPES, ...options }: Options): Pro
   await using connection = new Connection(home, { scopes });
   await connection.files();
   using journal = journalOf(options);
+  const scopeNotice = scopes === USUAL_SCOPES ? await reportUnreachedFolders(home) : undefined;
   if (Deno.stdin.isTerminal()) {
     note("Waiting for MCP messages. An agent starts this command: see lux9 help mcp");
   }
@@ -79,6 +81,7 @@ async function serve({ scope: scopes = USUAL_SCOPES, ...options }: Options): Pro
   await serveStdio(Deno.stdin.readable, printJsonLine, {
     version: VERSION,
     scopes,
+    scopeNotice,
     async agent(client) {
       session ??= started(journal, newSession({ user: connection.owner, scopes, client }));
       return { session, journal, files: await connection.files() };

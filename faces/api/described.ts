@@ -75,7 +75,13 @@ const DESCRIBED: readonly RouteConfig[] = [{
   method: "delete",
   operationId: "removeFile",
   summary: "Remove a file or directory",
-  request: { params, query: flag("recursive", "With all that is in it"), headers: Conditions },
+  request: {
+    params,
+    query: flag("recursive", "With all that is in it").extend(
+      flag("force", "Also if that stops the sync of a folder; else 409").shape,
+    ),
+    headers: Conditions,
+  },
   responses: { 204: { description: "It was removed" } },
 }, {
   ...upload,
@@ -87,7 +93,7 @@ const DESCRIBED: readonly RouteConfig[] = [{
     headers: Tus.extend({
       "Upload-Length": ByteCount,
       "Upload-Metadata": z.string().openapi({
-        description: "path, and the path in Base64",
+        description: "path, and the path in Base64. A second pair may give the time `modified`, as for PUT",
         example: `path ${btoa("/data/a.txt")}`,
       }),
       ...Conditions.shape,

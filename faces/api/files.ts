@@ -1,5 +1,6 @@
 import { createRoute, z } from "@hono/zod-openapi";
 import { type Api, FileInfoSchema, json, jsonBody, TreePath } from "./schemas.ts";
+import { checkKeepsSync } from "../client/places/mod.ts";
 
 const tags = ["files"];
 const AtPath = z.object({ path: TreePath });
@@ -27,6 +28,7 @@ const Transfer = z.strictObject({
   to: TreePath,
   overwrite: z.boolean().optional().describe("Replace what is there, also a whole directory"),
   etag: z.string().optional().describe("Only if the source has this version"),
+  force: z.boolean().optional().describe("Also if that stops the sync of a folder; else 409"),
 }).openapi("Transfer");
 
 const Attributes = z.object({ attributes: z.record(z.string(), z.string()) }).openapi("Attributes");
@@ -71,7 +73,7 @@ const SEARCH = createRoute({
   path: "/api/v1/search",
   operationId: "search",
   tags,
-  summary: "Find files below a directory by a part of their name, in any case",
+  summary: "Find files below a directory by a part of their name or a pattern such as *.pdf, in any case",
   request: { query: AtPath.extend({ name: z.string().min(1).max(255), limit: limit(100, 1000) }) },
   responses: { 200: json(Found, "The files, nearest first") },
 });
@@ -134,7 +136,11 @@ export function fileRoutes(api: Api): void {
   });
   for (const verb of ["move", "copy"] as const) {
     api.openapi(transfer(verb), async (c) => {
-      const { from, to, overwrite, etag } = c.req.valid("json");
+      const { from, to, overwrite, etag, force } = c.req.valid("json");
+      const { tree } = c.env.caller.files;
+      const remedy = 'To do it anyway, send "force": true';
+      if (!force && verb === "move") await checkKeepsSync(tree, from, "Moving", remedy);
+      if (!force && overwrite) await checkKeepsSync(tree, to, "Replacing", remedy);
       const ifMatch = etag === undefined ? undefined : [etag];
       return c.json((await c.env.caller.files[verb](from, to, { overwrite, ifMatch })).info, 200);
     });

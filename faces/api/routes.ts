@@ -17,10 +17,12 @@ import type { Api } from "./schemas.ts";
 import { searchRoutes } from "./search.ts";
 import { zipRoutes } from "./zip.ts";
 import { lossRoutes } from "./node/losses.ts";
+import { placeRoutes } from "./places.ts";
 
 /** In the order of the document. */
 export const ROUTES: readonly ((api: Api, node: FaceNode) => void)[] = [
   fileRoutes,
+  placeRoutes,
   searchRoutes,
   zipRoutes,
   linkRoutes,

@@ -2,6 +2,7 @@ import type { Context, Hono } from "hono";
 import { Errno, type ErrnoName, errnoOf, NineError, phraseOf, splitPath } from "../../9p/mod.ts";
 import { bodyOf, conditionOf, faceApp, type FaceEnv, HttpError, sendFile, treePath } from "../http/mod.ts";
 import { isEvicted } from "../files/mod.ts";
+import { checkKeepsSync } from "../client/places/mod.ts";
 
 export const FILES_PATH = "/api/v1/files";
 
@@ -50,6 +51,9 @@ async function put(c: Context<FaceEnv>, path: string): Promise<Response> {
 }
 
 async function remove(c: Context<FaceEnv>, path: string): Promise<Response> {
+  if (!flag(c, "force")) {
+    await checkKeepsSync(c.env.caller.files.tree, path, "Deleting", "To do it anyway, add force=true");
+  }
   await c.env.caller.files.remove(path, { ...conditionOf(c.req.raw), recursive: flag(c, "recursive") }).catch(
     advise("ENOTEMPTY", "?recursive=true removes all that is in it"),
   );

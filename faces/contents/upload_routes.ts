@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import type { Hono, HonoRequest } from "hono";
 import {
   bodyOf,
@@ -36,6 +37,7 @@ export function uploadRoutes({ parts }: FaceNode): Hono<FaceEnv> {
     const length = count(req, "Upload-Length");
     const id = await uploads.create(caller, {
       path: pathIn(metadata),
+      modifiedMs: modifiedIn(metadata),
       length,
       metadata,
       condition: conditionOf(req.raw),
@@ -104,4 +106,12 @@ function pathIn(metadata: string): string {
       'Send "Upload-Metadata: path BASE64" with the absolute path of the file, without ".."',
     );
   }
+}
+
+/** Clients are free to send any metadata, so a field `modified` in another form than 2020-01-31T12:00:00Z is ignored. */
+function modifiedIn(metadata: string): number | undefined {
+  const [, base64 = ""] = /(?:^|,) *modified ([^,]+)/.exec(metadata) ?? [];
+  const text = Buffer.from(base64, "base64").toString();
+  const ms = /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : NaN;
+  return Number.isNaN(ms) ? undefined : ms;
 }

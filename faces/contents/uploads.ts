@@ -78,7 +78,8 @@ export class Uploads {
     if (this.#finished.has(id)) return { ...upload, offset: upload.length };
     const { size } = await draft.tree.stat(draft.part);
     if (size === upload.length) {
-      await draft.commit(upload.condition).catch(async (thrown) => {
+      const modified = upload.modifiedMs === undefined ? undefined : new Date(upload.modifiedMs);
+      await draft.commit({ ...upload.condition, modified }).catch(async (thrown) => {
         if (thrown instanceof ConditionFailed) await this.#discard(id, draft);
         throw thrown;
       });

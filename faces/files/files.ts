@@ -51,7 +51,7 @@ export class Files {
     } while (cursor !== undefined);
   }
 
-  /** Files below `path` whose names contain `text`. */
+  /** Files below `path` whose names contain `text`, or fit it as a pattern. */
   search(
     path: string,
     text: string,

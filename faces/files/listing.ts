@@ -13,6 +13,7 @@ import { childPath, describe, type FileInfo, stat } from "./info.ts";
 import { mapConcurrently } from "../../lib/async/slots.ts";
 import { isPartName } from "./part.ts";
 import { unsearchedPaths } from "./unsearched_paths.ts";
+import { nameMatcher } from "./name_matcher.ts";
 
 export interface Listing {
   readonly entries: FileInfo[];
@@ -109,7 +110,7 @@ function badCursor(): NineError {
   return new NineError("EINVAL", 'The cursor is not valid: pass the "next" of the page before');
 }
 
-/** Files whose names contain `text` in any case and Unicode form, nearest first. Links are not followed. */
+/** Files whose names match `text`, nearest first. Links are not followed. */
 export async function search(
   tree: Tree,
   top: string,
@@ -117,7 +118,7 @@ export async function search(
   limit: number,
   signal?: AbortSignal,
 ): Promise<Found> {
-  const wanted = folded(text);
+  const matches = nameMatcher(text);
   const deadline = performance.now() + SEARCH_MS_MAX;
   const entries: FileInfo[] = [];
   const dirs = [top];
@@ -129,7 +130,7 @@ export async function search(
       const path = childPath(dir, name);
       if (isPartName(name) || closed.includes(path)) continue;
       if (qid.type & Qt.DIR) dirs.push(path);
-      if (!folded(name).includes(wanted)) continue;
+      if (!matches(name)) continue;
       if (entries.length === limit) return false;
       const info = await unless(["ENOENT", "EACCES"], stat(tree, path, false));
       if (info) entries.push(info);
@@ -141,8 +142,4 @@ export async function search(
     if (goesOn === false) return { entries, complete: false };
   }
   return { entries, complete: true };
-}
-
-function folded(text: string): string {
-  return text.normalize("NFC").toLowerCase();
 }

@@ -13,6 +13,7 @@ export interface PartNote {
     readonly length: number;
     readonly condition: Condition;
     readonly metadata: string;
+    readonly modifiedMs?: number;
     readonly expiresMs: number;
   };
 }

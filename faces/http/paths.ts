@@ -1,4 +1,4 @@
-import { NineError } from "../../os/mod.ts";
+import { NineError, pathOfBytes } from "../../9p/mod.ts";
 
 /** PATH_MAX of Linux. */
 const PATH_LENGTH_MAX = 4096;
@@ -8,21 +8,32 @@ export function rawPath(url: string): string {
   return /^(?:https?:\/\/[^/]*)?([^?#]*)/i.exec(url)![1];
 }
 
-/** The path in the tree that a URL names below `prefix`, decoded once. EINVAL or ENAMETOOLONG. */
-export function treePath(url: string, prefix: string): string {
+/**
+ * The path in the tree that a URL names below `prefix`, decoded once. EINVAL or ENAMETOOLONG.
+ * With `takesBytes`, a name that is not UTF-8 is escaped as in a served folder, and so keeps its bytes.
+ */
+export function treePath(url: string, prefix: string, { takesBytes = false } = {}): string {
   const raw = rawPath(url);
   if (raw !== prefix && !raw.startsWith(`${prefix}/`)) {
     throw new NineError("EINVAL", `The URL is not below ${prefix}`);
   }
   if (/%2f/i.test(raw)) throw new NineError("EINVAL", "A name cannot contain a slash (%2F)");
-  return checkedPath(decoded(raw.slice(prefix.length)) || "/");
+  return checkedPath(decoded(raw.slice(prefix.length), takesBytes) || "/");
 }
 
-function decoded(text: string): string {
+function decoded(text: string, takesBytes: boolean): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    throw new NineError("EINVAL", "The path is not percent-encoded UTF-8: write %25 for a percent sign");
+    if (/%(?![0-9a-f]{2})/i.test(text)) {
+      throw new NineError("EINVAL", "The path is not percent-encoded: write %25 for a percent sign");
+    }
+    const bytes = text.split(/(%..)/).flatMap((piece, i) =>
+      i % 2 === 1 ? [parseInt(piece.slice(1), 16)] : [...new TextEncoder().encode(piece)]
+    );
+    const path = takesBytes && pathOfBytes(Uint8Array.from(bytes));
+    if (!path) throw new NineError("EINVAL", "A name in the path is not UTF-8: convert it to UTF-8");
+    return path;
   }
 }
 

@@ -4,6 +4,7 @@ const STYLE = `
   :root { color-scheme: light dark; font: 1rem/1.5 system-ui, sans-serif }
   body { max-width: 45rem; margin: 2rem auto; padding: 0 1rem; overflow-wrap: anywhere }
   h1 { font-size: 1.4rem }
+  a { color: light-dark(#8a4d00, #ffc55c) }
   ul { padding: 0 }
   li { display: flex; gap: 1rem; padding: .6rem 0; border-top: 1px solid #8885 }
   li > :first-child { flex: 1 }

@@ -63,6 +63,8 @@ export interface Server {
   /** Of Lux9. */
   readonly version: string;
   readonly scopes: readonly Scope[] | undefined;
+  /** Tells the agent that the scopes leave out some of the user's folders. */
+  readonly scopeNotice?: string;
   /** Called for each use of a tool. */
   agent(): Agent | Promise<Agent>;
 }
@@ -154,14 +156,15 @@ export async function answer(message: Message, server: Server, signal: AbortSign
   }
 }
 
-function instructions({ scopes }: Server): string {
+function instructions({ scopes, scopeNotice }: Server): string {
   const where = scopes?.map(({ path, write }) => `${path} (${write ? "read and write" : "read only"})`).join(
     ", ",
   );
   return `The files of a Lux9 node. Start at ${
-    where ?? "/data"
+    where ?? "the `folders` that a listing of / gives"
   }. Read /x/TRANSLATOR/PATH for a converted file, as ` +
-    "/x/csv2json/data/a.csv; /translators lists them. Changes are recorded, and the user can undo them.";
+    "/x/csv2json/data/a.csv; /translators lists them. Changes are recorded, and the user can undo them." +
+    (scopeNotice ? ` ${scopeNotice}` : "");
 }
 
 function describe(tool: Tool): object {
@@ -181,7 +184,9 @@ async function call(tool: Tool, args: unknown, server: Server, signal: AbortSign
     const content = await run(tool, args, agent, signal).catch(async (thrown) => {
       throw await explained(thrown, agent.files.tree);
     });
-    return { content };
+    // Many clients do not show the instructions to their model.
+    const text = ["list", "search"].includes(tool.name) && server.scopeNotice;
+    return { content: text ? [...content, { type: "text", text }] : content };
   } catch (thrown) {
     return {
       isError: true,

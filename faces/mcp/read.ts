@@ -1,5 +1,5 @@
 /** The tool `read`: a picture, a page of text, or bytes. */
-import { NineError, O, type RemoteFile } from "../../9p/mod.ts";
+import { NineError, O, reasonOf, type RemoteFile } from "../../9p/mod.ts";
 import type { Files } from "../files/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { characterStart, decode, formOf, HEAD_BYTES } from "../../lib/text/saved_text.ts";
@@ -15,6 +15,11 @@ const PICTURES = Object.entries({
   "image/gif": /^474946383[79]61/,
   "image/webp": /^52494646.{8}57454250/,
 });
+/** HEIC, HEIF and AVIF by their brands, and TIFF, which most raw formats of cameras are. */
+const OTHER_PICTURES = /^.{8}66747970(68656963|68656978|6d696631|61766966)|^49492a00|^4d4d002a/;
+/** Even a picture of noise then fits WHOLE_BYTES_MAX. */
+const REDUCING = "thumbnail:size=1568:format=jpeg:quality=80";
+const BYTES_ADVICE = 'To get its bytes, pass "encoding": "base64"';
 
 interface Wanted {
   readonly path: string;
@@ -45,9 +50,11 @@ export async function read(files: Files, wanted: Wanted, signal: AbortSignal): P
   const head = from === 0 ? bytes : await readUpTo(file, 0, HEAD_BYTES, signal);
   const mimeType = PICTURES.find(([, start]) => start.test(head.subarray(0, 16).toHex()))?.[0];
   if (mimeType) {
-    if (offset > 0 || size > WHOLE_BYTES_MAX) return asBytes();
-    const whole = await readUpTo(file, 0, WHOLE_BYTES_MAX + 1, signal);
-    if (whole.length > WHOLE_BYTES_MAX) return asBytes();
+    if (offset > 0) return asBytes();
+    const whole = size <= WHOLE_BYTES_MAX && await readUpTo(file, 0, WHOLE_BYTES_MAX + 1, signal);
+    if (!whole || whole.length > WHOLE_BYTES_MAX) {
+      return [await reduced(files, path, signal), json({ etag, size, isReduced: true })];
+    }
     return [{ type: "image", data: whole.toBase64(), mimeType }, json({ etag })];
   }
 
@@ -56,11 +63,32 @@ export async function read(files: Files, wanted: Wanted, signal: AbortSignal): P
   const isCut = last < bytes.length;
   const end = isCut ? Math.max(start, characterStart(bytes, last, charset)) : last;
   const decoded = decode(bytes.subarray(start, end), charset);
+  if (!decoded && offset === 0 && isCut && OTHER_PICTURES.test(head.subarray(0, 16).toHex())) {
+    throw new NineError(
+      "EINVAL",
+      `${path} is a picture, but only PNG, JPEG, GIF and WebP can be shown. ${BYTES_ADVICE}`,
+    );
+  }
   if (!decoded) return asBytes();
   const savedAs = decoded.runs.find((run) => run.charset !== "utf-8")?.charset;
   // UTF-8 is given byte for byte.
   const shownMark = charset === "utf-8" && offset === 0 && mark.length > 0 ? "\ufeff" : "";
   return page(shownMark + decoded.text, end, { encoding: "utf-8", savedAs });
+}
+
+/** A smaller copy of a picture. Its first bytes as text would fill the model's context, and show it nothing. */
+async function reduced({ tree }: Files, path: string, signal: AbortSignal): Promise<Content> {
+  try {
+    const bytes = await tree.readFile(`/x/${REDUCING}${path}`, WHOLE_BYTES_MAX, signal);
+    return { type: "image", data: bytes.toBase64(), mimeType: "image/jpeg" };
+  } catch (thrown) {
+    throw new NineError(
+      "EFBIG",
+      `${path} is a picture of over ${WHOLE_BYTES_MAX} bytes, and could not be made smaller (${
+        reasonOf(thrown)
+      }). ${BYTES_ADVICE}`,
+    );
+  }
 }
 
 async function readUpTo(

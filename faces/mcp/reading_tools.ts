@@ -8,6 +8,7 @@ import { read, WHOLE_BYTES_MAX } from "./read.ts";
 import { linesOf, textOf } from "../../lib/text/saved_text.ts";
 import { json, type Tool, tool, TreePath } from "./tool.ts";
 import { changedPaths } from "./undo.ts";
+import { startingPlaces } from "../client/places/mod.ts";
 
 const ENTRIES_MAX = 200;
 const HITS_SHOWN = 50;
@@ -21,11 +22,14 @@ const EXCERPT_LENGTH = 120;
 export const READING_TOOLS: readonly Tool[] = [
   tool(
     "list",
-    "List a folder. If the answer has `next`, pass that as `cursor` for more.",
+    "List a folder. If the answer has `next`, pass that as `cursor` for more. For / it also gives the user's `folders`.",
     { path: TreePath, cursor: z.string().max(1024).optional() },
     async ({ path, cursor }, { files }) => {
       const { entries, next } = await files.list(path, { cursor, limit: ENTRIES_MAX });
-      return [json({ entries: entries.map(brief), next })];
+      const isStart = path === "/" || path === "/data" && entries.length === 0;
+      const places = isStart ? await startingPlaces(files.tree) : [];
+      const folders = places.filter((one) => one.isListed && one.path !== path).map((one) => one.path);
+      return [json({ entries: entries.map(brief), next, ...folders.length > 0 && { folders } })];
     },
   ),
   tool(
@@ -45,7 +49,7 @@ export const READING_TOOLS: readonly Tool[] = [
     "Find files below a folder. Prefer `words`: it asks an index of names and contents, also of PDF and office files, and " +
       "gives the best matches; if `complete` is false, ask again later. Otherwise give a part of the `name`, an exact " +
       "`text` to get its lines, or both; these read the files, and if `complete` is false, search more narrowly. Case is " +
-      "ignored; there are no patterns.",
+      "ignored. Only `name` may be a pattern, with * and ?, such as *.pdf.",
     {
       path: TreePath,
       words: z.string().min(1).max(WORDS_LENGTH_MAX).optional()
@@ -67,6 +71,12 @@ export const READING_TOOLS: readonly Tool[] = [
       const { entries, complete } = top.type === "file"
         ? { entries: [top], complete: true }
         : await files.search(path, name, { limit, signal });
+      if (entries.length === 0 && /\/|[*?].*[[{]|[\]}].*[*?]/.test(name.replace(/^\*\*\/(?=.*[*?])/, ""))) {
+        throw new NineError(
+          "EINVAL",
+          "`name` matches one name, and its only wildcards are * and ?. Give the folder as `path`",
+        );
+      }
       if (text === undefined) return [json({ matches: entries.map(brief), complete })];
       const found = await grep(files, entries, text, deadline, signal);
       return [json({ ...found, complete: complete && found.complete })];

@@ -2,6 +2,7 @@ import { html } from "hono/html";
 import { roundBytesText } from "../../lib/text/bytes_text.ts";
 import type { FileInfo } from "../files/mod.ts";
 import { plainPage, urlPath } from "../http/mod.ts";
+import { gallery, isPhoto } from "./gallery.ts";
 
 interface Listing {
   /** The link's own path on the host, without a slash at its end. */
@@ -23,7 +24,10 @@ export function listingPage({ top, name, below, entries, next, expires }: Listin
       <a href="${urlOf(below.slice(0, depth))}">${step}</a> /
     `
   );
-  const rows = entries.map(({ name, type, size }) => {
+  const files = entries.filter(({ type }) => type === "file");
+  const photos = files.filter(isPhoto);
+  const isAlbum = photos.length > 0 && photos.length >= files.length / 2;
+  const rows = entries.filter((entry) => !isAlbum || !photos.includes(entry)).map(({ name, type, size }) => {
     const url = urlOf([...below, name]);
     // deno-fmt-ignore
     return type === "directory"
@@ -35,7 +39,9 @@ export function listingPage({ top, name, below, entries, next, expires }: Listin
   return plainPage(below.at(-1) ?? name, html`
     <h1>${trail}</h1>
     <p><a href="${urlOf(below)}?zip">Download all as zip</a></p>
-    ${rows.length > 0 ? html`<ul>${rows}</ul>` : html`<p>This folder is empty.</p>`}
+    ${entries.length === 0 && html`<p>This folder is empty.</p>`}
+    ${rows.length > 0 && html`<ul>${rows}</ul>`}
+    ${isAlbum && gallery(photos, (name) => urlOf([...below, name]))}
     ${next && html`<p><a href="${urlOf(below)}?after=${encodeURIComponent(next)}">More files</a></p>`}
     <p>This link works until ${expires.slice(0, 16).replace("T", " ")} UTC.</p>`);
 }

@@ -4,6 +4,7 @@ import type { FileInfo } from "../files/mod.ts";
 import { faceApp, type FaceEnv, logFault, noticePage, sendFile, statusOf, treePath } from "../http/mod.ts";
 import { sendZip } from "../zip/mod.ts";
 import { listingPage } from "./listing_page.ts";
+import { sendThumbnail } from "./gallery.ts";
 
 /** The gate has turned the secret into a caller who may read the one path, and nothing else. */
 export function shareLink(): Hono<FaceEnv> {
@@ -31,6 +32,7 @@ async function answer(c: Context<FaceEnv>): Promise<Response> {
   }
   const path = pathOf(isFolder ? [...shared, ...below] : shared);
   if (below.length > 0 && !await isPlainFolder(c, namesOf(path))) {
+    if (c.req.query("thumbnail") !== undefined) return await sendThumbnail(c.req.raw, files, path);
     return await sendFile(c.req.raw, files, path, c.req.query("download") !== undefined);
   }
   if (c.req.query("zip") !== undefined) return await sendZip(files, path);
@@ -50,7 +52,7 @@ async function answer(c: Context<FaceEnv>): Promise<Response> {
 }
 
 const LISTING_POLICY =
-  "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+  "default-src 'none'; img-src 'self'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
 /** Throws for a symbolic link, also on the way: every scope may read `/x`, where a link could run translators. */
 async function isPlainFolder(c: Context<FaceEnv>, names: string[]): Promise<boolean> {

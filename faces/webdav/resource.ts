@@ -20,7 +20,7 @@ export interface Resource {
 export async function resourceAt(url: string, request: Request, files: Files): Promise<Resource> {
   // Without its fragment, `folder/#name` would mean the whole folder.
   if (url.includes("#")) throw new NineError("EINVAL", "The URL has a fragment: write # as %23");
-  const asked = treePath(url, PREFIX);
+  const asked = treePath(url, PREFIX, { takesBytes: true });
   const agent = request.headers.get("User-Agent") ?? "";
   // Apple's systems decompose names. Others may have both forms as two files, and one must not replace the other.
   const isLenient = request.method === "GET" || /WebDAVFS|Darwin/.test(agent);

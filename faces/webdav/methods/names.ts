@@ -7,10 +7,12 @@ import { type DavRequest, depthOf } from "../request.ts";
 import { checkParent, existing, type Resource, resourceAt } from "../resource.ts";
 import { renewFileLock } from "./lock.ts";
 import { isSameTag } from "../../files/mod.ts";
+import { checkKeepsSync } from "../../client/places/mod.ts";
 
 /** The client or the HTTP parser may have cut `folder/#name` short, which leaves no trace in the request. */
 const FOLDER_DELETED =
   "A whole folder was deleted. If a name with # was meant, write %23. In a volume, lux9 restore brings the folder back";
+const SYNC_REMEDY = "Use the web UI, which asks first, or end the sync with lux9 folder rm";
 
 export async function mkcol(request: DavRequest): Promise<Response> {
   const { raw, files, resource } = request;
@@ -31,6 +33,7 @@ export async function remove(request: DavRequest): Promise<Response> {
   const isFolder = existing(resource).type === "directory";
   if (isFolder) depthOf(request, Infinity);
   using _ = await admit(request, resource, "bind");
+  if (isFolder) await checkKeepsSync(files.tree, resource.path, "Deleting", SYNC_REMEDY);
   await files.remove(resource.path, { recursive: true, ...commitCondition(request) });
   await endLocks(request, (path) => isWithin(path, resource.path));
   return new Response(null, { status: 204, headers: isFolder ? { "lux9-warning": FOLDER_DELETED } : {} });
@@ -55,6 +58,8 @@ export async function copyOrMove(request: DavRequest): Promise<Response> {
   await checkParent(target, files);
   using _source = isMove ? await admit(request, source, "bind") : undefined;
   using _target = await admit(request, target, target.info ? "replace" : "bind");
+  if (isMove) await checkKeepsSync(files.tree, source.path, "Moving", SYNC_REMEDY);
+  if (overwrite && target.info) await checkKeepsSync(files.tree, target.path, "Replacing", SYNC_REMEDY);
   const done = isMove
     ? files.move(source.path, target.path, { overwrite })
     : files.copy(source.path, target.path, { overwrite, shallow });

@@ -22,6 +22,8 @@ export const loneVoter: Check = {
         effect: "Lets another node in. It takes three voters: with two, both would have to be there.",
       };
     return [{
+      // With two nodes, one voter is the best that the user can do.
+      ...able.length < 2 && { isHarmless: true },
       summary: `${voter} is the only voter of the mesh`,
       evidence: [`While it is away, none of the ${members.length} nodes gets a lock or changes /agreed`],
       remedy: { ...remedy, ...admin && { on: admin.name } },

@@ -15,7 +15,7 @@ export const onlyCopy: Check = {
       const isWhole = !gaps.some(({ stage }) => stage === "volume");
       if (names === 0 || isWhole && contentBytes === 0 || otherCopies + Number(isWhole) >= 2) return [];
       if (volume.hasAllInFolders && otherCopies > 0) return [];
-      const size = `It has ${bytesText(contentBytes)} in ${counted(names, "name")}`;
+      const size = `It has ${bytesText(contentBytes)} in ${counted(names, "file")}`;
       const count = isWhole || otherCopies > 0 ? "only one copy" : "no copy";
       if (cache?.bytesMax) return [boundedProblem(volume, cache.bytesMax)];
       return [{

@@ -34,7 +34,7 @@ export async function pinning(me: Person): Promise<void> {
   await page.waitForFunction(() => navigator.serviceWorker.controller);
   await lab.stop();
   await page.reload();
-  await me.sees("Offline. Edits in pinned folders wait");
+  await me.sees("Offline. Edits in offline folders wait");
   await me.follow(TRIP, "late.txt");
   await me.sees("came after the pin");
   const [download] = await Promise.all([page.waitForEvent("download"), me.find("link", "Download").click()]);
@@ -218,7 +218,7 @@ export async function anotherUser(me: Person): Promise<void> {
   await page.locator(".trouble").waitFor();
   await signInBeside(`${lab.url}/#ticket=${await lab.newToken(`${TRIP}:read`, "nobody")}`);
   await other.close();
-  await me.sees("No pinned folders");
+  await me.sees("No offline folders");
   await me.press("Sign out");
   await me.sees("Sign in to Lux9");
 
