@@ -5,6 +5,7 @@ import { type Api, json } from "./schemas.ts";
 const Place = z.object({
   path: z.string(),
   kind: z.enum(PLACE_KINDS),
+  volume: z.string().optional(),
   folder: z.string().optional().describe("The synced or served folder of the machine; for the owner only"),
   hasHistory: z.boolean().optional().describe(
     "Whether deleted files can be restored, if that holds for all of them",

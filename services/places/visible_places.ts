@@ -26,7 +26,14 @@ export async function visiblePlaces(node: ServiceContext, facts: Facts, call: Ca
     // A rename through any other path of the folder would end its sync too.
     for (const path of node.namespace.aliases.ofPath(namesOf(own)).map(pathOf)) {
       if (path !== own && all.get(path)?.kind === "synced") continue;
-      all.set(path, { path, kind: "synced", folder, hasHistory: hasHistoryAt(path), isListed: path === own });
+      all.set(path, {
+        ...all.get(path),
+        path,
+        kind: "synced",
+        folder,
+        hasHistory: hasHistoryAt(path),
+        isListed: path === own,
+      });
     }
   }
   for (const { path } of scopes?.filter(({ path }) => path !== "/") ?? []) {
@@ -62,6 +69,6 @@ function mountedPlaces({ namespace, config, paths }: ServiceContext, facts: Fact
     const place = { path, isListed: true, hasHistory: isMixed ? undefined : volume !== undefined };
     if (declared && "host" in declared) return [{ ...place, kind: "served", folder: declared.host }];
     if (volume === undefined) return [{ ...place, kind: "other" }];
-    return [{ ...place, kind: facts.isShared(volume) ? "shared" : "volume" }];
+    return [{ ...place, volume, kind: facts.isShared(volume) ? "shared" : "volume" }];
   }).sort((a, b) => a.path.length - b.path.length);
 }

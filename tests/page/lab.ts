@@ -24,5 +24,6 @@ export type Tour =
   | "daily files"
   | "the overview"
   | "photos"
+  | "own folders"
   | "servers, advice and ask"
   | "a pinned folder";

@@ -15,6 +15,8 @@ import { offlineFiles } from "../../faces/page/offline_files.ts";
 import { isName, lostName } from "../../state/entries/mod.ts";
 import { parsePipeline } from "../../translators/pipeline/mod.ts";
 import { parseRecipe } from "../../translators/recipe/mod.ts";
+import { nameMatcher } from "../../faces/files/name_matcher.ts";
+import { nameMatcher as offlineMatcher } from "../../faces/page/app/offline/name_matcher.ts";
 
 const SEEDED = { seed: 9, numRuns: 500 };
 const textOf = (...units: string[]) => fc.string({ unit: fc.constantFrom(...units), maxLength: 12 });
@@ -118,4 +120,19 @@ Deno.test("offlineFiles: the page's Worker links and runs with the modules that 
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
+});
+
+Deno.test("a search takes patterns, and finds the same names offline", () => {
+  const names = ["Tax.PDF", "a.pdf.txt", "why?.txt"];
+  assert.deepEqual(names.filter(nameMatcher("*.pdf")), ["Tax.PDF"]);
+  assert.deepEqual(names.filter(nameMatcher("why?")), ["why?.txt"]);
+  const pattern = fc.string({ unit: fc.constantFrom("*", "?", "a", "😀"), maxLength: 5 });
+  fc.assert(
+    fc.property(
+      pattern,
+      textOf("A", "b", "😀"),
+      (text, name) => nameMatcher(text)(name) === offlineMatcher(text)(name),
+    ),
+    SEEDED,
+  );
 });

@@ -7,6 +7,8 @@ export const PLACE_KINDS = ["synced", "shared", "served", "volume", "other"] as 
 export interface Place {
   readonly path: string;
   readonly kind: typeof PLACE_KINDS[number];
+  /** The volume that is mounted there. */
+  readonly volume?: string;
   /** The synced or served folder of the machine. Only the owner without scopes gets it. */
   readonly folder?: string;
   /** Whether deleted files can be restored. Undefined if that is unknown, or differs from file to file. */

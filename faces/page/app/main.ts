@@ -1,11 +1,11 @@
 /** Signs in, draws the frame, and shows the view that the address names: `#/VIEW/PATH?QUERY`. */
-import { adviceRead, readAdvice } from "./base/advice.ts";
-import { connection, get, hasStatus, SESSION_ENDED, startWatchdog } from "./base/api.ts";
-import { followChanges, poll } from "./base/changes.ts";
+import { connection, hasStatus, SESSION_ENDED, startWatchdog } from "./base/api.ts";
+import { followChanges } from "./base/changes.ts";
 import { div, fill, h, span } from "./base/dom.ts";
 import { arrive, enter } from "./base/history.ts";
 import { readOverview } from "./base/overview.ts";
 import { isWithin, link, nameOf } from "./base/paths.ts";
+import { onlyFolder, readPlaces } from "./base/places.ts";
 import { currentSession, forgetSession, type Session, signIn, signOut } from "./session.ts";
 import { registerServiceWorker } from "./base/trusted.ts";
 import { latest, mayLeave, type View } from "./base/view.ts";
@@ -20,7 +20,7 @@ import {
   messageOf,
   toasts,
 } from "./parts/controls.ts";
-import { type Destination, drawNavigation, nav, setCount } from "./parts/navigation.ts";
+import { type Destination, drawNavigation, nav } from "./parts/navigation.ts";
 import * as files from "./views/files.ts";
 import { signInForm } from "./sign_in.ts";
 
@@ -61,19 +61,19 @@ const VIEWS: readonly ViewRow[] = [
     listedFor: "owner",
     load: () => import("./views/servers.ts"),
   },
-  { name: "ask", title: "Ask", listedFor: "nobody", load: () => import("./views/ask.ts") },
+  { name: "ask", title: "Ask Lux9", group: "Tools", load: () => import("./views/ask.ts") },
+  { name: "search", title: "Search", listedFor: "nobody", load: () => import("./views/search.ts") },
   { name: "more", title: "More", listedFor: "nobody", load: () => import("./views/more.ts") },
 ];
 const THEME = "lux9-theme";
 const TICKET = "#ticket=";
-const ADVICE_MS = 60_000;
 
 const main = h("main");
 const next = latest();
 let session: Session;
-let home = "/";
+let placesRead: Promise<unknown> | undefined;
 /** The file or folder that the person looked at last. It goes along from view to view. */
-let subject = "/";
+let subject: string | undefined;
 /** The view could not be shown for lack of the node. */
 let awaitsNode = false;
 
@@ -114,15 +114,11 @@ async function start(): Promise<void> {
   if (pinningUsers().includes(session.user)) (await import("./offline/pinned.ts")).pinnedOf(session.user);
   fill(document.body, frame(), div("content", status, main), toasts);
   followChanges();
-  const path = session.scopes?.[0]?.path ?? "/data";
-  subject = home = await get("stat", { path }).then(
-    () => path,
-    (thrown) => hasStatus(thrown, 0) ? path : "/",
-  );
   await route();
   registerServiceWorker();
   if (!navigator.serviceWorker) files.preload().catch(() => {});
-  if (session.isOwner) followAdvice();
+  // The views work without the numbers beside their names.
+  import("./parts/badges.ts").then(({ followBadges }) => followBadges(session.isOwner), () => {});
 }
 
 function connectionStatus(): HTMLElement {
@@ -139,27 +135,22 @@ function connectionStatus(): HTMLElement {
   return status;
 }
 
-function followAdvice(): void {
-  adviceRead.addEventListener("count", (event) => setCount("advice", (event as CustomEvent).detail));
-  readAdvice().catch(() => {});
-  poll(new AbortController().signal, readAdvice, ADVICE_MS);
-}
-
-function askField(): HTMLElement {
+function searchField(): HTMLElement {
   const input = h("input", {
     type: "search",
-    maxlength: 500,
+    maxlength: 255,
     required: true,
-    placeholder: "Ask Lux9…",
-    "aria-label": "Ask Lux9",
-    title: "Say what you want, such as: bring back budget.ods as it was yesterday",
-    enterkeyhint: "go",
+    placeholder: "Search files",
+    "aria-label": "Search files",
+    title: "A part of a name, or a pattern such as *.pdf",
+    enterkeyhint: "search",
+ autocapitalize: "off",
   });
   function onsubmit(event: Event): void {
     event.preventDefault();
-    location.hash = `${link("ask")}?${new URLSearchParams({ request: input.value })}`;
+    location.hash = `${link("search")}?${new URLSearchParams({ for: input.value })}`;
   }
-  return h("form", { class: "ask", role: "search", onsubmit }, input);
+  return h("form", { class: "search", role: "search", onsubmit }, input);
 }
 
 function frame(): HTMLElement {
@@ -172,7 +163,7 @@ function frame(): HTMLElement {
       h("img", { src: "app/icon.svg", alt: "", width: 30, height: 30 }),
       "Lux9",
     ),
-    askField(),
+    searchField(),
     nav,
     div(
       "account",
@@ -198,7 +189,10 @@ async function route(): Promise<void> {
   const signal = next();
   const spot = enter();
   const [, name, written, query] = /^#\/(\w+)(\/[^?]*)?(?:\?(.*))?$/.exec(location.hash) ?? [];
+  // Without the list of folders, the view starts at the top of the tree, and reports what is wrong.
+  if (!written || !placesRead) placesRead = readPlaces().catch(() => {});
   const overview = !name && session.isOwner && await readOverview(signal).catch(() => undefined);
+  await placesRead;
   if (signal.aborted) return;
   // A node without folders, other nodes and vaults has only its verdict to show, above its files.
   const hasStages = overview && overview.lines.some(({ kind }) => /folder|node|vault/.test(kind));
@@ -209,14 +203,15 @@ async function route(): Promise<void> {
   awaitsNode = false;
   let content;
   try {
-    const path = written ? decodeURIComponent(written).replace(/(?<=.)\/+$/, "") : home;
+    const path = written ? decodeURIComponent(written).replace(/(?<=.)\/+$/, "") : onlyFolder() ?? "/";
+    const needsFolder = chosen.hasPath && !written && onlyFolder() === undefined;
     drawLinks(chosen.name, chosen.hasPath ? path : subject);
     document.title = [chosen.hasPath && visible(nameOf(path)), chosen.title, "Lux9"].filter(Boolean).join(
       " · ",
     );
     const mayChange = path !== "/" && !isWithin(path, "/snap") &&
       (session.scopes?.some((scope) => scope.write && isWithin(path, scope.path)) ?? true);
-    content = await (await chosen.load()).view({
+    content = needsFolder ? (await import("./views/places.ts")).placeList(chosen, signal) : await (await chosen.load()).view({
       path,
       query: new URLSearchParams(query),
       user: session.user,
@@ -231,7 +226,7 @@ async function route(): Promise<void> {
       heading(
         chosen.title,
         "This cannot be shown",
-        linkButton("files", "Back to your files", link("files", home)),
+        linkButton("files", "Back to your files", "#/files"),
         awaitsNode && pinningUsers().length > 0 && linkButton("pinned", "Offline folders", link("pinned")),
       ),
       failure(thrown),
@@ -247,8 +242,8 @@ async function route(): Promise<void> {
   arrive(main, spot);
 }
 
-function drawLinks(current: string, path: string): void {
-  subject = path === "/" ? home : path;
+function drawLinks(current: string, path: string | undefined): void {
+  subject = path === "/" ? undefined : path;
   const listed = VIEWS.filter(({ listedFor }) => !listedFor || listedFor === "owner" && session.isOwner);
   drawNavigation(listed, current, subject);
 }

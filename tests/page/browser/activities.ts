@@ -36,6 +36,7 @@ export async function files(me: Person): Promise<void> {
   await me.check("csv");
   await me.follow("inbox", "logo.png");
   await me.find("img", "logo.png").evaluate((picture: HTMLImageElement) => picture.decode());
+  await me.reveal("Download");
   const [download] = await Promise.all([page.waitForEvent("download"), me.find("link", "Download").click()]);
   assert.deepEqual(await Deno.readFile(await download.path()), PICTURE);
   await me.follow("inbox");

@@ -86,6 +86,7 @@ export async function zipping(me: Person): Promise<void> {
     const texts = await Promise.all(paths.map((path) => me.lab.read(`/x/zip/data/got.zip/desk/${path}`)));
     return paths.filter((_, i) => texts[i]);
   }
+  await me.reveal("Download");
   assert.deepEqual(await namesIn(() => me.find("link", "Download").click()), [
     "a2.txt",
     "a10.txt",

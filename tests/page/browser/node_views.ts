@@ -46,6 +46,7 @@ export async function advice(me: Person): Promise<void> {
 }
 
 export async function asking(me: Person): Promise<void> {
+  await me.goTo("Ask Lux9");
   const field = me.find("searchbox", "Ask Lux9");
   await field.fill("delete /data/README.txt");
   await field.press("Enter");

@@ -15,7 +15,14 @@ export class Person {
     return this.page.getByRole(role, { name, exact: true });
   }
 
+  /** Opens the menu, if a phone has the action of that name there. */
+  async reveal(name: string): Promise<void> {
+    if (this.size !== "phone" || await this.find("button", name).count() > 0) return;
+    if (await this.page.locator(".menu").getByText(name, { exact: true }).count() > 0) await this.press("More actions");
+  }
+
   async press(name: string): Promise<void> {
+    await this.reveal(name);
     await this.find("button", name)[this.size === "phone" ? "tap" : "click"]();
   }
 

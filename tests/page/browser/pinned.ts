@@ -37,6 +37,7 @@ export async function pinning(me: Person): Promise<void> {
   await me.sees("Offline. Edits in offline folders wait");
   await me.follow(TRIP, "late.txt");
   await me.sees("came after the pin");
+  await me.reveal("Download");
   const [download] = await Promise.all([page.waitForEvent("download"), me.find("link", "Download").click()]);
   assert.equal(await Deno.readTextFile(await download.path()), "came after the pin");
 }

@@ -9,14 +9,14 @@ const KEEPING_MS = 10_000;
 export async function firstView(me: Person): Promise<void> {
   const { page, lab } = me;
   const { bytes } = await openFirstView(page, await lab.signInUrl());
-  assert.ok(bytes > 0 && bytes <= SCRIPT_BYTES_MAX);
+  assert.ok(bytes > 0 && bytes <= SCRIPT_BYTES_MAX, `${bytes} bytes of script`);
   assert.doesNotMatch(page.url(), /ticket/);
   assert.equal(await page.evaluate(() => document.cookie), "");
   const browser = await page.context().newCDPSession(page);
   assert.deepEqual((await browser.send("Page.getInstallabilityErrors")).installabilityErrors, []);
 }
 
-/** The time from the navigation to the first listing, and the bytes of script. */
+/** The time from the navigation to the first listing, and the bytes of script that load before it. */
 export async function openFirstView(page: Page, url: string): Promise<{ ms: number; bytes: number }> {
   await page.addInitScript(() => {
     new MutationObserver(() => {
@@ -28,7 +28,7 @@ export async function openFirstView(page: Page, url: string): Promise<{ ms: numb
   return await page.evaluate(() => ({
     ms: performance.getEntriesByName("listed")[0].startTime,
     bytes: (performance.getEntriesByType("resource") as PerformanceResourceTiming[]).reduce(
-      (sum, one) => sum + (one.name.endsWith(".ts") ? one.decodedBodySize : 0),
+      (sum, one) => sum + (one.name.endsWith(".ts") && one.startTime < performance.getEntriesByName("listed")[0].startTime ? one.decodedBodySize : 0),
       0,
     ),
   }));

@@ -17,6 +17,7 @@ import { anotherSite, hostileFiles } from "./bad_input.ts";
 import { searchingContents, selecting, sharing, skippingUploads, sorting, zipping } from "./daily_files.ts";
 import { advice, asking, servers } from "./node_views.ts";
 import { overview } from "./overview.ts";
+import { ownFolders } from "./own_folders.ts";
 import { Person } from "./person.ts";
 import { ALBUM, makeAlbum, photos, scrollThrough } from "./photos.ts";
 import {
@@ -39,6 +40,7 @@ const TOURS: Record<Tour, (isDesktop: boolean) => ((me: Person) => Promise<void>
   sessions: () => [offline, scopedToken],
   "daily files": () => [sorting, selecting, zipping, skippingUploads, sharing, searchingContents],
   "the overview": () => [overview],
+  "own folders": () => [ownFolders],
   photos: () => [photos],
   "servers, advice and ask": () => [servers, advice, asking],
   "a pinned folder":

@@ -55,12 +55,13 @@ function listen(isSocket: boolean): void {
 
 /**
  * Calls `refresh` after changes at, below or above a path, one call at a time, until `signal` aborts.
+ * With a pattern, only changes of paths that match it count.
  *
  * A view must call this before it awaits its first load, or it misses the changes that arrive meanwhile. If it
  * passes that load as `firstLoad`, no refresh starts until the load has ended.
  */
 export function onChange(
-  path: string,
+  path: string | RegExp,
   signal: AbortSignal,
   refresh: () => Promise<void>,
   firstLoad?: Promise<unknown>,
@@ -71,7 +72,10 @@ export function onChange(
   let restMs = 0;
   let last: Promise<unknown> = Promise.allSettled([firstLoad]);
   function listener(paths: string[]): void {
-    if (isDue || paths.length > 0 && !paths.some((one) => isWithin(one, path) || isWithin(path, one))) return;
+    const isConcerned = typeof path === "string"
+      ? paths.length === 0 || paths.some((one) => isWithin(one, path) || isWithin(path, one))
+      : paths.some((one) => path.test(one));
+    if (isDue || !isConcerned) return;
     isDue = true;
     last = last.then(async () => {
       await new Promise((wake) => setTimeout(wake, Math.max(GATHER_MS, restMs)));

@@ -7,9 +7,12 @@ import { askName, dialog } from "../parts/dialog.ts";
 import { chooseFolder } from "./choose_folder.ts";
 import { freePath, targetChooser } from "./clashes.ts";
 import { withProgress } from "./progress.ts";
+import { deletionText, syncWarning } from "./warnings.ts";
 
 export { share } from "./share.ts";
-export { upload } from "./upload.ts";
+export { chosenItems } from "../upload/chosen_items.ts";
+export { droppedItems } from "../upload/dropped_items.ts";
+export { upload } from "../upload/queue.ts";
 
 const nameOfAll = (entries: readonly FileInfo[]): string =>
   entries.length === 1 ? visible(entries[0].name) : plural(entries.length, "item");
@@ -25,28 +28,35 @@ export function newFile(folder: string): Promise<boolean> {
   });
 }
 
-export function rename({ path, name }: FileInfo): Promise<boolean> {
-  return askName(
-    `Rename ${visible(name)}`,
-    "Rename",
-    name,
-    (to) => to === name || post("move", { from: path, to: join(parentOf(path), to), overwrite: false }),
-  );
+/** Returns the new path, unless the user cancels. */
+export async function rename(entry: FileInfo): Promise<string | undefined> {
+  const { path: from, name, type } = entry;
+  const warning = type === "directory" ? await syncWarning([entry], "Renaming") : undefined;
+  // Typing replaces the selected stem, and leaves the extension.
+  const stem = type === "directory" ? name : name.replace(/(?<=.)(\.tar)?\.[^.\s]+(\.fn)?$/, "");
+  let to = from;
+  async function act(typed: string): Promise<void> {
+    to = join(parentOf(from), typed);
+    if (to !== from) await post("move", { from, to, overwrite: false, force: warning && true });
+  }
+  const verb = warning ? "Rename and stop syncing" : "Rename";
+  return await askName(`Rename ${visible(name)}`, verb, name, act, warning, stem.length) ? to : undefined;
 }
 
 export async function remove(entries: readonly FileInfo[]): Promise<boolean> {
   const hasFolder = entries.some(({ type }) => type === "directory");
+  const warning = await syncWarning(entries, "Deleting");
   const inside = !hasFolder ? "" : entries.length === 1 ? " and all in it" : " and all in them";
   return await dialog(
     `Delete ${nameOfAll(entries)}${inside}?`,
-    h("p", {}, "In a volume, Time can bring files back. Elsewhere they are gone for good."),
+    [warning, h("p", {}, deletionText(entries))],
     { Delete() {} },
   ) && await withProgress({
     words: { job: "deletion", done: "Deleted", noun: "item" },
     items: outermost(entries),
     cancel: new AbortController(),
     act: ({ path }) =>
-      request(`${fileUrl(path)}?recursive=true`, { method: "DELETE" }).then(
+      request(`${fileUrl(path)}?recursive=true${warning ? "&force=true" : ""}`, { method: "DELETE" }).then(
         () => "done",
         // A computed file goes with its recipe.
         (thrown) => hasStatus(thrown, 404) ? "uncounted" : Promise.reject(thrown),
@@ -63,6 +73,8 @@ export async function transfer(
   const folders = entries.filter(({ type }) => type === "directory").map(({ path }) => path);
   const to = await chooseFolder(`${title} ${nameOfAll(entries)}`, `${title} here`, folder, folders);
   if (to === undefined) return false;
+  const warning = verb === "move" ? await syncWarning(entries, "Moving") : undefined;
+  if (warning && !await dialog(`Move ${nameOfAll(entries)}?`, warning, { "Move and stop syncing"() {} })) return false;
   const cancel = new AbortController();
   const chooseTarget = targetChooser(entries.length > 1, cancel);
   const paths = new Set(entries.map(({ path }) => path));
@@ -78,7 +90,7 @@ export async function transfer(
         ? await chooseTarget(wanted, type === "directory")
         : verb === "copy" && { path: await freePath(path) };
       if (!target) return "skipped";
-      await post(verb, { from: path, to: target.path, overwrite: "old" in target });
+      await post(verb, { from: path, to: target.path, overwrite: "old" in target, force: warning && true });
       return "done";
     },
   });

@@ -1,12 +1,13 @@
 import { post } from "../base/api.ts";
 import { div, fill, h, span } from "../base/dom.ts";
-import { isWithin, join, parentOf } from "../base/paths.ts";
+import { isWithin, join, nameOf, parentOf } from "../base/paths.ts";
 import { latest } from "../base/view.ts";
 import { visible } from "../base/words.ts";
 import { button, failure, iconButton, note } from "../parts/controls.ts";
 import { askName, dialog } from "../parts/dialog.ts";
 import { icon } from "../parts/icon.ts";
 import { readFolder } from "./entries.ts";
+import { listedPlaces, onlyFolder, placeOf } from "../base/places.ts";
 
 /** Folders come first in a listing, so this many entries have as many of them as a dialog can show. */
 const ENTRIES_MAX = 1000;
@@ -22,6 +23,8 @@ export async function chooseFolder(
   const here = h("strong", { class: "grow", role: "status" });
   const body = div("folders card");
   let folder = start;
+  const isAllowed = ({ path }: { path: string }) => !excluded.some((one) => isWithin(path, one));
+  const folderButton = ({ path }: { path: string }) => button([icon("files"), span("", visible(nameOf(path) || "/"))], () => open(path), "quiet");
 
   async function open(path: string): Promise<void> {
     const signal = next();
@@ -29,13 +32,21 @@ export async function chooseFolder(
     fill(body, note("Reading…"));
     try {
       const { entries } = await readFolder(path, signal, { entriesMax: ENTRIES_MAX });
-      const buttons = entries.filter((entry) =>
-        entry.type === "directory" && !excluded.some((one) => isWithin(entry.path, one))
-      ).map(({ name, path }) => button([icon("files"), span("", visible(name))], () => open(path), "quiet"));
+const buttons = entries.filter((entry) => entry.type === "directory" && isAllowed(entry)).map(folderButton);
       fill(body, buttons.length > 0 ? buttons : note("There are no folders in here."));
     } catch (thrown) {
       if (!signal.aborted) fill(body, failure(thrown));
     }
+  }
+
+  /** Above the user's folders comes their list, and only above that the whole tree. */
+  function goUp(): Promise<void> | void {
+    const above = parentOf(folder);
+    if (folder === "/" || onlyFolder() !== undefined || placeOf(above, listedPlaces())) return open(above);
+    next();
+    folder = "/";
+    here.textContent = "Your folders";
+    fill(body, listedPlaces().filter(isAllowed).map(folderButton));
   }
 
   const newFolder = () =>
@@ -46,9 +57,9 @@ export async function chooseFolder(
   open(start);
   const top = div(
     "row",
-    iconButton("up", "Go up", () => open(parentOf(folder))),
+    iconButton("up", "Go up", goUp),
     here,
     iconButton("add", "Add a folder", newFolder),
   );
-  return await dialog(title, [top, body], { [verb]() {} }) ? folder : undefined;
+  return await dialog(title, [top, body], { [verb]() { if (here.textContent === "Your folders") throw new Error("Choose a folder first"); } }) ? folder : undefined;
 }

@@ -2,7 +2,14 @@ import { type FileInfo, fileUrl } from "../base/api.ts";
 import { type Child, div, h, span } from "../base/dom.ts";
 import { sizeText, timeText, visible } from "../base/words.ts";
 import { icon } from "../parts/icon.ts";
-import { isPhoto, showThumbnail } from "./thumbnail.ts";
+import { extensionOf } from "../base/paths.ts";
+
+/** No SVG: with a blob: address it would have the page's origin. */
+const PHOTOS = /^(jpe?g|png|webp|gif|avif|bmp)$/;
+
+export const isPhoto = ({ type, path }: FileInfo): boolean =>
+  type === "file" && PHOTOS.test(extensionOf(path));
+
 
 interface RowParts {
   readonly label: string;
@@ -20,7 +27,10 @@ export function entryRow(
 ): HTMLElement {
   const isFolder = entry.type === "directory";
   const frame = span("frame", icon(isFolder ? "files" : isComputed ? "compute" : "file"));
-  if (isTile && isPhoto(entry)) showThumbnail(frame, entry);
+  if (isTile && isPhoto(entry)) {
+// While the node is out of reach, the tile keeps its icon.
+import("./thumbnail.ts").then(({ showThumbnail }) => showThumbnail(frame, entry), () => {});
+}
   function ondragstart({ dataTransfer }: DragEvent): void {
     // Chromium downloads the file to where it is dropped. Colons part the three fields.
     dataTransfer!.setData(

@@ -7,13 +7,11 @@ import { latest, type Place } from "../base/view.ts";
 import { plural } from "../base/words.ts";
 import { button, empty, failure, iconButton, note } from "../parts/controls.ts";
 import { type Entries, ENTRIES_STEP, lastListing, readFolder } from "./entries.ts";
-import { entryRow } from "./entry_row.ts";
-import { searchContents } from "./hits.ts";
+import { entryRow, isPhoto } from "./entry_row.ts";
 import { longList } from "./long_list.ts";
 import { changeLook, type Look, lookOf } from "./looks.ts";
 import { type Order, ORDERS, sorted } from "./order.ts";
 import { selection, type SelectionActions } from "./selection.ts";
-import { isPhoto } from "./thumbnail.ts";
 
 const TYPING_MS = 200;
 const INDEXING_MS = 1000;
@@ -31,17 +29,17 @@ interface ListingOptions {
 export async function listing(
   { path, query, isReturn, signal }: Place,
   { linkTo, actions, selectionActions }: ListingOptions,
-): Promise<{ element: HTMLElement; refresh(): Promise<void> }> {
+): Promise<{ element: HTMLElement; refresh(focusedPath?: string): Promise<void> }> {
   const next = latest(signal);
   const list = longList(signal, (entry: FileInfo) => JSON.stringify([entry, isComputed(entry)]), row);
   const marks = selectionActions && selection(list, signal, selectionActions);
   const below = div("");
   const layout = div("");
-  const count = h("span", { class: "muted grow", role: "status" });
+  const count = h("span", { class: "muted tally", role: "status" });
   const search = h("input", {
     type: "search",
     class: "grow",
-    placeholder: "Search this folder",
+    placeholder: "Search here",
     "aria-label": "Search this folder",
     value: query.get("search") ?? "",
     oninput: () => refreshIn(TYPING_MS),
@@ -60,6 +58,7 @@ export async function listing(
   let shown: Entries | undefined;
   let paths = new Set<string>();
   let hasTiles = false;
+  let wantedFocus: string | undefined;
   let entriesMax = ENTRIES_STEP;
   let timer: ReturnType<typeof setTimeout>;
 
@@ -103,6 +102,8 @@ export async function listing(
     );
     list.show(entries, `entries ${hasTiles ? "tiles" : "rows"}`);
     marks?.update(entries);
+    if (wantedFocus && paths.has(wantedFocus)) list.focus(entries.findIndex((one) => one.path === wantedFocus));
+    wantedFocus = undefined;
     fill(
       below,
       entries.length === 0 && empty("files", search.value ? "No name matches" : "This folder is empty"),
@@ -133,6 +134,7 @@ export async function listing(
     const signal = next();
     if (!search.value.trim()) return draw(await readFolder(path, signal, { entriesMax, onMore }));
     if (inContents.checked) {
+      const { searchContents } = await import("./hits.ts");
       const found = await searchContents(path, search.value, linkTo, signal);
       if (!found.isComplete) refreshIn(INDEXING_MS);
       return replaceEntries(found.content, found.count);
@@ -174,10 +176,13 @@ export async function listing(
   }
   const card = div(
     "card",
-    div("toolbar", search, h("label", { class: "switch" }, inContents, "In contents")),
-    div("toolbar arrange", marks?.all, count, order, layout),
+    div("toolbar arrange", marks?.all, search, h("label", { class: "switch" }, inContents, "In contents"), count, order, layout),
     list.element,
     below,
   );
-  return { element: div("stack", card, marks?.bar), refresh: () => refresh() };
+  return { element: div("stack listing", card, marks?.bar),
+ async refresh(focusedPath) {
+   wantedFocus = focusedPath;
+   await refresh();
+ } };
 }

@@ -3,6 +3,8 @@ import { h } from "../base/dom.ts";
 export interface LongList<Item> {
   readonly element: HTMLElement;
   show(items: readonly Item[], classes: string): void;
+  /** Moves the keyboard's focus to an item, wherever in the list it is. */
+  focus(index: number): void;
   /** The elements that exist now. */
   drawn(): Iterable<readonly [Item, HTMLElement]>;
 }
@@ -19,7 +21,7 @@ export function longList<Item>(
   keyOf: (item: Item) => string,
   draw: (item: Item) => HTMLElement,
 ): LongList<Item> {
-  const element = h("ul", { onkeydown });
+  const element = h("ul", { onkeydown, tabindex: -1 });
   let items: readonly Item[] = [];
   let drawn = new Map<string, readonly [Item, HTMLElement]>();
   let range = "";
@@ -76,11 +78,23 @@ export function longList<Item>(
     drawn.get(keyOf(items[index]))?.[1].querySelector("a")?.focus();
   }
 
+  function focus(index: number): void {
+    if (index < 0) return element.focus({ preventScroll: true });
+    if (!drawn.has(keyOf(items[index]))) {
+      const { top, height } = element.getBoundingClientRect();
+      scrollBy(0, top + height * index / items.length - innerHeight / 2);
+      update();
+    }
+    drawn.get(keyOf(items[index]))?.[1].querySelector("a")?.focus();
+  }
+
   for (const type of ["scroll", "resize", "layout"]) addEventListener(type, update, { signal });
   return {
     element,
     drawn: () => drawn.values(),
+    focus,
     show(next, classes) {
+      const focused = element.querySelector("li:focus-within");
       if (element.className !== classes) {
         element.replaceChildren();
         drawn.clear();
@@ -89,6 +103,8 @@ export function longList<Item>(
       range = "";
       element.className = classes;
       update();
+      // The row that takes the place of a deleted one takes its focus too.
+      if (focused?.isConnected === false) focus(Math.min(items.length, Number(focused.ariaPosInSet)) - 1);
     },
   };
 }

@@ -4,8 +4,6 @@ import { extensionOf } from "../base/paths.ts";
 
 /** The types that the translator `thumbnail` reads. */
 const SHRUNK = /^(jpe?g|png|webp)$/;
-/** No SVG: with a blob: address it would have the page's origin. */
-const PHOTOS = /^(jpe?g|png|webp|gif|avif|bmp)$/;
 const PIPELINE = "thumbnail:size=320:quality=75";
 /** Without a thumbnail, a picture of up to this size is shown itself. */
 const WHOLE_BYTES_MAX = 2_000_000;
@@ -33,9 +31,6 @@ addEventListener("scroll", ({ timeStamp }) => {
     startLoads();
   }, CALM_MS);
 });
-
-export const isPhoto = ({ type, path }: FileInfo): boolean =>
-  type === "file" && PHOTOS.test(extensionOf(path));
 
 /** Replaces the contents of `frame` with the file's thumbnail, unless the frame has left the document by its turn. */
 export function showThumbnail(frame: HTMLElement, file: FileInfo): void {

@@ -4,7 +4,7 @@ import { announce, onChange } from "../base/changes.ts";
 import { h } from "../base/dom.ts";
 import { isWithin, link } from "../base/paths.ts";
 import { plural } from "../base/words.ts";
-import { lastingToast } from "../parts/controls.ts";
+import { failureToast } from "../parts/controls.ts";
 import { setCount } from "../parts/navigation.ts";
 import { copyFolder } from "./copy_folder.ts";
 import { getFromNode, unless } from "./node_calls.ts";
@@ -82,7 +82,7 @@ class Pinned extends EventTarget {
       // A refused write may itself cause events in its folder, so events do not bring it up again.
       const notices = await sendEdits(this.store, only === undefined, () => this.#changed());
       if (notices.length > 0) {
-        lastingToast(
+        failureToast(
           `${plural(notices.length, "offline edit")} met other changes. `,
           h("a", { href: link("pinned") }, "See what happened"),
         );

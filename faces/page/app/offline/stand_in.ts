@@ -4,6 +4,7 @@ import { sizeText } from "../base/words.ts";
 import { contentsOf, mkdir, remove, transfer, write } from "./local_edits.ts";
 import { type Copy, FILE_BYTES_MAX, type Store, type Tables } from "./store.ts";
 import { perform } from "./worker.ts";
+import { nameMatcher } from "./name_matcher.ts";
 
 /** Answers the API's requests about pinned folders from their copies, so that the views are the same offline. */
 export function standInFor(store: Store, onEdit: (paths: string[]) => void): StandIn {
@@ -41,10 +42,8 @@ export function standInFor(store: Store, onEdit: (paths: string[]) => void): Sta
           entries: (await store.copiesBelow(path)).filter((one) => parentOf(one.path) === path).map(infoOf),
         });
       case "GET search": {
-        const folded = (text: string) => text.normalize("NFC").toLowerCase();
-        const found = (await store.copiesBelow(path)).filter(({ name }) =>
-          folded(name).includes(folded(query.get("name")!))
-        );
+const matches = nameMatcher(query.get("name")!);
+const found = (await store.copiesBelow(path)).filter(({ name }) => matches(name));
         return Response.json({ entries: found.map(infoOf), complete: true });
       }
       case "GET files": {

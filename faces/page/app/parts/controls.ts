@@ -2,6 +2,7 @@ import { type Child, div, h, span } from "../base/dom.ts";
 import { link, nameOf } from "../base/paths.ts";
 import { visible } from "../base/words.ts";
 import { icon, type IconName } from "./icon.ts";
+import { listedPlaces, onlyFolder, placeOf } from "../base/places.ts";
 
 const TOAST_MS = 5000;
 export const toasts = h("aside", { class: "toasts", "aria-label": "Messages", "aria-live": "polite" });
@@ -80,11 +81,28 @@ export function pathHeading(view: string, path: string, ...actions: Child[]): HT
       visible(name) || "All files",
     )
   );
+  // Inside one of the user's folders, the trail starts at the list of those.
+  const top = onlyFolder() === undefined && placeOf(path, listedPlaces());
+  if (top) crumbs.splice(0, top.path.split("/").length - 1, h("a", { href: `#/${view}` }, "Your folders"));
   return heading(
     nameOf(path) || "All files",
     path === "/" ? "All that this node serves" : h("nav", { class: "crumbs", "aria-label": "Path" }, crumbs),
     actions,
   );
+}
+
+/** Actions that stand in a row on a wide screen, and behind one button on a phone. */
+export function menu(signal: AbortSignal, ...actions: Child[]): HTMLElement {
+  const opener = iconButton("more", "More actions", () => show(opener.ariaExpanded === "false"));
+  const show = (isOpen: boolean): string => opener.ariaExpanded = String(isOpen);
+  function close(): void {
+    if (opener.nextElementSibling!.contains(document.activeElement)) opener.focus();
+    show(false);
+  }
+  show(false);
+  addEventListener("click", ({ target }) => opener.contains(target as Node) || close(), { signal, capture: true });
+  addEventListener("keydown", ({ key }) => key === "Escape" && close(), { signal });
+  return div("menu", opener, div("row", actions));
 }
 
 export function empty(name: IconName, title: string, ...more: Child[]): HTMLElement {

@@ -49,15 +49,16 @@ export function askName(
   verb: string,
   value: string,
   act: (name: string) => unknown,
-  hint?: string,
+  hint?: string | HTMLElement,
+  selectedLength = value.length,
 ): Promise<boolean> {
   const input = h("input", {
     value,
     autocapitalize: "off",
     spellcheck: "false",
-    onfocus: (): void => input.select(),
+    onfocus: (): void => input.setSelectionRange(0, input.value === value ? selectedLength : input.value.length),
   });
-  return dialog(title, [field("Name", input), hint && h("p", { class: "muted" }, hint)], {
+  return dialog(title, [field("Name", input), typeof hint === "string" ? h("p", { class: "muted" }, hint) : hint], {
     [verb]() {
       if (/^\.{0,2}$|\//.test(input.value)) throw new Error("Write a name without a slash");
       return act(input.value);

@@ -16,18 +16,21 @@ const counts = new Map<string, number>();
 let redraw = () => {};
 
 /** `subject` is the file or folder that goes along from view to view. */
-export function drawNavigation(all: readonly Destination[], current: string, subject: string): void {
+export function drawNavigation(all: readonly Destination[], current: string, subject?: string): void {
   const minor = all.filter(({ group }) => group);
   const groups = [...new Set(minor.map(({ group }) => group))];
   const membersOf = (group?: string) => all.filter((one) => one.group === group);
   function anchor({ name, title, hasPath }: Destination, classes?: string): HTMLElement {
     const standsFor = (name === "more" ? minor.map((one) => one.name) : []).concat(name);
     const count = standsFor.reduce((sum, one) => sum + (counts.get(one) ?? 0), 0);
+    // Files leads back to the subject only from another view of that subject, and otherwise to the user's folders.
+    const keepsSubject = name !== "files" || all.some((one) => one.name === current && one.name !== name && one.hasPath);
+    const withPath = subject && keepsSubject ? link(name, subject) : `#/${name}`;
     return h(
       "a",
       {
         class: classes,
-        href: link(name, hasPath ? subject : "/"),
+        href: hasPath ? withPath : link(name),
         "aria-current": standsFor.includes(current as IconName) && "page",
       },
       icon(name),

@@ -11,6 +11,9 @@ export interface Parameter {
   readonly plain?: boolean;
 }
 
+/** Switches of the built-in translators that few users need. */
+const RARE_SWITCHES = ["guard", "unguard", "tidy"];
+
 /** Controls for a translator's parameters, made from its manifest. They change `values`, which omits defaults. */
 export function parameterForm(
   parameters: readonly Parameter[],
@@ -69,7 +72,7 @@ export function parameterForm(
       }),
     );
   }
-  const switches = parameters.filter(({ type }) => type === "boolean");
+  const switches = parameters.filter(({ type, name }) => type === "boolean" && (!RARE_SWITCHES.includes(name) || Object.hasOwn(values, name)));
   const main = parameters.filter((one, i) =>
     one.type !== "boolean" && (i === 0 || Object.hasOwn(values, one.name))
   );

@@ -7,8 +7,8 @@ import { empty, messageOf, note, scroller } from "./controls.ts";
 import { prose } from "./prose.ts";
 import { table } from "./table.ts";
 
-const PICTURES = /^(png|jpe?g|gif|webp|avif|bmp|ico|svg)$/;
-const RECORDINGS = /^(mp4|webm|mov|mp3|m4a|ogg|flac|wav)$/;
+const PICTURES = /^(png|jpe?g|gif|webp|avif|hei[cf]|bmp|ico|svg)$/;
+const RECORDINGS = /^(mp4|m4v|mkv|ogv|webm|mov|mp3|m4a|aac|og[ga]|opus|flac|wav)$/;
 const MEDIA_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Shows a file. `as` gives the type where the path has none, as for an old version. */
@@ -17,12 +17,14 @@ export async function preview(path: string, signal: AbortSignal, as = path): Pro
   const name = nameOf(as);
   if (PICTURES.test(extension) || extension === "pdf") return await media(path, name, signal);
   if (RECORDINGS.test(extension)) {
-    return h("video", { src: fileUrl(path), controls: true, "aria-label": name });
+    const onerror = (): void => player.replaceWith(empty("file", "This browser cannot play this file", "Download it to open it."));
+    const player = h("video", { src: fileUrl(path), controls: true, "aria-label": name, onerror });
+    return player;
   }
   const contents = await read(fileUrl(path), TEXT_BYTES_MAX, signal);
   const decoded = decode(contents.bytes, contents.isCut);
   if (!decoded) {
-    return empty("file", "No preview", "This is not text, a picture or a PDF. Download it to open it.");
+    return empty("file", "No preview", "The page cannot show this type of file. Download it to open it.");
   }
   if (decoded.text === "") return empty("file", "This file is empty");
   const cut = note(contents.isCut && `Only the first ${sizeText(TEXT_BYTES_MAX)} are shown.`);
@@ -49,6 +51,8 @@ export async function preview(path: string, signal: AbortSignal, as = path): Pro
   }
   return [note(trouble), note(decoded.note), cut, scroller(name, h("pre", {}, decoded.text))];
 }
+
+export const fillsWindow = (path: string): boolean => PICTURES.test(extensionOf(path)) && !mayBeText(path);
 
 export function mayBeText(path: string): boolean {
   const extension = extensionOf(path);
@@ -93,11 +97,12 @@ async function media(path: string, name: string, signal: AbortSignal): Promise<C
   reader.readAsDataURL(new Blob([bytes], { type: `image/${extension === "svg" ? "svg+xml" : extension}` }));
   await new Promise((done) => reader.onloadend = done);
   signal.throwIfAborted();
+  const reason = /^hei/.test(extension) ? "This browser cannot show HEIC pictures" : "This picture cannot be read";
   const picture = h("img", {
     class: "picture",
     src: String(reader.result),
     alt: name,
-    onerror: (): void => picture.replaceWith(empty("file", "This picture cannot be read")),
+    onerror: (): void => picture.replaceWith(empty("file", reason, "Download it to open it.")),
   });
   return picture;
 }

@@ -19,11 +19,13 @@ interface Plan {
 /** The plans for the request in the address. Opening an address must never run one. */
 export const view: View = async ({ query }) => {
   const request = query.get("request") ?? "";
+  const top = [heading("Ask Lux9", "Say what you want, and get the command for it"), requestForm(request)];
+  if (request === "") return top;
   const { question, plans, page } = await post<{ question?: string; page?: string; plans: Plan[] }>("ask", {
     request,
   });
   return [
-    heading(request, "You asked"),
+    top,
     page !== undefined && div("muted", `In the manual: ${page}, in the folder where Lux9 is installed`),
     plans.some(({ changes }) => changes) && [
       h(
@@ -37,6 +39,23 @@ export const view: View = async ({ query }) => {
     plans.length === 0 && div("card", empty("ask", visible(question ?? "No command fits this"))),
   ];
 };
+
+function requestForm(value: string): HTMLElement {
+  const input = h("input", {
+    type: "search",
+    class: "grow",
+    value,
+    maxlength: 500,
+    required: true,
+    placeholder: "Bring back budget.ods as it was yesterday",
+    "aria-label": "Ask Lux9",
+  });
+  function onsubmit(event: Event): void {
+    event.preventDefault();
+    location.hash = `${link("ask")}?${new URLSearchParams({ request: input.value })}`;
+  }
+  return h("form", { class: "row", onsubmit }, input, h("button", { class: "primary" }, "Ask"));
+}
 
 function card({ command, summary, changes, undoable, undo, paths, missing, notes }: Plan): Child {
   const [classes, effect] = !changes

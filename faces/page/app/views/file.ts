@@ -1,21 +1,28 @@
 import { type FileInfo, fileUrl, get } from "../base/api.ts";
 import { onChange } from "../base/changes.ts";
 import { type Child, div, fill, span } from "../base/dom.ts";
-import { link } from "../base/paths.ts";
-import { latest, type Place } from "../base/view.ts";
+import { link, parentOf } from "../base/paths.ts";
+import { latest, mayLeave, type Place } from "../base/view.ts";
 import { sizeText, timeText } from "../base/words.ts";
 import { neighbours } from "../folder/neighbours.ts";
 import { share } from "../folder/share.ts";
 import { readVersion } from "../parts/comparison.ts";
-import { button, failure, linkButton, note, pathHeading } from "../parts/controls.ts";
+import { button, failure, linkButton, menu, note, pathHeading } from "../parts/controls.ts";
 import { editor } from "../parts/editor.ts";
 import { icon } from "../parts/icon.ts";
-import { mayBeText, preview } from "../parts/preview.ts";
+import { fillsWindow, mayBeText, preview } from "../parts/preview.ts";
+import { photoControls } from "../parts/photo_controls.ts";
+import { remove } from "../folder/actions.ts";
+import { lastListing } from "../folder/entries.ts";
+import { replaceView } from "../base/history.ts";
 
-export function file({ name, mode, etag }: FileInfo, { path, mayChange, signal }: Place): Child {
+export function file(info: FileInfo, { path, mayChange, signal }: Place): Child {
+  const { name, mode, etag } = info;
   const next = latest(signal);
   const facts = span("grow");
   const body = div("", note("Reading…"));
+  const steps = neighbours(path, signal);
+  const isPhoto = fillsWindow(path);
   const isEditing = () => body.querySelector("textarea") !== null;
 
   async function show(): Promise<void> {
@@ -39,6 +46,16 @@ export function file({ name, mode, etag }: FileInfo, { path, mayChange, signal }
     fill(body, element);
   }
 
+  /** A deleted photo gives way to its neighbour, and any other file to its folder. */
+  async function removeFile(): Promise<void> {
+    const neighbour = isPhoto ? [...steps.querySelectorAll("a")].at(-1)?.hash : undefined;
+    if (!mayLeave() || !await remove([info]) || signal.aborted) return;
+    fill(body);
+    const { shown } = lastListing;
+    lastListing.shown = shown && { ...shown, entries: shown.entries.filter((one) => one.path !== path) };
+    replaceView(neighbour ?? link("files", parentOf(path)));
+  }
+
   show();
   onChange(path, signal, async () => isEditing() ? undefined : await show());
   const isWritable = etag !== undefined && (mode & 0o222) !== 0;
@@ -46,11 +63,13 @@ export function file({ name, mode, etag }: FileInfo, { path, mayChange, signal }
     pathHeading(
       "files",
       path,
-      isWritable && linkButton("time", "History", link("time", path)),
+      menu(signal, isWritable && linkButton("time", "History", link("time", path)),
       linkButton("download", "Download", `${fileUrl(path)}?download=true`, name),
       button([icon("links"), "Share"], () => share(path)),
+ isWritable && mayChange && button([icon("remove"), "Delete"], removeFile)),
       isWritable && mayChange && mayBeText(path) && button([icon("edit"), "Edit"], edit, "primary"),
+ isPhoto && photoControls(path, signal),
     ),
-    div("card", div("bar-title row file-bar", facts, neighbours(path, signal)), body),
+    div(isPhoto ? "photo" : "card", div("bar-title row file-bar", facts, steps), body),
   ];
 }

@@ -3,16 +3,18 @@ import { type Child, div, h } from "../base/dom.ts";
 import { link, nameOf, parentOf } from "../base/paths.ts";
 import type { Place, View } from "../base/view.ts";
 import { visible } from "../base/words.ts";
-import { droppedItems, type Item } from "../folder/dropped_items.ts";
 import { listing } from "../folder/listing.ts";
 import { pinButton } from "../offline/pin_button.ts";
-import { button, iconButton, linkButton, pathHeading } from "../parts/controls.ts";
+import { button, iconButton, linkButton, menu, pathHeading } from "../parts/controls.ts";
 import { icon } from "../parts/icon.ts";
+import { lastListing } from "../folder/entries.ts";
 
 /** The first listing does not wait for these. */
 const loadActions = () => import("../folder/actions.ts");
 const loadFileView = () => import("./file.ts");
 type Actions = Awaited<ReturnType<typeof loadActions>>;
+
+addEventListener("hashchange", () => lastListing.isPrevious &&= location.hash.startsWith("#/files/"));
 
 export const view: View = async (place) => {
   const { path, signal } = place;
@@ -22,7 +24,7 @@ export const view: View = async (place) => {
 
 /** For a page without a service worker: a browser does not repeat an import that failed while the node was away. */
 export function preload(): Promise<unknown> {
-  return Promise.all([loadActions(), loadFileView()]);
+  return Promise.all([loadActions(), loadFileView(), import("../folder/thumbnail.ts"), import("./places.ts")]);
 }
 
 async function folder(place: Place): Promise<Child> {
@@ -35,7 +37,7 @@ async function folder(place: Place): Promise<Child> {
         iconButton("remove", `Delete ${visible(entry.name)}`, () => change(({ remove }) => remove([entry]))),
       ],
     selectionActions(chosen, clear): Child {
-      const changing = (label: string, act: (actions: Actions) => Promise<boolean>) =>
+      const changing = (label: string, act: (actions: Actions) => Promise<unknown>) =>
         button(label, () => change(async (actions) => await act(actions) && clear()));
       return div(
         "row",
@@ -48,39 +50,50 @@ async function folder(place: Place): Promise<Child> {
       );
     },
   });
+  /** If `act` returns a path, that entry gets the focus. */
   function change(act: (actions: Actions) => Promise<unknown>): Promise<void> {
-    return loadActions().then(act).then(refresh);
+    return loadActions().then(act).then((result) => refresh(typeof result === "string" ? result : undefined));
   }
-  const uploadHere = (items: Item[]) => change(({ upload }) => upload(path, items));
+  lastListing.isPrevious = false;
+  element.addEventListener("click", ({ target }) => lastListing.isPrevious = !!(target as Element).closest("a"));
   const forReaders = path !== "/" && [
     linkButton("download", "Download", apiUrl("zip", { path }), `${nameOf(path)}.zip`),
     button([icon("links"), "Share"], async () => (await loadActions()).share(path)),
     await pinButton(path, user),
   ];
-  if (!mayChange) return [pathHeading("files", path, forReaders), element];
+  if (!mayChange) return [pathHeading("files", path, forReaders && menu(signal, forReaders)), element];
   const chooser = h("input", { type: "file", multiple: true, hidden: true, onchange });
-  async function onchange(): Promise<void> {
-    const items = [...chooser.files!].map((file) => ({ name: file.name, file }));
-    chooser.value = "";
-    await uploadHere(items);
+  const folderChooser = h("input", { type: "file", webkitdirectory: true, hidden: true, onchange });
+  async function onchange({ target }: { target: HTMLInputElement }): Promise<void> {
+    const files = [...target.files!];
+    target.value = "";
+    const { chosenItems, upload } = await loadActions();
+    upload(path, chosenItems(files));
   }
   for (const type of ["dragover", "dragleave", "drop"] as const) {
     addEventListener(type, async (event) => {
       if (!event.dataTransfer?.types.includes("Files")) return;
       event.preventDefault();
       element.classList.toggle("dropping", type === "dragover");
-      if (type === "drop") await uploadHere(await droppedItems(event.dataTransfer));
+      if (type !== "drop") return;
+ // The browser empties the transfer when the event ends.
+const entries = [...event.dataTransfer.items].flatMap((item) => item.webkitGetAsEntry() ?? []);
+const files = [...event.dataTransfer.files];
+const { droppedItems, upload } = await loadActions();
+ upload(path, await droppedItems(entries, files));
     }, { signal });
   }
   return [
     pathHeading(
       "files",
       path,
-      forReaders,
+      menu(signal, forReaders,
       button("New folder", () => change(({ newFolder }) => newFolder(path))),
       button("New file", async () => (await loadActions()).newFile(path)),
+ button("Upload folder", () => folderChooser.click())),
       button([icon("upload"), "Upload"], () => chooser.click(), "primary"),
       chooser,
+ folderChooser,
     ),
     element,
     h("p", { class: "muted wide hint" }, "Drop files or folders here to upload them."),

@@ -8,6 +8,7 @@ import { plural, timeText, visible } from "../base/words.ts";
 import { button, copyable, heading, linkButton, messageOf } from "../parts/controls.ts";
 import { dialog } from "../parts/dialog.ts";
 import { icon } from "../parts/icon.ts";
+import { listedPlaces, readPlaces } from "../base/places.ts";
 
 const ANSWER_MS = 20_000;
 const TAGS = { ok: "fine", working: "working", unknown: "not confirmed", attention: "needs you" };
@@ -38,7 +39,8 @@ export const view: View = async ({ path, signal }) => {
         show({ level: "unknown", verdict: `Unknown: ${messageOf(thrown)}`, lines: [] }, false);
       }
     });
-  show(await readOverview(signal));
+  const [first] = await Promise.all([readOverview(signal), readPlaces()]);
+  show(first);
   poll(signal, refresh);
   return [
     heading(
@@ -63,6 +65,7 @@ function section(
     div(
       "row title",
       h("h2", {}, title),
+      title === "Folders" && linkButton("files", "Your folders", "#/files"),
       lines[0]?.kind === "node" && linkButton("mesh", "Routes", link("mesh")),
     ),
     lines.length > 0
@@ -74,12 +77,13 @@ function section(
 function row(line: Line, refresh: () => Promise<void>): Child {
   const { kind, name, level, text, command, succeeded, awaySince, progress, folder } = line;
   const hasTag = level !== "ok" || kind !== "link" && kind !== "backup";
+  const path = pathOf(line);
   const hasButton = folder?.state === "paused" || folder?.state === "held";
   return div(
     "row",
     div(
       "grow",
-      h("strong", {}, visible(name)),
+      h("strong", {}, path ? h("a", { href: link("files", path) }, visible(name)) : visible(name)),
       hasTag && [" ", line.isWarning ? span("tag unknown", "warning") : span(`tag ${level}`, TAGS[level])],
       h("p", {}, visible(text)),
       progress &&
@@ -103,6 +107,12 @@ function row(line: Line, refresh: () => Promise<void>): Child {
       : (level === "attention" || kind === "backup" || kind === "check") && !hasButton && command &&
         copyable(command),
   );
+}
+
+/** The folder of the tree that a line is about. */
+function pathOf({ kind, name, folder }: Line): string | undefined {
+  if (kind !== "volume" && kind !== "backup") return folder?.path;
+  return listedPlaces().find((one) => one.volume === name || one.folder === name)?.path;
 }
 
 function folderActions(

@@ -4,10 +4,9 @@ export interface Item {
   readonly file?: File;
 }
 
-/** To be called during the drop event, after which the browser empties `transfer`. */
-export async function droppedItems(transfer: DataTransfer): Promise<Item[]> {
-  const entries = [...transfer.items].flatMap((item) => item.webkitGetAsEntry() ?? []);
-  if (entries.length === 0) return [...transfer.files].map((file) => ({ name: file.name, file }));
+/** All that is in the dropped files and folders. A drop from another page has only `files`. */
+export async function droppedItems(entries: FileSystemEntry[], files: readonly File[]): Promise<Item[]> {
+  if (entries.length === 0) return files.map((file) => ({ name: file.name, file }));
   const items: Item[] = [];
   for (const entry of entries) {
     const name = entry.fullPath.slice(1);
