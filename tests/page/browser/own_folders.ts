@@ -32,7 +32,7 @@ async function starting(me: Person): Promise<void> {
   await me.find("heading", "Pictures").waitFor();
   await me.follow("Files");
   assert.deepEqual(await me.page.locator(".places strong").allInnerTexts(), ["data", "papers", "Pictures"]);
-  await me.lab.put("/data/README.conflict-687ad3b3-4bdae1ad.txt", "");
+  await me.lab.put("/data/README.txt.conflict-687ad3b3-4bdae1ad", "");
   await me.find("link", "Conflicts 1").waitFor();
   await me.check("places");
   await me.find("searchbox", "Search files").fill("*.pdf");
