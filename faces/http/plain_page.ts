@@ -1,7 +1,7 @@
 import { html, raw } from "hono/html";
 
 const STYLE = `
-  :root { color-scheme: light dark; font: 1rem/1.5 system-ui, sans-serif }
+  :root { color-scheme: light dark; background: Canvas; font: 1rem/1.5 system-ui, sans-serif }
   body { max-width: 45rem; margin: 2rem auto; padding: 0 1rem; overflow-wrap: anywhere }
   h1 { font-size: 1.4rem }
   a { color: light-dark(#8a4d00, #ffc55c) }
