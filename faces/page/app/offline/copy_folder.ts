@@ -66,7 +66,7 @@ export async function copyFolder(store: Store, top: string, translators: Pin["tr
       copiedAt: infos && new Date().toISOString(),
     });
   } catch (thrown) {
-    if (thrown instanceof ApiError && [0, 401].includes(thrown.status)) throw thrown;
+    if (thrown instanceof ApiError && [0, 401, 407].includes(thrown.status)) throw thrown;
     await describe({ trouble: messageOf(thrown) });
   }
 }

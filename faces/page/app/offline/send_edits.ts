@@ -40,7 +40,7 @@ export async function sendEdits(
       await finish(store, edit, result);
       if (result) notices.push(result);
     } catch (thrown) {
-      if (thrown instanceof ApiError && [0, 401].includes(thrown.status)) throw thrown;
+      if (thrown instanceof ApiError && [0, 401, 407].includes(thrown.status)) throw thrown;
       held.push(edit);
       await store.change(async ({ edits }) => {
         if (await resultOf(edits.getKey(key))) edits.put({ ...edit, trouble: messageOf(thrown) });
