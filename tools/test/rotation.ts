@@ -8,11 +8,11 @@ import { cpuSecOf } from "./times.ts";
 const CHANGED_PART = 0.75;
 /** A longer suite would take most of the time for the rotation, so only `--all` runs it. */
 export const ROTATED_CPU_SEC_MAX = 90;
-/** These download many packages, so only `--all` runs them too. */
-const DOWNLOADING = ["tests/hosting/packages_test.ts"];
+/** These download many packages, or start proxies and a browser, so only `--all` runs them too. */
+const ONLY_WITH_ALL = ["tests/page/getting_in_test.ts", "tests/hosting/packages_test.ts"];
 
 export function isRotated(file: string): boolean {
-  return cpuSecOf(file) <= ROTATED_CPU_SEC_MAX && !DOWNLOADING.includes(file);
+  return cpuSecOf(file) <= ROTATED_CPU_SEC_MAX && !ONLY_WITH_ALL.includes(file);
 }
 
 /**

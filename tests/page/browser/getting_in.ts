@@ -39,7 +39,8 @@ export class Visitor {
     await me.sees("second.txt");
     assert.equal(heard, events);
 
-    const text = Array.from({ length: 400 }, (_, i) => i).join("\n");
+    // 2.7 MB, where the proxies allow 1 MB.
+    const text = Array.from({ length: 400_000 }, (_, i) => i).join("\n");
     await page.locator("input[type=file]:not([webkitdirectory])").first()
       .setInputFiles({ name: "large.txt", mimeType: "text/plain", buffer: Buffer.from(text) });
     await until(
