@@ -144,7 +144,10 @@ function searchField(): HTMLElement {
     "aria-label": "Search files",
     title: "A part of a name, or a pattern such as *.pdf",
     enterkeyhint: "search",
- autocapitalize: "off",
+    autocapitalize: "off",
+  });
+  addEventListener("hashchange", () => {
+    if (!location.hash.startsWith(link("search"))) input.value = "";
   });
   function onsubmit(event: Event): void {
     event.preventDefault();
@@ -211,15 +214,17 @@ async function route(): Promise<void> {
     );
     const mayChange = path !== "/" && !isWithin(path, "/snap") &&
       (session.scopes?.some((scope) => scope.write && isWithin(path, scope.path)) ?? true);
-    content = needsFolder ? (await import("./views/places.ts")).placeList(chosen, signal) : await (await chosen.load()).view({
-      path,
-      query: new URLSearchParams(query),
-      user: session.user,
-      isOwner: session.isOwner,
-      mayChange,
-      isReturn: spot !== undefined,
-      signal,
-    });
+    content = needsFolder
+      ? (await import("./views/places.ts")).placeList(chosen, signal)
+      : await (await chosen.load()).view({
+        path,
+        query: new URLSearchParams(query),
+        user: session.user,
+        isOwner: session.isOwner,
+        mayChange,
+        isReturn: spot !== undefined,
+        signal,
+      });
   } catch (thrown) {
     awaitsNode = !signal.aborted && hasStatus(thrown, 0);
     content = [

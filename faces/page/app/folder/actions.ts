@@ -39,7 +39,7 @@ export async function rename(entry: FileInfo): Promise<string | undefined> {
     to = join(parentOf(from), typed);
     if (to !== from) await post("move", { from, to, overwrite: false, force: warning && true });
   }
-  const verb = warning ? "Rename and stop syncing" : "Rename";
+  const verb = warning ? "Rename anyway" : "Rename";
   return await askName(`Rename ${visible(name)}`, verb, name, act, warning, stem.length) ? to : undefined;
 }
 
@@ -74,7 +74,7 @@ export async function transfer(
   const to = await chooseFolder(`${title} ${nameOfAll(entries)}`, `${title} here`, folder, folders);
   if (to === undefined) return false;
   const warning = verb === "move" ? await syncWarning(entries, "Moving") : undefined;
-  if (warning && !await dialog(`Move ${nameOfAll(entries)}?`, warning, { "Move and stop syncing"() {} })) return false;
+  if (warning && !await dialog(`Move ${nameOfAll(entries)}?`, warning, { "Move anyway"() {} })) return false;
   const cancel = new AbortController();
   const chooseTarget = targetChooser(entries.length > 1, cancel);
   const paths = new Set(entries.map(({ path }) => path));

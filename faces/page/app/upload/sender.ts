@@ -77,7 +77,9 @@ export class Sender {
       for (;;) {
         try {
           if (isTaken) return await this.#checkArrived(upload);
-          if (!this.#routes.has(upload) && upload.file.size <= this.#partBytes) return await this.#put(upload);
+          if (!this.#routes.has(upload) && upload.file.size <= this.#partBytes) {
+            return await this.#put(upload);
+          }
           return await this.#sendParts(upload, onOffset);
         } catch (thrown) {
           if (!(thrown instanceof Setback) || failures === FAILURES_MAX) throw thrown;
@@ -123,7 +125,11 @@ export class Sender {
       const answer = await this.#call(upload, {
         method: "PATCH",
         route,
-        headers: { ...TUS, "Upload-Offset": String(offset), "Content-Type": "application/offset+octet-stream" },
+        headers: {
+          ...TUS,
+          "Upload-Offset": String(offset),
+          "Content-Type": "application/offset+octet-stream",
+        },
         body: await bytesOf(file.slice(offset, offset + this.#partBytes)),
         onSent: (bytes) => upload.onProgress(offset + bytes),
       });
@@ -154,7 +160,9 @@ export class Sender {
   /** After a lost answer, the file that is in the way is this upload's own. Only its contents can prove that. */
   async #checkArrived(upload: Upload): Promise<void> {
     const { path, file } = upload;
-    const changed = new Error("Somebody else wrote this file during the upload. Retry asks which one to keep");
+    const changed = new Error(
+      "Somebody else wrote this file during the upload. Retry asks which one to keep",
+    );
     const stat = await this.#call(upload, { method: "GET", route: `stat?${new URLSearchParams({ path })}` });
     if ((await stat.json()).size !== file.size) throw changed;
     for (let at = 0; at < file.size; at += FIRST_PART_BYTES) {
@@ -185,12 +193,14 @@ export class Sender {
     const half = Math.max(PART_BYTES_MIN, Math.floor(bytes / 2));
     if (status === 413 && !said?.code) {
       if (bytes <= PART_BYTES_MIN) {
-        throw new Error(`A proxy refuses even ${sizeText(bytes)} as too large (413). Raise its ${PROXY_ADVICE}`);
+        throw new Error(
+          `A proxy refuses even ${sizeText(bytes)} as too large (413). Raise its ${PROXY_ADVICE}`,
+        );
       }
       this.#partBytes = this.#partBytesMax = Math.min(this.#partBytesMax, half);
       throw new Setback("too large", `A proxy refuses the upload as too large. Raise its ${PROXY_ADVICE}`);
     }
-    const message = said?.message ?? `The node or a proxy answered ${status}`;
+    const message = said?.message ?? `The node or its proxy answered ${status}: see their logs`;
     if (status === 412) throw new Setback("taken", message);
     // The node forgets a finished upload when it restarts, and an unfinished one after a week.
     if (status === 404 && this.#routes.delete(upload)) throw new Setback("passing", message);
@@ -199,7 +209,10 @@ export class Sender {
     if (!isBroken) throw new Error(message);
     // Some proxies close the connection in place of a 413, or limit the time of a request.
     if (bytes > 0) this.#partBytes = Math.min(this.#partBytes, half);
-    throw new Setback("passing", answer ? message : `The connection breaks at each try. Behind a proxy, raise its ${PROXY_ADVICE}`);
+    throw new Setback(
+      "passing",
+      answer ? message : `The connection breaks at each try. Behind a proxy, raise its ${PROXY_ADVICE}`,
+    );
   }
 }
 
@@ -215,7 +228,9 @@ const modifiedOf = (file: File): string => new Date(file.lastModified).toISOStri
 
 function offsetOf({ headers }: Response): number {
   const text = headers.get("Upload-Offset") ?? "";
-  if (!/^\d+$/.test(text)) throw new Error("The answer lacks the header Upload-Offset: a proxy must pass it on");
+  if (!/^\d+$/.test(text)) {
+    throw new Error("The answer lacks the header Upload-Offset: a proxy must pass it on");
+  }
   return Number(text);
 }
 

@@ -18,7 +18,9 @@ export const view: View = async ({ query, signal }) => {
   const address = `${link("search")}?${new URLSearchParams({ for: text })}`;
   await readPlaces();
   const results = h("div", { class: "card", "aria-live": "polite" }, note("Searching…"));
-  (inContents ? showContents : showNames)(results, text, signal).catch((thrown) => fill(results, note(messageOf(thrown))));
+  (inContents ? showContents : showNames)(results, text, signal).catch((thrown) =>
+    fill(results, note(messageOf(thrown)))
+  );
   return [
     heading(
       text,
@@ -35,16 +37,25 @@ export const view: View = async ({ query, signal }) => {
 /** Each folder has a search of its own, so that a large or absent one does not hide the hits of the others. */
 async function showNames(results: HTMLElement, name: string, signal: AbortSignal): Promise<void> {
   const paths = listedPlaces().map(({ path }) => path);
+  if (paths.length === 0) paths.push("/");
   const tops = paths.filter((path) => !paths.some((other) => other !== path && isWithin(path, other)));
   const list = h("ul", { class: "list" });
   const notes: Child[] = [];
   results.prepend(list);
   await Promise.all(tops.map(async (path) => {
-    if (nameOf(path).toLowerCase().includes(name.toLowerCase())) list.append(row({ path, type: "directory", size: 0 }));
+    if (nameOf(path).toLowerCase().includes(name.toLowerCase())) {
+      list.append(row({ path, type: "directory", size: 0 }));
+    }
     try {
-      const found = await get<{ entries: FileInfo[]; complete: boolean }>("search", { path, name, limit: String(HITS_MAX) }, signal);
+      const found = await get<{ entries: FileInfo[]; complete: boolean }>("search", {
+        path,
+        name,
+        limit: String(HITS_MAX),
+      }, signal);
       list.append(...found.entries.map(row));
-      if (!found.complete) notes.push(note(`There may be more in ${visible(path)}. Search there, or for a longer name.`));
+      if (!found.complete) {
+        notes.push(note(`There may be more in ${visible(path)}. Search there, or for a longer name.`));
+      }
     } catch (thrown) {
       notes.push(note(`${visible(path)} was not searched. ${messageOf(thrown)}`));
     }
