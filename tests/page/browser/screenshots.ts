@@ -24,7 +24,7 @@ export async function takeScreenshots(lab: Lab, scratch: string, output: string)
   await shareAndBackUp(lab, scratch);
   await page.goto(await lab.signInUrl());
   const me = new Person(page, lab, "desktop");
-  for (const [name, scene] of Object.entries({ overview, photos, compute, time, devices, phone })) {
+  for (const [name, scene] of Object.entries({ overview, folders, photos, compute, time, devices, phone })) {
     await scene(me);
     await page.screenshot({ path: `${output}/${name}.png` });
     console.log(`Wrote ${output}/${name}.png`);
@@ -60,6 +60,11 @@ async function shareAndBackUp(lab: Lab, scratch: string): Promise<void> {
 async function overview(me: Person): Promise<void> {
   await me.page.setViewportSize({ width: 1280, height: 820 });
   await me.sees("All is in sync and backed up");
+}
+
+async function folders(me: Person): Promise<void> {
+  await me.follow("Files");
+  await me.find("link", /^Pictures/).waitFor();
 }
 
 async function photos(me: Person): Promise<void> {
