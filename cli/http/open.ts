@@ -1,11 +1,12 @@
 import type { Command } from "../command_line/command.ts";
-import { Tokens } from "../../faces/access/mod.ts";
+import { SETUP_MINUTES, Tokens } from "../../faces/access/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { homeOf } from "../home.ts";
 import { note, print } from "../output.ts";
 import { reach } from "../reach.ts";
 import type { ProcStatus } from "../../services/proc/mod.ts";
+import { requestGrant } from "../../services/setup/grant_socket.ts";
 
 interface Options {
   readonly home?: string;
@@ -20,6 +21,7 @@ export function define(command: Command): void {
     .option("--print", "only print the link")
     .details(`
 The link signs you in as the node's owner. It works once, within two minutes.
+For ${SETUP_MINUTES} minutes, that browser may also set up folders, backups and a mesh.
 
 Examples:
   lux9 open
@@ -44,10 +46,16 @@ async function open(options: Options): Promise<void> {
     throw new NineError("ECONNREFUSED", `The Worker for HTTP ${row.trouble}: see lux9 ps`);
   }
   const expires = new Date(Date.now() + TICKET_MS).toISOString();
-  const tokens = new Tokens(httpFolder(homeOf(options.home)));
-  // Browsers do not send the fragment.
-  const link = async (uid?: number) =>
-    `${url}/#ticket=${(await tokens.create({ kind: "ticket", name: "lux9 open", expires, uid })).text}`;
+  const home = homeOf(options.home);
+  const tokens = new Tokens(httpFolder(home));
+  async function link(uid?: number): Promise<string> {
+    const { token, text } = await tokens.create({ kind: "ticket", name: "lux9 open", expires, uid });
+    if (!await requestGrant(home, token.hash) && uid === undefined) {
+      note("This sign-in cannot set up the node. To change that, restart it: lux9 down && lux9 up --detach");
+    }
+    // Browsers do not send the fragment.
+    return `${url}/#ticket=${text}`;
+  }
   print(await link());
   if (options.print) return;
   const hasDisplay = Deno.env.get("DISPLAY") || Deno.env.get("WAYLAND_DISPLAY");

@@ -11,6 +11,7 @@ import { historyRoutes } from "./node/history.ts";
 import { meshRoutes } from "./node/mesh.ts";
 import { overviewRoutes } from "./node/overview.ts";
 import { serverRoutes } from "./node/servers.ts";
+import { setupRoutes } from "./node/setup.ts";
 import { snapshotRoutes } from "./node/snapshots.ts";
 import { statusRoutes } from "./node/status.ts";
 import type { Api } from "./schemas.ts";
@@ -36,6 +37,7 @@ export const ROUTES: readonly ((api: Api, node: FaceNode) => void)[] = [
   serverRoutes,
   statusRoutes,
   overviewRoutes,
+  setupRoutes,
   adviceRoutes,
   eventRoutes,
   askRoutes,

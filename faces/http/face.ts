@@ -1,10 +1,11 @@
 import { Hono } from "hono";
 import type { Scope, Tree } from "../../9p/mod.ts";
-import type { Grant, Token } from "../access/mod.ts";
+import type { Grant, SetupRights, Token } from "../access/mod.ts";
 import type { Files } from "../files/mod.ts";
 import { errorResponse, HttpError } from "./errors.ts";
 import { explained } from "./explained.ts";
 import type { PartNotes } from "./part_notes.ts";
+import type { Setup } from "../setup/mod.ts";
 
 /** Who is asking. All requests with one token share the object and its 9P connection. */
 export interface Caller {
@@ -45,6 +46,9 @@ export interface FaceNode {
   connectAsOwner(): Promise<Tree>;
   /** Of the node's own certificate authority, if a listener uses it. */
   fingerprint(): Promise<string | undefined>;
+  readonly setupRights: SetupRights;
+  /** Acts with more rights than any token has. Check `setupRights` first. */
+  setup(): Promise<Setup>;
   /** Of the listeners that serve other machines. */
   outerUrls(): readonly string[];
 }

@@ -95,7 +95,7 @@ export class Gate {
     checkOrigin(request, site);
     const cookieSite = { isSecure: site.isSecure, port: site.port, base };
     if (rawPath(request.url) === SESSION_PATH) {
-      return await answerSession(request, cookieSite, peer, this.callers);
+      return await answerSession(request, cookieSite, peer, this.callers, this.node.setupRights);
     }
     const caller = await this.callers.of(credentialOf(request, cookieSite));
     renewSession(caller.token, this.callers.tokens);

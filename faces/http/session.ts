@@ -1,4 +1,4 @@
-import { endSession, renewSession, startSession, Tokens } from "../access/mod.ts";
+import { endSession, renewSession, type SetupRights, startSession, Tokens } from "../access/mod.ts";
 import { readBody } from "./body.ts";
 import { browserName } from "./browser_name.ts";
 import type { Callers } from "./callers.ts";
@@ -40,6 +40,7 @@ export async function answerSession(
   site: CookieSite,
   peer: Deno.NetAddr,
   callers: Callers,
+  setupRights: SetupRights,
 ): Promise<Response> {
   const text = await tokenInBody(request) ?? credentialOf(request, site);
   const tickets = new Tokens(callers.tokens.httpFolder, "tickets");
@@ -56,15 +57,16 @@ export async function answerSession(
   const browser = browserName(request.headers.get("user-agent") ?? "");
   switch (request.method) {
     case "GET":
-    case "POST":
+    case "POST": {
       if (token.kind === "session") {
         renewSession(token, callers.tokens);
         return Response.json(who, { headers: cookie(site, text, COOKIE_MS) });
       }
       if (request.method === "GET") return Response.json(who);
-      return Response.json(who, {
-        headers: cookie(site, await startSession(token, callers.tokens, browser), COOKIE_MS),
-      });
+      const session = await startSession(token, callers.tokens, browser);
+      setupRights.redeem(token, await callers.tokens.find(session));
+      return Response.json(who, { headers: cookie(site, session, COOKIE_MS) });
+    }
     case "DELETE":
       if (token.kind === "session") await endSession(token, callers.tokens);
       return new Response(null, { status: 204, headers: cookie(site, "", 0) });

@@ -1,6 +1,6 @@
 /** The Worker that serves HTTP. */
 import { errnoOf, reasonOf, Tree } from "../../9p/mod.ts";
-import { type Grant, Tokens } from "../../faces/access/mod.ts";
+import { type Grant, SetupRights, Tokens } from "../../faces/access/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
 import { Callers, Gate, logFault, PartNotes, PATIENCE_MS } from "../../faces/http/mod.ts";
 import { supervised } from "../../lib/supervisor/mod.ts";
@@ -9,6 +9,11 @@ import { within } from "../../lib/async/pause.ts";
 import { FACES } from "./faces.ts";
 import { Listener } from "./listener.ts";
 import type { Report, Start } from "./messages.ts";
+import { serveGrants } from "../setup/grant_socket.ts";
+import type { NodeSetup } from "../setup/mod.ts";
+
+const loadSetup = (): Promise<typeof import("../setup/mod.ts")> =>
+  import(import.meta.resolve("../setup/mod.ts"));
 
 const port = self as unknown as {
   onmessage: (event: MessageEvent<Start>) => void;
@@ -68,9 +73,26 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
   const visitors = new Callers(new Tokens(folder, "links"), owner.name, connect, isUser);
   const listeners: Listener[] = [];
   const outerUrls = () => listeners.flatMap(({ outerUrl }) => outerUrl ?? []);
+  const stopping = new AbortController();
+  const setupRights = new SetupRights();
+  serveGrants(home, setupRights, stopping.signal).catch(logFault);
+  let loadedSetup: Promise<NodeSetup> | undefined;
+  const setup = () => loadedSetup ??= loadSetup().then((loaded) => new loaded.NodeSetup(home));
   const gate = new Gate(
     FACES,
-    { version, home, folder, parts, hasUser: isUser, outerUrls, ping, connectAsOwner, fingerprint },
+    {
+      version,
+      home,
+      folder,
+      parts,
+      hasUser: isUser,
+      outerUrls,
+      ping,
+      connectAsOwner,
+      fingerprint,
+      setupRights,
+      setup,
+    },
     callers,
     visitors,
   );
@@ -97,6 +119,7 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
   }
   const all = listeners.flatMap((listener) => [listener, ...listener.claimLocalhost()]);
   port.onmessage = async () => {
+    stopping.abort();
     await within(DRAIN_MS, Promise.allSettled(all.map((listener) => listener.close())));
     callers.close();
     visitors.close();

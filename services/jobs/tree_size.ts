@@ -1,5 +1,19 @@
 import { S } from "../../9p/client_only.ts";
-import type { Place } from "../../9p/mod.ts";
+import { unless } from "../../os/mod.ts";
+
+interface Place {
+  readonly path: string;
+  readonly side: {
+    entries(dir: string): AsyncIterable<{ name: string; isDirectory?: boolean }>;
+    stat(path: string, follows: false): Promise<{ mode: number | null; size: number } | undefined>;
+  };
+}
+
+/** This machine's files. Unlike a host server, it holds no descriptor that a job's Worker would leave open in the node. */
+export const LOCAL_FILES: Place["side"] = {
+  entries: (dir) => Deno.readDir(dir),
+  stat: (path) => unless(["ENOENT"], Deno.lstat(path)),
+};
 
 /** A shorter copy shows no time left, and is not slowed by a second walk. */
 const AFTER_MS = 1000;
@@ -28,7 +42,7 @@ export class TreeSize implements Disposable {
       const path = `${dir}/${name}`;
       const attr = isDirectory ? undefined : await side.stat(path, false);
       if (isDirectory) bytes += await this.#sizeOf({ side, path });
-      else if (attr && (attr.mode & S.IFMT) === S.IFREG) bytes += attr.size;
+      else if (attr?.mode && (attr.mode & S.IFMT) === S.IFREG) bytes += attr.size;
       // This machine's side answers at once, and would give the copy no turn.
       if (++this.#names % 256 === 0) await new Promise((next) => setTimeout(next));
     }

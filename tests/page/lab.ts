@@ -27,3 +27,16 @@ export type Tour =
   | "own folders"
   | "servers, advice and ask"
   | "a pinned folder";
+
+/** A fresh node and a browser in a network namespace of their own. */
+export interface Machine extends Pick<Lab, "url" | "chromium" | "signInUrl"> {
+  /** An empty folder for its user's files and disks. */
+  readonly folder: string;
+}
+
+export interface SetupLab {
+  readonly desktop: Machine;
+  readonly laptop: Machine;
+  /** Reads a vault as a third machine would, and returns the folder with its files. */
+  readVault(vault: string, paperKey: string): Promise<string>;
+}

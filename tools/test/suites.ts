@@ -136,7 +136,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   "tests/ways_in/": ["faces/fuse/", "servers/", "sdk/"],
   "tests/fuzz/": ["9p/", "servers/"],
   "tests/hosting/": ["sdk/launch/", "sdk/process/"],
-  "tests/http/": ["faces/", "services/http/certificates/"],
+  "tests/http/": ["services/setup/", "services/jobs/", "faces/", "services/http/certificates/"],
   "tests/install/": [
     "lux9",
     "package.json",
@@ -153,7 +153,13 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   "tests/interop/fuse/": ["faces/fuse/", "os/libc/", "cli/sharing/placements/"],
   "tests/net/": ["mesh/network/resumable/", "services/forward/"],
   "tests/mcp/": ["faces/files/"],
-  "tests/page/": ["faces/api/", "translators/wasi/", "translators/pipeline/", "state/text/"],
+  "tests/page/": [
+    "services/setup/",
+    "faces/api/",
+    "translators/wasi/",
+    "translators/pipeline/",
+    "state/text/",
+  ],
   "tests/policies/": ["namespace/", "node/audit/"],
   "tests/remote_cache/": ["9p/", "mesh/remote_trees/mounts/", "servers/remote/"],
   "tests/scenarios/": ["cli/", "services/jobs/", "node/"],

@@ -36,6 +36,7 @@ const VIEWS: readonly ViewRow[] = [
   { name: "files", title: "Files", hasPath: true, load: () => Promise.resolve(files) },
   { name: "time", title: "History", hasPath: true, load: () => import("./views/time.ts") },
   { name: "conflicts", title: "Conflicts", load: () => import("./views/conflicts.ts") },
+  { name: "setup", title: "Set up", group: "Share and sync", listedFor: "owner", load: () => import("./setup/view.ts") },
   { name: "links", title: "Links", group: "Share and sync", load: () => import("./views/links.ts") },
   { name: "mesh", title: "Mesh", group: "Share and sync", load: () => import("./views/mesh.ts") },
   { name: "devices", title: "Devices", group: "Share and sync", load: () => import("./views/devices.ts") },

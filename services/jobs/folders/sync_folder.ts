@@ -9,8 +9,7 @@ import { bytesText } from "../../../lib/text/bytes_text.ts";
 import { addFolder, type FolderRow, foldersOf, orderFolder, type WantedFolder } from "./folder_files.ts";
 import { THIN_PRICE } from "./thin.ts";
 import { Pace } from "../pace.ts";
-import { TreeSize } from "../tree_size.ts";
-import { machineSide } from "../machine_side.ts";
+import { LOCAL_FILES, TreeSize } from "../tree_size.ts";
 import { folderAdvice, fullDiskAdvice, FullDiskWatch } from "./full_disk_watch.ts";
 import { peerGaps } from "./peer_gaps.ts";
 import type { FrontEnd } from "../front_end.ts";
@@ -106,7 +105,7 @@ export async function orderAndReport(
     const over = new AbortController();
     const first = await rowOf();
     using local = new TreeSize(
-      () => ({ side: machineSide(), path: folder }),
+      () => ({ side: LOCAL_FILES, path: folder }),
       ".lux9ignore",
       ui.showsProgress,
     );

@@ -7,6 +7,8 @@ const PATHS = {
   conflicts: "M12 21v-8L5 5m7 8 7-8M5 10V5h5m4 0h5v5",
   compute: "M13 2 4 14h7l-1 8 10-13h-7z",
   mesh: "M9 3h6v5H9zM2 16h6v5H2zm14 0h6v5h-6zM10 8l-5 8m9-8 5 8M8 19h8",
+  setup: "M4 7h9m4 0h3M4 17h3m4 0h9M13 4h4v6h-4zM7 14h4v6H7z",
+  backup: "M12 3 4 6v6c0 5 4 8 8 9 4-1 8-4 8-9V6zm-3 9 2 2 4-4",
   node: "M4 5h16v11H4zM2 20h20",
   devices: "M7 3h10v18H7zm4 15h2",
   token: "M11 12a4 4 0 1 0-8 0 4 4 0 0 0 8 0h10v4m-4-4v3",

@@ -5,8 +5,10 @@ import { type Child, div, fill, h, span } from "../base/dom.ts";
 import type { View } from "../base/view.ts";
 import { visible } from "../base/words.ts";
 import { button, copyable, empty, heading } from "../parts/controls.ts";
+import { formButton } from "../setup/links.ts";
 
 const POLL_MS = 10_000;
+const ONLY_COPY = "only-copy:";
 
 export const view: View = async ({ signal }) => {
   const body = div("stack");
@@ -40,7 +42,7 @@ export const view: View = async ({ signal }) => {
   }
 
   function card(finding: Finding): Child {
-    const { severity, summary, evidence, rule, remedy: { command, effect, on } } = finding;
+    const { id, severity, summary, evidence, rule, remedy: { command, effect, on } } = finding;
     return h(
       "section",
       { class: "card padded stack" },
@@ -52,11 +54,12 @@ export const view: View = async ({ signal }) => {
       h("ul", { class: "evidence" }, evidence.map((line) => h("li", {}, visible(line)))),
       h("p", {}, on && h("strong", {}, `On ${visible(on)}: `), visible(effect)),
       copyable(command),
+ id.startsWith(ONLY_COPY) && div("row", formButton("backup", id.slice(ONLY_COPY.length))),
       div("row spread", span("muted", visible(rule)), muteButton(finding, true)),
     );
   }
 
   await refresh();
   poll(signal, refresh, POLL_MS);
-  return [heading("Advice", "The observer only reads. You run the commands"), body];
+  return [heading("Advice", "Risks to your files, and what helps"), body];
 };

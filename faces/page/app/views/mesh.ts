@@ -7,6 +7,7 @@ import { button, copyable, empty, field, heading, toast } from "../parts/control
 import { dialog } from "../parts/dialog.ts";
 import { icon } from "../parts/icon.ts";
 import { meshDrawing, type NodeRoutes } from "../parts/mesh_drawing.ts";
+import { formButton } from "../setup/links.ts";
 
 const ROUTES_MS = 15_000;
 
@@ -30,6 +31,8 @@ interface Copy {
 }
 interface Volume {
   readonly name: string;
+  readonly sharer: string;
+  readonly access?: string;
   readonly holders: string[];
   readonly here?: {
     readonly state: string;
@@ -54,16 +57,10 @@ export const view: View = async ({ isOwner, signal }) => {
   const first = await load().catch((thrown) => hasStatus(thrown, 404) ? undefined : Promise.reject(thrown));
   if (!first) {
     return [
-      heading("Mesh", "Your machines, one tree"),
+      heading("Mesh", "Your machines"),
       div(
         "card",
-        empty("mesh", "This node is in no mesh", [
-          "Found one with ",
-          h("code", {}, "lux9 mesh init NAME"),
-          ", or join one with ",
-          h("code", {}, "lux9 join"),
-          ".",
-        ]),
+        empty("mesh", "This node is in no mesh", "Create one on your first machine, and join it on the others.", isOwner && span("row", formButton("create"), formButton("join"))),
       ),
     ];
   }
@@ -78,6 +75,7 @@ export const view: View = async ({ isOwner, signal }) => {
           ? "This node is paused: lux9 mesh resume connects it again."
           : "This node was removed from the mesh.",
       ),
+      isOwner && mesh.volumes.filter(({ access, here }) => access && !here).map(offer),
       mesh.members.length > 1 && meshDrawing(mesh.members, others),
       div("members", mesh.members.map((member) => card(member, mesh, refresh))),
     );
@@ -99,11 +97,16 @@ export const view: View = async ({ isOwner, signal }) => {
     heading(
       first.mesh,
       "Mesh",
+      isOwner && ["admin", "member"].includes(first.role) && formButton("share"),
       first.role === "admin" && button([icon("add"), "Invite a node"], () => invite(first), "primary"),
     ),
     body,
   ];
 };
+
+function offer({ name, sharer }: Volume): HTMLElement {
+  return div("banner row", span("grow", visible(`${sharer} shares ${name} with this node.`)), formButton("accept", name));
+}
 
 function card(member: Member, mesh: Mesh, refresh: () => unknown): HTMLElement {
   const { name, role, way, address, latencyMs, since, trouble } = member;
@@ -120,7 +123,7 @@ function card(member: Member, mesh: Mesh, refresh: () => unknown): HTMLElement {
       h("h2", { class: "grow" }, visible(name)),
       span(
         `tag ${way === "away" ? "removed" : "added"}`,
-        way === "self" ? "this node" : way === "away" ? "away" : "here",
+        way === "self" ? "This node" : way === "away" ? "Offline" : "Online",
       ),
     ),
     span("muted", [role, how].filter(Boolean).join(" · ")),
@@ -218,12 +221,13 @@ async function invite({ forward }: Mesh): Promise<void> {
       made = await post("mesh/invitations", { role: role.value, seconds: Number(seconds.value) }),
   });
   if (!made) return;
-  await dialog("Scan this, or run it on the new machine", [
+  await dialog("Give this to the new machine", [
     h("img", {
       class: "qr",
       alt: "QR code of the invitation",
       src: `data:image/svg+xml,${encodeURIComponent(made.qrSvg)}`,
     }),
+    h("p", {}, 'Paste it into "Join a mesh" there, or run it in a terminal:'),
     copyable(`lux9 join ${made.invitation}`),
     h(
       "p",

@@ -1,0 +1,117 @@
+import type { Tree } from "../../9p/mod.ts";
+import { volumeOf } from "../../faces/client/control/mod.ts";
+import type { SetupForm } from "../../faces/setup/mod.ts";
+import { visible } from "../../lib/text/escape.ts";
+import { isInMesh } from "../../node/home/mod.ts";
+import { withUserFolder } from "../../node/users/mod.ts";
+import { listDirectory } from "../../os/libc/mod.ts";
+import { exists, Exit, unlessSync } from "../../os/mod.ts";
+import { realFolder } from "../../servers/host/mounts/mount_table.ts";
+import { foldersOf } from "../jobs/folders/folder_files.ts";
+import { setUpInNewVolume } from "../jobs/folders/set_up_folder.ts";
+import { createMesh, newRecoveryKey } from "../jobs/mesh/create_mesh.ts";
+import { joinByNode, otherNameText } from "../jobs/mesh/join_mesh.ts";
+import { shareSynced, shareVolume } from "../jobs/sharing/share.ts";
+import { subscribeOn } from "../jobs/sharing/subscribe.ts";
+import { backUp } from "../jobs/vaults/back_up.ts";
+import { bucketSettings } from "../jobs/vaults/bucket_settings.ts";
+import { loadFormat } from "../jobs/vaults/client.ts";
+import { type Form, homeOption, isPath, newVolumeName, restoreCommand } from "./form_text.ts";
+import type { WebFrontEnd } from "./web_front_end.ts";
+
+/** Runs the job that a form asks for. */
+export function runForm(ui: WebFrontEnd, tree: Tree, form: SetupForm): Promise<void> {
+  switch (form.kind) {
+    case "folder":
+      return addFolder(ui, tree, form);
+    case "backup":
+      return backup(ui, tree, form);
+    case "create":
+      return create(ui, tree, form);
+    case "join":
+      return join(ui, tree, form);
+    case "share":
+      return share(ui, tree, form);
+    case "accept":
+      return accept(ui, tree, form);
+  }
+}
+
+async function addFolder(ui: WebFrontEnd, tree: Tree, form: Form<"folder">): Promise<void> {
+  const folder = withUserFolder(form.folder);
+  // A form does not complete paths as a shell does, and a mistyped folder would be "in sync".
+  if (!exists(folder)) confirm(ui, `There is no folder ${folder}. Create it?`);
+  await setUpInNewVolume(ui, tree, folder, newVolumeName(form), form);
+}
+
+async function backup(ui: WebFrontEnd, tree: Tree, form: Form<"backup">): Promise<void> {
+  const { source, vault, keyId: id, keySecret: secret, paperKey } = form;
+  if (!id !== !secret) throw new Exit("usage", "Enter both the access key ID and the secret access key");
+  // The job would otherwise look for a folder of that name in the node's working directory.
+  if (!isPath(source)) await volumeOf(tree, source);
+  await backUp(ui, tree, {
+    what: withUserFolder(source),
+    name: withUserFolder(vault),
+    settings: isPath(vault) ? undefined : bucketSettings(form, id && secret ? { id, secret } : undefined),
+    given: paperKey && (await loadFormat()).paperKeyIn(paperKey),
+    handOverKey(made) {
+      if (made) return ui.savedKey(made, restoreCommand(form));
+      if (ui.run.savedKey === undefined) return undefined;
+      throw new Exit(
+        "failed",
+        "The key that you have just saved opens nothing, since another backup has set the paper key meanwhile. " +
+          "Keep that backup's key, and start this one again",
+      );
+    },
+  }, form);
+}
+
+async function create(ui: WebFrontEnd, tree: Tree, { mesh, name }: Form<"create">): Promise<void> {
+  // The node would refuse too, but only after the user has saved a key.
+  if (isInMesh(ui.run.home)) {
+    throw new Exit("failed", "This node is already in a mesh: lux9 mesh leave leaves it");
+  }
+  await createMesh(tree, mesh, name, ui.savedKey(newRecoveryKey(), "lux9 mesh revoke NODE --recovery"));
+  ui.print(`Created the mesh ${mesh}. This node is called ${name}`);
+}
+
+async function join(ui: WebFrontEnd, tree: Tree, { invitation, name }: Form<"join">): Promise<void> {
+  ui.progress.tell("Contacting the node that made the invitation");
+  const { mesh, node } = await joinByNode(tree, invitation, name);
+  ui.print(`Joined the mesh ${mesh} as ${node}`);
+  if (node !== name) ui.note(otherNameText(name, node));
+}
+
+async function share(ui: WebFrontEnd, tree: Tree, form: Form<"share">): Promise<void> {
+  const { source } = form;
+  const options = { ...form, with: form.with?.join(","), sync: true };
+  if (isPath(source)) return await shareSynced(ui, tree, realFolder(withUserFolder(source)), options);
+  if (form.as || form.thin) {
+    throw new Exit("usage", `--as and --thin are for a folder, and ${source} is a volume`);
+  }
+  await shareVolume(ui, tree, (await volumeOf(tree, source)).name, options);
+}
+
+async function accept(ui: WebFrontEnd, tree: Tree, form: Form<"accept">): Promise<void> {
+  const folder = realFolder(withUserFolder(form.folder));
+  // In a picker it is easy to choose the parent of the folder that was meant.
+  if (unlessSync(["ENOENT"], () => listDirectory(folder))?.length) {
+    const effect = form.receiveOnly
+      ? `The files of ${form.volume} will be put among them`
+      : `They will be merged with ${form.volume}, and sent to the other nodes if this node may change it`;
+    confirm(ui, `${folder} already has files. ${effect}. Continue?`);
+  }
+  try {
+    await subscribeOn(ui, tree, form.volume, { ...form, sync: folder, home: homeOption(ui.run.home) });
+  } catch (thrown) {
+    // The node goes on with the volume's copy by itself, but does not add the folder.
+    if (!(await foldersOf(tree)).some((one) => one.folder === folder)) {
+      ui.warn(visible(`${folder} is not synced yet`));
+    }
+    throw thrown;
+  }
+}
+
+function confirm(ui: WebFrontEnd, question: string): void {
+  if (!ui.saysYes(visible(question))) throw new Exit("interrupted", "Nothing was changed");
+}

@@ -1,0 +1,224 @@
+/** The steps of setup_test.ts. The laptop's browser has the size of a phone. */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { cpSync } from "node:fs";
+import { slowness, until } from "../../support/slowness.ts";
+import type { Lab, Machine, SetupLab } from "../lab.ts";
+import { Person } from "./person.ts";
+import { launch } from "./visit.ts";
+
+const WAIT_MS = 60_000;
+
+interface Story {
+  readonly lab: SetupLab;
+  readonly desk: Person;
+  readonly phone: Person;
+  /** The files that every copy should have. No node knows this folder. */
+  readonly expected: string;
+  readonly onDesktop: string;
+  readonly onLaptop: string;
+  readonly vault: string;
+  paperKey: string;
+}
+
+const STEPS = [addFolder, backUp, createAndJoinMesh, shareAndAccept, syncBack, anotherSignIn];
+
+export async function setUpAndUse(t: Deno.TestContext, lab: SetupLab): Promise<void> {
+  await using stack = new AsyncDisposableStack();
+  const errors: Error[] = [];
+  async function signIn(machine: Machine, size: "desktop" | "phone"): Promise<Person> {
+    const context = await launch(stack, machine.chromium, size);
+    context.setDefaultTimeout(WAIT_MS * slowness());
+    const [page] = context.pages();
+    page.on("pageerror", (error) => errors.push(error));
+    await page.goto(await machine.signInUrl());
+    // This person has no way to run a command.
+    return new Person(page, { url: machine.url } as Lab, size);
+  }
+  const story: Story = {
+    lab,
+    desk: await signIn(lab.desktop, "desktop"),
+    phone: await signIn(lab.laptop, "phone"),
+    expected: `${lab.desktop.folder}/.expected`,
+    onDesktop: `${lab.desktop.folder}/Pictures`,
+    onLaptop: `${lab.laptop.folder}/Ada's pictures`,
+    vault: `${lab.desktop.folder}/usb/backup`,
+    paperKey: "",
+  };
+  for (const step of STEPS) {
+    if (await t.step(step.name, () => step(story))) continue;
+    for (const { page } of [story.desk, story.phone]) console.log((await page.locator("body").innerText()).slice(0, 1500));
+    break;
+  }
+  assert.deepEqual(errors, []);
+}
+
+async function addFolder({ lab, desk, expected, onDesktop }: Story): Promise<void> {
+  Deno.mkdirSync(`${expected}/Zürich 2026`, { recursive: true });
+  Deno.mkdirSync(`${lab.desktop.folder}/usb`);
+  Deno.writeTextFileSync(`${expected}/notes.txt`, "Print the best ones\n");
+  for (let i = 0; i < 12; i++) Deno.writeFileSync(`${expected}/Zürich 2026/${i}.raw`, randomBytes(200_000));
+  cpSync(expected, onDesktop, { recursive: true });
+
+  await desk.goTo("Set up");
+  await desk.check("setup");
+  await desk.follow(/^Add a folder/);
+  await desk.find("textbox", "Folder").fill("Pictures");
+  await desk.press("Add folder");
+  await desk.sees("Folder: Write the whole path");
+  await desk.find("textbox", "Folder").fill(lab.desktop.folder);
+  await desk.press("Browse: Folder");
+  await desk.find("button", "usb").waitFor();
+  await desk.check("setup-picker");
+  await desk.press("Pictures");
+  await choose(desk);
+  await desk.press("Add folder");
+  await isDone(desk, `${onDesktop} is in sync with /vol/Pictures: 13 files`);
+  assert.equal(diff(expected, onDesktop), "");
+}
+
+async function backUp(story: Story): Promise<void> {
+  const { lab, desk, vault, expected } = story;
+  await desk.follow("Go to Overview");
+  await desk.sees("not backed up");
+  await desk.check("setup-warning");
+  await desk.follow("Set up a backup: Pictures");
+  await desk.find("radio", "In an S3 bucket").check();
+  await desk.check("setup-bucket");
+  await desk.find("radio", "On a disk").check();
+  await desk.find("textbox", "Backup location").fill(`${lab.desktop.folder}/unplugged/backup`);
+  await desk.press("Start backup");
+  await desk.sees("check its name, or mount its disk");
+  await desk.check("setup-failure");
+  await desk.press("Back to the form");
+  await desk.find("textbox", "Backup location").fill(vault);
+  await desk.press("Start backup");
+  const key = await shownKey(desk);
+  await desk.check("setup-key");
+
+  await desk.page.goto("about:blank");
+  assert.deepEqual([...Deno.readDirSync(vault)], [], "nothing is sealed for a key that may be lost");
+  await desk.page.goto(lab.desktop.url);
+  await desk.follow("Set up a backup: Pictures");
+  assert.equal(await shownKey(desk), key);
+  await desk.page.emulateMedia({ media: "print" });
+  assert.match(await desk.page.locator("body").innerText(), new RegExp(`^Lux9 paper key.*${key}.*vault restore`, "s"));
+  await desk.page.emulateMedia({ media: null });
+  await confirmKey(desk, key);
+  await isDone(desk, `Pictures in ${vault} is up to date`);
+  await desk.check("setup-done");
+  story.paperKey = key;
+  assert.equal(diff(expected, await lab.readVault(vault, key)), "");
+}
+
+async function createAndJoinMesh({ desk, phone }: Story): Promise<void> {
+  await desk.goTo("Mesh");
+  await desk.follow("Create a mesh");
+  await desk.find("textbox", "Name of this machine").fill("desktop");
+  await desk.press("Create mesh");
+  await confirmKey(desk, await shownKey(desk));
+  await desk.follow("Invite other machines");
+  await desk.press("Invite a node");
+  await desk.press("Create invitation");
+  const invitation = await desk.page.getByText(/^lux9 join/).innerText();
+  await desk.press("Close");
+
+  await phone.goTo("Mesh");
+  await phone.check("setup-no-mesh");
+  await phone.follow("Join a mesh");
+  await phone.find("textbox", "Invitation").fill(invitation.replace(/.{40}/g, "$&\n"));
+  await phone.find("textbox", "Name of this machine").fill("laptop");
+  await phone.check("setup-join");
+  await phone.press("Join mesh");
+  await isDone(phone, "Joined the mesh home as laptop");
+  await desk.sees("Online", desk.find("region", "laptop"));
+}
+
+async function shareAndAccept({ lab, desk, phone, expected, onDesktop, onLaptop }: Story): Promise<void> {
+  await desk.follow("Share a folder");
+  await desk.find("textbox", "Folder to share").fill(onDesktop);
+  await desk.find("radio", "Only some nodes").check();
+  await desk.press("Share folder");
+  await desk.sees("Choose at least one node");
+  await desk.find("checkbox", "laptop").check();
+  await desk.check("setup-share");
+  await desk.press("Share folder");
+  await isDone(desk, "The volume Pictures is shared with laptop");
+
+  await phone.goTo("Mesh");
+  await phone.sees("desktop shares Pictures with this node");
+  await phone.check("setup-offer");
+  await phone.follow("Accept a shared folder: Pictures");
+  await phone.find("textbox", "Keep it in").fill(lab.desktop.folder);
+  await phone.press("Accept folder");
+  await phone.sees("already has files");
+  await phone.check("setup-question");
+  await phone.press("Cancel");
+  await phone.find("textbox", "Keep it in").fill(lab.laptop.folder);
+  await phone.press("Browse: Keep it in");
+  await phone.press("New folder");
+  await phone.find("textbox", "Name").fill("Ada's pictures");
+  await phone.press("Add");
+  await choose(phone);
+  await phone.check("setup-accept");
+  await phone.press("Accept folder");
+  await isDone(phone, "is in sync with /vol/Pictures: 13 files");
+  assert.equal(diff(expected, onLaptop), "");
+}
+
+async function syncBack(story: Story): Promise<void> {
+  for (const folder of [story.expected, story.onLaptop]) Deno.writeTextFileSync(`${folder}/notes.txt`, "Printed\n");
+  await checkAllCopies(story);
+}
+
+/** A device that the owner adds while they may set up gets only the command. */
+async function anotherSignIn({ desk }: Story): Promise<void> {
+  await desk.goTo("Devices");
+  //DEVICE
+  await desk.goTo("Set up");
+  await desk.follow(/^Share a folder/);
+  await desk.find("textbox", "Folder to share").fill("~/Ada's $notes");
+  assert.equal(await desk.find("button", /^(Browse|Share folder)/).count(), 0);
+  await desk.press("Show the command");
+  await desk.sees(String.raw`lux9 share ~/'Ada'\''s $notes' --sync --home /`);
+  await desk.check("setup-command");
+}
+
+/** Waits until both folders have the expected files. Once Overview says that they are backed up, the vault must have them. */
+async function checkAllCopies({ lab, desk, expected, onDesktop, onLaptop, vault, paperKey }: Story): Promise<void> {
+  for (const folder of [onLaptop, onDesktop]) {
+    await until(`${folder} has the expected files`, () => diff(expected, folder) === "", WAIT_MS)
+      .finally(() => assert.equal(diff(expected, folder), ""));
+  }
+  await desk.goTo("Mesh");
+  await desk.goTo("Overview");
+  await desk.sees("All is in sync and backed up");
+  assert.equal(diff(expected, await lab.readVault(vault, paperKey)), "");
+}
+
+/** Empty if the folders have the same files. */
+function diff(one: string, other: string): string {
+  const { stdout, stderr } = new Deno.Command("diff", { args: ["-rq", one, other] }).outputSync();
+  return [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("");
+}
+
+async function choose(me: Person): Promise<void> {
+  await me.press("Choose this folder");
+  await me.page.locator("dialog").waitFor({ state: "detached" });
+}
+
+async function isDone(me: Person, result: string): Promise<void> {
+  await me.sees(/^(Done|Not complete)/, me.page.getByRole("status"));
+  const text = await me.page.locator(".setup-job").innerText();
+  assert.ok(/^Done/m.test(text) && text.includes(result), text);
+}
+
+function shownKey(me: Person): Promise<string> {
+  return me.page.locator(".key-sheet .copyable code").innerText();
+}
+
+async function confirmKey(me: Person, key: string): Promise<void> {
+  await me.press("I have saved the key");
+  await me.find("textbox", /^Last 6/).fill(key.replaceAll("-", "").slice(-6).toLowerCase());
+  await me.press("Continue");
+}
