@@ -32,6 +32,7 @@ export type Tour =
 export interface Machine extends Pick<Lab, "url" | "chromium" | "signInUrl"> {
   /** An empty folder for its user's files and disks. */
   readonly folder: string;
+  ownerToken(): Promise<string>;
 }
 
 export interface SetupLab {

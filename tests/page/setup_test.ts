@@ -7,6 +7,8 @@ import { TestNode } from "../support/node.ts";
 import { skipUnless } from "../support/skip.ts";
 import type { Machine, SetupLab } from "./lab.ts";
 import { browserTest, FOLDER } from "./tours.ts";
+import { Tokens } from "../../faces/access/mod.ts";
+import { httpFolder } from "../../node/home/mod.ts";
 
 browserTest("the page: from two fresh nodes to a synced and backed-up folder", async (t) => {
   const missing = await networkMissing();
@@ -25,7 +27,8 @@ browserTest("the page: from two fresh nodes to a synced and backed-up folder", a
     const command = [...before, findTool("chromium")!].map(shellWord).join(" ");
     await Deno.writeTextFile(chromium, `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o700 });
     const signInUrl = async () => (await ok("open", "--print", "--home", home)).trim();
-    return { url: "http://localhost:8090", chromium, folder, signInUrl };
+    const ownerToken = async () => (await new Tokens(httpFolder(home)).create({ kind: "token" })).text;
+    return { url: "http://localhost:8090", chromium, folder, signInUrl, ownerToken };
   }
 
   async function readVault(vault: string, paperKey: string): Promise<string> {

@@ -47,7 +47,9 @@ export async function setUpAndUse(t: Deno.TestContext, lab: SetupLab): Promise<v
   };
   for (const step of STEPS) {
     if (await t.step(step.name, () => step(story))) continue;
-    for (const { page } of [story.desk, story.phone]) console.log((await page.locator("body").innerText()).slice(0, 1500));
+    for (const { page } of [story.desk, story.phone]) {
+      console.log((await page.locator("body").innerText()).slice(0, 1500));
+    }
     break;
   }
   assert.deepEqual(errors, []);
@@ -102,7 +104,10 @@ async function backUp(story: Story): Promise<void> {
   await desk.follow("Set up a backup: Pictures");
   assert.equal(await shownKey(desk), key);
   await desk.page.emulateMedia({ media: "print" });
-  assert.match(await desk.page.locator("body").innerText(), new RegExp(`^Lux9 paper key.*${key}.*vault restore`, "s"));
+  assert.match(
+    await desk.page.locator("body").innerText(),
+    new RegExp(`^Lux9 paper key.*${key}.*vault restore`, "s"),
+  );
   await desk.page.emulateMedia({ media: null });
   await confirmKey(desk, key);
   await isDone(desk, `Pictures in ${vault} is up to date`);
@@ -167,14 +172,15 @@ async function shareAndAccept({ lab, desk, phone, expected, onDesktop, onLaptop 
 }
 
 async function syncBack(story: Story): Promise<void> {
-  for (const folder of [story.expected, story.onLaptop]) Deno.writeTextFileSync(`${folder}/notes.txt`, "Printed\n");
+  for (const folder of [story.expected, story.onLaptop]) {
+    Deno.writeTextFileSync(`${folder}/notes.txt`, "Printed\n");
+  }
   await checkAllCopies(story);
 }
 
-/** A device that the owner adds while they may set up gets only the command. */
-async function anotherSignIn({ desk }: Story): Promise<void> {
-  await desk.goTo("Devices");
-  //DEVICE
+async function anotherSignIn({ lab, desk }: Story): Promise<void> {
+  await desk.page.goto("about:blank");
+  await desk.page.goto(`${lab.desktop.url}/#ticket=${await lab.desktop.ownerToken()}`);
   await desk.goTo("Set up");
   await desk.follow(/^Share a folder/);
   await desk.find("textbox", "Folder to share").fill("~/Ada's $notes");
@@ -185,7 +191,9 @@ async function anotherSignIn({ desk }: Story): Promise<void> {
 }
 
 /** Waits until both folders have the expected files. Once Overview says that they are backed up, the vault must have them. */
-async function checkAllCopies({ lab, desk, expected, onDesktop, onLaptop, vault, paperKey }: Story): Promise<void> {
+async function checkAllCopies(
+  { lab, desk, expected, onDesktop, onLaptop, vault, paperKey }: Story,
+): Promise<void> {
   for (const folder of [onLaptop, onDesktop]) {
     await until(`${folder} has the expected files`, () => diff(expected, folder) === "", WAIT_MS)
       .finally(() => assert.equal(diff(expected, folder), ""));

@@ -7,15 +7,16 @@ import type { View } from "../base/view.ts";
 import { plural, timeText, visible } from "../base/words.ts";
 import { button, copyable, heading, linkButton, messageOf } from "../parts/controls.ts";
 import { dialog } from "../parts/dialog.ts";
+import { formButton } from "../setup/links.ts";
 import { icon } from "../parts/icon.ts";
 import { listedPlaces, readPlaces } from "../base/places.ts";
 
 const ANSWER_MS = 20_000;
 const TAGS = { ok: "fine", working: "working", unknown: "not confirmed", attention: "needs you" };
 const SECTIONS = [
-  { title: "Folders", kinds: ["folder", "volume"], first: "lux9 folder add DIR" },
-  { title: "Nodes", kinds: ["node"], first: "lux9 invite" },
-  { title: "Vaults", kinds: ["vault"], first: "lux9 vault add VOLUME DIR" },
+  { title: "Folders", kinds: ["folder", "volume"], add: () => formButton("folder") },
+  { title: "Nodes", kinds: ["node"], add: () => linkButton("mesh", "Connect machines", link("mesh")) },
+  { title: "Vaults", kinds: ["vault"], add: () => formButton("backup") },
   { title: "Without a vault", kinds: ["backup"] },
   { title: "Public links", kinds: ["link"] },
   { title: "Findings", kinds: ["conflicts", "advice", "check"] },
@@ -54,23 +55,21 @@ export const view: View = async ({ path, signal }) => {
 };
 
 function section(
-  { title, kinds, first }: typeof SECTIONS[number],
+  { title, kinds, add }: typeof SECTIONS[number],
   all: Line[],
   refresh: () => Promise<void>,
 ): Child {
   const lines = all.filter(({ kind }) => kinds.includes(kind));
-  return (lines.length > 0 || first) && h(
+  return (lines.length > 0 || add) && h(
     "section",
     { class: "card overview", "aria-label": title },
     div(
       "row title",
-      h("h2", {}, title),
+      h("h2", { class: "grow" }, title),
       title === "Folders" && linkButton("files", "Your folders", "#/files"),
-      lines[0]?.kind === "node" && linkButton("mesh", "Routes", link("mesh")),
+      lines[0]?.kind === "node" ? linkButton("mesh", "Routes", link("mesh")) : add?.(),
     ),
-    lines.length > 0
-      ? lines.map((line) => row(line, refresh))
-      : div("muted", "None yet: ", h("code", {}, first), " adds one."),
+    lines.length > 0 ? lines.map((line) => row(line, refresh)) : div("muted", "None yet."),
   );
 }
 
@@ -78,7 +77,8 @@ function row(line: Line, refresh: () => Promise<void>): Child {
   const { kind, name, level, text, command, succeeded, awaySince, progress, folder } = line;
   const hasTag = level !== "ok" || kind !== "link" && kind !== "backup";
   const path = pathOf(line);
-  const hasButton = folder?.state === "paused" || folder?.state === "held";
+  const hasButton = folder?.state === "paused" || folder?.state === "held" ||
+    kind === "backup" && command?.startsWith("lux9 vault add");
   return div(
     "row",
     div(
@@ -102,6 +102,7 @@ function row(line: Line, refresh: () => Promise<void>): Child {
         ),
     ),
     folder && div("row", folderActions(line, folder, refresh)),
+    kind === "backup" && formButton("backup", name),
     kind === "conflicts"
       ? linkButton("conflicts", "Resolve", link("conflicts"))
       : (level === "attention" || kind === "backup" || kind === "check") && !hasButton && command &&
