@@ -18,6 +18,7 @@ import { bucketSettings } from "../jobs/vaults/bucket_settings.ts";
 import { loadFormat } from "../jobs/vaults/client.ts";
 import { type Form, homeOption, isPath, newVolumeName, restoreCommand } from "./form_text.ts";
 import type { WebFrontEnd } from "./web_front_end.ts";
+import { meshStatusOf } from "../jobs/mesh/order_mesh.ts";
 
 /** Runs the job that a form asks for. */
 export function runForm(ui: WebFrontEnd, tree: Tree, form: SetupForm): Promise<void> {
@@ -84,12 +85,27 @@ async function join(ui: WebFrontEnd, tree: Tree, { invitation, name }: Form<"joi
 
 async function share(ui: WebFrontEnd, tree: Tree, form: Form<"share">): Promise<void> {
   const { source } = form;
+  await confirmNewTerms(ui, tree, source);
   const options = { ...form, with: form.with?.join(","), sync: true };
   if (isPath(source)) return await shareSynced(ui, tree, realFolder(withUserFolder(source)), options);
   if (form.as || form.thin) {
     throw new Exit("usage", `--as and --thin are for a folder, and ${source} is a volume`);
   }
   await shareVolume(ui, tree, (await volumeOf(tree, source)).name, options);
+}
+
+/** The form starts at "all nodes", whatever limits a share has. */
+async function confirmNewTerms(ui: WebFrontEnd, tree: Tree, source: string): Promise<void> {
+  const folder = isPath(source) && realFolder(withUserFolder(source));
+  const synced = (await foldersOf(tree)).find((one) => one.folder === folder);
+  const before = (await meshStatusOf(tree)).volumes.find(({ here }) =>
+    synced ? here?.at.includes(synced.path) : here?.name === source
+  );
+  if (before === undefined) return;
+  const terms = [before.with?.join(", ") ?? "all nodes"];
+  if (before.isReadOnly) terms.push("read-only");
+  if (before.require) terms.push(`while they attest as ${before.require}`);
+  confirm(ui, `${source} is already shared with ${terms.join(", ")}. Replace that with your new choice?`);
 }
 
 async function accept(ui: WebFrontEnd, tree: Tree, form: Form<"accept">): Promise<void> {

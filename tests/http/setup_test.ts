@@ -15,7 +15,7 @@ const JOB_MS = 60_000;
 
 Deno.test("setting up over HTTP", async (t) => {
   using scratch = mkdtempDisposableSync(`${tmpdir()}/lux9-`);
-  await using rig = await HttpRig.start();
+  await using rig = await HttpRig.start({ httpOptions: ",behind-proxy,name=files.test" });
   const { home } = rig.node;
   const notes = `${scratch.path}/notes`;
   const backup = { kind: "backup", source: notes, vault: `${scratch.path}/usb` } as const;
@@ -52,7 +52,9 @@ Deno.test("setting up over HTTP", async (t) => {
   await t.step("no other token or sign-in has the right, or sees a key", async () => {
     const ticket = await rig.tokens.create({ kind: "ticket", name: "lux9 open" });
     const { id: _id, ...fields } = (await rig.tokens.find(opened))!;
+    const device = await call(201, "devices", { json: { name: "lux9 open" } });
     const others = [
+      await signIn(device.url.split("#ticket=")[1]),
       rig.token,
       await signIn(rig.token),
       await rig.newToken({ scopes: ["/:write"] }),

@@ -24,7 +24,9 @@ export async function takeScreenshots(lab: Lab, scratch: string, output: string)
   await shareAndBackUp(lab, scratch);
   await page.goto(await lab.signInUrl());
   const me = new Person(page, lab, "desktop");
-  for (const [name, scene] of Object.entries({ overview, folders, photos, compute, time, devices, phone })) {
+  for (
+    const [name, scene] of Object.entries({ overview, setup, folders, photos, compute, time, devices, phone })
+  ) {
     await scene(me);
     await page.screenshot({ path: `${output}/${name}.png` });
     console.log(`Wrote ${output}/${name}.png`);
@@ -65,6 +67,12 @@ async function overview(me: Person): Promise<void> {
 async function folders(me: Person): Promise<void> {
   await me.follow("Files");
   await me.find("link", /^Pictures/).waitFor();
+}
+
+async function setup(me: Person): Promise<void> {
+  await me.follow("Set up a backup");
+  await me.find("textbox", "Folder to back up").fill("~/Music");
+  await me.find("textbox", "Backup location").fill("/media/usb");
 }
 
 async function photos(me: Person): Promise<void> {

@@ -149,6 +149,11 @@ async function shareAndAccept({ lab, desk, phone, expected, onDesktop, onLaptop 
   await desk.check("setup-share");
   await desk.press("Share folder");
   await isDone(desk, "The volume Pictures is shared with laptop");
+await desk.press("Dismiss");
+await desk.find("radio", /^All nodes/).check();
+await desk.press("Share folder");
+await desk.sees(/is already shared with .*laptop/);
+await desk.press("Cancel");
 
   await phone.goTo("Mesh");
   await phone.sees("desktop shares Pictures with this node");

@@ -77,7 +77,7 @@ export const FORMS: Readonly<Record<Kind, Form>> = {
         source("Folder to share", subject),
         oneOf("Share it with", {
           "All nodes, also future ones": undefined,
-          ...others.length > 0 && { "Only some nodes": others.map(({ name }) => checkbox("with", visible(name), undefined, name)) },
+          ...others.length > 0 && { "Only some nodes": div("setup-nodes", others.map(({ name }) => checkbox("with", visible(name), undefined, name))) },
         }),
         checkbox("readOnly", "Read-only", "The other nodes cannot change it."),
         moreOptions(volumeName(), thin()),

@@ -45,6 +45,7 @@ export const view: View = async ({ query, signal }) => {
         document.querySelector("h1")?.focus();
       },
     });
+    if (ownForm) ownForm.hidden = true;
     cards.set(job.id, card);
     jobs.prepend(card.element);
     return card;
@@ -54,7 +55,6 @@ export const view: View = async ({ query, signal }) => {
     turn++;
     cards.clear();
     fill(jobs);
-    form!.hidden = true;
     addCard(job, form).element.focus();
   }
 
@@ -65,7 +65,10 @@ export const view: View = async ({ query, signal }) => {
     for (const job of all) {
       const isOpen = job.state === "running" || job.state === "asking";
       if (cards.has(job.id)) cards.get(job.id)!.show(job);
-      else if (!form || !form.hidden && job.kind === kind && isOpen) addCard(job);
+      else if (!form || !form.hidden && job.kind === kind && isOpen) {
+// A key that waits after a closed tab takes the place of the form, which would make another one.
+addCard(job, job.key && form);
+}
     }
   }
 

@@ -57,10 +57,14 @@ export const view: View = async ({ isOwner, signal }) => {
   const first = await load().catch((thrown) => hasStatus(thrown, 404) ? undefined : Promise.reject(thrown));
   if (!first) {
     return [
-      heading("Mesh", "Your machines"),
+      heading("Mesh", "Your machines", isOwner && [formButton("create"), formButton("join")]),
       div(
         "card",
-        empty("mesh", "This node is in no mesh", "Create one on your first machine, and join it on the others.", isOwner && span("row", formButton("create"), formButton("join"))),
+        empty(
+          "mesh",
+          "This node is in no mesh",
+          "Create one on your first machine, and join it on the others.",
+        ),
       ),
     ];
   }
@@ -105,7 +109,11 @@ export const view: View = async ({ isOwner, signal }) => {
 };
 
 function offer({ name, sharer }: Volume): HTMLElement {
-  return div("banner row", span("grow", visible(`${sharer} shares ${name} with this node.`)), formButton("accept", name));
+  return div(
+    "banner row",
+    span("grow", visible(`${sharer} shares ${name} with this node.`)),
+    formButton("accept", name),
+  );
 }
 
 function card(member: Member, mesh: Mesh, refresh: () => unknown): HTMLElement {
