@@ -37,7 +37,11 @@ export const LIMITS: readonly (readonly [string, string, string])[] = [
   ],
   ["mesh/home mesh/remote_trees/exports", "9p policies", "idle nodes and commands load it without the mesh"],
   ["mesh/remote_trees/events", "9p namespace", "idle nodes load it without the mesh"],
-  ["servers/dev servers/kv servers/net servers/queue", "sdk", "it is written on the public interface"],
+  [
+    "servers/dev servers/documents servers/kv servers/net servers/queue",
+    "sdk",
+    "it is written on the public interface",
+  ],
   ["servers/volume", "9p state/operation state/store state/ingest", "the store is handed to it"],
   ["servers/*", "9p", "a file server knows no other server, and no namespace"],
   ["translators/wasi", "9p", "it also runs in a browser, so it names no engine"],

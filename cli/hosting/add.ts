@@ -2,6 +2,7 @@ import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { secondsOf } from "../command_line/option_values.ts";
+import { print, visible } from "../output.ts";
 import { withWhere } from "../reach.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { commandServer, type Options } from "./report.ts";
@@ -31,12 +32,12 @@ interface AddOptions extends Options, SettingFlags {
   processes?: number;
 }
 
-const BUILTINS = ["kv", "queue"];
+const BUILTINS = ["kv", "queue", "documents"];
 
 export function defineAdd(command: Command): void {
   withWhere(command)
     .usage("[options] <name> [module | --exec -- program...]")
-    .argument("<name>", "the server's name; alone, kv or queue is that built-in server")
+    .argument("<name>", "the server's name; alone, kv, queue or documents is that built-in server")
     .argument("[source...]", "a TypeScript module, or with --exec a program and its arguments")
     .option("--at <path>", "where to mount it, besides /srv/NAME")
     .option("--exec", "run a program that speaks 9P on its standard input and output")
@@ -67,6 +68,7 @@ Examples:
   lux9 server add weather ./weather/main.ts --at /weather
   lux9 server add feeds ./feeds.ts --connect example.org:443 --secret token
   lux9 server add kv --at /kv
+  lux9 server add documents --at /docs --option store=/vol/state
   lux9 server add old --at /old --exec -- ./u9fs -a none`)
     .action(add);
 }
@@ -78,24 +80,34 @@ async function add(name: string, words: string[], given: AddOptions): Promise<vo
   if (builtin !== undefined && !BUILTINS.includes(builtin)) {
     throw new Exit(
       "usage",
-      `Name the server's module, or write --exec -- PROGRAM. Built in are ${BUILTINS.join(" and ")}`,
+      `Name the server's module, or write --exec -- PROGRAM. Built in are ${BUILTINS.join(", ")}`,
     );
   }
   const { needs, lazy, spare, memory, cpu, processes } = given;
+  const options = given.option && Object.fromEntries(given.option.map(keyAndValue));
+  if (builtin === "documents" && !options?.store) {
+    throw new Exit(
+      "usage",
+      "Name the folder of a volume that is to hold the documents, as in --option store=/vol/state",
+    );
+  }
+  const store = builtin === "documents" ? options!.store = cleanPath(options!.store) : undefined;
+  const writeTree = store ? [...new Set([...given.writeTree ?? [], store])] : given.writeTree;
   const entry = {
     ...source,
     builtin,
     at: given.at && cleanPath(given.at),
     aname: given.attach,
     plainFiles: given.plainFiles,
-    options: given.option && Object.fromEntries(given.option.map(keyAndValue)),
+    options,
     needs,
     lazy,
     spare,
     idleSeconds: given.idle,
     openTo: given.openTo,
-    grants: unlessEmpty(grantsOf(given)),
+    grants: unlessEmpty(grantsOf({ ...given, writeTree })),
     limits: unlessEmpty({ memory, cpu, processes }),
   };
   await commandServer(["add", name, JSON.stringify(entry)], given);
+  if (store && !given.json) print(visible(`It may read and write ${store}: lux9.yaml has that grant`));
 }

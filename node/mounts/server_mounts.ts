@@ -2,6 +2,7 @@ import { type Call, type FileServer, plainAttr, type Principal, S } from "../../
 import type { MountOptions, Namespace } from "../../namespace/mod.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
 import { type Config, isolatedMounts, type MountConfig, type PartServers } from "../config/mod.ts";
+import { documentNamesBehind } from "./document_names.ts";
 import { fixedTree } from "./fixed_tree.ts";
 import { isBelow } from "./entries.ts";
 import { kvNamesBehind } from "./kv_names.ts";
@@ -67,7 +68,7 @@ export class ServerMounts {
   places(config: Config): string {
     const places = Object.entries(config.servers ?? {}).map((
       [name, { at, openTo, builtin }],
-    ) => [name, at, openTo, builtin === "kv"]);
+    ) => [name, at, openTo, builtin]);
     const parts = [...this.parts(config)].map(([name, { part }]) => [name, part]);
     return JSON.stringify([places, [...isolatedMounts(config).values()], parts]);
   }
@@ -84,5 +85,8 @@ export class ServerMounts {
 }
 
 function waysIn({ servers }: Config, name: string): Pick<MountOptions, "namesBehind"> {
-  return { namesBehind: servers?.[name].builtin === "kv" ? kvNamesBehind : undefined };
+  const { builtin } = servers?.[name] ?? {};
+  return {
+    namesBehind: builtin && { kv: kvNamesBehind, documents: documentNamesBehind, queue: undefined }[builtin],
+  };
 }

@@ -76,5 +76,8 @@ export type Report =
   | { readonly kind: "configured"; readonly failure?: string }
   /** The reason why the server cannot work. Without a text, it works again. */
   | { readonly kind: "trouble"; readonly text?: string }
+  /** See `BuiltInContext`. */
+  | { readonly kind: "notice"; readonly text?: string }
+  | { readonly kind: "changed"; readonly name: string; readonly event: "create" | "write" | "remove" }
   /** Loading failed, or the server threw outside a request. One line, with the place in the source. The process exits with 1. */
   | { readonly kind: "failed"; readonly reason: string };

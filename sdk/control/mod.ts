@@ -5,3 +5,4 @@
  */
 export { ControlChannel, DATA_BYTES_MAX, type Received } from "./channel.ts";
 export { FD, type Load, type Order, type Report, SAVED_BYTES_MAX } from "./messages.ts";
+export type { BuiltInContext } from "./built_in_context.ts";

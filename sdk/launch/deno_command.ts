@@ -15,6 +15,8 @@ export interface Permissions {
   readonly net?: readonly string[];
   /** Deno checks nothing, and leaves that to the kernel. The order `load` must say so too. */
   readonly allowsAll?: boolean;
+  /** The most memory of one WebAssembly instance. */
+  readonly wasmBytesMax?: number;
 }
 
 /** How a version finds its dependencies. */
@@ -42,6 +44,9 @@ export function denoCommand(
   permissions: Permissions,
   { importMap, lockFile }: Dependencies,
 ): DenoCommand {
+  const wasmFlag = permissions.wasmBytesMax
+    ? `,--wasm-max-mem-pages=${permissions.wasmBytesMax / 65_536}`
+    : "";
   return {
     words: [
       denoPath(),
@@ -53,7 +58,7 @@ export function denoCommand(
       importMap
         ? importMapFlag(importMap, LUX9_IMPORTS)
         : `--import-map=${installed("sdk/launch/import_map.json")}`,
-      "--v8-flags=--max-semi-space-size=4,--expose-gc",
+      `--v8-flags=--max-semi-space-size=4,--expose-gc${wasmFlag}`,
       ...flagsOf(permissions),
       `--preload=${installed("os/no_inspector.ts")}`,
       installed("sdk/process/main.ts"),

@@ -12,6 +12,12 @@ const REPORT = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("restored") }),
   z.object({ kind: z.literal("adopted") }),
   z.object({ kind: z.literal("configured"), failure: z.string().max(2000).optional() }),
+  z.object({ kind: z.literal("notice"), text: z.string().max(2000).optional() }),
+  z.object({
+    kind: z.literal("changed"),
+    name: z.string().regex(/^[^/]{1,255}$/),
+    event: z.enum(["create", "write", "remove"]),
+  }),
   z.object({ kind: z.literal("trouble"), text: z.string().max(2000).optional() }),
   z.object({ kind: z.literal("failed"), reason: z.string().max(2000) }),
 ]);

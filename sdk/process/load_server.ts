@@ -1,8 +1,9 @@
 import { Client, type FileServer, NineError, Tree } from "../../9p/mod.ts";
 import { DescriptorStream } from "../../lib/io/descriptor_stream.ts";
-import { FD, type Load } from "../control/mod.ts";
+import { type BuiltInContext, FD, type Load, type Report } from "../control/mod.ts";
 import type { Context, ServerModule } from "../mod.ts";
 import { notingPath, notingPaths } from "./tree_errors.ts";
+import { troubleReporter } from "./trouble_reporter.ts";
 import { keepTemporaryFiles } from "../files/mod.ts";
 
 export interface Loaded {
@@ -26,10 +27,10 @@ export async function loadModule(order: Load): Promise<Loaded> {
 /** Calls the module's default export, if that is a function. */
 export async function makeServer(
   { order, module }: Loaded,
-  setTrouble: Context["setTrouble"],
+  send: (report: Report) => void,
 ): Promise<FileServer> {
   const server = typeof module.default !== "function" ? module.default : checkServer(
-    await module.default(contextOf(order, setTrouble)),
+    await module.default(contextOf(order, send)),
     "The result of the module's default function",
   );
   keepTemporaryFiles(server, order.stateFolder);
@@ -50,13 +51,23 @@ function checkServer(server: FileServer | undefined, subject: string): FileServe
 
 function contextOf(
   { name, stateFolder, owner, secrets, options }: Load,
-  setTrouble: Context["setTrouble"],
-): Context {
+  send: (report: Report) => void,
+): Context & BuiltInContext {
   let tree: Promise<Tree> | undefined;
   async function connect(): Promise<Tree> {
     const client = await Client.start(new DescriptorStream(FD.tree));
     client.askForReasons();
     return notingPaths(await notingPath("/", Tree.attach(client, { uname: `srv:${name}` })));
   }
-  return { name, stateFolder, owner, secrets, options, setTrouble, tree: () => tree ??= connect() };
+  return {
+    name,
+    stateFolder,
+    owner,
+    secrets,
+    options,
+    setTrouble: troubleReporter(send),
+    setNotice: troubleReporter(send, "notice"),
+    reportChange: (name, event) => send({ kind: "changed", name, event }),
+    tree: () => tree ??= connect(),
+  };
 }

@@ -6,7 +6,6 @@ import { ControlChannel, FD, type Order, type Report } from "../control/mod.ts";
 import { describeFault, logFault } from "./fault.ts";
 import { type Loaded, loadModule, makeServer } from "./load_server.ts";
 import { serve, type Served } from "./serve.ts";
-import { troubleReporter } from "./trouble_reporter.ts";
 import { keepHeapTrimmed } from "./keep_heap_trimmed.ts";
 
 const channel = new ControlChannel<Order, Report>(new DescriptorStream(FD.control), (json) => json as Order);
@@ -40,7 +39,7 @@ async function obey(order: Order, data: Uint8Array): Promise<void> {
       // A failure to load is reported once, by `load`.
       const loaded = await loading!.catch(() => undefined);
       if (loaded === undefined) return;
-      const server = await makeServer(loaded, troubleReporter((report) => void channel.send(report)));
+      const server = await makeServer(loaded, (report) => void channel.send(report));
       served = serve(loaded, server, duplex);
       return await channel.send({ kind: "serving" });
     }

@@ -3,15 +3,18 @@ import type { Report } from "../control/mod.ts";
 const TEXT_CHARACTERS_MAX = 1000;
 const INTERVAL_MS = 100;
 
-/** The context's `setTrouble`. It reports a change at once, and of those that follow quickly only the last. */
-export function troubleReporter(send: (report: Report) => void): (trouble: string | undefined) => void {
+/** The context's `setTrouble` or `setNotice`. It reports a change at once, and of those that follow quickly only the last. */
+export function troubleReporter(
+  send: (report: Report) => void,
+  kind: "trouble" | "notice" = "trouble",
+): (trouble: string | undefined) => void {
   let wanted: string | undefined;
   let sent: string | undefined;
   let isPausing = false;
   function report(): void {
     isPausing = wanted !== sent;
     if (!isPausing) return;
-    send({ kind: "trouble", text: sent = wanted });
+    send({ kind, text: sent = wanted });
     setTimeout(report, INTERVAL_MS);
   }
   return (trouble) => {

@@ -22,6 +22,8 @@ export interface InstanceOptions {
   readonly pools: PagePools;
   /** Serves the node's tree to the process. */
   serveTree(duplex: Duplex): void;
+  /** Only for a built-in server. */
+  readonly onChange?: (change: Extract<Report, { kind: "changed" }>) => Promise<void>;
 }
 
 /** How long loading may take, and then how long the answer to Tattach may take. */
@@ -50,6 +52,8 @@ export class ServerInstance {
   readonly reports = new Subscribers<[Received<Report>]>();
   /** The reason why the server does not work, as it has reported. */
   trouble: string | undefined;
+  /** Something for the owner to look at, in a server that works. */
+  notice: string | undefined;
   netChannel: NetChannel | undefined;
   readonly #options: InstanceOptions;
   readonly #exited = Promise.withResolvers<string>();
@@ -244,6 +248,13 @@ export class ServerInstance {
   async #listen(channel: ControlChannel<Report, Order>): Promise<void> {
     let unheard = 0;
     for await (const received of channel.messages()) {
+      const { message } = received;
+      const { onChange } = this.#options;
+      if (onChange && (message.kind === "changed" || message.kind === "notice")) {
+        if (message.kind === "changed") await onChange(message);
+        else this.notice = message.text && escapeText(message.text);
+        continue;
+      }
       if (received.message.kind === "trouble") {
         const { text } = received.message;
         this.trouble = text && escapeText(this.#options.log.withoutSecrets(text));

@@ -8,6 +8,7 @@ import { type ConfinedOptions, type Grants, landlockAbi } from "../../lib/superv
 import { codeIndex, type WantedServer } from "../../node/config/mod.ts";
 import { type DeviceWatch, driverLaunch } from "./devices/driver_launch.ts";
 import { keepLinking, languageOf, linkData, pathIn, programOf } from "./programs/mod.ts";
+import { AUTOMERGE_BYTES_MAX, documentPackages } from "./built_in_packages.ts";
 import { claimOf, isPlainStore } from "./claims.ts";
 import { foldersOf, readSecrets, secretsFolder } from "./server_home.ts";
 import type { ServerLog } from "./server_log.ts";
@@ -110,13 +111,18 @@ export async function launchOf(
   const isTrusted = isHost || handsOver || driver !== undefined || grants.unconfined === true;
   // Deno refuses SQLite's VACUUM and native addons unless it allows everything. The kernel confines the module as it does any program.
   const allowsAll = isTrusted || version !== undefined && landlockAbi() > 0;
-  const own = version ? [version.folder, packages] : [];
+  const builtIn = entry.builtin === "documents" ? documentPackages() : undefined;
+  const own = version ? [version.folder, packages] : builtIn?.folders ?? [];
   const { words, env, runtime } = denoCommand(cache, {
     read: [...own, ...await withRealPaths(grants.read ?? [])],
     write: await withRealPaths([state, ...grants.write ?? [], ...grants.devices ?? []]),
     net: grants.network || grants.unconfined ? ["*:*"] : [...grants.connect ?? [], ...grants.listen ?? []],
     allowsAll,
-  }, { importMap, lockFile: locked?.lockFile });
+    wasmBytesMax: builtIn && AUTOMERGE_BYTES_MAX,
+  }, {
+    importMap: builtIn ? { imports: builtIn.imports, scopes: {} } : importMap,
+    lockFile: locked?.lockFile,
+  });
   const gid = principals.gid(owned.gid);
   return {
     ...launch,

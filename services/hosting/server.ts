@@ -166,6 +166,10 @@ export class HostedServer {
       pools: this.pools,
       client: { principals: node.users.principals, flushMs: 1000 },
       serveTree: (duplex) => serveTree(this.name, duplex),
+      onChange: entry.builtin === undefined ? undefined : ({ name, event }) => {
+        const path = `${this.entry.at ?? `/srv/${this.name}`}/${name}`;
+        return node.namespace.changed([{ event, path, user: `srv:${this.name}` }], node.call);
+      },
     });
   }
 

@@ -87,7 +87,13 @@ export const servers = declareService({
         const troubles = [...hosted?.all.values() ?? []].flatMap(({ name, trouble }) =>
           trouble ? `${name} ${trouble}: see lux9 server logs ${name}` : []
         );
-        return troubles.length > 0 ? { serverTrouble: troubles.join("; ") } : {};
+        const notices = [...hosted?.all.values() ?? []].flatMap(({ name, entry, instance }) =>
+          instance?.notice ? `In ${entry.at ?? `/srv/${name}`}, ${instance.notice}` : []
+        );
+        return {
+          ...troubles.length > 0 && { serverTrouble: troubles.join("; ") },
+          ...notices.length > 0 && { serverNotice: notices.join("; ") },
+        };
       },
       verify: async (next) => [
         ...listChanges("withoutLandlock", node.config.withoutLandlock ?? [], next.withoutLandlock ?? []),

@@ -32,6 +32,12 @@ export async function transferState(
       `${name} serves a mount or device of lux9.yaml, and has no state of its own`,
     );
   }
+  if (server.entry.builtin === "documents") {
+    throw new NineError(
+      "EINVAL",
+      `${name} keeps its documents in ${server.entry.options?.store}: back up that volume with lux9 vault`,
+    );
+  }
   const { top, state } = foldersOf(home, name);
   const transfer = join(top, "transfer");
   if (verb === "check-export") return { transfer, home, grantedFolders: server.entry.grants?.write ?? [] };

@@ -20,6 +20,7 @@ export const status = declareService({
       const cache = `full or incomplete in ${troubled.join(", ")}: see lux9 volume cache ${troubled[0]}`;
       const own = node.status();
       // These may quote a server's exception.
+      if (!isUnscopedOwner(user)) delete own.serverNotice;
       if (own.serverTrouble && !isUnscopedOwner(user)) {
         own.serverTrouble = FOR_OWNER;
         if (own.mountTrouble) own.mountTrouble = FOR_OWNER;

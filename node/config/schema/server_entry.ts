@@ -20,7 +20,7 @@ function entrySchema() {
   return z.strictObject({
     module: word.min(1).optional(),
     exec: z.array(word).min(1).max(256).optional(),
-    builtin: z.enum(["kv", "queue"]).optional(),
+    builtin: z.enum(["kv", "queue", "documents"]).optional(),
     /** The digest of the code when it was added. */
     version: z.string().regex(/^[0-9a-f]{8,64}$/, "must be as lux9 server add wrote it, or absent")
       .optional(),

@@ -7,7 +7,7 @@ export type Code = Pick<WantedServer, "module" | "exec" | "builtin" | "version">
 export const CODE: z.ZodType<Code> = z.strictObject({
   module: z.string().optional(),
   exec: z.array(z.string()).optional(),
-  builtin: z.enum(["kv", "queue"]).optional(),
+  builtin: z.enum(["kv", "queue", "documents"]).optional(),
   version: z.string().regex(/^[0-9a-f]+$/).optional(),
 });
 

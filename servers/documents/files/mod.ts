@@ -1,0 +1,9 @@
+/**
+ * Documents as files.
+ *
+ * @module
+ */
+export { Editor } from "./editor.ts";
+export { fileServer } from "./file_server.ts";
+export { Status } from "./status.ts";
+export { documentTree } from "./tree.ts";

@@ -1,0 +1,103 @@
+/** The server's files. docs/reference/documents.md describes them. */
+import { type Call, document, type Folder, folder, type Item, type Items, NineError, splitWords } from "lux9";
+import { SYNC_FILE } from "../../../lib/io/sync_frames.ts";
+import { format } from "../json/mod.ts";
+import { editableText } from "../merge/mod.ts";
+import { idInName, type Watcher } from "../store/mod.ts";
+import type { SyncServer } from "../sync/mod.ts";
+import type { Editor } from "./editor.ts";
+import { contentsAt, historyFolder } from "./history.ts";
+
+export function documentTree(editor: Editor, watcher: Watcher, sync: SyncServer): Folder {
+  const { documents, scratch, refused, status } = editor;
+  const itemsOf = (names: string[], itemOf: (name: string) => Item): Items =>
+    Object.fromEntries(names.map((name) => [name, itemOf(name)]));
+
+  async function fileNames(withRemoved = false): Promise<string[]> {
+    await watcher.scanned;
+    await documents.names.settled;
+    if (watcher.failure) throw new NineError("EIO", watcher.failure);
+    // A document that was just removed or brought back has no new summary yet.
+    for (const id of [...documents.loaded.keys()]) await documents.summary(id);
+    return documents.catalog.fileNames(withRemoved);
+  }
+
+  async function storedId(name: string): Promise<string> {
+    const id = await documents.names.idOf(name);
+    if (id) return id;
+    throw new NineError("ENOENT", `There is no document ${JSON.stringify(name)}`);
+  }
+
+  const plain = (name: string): Item => ({
+    mode: 0o400,
+    read: async () => format((await documents.view(await storedId(name))).contents),
+  });
+
+  const editable = (name: string) =>
+    document({
+      mode: 0o600,
+      async read({ user }) {
+        const id = await editor.idOf(name);
+        if (!id) return scratch.read(user.name, name);
+        const { heads, contents, conflicts } = await documents.view(id);
+        return editableText(id, heads, contents, conflicts);
+      },
+      writeBytes: (bytes, { user }) => editor.write(name, bytes, user.name),
+    });
+
+  const draft = (name: string): Item => ({
+    mode: 0o400,
+    read: ({ user }: Call) => refused.read(user.name, name),
+  });
+
+  async function control(line: string, { user }: Call): Promise<void> {
+    const [verb, name, ...rest] = splitWords(line.trim());
+    if (verb === "restore" && rest.length === 1) {
+      const id = await storedId(name);
+      await editor.saveAs(id, { ...await contentsAt(documents, id, rest[0]), $base: "now" }, user.name);
+    } else if (verb === "erase" && name && rest.length === 0) {
+      await documents.erase(await storedId(name));
+      await documents.names.set(name, undefined);
+    } else throw new NineError("EINVAL", "The commands are: restore NAME.json TIME, and erase NAME.json");
+  }
+
+  const fixed: Items = {
+    edit: folder(async ({ user }) => itemsOf([...await fileNames(), ...scratch.names(user.name)], editable), {
+      find: async (name, { user }) =>
+        await editor.idOf(name) || scratch.stat(user.name, name) ? editable(name) : undefined,
+      create: editable,
+      remove: (name, { user }) => editor.remove(name, user.name),
+      rename: (from, to, { user }) => editor.rename(from, to, user.name),
+    }),
+    history: folder(async () => itemsOf(await fileNames(true), () => folder({})), async (name, { user }) => {
+      // A removed document whose name was used again is no longer covered by the policies on that name.
+      const id = await (user.standing === "owner" || !idInName(name) ? documents.names : editor).idOf(name);
+      return id ? historyFolder(documents, id) : undefined;
+    }),
+    refused: folder(({ user }) => itemsOf(refused.names(user.name), draft), {
+      find: (name, { user }) => refused.stat(user.name, name) && draft(name),
+      remove(name, { user }) {
+        refused.remove(user.name, name);
+        status.noteRefusal("refused", name.replace(/^.*?Z-/, ""));
+      },
+    }),
+    ctl: { mode: 0o200, write: control },
+    // Not in the root, where `*.json` must match only documents.
+    info: {
+      status: { mode: 0o400, read: () => status.lines().map((line) => `${line}\n`).join("") },
+      "status.json": {
+        mode: 0o400,
+        read: () =>
+          format({ loaded: documents.loaded.size, clients: sync.sessions.size, findings: status.findings() }),
+      },
+    },
+    // file_server.ts serves it.
+    [SYNC_FILE]: { mode: 0o600, isListed: false, read: () => "" },
+  };
+
+  return folder(
+    async () => ({ ...itemsOf(await fileNames(), plain), ...fixed }),
+    async (name) =>
+      Object.hasOwn(fixed, name) ? fixed[name] : await editor.idOf(name) ? plain(name) : undefined,
+  );
+}

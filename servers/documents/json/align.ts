@@ -1,0 +1,108 @@
+import { canonical, isObject, isSame, type Json } from "./json.ts";
+
+/** An item's index in the old list, and its index in the new one. */
+type Pair = readonly [number, number];
+
+/** Up to this many pairs of items, each is compared with each. */
+const COMPARISONS_MAX = 40_000;
+const SAME = 1000;
+
+/**
+ * Decides which items of an edited list are the old ones. The pairs ascend in both lists. All other items count as removed or
+ * added, and so does one that has moved, since Automerge cannot move.
+ *
+ *     old   [{id: 1, done: false}, "tea"]
+ *     new   ["jam", {id: 1, done: true}]
+ *     pairs [0, 1]
+ */
+export function align(old: readonly Json[], edited: readonly Json[]): Pair[] {
+  const oldKeys = old.map(keyOf);
+  const newKeys = edited.map(keyOf);
+  const inOld = Map.groupBy(oldKeys.keys(), (i) => oldKeys[i]);
+  const inNew = Map.groupBy(newKeys.keys(), (j) => newKeys[j]);
+  const isUnique = (key: string) => inOld.get(key)?.length === 1 && inNew.get(key)?.length === 1;
+  const isKept = (key: string) => inOld.get(key)?.length === inNew.get(key)?.length;
+
+  function score(i: number, j: number): number {
+    if (oldKeys[i] === newKeys[j]) return SAME;
+    // An item that is elsewhere now was not edited. Otherwise sorting would mix the fields of different items.
+    return isKept(oldKeys[i]) || isKept(newKeys[j]) ? 0 : likeness(old[i], edited[j]);
+  }
+
+  const unique = oldKeys.flatMap((key, i): Pair[] => isUnique(key) ? [[i, inNew.get(key)![0]]] : []);
+  const anchors: Pair[] = [[-1, -1], ...longestAscending(unique), [old.length, edited.length]];
+  return anchors.slice(1).flatMap((anchor, k) => [...between(anchors[k], anchor, score), anchor]).slice(
+    0,
+    -1,
+  );
+}
+
+function keyOf(item: Json): string {
+  return hasId(item) ? `id ${canonical(item.id)}` : canonical(item);
+}
+
+function hasId(item: Json): item is { id: Json } {
+  return isObject(item) && item.id !== undefined && item.id !== null;
+}
+
+/** Objects and lists are one item if they share half of their fields. A plain value may replace any other. */
+function likeness(a: Json, b: Json): number {
+  const isPlain = (value: Json) => typeof value !== "object" || value === null;
+  if (isPlain(a) || isPlain(b)) return isPlain(a) && isPlain(b) ? 0.001 : 0;
+  if (Array.isArray(a) !== Array.isArray(b) || hasId(a) && hasId(b)) return 0;
+  const fields = Object.entries(a!);
+  const shared = fields.filter(([key, value]) => isSame(value, (b as Record<string, Json>)[key]));
+  // Two tasks that have only `"done": false` in common are different tasks.
+  const isTelling = ([, value]: [string, Json]) => Boolean(value) && value !== true;
+  if (fields.some(isTelling) && !shared.some(isTelling)) return 0;
+  const part = fields.length === 0 ? 0.5 : shared.length / fields.length;
+  return part >= 0.5 ? part : 0;
+}
+
+/** The most pairs whose second indexes ascend too, by patience sorting. */
+function longestAscending(pairs: readonly Pair[]): Pair[] {
+  const tops: Pair[] = [];
+  const previous = new Map<Pair, Pair | undefined>();
+  for (const pair of pairs) {
+    let low = 0;
+    for (let high = tops.length; low < high;) {
+      const middle = (low + high) >> 1;
+      if (tops[middle][1] < pair[1]) low = middle + 1;
+      else high = middle;
+    }
+    previous.set(pair, tops[low - 1]);
+    tops[low] = pair;
+  }
+  const found: Pair[] = [];
+  for (let pair = tops.at(-1); pair; pair = previous.get(pair)) found.push(pair);
+  return found.reverse();
+}
+
+/** The pairs with the best total score between two known ones. */
+function between([i, j]: Pair, [endI, endJ]: Pair, score: (i: number, j: number) => number): Pair[] {
+  const pairs: Pair[] = [];
+  const tail: Pair[] = [];
+  for (i++, j++; i < endI && j < endJ && score(i, j) === SAME;) pairs.push([i++, j++]);
+  while (i < endI && j < endJ && score(endI - 1, endJ - 1) === SAME) tail.push([--endI, --endJ]);
+  tail.reverse();
+  if (i === endI || j === endJ) return pairs.concat(tail);
+  if ((endI - i) * (endJ - j) > COMPARISONS_MAX) {
+    for (; i < endI && endI - i === endJ - j; i++, j++) if (score(i, j) > 0) pairs.push([i, j]);
+    return pairs.concat(tail);
+  }
+  // best[n][m] is the total for the last n old items and the last m new ones.
+  const best = Array.from({ length: endI - i + 1 }, () => new Float64Array(endJ - j + 1));
+  for (let n = 1; n <= endI - i; n++) {
+    for (let m = 1; m <= endJ - j; m++) {
+      best[n][m] = Math.max(best[n - 1][m], best[n][m - 1], best[n - 1][m - 1] + score(endI - n, endJ - m));
+    }
+  }
+  while (i < endI && j < endJ) {
+    const total = best[endI - i][endJ - j];
+    const own = score(i, j);
+    if (own > 0 && total === best[endI - i - 1][endJ - j - 1] + own) pairs.push([i++, j++]);
+    else if (total === best[endI - i - 1][endJ - j]) i++;
+    else j++;
+  }
+  return pairs.concat(tail);
+}

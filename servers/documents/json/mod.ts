@@ -1,0 +1,8 @@
+/**
+ * JSON as a writer gives it. Nothing here knows Automerge.
+ *
+ * @module
+ */
+export { align } from "./align.ts";
+export { canonical, format, isObject, isSame, type Json, type JsonObject, pointerOf } from "./json.ts";
+export { parseDocument } from "./parse.ts";

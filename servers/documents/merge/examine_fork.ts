@@ -1,0 +1,116 @@
+/** Finds the edits that Automerge's merge drops without a trace. */
+import { isSame, type Json } from "../json/mod.ts";
+import { type Conflict, conflict, conflictsBelow, type Path } from "./conflicts.ts";
+import type { Backend, Heads, Library } from "./engine.ts";
+import type { Fork } from "./forks.ts";
+import { jsonOf, type Value } from "./values.ts";
+
+export interface Findings {
+  readonly conflicts: readonly Conflict[];
+  /** The operations that set a value which another writer removed. Automerge keeps the value. */
+  readonly survivors: readonly string[];
+  /** Several operations have set one key, so the document may have losing values. */
+  readonly isContested: boolean;
+}
+
+/** An operation that sets, deletes or increments a key or list item. */
+interface Operation {
+  readonly id: string;
+  readonly action: string;
+  readonly obj: string;
+  readonly key?: string;
+  readonly elemId?: string;
+  readonly insert?: boolean;
+  readonly value?: Json;
+  /** The operations whose values it affects. */
+  readonly pred: readonly string[];
+  readonly hash: string;
+  readonly deps: Heads;
+}
+
+const DECODED_AT_ONCE = 2000;
+const NONE: ReadonlySet<string> = new Set();
+
+/** The caller may pause at each yield. */
+export function* examineFork(doc: Backend, library: Library, fork: Fork): Generator<void, Findings> {
+  const operations = yield* operationsOf(doc, library, fork);
+  const successors = new Map<string, Operation[]>();
+  for (const one of operations) for (const id of one.pred) successors.getOrInsert(id, []).push(one);
+
+  const sets = operations.filter(({ action }) => action !== "del" && action !== "inc");
+  const isContested =
+    new Set(sets.map(({ obj, key, elemId }) => `${obj} ${key ?? elemId}`)).size < sets.length;
+  const survivors = new Set<string>();
+  const wasRemoved = (id: string) =>
+    survivors.has(id) || successors.get(id)!.some(({ action }) => action === "del");
+  for (const { id, pred } of sets) if (pred.some(wasRemoved)) survivors.add(id);
+
+  const conflicts: Conflict[] = [];
+  const lists = new Map<string, Json[]>();
+  const listAt = (id: string, heads: Heads) =>
+    lists.getOrInsertComputed(`${id} ${heads}`, () => jsonOf(doc, ["list", id], heads) as Json[]);
+  for (const [id, all] of successors) {
+    const removers = all.filter(({ action }) => action !== "inc").sort((a, b) => a.id < b.id ? -1 : 1);
+    if (removers.length === 0) continue;
+    const [{ obj, key, elemId, deps }] = removers;
+    const seen = removers.map(({ hash }) => hash);
+    const type = infoOf(doc, id)?.type;
+    const path = () => infoOf(doc, id, deps)?.path ?? [...infoOf(doc, obj, deps)?.path ?? [], key ?? "-"];
+    if (removers.length < all.length) {
+      const unseen = new Set(doc.getChangesMeta(seen).map(({ hash }) => hash));
+      const sum = all.filter(({ hash }) => unseen.has(hash)).reduce(
+        (sum, { value }) => sum + Number(value),
+        0,
+      );
+      if (sum !== 0) conflicts.push(conflict("gone", id, path(), { increment: sum }));
+    }
+    if (!type) continue;
+    const removed = [type, id] as Value;
+    const json = jsonOf(doc, removed);
+    // A removed object takes edits only from writers who have not seen its removal.
+    if (!isSame(json, jsonOf(doc, removed, seen))) conflicts.push(conflict("gone", id, path(), json));
+    if (isContested) conflicts.push(...unseenLosers(doc, removed, path, seen));
+    if (elemId && removers.length > 1) {
+      const count = (heads: Heads) => listAt(obj, heads).filter((item) => isSame(item, json)).length;
+      if (count(fork.heads) > Math.max(count(deps), 1)) conflicts.push(conflict("twice", id, path(), json));
+    }
+    yield;
+  }
+  return { conflicts, survivors: [...survivors], isContested };
+}
+
+function* operationsOf(doc: Backend, library: Library, { hashes }: Fork): Generator<void, Operation[]> {
+  const operations: Operation[] = [];
+  const types = new Map<string, string | undefined>();
+  for (let at = 0; at < hashes.length; at += DECODED_AT_ONCE) {
+    const { changes } = library.readBundle(doc.saveBundle(hashes.slice(at, at + DECODED_AT_ONCE)));
+    for (const { ops, startOp, actor, hash, deps } of changes) {
+      for (const [i, op] of ops.entries()) {
+        const one: Operation = { ...op, id: `${startOp + i}@${actor}`, hash, deps };
+        if (one.insert || types.getOrInsertComputed(op.obj, (id) => infoOf(doc, id)?.type) === "text") {
+          continue;
+        }
+        operations.push(one);
+      }
+    }
+    yield;
+  }
+  return operations;
+}
+
+/** An edit may lose to another inside the removed object, which then looks unchanged. */
+function unseenLosers(doc: Backend, removed: Value, path: () => Path, seen: Heads): Conflict[] {
+  if (conflictsBelow(doc, removed, [], NONE).next().done) return [];
+  const known = new Set(conflictsBelow(doc, removed, [], NONE, seen).map(({ id }) => id));
+  return [...conflictsBelow(doc, removed, path(), NONE)].filter(({ id }) => !known.has(id));
+}
+
+/** Undefined for a plain value. */
+function infoOf(doc: Backend, id: string, heads?: Heads): { type: string; path?: Path } | undefined {
+  try {
+    return doc.objInfo(id, heads);
+  } catch (thrown) {
+    if (thrown instanceof RangeError) return undefined;
+    throw thrown;
+  }
+}

@@ -1,0 +1,204 @@
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import * as Automerge from "@automerge/automerge";
+import fc from "fast-check";
+import { seeds } from "../../../tests/support/seeds.ts";
+import { FIRST_VERSION, RandomEdits } from "../testing/random_edits.ts";
+import { seeded } from "../../../state/disk/random.ts";
+import {
+  ConflictFinder,
+  contentsOf,
+  editableText,
+  Engine,
+  newId,
+  outlineOf,
+  save,
+  withoutOwnKeys,
+} from "./mod.ts";
+
+const { library } = new Engine(60, () => {});
+const id = newId();
+
+class Replica {
+  readonly doc;
+  readonly finder = new ConflictFinder();
+
+  constructor(first?: object, actor?: string) {
+    this.doc = library.create({ actor });
+    if (first) this.save(first);
+  }
+
+  read(): any {
+    const steps = this.finder.find(this.doc, library);
+    let step;
+    do step = steps.next(); while (!step.done);
+    return JSON.parse(editableText(id, this.doc.getHeads(), contentsOf(this.doc), step.value));
+  }
+
+  save(file: any): void {
+    save(this.doc, file, { id, user: "ada", prose: new Set(["notes"]), timeMs: 0 });
+  }
+
+  editAsApplication(edit: (doc: any) => any): void {
+    this.doc.loadIncremental(Automerge.save(edit(Automerge.load(this.doc.save()))));
+  }
+}
+
+/** Each writer reads before any of them saves. */
+function merged(first: object, ...edits: ((file: any) => unknown)[]): any {
+  const replica = new Replica(first);
+  for (const [i, file] of edits.map(() => replica.read()).entries()) {
+    edits[i](file);
+    replica.save(file);
+  }
+  const file = replica.read();
+  return { ...withoutOwnKeys(file), conflicts: file.$conflicts.map(({ path, value }: any) => [path, value]) };
+}
+
+Deno.test("a save keeps the changes that its writer did not see", () => {
+  const { items, ...rest } = merged(
+    { items: [], a: 1 },
+    (f) => f.items.push(f.a = 2),
+    (f) => f.items.push(f.b = 3),
+  );
+  assert.deepEqual([items.sort(), rest], [[2, 3], { a: 2, b: 3, conflicts: [] }]);
+  assert.equal(merged({ notes: "b" }, (f) => f.notes = "ab", (f) => f.notes = "bc").notes, "abc");
+});
+
+Deno.test("each kind of hidden edit is a conflict", () => {
+  const { color, conflicts } = merged({ color: "green" }, (f) => f.color = "red", (f) => f.color = "blue");
+  assert.deepEqual(conflicts, [["/color", { red: "blue", blue: "red" }[color as "red"]]]);
+  const list = { items: [{ id: 1 }, { id: 2 }, { id: 3 }] };
+  const move = (f: any) => f.items.push(f.items.shift());
+  const tick = (f: any) => f.items[0].done = true;
+  for (const other of [move, (f: any) => f.items.shift()]) {
+    assert.deepEqual(merged(list, other, tick).conflicts, [["/items/0", { id: 1, done: true }]]);
+  }
+  assert.equal(merged(list, (f) => f.items = null, tick).conflicts[0][0], "/items");
+  assert.deepEqual(merged(list, move, move).conflicts, [["/items/0", { id: 1 }]]);
+  assert.deepEqual(merged({ a: 1 }, (f) => delete f.a, (f) => f.a = 2), { a: 2, conflicts: [["/a", 2]] });
+  assert.deepEqual(merged(list, (f) => f.items.pop(), (f) => f.items.pop(), tick).conflicts, []);
+});
+
+Deno.test("an application's typing and counting in a replaced value are conflicts, until a writer deletes them", () => {
+  const replica = new Replica({ title: "Plan" });
+  replica.editAsApplication((doc) => Automerge.change(doc, (d: any) => d.votes = new Automerge.Counter(1)));
+  const file = replica.read();
+  replica.editAsApplication((doc) =>
+    Automerge.change(doc, (d: any) => [Automerge.splice(d, ["title"], 4, 0, " B"), d.votes.increment(2)])
+  );
+  replica.save({ ...file, title: "Draft", votes: "closed" });
+  const both = replica.read();
+  assert.deepEqual(both.$conflicts.map(({ value }: any) => value), ["Plan B", { increment: 2 }]);
+  replica.save({ ...both, $conflicts: both.$conflicts.slice(1) });
+  assert.deepEqual(replica.read().$conflicts, both.$conflicts.slice(1));
+});
+
+Deno.test("an editor's second save continues its first", () => {
+  const replica = new Replica({ items: [] });
+  const file = replica.read();
+  replica.save({ ...replica.read(), other: 1 });
+  for (const items of [["milk"], ["milk"], ["milk", "eggs"]]) replica.save({ ...file, items });
+  assert.deepEqual(contentsOf(replica.doc), { items: ["milk", "eggs"], other: 1 });
+  assert.throws(() => replica.save({ items: [] }), /"\$base" is missing/);
+  assert.throws(() => new Replica({ a: 1 }).save(file), /has not reached this node/);
+});
+
+Deno.test("values keep the types that an application gave them", () => {
+  const replica = new Replica({});
+  const values = {
+    n: new Automerge.Counter(1),
+    at: new Date(0),
+    raw: Uint8Array.of(1),
+    s: new Automerge.ImmutableString("a"),
+  };
+  replica.editAsApplication((doc) =>
+    Automerge.change(doc, (d: any) => Object.assign(d, values, { big: 2n ** 60n + 1n }))
+  );
+  const stale = replica.read();
+  assert.deepEqual(withoutOwnKeys(stale), {
+    n: 1,
+    at: "1970-01-01T00:00:00.000Z",
+    raw: "AQ==",
+    s: "a",
+    big: "1152921504606846977",
+  });
+  replica.save({ ...replica.read(), n: 2 });
+  replica.save({ ...stale, n: 3, at: "2027-01-01T00:00Z", raw: "Ag==", s: "b" });
+  assert.deepEqual(Object.keys(values).map((key) => replica.doc.getWithType("_root", key)), [
+    ["counter", 4],
+    ["timestamp", new Date("2027-01-01")],
+    ["bytes", Uint8Array.of(2)],
+    ["str", "b"],
+  ]);
+});
+
+Deno.test("any JSON reads back as it was saved, also from an old base", () => {
+  const json = fc.array(fc.json({ maxDepth: 3 }), { maxLength: 4 }).filter((all) =>
+    !`${all}`.includes("__proto__")
+  )
+    .map((all) => JSON.parse(`[${all}]`));
+  const property = fc.property(json, json, (a, b) => {
+    assert.deepEqual(merged({ a }), { a, conflicts: [] });
+    const next = [...b, ...a.slice(1)];
+    assert.deepEqual(merged({ a }, (f) => f.x = 1, (f) => f.a = next), { a: next, x: 1, conflicts: [] });
+  });
+  fc.assert(property, { seed: 1, numRuns: 60 });
+});
+
+Deno.test("replicas list the same conflicts, and no edit vanishes", () => {
+  for (const seed of seeds(4, 300)) {
+    const edits = new RandomEdits(seeded(seed));
+    const replicas = [
+      new Replica(FIRST_VERSION, "aa"),
+      new Replica(undefined, "bb"),
+      new Replica(undefined, "cc"),
+    ];
+    const sync = (to: Replica, from: Replica) => to.doc.loadIncremental(from.doc.save());
+    for (const replica of replicas) sync(replica, replicas[0]);
+    const editors = replicas.map((replica) => replica.read());
+    for (let step = 0; step < 60; step++) {
+      const i = edits.pick([0, 1, 2]);
+      const action = edits.pick(["sync", "sync", "application", "script", "editor"]);
+      if (action === "sync") sync(replicas[i], edits.pick(replicas));
+      else if (action === "application") replicas[i].editAsApplication((doc) => edits.editDocument(doc));
+      else {
+        const file = action === "editor" ? editors[i] : replicas[i].read();
+        if (action === "editor") editors[i] = replicas[i].read();
+        edits.editFile(file)();
+        replicas[i].save(file);
+      }
+    }
+    replicas.push(new Replica());
+    for (const to of replicas) for (const from of replicas) sync(to, from);
+    const [first, ...others] = replicas.map((replica) => ({ ...replica.read(), $base: "" }));
+    for (const other of others) assert.deepEqual(other, first, `seed ${seed}`);
+    edits.assertNoneVanished(first, `seed ${seed}`);
+  }
+});
+
+Deno.test("an outline agrees with Automerge, and refuses every cut and flipped bit", () => {
+  const replica = new Replica({ text: "x".repeat(500) });
+  const needs = replica.doc.getHeads();
+  replica.save({ ...replica.read(), items: [1, "ab", {}] });
+  const hashes = replica.doc.getHeads();
+  const change = replica.doc.saveSince(needs);
+  assert.deepEqual(outlineOf(replica.doc.save()), { needs: [], hashes, isWhole: true, operations: 507 });
+  assert.deepEqual(outlineOf(change), { needs, hashes, isWhole: false, operations: 6 });
+  for (let at = 1; at < change.length; at++) {
+    assert.throws(() => outlineOf(change.subarray(0, at)), { code: "EINVAL" });
+    assert.throws(() => outlineOf(change.with(at, change[at] ^ 1 << at % 8)), { code: "EINVAL" });
+  }
+});
+
+Deno.test("a step that never ends is stopped, and the next one gets a new instance", () => {
+  let resets = 0;
+  const engine = new Engine(0.05, () => resets++);
+  const doc = engine.library.create();
+  assert.throws(() =>
+    engine.run(() => {
+      for (;;) doc.putObject("_root", "a", "x".repeat(100_000));
+    }), /more than 0.05 s|too busy/);
+  assert.equal(resets, 1);
+  assert.notEqual(engine.library.create().constructor, doc.constructor);
+});

@@ -1,0 +1,290 @@
+import { NineError, reasonOf } from "lux9";
+import { Serial } from "../../../lib/async/serial.ts";
+import type { JsonObject } from "../json/mod.ts";
+import {
+  type Backend,
+  type Conflict,
+  ConflictFinder,
+  contentsOf,
+  EngineFailure,
+  type Heads,
+  isPresent,
+  type SyncState,
+} from "../merge/mod.ts";
+import { CHUNK_BYTES_MAX, ERASED } from "./store.ts";
+import { type Shared, StoredDocument, Unloaded } from "./stored_document.ts";
+
+/** One version of a document, as its files show it. */
+export interface View {
+  readonly heads: Heads;
+  readonly isPresent: boolean;
+  readonly contents: JsonObject;
+  readonly conflicts: readonly Conflict[];
+}
+
+/** An application's connection. */
+export interface Client {
+  /** Changes that it has sent were dropped. It sends them again only on a new connection. */
+  reconnect(): void;
+}
+
+/** Keystrokes are relayed at once, but stored together. A chunk for each would cost three times the processor time. */
+const FLUSH_MS = 1000;
+const ATTEMPTS_MAX = 3;
+
+/** A document that is in use: it takes saves and sync messages one at a time, and stores them. */
+export class LiveDocument {
+  readonly stored: StoredDocument;
+  /** The store may have chunks that this has not seen. */
+  isStale = true;
+  usedAtMs = performance.now();
+  readonly #turns = new Serial();
+  #users = 0;
+  #finder = new ConflictFinder();
+  #view: View | undefined;
+  #announced: string | undefined;
+  readonly #changedFiles = new Set<string>();
+  readonly #states = new Map<Client, SyncState>();
+  /** The messages whose changes are not stored yet. They are replayed if the document has to be loaded again. */
+  #unsaved: Uint8Array[] = [];
+  #hasQueuedChanges = false;
+  #flushedAtMs = -Infinity;
+  #flushTimer: ReturnType<typeof setTimeout> | undefined;
+  #flushFailure: unknown;
+  #canCompact = true;
+
+  /** `onChange` is called when the version or the problems have changed. */
+  constructor(readonly id: string, readonly shared: Shared, readonly onChange: () => void) {
+    this.stored = new StoredDocument(id, shared, (canFree) => {
+      for (const [client, state] of this.#states) {
+        if (canFree) state.free();
+        if (this.#hasQueuedChanges) client.reconnect();
+      }
+      this.#states.clear();
+      this.#hasQueuedChanges = false;
+      this.#finder = new ConflictFinder();
+      this.#view = undefined;
+    });
+  }
+
+  get canUnload(): boolean {
+    return this.#users === 0 && this.#unsaved.length === 0;
+  }
+
+  get problems(): string[] {
+    const failure = this.#flushFailure
+      ? [`Its newest changes are not stored yet. ${reasonOf(this.#flushFailure)}`]
+      : [];
+    return [...this.stored.problems, ...failure];
+  }
+
+  /** Whether no change has come since this view was taken. */
+  isAt({ heads }: View): boolean {
+    return `${heads}` === this.#announced;
+  }
+
+  /** Without a name, any file of its folder may have changed. */
+  noteStoreChange(name?: string): void {
+    this.isStale = true;
+    if (name) this.#changedFiles.add(name);
+  }
+
+  read<T>(step: (doc: Backend) => T): Promise<T> {
+    return this.#inTurn(() => this.stored.run(step));
+  }
+
+  async view(): Promise<View> {
+    const { stored } = this;
+    try {
+      return await this.#inTurn(async () => {
+        const heads = stored.run((doc) => doc.getHeads());
+        if (this.#view && `${this.#view.heads}` === `${heads}`) return this.#view;
+        const conflicts = await stored.runInSteps((doc) =>
+          this.#finder.find(doc, this.shared.engine.library)
+        );
+        return this.#view = stored.run((doc) => ({
+          heads,
+          conflicts,
+          isPresent: isPresent(doc),
+          contents: contentsOf(doc),
+        }));
+      });
+    } catch (thrown) {
+      if (!(thrown instanceof EngineFailure && thrown.kind === "malformed") || stored.isCareful) throw thrown;
+      stored.isCareful = true;
+      return this.view();
+    }
+  }
+
+  /** Makes a change, and stores it durably. If that fails, the document stays as it was. `step` gets the contents if they are at hand. */
+  change(step: (doc: Backend, contents?: JsonObject) => void): Promise<void> {
+    return this.#inTurn(async () => {
+      this.#withinLimits((doc) =>
+        step(doc, `${this.#view?.heads}` === `${doc.getHeads()}` ? this.#view!.contents : undefined)
+      );
+      try {
+        await this.#flush();
+      } catch (thrown) {
+        this.stored.unload();
+        throw thrown;
+      }
+    });
+  }
+
+  /** Takes a sync message. With `isReadOnly`, Automerge ignores its changes. `changeBytes` is their size. */
+  receive(client: Client, message: Uint8Array, changeBytes: number, isReadOnly: boolean): Promise<void> {
+    return this.#inTurn(() => {
+      const take = (doc: Backend) => doc.receiveSyncMessage(this.#stateOf(client, isReadOnly), message);
+      if (isReadOnly || changeBytes === 0) return this.stored.run(take);
+      if (this.#flushFailure) throw this.#flushFailure;
+      this.#withinLimits((doc) => {
+        take(doc);
+        this.#hasQueuedChanges = doc.getMissingDeps().length > 0;
+      }, changeBytes);
+      this.#unsaved.push(message);
+      this.#flushIn(this.#flushedAtMs + FLUSH_MS - performance.now());
+    });
+  }
+
+  /** Null if the client lacks nothing. */
+  messageFor(client: Client, isReadOnly: boolean): Promise<Uint8Array | null> {
+    return this.read((doc) => doc.generateSyncMessage(this.#stateOf(client, isReadOnly)));
+  }
+
+  forget(client: Client): void {
+    this.#states.get(client)?.free();
+    this.#states.delete(client);
+  }
+
+  /** Stores the clients' changes now. A failure is listed in `problems`, and the attempt is repeated. */
+  async flush(): Promise<void> {
+    clearTimeout(this.#flushTimer);
+    this.#flushTimer = undefined;
+    if (this.#unsaved.length === 0) return;
+    try {
+      await this.#inTurn(() => this.#flush());
+    } catch (thrown) {
+      if (thrown instanceof EngineFailure && thrown.kind !== "busy") this.#dropUnsaved();
+      else {
+        this.#flushFailure = thrown;
+        this.#flushIn(5 * FLUSH_MS);
+      }
+    }
+    this.onChange();
+  }
+
+  async close(): Promise<void> {
+    await this.#turns.idle;
+    await this.flush();
+    await this.#turns.idle;
+    clearTimeout(this.#flushTimer);
+  }
+
+  #flushIn(ms: number): void {
+    this.#flushTimer ??= setTimeout(() => this.flush(), Math.max(ms, 0));
+  }
+
+  async #flush(): Promise<void> {
+    await this.stored.flush();
+    this.#dropUnsaved();
+    this.#flushedAtMs = performance.now();
+    if (!this.#canCompact) return;
+    this.#inTurn(() => this.stored.compactIfDue()).catch((thrown) => {
+      this.#canCompact = !(thrown instanceof EngineFailure);
+      console.error(`The chunks of ${this.id} were not compacted. ${reasonOf(thrown)}`);
+    });
+  }
+
+  #dropUnsaved(): void {
+    this.#unsaved = [];
+    this.#flushFailure = undefined;
+  }
+
+  #stateOf(client: Client, isReadOnly: boolean): SyncState {
+    const state = this.#states.getOrInsertComputed(client, () => this.shared.engine.library.initSyncState());
+    if (state.readOnly !== isReadOnly) state.readOnly = isReadOnly;
+    return state;
+  }
+
+  /** A change without operations, such as a removal, is taken even by a full document. */
+  #withinLimits(step: (doc: Backend) => void, addedBytes = 0): void {
+    const { stored, shared: { limits } } = this;
+    if (stored.isErased) throw new NineError("EPERM", "This document was erased");
+    const tooLarge = (count: number, unit: string, most: number) =>
+      new NineError(
+        "EFBIG",
+        `With its history, the document would have ${count} ${unit}; the limit is ${most}. Copy its JSON to a new document`,
+      );
+    const bytes = this.#unsaved.reduce((sum, { length }) => sum + length, stored.size + addedBytes);
+    if (addedBytes > 0 && bytes > CHUNK_BYTES_MAX) throw tooLarge(bytes, "bytes", CHUNK_BYTES_MAX);
+    const refusal = stored.run((doc) => {
+      const before = doc.stats();
+      step(doc);
+      const { numOps, numChanges } = doc.stats();
+      if (numOps === before.numOps && addedBytes === 0) return undefined;
+      if (numOps > limits.operations) return tooLarge(numOps, "operations", limits.operations);
+      return numChanges > limits.changes ? tooLarge(numChanges, "changes", limits.changes) : undefined;
+    });
+    if (!refusal) return;
+    stored.unload();
+    throw refusal;
+  }
+
+  #inTurn<T>(work: () => T | Promise<T>): Promise<T> {
+    this.#users++;
+    return this.#turns.run(async () => {
+      for (let attempt = 1;; attempt++) {
+        try {
+          if (this.isStale || !this.stored.isLoaded) await this.#refresh();
+          const result = await work();
+          if (this.stored.isLoaded) this.#announce();
+          return result;
+        } catch (thrown) {
+          if (!(thrown instanceof Unloaded) || attempt === ATTEMPTS_MAX) throw thrown;
+        }
+      }
+    }).finally(() => {
+      this.#users--;
+      this.usedAtMs = performance.now();
+    });
+  }
+
+  async #refresh(): Promise<void> {
+    const { stored, shared: { engine, store } } = this;
+    const finder = stored.isLoaded && this.#finder;
+    this.isStale = false;
+    for (const name of this.#changedFiles) stored.forgetChunk(name);
+    this.#changedFiles.clear();
+    try {
+      await stored.refresh();
+    } catch (thrown) {
+      this.isStale = true;
+      throw thrown;
+    }
+    if (stored.isErased) this.#dropUnsaved();
+    const isLoadedAnew = finder !== this.#finder;
+    for (const message of isLoadedAnew ? this.#unsaved : []) {
+      stored.run((doc) => doc.receiveSyncMessage(engine.library.initSyncState(), message));
+    }
+    // A first load is no change.
+    this.#announced ??= `${stored.run((doc) => doc.getHeads())}`;
+    // A store that cannot be written, as on a full disk, can still be read.
+    try {
+      if (stored.isErased) {
+        await store.removeChunks(
+          this.id,
+          stored.listing.filter((name) => name !== ERASED),
+        );
+      } else if (this.#unsaved.length === 0) await stored.flush();
+    } catch (thrown) {
+      console.error(`The chunks of ${this.id} were not put in order. ${reasonOf(thrown)}`);
+    }
+  }
+
+  #announce(): void {
+    const heads = `${this.stored.run((doc) => doc.getHeads())}`;
+    if (heads === this.#announced) return;
+    this.#announced = heads;
+    this.onChange();
+  }
+}

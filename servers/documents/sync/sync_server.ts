@@ -1,0 +1,40 @@
+import { NineError } from "lux9";
+import type { Documents } from "../store/mod.ts";
+import { Session } from "./session.ts";
+
+/** Of all connections together, in both directions. */
+const BUFFERED_BYTES_MAX = 64 << 20;
+
+/** The connections of automerge-repo clients. */
+export class SyncServer {
+  readonly sessions = new Set<Session>();
+
+  constructor(readonly documents: Documents, readonly onRefusal: (name: string, reason: string) => void) {
+    documents.changed.subscribe((id) => this.sessions.forEach((session) => session.push(id)));
+  }
+
+  connect(): Session {
+    const { connections } = this.documents.limits;
+    if (this.sessions.size >= connections) {
+      throw new NineError(
+        "EAGAIN",
+        `The server has ${connections} clients, as many as its option connections allows`,
+      );
+    }
+    const session = new Session(this);
+    this.sessions.add(session);
+    return session;
+  }
+
+  /** Ends the connection that holds the most. Its client connects again, and goes on where it was. */
+  checkMemory(): void {
+    const open = [...this.sessions].filter(({ pipe }) => !pipe.hasEnded);
+    if (open.reduce((sum, { bufferedBytes }) => sum + bufferedBytes, 0) <= BUFFERED_BYTES_MAX) return;
+    open.reduce((a, b) => a.bufferedBytes > b.bufferedBytes ? a : b).end("Too many messages are waiting");
+  }
+
+  async close(): Promise<void> {
+    for (const session of this.sessions) session.end();
+    await Promise.all(this.sessions.values().map(({ idle }) => idle));
+  }
+}
