@@ -1,5 +1,7 @@
+import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
-import { markMissing, ShareLinks } from "../../faces/access/mod.ts";
+import { addressOf, markMissing, ShareLinks } from "../../faces/access/mod.ts";
+import { documentsToLink } from "../../faces/client/documents/mod.ts";
 import { reachableSite } from "../../lib/io/reachable.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { NineError } from "../../os/mod.ts";
@@ -17,6 +19,7 @@ interface Options {
   readonly home?: string;
   readonly dryRun?: boolean;
   readonly json?: boolean;
+  readonly automerge?: "read" | "write";
   /** Seconds. */
   readonly expires?: number;
 }
@@ -28,6 +31,7 @@ Anybody who has a link can read its file or folder, until the link expires.
 Examples:
   lux9 share-link /data/report.pdf
   lux9 share-link create /data/photos --expires 30d
+  lux9 share-link create /docs/todo.json --automerge write
   lux9 share-link ls
   lux9 share-link revoke 3f9c01b2d4e6`);
   const add = (name: string, summary: string, example: string) =>
@@ -38,6 +42,10 @@ Examples:
   add("create", "make a link and print it, this once (the default)", "/data/photos --expires 30d")
     .argument("<path>", "a file or folder of the tree")
     .option("--expires <time>", "as 12h or 30d (default: 7d)", secondsOf)
+    .addOption(
+      new Option("--automerge <right>", "make a WebSocket link for automerge-repo, to one document or all")
+        .choices(["read", "write"]),
+    )
     .action(create);
   add("ls", "list the links that work", "--json").alias("list").action(list);
   add("revoke", "end links and their downloads at once", "3f9c01b2d4e6")
@@ -57,11 +65,18 @@ async function create(given: string, options: Options): Promise<void> {
     throw new NineError("ENOENT", "The node serves no HTTP: start it with lux9 up --http 127.0.0.1:8090");
   }
   const expires = options.expires === undefined ? undefined : new Date(Date.now() + options.expires * 1000);
-  const link = await linksOf(options).create(tree, { path: cleanPath(path), expires });
+  const documents = options.automerge &&
+    await documentsToLink(tree, tree, cleanPath(path), options.automerge === "write");
+  const link = await linksOf(options).create(tree, { path: cleanPath(path), documents, expires });
   if (options.json) {
-    return printJson({ ...link, url: site + link.url, publicUrl: reachable && reachable + link.url });
+    return printJson({
+      ...link,
+      url: addressOf(site, link),
+      publicUrl: reachable && addressOf(reachable, link),
+    });
   }
-  print(site + link.url);
+  print(addressOf(site, link));
+  if (link.document) note(`The document's URL is ${link.document}`);
   if (!Deno.stdout.isTerminal() && !Deno.stderr.isTerminal()) return;
   if (reachable === undefined && Deno.stderr.isTerminal()) {
     note(
@@ -80,8 +95,8 @@ async function list(options: Options): Promise<void> {
   const links = tree ? await markMissing(tree, stored) : stored;
   if (options.json) return printJson(links);
   if (links.length === 0) return note("There are no links: lux9 share-link create PATH makes one");
-  const rows = links.map(({ id, user = "(owner)", expires, path }) =>
-    [id, user, minute(expires), path].map(visible)
+  const rows = links.map(({ id, user = "(owner)", expires, path, automerge }) =>
+    [id, user, minute(expires), automerge ? `${path} (automerge ${automerge})` : path].map(visible)
   );
   printLines(table([["ID", "USER", "EXPIRES", "PATH"], ...rows]));
   for (const { id, path } of links.filter(({ isMissing }) => isMissing)) {

@@ -44,7 +44,11 @@ export class Devices {
   dependents(id: string): Dependent[] {
     return dependentsOf(id, this.#all).filter((one) => isLive(one, Date.now())).map((one) => {
       const kind = KINDS[one.kind] ?? "link";
-      return { id: one.id, kind, name: (kind === "link" ? one.scopes?.[0].path : one.name) ?? one.id };
+      return {
+        id: one.id,
+        kind,
+        name: (kind === "link" ? (one.documents ?? one.scopes?.[0])?.path : one.name) ?? one.id,
+      };
     });
   }
 

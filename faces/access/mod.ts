@@ -7,6 +7,6 @@ export { type Dependent, Devices } from "./devices.ts";
 export { cancelRevokedInvitations, recordInvitation } from "./invitation_records.ts";
 export { endSession, renewSession, startSession } from "./sessions.ts";
 export { formatScope, parseScope } from "./scope.ts";
-export { markMissing, ShareLinks, tokenOfLink } from "./share_links.ts";
+export { addressOf, markMissing, ShareLinks, tokenOfLink } from "./share_links.ts";
 export { type Grant, isLive, type Token, TOKEN_TEXT, Tokens } from "./tokens.ts";
 export { SETUP_MINUTES, SetupRights } from "./setup_rights.ts";

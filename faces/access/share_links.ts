@@ -1,6 +1,7 @@
 import { namesOf, NineError, O, S, type Tree } from "../../9p/mod.ts";
 import { isWithin, unless } from "../../os/mod.ts";
-import { lineageOf, type Token, Tokens } from "./tokens.ts";
+import { AUTOMERGE_SUFFIX, lineageOf, type Token, Tokens } from "./tokens.ts";
+import type { LinkedDocuments } from "../client/documents/mod.ts";
 import { within } from "../../lib/async/pause.ts";
 
 /** A share link as its maker sees it. */
@@ -11,11 +12,13 @@ export interface ShareLink {
   readonly user?: string;
   readonly created: string;
   readonly expires: string;
+  /** Of a link for Automerge clients: its right, and the URL of its document unless it covers a whole store. */
+  readonly automerge?: "read" | "write";
+  readonly document?: string;
   /** Set by `markMissing`. */
   readonly isMissing?: boolean;
 }
 
-const LINK_PATH = "/link";
 const DAY_MS = 86_400_000;
 const USUAL_MS = 7 * DAY_MS;
 const DAYS_MAX = 366;
@@ -41,7 +44,11 @@ export class ShareLinks {
    */
   async create(
     tree: Tree,
-    { path, expires = new Date(Date.now() + USUAL_MS) }: { path: string; expires?: Date },
+    { path, expires = new Date(Date.now() + USUAL_MS), documents }: {
+      path: string;
+      expires?: Date;
+      documents?: LinkedDocuments;
+    },
     maker?: Token,
   ): Promise<ShareLink & { url: string }> {
     if (!(+expires > Date.now() && +expires <= Date.now() + DAYS_MAX * DAY_MS)) {
@@ -62,12 +69,15 @@ export class ShareLinks {
     const { token, text } = await this.tokens.create({
       kind: "link",
       user: maker?.user,
-      scopes: [{ path, write: false }],
+      scopes: documents
+        ? maker?.scopes ?? [{ path: documents.folder, write: documents.write }]
+        : [{ path, write: false }],
+      documents: documents && { ...documents, path },
       ...lineage,
       expires: this.tokens.cappedEnd(+expires, lineage?.parent),
     });
-    const secret = Uint8Array.fromHex(text.slice("lux9_".length)).toBase64({ alphabet: "base64url" });
-    return { ...shown(token), url: `${LINK_PATH}/${secret}/` };
+    const secret = Uint8Array.fromHex(/[0-9a-f]{60}/.exec(text)![0]).toBase64({ alphabet: "base64url" });
+    return { ...shown(token), url: documents ? `/automerge/${secret}` : `/link/${secret}/` };
   }
 
   /** The links that work, oldest first. The owner sees all, other users their own, and a token with scopes those that it made. */
@@ -86,7 +96,9 @@ export class ShareLinks {
 
   /** ENOENT unless the asker may see the link. */
   idOf(idOrUrl: string, asker?: Token): string {
-    const id = tokenOfLink(idOrUrl)?.slice("lux9_".length).slice(0, 12) ?? idOrUrl;
+    const id =
+      (tokenOfLink(idOrUrl) ?? tokenOfLink(idOrUrl, "/automerge"))?.slice("lux9_".length).slice(0, 12) ??
+        idOrUrl;
     if (!this.list(asker).some((link) => link.id === id)) {
       throw new NineError(
         "ENOENT",
@@ -97,10 +109,16 @@ export class ShareLinks {
   }
 }
 
-/** The text of the token that a link's URL stands for. */
-export function tokenOfLink(url: string): string | undefined {
-  const [, secret] = /\/link\/([\w-]{40})(?:[/?#]|$)/.exec(url) ?? [];
-  return secret && `lux9_${Uint8Array.fromBase64(secret, { alphabet: "base64url" }).toHex()}`;
+/** The text of the token that a link's URL stands for, if it is a link of that route. */
+export function tokenOfLink(url: string, route = "/link"): string | undefined {
+  const [, secret] = new RegExp(`${route}/([\\w-]{40})(?:[/?#]|$)`).exec(url) ?? [];
+  const suffix = route === "/automerge" ? AUTOMERGE_SUFFIX : "";
+  return secret && `lux9_${Uint8Array.fromBase64(secret, { alphabet: "base64url" }).toHex()}${suffix}`;
+}
+
+/** A link's whole address at a site such as `https://host`. */
+export function addressOf(site: string, { url, automerge }: ShareLink & { url: string }): string {
+  return (automerge ? site.replace(/^http/, "ws") : site) + url;
 }
 
 /** Marks the links at whose path nothing is now, as after a rename. A path that cannot be checked stays unmarked. */
@@ -109,7 +127,8 @@ export async function markMissing(tree: Tree, links: readonly ShareLink[]): Prom
   await within(
     CHECK_MS,
     Promise.allSettled(links.map(async (link, i) => {
-      if (!await unless(["ENOENT", "ENOTDIR"], tree.stat(link.path))) {
+      // A link to a document follows it through a rename.
+      if (!link.document && !await unless(["ENOENT", "ENOTDIR"], tree.stat(link.path))) {
         marked[i] = { ...link, isMissing: true };
       }
     })),
@@ -117,8 +136,14 @@ export async function markMissing(tree: Tree, links: readonly ShareLink[]): Prom
   return [...marked];
 }
 
-function shown({ id, scopes, user, created, expires }: Token): ShareLink {
-  return { id, path: scopes![0].path, user, created, expires: expires! };
+function shown({ id, scopes, user, created, expires, documents }: Token): ShareLink {
+  const link = { id, path: (documents ?? scopes![0]).path, user, created, expires: expires! };
+  if (!documents) return link;
+  return {
+    ...link,
+    automerge: documents.write ? "write" : "read",
+    document: documents.id && `automerge:${documents.id}`,
+  };
 }
 
 async function checkShareable(tree: Tree, path: string): Promise<void> {

@@ -1,6 +1,7 @@
 import { NineError, type Scope } from "../../9p/mod.ts";
 import { exists, syncFile, unlessSync } from "../../os/mod.ts";
 import { listDirectory } from "../../os/libc/mod.ts";
+import type { LinkedDocuments } from "../client/documents/mod.ts";
 
 /** Who a token stands for. */
 export interface Grant {
@@ -28,6 +29,8 @@ export interface NewToken extends Grant {
   readonly browser?: string;
   /** Of a ticket: only a process of this user on this machine may use it. */
   readonly uid?: number;
+  /** Of a link for Automerge clients. */
+  readonly documents?: LinkedDocuments & { readonly path: string };
 }
 
 export interface Token extends NewToken {
@@ -39,6 +42,8 @@ export interface Token extends NewToken {
 
 /** Finds a token in a text. The group is its id. */
 export const TOKEN_TEXT = /lux9_([0-9a-f]{12})[0-9a-f]{48}/;
+/** Part of the hashed text of a link for Automerge clients. So no route for share links takes its secret, not even in 0.3.0. */
+export const AUTOMERGE_SUFFIX = " automerge";
 const ID = /^[0-9a-f]{12}$/;
 
 /**
@@ -80,7 +85,7 @@ export class Tokens {
   /** Makes a token. Its text is returned here and kept nowhere. */
   async create(wanted: NewToken): Promise<{ token: Token; text: string }> {
     const random = crypto.getRandomValues(new Uint8Array(30)).toHex();
-    const text = `lux9_${random}`;
+    const text = `lux9_${random}${wanted.documents ? AUTOMERGE_SUFFIX : ""}`;
     const id = random.slice(0, 12);
     const token = { id, ...wanted, created: new Date().toISOString(), hash: await hashOf(text) };
     await Deno.mkdir(this.#folder, { recursive: true, mode: 0o700 });

@@ -1,18 +1,24 @@
 import { createRoute, z } from "@hono/zod-openapi";
 import { reachableSite } from "../../lib/io/reachable.ts";
-import { markMissing, ShareLinks } from "../access/mod.ts";
+import { addressOf, markMissing, ShareLinks } from "../access/mod.ts";
+import { documentsToLink } from "../client/documents/mod.ts";
 import type { FaceNode } from "../http/mod.ts";
 import { type Api, json, jsonBody, TreePath } from "./schemas.ts";
 
 const tags = ["links"];
 const path = "/api/v1/links";
 
+const automerge = z.enum(["read", "write"]).optional().describe(
+  "Makes it a WebSocket link for automerge-repo clients, with this right",
+);
 const fields = {
   id: z.string(),
   path: z.string(),
   user: z.string().optional().describe("Whose rights it uses. Absent: the node's owner"),
   created: z.iso.datetime(),
   expires: z.iso.datetime(),
+  automerge,
+  document: z.string().optional().describe("The Automerge URL of the one document that it covers"),
 };
 const Link = z.object({
   ...fields,
@@ -29,6 +35,7 @@ const NewLink = z.object({
 
 const WantedLink = z.strictObject({
   path: TreePath,
+  automerge,
   expires: z.iso.datetime({ offset: true }).optional()
     .describe("Within a year; by default in a week. A link also ends with the token that made it"),
 }).openapi("WantedLink");
@@ -64,18 +71,21 @@ const REVOKE = createRoute({
 });
 
 /** Share links. `faces/share_link` serves them. */
-export function linkRoutes(api: Api, { folder, hasUser, outerUrls }: FaceNode): void {
+export function linkRoutes(api: Api, { folder, hasUser, outerUrls, connectAsOwner }: FaceNode): void {
   const links = new ShareLinks(folder);
   api.openapi(CREATE, async (c) => {
-    const { path, expires } = c.req.valid("json");
+    const { path, expires, automerge } = c.req.valid("json");
     const { files, token } = c.env.caller;
+    await using ownersTree = automerge && await connectAsOwner();
+    const documents = ownersTree &&
+      await documentsToLink(files.tree, ownersTree, path, automerge === "write");
     const link = await links.create(
       files.tree,
-      { path, expires: expires ? new Date(expires) : undefined },
+      { path, documents, expires: expires ? new Date(expires) : undefined },
       token,
     );
     const site = reachableSite(outerUrls());
-    return c.json({ ...link, url: c.env.base + link.url, publicUrl: site && site + link.url }, 201);
+    return c.json({ ...link, url: c.env.base + link.url, publicUrl: site && addressOf(site, link) }, 201);
   });
   api.openapi(LIST, async (c) => {
     const { path } = c.req.valid("query");

@@ -85,9 +85,11 @@ export class Gate {
     }
     if (face.signIn === "link") {
       // Links are followed from other sites, and no cookie counts here.
-      const visitor = await this.visitors.of(tokenOfLink(rawPath(request.url)) ?? "").catch((thrown) => {
-        if (statusOf(thrown) !== 401) throw thrown;
-      });
+      const visitor = await this.visitors.of(tokenOfLink(rawPath(request.url), face.at) ?? "").catch(
+        (thrown) => {
+          if (statusOf(thrown) !== 401) throw thrown;
+        },
+      );
       if (!visitor) return noticePage(404, "This link has expired, or was revoked.");
       site.assign(peer, visitor.tokenId);
       return await this.#forward(face, request, visitor, base);

@@ -9,6 +9,7 @@ export const FACES: readonly Face[] = [
   { at: "/api/v1", signIn: "bearer", load: from("../../faces/api/mod.ts", "api") },
   { at: "/api", signIn: "none", load: from("../../faces/api/mod.ts", "apiDocument") },
   { at: "/link", signIn: "link", load: from("../../faces/share_link/mod.ts", "shareLink") },
+  { at: "/automerge", signIn: "link", load: from("../../faces/automerge/mod.ts", "automerge") },
   { at: "/metrics", signIn: "bearer", load: from("./monitoring.ts", "metrics") },
   { at: "/healthz", signIn: "none", load: from("./monitoring.ts", "healthz") },
   { at: "/trust", signIn: "none", load: from("./certificates/mod.ts", "trustPage") },

@@ -11,6 +11,7 @@ interface Link {
   readonly user?: string;
   readonly expires: string;
   readonly isMissing?: boolean;
+  readonly automerge?: "read" | "write";
 }
 
 const LIFETIMES_HOURS = { "An hour": 1, "A day": 24, "A week": 7 * 24, "30 days": 30 * 24 };
@@ -51,7 +52,7 @@ export async function linkList(path: string | undefined, whenEmpty: Child): Prom
     const links = all.filter((one) => path === undefined || one.path === path);
     fill(element, links.length > 0 ? div("card", h("ul", { class: "list" }, links.map(row))) : whenEmpty);
   }
-  function row({ id, path: target, user, expires, isMissing }: Link): HTMLElement {
+  function row({ id, path: target, user, expires, isMissing, automerge }: Link): HTMLElement {
     async function revoke(): Promise<void> {
       await request(apiUrl(`links/${encodeURIComponent(id)}`), { method: "DELETE" });
       toast("The link no longer works");
@@ -64,6 +65,7 @@ export async function linkList(path: string | undefined, whenEmpty: Child): Prom
         "grow lines",
         path === undefined && h("a", { href: link("files", target) }, visible(target)),
         span("muted", `Link ${id}`, user && ` by ${visible(user)}`, `, until ${timeText(expires)}`),
+        automerge && span("muted", `Automerge applications can ${automerge === "write" ? "read and change" : "read"} it`),
         isMissing &&
           span("trouble", "Broken: this was renamed, moved or deleted. Put it back, or share it again."),
       ),

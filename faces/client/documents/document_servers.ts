@@ -1,0 +1,69 @@
+import { NineError, O, type Tree } from "../../../9p/mod.ts";
+import { type Right, URL_XATTR } from "../../../lib/io/sync_frames.ts";
+import { unless } from "../../../os/mod.ts";
+import { askServers, type ServerRow } from "../control/mod.ts";
+
+/** The documents that a link for Automerge clients covers. */
+export interface LinkedDocuments {
+  /** The server's name, and its folder in the tree. */
+  readonly server: string;
+  readonly folder: string;
+  /** Absent: all of the server's documents. */
+  readonly id?: string;
+  readonly write: boolean;
+}
+
+const DENIED = ["EACCES", "EPERM", "ENOENT", "EROFS"] as const;
+
+/** The name of the server `documents` that is mounted at a folder. Only the owner may ask. */
+export async function documentServerAt(ownersTree: Tree, folder: string): Promise<string | undefined> {
+  return (await askServers<ServerRow[]>(ownersTree, ["ls"])).find(({ name, at, kind, source }) =>
+    kind === "builtin" && source === "documents" && (folder === at || folder === `/srv/${name}`)
+  )?.name;
+}
+
+/** Finds the documents at `path`, and checks that the user of `tree` has the right that the link is to give. */
+export async function documentsToLink(
+  tree: Tree,
+  ownersTree: Tree,
+  path: string,
+  write: boolean,
+): Promise<LinkedDocuments> {
+  await using file = await tree.open(path);
+  const [, folder = path, name] = !file.isDirectory && /^(.*?)(?:\/edit)?\/([^/]+)$/.exec(path) || [];
+  const server = await documentServerAt(ownersTree, folder);
+  const url = name && server && await unless(["ENODATA"], file.getxattr(URL_XATTR));
+  if (!server || name && !url) {
+    throw new NineError(
+      "EINVAL",
+      `${path} is neither the folder of a server of documents, nor a document in it`,
+    );
+  }
+  // No document has this id, which is all zeros.
+  if (write && await rightOn(tree, folder, name ?? "11111111111111114Ki9Gx.json", !name, true) !== "write") {
+    throw new NineError("EACCES", `You may not change ${path}, so your link to it can only be read-only`);
+  }
+  return {
+    server,
+    folder,
+    write,
+    id: url ? new TextDecoder().decode(url).slice("automerge:".length) : undefined,
+  };
+}
+
+/** Opens a document's files as the user of `tree`, so that the node's guard decides. Creating an empty `ID.json` stores nothing. */
+export async function rightOn(
+  tree: Tree,
+  folder: string,
+  name: string,
+  isNew: boolean,
+  write: boolean,
+): Promise<Right> {
+  const editable = `${folder}/edit/${name}`;
+  await using writer = write
+    ? await unless(DENIED, isNew ? tree.create(editable, 0o600, O.WRONLY) : tree.open(editable, O.RDWR))
+    : undefined;
+  if (writer) return "write";
+  await using reader = await unless(DENIED, tree.open(`${folder}/${name}`));
+  return reader ? "read" : "none";
+}
