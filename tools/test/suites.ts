@@ -23,6 +23,7 @@ const FEATURES: readonly string[] = [
   "tests/docs/reference/borrow_test.ts",
   "tests/docs/reference/copies_test.ts",
   "tests/docs/reference/devices_test.ts",
+  "tests/docs/reference/documents_test.ts",
   "tests/docs/reference/hosting_test.ts",
   "tests/docs/reference/http_test.ts",
   "tests/docs/reference/kv_and_queue_test.ts",
