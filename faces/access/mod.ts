@@ -8,5 +8,5 @@ export { cancelRevokedInvitations, recordInvitation } from "./invitation_records
 export { endSession, renewSession, startSession } from "./sessions.ts";
 export { formatScope, parseScope } from "./scope.ts";
 export { addressOf, markMissing, ShareLinks, tokenOfLink } from "./share_links.ts";
-export { type Grant, isLive, type Token, TOKEN_TEXT, Tokens } from "./tokens.ts";
+export { type Grant, isLive, type LinkedDocuments, type Token, TOKEN_TEXT, Tokens } from "./tokens.ts";
 export { SETUP_MINUTES, SetupRights } from "./setup_rights.ts";

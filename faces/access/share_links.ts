@@ -1,7 +1,6 @@
 import { namesOf, NineError, O, S, type Tree } from "../../9p/mod.ts";
 import { isWithin, unless } from "../../os/mod.ts";
-import { AUTOMERGE_SUFFIX, lineageOf, type Token, Tokens } from "./tokens.ts";
-import type { LinkedDocuments } from "../client/documents/mod.ts";
+import { AUTOMERGE_SUFFIX, lineageOf, type LinkedDocuments, type Token, Tokens } from "./tokens.ts";
 import { within } from "../../lib/async/pause.ts";
 
 /** A share link as its maker sees it. */

@@ -1,7 +1,6 @@
 import { NineError, type Scope } from "../../9p/mod.ts";
 import { exists, syncFile, unlessSync } from "../../os/mod.ts";
 import { listDirectory } from "../../os/libc/mod.ts";
-import type { LinkedDocuments } from "../client/documents/mod.ts";
 
 /** Who a token stands for. */
 export interface Grant {
@@ -9,6 +8,16 @@ export interface Grant {
   readonly user?: string;
   /** Absent: all that the user may do. */
   readonly scopes?: readonly Scope[];
+}
+
+/** The documents that a link for Automerge clients covers. */
+export interface LinkedDocuments {
+  /** The server's name, and its folder in the tree. */
+  readonly server: string;
+  readonly folder: string;
+  /** Absent: all of the server's documents. */
+  readonly id?: string;
+  readonly write: boolean;
 }
 
 export interface NewToken extends Grant {

@@ -1,17 +1,8 @@
 import { NineError, O, type Tree } from "../../../9p/mod.ts";
 import { type Right, URL_XATTR } from "../../../lib/io/sync_frames.ts";
 import { unless } from "../../../os/mod.ts";
+import type { LinkedDocuments } from "../../access/mod.ts";
 import { askServers, type ServerRow } from "../control/mod.ts";
-
-/** The documents that a link for Automerge clients covers. */
-export interface LinkedDocuments {
-  /** The server's name, and its folder in the tree. */
-  readonly server: string;
-  readonly folder: string;
-  /** Absent: all of the server's documents. */
-  readonly id?: string;
-  readonly write: boolean;
-}
 
 const DENIED = ["EACCES", "EPERM", "ENOENT", "EROFS"] as const;
 

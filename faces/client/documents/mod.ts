@@ -3,4 +3,4 @@
  *
  * @module
  */
-export { documentServerAt, documentsToLink, type LinkedDocuments, rightOn } from "./document_servers.ts";
+export { documentServerAt, documentsToLink, rightOn } from "./document_servers.ts";
