@@ -10,9 +10,6 @@ import { withProgress } from "./progress.ts";
 import { deletionText, syncWarning } from "./warnings.ts";
 
 export { share } from "./share.ts";
-export { chosenItems } from "../upload/chosen_items.ts";
-export { droppedItems } from "../upload/dropped_items.ts";
-export { upload } from "../upload/queue.ts";
 
 const nameOfAll = (entries: readonly FileInfo[]): string =>
   entries.length === 1 ? visible(entries[0].name) : plural(entries.length, "item");

@@ -9,6 +9,9 @@ import { network } from "./network.ts";
 import { showFailure, showProgress, type Tally } from "./panel.ts";
 import { conditionOf, putRoute, Sender, type Upload } from "./sender.ts";
 
+export { chosenItems } from "./chosen_items.ts";
+export { droppedItems } from "./dropped_items.ts";
+
 /** A file to send or, without one, a folder to make. */
 interface Entry {
   readonly path: string;
@@ -112,7 +115,8 @@ async function prepare({ path, file }: Entry, { signal, chooseTarget }: Batch): 
       return undefined;
     } catch (thrown) {
       // A TypeError is an answer that broke off.
-      const isPassing = thrown instanceof TypeError || [0, 429, 503].some((status) => hasStatus(thrown, status));
+      const isPassing = thrown instanceof TypeError ||
+        [0, 429, 503].some((status) => hasStatus(thrown, status));
       if (!isPassing || failures === LOOKUP_FAILURES_MAX) throw thrown;
       if (!await network.awaitNode(failures, signal)) failures++;
     }

@@ -11,7 +11,7 @@ import { button, failure, linkButton, menu, note, pathHeading } from "../parts/c
 import { editor } from "../parts/editor.ts";
 import { icon } from "../parts/icon.ts";
 import { fillsWindow, mayBeText, preview } from "../parts/preview.ts";
-import { photoControls } from "../parts/photo_controls.ts";
+import { photoControls } from "../folder/photo_controls.ts";
 import { remove } from "../folder/actions.ts";
 import { lastListing } from "../folder/entries.ts";
 import { replaceView } from "../base/history.ts";
@@ -63,12 +63,15 @@ export function file(info: FileInfo, { path, mayChange, signal }: Place): Child 
     pathHeading(
       "files",
       path,
-      menu(signal, isWritable && linkButton("time", "History", link("time", path)),
-      linkButton("download", "Download", `${fileUrl(path)}?download=true`, name),
-      button([icon("links"), "Share"], () => share(path)),
- isWritable && mayChange && button([icon("remove"), "Delete"], removeFile)),
+      menu(
+        signal,
+        isWritable && linkButton("time", "History", link("time", path)),
+        linkButton("download", "Download", `${fileUrl(path)}?download=true`, name),
+        button([icon("links"), "Share"], () => share(path)),
+        isWritable && mayChange && button([icon("remove"), "Delete"], removeFile),
+      ),
       isWritable && mayChange && mayBeText(path) && button([icon("edit"), "Edit"], edit, "primary"),
- isPhoto && photoControls(path, signal),
+      isPhoto && photoControls(path, signal),
     ),
     div(isPhoto ? "photo" : "card", div("bar-title row file-bar", facts, steps), body),
   ];

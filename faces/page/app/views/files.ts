@@ -11,6 +11,7 @@ import { lastListing } from "../folder/entries.ts";
 
 /** The first listing does not wait for these. */
 const loadActions = () => import("../folder/actions.ts");
+const loadUploads = () => import("../upload/queue.ts");
 const loadFileView = () => import("./file.ts");
 type Actions = Awaited<ReturnType<typeof loadActions>>;
 
@@ -24,7 +25,13 @@ export const view: View = async (place) => {
 
 /** For a page without a service worker: a browser does not repeat an import that failed while the node was away. */
 export function preload(): Promise<unknown> {
-  return Promise.all([loadActions(), loadFileView(), import("../folder/thumbnail.ts"), import("./places.ts")]);
+  return Promise.all([
+    loadActions(),
+    loadUploads(),
+    loadFileView(),
+    import("../folder/thumbnail.ts"),
+    import("./places.ts"),
+  ]);
 }
 
 async function folder(place: Place): Promise<Child> {
@@ -55,7 +62,10 @@ async function folder(place: Place): Promise<Child> {
     return loadActions().then(act).then((result) => refresh(typeof result === "string" ? result : undefined));
   }
   lastListing.isPrevious = false;
-  element.addEventListener("click", ({ target }) => lastListing.isPrevious = !!(target as Element).closest("a"));
+  element.addEventListener(
+    "click",
+    ({ target }) => lastListing.isPrevious = !!(target as Element).closest("a"),
+  );
   const forReaders = path !== "/" && [
     linkButton("download", "Download", apiUrl("zip", { path }), `${nameOf(path)}.zip`),
     button([icon("links"), "Share"], async () => (await loadActions()).share(path)),
@@ -67,7 +77,7 @@ async function folder(place: Place): Promise<Child> {
   async function onchange({ target }: { target: HTMLInputElement }): Promise<void> {
     const files = [...target.files!];
     target.value = "";
-    const { chosenItems, upload } = await loadActions();
+    const { chosenItems, upload } = await loadUploads();
     upload(path, chosenItems(files));
   }
   for (const type of ["dragover", "dragleave", "drop"] as const) {
@@ -76,24 +86,27 @@ async function folder(place: Place): Promise<Child> {
       event.preventDefault();
       element.classList.toggle("dropping", type === "dragover");
       if (type !== "drop") return;
- // The browser empties the transfer when the event ends.
-const entries = [...event.dataTransfer.items].flatMap((item) => item.webkitGetAsEntry() ?? []);
-const files = [...event.dataTransfer.files];
-const { droppedItems, upload } = await loadActions();
- upload(path, await droppedItems(entries, files));
+      // The browser empties the transfer when the event ends.
+      const entries = [...event.dataTransfer.items].flatMap((item) => item.webkitGetAsEntry() ?? []);
+      const files = [...event.dataTransfer.files];
+      const { droppedItems, upload } = await loadUploads();
+      upload(path, await droppedItems(entries, files));
     }, { signal });
   }
   return [
     pathHeading(
       "files",
       path,
-      menu(signal, forReaders,
-      button("New folder", () => change(({ newFolder }) => newFolder(path))),
-      button("New file", async () => (await loadActions()).newFile(path)),
- button("Upload folder", () => folderChooser.click())),
+      menu(
+        signal,
+        forReaders,
+        button("New folder", () => change(({ newFolder }) => newFolder(path))),
+        button("New file", async () => (await loadActions()).newFile(path)),
+        button("Upload folder", () => folderChooser.click()),
+      ),
       button([icon("upload"), "Upload"], () => chooser.click(), "primary"),
       chooser,
- folderChooser,
+      folderChooser,
     ),
     element,
     h("p", { class: "muted wide hint" }, "Drop files or folders here to upload them."),

@@ -1,7 +1,7 @@
 import type { Child } from "../base/dom.ts";
 import { link, parentOf } from "../base/paths.ts";
-import { lastListing } from "../folder/entries.ts";
-import { iconButton } from "./controls.ts";
+import { lastListing } from "./entries.ts";
+import { iconButton } from "../parts/controls.ts";
 
 /** The buttons of a photo that fills the window. Escape closes it too. */
 export function photoControls(path: string, signal: AbortSignal): Child {
