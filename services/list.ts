@@ -33,6 +33,7 @@ export { places as "342" } from "./places/service.ts";
 export { space as "345" } from "./space/service.ts";
 export { update as "350" } from "./update/service.ts";
 export { vaults as "360" } from "./vaults/service.ts";
+export { history as "362" } from "./history/service.ts";
 export { publishers as "365" } from "./publishers/service.ts";
 export { advice as "370" } from "./advice/service.ts";
 export { overview as "380" } from "./overview/service.ts";

@@ -11,7 +11,8 @@ import {
   isThere,
   replaceWith,
 } from "../../faces/client/conflicts/mod.ts";
-import { checkIntegrity } from "../copy/databases/integrity.ts";
+import { checkIntegrity } from "../../faces/client/databases/mod.ts";
+import { exitOnRefusal, PRINTED_NOTICES } from "../terminal/job_messages.ts";
 
 interface Options extends Where {
   keep?: boolean;
@@ -44,7 +45,8 @@ async function resolve(given: readonly string[], { keep, dryRun, ...options }: O
     const { of } = await onPath(path, () => conflictAt(tree, path));
     const kept = keep ? path : of;
     const advice = `To keep that one, resolve the conflict ${keep ? "without" : "with"} --keep`;
-    await checkIntegrity(tree, { kept, name: kept, other: { path: keep ? of : path, advice } });
+    const choice = { kept, name: kept, other: { path: keep ? of : path, advice } };
+    await checkIntegrity(tree, choice, PRINTED_NOTICES.warn).catch(exitOnRefusal);
     if (dryRun) {
       await onPath(path, () => keep ? checkReplaceable(tree, of) : checkRemovable(tree, path));
       print(`Would ${keep ? `replace ${visible(of)} with` : "remove"} ${visible(path)}`);

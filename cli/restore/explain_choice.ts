@@ -1,14 +1,22 @@
 import { volumeOf } from "../../faces/client/control/mod.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";
 import type { FileInfo, Files } from "../../faces/files/mod.ts";
-import { isEqual, isSameVersion, type Moment, type Past, pathAt } from "../../faces/restore/mod.ts";
+import {
+  isEqual,
+  isSameVersion,
+  lastMoment,
+  type Moment,
+  type Past,
+  pathAt,
+  removedBefore,
+  type Source,
+} from "../../faces/restore/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { unless } from "../../os/mod.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
 import { note, plural, printedWord, visible, warn } from "../output.ts";
 import type { Where } from "../reach.ts";
 import { momentText } from "../text/field_text.ts";
-import { lastMoment, removedBefore, type Source } from "./plan.ts";
 
 const NAMED_MAX = 3;
 /** How far back the explanations look: in versions of a file, and in changes of a folder. */

@@ -1,8 +1,6 @@
 import { namesOf, remoteSide } from "../../9p/mod.ts";
-import { order } from "../../faces/client/control/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
 import { resolvePath, unless } from "../../os/mod.ts";
-import { COMPANIONS } from "../../state/store/sqlite_files.ts";
 import type { Command } from "../command_line/command.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
 import { machineSide } from "../../services/jobs/machine_side.ts";
@@ -10,21 +8,30 @@ import { transfer } from "../copy/transfer.ts";
 import { Exit } from "../exit.ts";
 import { TIMES_HELP } from "../history/moment.ts";
 import { interruptible } from "../interrupt.ts";
-import { note, plural, print, printedWord, printJson, printLines, shellWord, visible } from "../output.ts";
+import { note, plural, print, printedWord, printJson, printLines, visible } from "../output.ts";
 import { locate, treePath } from "../paths/locate.ts";
 import { reach, type WhereAndJson, withWhere } from "../reach.ts";
 import { confirmed } from "../terminal/confirmed.ts";
 import { cleanPath } from "../tree_paths.ts";
-import { applyChanges } from "./apply.ts";
-import { awaitFolders, scanLinks } from "./await_folders.ts";
-import { checkNotIgnored } from "./check_not_ignored.ts";
-import { checkContents, checkDatabases, checkLinkTarget } from "./checks.ts";
-import { type Past, pastOf, removeLostFiles } from "../../faces/restore/mod.ts";
-import { type Change, changesTo, databaseOf, removedFrom, type Source, sourceOf } from "./plan.ts";
+import {
+  isLoss,
+  journalSuffixes,
+  type Past,
+  pastOf,
+  type PathChange,
+  pathChanges,
+  RestoreJob,
+  type Source,
+} from "../../faces/restore/mod.ts";
 import { listRecent } from "./recent.ts";
 import { historyOf } from "../../faces/client/history/mod.ts";
 import { explainChoice } from "./explain_choice.ts";
 import { lostFilesFailure } from "../history/lost_files.ts";
+import { exitOnRefusal, PRINTED_NOTICES } from "../terminal/job_messages.ts";
+import { progress } from "../terminal/mod.ts";
+import { syncedFolders } from "../../services/history/synced_folders.ts";
+import { checkLinkTarget } from "./check_link_target.ts";
+import { sourceOf } from "./source_of.ts";
 
 interface Options extends WhereAndJson {
   readonly to?: string;
@@ -38,7 +45,7 @@ interface Report {
   /** Files of a thin folder whose contents no connected node or vault has. */
   readonly notRestored?: readonly string[];
   readonly path: string;
-  readonly changes: readonly { readonly action: Change["action"]; readonly path: string }[];
+  readonly changes: readonly PathChange[];
   readonly undo?: string;
 }
 
@@ -74,7 +81,9 @@ Examples:
   lux9 restore ~/Documents/plan.md
   lux9 restore ~/Documents yesterday --dry-run
   lux9 restore plan.md @1042 --to old-plan.md`)
-    .action(run);
+    .action((given: string | undefined, when: string | undefined, options: Options) =>
+      run(given, when, options).catch(exitOnRefusal)
+    );
 }
 
 async function run(given: string | undefined, when: string | undefined, typed: Options): Promise<void> {
@@ -91,10 +100,18 @@ async function run(given: string | undefined, when: string | undefined, typed: O
   let path = cleanPath(located);
   const versioned = when === undefined && /^(.*[^/])(@\d+)$/s.exec(path);
   if (versioned && !await unless(["ENOENT", "EOPNOTSUPP"], historyOf(tree, path))) [, path, when] = versioned;
-  await awaitFolders(tree, path, "Nothing was restored").catch((thrown) => {
+  const argumentsText = (words: readonly string[]) => words.map(printedWord).join(" ") + whereWords(options);
+  const job = new RestoreJob({
+    files,
+    isOwner: true,
+    folders: syncedFolders(tree, { isOnNode: options.addr === undefined, argumentsText }),
+    notices: PRINTED_NOTICES,
+    onProgress: (path) => progress.tell(visible(path)),
+    argumentsText,
+  });
+  await job.begin(path).catch((thrown) => {
     if (to === undefined) throw thrown;
   });
-  await scanLinks(tree, path);
   const past = await unless(["EOPNOTSUPP"], pastOf(files, path));
   if (past === undefined) {
     throw new Exit(
@@ -106,81 +123,68 @@ async function run(given: string | undefined, when: string | undefined, typed: O
   const source = await sourceOf(files, past, when);
   await explainChoice(files, past, source, when, options);
   const report = to === undefined
-    ? await inPlace(files, past, source, when, options)
-    : await asCopy(files, past, source, to, options);
+    ? await inPlace(job, past, source, when, options)
+    : await asCopy(job, past, source, to, options);
   try {
-    if (!options.dryRun) {
-      const removals = report.changes.filter(({ action }) => action === "remove").length;
-      await awaitFolders(tree, report.path, "Only the volume is restored", removals);
-      const restored = report.changes.filter(({ action }) => action !== "remove").map(({ path }) => path);
-      await checkNotIgnored(tree, restored, options);
-    }
+    if (!options.dryRun) await job.verify(report.path, report.changes);
   } finally {
     show(report, options);
-  }
-  for (const file of options.dryRun ? [] : await scanLinks(tree, report.path)) {
-    note(visible(`The linked file waits for your approval: lux9 link approve ${shellWord(file)}`));
   }
   if (report.notRestored) throw lostFilesFailure(report.notRestored);
 }
 
 async function inPlace(
-  files: Files,
+  job: RestoreJob,
   past: Past,
   source: Source | undefined,
   when: string | undefined,
   options: Options,
 ): Promise<Report> {
-  const { path, volume } = past;
+  const { files } = job.context;
+  const { path } = past;
   const isExact = options.exact === true;
-  const planned = source ? await changesTo(files, past, source, isExact) : await removedFrom(files, past);
-  const changes = planned.map(({ action, below }) => ({ action, path: path + below }));
-  const lost = changes.filter(({ action }) => action !== "create");
-  await checkDatabases(files, past, planned, options);
+  const plan = await job.plan(past, source, isExact ? "exact" : "replace");
+  const changes = pathChanges(plan);
+  const lost = changes.filter(isLoss);
   if (source && when && changes.length === 0) await checkLinkTarget(files, past, source, when, options);
   if (options.dryRun || changes.length === 0) return { path, changes };
-  await checkContents(files, past, planned);
+  await job.check(plan);
   if (lost.length > 1) {
     const effect = `${isExact ? "replaces or removes" : "replaces"} ${plural(lost.length, "file")} in ${
       visible(path)
     }`;
     confirmed(`This ${effect}. Go on?`, options.yes, `Nothing was restored, as it ${effect}`);
   }
-  // The user may have saved a file during the check or the question.
-  if (lost.length > 0) await awaitFolders(files.tree, path, "Nothing was restored");
-  const before = `before-restore-${new Date().toISOString().slice(0, 23).replaceAll(":", ".")}`;
-  await order(files.tree, ["snapshot", "create", volume, before], "/ctl");
+  const before = await job.save(plan);
   const isClear = await treePath(path, options, USE).then((found) => found === path, () => false);
   const undo = `lux9 restore ${printedWord(isClear ? path : `/${path}`)} ${before} --exact${
     changes.length > 1 ? " --yes" : ""
   }${whereWords(options)}`;
-  try {
-    await interruptible(
-      () => "Stopped",
-      (signal) => applyChanges(files, past, planned, { isExact, before, signal }),
-    );
-  } catch (thrown) {
-    if (changes.length > 1) note(visible(`A part may be restored. To undo this: ${undo}`));
-    throw thrown;
-  }
-  const created = changes.filter(({ action }) => action === "create").map(({ path }) => path);
-  const unread = await removeLostFiles(files, volume, created);
+  const applied = await interruptible(() => "Stopped", (signal) => job.apply(plan, signal)).catch(
+    (thrown) => {
+      if (changes.length > 1) note(visible(`A part may be restored. To undo this: ${undo}`));
+      throw thrown;
+    },
+  );
+  const [failure] = applied.failures;
+  if (failure) throw new Exit("failed", visible(failure.join(": ")));
   return {
     path,
-    changes: changes.filter(({ path }) => !unread.has(path)),
+    changes: applied.changes,
     undo,
-    ...unread.size > 0 && { notRestored: [...unread] },
+    ...applied.lost.size > 0 && { notRestored: [...applied.lost] },
   };
 }
 
 /** The copy goes into the tree or to this machine, and never replaces a file. */
 async function asCopy(
-  files: Files,
+  job: RestoreJob,
   past: Past,
   source: Source | undefined,
   to: string,
   options: Options,
 ): Promise<Report> {
+  const { files } = job.context;
   if (!source) {
     throw new Exit("usage", `A copy of the folder ${visible(past.path)} needs a time or a snapshot`);
   }
@@ -190,20 +194,11 @@ async function asCopy(
   const located = await treePath(to, options, USE);
   const isOfTree = located.startsWith("/") && await files.find(`/${namesOf(located)[0] ?? ""}`) !== undefined;
   const path = isOfTree ? cleanPath(located) : resolvePath(to);
-  if (isOfTree) await awaitFolders(files.tree, path, "Nothing was restored");
+  if (isOfTree) await job.begin(path);
   using machine = machineSide();
   const remote = remoteSide(files.tree);
   const side = isOfTree ? remote : machine;
-  const suffixes = [""];
-  for (const suffix of source.moment === undefined ? [] : COMPANIONS) {
-    const journal = source.path + suffix;
-    if (
-      await unless(["ENAMETOOLONG", "EINVAL", "EACCES", "ELOOP"], files.find(journal)) &&
-      await databaseOf(files, "", journal)
-    ) {
-      suffixes.push(suffix);
-    }
-  }
+  const suffixes = ["", ...source.moment ? await journalSuffixes(files, source.path) : []];
   for (const suffix of suffixes) {
     if (await side.stat(path + suffix)) {
       throw new Exit("failed", `${visible(path + suffix)} exists: give --to a new name`);

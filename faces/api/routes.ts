@@ -10,6 +10,7 @@ import { eventRoutes } from "./events/events.ts";
 import { historyRoutes } from "./node/history.ts";
 import { meshRoutes } from "./node/mesh.ts";
 import { overviewRoutes } from "./node/overview.ts";
+import { recoveryRoutes } from "./node/recovery.ts";
 import { serverRoutes } from "./node/servers.ts";
 import { setupRoutes } from "./node/setup.ts";
 import { snapshotRoutes } from "./node/snapshots.ts";
@@ -29,6 +30,7 @@ export const ROUTES: readonly ((api: Api, node: FaceNode) => void)[] = [
   linkRoutes,
   deviceRoutes,
   historyRoutes,
+  recoveryRoutes,
   snapshotRoutes,
   conflictRoutes,
   computeRoutes,

@@ -77,7 +77,7 @@ async function makeFolder(agent: Agent, path: string): Promise<void> {
   await journaled(agent, { path, state: "absent" }, "directory", () => agent.files.mkdir(path));
 }
 
-async function changeable(files: Files, path: string): Promise<Found> {
+export async function changeable(files: Files, path: string): Promise<Found> {
   const found = await inspect(files, path);
   if (found.state !== "other") return found;
   const reason = found.info?.type === "symlink"

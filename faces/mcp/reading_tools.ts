@@ -1,7 +1,7 @@
 /** The tools that change nothing. Their answers are short, as they go into a model's context. */
 import { z } from "zod";
 import { NineError } from "../../os/mod.ts";
-import { historyOf } from "../client/history/mod.ts";
+import { HISTORY_TOOL } from "./history_tools.ts";
 import { search, WORDS_LENGTH_MAX } from "../client/search/mod.ts";
 import { type FileInfo, type Files, isEvicted } from "../files/mod.ts";
 import { read, WHOLE_BYTES_MAX } from "./read.ts";
@@ -82,17 +82,7 @@ export const READING_TOOLS: readonly Tool[] = [
       return [json({ ...found, complete: complete && found.complete })];
     },
   ),
-  tool(
-    "history",
-    "List the versions of a file in a volume, newest first. Read a version's `source` for its contents. One with `isAbsent` is not kept on this node, and may be lost.",
-    { path: TreePath },
-    async ({ path }, { files }) => {
-      const { versions, more } = await historyOf(files.tree, path);
-      return [
-        json({ versions: versions.slice(0, ENTRIES_MAX), more: more || versions.length > ENTRIES_MAX }),
-      ];
-    },
-  ),
+  HISTORY_TOOL,
   tool(
     "changes",
     "List the paths that this session has changed. The user can take them back with `lux9 mcp undo SESSION`.",

@@ -6,6 +6,7 @@ import { NineError } from "../../os/mod.ts";
 import { canEncode, encode, placesOf, replaced, textOf } from "../../lib/text/saved_text.ts";
 import { json, type Tool, tool, TreePath } from "./tool.ts";
 import { isSameTag } from "../files/mod.ts";
+import { RESTORE_TOOL } from "./history_tools.ts";
 
 export const WRITING_TOOLS: readonly Tool[] = [
   tool(
@@ -45,6 +46,7 @@ export const WRITING_TOOLS: readonly Tool[] = [
     await removeFile(agent, path);
     return [json({ removed: path })];
   }),
+  RESTORE_TOOL,
 ];
 
 function replaceOnce({ path, bytes }: Found, old: string, replacement: string): Uint8Array {

@@ -18,7 +18,7 @@ interface AtomicRestore {
 }
 
 /** The names below `/snap/VOLUME` that show a whole tree. `@INODE.VERSION` shows only one file's contents. */
-const WHOLE_TREE = /^([^@]|@\d+$)/;
+export const WHOLE_TREE = /^([^@]|@\d+$)/;
 
 /**
  * Restores for the node's owner, as `lux9 restore --exact` does: atomically, and with hard links. The node checks

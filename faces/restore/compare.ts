@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
-import { NineError, unless } from "../../os/mod.ts";
+import { isWithin, NineError, unless } from "../../os/mod.ts";
 import type { FileInfo, Files } from "../files/mod.ts";
+import { RESTORE_POINTS } from "../client/history/mod.ts";
 
 /** A name that differs. The side that lacks it is absent. */
 export interface Difference {
@@ -81,6 +82,10 @@ export async function isEqual(
   b: FileInfo,
   signal?: AbortSignal,
 ): Promise<boolean> {
+  // Comparing the bytes would download the whole backup. A restore point may show a narrower mode than the file had.
+  if (isWithin(a.path, RESTORE_POINTS) && a.type === b.type && a.target === b.target) {
+    if (a.type !== "file" || a.size === b.size && a.modified === b.modified) return true;
+  }
   if (a.type !== b.type || a.mode !== b.mode || a.target !== b.target) return false;
   if (a.type !== "file" || isSameVersion(a, b)) return true;
   if (a.size !== b.size) return false;

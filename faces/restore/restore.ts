@@ -69,7 +69,7 @@ async function restoreFile(files: Files, path: string, source: FileInfo, base: F
 }
 
 /** Whether any of these versions is a file with several names. */
-async function hasLinks({ tree }: Files, ...versions: (FileInfo | undefined)[]): Promise<boolean> {
+export async function hasLinks({ tree }: Files, ...versions: (FileInfo | undefined)[]): Promise<boolean> {
   for (const version of versions) {
     if (version?.type === "file" && (await tree.stat(version.path)).nlink > 1) return true;
   }
@@ -105,11 +105,11 @@ async function restoreFolder(
   return { skipped, separated: separated.length > 0 ? separated : undefined };
 }
 
-async function remove(files: Files, path: string, base: FileInfo): Promise<void> {
+export async function remove(files: Files, path: string, base: FileInfo): Promise<void> {
   await files.remove(path, { ifMatch: await unchanged(files, path, base) });
 }
 
-async function replace(files: Files, path: string, source: FileInfo, base: FileInfo): Promise<void> {
+export async function replace(files: Files, path: string, source: FileInfo, base: FileInfo): Promise<void> {
   const ifMatch = await unchanged(files, path, base);
   if (base.type === "file") {
     const opened = await files.open(source.path);
@@ -118,7 +118,7 @@ async function replace(files: Files, path: string, source: FileInfo, base: FileI
   if (source.mode !== base.mode) await files.change(path, { mode: source.mode });
 }
 
-async function create(files: Files, path: string, source: FileInfo): Promise<void> {
+export async function create(files: Files, path: string, source: FileInfo): Promise<void> {
   if (source.target !== undefined) return await files.tree.symlink(source.target, path);
   const { info } = await files.copy(source.path, path, { shallow: true });
   if (info.mode !== source.mode) await files.change(path, { mode: source.mode });

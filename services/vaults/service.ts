@@ -70,11 +70,17 @@ export const vaults = declareService({
 
     const points = new AtFirstUse(async () => {
       const { backups, stopped } = await load();
-      return await (await loadOwnPoints()).OwnPoints.open(backups, stopped, node.owned);
+      return await (await loadOwnPoints()).OwnPoints.open(
+        backups,
+        stopped,
+        node.owned,
+        needs.volumes.placesOf,
+      );
     });
     await mountOnDemand(node, "restore-points", 0o500, async () => (await points.get()).server);
     const pointFiles = node.paths.defaults.get("restore-points")!;
     node.paths.closedServers.add(pointFiles);
+    node.namespace.openToScopes.add(pointFiles);
     // A search of the whole tree would download every backup.
     unlistedServers.add(pointFiles);
 

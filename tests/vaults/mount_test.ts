@@ -74,8 +74,7 @@ interopTest("restore points are files", fuseMissing(), (t) =>
         }
         const owner: User = { name: "owner", groups: new Set(), standing: "owner" };
         const others: User[] = [
-          { ...owner, isDelegated: true },
-          { ...owner, scopes: [{ path: "/", write: false }] },
+          { ...owner, scopes: [{ path: "/data", write: false }] },
           { ...owner, standing: "claimed" },
           {
             ...owner,

@@ -14,7 +14,7 @@ import {
   isUnchanged,
   renameOver,
   withSuffix,
-} from "./database_files.ts";
+} from "../../../faces/client/databases/mod.ts";
 
 const TRIES_MAX = 3;
 

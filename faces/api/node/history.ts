@@ -3,7 +3,7 @@ import { type Api, FileInfoSchema, json, jsonBody, TreePath } from "../schemas.t
 import { load } from "./lazy.ts";
 
 const tags = ["history"];
-const Source = TreePath.refine(
+export const Source = TreePath.refine(
   (path) => /^\/snap\/[^/]+\/./s.test(path),
   "Write the source of a version, or a path in a snapshot",
 )
@@ -13,6 +13,7 @@ const Version = z.object({
   time: z.iso.datetime(),
   source: z.string().describe("The path at which this version is read or listed"),
   by: z.string().optional(),
+  node: z.string().optional().describe("The machine that wrote it"),
   size: z.int().openapi({ format: "int64" }).optional(),
   isAbsent: z.boolean().optional().describe(
     "Its contents are not kept on this node. A peer or vault may have them",
@@ -23,6 +24,7 @@ const History = z.object({
   type: z.enum(["file", "directory"]),
   versions: z.array(Version).describe("Newest first"),
   more: z.boolean().describe("There are older ones"),
+  dropped: z.array(Version).optional().describe("Versions that lost a conflict and were dropped"),
 }).openapi("History");
 
 const Difference = z.object({
@@ -37,9 +39,11 @@ const Restore = z.strictObject({
   base: Source.optional().describe("What changed after this version is left alone"),
 }).openapi("Restore");
 
+export const Skipped = z.object({ path: z.string(), reason: z.string() }).openapi("Skipped");
+
 const Restored = z.object({
   undo: Restore.optional(),
-  skipped: z.array(z.object({ path: z.string(), reason: z.string() }).openapi("Skipped")),
+  skipped: z.array(Skipped),
   separated: z.array(z.string()).optional().describe(
     "Restored files that had hard links, and are separate files now",
   ),
@@ -70,15 +74,15 @@ const RESTORE = createRoute({
   path: "/api/v1/restore",
   operationId: "restore",
   tags,
-  summary: "Bring back a version of a file or folder",
+  summary: "Make a file or folder exactly as it was in a version; restoreItems keeps newer files",
   request: { body: jsonBody(Restore) },
   responses: { 200: json(Restored, "Posting undo takes the restore back") },
 });
 
 export function historyRoutes(api: Api): void {
   api.openapi(HISTORY, async (c) => {
-    const { historyOf } = await load("client/history");
-    return c.json(await historyOf(c.env.caller.files.tree, c.req.valid("query").path), 200);
+    const { fullHistoryOf } = await load("client/history");
+    return c.json(await fullHistoryOf(c.env.caller.files.tree, c.req.valid("query").path), 200);
   });
   api.openapi(DIFF, async (c) => {
     const { from, to } = c.req.valid("query");
@@ -92,9 +96,7 @@ export function historyRoutes(api: Api): void {
     return c.json({ differences }, 200);
   });
   api.openapi(RESTORE, async (c) => {
-    const { files, isOwner } = c.env.caller;
-    const { restore, restoreAsOwner } = await load("restore");
-    const request = c.req.valid("json");
-    return c.json(await (isOwner ? restoreAsOwner(files, request) : restore(files, request)), 200);
+    const { restoreVersion } = await load("restore");
+    return c.json(await restoreVersion(c.env.caller, c.req.valid("json")), 200);
   });
 }

@@ -4,6 +4,18 @@
  * @module
  */
 export { differencesOf } from "./differences.ts";
-export { type History, historyOf } from "./history.ts";
+export { fullHistoryOf, type History, historyOf, momentsOf, type Version } from "./history.ts";
 export { checkReadable, checkSnapshotContents } from "./readable.ts";
 export { versionPath, versionsOf } from "./versions.ts";
+export {
+  type Action,
+  type ActionItem,
+  type Actions,
+  actionsOf,
+  askedFolders,
+  type Location,
+  locationOf,
+  type Settling,
+  type SyncedFolders,
+} from "./queries.ts";
+export { POINT_XATTR, type PointFacts, RESTORE_POINTS, restorePointsOf } from "./restore_points.ts";

@@ -1,4 +1,4 @@
-import { type Call, NineError } from "../../../9p/mod.ts";
+import { type Call, NineError, type User } from "../../../9p/mod.ts";
 import { isDirectory, ROOT_INO } from "../../../state/store/mod.ts";
 import { Slice } from "../../../lib/async/turns.ts";
 import { filesAt, followsRenames, namesTo } from "./history.ts";
@@ -29,6 +29,7 @@ interface Moment {
   readonly record: number;
   readonly time: string;
   readonly by?: string;
+  readonly node?: string;
   readonly size?: number;
   /** Replaces the common `path` for a moment before a rename. */
   readonly path?: string;
@@ -37,33 +38,46 @@ interface Moment {
 /** EACCES for all but the node's owner and the file's, as with versions. */
 export async function momentsOf(tree: Tree, place: Place, { user }: Call): Promise<Uint8Array> {
   const { uid, isDirectory } = place.inode;
-  const mayRead = (owner: string) => user.standing === "owner" || user.name === owner;
-  if (!mayRead(uid)) throw new NineError("EACCES", `Only ${uid} may read the history of ${place.path}`);
+  if (!mayRead(user, uid)) throw new NineError("EACCES", `Only ${uid} may read the history of ${place.path}`);
   await tree.store.lag();
   const names = namesTo(place);
-  const { store } = tree;
+  const found = await momentsAt(tree.store, names, user, { isFolder: isDirectory, max: MOMENTS_MAX });
+  const all: Moments = { volume: tree.name, path: insideOf(names), ...found };
+  return new TextEncoder().encode(JSON.stringify(all));
+}
+
+/** Whether the user may read the history of a file with this owner. */
+export function mayRead(user: User, owner: string): boolean {
+  return user.standing === "owner" || user.name === owner;
+}
+
+/** The moments of a path, which need not exist any more. */
+export async function momentsAt(
+  store: VolumeStore,
+  names: readonly string[],
+  user: User,
+  { isFolder, max }: { isFolder: boolean; max: number },
+): Promise<Pick<Moments, "moments" | "more">> {
   const lineage = followsRenames(user) ? lineageOf(store.index, names) : [];
-  const records = await changingRecords(store, names, lineage, MOMENTS_MAX);
+  const records = await changingRecords(store, names, lineage, max);
+  const nodes = isFolder ? undefined : store.nodeNames?.();
   // A file has several records for one version of its contents.
   const moments = new Map<string | number, Moment>();
-  for await (const kept of keptAmong(store, records.slice(0, MOMENTS_MAX))) {
+  for await (const kept of keptAmong(store, records.slice(0, max))) {
     const then = namesAt(store.index, names, lineage, kept.seq);
     const ino = inoAfter(store.index, then, kept.seq);
     const row = ino === undefined ? undefined : store.index.past.node(ino, kept.seq);
-    if (!row || !mayRead(row.uid)) continue;
+    if (!row || !mayRead(user, row.uid) || !isFolder && isDirectory(row)) continue;
     const moment = momentOf(kept, names, then);
-    const key = isDirectory ? kept.seq : `${row.ino}.${row.version}`;
+    const key = isFolder ? kept.seq : `${row.ino}.${row.version}`;
     if (!moments.has(key)) {
-      moments.set(key, isDirectory ? moment : { ...moment, by: row.muid, size: row.size });
+      moments.set(
+        key,
+        isFolder ? moment : { ...moment, by: row.muid, node: nodes?.get(row.author ?? ""), size: row.size },
+      );
     }
   }
-  const all: Moments = {
-    volume: tree.name,
-    path: insideOf(names),
-    moments: [...moments.values()],
-    more: records.length > MOMENTS_MAX,
-  };
-  return new TextEncoder().encode(JSON.stringify(all));
+  return { moments: [...moments.values()], more: records.length > max };
 }
 
 /** The moments of a folder that is gone, beginning with the present. There are none if the path was no folder. */
@@ -83,6 +97,19 @@ export async function momentsOfRemoved(
     moments.push(momentOf(kept, names, namesAt(store.index, names, lineage, kept.seq)));
   }
   return { moments, more: records.length > REMOVED_MOMENTS_MAX };
+}
+
+/** Returns a function that gives the path from the volume's root after a record, or undefined if nothing was there. */
+export function pathFollower(
+  store: VolumeStore,
+  names: readonly string[],
+  user: User,
+): (seq: number) => string | undefined {
+  const lineage = followsRenames(user) ? lineageOf(store.index, names) : [];
+  return (seq) => {
+    const then = namesAt(store.index, names, lineage, seq);
+    return inoAfter(store.index, then, seq) === undefined ? undefined : insideOf(then);
+  };
 }
 
 /** Resolves snapshots, times and `@RECORD`s for a path. A state that is not kept gives null. */
@@ -115,7 +142,7 @@ function momentOf({ seq, sec }: KeptRecord, names: readonly string[], then: read
   return { record: seq, time: new Date(sec * 1000).toISOString(), path };
 }
 
-function insideOf(names: readonly string[]): string {
+export function insideOf(names: readonly string[]): string {
   return names.map((name) => `/${name}`).join("");
 }
 

@@ -1,6 +1,7 @@
 import type { Entry } from "../archive/entry.ts";
 import type { Head } from "../head/mod.ts";
 import type { SealedFiles } from "./sealed_files.ts";
+import type { PointFacts } from "../../../faces/client/history/mod.ts";
 
 /** A directory of a volume in a vault. Without a point, it is the one that lists the points. */
 export interface Location {
@@ -15,6 +16,8 @@ export interface Item extends Location {
   readonly name: string;
   readonly entry: Entry;
   readonly nlink: number;
+  /** Only for the top of a point. */
+  readonly facts?: PointFacts;
   /** A hash in hexadecimal. It is the same for the hard links of a file, and in all points in which the file is unchanged. */
   readonly identity: string;
 }

@@ -11,6 +11,7 @@ import { NameIndex } from "./name_index.ts";
 import { RangeReader } from "./range_reader.ts";
 import { shownEntry } from "./shown_entry.ts";
 import { trustIn } from "../archive/restored_entry.ts";
+import type { PointFacts } from "../../../faces/client/history/mod.ts";
 
 /** The index of a larger archive is built on the disk. */
 const ARCHIVE_BYTES_IN_MEMORY = 32 * 1024 * 1024;
@@ -119,7 +120,15 @@ export class OpenVolume implements AsyncDisposable {
     const nlink = entry.link ? this.#index.linkCount(point.number, entry.link) : 1;
     const facts = [entry.link || path, isFolder(entry) && point.id, point.isForeign, entry.mode, nlink];
     const identity = hash("sha256", JSON.stringify(facts) + packed.toBase64(), "hex");
-    return { point: point.id, path, name, entry, nlink, identity };
+    return {
+      point: point.id,
+      path,
+      name,
+      entry,
+      nlink,
+      identity,
+      facts: path === "" ? factsOf(point) : undefined,
+    };
   }
 
   /** Only contents need the catalog, so listings do not download it. */
@@ -138,4 +147,18 @@ export class OpenVolume implements AsyncDisposable {
     // The caller decrypts in place.
     return sealed?.slice();
   }
+}
+
+function factsOf(
+  { timeMs, node, files, bytes, snapshot, isForeign, isIncomplete, gaps = [] }: Point,
+): PointFacts {
+  return {
+    time: new Date(timeMs).toISOString(),
+    node: node || undefined,
+    files,
+    size: bytes,
+    snapshot: snapshot?.name,
+    isUntrusted: isForeign,
+    isIncomplete: isIncomplete || gaps.some(({ kind }) => kind === "contents" || kind === "unreadable"),
+  };
 }

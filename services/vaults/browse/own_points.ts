@@ -1,6 +1,5 @@
-import type { FileServer } from "../../../9p/mod.ts";
-import { requireDirectOwner } from "../../../node/users/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import type { FileServer, User } from "../../../9p/mod.ts";
+import { joinPath, unless } from "../../../os/mod.ts";
 import type { Backup } from "../backup/backup.ts";
 import { backupName } from "../backup_file.ts";
 import type { Backups } from "../backups.ts";
@@ -8,6 +7,7 @@ import type { Folders } from "./places.ts";
 import { pointTree, type PointTreeOptions } from "./point_tree.ts";
 import { PointsWorker } from "./points_worker.ts";
 import { sealedFiles } from "./sealed_files.ts";
+import { Access, accessAt } from "../../../policies/mod.ts";
 
 /** So many characters fit a file name in any script. */
 const NAME_LENGTH_MAX = 72;
@@ -21,10 +21,11 @@ export class OwnPoints {
     readonly backups: Backups,
     readonly stopped: AbortSignal,
     owned: PointTreeOptions["owned"],
+    readonly placesOf: (volume: string) => readonly string[],
   ) {
     this.server = pointTree(
       () => new Map(this.#vaults().keys().map((vault) => [vault, this.#volumesIn(vault)])),
-      { owned, guard: (call) => requireDirectOwner(call, "read restore points") },
+      { owned, accessTo: (path, { user }) => this.#accessTo(path, user) },
     );
   }
 
@@ -32,8 +33,9 @@ export class OwnPoints {
     backups: Backups,
     stopped: AbortSignal,
     owned: PointTreeOptions["owned"],
+    placesOf: OwnPoints["placesOf"],
   ): Promise<OwnPoints> {
-    const points = new OwnPoints(backups, stopped, owned);
+    const points = new OwnPoints(backups, stopped, owned, placesOf);
     // A crash leaves indexes there.
     await unless(["ENOENT"], Deno.remove(points.#scratch, { recursive: true }));
     return points;
@@ -41,6 +43,19 @@ export class OwnPoints {
 
   async stop(): Promise<void> {
     await Promise.all(this.#workers.values().map((worker) => worker[Symbol.asyncDispose]()));
+  }
+
+  /** A token sees a file of a restore point if its scopes cover the same path of the volume in the tree. */
+  #accessTo(path: string, { standing, scopes }: User): number {
+    if (standing !== "owner") return Access.NONE;
+    if (scopes === undefined) return Access.READ;
+    if (path === "") return Access.PASS;
+    const [, vault, volume, , ...names] = path.split("/");
+    const levels = (this.#vaults().get(vault) ?? [])
+      .filter(({ file }) => volume === undefined || volume === file.volume)
+      .flatMap(({ file }) => this.placesOf(file.volume))
+      .map((place) => accessAt(scopes, joinPath(place, ...names)));
+    return Math.max(Access.NONE, ...levels);
   }
 
   get #scratch(): string {

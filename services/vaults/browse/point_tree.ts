@@ -11,12 +11,15 @@ import {
 } from "../../../9p/mod.ts";
 import { Serial } from "../../../lib/async/serial.ts";
 import { type Folders, Group, type Place, Stored } from "./places.ts";
+import { POINT_XATTR } from "../../../faces/client/history/mod.ts";
+import { Access } from "../../../policies/mod.ts";
+import { isFolder } from "../archive/entry.ts";
 
 export interface PointTreeOptions {
   /** Who owns the directories above the points. */
   readonly owned: { readonly uid: Principal; readonly gid: Principal };
-  /** Throws unless the caller may use the tree. Every request asks, since a bind can start anywhere in the tree. */
-  guard?(call: Call): void;
+  /** The caller's `Access` to a path of this tree. Every request asks, since a bind can start anywhere in the tree. */
+  accessTo?(path: string, call: Call): number;
 }
 
 /** The entries that an open directory has fetched. A cookie counts them. */
@@ -26,7 +29,10 @@ interface Listing {
 }
 
 /** A read-only file server with a directory for each volume, and in that one for each restore point. */
-export function pointTree(folders: Folders, { owned, guard }: PointTreeOptions): FileServer<object> {
+export function pointTree(
+  folders: Folders,
+  { owned, accessTo = () => Access.READ }: PointTreeOptions,
+): FileServer<object> {
   const root = new Group(undefined, "/", folders);
   const attrOf = (place: Place): Attr =>
     place instanceof Stored
@@ -34,8 +40,20 @@ export function pointTree(folders: Folders, { owned, guard }: PointTreeOptions):
       // With more links, find(1) would conclude how many subdirectories there are.
       : { ...plainAttr(place.qid, S.IFDIR | 0o500, owned.uid, owned.gid), nlink: 1 };
 
+  /** A directory on the way to a token's scope shows only that way. */
+  const toSee = (place: Place) =>
+    place instanceof Stored && !isFolder(place.item.entry) ? Access.READ : Access.PASS;
+
+  function need(wanted: number, path: string, call: Call): void {
+    if (accessTo(path, call) >= wanted) return;
+    throw new NineError(
+      "EACCES",
+      "Only the node's owner may read restore points, and by a token only within its scopes",
+    );
+  }
+
   function entryOf(place: Place, call: Call) {
-    if (place !== root) guard?.(call);
+    if (place !== root) need(Access.READ, place.path, call);
     return place instanceof Stored ? place.item.entry : undefined;
   }
 
@@ -45,17 +63,18 @@ export function pointTree(folders: Folders, { owned, guard }: PointTreeOptions):
     name: (place) => place.name,
     parent: (place) => place.parent ?? root,
     async walk(dir, name, call) {
-      guard?.(call);
+      need(Access.PASS, `${dir.path}/${name}`, call);
       const child = await dir.child(name, call);
       if (child === undefined) throw new NineError("ENOENT", `The backup has no ${dir.path}/${name}`);
+      need(toSee(child), child.path, call);
       return child;
     },
     getattr(place, _listing, call) {
-      if (place !== root) guard?.(call);
+      if (place !== root) need(toSee(place), place.path, call);
       return attrOf(place);
     },
-    open(_place, flags, call) {
-      guard?.(call);
+    open(place, flags, call) {
+      need(toSee(place), place.path, call);
       if (canWrite(flags) || flags & O.TRUNC) {
         throw new NineError("EROFS", "A restore point cannot be changed");
       }
@@ -70,10 +89,11 @@ export function pointTree(folders: Folders, { owned, guard }: PointTreeOptions):
         const first = Number(cookie);
         if (first === 0) listing.places = [];
         const { places } = listing;
-        while (places.length <= first) {
-          const page = await dir.children(places.at(-1)?.name ?? "", call);
+        for (let after = places.at(-1)?.name ?? ""; places.length <= first;) {
+          const page = await dir.children(after, call);
           if (page.length === 0) break;
-          places.push(...page);
+          after = page.at(-1)!.name;
+          places.push(...page.filter((place) => accessTo(place.path, call) >= toSee(place)));
         }
         return places.slice(first, first + max).map((place, i) => {
           const attr = attrOf(place);
@@ -87,6 +107,11 @@ export function pointTree(folders: Folders, { owned, guard }: PointTreeOptions):
     },
     listxattr: (place, call) => [...entryOf(place, call)?.xattrs.keys() ?? []],
     getxattr(place, name, call) {
+      if (name === POINT_XATTR && place instanceof Stored && place.item.facts) {
+        need(Access.PASS, place.path, call);
+        const hidden = accessTo(place.path, call) < Access.READ && { files: undefined, size: undefined };
+        return new TextEncoder().encode(JSON.stringify({ ...place.item.facts, ...hidden }));
+      }
       const value = entryOf(place, call)?.xattrs.get(name);
       if (value === undefined) throw new NineError("ENODATA", `No attribute ${JSON.stringify(name)}`);
       return value;

@@ -32,14 +32,9 @@ export class ChangeReader {
    * Pages of the files that existed after record `from`, and were changed or deleted by `to`. A directory
    * counts as changed when it gains or loses a name. A page may be empty.
    */
-  *files({ from, to }: Span): Generator<number[]> {
-    for (let at = { until: from, ino: Number.MAX_SAFE_INTEGER };;) {
-      // Versions that began and ended within one record sort after the row before them, so they may be
-      // skipped.
-      const rows = this.#sql.files.all(at.until, at.ino, to, PAGE) as unknown as FileGone[];
-      yield rows.flatMap(({ ino, since }) => since <= from ? [ino] : []);
-      if (rows.length < PAGE) return;
-      at = rows[rows.length - 1];
+  *files(span: Span): Generator<number[]> {
+    for (const rows of this.endedRows(span)) {
+      yield rows.flatMap(({ ino, since }) => since <= span.from ? [ino] : []);
     }
   }
 
@@ -57,6 +52,39 @@ export class ChangeReader {
   come(parent: number, { from, to }: Span): Named[] {
     const rows = this.#sql.come.all(parent, from, to, parent, from, to, to) as unknown as NameRow[];
     return rows.map(checked);
+  }
+
+  /** Like `files`, but with every row that ended in the span, also if it began there. */
+  *endedRows({ from, to }: Span): Generator<FileGone[]> {
+    for (let at = { until: from, ino: Number.MAX_SAFE_INTEGER };;) {
+      // Versions that began and ended within one record sort after the row before them, so they may be
+      // skipped.
+      const rows = this.#sql.files.all(at.until, at.ino, to, PAGE) as unknown as FileGone[];
+      yield rows;
+      if (rows.length < PAGE) return;
+      at = rows[rows.length - 1];
+    }
+  }
+
+  /** Pages of the names that a directory gained in the span, also those that it lost again. `until` is null for the others. */
+  *begunNames(
+    parent: number,
+    { from, to }: Span,
+  ): Generator<(Named & { since: number; until: number | null })[]> {
+    for (let eid = 0;;) {
+      const bounds = [parent, eid, from, to];
+      const rows = this.#sql.begun.all(...bounds, ...bounds, PAGE) as unknown as NameGone[];
+      yield rows.map(checkedGone);
+      if (rows.length < PAGE) return;
+      eid = rows[rows.length - 1].eid;
+    }
+  }
+
+  /** At most `max` of the names that a directory has lost, and that begin with `prefix`. */
+  lostNames(parent: number, prefix: string, max: number): (Named & Gone)[] {
+    return (this.#sql.lostNames.all(parent, prefix, `${prefix}\u{10ffff}`, max) as unknown as NameGone[]).map(
+      checkedGone,
+    );
   }
 
   /** At most `max` of the files that a directory has or had. */
@@ -77,7 +105,7 @@ export class ChangeReader {
   /** The last name that a file lost up to record `seq`, with the records that added and removed it. */
   lastLost(ino: number, seq: number): (Named & Gone) | undefined {
     const row = this.#sql.lastLost.get(ino, seq) as NameGone | undefined;
-    return row && { ...checked(row), since: row.since, until: row.until };
+    return row && checkedGone(row);
   }
 
   /** The names of a file after record `seq`, each with the record that added it. */
@@ -100,7 +128,12 @@ function checked({ eid, parent, name, ino, sum }: NameRow): Named {
   return { eid, parent, name, ino };
 }
 
+function checkedGone(row: NameGone): Named & Gone {
+  return { ...checked(row), since: row.since, until: row.until };
+}
+
 const EDGE = "eid, parent, name, ino, sum";
+const BEGUN = "parent = ? AND eid > ? AND since > ? AND since <= ?";
 
 const SQL = {
   everIn:
@@ -113,6 +146,10 @@ const SQL = {
     "ORDER BY until, eid LIMIT +?",
   come: `SELECT ${EDGE} FROM edge WHERE parent = ? AND since > ? AND since <= ? UNION ALL ` +
     `SELECT ${EDGE} FROM edge_past WHERE parent = ? AND since > ? AND since <= ? AND until > ?`,
+  begun: `SELECT since, NULL AS until, ${EDGE} FROM edge WHERE ${BEGUN} UNION ALL ` +
+    `SELECT since, until, ${EDGE} FROM edge_past WHERE ${BEGUN} ORDER BY eid LIMIT +?`,
+  lostNames:
+    `SELECT since, until, ${EDGE} FROM edge_past WHERE parent = ? AND name > ? AND name < ? LIMIT +?`,
   lastNamed: "SELECT max(until) - 1 AS seq FROM edge_past WHERE ino = ?",
   lastLost: `SELECT since, until, ${EDGE} FROM edge_past WHERE ino = ? AND +until <= ? AND since < until ` +
     "ORDER BY +until DESC LIMIT 1",

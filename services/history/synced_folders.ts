@@ -1,40 +1,64 @@
 import type { Tree } from "../../9p/mod.ts";
 import { folderGap } from "../../lib/stages/mod.ts";
 import { isWithin, joinPath, unless } from "../../os/mod.ts";
-import type { LinkStatus, Review } from "../../services/links/mod.ts";
-import { Exit } from "../exit.ts";
-import { type FolderRow, foldersOf, orderFolder } from "../../services/jobs/folders/folder_files.ts";
-import { shellWord, visible } from "../output.ts";
 import { ask } from "../../faces/client/control/mod.ts";
+import type { Settling, SyncedFolders } from "../../faces/client/history/mod.ts";
+import { shellWord } from "../../lib/text/shell_word.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
+import { type FolderRow, foldersOf, orderFolder } from "../jobs/folders/folder_files.ts";
+import type { LinkStatus, Review } from "../links/mod.ts";
+import { type Asker, ignoredText } from "./ignored_paths.ts";
 
-/**
- * Waits until the synced folders at, above and below a path agree with the volume. Otherwise it exits with `outcome` and the
- * cause. Before a restore, this brings unsynced edits into history. After a restore, `removals` is the number of names that it has removed.
- */
-export async function awaitFolders(tree: Tree, path: string, outcome: string, removals = 0): Promise<void> {
-  const rows = async () =>
-    (await unless(["EACCES"], foldersOf(tree)) ?? []).filter((row) => overlap(row.path, path));
-  let failure: unknown;
-  for (const { folder, state } of await rows()) {
-    if (state !== "paused") await orderFolder(tree, ["scan", folder]).catch((thrown) => failure = thrown);
-  }
-  for (const row of await rows()) {
-    const obstacle = obstacleOf(row, path, removals);
-    if (obstacle !== undefined) throw new Exit("failed", visible(`${outcome}: ${row.folder} ${obstacle}`));
-  }
-  if (failure) throw failure;
+/** The folders and links of a node, through the tree of its owner. Tokens reach this through `/history.d/query`. */
+export function syncedFolders(tree: Tree, asker: Asker): SyncedFolders {
+  return {
+    settle: (path, settling) => settle(tree, path, settling),
+    ignored: async (paths) => await ignoredText(tree, await rowsOf(tree), paths, asker),
+    scanLinks: (path) => scanLinks(tree, path),
+  };
 }
 
-/** The same wait for links. Returns the linked files whose changes need an approval. */
-export async function scanLinks(tree: Tree, path: string): Promise<string[]> {
+async function rowsOf(tree: Tree): Promise<FolderRow[]> {
+  return await unless(["EACCES"], foldersOf(tree)) ?? [];
+}
+
+async function settle(
+  tree: Tree,
+  path: string,
+  { removals = 0, onlyAdds }: Settling,
+): Promise<string | undefined> {
+  const rows = async () => (await rowsOf(tree)).filter((row) => overlap(row.path, path));
+  const failures = new Map<string, unknown>();
+  for (const { folder, state } of await rows()) {
+    if (state === "paused") continue;
+    await orderFolder(tree, ["scan", folder]).catch((thrown) => failures.set(folder, thrown));
+  }
+  for (const row of await rows()) {
+    if (onlyAdds && await awaitsDeletedFiles(tree, row)) continue;
+    const obstacle = obstacleOf(row, path, removals);
+    if (obstacle !== undefined) return `${row.folder} ${obstacle}`;
+    if (failures.has(row.folder)) throw failures.get(row.folder);
+  }
+}
+
+/** Whether the folder has stopped over a deletion in the volume, so that bringing the files back is the cure. */
+async function awaitsDeletedFiles(tree: Tree, { state, deletions, path }: FolderRow): Promise<boolean> {
+  if (state === "held") return deletions.tree === 0;
+  return state === "missing" && !await unless(["ENOENT"], tree.stat(path));
+}
+
+async function scanLinks(tree: Tree, path: string): Promise<string[]> {
   const links: LinkStatus[] = JSON.parse(
     await unless(["ENOENT", "EACCES"], tree.readText("/links.json")) ?? "[]",
   );
   const waiting: string[] = [];
   for (const { file } of links.filter(({ source }) => overlap(source, path))) {
     const { changes }: Review = JSON.parse(await ask(tree, ["review", file], "/links.ctl"));
-    if (changes.length > 0) waiting.push(withUserFolder(file));
+    if (changes.length > 0) {
+      waiting.push(
+        `The linked file waits for your approval: lux9 link approve ${shellWord(withUserFolder(file))}`,
+      );
+    }
   }
   return waiting;
 }

@@ -1,22 +1,31 @@
 import { namesOf, S, type Tree } from "../../9p/mod.ts";
 import { splitGitPath } from "../../lib/git_layout.ts";
 import { isWithin, joinPath, unless } from "../../os/mod.ts";
-import { IGNORE_FILE, IgnoreRules, splitCompanion } from "../../services/folders/sync/mod.ts";
-import { attempt, Disk } from "../../services/folders/sync/disk/disk.ts";
-import { CACHE_TAG, Exclusions } from "../../services/folders/sync/ignore/exclusions.ts";
-import { whereWords } from "../../services/jobs/where_words.ts";
-import { Exit } from "../exit.ts";
-import { type FolderRow, foldersOf } from "../../services/jobs/folders/folder_files.ts";
-import { plural, printedWord, visible } from "../output.ts";
-import type { Where } from "../reach.ts";
+import { IGNORE_FILE, IgnoreRules, splitCompanion } from "../folders/sync/mod.ts";
+import { attempt, Disk } from "../folders/sync/disk/disk.ts";
+import { CACHE_TAG, Exclusions } from "../folders/sync/ignore/exclusions.ts";
+import { counted } from "../../lib/text/counted.ts";
+import type { FolderRow } from "../folders/settings.ts";
 
-/** Exits if a synced folder leaves out a restored path. Such a folder is in sync, but the user has not got the file. */
-export async function checkNotIgnored(tree: Tree, paths: readonly string[], where: Where): Promise<void> {
-  for (const row of await unless(["EACCES"], foldersOf(tree)) ?? []) {
+export interface Asker {
+  /** It runs on the node's machine, and so can read the folders. */
+  readonly isOnNode: boolean;
+  /** Quotes the arguments of a suggested command. */
+  argumentsText(words: readonly string[]): string;
+}
+
+/** Says which restored paths a synced folder leaves out. Such a folder is in sync, but the user has not got the file. */
+export async function ignoredText(
+  tree: Tree,
+  rows: readonly FolderRow[],
+  paths: readonly string[],
+  { isOnNode, argumentsText }: Asker,
+): Promise<string | undefined> {
+  for (const row of rows) {
     const known = new Map<string, IgnoreRules>();
     // The volume may have rules that the folder has not accepted yet.
     const readRules = (dir: string) =>
-      row.unconfirmed && where.addr === undefined
+      row.unconfirmed && isOnNode
         ? Deno.readTextFile(joinPath(row.folder, dir, IGNORE_FILE))
         : tree.readText(joinPath(row.path, dir, IGNORE_FILE));
     const ignored: string[] = [];
@@ -26,16 +35,10 @@ export async function checkNotIgnored(tree: Tree, paths: readonly string[], wher
       }
     }
     if (ignored.length === 0) continue;
-    const others = ignored.length > 1 ? ` and ${plural(ignored.length - 1, "other name")}` : "";
-    throw new Exit(
-      "failed",
-      visible(
-        `Only the volume has ${ignored[0]}${others} back, because of a rule in ${IGNORE_FILE}${
-          row.backup ? " or an exclusion" : ""
-        } of ${row.folder}. ` +
-          `For a copy: lux9 get -r ${printedWord(ignored[0])} TARGET${whereWords(where)}`,
-      ),
-    );
+    const others = ignored.length > 1 ? ` and ${counted(ignored.length - 1, "other name")}` : "";
+    const cause = `a rule in ${IGNORE_FILE}${row.backup ? " or an exclusion" : ""} of ${row.folder}`;
+    return `Only the volume has ${ignored[0]}${others} back, because of ${cause}. ` +
+      `For a copy: lux9 get -r ${argumentsText([ignored[0], "TARGET"])}`;
   }
 }
 

@@ -1,24 +1,7 @@
-import { volumeOf } from "../../faces/client/control/mod.ts";
-import { historyOf, versionPath } from "../../faces/client/history/mod.ts";
-import type { FileInfo, Files } from "../../faces/files/mod.ts";
-import {
-  compareEntries,
-  isEqual,
-  isSameVersion,
-  type Moment,
-  type Past,
-  pastBelow,
-  pathAt,
-  renameTargets,
-  resolveMoments,
-  stepsOf,
-} from "../../faces/restore/mod.ts";
+import { historyOf } from "../client/history/mod.ts";
+import type { FileInfo, Files } from "../files/mod.ts";
 import { ESSENTIAL, SCRATCH, splitGitPath, STATE } from "../../lib/git_layout.ts";
 import { Errno, errnoOf, isWithin, unless } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
-import { findMoment } from "../history/moment.ts";
-import { onPath } from "../on_path.ts";
-import { note, shellWord, visible, warn } from "../output.ts";
 import {
   COMPANIONS,
   HEAD_BYTES,
@@ -26,13 +9,18 @@ import {
   journalModeOf,
   splitCompanion,
 } from "../../state/store/sqlite_files.ts";
+import { Refusal } from "../../lib/refusal.ts";
+import { shellWord } from "../../lib/text/shell_word.ts";
+import { compareEntries, isEqual, isSameVersion } from "./compare.ts";
+import type { Notices } from "./context.ts";
+import { type Moment, type Past, pastBelow, pathAt, renameTargets, stepsOf } from "./past.ts";
 
 /** git and SQLite remove files of their own. Such a removal counts as part of an `rm -r` only if the rest follows within this time. */
 const REMOVAL_GAP_MS = 2000;
 /** An empty version that is replaced within this time is part of a save: 9pfuse truncates a file before it opens it. */
 const SAVE_MS = 60_000;
 
-/** A state of the path, below `/snap`. A version of a file may belong to no kept moment. */
+/** A state of the path, below `/snap` or `/restore-points`. A version of a file may belong to no kept moment. */
 export interface Source {
   readonly path: string;
   readonly moment?: Moment;
@@ -51,36 +39,11 @@ const lstat = (files: Files, path: string): Promise<FileInfo | undefined> =>
   files.find(path, { follow: false });
 const sourceAt = (past: Past, moment: Moment): Source => ({ path: pathAt(past, moment), moment });
 
-/** The state that WHEN names, or the default one. Undefined for an existing folder without WHEN, which has no single one. */
-export async function sourceOf(
-  files: Files,
-  past: Past,
-  when: string | undefined,
-): Promise<Source | undefined> {
+/** The state that is restored if the user names none. Undefined for an existing folder, which has no single one. */
+export async function defaultSource(files: Files, past: Past, notices: Notices): Promise<Source | undefined> {
   const { tree } = files;
-  const { path, volume } = past;
+  const { path } = past;
   const present = await lstat(files, path);
-  if (when !== undefined && !/^@\d{1,15}$/.test(when)) {
-    const name = await findMoment(tree, volume, when, (await volumeOf(tree, volume)).snapshots);
-    const [moment] = await resolveMoments(tree, past, [{ name, time: name }]);
-    return sourceAt(past, moment);
-  }
-  if (present?.type === "symlink") {
-    throw new Exit(
-      "failed",
-      `${visible(path)} is a symbolic link to ${
-        visible(present.target!)
-      }: restore that, or name a time to restore the link itself`,
-    );
-  }
-  if (when !== undefined) {
-    return await withMoment(
-      files,
-      past,
-      (await onPath(path, () => versionPath(tree, path + when)))!,
-      { isNamed: true },
-    );
-  }
   if (present?.type === "directory") return undefined;
   const last = present ? undefined : await lastMoment(files, past, () => true);
   if (last && (await lstat(files, pathAt(past, last)))?.type !== "file") {
@@ -98,12 +61,12 @@ export async function sourceOf(
     // Saving a file unchanged makes a version too.
     const isPresent = present &&
       await isEqual(files, present, { ...await files.stat(source), mode: present.mode });
-    if (!isPresent) return await withMoment(files, past, source);
+    if (!isPresent) return await withMoment(files, past, source, notices);
   }
   if (last) return sourceAt(past, last);
-  throw new Exit(
-    "failed",
-    `History has no earlier version of ${visible(path)}${
+  throw new Refusal(
+    "EINVAL",
+    `History has no earlier version of ${path}${
       past.more ? " among its latest changes: name a time" : ""
     }. ` +
       (present ? "If it was moved by copying, try its old name. " : "") +
@@ -112,20 +75,25 @@ export async function sourceOf(
 }
 
 /** A moment also has the file's owner and times, and the journal of a database. */
-async function withMoment(files: Files, past: Past, path: string, { isNamed = false } = {}): Promise<Source> {
+export async function withMoment(
+  files: Files,
+  past: Past,
+  path: string,
+  notices: Notices,
+  { isNamed = false } = {},
+): Promise<Source> {
   const version = await files.stat(path);
   const moment = await lastMoment(files, past, (info) => isSameVersion(info, version));
   if (moment !== undefined) return sourceAt(past, moment);
   // The restore itself reports contents that cannot be read.
   const head = await headOf(files, path).catch(() => undefined);
   if (head && journalModeOf(head) === "rollback") {
-    const risk = `version of the SQLite database ${
-      visible(past.path)
-    } comes without its journal, and may hold half a transaction`;
+    const risk =
+      `version of the SQLite database ${past.path} comes without its journal, and may hold half a transaction`;
     if (!isNamed) {
-      throw new Exit("failed", `The previous ${risk}: name a time, or a version from lux9 history`);
+      throw new Refusal("EINVAL", `The previous ${risk}: name a time, or a version from lux9 history`);
     }
-    warn(`This ${risk}: run PRAGMA integrity_check on it`);
+    notices.warn(`This ${risk}: run PRAGMA integrity_check on it`);
   }
   return { path };
 }
@@ -158,7 +126,7 @@ async function beforeRemoval({ tree }: Files, past: Past, last: Moment): Promise
 }
 
 /** An old ref or lock of git, or an old journal of SQLite, would undo later work if it came back. */
-function isManagedFile(path: string): boolean {
+export function isManagedFile(path: string): boolean {
   const git = splitGitPath(path);
   return git ? STATE.test(git.rest) || SCRATCH.test(git.rest) : splitCompanion(path).suffix !== "";
 }
@@ -183,17 +151,16 @@ export async function changesTo(
   past: Past,
   source: Source,
   isExact: boolean,
+  notices: Notices,
 ): Promise<Change[]> {
   // The live folder may also show mounts and local folders, which have no history and must stay.
   const base = pathAt(past, past.moments[0]);
   const from = await lstat(files, source.path);
   const to = await lstat(files, base);
   if (!from && !(to && isExact)) {
-    throw new Exit(
-      "failed",
-      visible(
-        `${past.path} did not exist then: lux9 history ${shellWord(past.path)} lists a file's versions`,
-      ),
+    throw new Refusal(
+      "EINVAL",
+      `${past.path} did not exist then: lux9 history ${shellWord(past.path)} lists a file's versions`,
     );
   }
   const changes: Change[] = [];
@@ -207,9 +174,11 @@ export async function changesTo(
     const wereFolders = [from, to].filter((info) => info?.type === "directory").length;
     if (isExact) changes.push({ action: !from ? "remove" : to ? "replace" : "create", below, source });
     else if (from && to && wereFolders === 1) {
-      const message = visible(`${past.path}${below} is a ${to.type} now, and is kept: --exact replaces it`);
-      if (below === "") throw new Exit("failed", message);
-      warn(message);
+      const message = `${past.path}${below} is a ${to.type} now, and is kept: ${
+        notices.exactOption ?? "an exact restore"
+      } replaces it`;
+      if (below === "") throw new Refusal("EINVAL", message);
+      notices.warn(message);
       kept = below;
     } else if (from && wereFolders < 2 || below !== "" && !from) {
       // A journal goes back only together with its database.
@@ -241,7 +210,7 @@ async function journalsDiffer(files: Files, source: Source, base: string): Promi
 }
 
 /** The files that were removed from a folder, each as it last was. Renamed ones are not among them. */
-export async function removedFrom(files: Files, past: Past): Promise<Change[]> {
+export async function removedFrom(files: Files, past: Past, notices: Notices): Promise<Change[]> {
   const changes = new Map<string, Change | undefined>();
   for await (const { before, differences, presentPath } of stepsOf(files.tree, past)) {
     const source = sourceAt(past, before);
@@ -258,22 +227,28 @@ export async function removedFrom(files: Files, past: Past): Promise<Change[]> {
         await databaseOf(files, source.path, formerBelow) === undefined;
       changes.set(below, isWanted ? { action: "create", below, source, formerBelow } : undefined);
       if (!isWanted) {
-        await warnIfNameIsTaken(files, past.path + below, source.path + formerBelow);
+        await warnIfNameIsTaken(files, past.path + below, source.path + formerBelow, notices);
       }
     }
   }
   if (past.more) {
-    warn(`Only the last ${past.moments.length} changes were searched: name a time for older files`);
+    notices.warn(`Only the last ${past.moments.length} changes were searched: name a time for older files`);
   }
   return await withoutOldGitState(
     files,
     past,
     [...changes.keys()].sort().flatMap((below) => changes.get(below) ?? []),
+    notices,
   );
 }
 
 /** git removes these files by itself. An old ref would hide its packed successor, and `MERGE_HEAD` would begin a merge. */
-async function withoutOldGitState(files: Files, past: Past, changes: readonly Change[]): Promise<Change[]> {
+async function withoutOldGitState(
+  files: Files,
+  past: Past,
+  changes: readonly Change[],
+  notices: Notices,
+): Promise<Change[]> {
   const wanted: Change[] = [];
   const moments = new Map<string, Promise<Moment | undefined>>();
   const skipped = new Set<string>();
@@ -294,7 +269,7 @@ async function withoutOldGitState(files: Files, past: Past, changes: readonly Ch
     wanted.push(change);
   }
   for (const dir of skipped) {
-    note(visible(`Old refs and merges in ${dir} stay removed: to get one back, name its path or a time`));
+    notices.note(`Old refs and merges in ${dir} stay removed: to get one back, name its path or a time`);
   }
   return wanted;
 }
@@ -309,14 +284,19 @@ async function lastWholeMoment(files: Files, repository: Past): Promise<Moment |
   }
 }
 
-async function warnIfNameIsTaken(files: Files, path: string, earlier: string): Promise<void> {
+async function warnIfNameIsTaken(
+  files: Files,
+  path: string,
+  earlier: string,
+  notices: Notices,
+): Promise<void> {
   const now = await unless(["ENOTDIR"], lstat(files, path));
   const then = now && await lstat(files, earlier);
   if (!now || !then || now.type === then.type) return;
-  warn(visible(
+  notices.warn(
     `${path} was a ${then.type}, and is a ${now.type} now: ` +
       `lux9 cp -r ${shellWord(earlier)} NEW copies the ${then.type}`,
-  ));
+  );
 }
 
 /** The SQLite database to which a journal belongs; undefined for other files. */

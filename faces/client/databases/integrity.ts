@@ -1,13 +1,14 @@
 /** A conflict or a past version may have half of a transaction without its journal. SQLite's own check finds most of these. */
-import { copyTree, remoteSide, type Tree } from "../../../9p/mod.ts";
+import { writeFile } from "node:fs/promises";
+import { pieces, remoteSide, type Tree } from "../../../9p/mod.ts";
 import { reasonOf, unless } from "../../../os/mod.ts";
 import { hasDatabaseSize, isHot } from "../../../state/store/sqlite_files.ts";
-import { Exit } from "../../exit.ts";
-import { visible, warn } from "../../output.ts";
-import { machineSide } from "../../../services/jobs/machine_side.ts";
-import { type DatabaseFiles, databaseFiles, isUnchanged, withSuffix } from "./database_files.ts";
+import { type DatabaseFiles, databaseFiles, isUnchanged } from "./database_files.ts";
+import { Refusal } from "../../../lib/refusal.ts";
 
 const SQLITE_CORRUPT = 11;
+
+type Warn = (text: string) => void;
 
 interface Choice {
   /** The file that is to stay, and its name for the user. */
@@ -18,45 +19,46 @@ interface Choice {
 }
 
 /** Refuses to give up a sound database for a corrupt one. Other files pass. */
-export async function checkIntegrity(tree: Tree, { kept, name, other }: Choice): Promise<void> {
-  const verdict = await verdictOn(tree, kept);
+export async function checkIntegrity(tree: Tree, { kept, name, other }: Choice, warn: Warn): Promise<void> {
+  const verdict = await verdictOn(tree, kept, warn);
   if (verdict === undefined || verdict === "ok") return;
   const message = `${name} fails SQLite's integrity check (${verdict.replaceAll("\n", " ")})`;
-  if (other && await verdictOn(tree, other.path) === "ok") {
-    throw new Exit("failed", visible(`${message}, and ${other.path} passes it. ${other.advice}`));
+  if (other && await verdictOn(tree, other.path, warn) === "ok") {
+    throw new Refusal("EINVAL", `${message}, and ${other.path} passes it. ${other.advice}`);
   }
-  warn(visible(message));
+  warn(message);
 }
 
 /** `ok`, or the first damage. Undefined for a file that is no database, and with a warning, for one that cannot be checked. */
-async function verdictOn(tree: Tree, path: string): Promise<string | undefined> {
+async function verdictOn(tree: Tree, path: string, warn: Warn): Promise<string | undefined> {
   const attr = await unless(["ENOENT", "ENOTDIR"], tree.stat(path));
   if (!attr || !hasDatabaseSize(attr.size)) return undefined;
   try {
     const database = await databaseFiles({ side: remoteSide(tree), path });
-    return database.isDatabase ? await checkCopy(database) : undefined;
+    return database.isDatabase ? await checkCopy(tree, database) : undefined;
   } catch (thrown) {
     if ((((thrown as { errcode?: number }).errcode ?? 0) & 0xff) === SQLITE_CORRUPT) return reasonOf(thrown);
-    warn(visible(`The SQLite database ${path} could not be checked: ${reasonOf(thrown)}`));
+    warn(`The SQLite database ${path} could not be checked: ${reasonOf(thrown)}`);
     return undefined;
   }
 }
 
 /** Works on a copy, since opening a database applies its journal. */
-async function checkCopy(database: DatabaseFiles): Promise<string> {
+async function checkCopy(tree: Tree, database: DatabaseFiles): Promise<string> {
   await using stack = new AsyncDisposableStack();
   const folder = stack.adopt(
     await Deno.makeTempDir({ prefix: "lux9-" }),
     (path) => Deno.remove(path, { recursive: true }),
   );
-  const copy = { side: stack.use(machineSide()), path: `${folder}/db` };
-  for (const suffix of database.files.keys()) {
-    await copyTree(withSuffix(database.place, suffix), withSuffix(copy, suffix), { preserve: false });
+  const copy = `${folder}/db`;
+  for (const [suffix, { size }] of database.files) {
+    await using file = await tree.open(database.place.path + suffix);
+    await writeFile(copy + suffix, pieces(file, { size }));
   }
   if (!await isUnchanged(database)) throw new Error("A program is writing it");
-  if (database.files.has("-journal")) await checkNoSuperJournal(`${copy.path}-journal`);
+  if (database.files.has("-journal")) await checkNoSuperJournal(`${copy}-journal`);
   const { DatabaseSync } = await import("node:sqlite");
-  using db = new DatabaseSync(copy.path);
+  using db = new DatabaseSync(copy);
   db.prepare("PRAGMA trusted_schema = OFF").run();
   return String(db.prepare("PRAGMA integrity_check(1)").get()!.integrity_check);
 }
