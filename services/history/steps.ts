@@ -43,12 +43,12 @@ export interface Step {
 }
 
 export async function* stepsUpTo(store: Indexed, last: number): AsyncGenerator<Step> {
-  let kept = store.index.past.keptUpTo(last);
+  let kept = store.index.past.lastKept(last);
   while (kept) {
     const steps: Step[] = [];
     while (kept && steps.length < WINDOW_STEPS) {
       const { seq: to, sec }: { seq: number; sec: number } = kept;
-      kept = to > 1 ? store.index.past.keptUpTo(to - 1) : undefined;
+      kept = to > 1 ? store.index.past.lastKept(to - 1) : undefined;
       steps.push({ from: kept?.seq ?? 0, to, sec, begun: [], written: new Set() });
     }
     await fill(store, steps);

@@ -39,7 +39,7 @@ export async function droppedVersions({ store, volume, names, user, reaches }: S
   ) {
     await slice.breathe();
     const { past, changes } = store.index;
-    const seq = past.keptUpTo(until - 1)?.seq ?? 0;
+    const seq = past.lastKept(until - 1)?.seq ?? 0;
     const wasKept = changes.namesOf(ino, until).length > 0;
     const row = past.node(ino, seq);
     const folder = folderAt(seq);

@@ -46,7 +46,7 @@ interopTest("the official MCP client", missing, async (t) => {
           (await client.callTool({ name, arguments: args })).content[0].text;
         const path = "/data/notes/9p.md";
 
-        assert.equal((await client.listTools()).tools.length, 8);
+        assert.equal((await client.listTools()).tools.length, 9);
         assert.match(await call("list", { path: "/data/notes" }), /9p\.md/);
         const original = await call("read", { path });
         assert.match(original, /^# 9P in a page/);

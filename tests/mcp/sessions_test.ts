@@ -34,6 +34,25 @@ Deno.test("MCP", async (t) => {
   const home = ["--home", rig.node.home];
   const text = async (name: string) => new TextDecoder().decode(await tree.readFile(`/data/${name}`));
 
+  await t.step("an agent finds and restores deleted files, and undo takes that back", async () => {
+    const { id, call } = await startSession(rig, await rig.newToken({ scopes: ["/data:write"] }));
+    const history = async (path: string) => JSON.parse((await call("history", { path }))[0]);
+    await tree.mkdir("/data/lost");
+    await tree.writeFile("/data/lost/key", "private", 0o600);
+    await history("/data");
+    await tree.remove("/data/lost/key");
+    await tree.remove("/data/lost");
+    assert.equal((await history("/data/lost/key")).versions[0].size, 7);
+    const [{ path, source }] = (await history("/data")).deleted;
+    await call("restore", { path, source });
+    assert.deepEqual([await text("lost/key"), (await tree.stat("/data/lost/key")).mode & 0o777], [
+      "private",
+      0o600,
+    ]);
+    await ok("mcp", "undo", id, ...home);
+    await assert.rejects(tree.stat("/data/lost"));
+  });
+
   await t.step("undo takes back only the session's changes, also after a crash", async () => {
     for (const name of ["edited", "removed", "later", "between", "other"]) {
       await tree.writeFile(`/data/${name}`, "old", 0o640);

@@ -23,6 +23,7 @@ export type Tour =
   | "sessions"
   | "daily files"
   | "the overview"
+  | "history"
   | "photos"
   | "own folders"
   | "servers, advice and ask"

@@ -17,6 +17,7 @@ import { parsePipeline } from "../../translators/pipeline/mod.ts";
 import { parseRecipe } from "../../translators/recipe/mod.ts";
 import { nameMatcher } from "../../faces/files/name_matcher.ts";
 import { nameMatcher as offlineMatcher } from "../../faces/page/app/offline/name_matcher.ts";
+import { mergeEdits } from "../../faces/page/app/base/merge.ts";
 
 const SEEDED = { seed: 9, numRuns: 500 };
 const textOf = (...units: string[]) => fc.string({ unit: fc.constantFrom(...units), maxLength: 12 });
@@ -135,4 +136,32 @@ Deno.test("a search takes patterns, and finds the same names offline", () => {
     ),
     SEEDED,
   );
+});
+
+Deno.test("the editor merges edits to different lines, and marks only those that collide", () => {
+  const lines = (letters: string) => letters.replace(/./g, "$&\n");
+  const merge = (theirs: string, yours: string) =>
+    mergeEdits(lines("abcde"), [lines(theirs), lines(yours)], ["T", "Y"]);
+  for (
+    const [theirs, yours, both] of [["abcdE", "Abcde", "AbcdE"], ["aBcde", "abCde", "aBCde"], [
+      "bcdE",
+      "abxcdE",
+      "bxcdE",
+    ]]
+  ) {
+    assert.deepEqual(merge(theirs, yours), { text: lines(both), hasConflict: false });
+  }
+  assert.deepEqual(merge("Abxde", "abydE"), {
+    text: "A\nb\n<<<<<<< T\nx\n=======\ny\n>>>>>>> Y\nd\nE\n",
+    hasConflict: true,
+  });
+  for (const [theirs, yours] of [["abcdex", "abcdey"], ["ae", "abCde"], ["ae", "abxcde"]]) {
+    assert.ok(merge(theirs, yours).hasConflict);
+  }
+  const text = fc.string({ unit: fc.constantFrom("a", "b", "\n") });
+  fc.assert(fc.property(text, text, (base, edited) => {
+    for (const other of [base, edited]) {
+      assert.deepEqual(mergeEdits(base, [other, edited], ["T", "Y"]), { text: edited, hasConflict: false });
+    }
+  }));
 });

@@ -14,6 +14,8 @@ const Conflict = z.object({
   of: z.string().describe("The file with the current version"),
   time: z.iso.datetime(),
   size: z.int().openapi({ format: "int64" }),
+  node: z.string().optional().describe("The machine that wrote the other version"),
+  ofNode: z.string().optional().describe("The machine that wrote the current version"),
 }).openapi("Conflict");
 const Conflicts = z.object({ conflicts: z.array(Conflict), complete: z.boolean() }).openapi("Conflicts");
 
@@ -60,10 +62,12 @@ export function conflictRoutes(api: Api): void {
 async function list({ isOwner, files }: Caller): Promise<z.infer<typeof Conflicts>> {
   if (isOwner) {
     const all = await (await load("client/conflicts")).conflictsIn(files.tree);
-    const conflicts = all.slice(0, LISTED_MAX).map(({ path, of, sec, size }) => ({
+    const conflicts = all.slice(0, LISTED_MAX).map(({ path, of, sec, size, node, ofNode }) => ({
       path,
       of,
       size,
+      node,
+      ofNode,
       time: new Date(sec * 1000).toJSON() ?? new Date(0).toJSON(),
     }));
     return { conflicts, complete: all.length <= LISTED_MAX };

@@ -36,6 +36,7 @@ const RestorePoint = z.object({
   time: z.iso.datetime(),
   vault: text,
   source: text.describe("The path in this point"),
+  type: z.enum(["file", "directory"]),
   node: text.optional(),
   files: count.optional().describe("In the whole volume"),
   size: count.optional().describe("Of the file, or for a folder, of the whole volume"),

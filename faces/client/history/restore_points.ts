@@ -23,7 +23,7 @@ export interface PointFacts {
 
 export interface RestorePoints {
   /** Newest first. `source` is the path in that point. */
-  points: (PointFacts & { vault: string; source: string })[];
+  points: (PointFacts & { vault: string; source: string; type: "file" | "directory" })[];
   unreachable: { vault: string; reason: string }[];
   next?: string;
 }
@@ -55,7 +55,13 @@ export async function restorePointsOf(tree: Tree, path: string, cursor?: string)
     await using dir = await tree.walk(top);
     const facts: PointFacts = JSON.parse(new TextDecoder().decode(await dir.getxattr(POINT_XATTR)));
     const ofFile = !entry.isDirectory && { files: undefined, size: (await entry.getattr()).size };
-    page.points.push({ ...facts, ...ofFile, vault, source: top + inside });
+    page.points.push({
+      ...facts,
+      ...ofFile,
+      vault,
+      type: entry.isDirectory ? "directory" : "file",
+      source: top + inside,
+    });
   }
   return { ...page, next: keys.length > PAGE ? keys[PAGE - 1] : undefined };
 }

@@ -213,7 +213,7 @@ async function route(): Promise<void> {
     document.title = [chosen.hasPath && visible(nameOf(path)), chosen.title, "Lux9"].filter(Boolean).join(
       " · ",
     );
-    const mayChange = path !== "/" && !isWithin(path, "/snap") &&
+    const mayChange = path !== "/" && !isWithin(path, "/snap") && !isWithin(path, "/restore-points") &&
       (session.scopes?.some((scope) => scope.write && isWithin(path, scope.path)) ?? true);
     content = needsFolder
       ? (await import("./views/places.ts")).placeList(chosen, signal)

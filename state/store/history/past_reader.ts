@@ -93,16 +93,31 @@ export class PastReader {
 
   /** The last record up to `last` whose tree is kept whole, with its time in seconds since 1970. */
   keptUpTo(last: number): { readonly seq: number; readonly sec: number } | undefined {
-    const { value } = (this.#sql.meta.get(KEPT) ?? {}) as { value?: Uint8Array };
-    const { from, points } = unpackKept(value);
-    const seq = last >= from ? last : Math.max(
-      (this.#sql.snapshotUpTo.get(last) as { seq: number | null }).seq ?? 0,
-      points.findLast((point) => point <= last) ?? 0,
-    );
+    const seq = this.#wholeUpTo(last);
     const row = this.#sql.moment.get(seq) as Moment | undefined;
     if (row === undefined) return undefined;
     checkMoment(row);
     return { seq, sec: row.time };
+  }
+
+  /** Like `keptUpTo`, but goes on past transactions that wrote no record, and so have no time. */
+  lastKept(last: number): { readonly seq: number; readonly sec: number } | undefined {
+    for (;;) {
+      const whole = this.#wholeUpTo(last);
+      const row = this.#sql.momentBefore.get(whole + 1) as Moment | undefined;
+      if (row === undefined) return undefined;
+      if (row.seq === whole) return this.keptUpTo(whole);
+      last = row.seq;
+    }
+  }
+
+  #wholeUpTo(last: number): number {
+    const { value } = (this.#sql.meta.get(KEPT) ?? {}) as { value?: Uint8Array };
+    const { from, points } = unpackKept(value);
+    return last >= from ? last : Math.max(
+      (this.#sql.snapshotUpTo.get(last) as { seq: number | null }).seq ?? 0,
+      points.findLast((point) => point <= last) ?? 0,
+    );
   }
 
   /**

@@ -109,7 +109,7 @@ export async function editing(me: Person): Promise<void> {
   await me.press("Edit");
   const area = me.find("textbox", "Text");
   await area.fill(trip("Night train on Thursday"));
-  const theirs = trip("Fly on Friday", "- A day in Sintra\n");
+  const theirs = trip("Fly on Saturday", "- A day in Sintra\n");
   await me.lab.put(path, theirs);
   await area.press("Control+s");
   await me.sees("Somebody changed this file");
@@ -134,24 +134,14 @@ export async function time(me: Person): Promise<void> {
   const path = "/data/notes/trip.md";
   const latest = await lab.read(path);
   await me.follow("History");
-  await me.sees("Version 2 of 3");
-  await me.find("slider", "Version").press("ArrowLeft");
-  await me.sees("Sintra", page.getByRole("insertion"));
+  await me.sees("Night train", page.getByRole("insertion"));
   await me.check("time");
-  await me.press("Restore this version");
-  await me.sees("Version 4 of 4");
+  await me.press("Restore version 1");
+  await me.press("Restore");
+  await me.sees("Restored trip.md");
   assert.equal(await lab.read(path), trip("Fly on Friday"));
   await me.press("Undo");
-  await me.sees("Version 5 of 5");
-  assert.equal(await lab.read(path), latest);
-
-  await lab.lux9("rm", path);
-  await me.follow("notes");
-  await page.getByText("removed trip.md").click();
-  await me.sees("Night train");
-  await me.check("time-folder");
-  await me.press("Restore this version");
-  await me.sees("Restored.");
+  await me.sees("Undone");
   assert.equal(await lab.read(path), latest);
 }
 
@@ -177,7 +167,7 @@ export async function changeWhileLoading(me: Person): Promise<void> {
   }, path);
   await page.locator("body[data-held]").waitFor();
   await lab.put(path, "second");
-  await me.sees("Version 2 of 2");
+  await me.sees("Version 2");
   await me.open("time", "/data/notes");
   await lab.lux9("rm", path);
 }
@@ -258,6 +248,8 @@ export async function conflicts(me: Person): Promise<void> {
 
   await me.follow(paths[0]);
   await me.find("row", /Night train.*Porto|Porto.*Night train/).waitFor();
+  for (const text of ["From desk", "From laptop"]) await me.sees(text);
+  for (const side of ["current", "other"]) await me.find("link", `Download the ${side} version`).waitFor();
   await me.check("conflict");
   await me.press("Keep current");
   await me.follow(paths[1]);

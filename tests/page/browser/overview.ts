@@ -76,9 +76,10 @@ export async function overview(me: Person): Promise<void> {
   await lab.lux9("rm", "/data/plans/lost.txt");
   await until("the file is gone", () => !existsSync(`${folder}/lost.txt`));
   await me.follow(`Restore in ${folder}`);
-  await page.getByText("lost.txt").click();
-  await me.press("Restore only this file");
-  await until("the file is back", () => existsSync(`${folder}/lost.txt`));
+  await me.press("Restore lost.txt");
+  await me.press("Restore");
+  await me.sees("Restored lost.txt");
+  assert.ok(existsSync(`${folder}/lost.txt`));
 
   await me.goTo("Mesh");
   await me.find("img", "Routes. desk to laptop: direct").waitFor();

@@ -25,7 +25,17 @@ export async function takeScreenshots(lab: Lab, scratch: string, output: string)
   await page.goto(await lab.signInUrl());
   const me = new Person(page, lab, "desktop");
   for (
-    const [name, scene] of Object.entries({ overview, setup, folders, photos, compute, time, devices, phone })
+    const [name, scene] of Object.entries({
+      overview,
+      setup,
+      folders,
+      photos,
+      compute,
+      time,
+      history,
+      devices,
+      phone,
+    })
   ) {
     await scene(me);
     await page.screenshot({ path: `${output}/${name}.png` });
@@ -99,12 +109,23 @@ async function compute(me: Person): Promise<void> {
 }
 
 async function time(me: Person): Promise<void> {
-  await me.page.setViewportSize({ width: 1280, height: 560 });
+  await me.page.setViewportSize({ width: 1280, height: 760 });
   await me.lab.put(PLAN, tripPlan("Fly on Friday", "A day in Sintra"));
   await sleep(BETWEEN_VERSIONS_MS);
   await me.lab.put(PLAN, tripPlan("Night train on Thursday", "A day in Sintra", "Fado on Saturday"));
   await me.open("time", PLAN);
   await me.sees("Fado", me.page.getByRole("insertion"));
+}
+
+async function history(me: Person): Promise<void> {
+  await me.lab.lux9(
+    "rm",
+    `/vol/Pictures/Mountains/${photoName(1)}`,
+    `/vol/Pictures/Mountains/${photoName(2)}`,
+  );
+  await me.open("time", "/vol/Pictures");
+  await me.press("Restore 2 items");
+  await me.sees("Brings back");
 }
 
 async function devices(me: Person): Promise<void> {

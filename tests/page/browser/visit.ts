@@ -15,6 +15,7 @@ import {
 } from "./activities.ts";
 import { anotherSite, hostileFiles } from "./bad_input.ts";
 import { searchingContents, selecting, sharing, skippingUploads, sorting, zipping } from "./daily_files.ts";
+import { droppingAVersion, gettingBack, mergingEdits } from "./history.ts";
 import { advice, asking, servers } from "./node_views.ts";
 import { overview } from "./overview.ts";
 import { ownFolders } from "./own_folders.ts";
@@ -41,6 +42,7 @@ const TOURS: Record<Tour, (isDesktop: boolean) => ((me: Person) => Promise<void>
   "daily files": () => [sorting, selecting, zipping, skippingUploads, sharing, searchingContents],
   "the overview": () => [overview],
   "own folders": () => [ownFolders],
+  history: () => [gettingBack, droppingAVersion, mergingEdits],
   photos: () => [photos],
   "servers, advice and ask": () => [servers, advice, asking],
   "a pinned folder":

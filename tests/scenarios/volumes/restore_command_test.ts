@@ -178,7 +178,7 @@ Deno.test("commands in a synced folder", async (t) => {
         "snapshot restore data first",
       ]
     ) {
-      assert.match(await sh(`lux9 ${words} --dry-run`), /^Would /);
+      assert.match(await sh(`lux9 ${words} --dry-run`), /^Would /m);
     }
     assert.match(await sh("lux9 snapshot diff data dry; cat ../copy"), /^No changes.*\none\n$/);
   });

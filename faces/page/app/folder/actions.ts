@@ -8,6 +8,7 @@ import { chooseFolder } from "./choose_folder.ts";
 import { freePath, targetChooser } from "./clashes.ts";
 import { withProgress } from "./progress.ts";
 import { deletionText, syncWarning } from "./warnings.ts";
+import { undoButton } from "./undo_deletion.ts";
 
 export { share } from "./share.ts";
 
@@ -44,11 +45,13 @@ export async function remove(entries: readonly FileInfo[]): Promise<boolean> {
   const hasFolder = entries.some(({ type }) => type === "directory");
   const warning = await syncWarning(entries, "Deleting");
   const inside = !hasFolder ? "" : entries.length === 1 ? " and all in it" : " and all in them";
-  return await dialog(
+  const isAgreed = await dialog(
     `Delete ${nameOfAll(entries)}${inside}?`,
     [warning, h("p", {}, deletionText(entries))],
     { Delete() {} },
-  ) && await withProgress({
+  );
+  return isAgreed && await withProgress({
+    undo: await undoButton(outermost(entries), nameOfAll(entries)),
     words: { job: "deletion", done: "Deleted", noun: "item" },
     items: outermost(entries),
     cancel: new AbortController(),

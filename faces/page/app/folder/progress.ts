@@ -1,12 +1,14 @@
 import { div, h, span } from "../base/dom.ts";
 import { plural, visible } from "../base/words.ts";
-import { failureToast, iconButton, messageOf, toast, toasts } from "../parts/controls.ts";
+import { failureToast, iconButton, lastingToast, messageOf, toast, toasts } from "../parts/controls.ts";
 
 export interface Job<Item> {
   /** As in "The upload stopped" and "Uploaded 3 files". */
   readonly words: { readonly job: string; readonly done: string; readonly noun: string };
   readonly items: readonly Item[];
   readonly cancel: AbortController;
+  /** A button for the last message, which then stays. */
+  readonly undo?: HTMLElement;
   /** An item's share of the progress bar. Default: 1. */
   weight?(item: Item): number;
   /** `onProgress` takes the part of the item's weight that is done. */
@@ -15,7 +17,7 @@ export interface Job<Item> {
 
 /** Works through items with a progress bar, also while the person looks at other views. Returns whether it reached the end. */
 export async function withProgress<Item extends { readonly name: string }>(
-  { words, items, cancel, weight = () => 1, act }: Job<Item>,
+  { words, items, cancel, undo, weight = () => 1, act }: Job<Item>,
 ): Promise<boolean> {
   const label = span("");
   const bar = h("progress", {
@@ -39,15 +41,18 @@ export async function withProgress<Item extends { readonly name: string }>(
       counts[await act(item, (done) => bar.value = before + done)]++;
       bar.value = before += weight(item);
     }
-    toast(
+    const summary = [
       `${words.done} ${plural(counts.done, words.noun)}`,
       counts.skipped > 0 && `, skipped ${counts.skipped.toLocaleString()}`,
-    );
+    ];
+    if (undo) lastingToast(div("row spread", summary, undo));
+    else toast(summary);
     return true;
   } catch (thrown) {
     failureToast(
       `The ${words.job} stopped at ${label.textContent}, after ${plural(counts.done, words.noun)}. `,
       !cancel.signal.aborted && messageOf(thrown),
+      undo,
     );
     return false;
   } finally {

@@ -1,5 +1,5 @@
 import { hasStatus, isOffline, write } from "../base/api.ts";
-import { withMarkers } from "../base/diff.ts";
+import { mergeEdits } from "../base/merge.ts";
 import { div, h, span } from "../base/dom.ts";
 import { mayLeave } from "../base/view.ts";
 import { readVersion, textComparison, type Version } from "./comparison.ts";
@@ -14,7 +14,7 @@ interface EditorOptions {
   onClose(): unknown;
 }
 
-/** Edits one version of a file. A save replaces only a version that the person has seen. */
+/** Edits one version of a file. A save replaces only a version that the person has seen, or whose changes it has merged. */
 export function editor(
   { path, etag, decoded }: Version,
   { text, onSaved, onClose }: EditorOptions,
@@ -24,7 +24,7 @@ export function editor(
       "The page edits stored UTF-8 text of up to 1 MB with one kind of line end. Download this file to edit it",
     );
   }
-  const { encode } = decoded;
+  let { encode } = decoded;
   let saved = decoded.text;
   const area = h("textarea", {
     class: "editor",
@@ -48,14 +48,14 @@ export function editor(
     saveButton.click();
   }
 
-  async function store(replaced: string | undefined): Promise<void> {
+  async function store(replaced: string | undefined, done = "Saved"): Promise<void> {
     const { value } = area;
     ({ etag } = await write(path, encode(value), replaced));
     saved = value;
     mark();
     const warning = isOffline() && await evictionWarning();
     if (warning) lastingToast(`Saved on this device, until the node is back. ${warning}`);
-    else toast(isOffline() ? "Saved on this device, until the node is back" : "Saved");
+    else toast(isOffline() ? "Saved on this device, until the node is back" : done);
     onSaved?.();
   }
 
@@ -65,8 +65,12 @@ export function editor(
       markers.test(area.value) && !markers.test(saved) &&
       !confirm("The text still has merge markers. Save it?")
     ) return;
+    await storeOrSettle();
+  }
+
+  async function storeOrSettle(done?: string): Promise<void> {
     try {
-      await store(etag);
+      await store(etag, done);
     } catch (thrown) {
       if (!hasStatus(thrown, 412)) throw thrown;
       await settle(await readVersion(path));
@@ -79,11 +83,22 @@ export function editor(
     if (other === saved && theirs?.decoded?.encode?.(saved) === encode(saved)) {
       return await store(theirs.etag);
     }
+    const merged = other === undefined
+      ? undefined
+      : mergeEdits(saved, [other, area.value], ["theirs", "yours"]);
     function merge(): void {
       etag = theirs!.etag;
       saved = other!;
-      area.value = withMarkers(saved, area.value, ["theirs", "yours"]);
+      encode = theirs!.decoded!.encode ?? encode;
+      const { selectionStart, scrollTop } = area;
+      area.value = merged!.text;
+      area.setSelectionRange(selectionStart, selectionStart);
+      area.scrollTop = scrollTop;
       mark();
+    }
+    if (merged?.hasConflict === false && theirs?.decoded?.encode) {
+      merge();
+      return await storeOrSettle("Saved, and merged with somebody else's changes to other lines");
     }
     await dialog(`Somebody ${theirs ? "changed" : "removed"} this file`, [
       h("p", {}, "Your text is not saved yet."),

@@ -1,4 +1,4 @@
-import { get, post } from "../base/api.ts";
+import { apiUrl, fileUrl, find, get, post } from "../base/api.ts";
 import { onChange } from "../base/changes.ts";
 import { withMarkers } from "../base/diff.ts";
 import { type Child, div, fill, h, span } from "../base/dom.ts";
@@ -6,7 +6,7 @@ import { join, link, nameOf, parentOf } from "../base/paths.ts";
 import type { View } from "../base/view.ts";
 import { sizeText, timeText, visible } from "../base/words.ts";
 import { comparison, readVersion } from "../parts/comparison.ts";
-import { button, empty, failure, heading, note, toast } from "../parts/controls.ts";
+import { button, empty, failure, heading, linkButton, note, toast } from "../parts/controls.ts";
 import { askName } from "../parts/dialog.ts";
 import { editor } from "../parts/editor.ts";
 import { icon } from "../parts/icon.ts";
@@ -16,6 +16,8 @@ interface Conflict {
   readonly of: string;
   readonly time: string;
   readonly size: number;
+  readonly node?: string;
+  readonly ofNode?: string;
 }
 
 /** Listing looks at every name of a volume. */
@@ -62,7 +64,7 @@ function row({ path, of, time, size }: Conflict): HTMLElement {
   );
 }
 
-async function sideBySide({ path, of, time }: Conflict, signal: AbortSignal): Promise<Child> {
+async function sideBySide({ path, of, node, ofNode }: Conflict, signal: AbortSignal): Promise<Child> {
   const top = heading(nameOf(of), [
     h("a", { href: link("conflicts") }, "Conflicts"),
     ` in ${visible(parentOf(of))}`,
@@ -72,13 +74,21 @@ async function sideBySide({ path, of, time }: Conflict, signal: AbortSignal): Pr
     toast(`Resolved ${visible(nameOf(of))}`);
     location.hash = link("conflicts");
   }
+  const otherName = nameOf(of).replace(/(?<=.)(\.[^.]*)?$/, " (other)$1");
+  const sides = div(
+    "card halves",
+    await Promise.all([
+      side({ title: "Current", path: of, name: nameOf(of), node: ofNode }, signal),
+      side({ title: "Other", path, name: otherName, node }, signal),
+    ]),
+  );
   const keepBoth = button(
     "Keep both",
     () =>
       askName(
         "Name the other version",
         "Keep both",
-        nameOf(of).replace(/(?<=.)(\.[^.]*)?$/, " (other)$1"),
+        otherName,
         (name) => resolve({ keep: "both", to: join(parentOf(of), name) }),
       ),
   );
@@ -87,7 +97,7 @@ async function sideBySide({ path, of, time }: Conflict, signal: AbortSignal): Pr
     versions = await Promise.all([readVersion(of, signal), readVersion(path, signal)]);
   } catch (thrown) {
     // One of the two may be a folder.
-    return [top, failure(thrown), div("row", keepBoth)];
+    return [top, sides, failure(thrown), div("row", keepBoth)];
   }
   const [current, other] = versions;
   const keep = (keep: string) => resolve({ keep, currentEtag: current?.etag, otherEtag: other?.etag });
@@ -119,8 +129,49 @@ async function sideBySide({ path, of, time }: Conflict, signal: AbortSignal): Pr
   fill(below, choices);
   return [
     top,
-    div("card", await comparison(versions, ["Current", `Other, ${timeText(time)}`], of, signal)),
+    sides,
+    div("card", await comparison(versions, ["Current", "Other"], of, signal)),
     below,
-    h("p", { class: "muted hint" }, "The version that you drop stays in the history."),
+    h(
+      "p",
+      { class: "muted hint" },
+      "The version that you drop is listed in ",
+      h("a", { href: link("time", of) }, "the file's history"),
+      ".",
+    ),
   ];
+}
+
+/** The facts that tell one version from the other, and its download under a name that its program opens. */
+async function side(
+  { title, path, name, node }: { title: string; path: string; name: string; node?: string },
+  signal: AbortSignal,
+): Promise<HTMLElement> {
+  const info = await find(path, signal);
+  if (!info) return div("conflict-side", h("h2", {}, title), "This file was deleted.");
+  const isFolder = info.type === "directory";
+  const machine = node && node !== "here" ? node : await machineOf(path, signal);
+  const download = linkButton(
+    "download",
+    "Download",
+    isFolder ? apiUrl("zip", { path }) : fileUrl(path),
+    name,
+  );
+  download.ariaLabel = `Download the ${title.toLowerCase()} version`;
+  return div(
+    "conflict-side",
+    h("h2", {}, title),
+    span("", machine ? `From ${visible(machine)}` : "From an unknown machine"),
+    span("muted", timeText(info.modified, { withSeconds: true })),
+    span("muted", isFolder ? "A folder" : sizeText(info.size)),
+    download,
+  );
+}
+
+/** The list of conflicts names machines only for the owner. A user may also lack the right to see a file's history. */
+function machineOf(path: string, signal: AbortSignal): Promise<string | undefined> {
+  return get<{ versions: { node?: string }[] }>("history", { path }, signal).then(
+    ({ versions }) => versions[0]?.node,
+    () => undefined,
+  );
 }

@@ -22,7 +22,7 @@ const SECTIONS = [
   { title: "Findings", kinds: ["conflicts", "advice", "check"] },
 ];
 
-export const view: View = async ({ path, signal }) => {
+export const view: View = async ({ signal }) => {
   const verdict = h("div", { role: "status" });
   const body = div("stack");
   function show({ level, verdict: text, lines }: Overview, isKnown = true): void {
@@ -47,7 +47,7 @@ export const view: View = async ({ path, signal }) => {
     heading(
       "Overview",
       "Are your files safe?",
-      linkButton("time", "Restore a file", link("time", path === "/" ? "/data" : path)),
+      linkButton("time", "Restore a file", "#/time?show=deleted"),
     ),
     verdict,
     body,
@@ -144,7 +144,7 @@ function folderActions(
     state === "paused"
       ? action("Resume", () => order("resume"), "primary")
       : action("Pause", () => order("pause")),
-    Object.assign(linkButton("time", "Restore", link("time", path)), {
+    Object.assign(linkButton("time", "Restore", `${link("time", path)}?show=deleted`), {
       ariaLabel: `Restore in ${visible(folder)}`,
     }),
   ];

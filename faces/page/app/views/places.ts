@@ -11,6 +11,7 @@ const TAGS = { synced: "Synced", shared: "Shared", served: "Served", volume: "",
 
 /** The user's folders. A view that needs a path shows this when its address has none. */
 export function placeList({ name, title }: Destination, signal: AbortSignal): Child {
+  const query = location.hash.replace(/^[^?]*/, "");
   const list = h("ul", { class: "list places" });
   const row = ({ path, kind, folder }: UserFolder) =>
     h(
@@ -18,7 +19,7 @@ export function placeList({ name, title }: Destination, signal: AbortSignal): Ch
       {},
       h(
         "a",
-        { class: "grow", href: link(name, path) },
+        { class: "grow", href: link(name, path) + query },
         icon("files"),
         div("", h("strong", {}, visible(nameOf(path) || "/")), div("muted", visible(folder ?? path))),
       ),

@@ -1,0 +1,67 @@
+/** Makes a restore, and says how it ended. */
+import { hasStatus, post } from "../base/api.ts";
+import { announce } from "../base/changes.ts";
+import { type Child, div, h } from "../base/dom.ts";
+import { plural, visible } from "../base/words.ts";
+import { button, failureToast, lastingToast, toasts } from "./controls.ts";
+import { dialog } from "./dialog.ts";
+
+export interface Request {
+  readonly items: readonly { readonly path: string; readonly source: string }[];
+  readonly mode?: "missing" | "replace" | "exact";
+  readonly digest?: string;
+}
+
+export interface Report {
+  readonly counts: Record<"create" | "replace" | "remove" | "kept" | "skipped", number>;
+  readonly changes: { action: "create" | "replace" | "remove"; path: string }[];
+  readonly skipped: { path: string; reason: string }[];
+  readonly notes: string[];
+  readonly problem?: string;
+  readonly digest: string;
+  readonly undo?: Request;
+}
+
+export async function restore(request: Request, what: string): Promise<void> {
+  const report = await send(request);
+  const undo = report.undo &&
+    button("Undo", async () => tell(await send(report.undo!), "Undone", "Not everything was undone"));
+  tell(report, undo ? `Restored ${what}` : "Nothing had to be restored", `Not all of ${what} is back`, undo);
+}
+
+async function send(request: Request): Promise<Report> {
+  const working = h(
+    "div",
+    { class: "toast", "data-working": true },
+    div("grow", "Restoring…", h("progress", { "aria-label": "Restoring" })),
+  );
+  toasts.append(working);
+  try {
+    return await post<Report>("history/restore", request);
+  } catch (thrown) {
+    throw hasStatus(thrown, 0)
+      ? new Error(
+        "The node did not answer, but may still be restoring. Restore again to get whatever is missing",
+      )
+      : thrown;
+  } finally {
+    working.remove();
+    announce([]);
+  }
+}
+
+function tell(
+  { counts, skipped, notes, problem }: Report,
+  success: string,
+  failure: string,
+  undo?: Child,
+): void {
+  const lines = [...skipped.map(({ path, reason }) => `${path}: ${reason}`), ...notes];
+  const details = lines.length > 0 &&
+    button("Details", () => dialog("Details", lines.map((line) => h("p", {}, visible(line)))));
+  if (problem === undefined && counts.skipped === 0) lastingToast(div("row spread", success, details, undo));
+  else {
+    const left = counts.skipped > 0 && `${failure}: ${plural(counts.skipped, "item")} left out. `;
+    failureToast(div("row spread", left, problem && visible(problem), details, undo));
+  }
+}
