@@ -83,7 +83,7 @@ function* operationsOf(doc: Backend, library: Library, { hashes }: Fork): Genera
   const operations: Operation[] = [];
   const types = new Map<string, string | undefined>();
   for (let at = 0; at < hashes.length; at += DECODED_AT_ONCE) {
-    const { changes } = library.readBundle(doc.saveBundle(hashes.slice(at, at + DECODED_AT_ONCE)));
+    const changes = decode(doc, library, hashes.slice(at, at + DECODED_AT_ONCE));
     for (const { ops, startOp, actor, hash, deps } of changes) {
       for (const [i, op] of ops.entries()) {
         const one: Operation = { ...op, id: `${startOp + i}@${actor}`, hash, deps };
@@ -96,6 +96,15 @@ function* operationsOf(doc: Backend, library: Library, { hashes }: Fork): Genera
     yield;
   }
   return operations;
+}
+
+/** One by one, each change costs a pass over the document. But bundles cannot hold every change that Automerge accepts. */
+function decode(doc: Backend, library: Library, hashes: string[]): ReturnType<Library["decodeChange"]>[] {
+  try {
+    return library.readBundle(doc.saveBundle(hashes)).changes;
+  } catch {
+    return hashes.map((hash) => doc.getDecodedChangeByHash(hash)!);
+  }
 }
 
 /** An edit may lose to another inside the removed object, which then looks unchanged. */

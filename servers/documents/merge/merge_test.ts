@@ -183,8 +183,14 @@ Deno.test("an outline agrees with Automerge, and refuses every cut and flipped b
   replica.save({ ...replica.read(), items: [1, "ab", {}] });
   const hashes = replica.doc.getHeads();
   const change = replica.doc.saveSince(needs);
-  assert.deepEqual(outlineOf(replica.doc.save()), { needs: [], hashes, isWhole: true, operations: 507 });
-  assert.deepEqual(outlineOf(change), { needs, hashes, isWhole: false, operations: 6 });
+  assert.deepEqual(outlineOf(replica.doc.save()), {
+    needs: [],
+    hashes,
+    isWhole: true,
+    operations: 507,
+    hasMarks: false,
+  });
+  assert.deepEqual(outlineOf(change), { needs, hashes, isWhole: false, operations: 6, hasMarks: false });
   for (let at = 1; at < change.length; at++) {
     assert.throws(() => outlineOf(change.subarray(0, at)), { code: "EINVAL" });
     assert.throws(() => outlineOf(change.with(at, change[at] ^ 1 << at % 8)), { code: "EINVAL" });

@@ -10,5 +10,6 @@ export { isId, newId, randomHex, sha256 } from "./ids.ts";
 export { commit, isPresent, noteOf } from "./note.ts";
 export { type Outline, outlineOf, withoutQueuedChanges } from "./outline.ts";
 export { baseOf, editableText, save, withoutOwnKeys } from "./save.ts";
+export { takeChecked } from "./take_checked.ts";
 export { contentsOf } from "./values.ts";
 export { headsAt, versionTimes } from "./versions.ts";

@@ -12,12 +12,15 @@ export interface Outline {
   readonly hashes: Heads;
   readonly isWhole: boolean;
   readonly operations: number;
+  /** Some operations format rich text. */
+  readonly hasMarks: boolean;
 }
 
 const MAGIC = "856f4a83";
 const Type = { DOCUMENT: 0, CHANGE: 1, DEFLATED_CHANGE: 2 } as const;
 /** The column that has one value for each operation. */
 const ACTIONS = 66;
+const MARK_ACTION = 7;
 const DEFLATED = 8;
 const INFLATED_BYTES_MAX = 32 << 20;
 
@@ -26,7 +29,7 @@ export function outlineOf(bytes: Uint8Array): Outline {
   const hashes = new Set<string>();
   const needs = new Set<string>();
   let isWhole = false;
-  let operations = 0;
+  const counts = { operations: 0, hasMarks: false };
   for (const file = new Reader(bytes); !file.isAtEnd;) {
     const { type, hash, body } = nextPart(file);
     if (type === Type.DOCUMENT) {
@@ -36,7 +39,7 @@ export function outlineOf(bytes: Uint8Array): Outline {
       const changeColumns = body.columns();
       const operationColumns = body.columns();
       for (const { length } of changeColumns) body.take(length);
-      operations += countOperations(body, operationColumns);
+      countOperations(body, operationColumns, counts);
     } else {
       for (const dep of body.hashes()) if (!hashes.has(dep)) needs.add(dep);
       hashes.add(hash);
@@ -44,10 +47,10 @@ export function outlineOf(bytes: Uint8Array): Outline {
       for (const _field of ["sequence number", "first operation", "time"]) body.number();
       body.sized(); // message
       body.list(() => body.sized()); // other actors
-      operations += countOperations(body, body.columns());
+      countOperations(body, body.columns(), counts);
     }
   }
-  return { needs: [...needs], hashes: [...hashes], isWhole, operations };
+  return { needs: [...needs], hashes: [...hashes], isWhole, ...counts };
 }
 
 /** Automerge appends to a saved document the changes that it could not apply yet. Those are unchecked, and are not stored. */
@@ -74,8 +77,11 @@ function nextPart(file: Reader): { type: number; hash: string; body: Reader } {
 }
 
 /** Columns are run-length encoded, so a few bytes can stand for millions of operations. */
-function countOperations(body: Reader, columns: readonly Column[]): number {
-  let count = 0;
+function countOperations(
+  body: Reader,
+  columns: readonly Column[],
+  counts: { operations: number; hasMarks: boolean },
+): void {
   for (const { kind, length } of columns) {
     const bytes = body.take(length);
     if ((kind & ~DEFLATED) !== ACTIONS) continue;
@@ -83,11 +89,11 @@ function countOperations(body: Reader, columns: readonly Column[]): number {
       // A positive length repeats one value, a negative one lists values, and 0 is followed by a number of nulls.
       const run = column.number(true);
       const first = column.number();
-      for (let i = 1; i < -run; i++) column.number();
-      count += Math.abs(run) || first;
+      for (let i = 1; i < -run; i++) if (column.number() === MARK_ACTION) counts.hasMarks = true;
+      if (first === MARK_ACTION) counts.hasMarks = true;
+      counts.operations += Math.abs(run) || first;
     }
   }
-  return count;
 }
 
 function inflate(bytes: Uint8Array): Uint8Array {

@@ -10,6 +10,7 @@ import {
   type Heads,
   isPresent,
   type SyncState,
+  takeChecked,
 } from "../merge/mod.ts";
 import { CHUNK_BYTES_MAX, ERASED } from "./store.ts";
 import { type Shared, StoredDocument, Unloaded } from "./stored_document.ts";
@@ -138,7 +139,7 @@ export class LiveDocument {
       if (isReadOnly || changeBytes === 0) return this.stored.run(take);
       if (this.#flushFailure) throw this.#flushFailure;
       this.#withinLimits((doc) => {
-        take(doc);
+        takeChecked(doc, () => take(doc));
         this.#hasQueuedChanges = doc.getMissingDeps().length > 0;
       }, changeBytes);
       this.#unsaved.push(message);

@@ -8,6 +8,7 @@ import {
   EngineFailure,
   type Outline,
   outlineOf,
+  takeChecked,
   withoutQueuedChanges,
 } from "../merge/mod.ts";
 import type { Limits } from "../settings.ts";
@@ -253,12 +254,16 @@ export class StoredDocument {
   }
 }
 
-function take(doc: Backend, { hashes }: Chunk, bytes: Uint8Array, isCareful: boolean): void {
-  doc.loadIncremental(bytes);
+function take(doc: Backend, { hashes, isWhole }: Chunk, bytes: Uint8Array, isCareful: boolean): void {
+  // Automerge itself checks a snapshot that it loads into an empty document.
+  if (isWhole && doc.getHeads().length === 0) doc.loadIncremental(bytes);
+  else takeChecked(doc, () => doc.loadIncremental(bytes));
   if (!hashes.every((hash) => doc.getChangeMetaByHash(hash))) {
     throw new Error("some of its changes do not load");
   }
-  if (isCareful) contentsOf(doc);
+  if (!isCareful) return;
+  contentsOf(doc);
+  doc.saveAndVerify();
 }
 
 /** It is loaded once for a check, since it is going to replace the chunks. */
