@@ -78,7 +78,10 @@ const DESCRIBED: readonly RouteConfig[] = [{
   request: {
     params,
     query: flag("recursive", "With all that is in it").extend(
-      flag("force", "Also if that stops the sync of a folder; else 409").shape,
+      flag(
+        "force",
+        "Also if that stops the sync of a folder; else 409. Default: true, except for a browser's sign-in",
+      ).shape,
     ),
     headers: Conditions,
   },

@@ -28,7 +28,9 @@ const Transfer = z.strictObject({
   to: TreePath,
   overwrite: z.boolean().optional().describe("Replace what is there, also a whole directory"),
   etag: z.string().optional().describe("Only if the source has this version"),
-  force: z.boolean().optional().describe("Also if that stops the sync of a folder; else 409"),
+  force: z.boolean().optional().describe(
+    "Also if that stops the sync of a folder; else 409. Default: true, except for a browser's sign-in",
+  ),
 }).openapi("Transfer");
 
 const Attributes = z.object({ attributes: z.record(z.string(), z.string()) }).openapi("Attributes");
@@ -136,7 +138,10 @@ export function fileRoutes(api: Api): void {
   });
   for (const verb of ["move", "copy"] as const) {
     api.openapi(transfer(verb), async (c) => {
-      const { from, to, overwrite, etag, force } = c.req.valid("json");
+      // Scripts of earlier releases do not know `force`.
+      const { from, to, overwrite, etag, force = c.env.caller.token.kind !== "session" } = c.req.valid(
+        "json",
+      );
       const { tree } = c.env.caller.files;
       const remedy = 'To do it anyway, send "force": true';
       if (!force && verb === "move") await checkKeepsSync(tree, from, "Moving", remedy);

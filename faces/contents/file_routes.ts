@@ -51,7 +51,9 @@ async function put(c: Context<FaceEnv>, path: string): Promise<Response> {
 }
 
 async function remove(c: Context<FaceEnv>, path: string): Promise<Response> {
-  if (!flag(c, "force")) {
+  // Scripts of earlier releases do not know `force`.
+  const force = c.req.query("force") === undefined ? c.env.caller.token.kind !== "session" : flag(c, "force");
+  if (!force) {
     await checkKeepsSync(c.env.caller.files.tree, path, "Deleting", "To do it anyway, add force=true");
   }
   await c.env.caller.files.remove(path, { ...conditionOf(c.req.raw), recursive: flag(c, "recursive") }).catch(

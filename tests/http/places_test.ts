@@ -75,9 +75,9 @@ Deno.test("a user's folders", (t) =>
       for (const path of [TOP, "/data/home", "/alias/home"]) {
         for (
           const [route, init] of [
-            ["/api/v1/move", { json: { from: path, to: `${path}2` } }],
-            ["/api/v1/copy", { json: { from: "/data/other", to: path, overwrite: true } }],
-            [`${FILES}${path}?recursive=true`, { method: "DELETE" }],
+            ["/api/v1/move", { json: { from: path, to: `${path}2`, force: false } }],
+            ["/api/v1/copy", { json: { from: "/data/other", to: path, overwrite: true, force: false } }],
+            [`${FILES}${path}?recursive=true&force=false`, { method: "DELETE" }],
             [`/dav${path}`, { method: "DELETE" }],
             [`/dav${path}`, { method: "MOVE", headers: { Destination: `/dav${path}2` } }],
             ["/dav/data/other", { method: "MOVE", headers: { Destination: `/dav${path}` } }],
@@ -89,7 +89,7 @@ Deno.test("a user's folders", (t) =>
       assert.match((await lux9("rm", "-r", "--dry-run", TOP, ...home)).err, /stops the sync/);
       assert.match((await lux9("mv", TOP, "/data/Photos", ...home)).err, /stops the sync/);
       await expect(200, rig.fetch("/api/v1/move", { json: { from: "/data/Photos", to: TOP } }));
-      await expect(200, rig.fetch("/api/v1/move", { json: { from: TOP, to: "/data/Photos", force: true } }));
+      await expect(200, rig.fetch("/api/v1/move", { json: { from: TOP, to: "/data/Photos" } }));
     });
 
     await t.step("MCP searches by pattern, and refuses syntax that it lacks", async () => {
