@@ -4,6 +4,8 @@
  * for text, which loses some.
  *
  * @module
+ *
+ * tar-stream and modern-tar treat pax values as text, which corrupts binary attributes such as `security.capability`.
  */
 export { decompressed } from "./compression.ts";
 export { type TarEntry, type TarKind } from "./entry.ts";

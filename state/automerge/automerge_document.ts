@@ -27,6 +27,7 @@ export const automerge: DocumentCore = {
     // Automerge's own `load` makes a JavaScript object of every entry, and takes four times as long.
     const backend = backendOf(actor);
     try {
+      // `load` would create a JavaScript object for every entry, and takes four times as long.
       backend.loadIncremental(saved);
     } catch (thrown) {
       throw new BadDocument(`Document ${id} of ${saved.length} bytes does not load: ${reasonOf(thrown)}`);

@@ -147,6 +147,16 @@ async function machine({ rounds, seconds }: Report): Promise<string> {
 
 const END = "<!-- to here -->";
 
+/** For each task, the rows that it only prints, because the page has a similar row. */
+const UNPUBLISHED_ROWS: Readonly<Record<string, RegExp | undefined>> = {
+  "bench-9p": /\| (mem|4 KiB read|remove them) /,
+  "bench-bundled": /processor ms/,
+  "bench-search": /a (frequent word|prefix) /,
+  "bench-servers": /isolated `host`|4 in flight/,
+  "bench-start": /lux9 (get|ls|status) /,
+  "bench-translators (archives)": /^\| tar /,
+};
+
 /** Writes what a task has measured into docs/design/benchmarks.md, between its marks. The page shows figures, not targets. */
 export async function publish(task: string, text: string): Promise<void> {
   const file = fileURLToPath(new URL("../../docs/design/benchmarks.md", import.meta.url));
@@ -155,9 +165,12 @@ export async function publish(task: string, text: string): Promise<void> {
   const begin = old.indexOf(mark);
   const end = old.indexOf(END, begin);
   if (begin < 0 || end < 0) throw new Error(`${file} has lost its marks: ${mark} … ${END}`);
+  const lines = text.split("\n").filter((line) =>
+    !(line.startsWith("|") && UNPUBLISHED_ROWS[task]?.test(line))
+  );
   await Deno.writeTextFile(
     file,
-    `${old.slice(0, begin + mark.length)}\n\n${withoutTargets(text)}\n\n${old.slice(end)}`,
+    `${old.slice(0, begin + mark.length)}\n\n${withoutTargets(lines.join("\n"))}\n\n${old.slice(end)}`,
   );
 }
 

@@ -1,4 +1,4 @@
-/** What a 9P server must do, in short: each test belongs to one of these rules. docs/design/conformance.md shows them with results. */
+/** What a 9P server must do, in short: each test belongs to one of these rules. tests/conformance/README.md shows them with results. */
 export const RULE_TEXTS: Readonly<Record<string, string>> = {
   R01: "Tversion comes first. Later in a session it ends all requests, and frees all fids and locks",
   R02: "An unknown version is answered with `unknown` or a known version, never with an error",

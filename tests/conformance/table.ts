@@ -1,5 +1,5 @@
 /**
- * Runs the suite on our own servers and on diod, and writes the tables in docs/design/conformance.md. Where diod is not installed,
+ * Runs the suite on our own servers and on diod, and writes the tables in tests/conformance/README.md. Where diod is not installed,
  * its results stay as they are.
  *
  *     deno run -A tests/conformance/table.ts
@@ -14,7 +14,7 @@ import { startMem } from "./subjects/mem.ts";
 import { startTreeMem, startTreeRoot } from "./subjects/tree.ts";
 import { startVolume } from "./subjects/volume.ts";
 
-const PAGE = new URL("../../docs/design/conformance.md", import.meta.url);
+const PAGE = new URL("./README.md", import.meta.url);
 const START = "<!-- table: deno run -A tests/conformance/table.ts -->";
 const END = "<!-- end of table -->";
 

@@ -1,6 +1,7 @@
 /**
  * Compares with the test data of github.com/kaspanet/rusty-kaspa (testing/integration/testdata), which is not part of
- * this repository. docs/design/conformance.md says where to put it.
+ * this repository. From there, copy dags/dag{0,2,3,4}.json into the folder `VECTORS`, and
+ * dags_for_json_tests/goref-1060-tx-265-blocks/blocks.json.gz as goref-1060-tx-265-blocks.json.gz.
  */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";

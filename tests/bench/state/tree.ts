@@ -1,6 +1,6 @@
 /**
  * What the replicated tree costs, next to all entries in one document of automerge-repo and in one bare Automerge map:
- * `deno task bench-tree [--entries N,N…] [--rounds N]`. It writes its tables into docs/design/benchmarks.md.
+ * `deno task bench-tree [--entries N,N…] [--rounds N]`. It writes the table of the largest size into docs/design/benchmarks.md.
  *
  * Every subject runs in a process of its own, so that memory is its own, and the subjects take turns. The values in the map
  * are as long as the packed bytes in the tree. automerge-repo is installed by npm where it is to be compared with.
@@ -98,7 +98,7 @@ async function main(): Promise<void> {
   }
   console.log([...text, ...verdicts].join("\n\n"));
   if (repo && values.entries === ENTRIES) {
-    await publish("bench-tree", [`${cpuName()}.`, ...text].join("\n\n"));
+    await publish("bench-tree", `${cpuName()}.\n\n${text.at(-1)}`);
   }
 }
 
