@@ -12,12 +12,10 @@ export const LOST_REASON = "The folder is thin, and no connected node or vault h
  */
 export async function removeLostFiles(
   files: Files,
-  volume: string,
   created: readonly string[],
 ): Promise<Set<string>> {
   const { tree } = files;
   const lost = new Set<string>();
-  if ((await volumeOf(tree, volume)).folderBytes === undefined) return lost;
   for (const path of created) {
     const info = await files.find(path, { follow: false });
     if (info?.type !== "file" || info.size <= STORED_BYTES_MAX) continue;
@@ -40,5 +38,5 @@ export async function removeLostSince(
   if (folderBytes === undefined || root === undefined) return new Set();
   const added = (await differencesOf(files.tree, volume, before, "@now"))
     .filter(({ kind, path }) => kind === "added" && isWithin(path, inside));
-  return await removeLostFiles(files, volume, added.map(({ path }) => root + path));
+  return await removeLostFiles(files, added.map(({ path }) => root + path));
 }

@@ -14,6 +14,7 @@ import { type Moment, type Past, pastBelow, pastOf, pathAt } from "./past.ts";
 import { type Source, withMoment } from "./plan.ts";
 import type { Restore } from "./restore.ts";
 import { isLoss, type PathChange, pathChanges, RestoreJob, type RestoreMode } from "./restore_job.ts";
+import { copyLooseFiles } from "./loose_files.ts";
 
 export interface RestoreRequest {
   items: Restore[];
@@ -57,7 +58,7 @@ export async function restoreItems(
     notices: { note, warn: note },
   });
   checkItems(items);
-  for (const top of topsOf(items.map(({ path }) => path))) await job.begin(top);
+  for (const top of topsOf(items.map(({ path }) => path))) await job.begin(top, mode);
   const pastAt = pastReader(files);
   const plans: Plan[] = [];
   let kept = 0;
@@ -103,6 +104,7 @@ async function carryOut(job: RestoreJob, plans: readonly Plan[]): Promise<Outcom
   for (const [first] of Map.groupBy(risky, ({ past }) => joinPath(past.path, "..")).values()) {
     await job.save(first);
   }
+  if (job.context.isOwner) await copyLooseFiles(job.context.files, plans);
   const applied: Past[] = [];
   for (const plan of plans) {
     try {

@@ -1,7 +1,7 @@
 import { splitGitPath } from "../../lib/git_layout.ts";
 import { Refusal } from "../../lib/refusal.ts";
 import { isWithin } from "../../os/mod.ts";
-import { order } from "../client/control/mod.ts";
+import { order, volumeOf } from "../client/control/mod.ts";
 import type { Settling } from "../client/history/mod.ts";
 import { applyByCopying, applyInNode, type Plan } from "./apply.ts";
 import { checkContents, checkDatabases } from "./checks.ts";
@@ -30,12 +30,22 @@ const NOTHING = "Nothing was restored";
 
 /** The steps of every restore, in their order. A front end may ask its user between them. */
 export class RestoreJob {
+  /** By volume. Asking counts all files of the node, so it is done once. */
+  readonly #isThin = new Map<string, Promise<boolean>>();
+
   constructor(readonly context: RestoreContext) {}
 
   /** Brings the edits of synced folders and links into history, so that the plan knows them. */
-  async begin(path: string): Promise<void> {
-    await this.#settle(path, NOTHING, { onlyAdds: true });
-    await this.context.folders.scanLinks(path);
+  async begin(path: string, mode?: RestoreMode): Promise<void> {
+    const { folders, notices } = this.context;
+    const obstacle = await folders.settle(path, { onlyAdds: true });
+    if (obstacle !== undefined) {
+      if (mode !== "missing") throw new Refusal("EBUSY", `${NOTHING}: ${obstacle}`);
+      // After a lost disk, the volume is the one place where the files can come back.
+      await this.#settle(path, NOTHING, { onlyAdds: true, skipsMissing: true });
+      notices.warn(`Only the volume gets the files for now: ${obstacle}`);
+    }
+    await folders.scanLinks(path);
   }
 
   /** Without a source, a folder gets the files that were removed from it. `kept` counts the edited files that the mode leaves alone. */
@@ -75,7 +85,11 @@ export class RestoreJob {
     }
     await applyInNode(context, plan, signal);
     const created = changes.filter(({ action }) => action === "create").map(({ path }) => path);
-    const lost = await removeLostFiles(context.files, plan.past.volume, created);
+    const isThin = await this.#isThin.getOrInsertComputed(
+      plan.past.volume,
+      async (volume) => (await volumeOf(context.files.tree, volume)).folderBytes !== undefined,
+    );
+    const lost = await removeLostFiles(context.files, isThin ? created : []);
     return { changes: changes.filter(({ path }) => !lost.has(path)), lost, failures: new Map() };
   }
 

@@ -161,6 +161,24 @@ Deno.test("history by actions, and restores with each user's rights", async (t) 
     },
   );
 
+  await t.step("many single files come back with their modes, times and links", async () => {
+    const { client } = node;
+    const paths = Array.from({ length: 25 }, (_, i) => `/data/many/${i}`);
+    await owner.put(paths[0]);
+    await client.link(paths[0], "/data/many/link");
+    for (const path of paths.slice(1)) await client.writeFile(path, path, 0o400);
+    const facts = () =>
+      Promise.all(paths.map(async (path) => {
+        const { mode, mtimeSec, mtimeNsec, nlink } = await client.stat(path);
+        return [mode, mtimeSec, mtimeNsec, nlink, await node.read(path)];
+      }));
+    const before = await facts();
+    const { versions: [{ source }] } = await fullHistoryOf(client, "/data/many");
+    for (const path of paths) await client.remove(path);
+    await restoreItems(owner, { items: [{ path: "/data/many", source }] });
+    assert.deepEqual(await facts(), before);
+  });
+
   await t.step("a dropped side of a conflict is in the file's history", async () => {
     const path = "/data/scoped/report";
     await owner.put(path, "current");
@@ -256,11 +274,34 @@ for (const kind of ["backed-up", "thin"]) {
         }
       },
     );
+    await t.step("the vault has a folder that has left the history", async () => {
+      Deno.removeSync(`${folder}/films`, { recursive: true });
+      await order(node.client, ["scan", folder], "/folders.ctl");
+      await node.write("/ctl", "volume retention docs size=0");
+      await node.write("/ctl", "volume gc docs");
+      assert.deepEqual(await owner.actions("/vol/docs", true), []);
+      const { points: [{ source }] } = await restorePointsOf(owner.tree, path);
+      const { skipped, problem } = await restoreItems(owner, { items: [{ path, source }] });
+      assert.deepEqual([skipped, problem, Deno.readTextFileSync(`${folder}/films/notes`)], [
+        [],
+        undefined,
+        "films/notes",
+      ]);
+    });
     await t.step(
-      "without the folder, a restore in place is refused, and one to another folder works",
+      "without the folder, only the volume is restored, and the report says so",
       async () => {
         Deno.renameSync(folder, `${disk}/away`);
-        await assert.rejects(restoreItems(owner, { items }), /Nothing was restored: .* is missing/);
+        await assert.rejects(
+          restoreItems(owner, { items, mode: "exact" }),
+          /Nothing was restored: .* is missing/,
+        );
+        await owner.remove(`${path}/notes`);
+        assert.match(
+          (await restoreItems(owner, { items })).problem!,
+          /Only the volume is restored: .* is missing/,
+        );
+        assert.equal(await node.read(`${path}/notes`), "films/notes");
         const { points: [{ source }] } = await restorePointsOf(owner.tree, `${path}/film`);
         await restoreItems(owner, { items: [{ path: "/data/rescued/film", source }] });
         assert.ok(await node.read("/data/rescued/film") === film);

@@ -25,7 +25,7 @@ async function rowsOf(tree: Tree): Promise<FolderRow[]> {
 async function settle(
   tree: Tree,
   path: string,
-  { removals = 0, onlyAdds }: Settling,
+  { removals = 0, onlyAdds, skipsMissing }: Settling,
 ): Promise<string | undefined> {
   const rows = async () => (await rowsOf(tree)).filter((row) => overlap(row.path, path));
   const failures = new Map<string, unknown>();
@@ -34,6 +34,7 @@ async function settle(
     await orderFolder(tree, ["scan", folder]).catch((thrown) => failures.set(folder, thrown));
   }
   for (const row of await rows()) {
+    if (skipsMissing && row.state === "missing") continue;
     if (onlyAdds && await awaitsDeletedFiles(tree, row)) continue;
     const obstacle = obstacleOf(row, path, removals);
     if (obstacle !== undefined) return `${row.folder} ${obstacle}`;

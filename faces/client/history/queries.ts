@@ -61,6 +61,8 @@ export interface SyncedFolders {
 export interface Settling {
   /** Before a restore that has nothing to replace so far. */
   readonly onlyAdds?: boolean;
+  /** A folder that is gone from its disk is no obstacle. */
+  readonly skipsMissing?: boolean;
   /** After a restore: the number of names that it has removed. */
   readonly removals?: number;
 }

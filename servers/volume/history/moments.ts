@@ -152,7 +152,7 @@ async function* keptAmong(store: VolumeStore, records: readonly number[]): Async
   for (const [i, seq] of records.entries()) {
     await slice.breathe();
     const { past, seq: last } = store.index;
-    const kept = [seq, i === 0 ? last : records[i - 1] - 1].map((one) => past.keptUpTo(one))
+    const kept = [seq, i === 0 ? last : records[i - 1] - 1].map((one) => past.lastKept(one))
       .find((one) => one !== undefined && one.seq >= seq);
     if (kept) yield kept;
   }

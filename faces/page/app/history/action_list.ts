@@ -1,5 +1,5 @@
 import { get } from "../base/api.ts";
-import { onChange } from "../base/changes.ts";
+import { onChange, poll } from "../base/changes.ts";
 import { type Child, div, fill, h } from "../base/dom.ts";
 import { readOverview } from "../base/overview.ts";
 import { isWithin, join, link } from "../base/paths.ts";
@@ -76,19 +76,25 @@ function withoutRepeats(actions: Action[]): Action[] {
 
 /** Files that vanished from a disk are not in this list while their folder is missing or holds the deletion back. */
 function folderWarnings({ path, signal }: Place): HTMLElement {
-  const element = div("stack");
-  readOverview(signal).then(({ lines }) => {
-    const troubled = lines.filter(({ level, folder }) =>
+  const element = div("");
+  async function refresh(): Promise<void> {
+    const troubled = (await readOverview(signal)).lines.filter(({ level, folder }) =>
       level === "attention" && folder && (isWithin(path, folder.path) || isWithin(folder.path, path))
     );
-    fill(
-      element,
+    const banners = div(
+      "stack",
       troubled.map(({ name, text }) =>
-        h("a", { class: "banner", href: link("overview") }, visible(`${name}: ${text}`))
+        div(
+          "banner",
+          div("grow", visible(`${name}: ${text}. `), h("a", { href: link("overview") }, "See Overview")),
+        )
       ),
     );
-    // The list reports a node that does not answer.
-  }, () => {});
+    if (banners.textContent !== element.textContent) fill(element, troubled.length > 0 && banners);
+  }
+  // The list reports a node that does not answer.
+  refresh().catch(() => {});
+  poll(signal, refresh);
   return element;
 }
 

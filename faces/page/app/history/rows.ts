@@ -16,7 +16,11 @@ export function row(
   return div(
     "past-row",
     icon(symbol),
-    div("grow", div("past-title", title), span("muted", visible(facts.filter(Boolean).join(" · ")))),
+    div(
+      "grow",
+      div("past-title", title),
+      div("muted past-facts", facts.map((fact) => fact && span("", visible(fact)))),
+    ),
     div("row", controls),
   );
 }
