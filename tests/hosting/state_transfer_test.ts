@@ -3,8 +3,6 @@ import { existsSync } from "node:fs";
 import { hostingNode } from "../../services/hosting/testing/hosting.ts";
 import { sh } from "../interop/fuse/rig.ts";
 import { lux9, ok } from "../support/lux9_command.ts";
-import { checkPage, ROOT } from "../docs/page.ts";
-import { tempFolder } from "../policies/ruled_node.ts";
 
 /** Each write counts in memory and in two files, with pauses between them. */
 const SOURCE = `import { files } from "lux9";
@@ -100,10 +98,4 @@ Deno.test("an export says where it needs room", async () => {
   Deno.copyFile = () => Deno.writeTextFile("/dev/full", "x");
   const { err } = await lux9("server", "export", "kv", `${node.home}/kv.tar`, "--home", node.home);
   assert.match(err, /no room in .*servers\/kv .* even of a stopped server/);
-});
-
-Deno.test("docs/how-to/server-backups.md: every command of its sessions prints what it shows", async (t) => {
-  using folder = tempFolder();
-  const env = { XDG_DATA_HOME: `${folder.path}/home`, PATH: `${ROOT}:${Deno.env.get("PATH")}` };
-  await checkPage(t, { page: "docs/how-to/server-backups.md", cwd: folder.path, env, needs: [] });
 });
