@@ -123,7 +123,10 @@ export class Session {
   }
 
   #dispatch(request: Request, type: number, from: Reader): Later<void> {
-    if (this.#waiting.has(request.tag)) {
+    // A request is settled a few microtasks after its reply, and a quick client has used the tag again by then.
+    const earlier = this.#waiting.get(request.tag);
+    if (earlier?.dropped) this.#waiting.delete(request.tag);
+    else if (earlier) {
       throw new NineError("EINVAL", `Tag ${request.tag} is in flight already: wait for its reply`);
     }
     const size = from.left;
