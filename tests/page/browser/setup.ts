@@ -1,13 +1,16 @@
 /** The steps of setup_test.ts. The laptop's browser has the size of a phone. */
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
-import { cpSync } from "node:fs";
+import { cpSync, renameSync } from "node:fs";
 import { slowness, until } from "../../support/slowness.ts";
 import type { Lab, Machine, SetupLab } from "../lab.ts";
 import { Person } from "./person.ts";
 import { launch } from "./visit.ts";
 
 const WAIT_MS = 60_000;
+const PHOTOS = 300;
+const PICTURE = Deno.readFileSync(new URL("../../../faces/page/app/icon.png", import.meta.url));
 
 interface Story {
   readonly lab: SetupLab;
@@ -21,14 +24,13 @@ interface Story {
   paperKey: string;
 }
 
-const STEPS = [addFolder, backUp, createAndJoinMesh, shareAndAccept, syncBack, anotherSignIn];
+const STEPS = [addFolder, backUp, createAndJoinMesh, shareAndAccept, syncBack, uploadThroughOutage, deleteFolder, restoreFolder, anotherSignIn];
 
 export async function setUpAndUse(t: Deno.TestContext, lab: SetupLab): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const errors: Error[] = [];
   async function signIn(machine: Machine, size: "desktop" | "phone"): Promise<Person> {
     const context = await launch(stack, machine.chromium, size);
-    context.setDefaultTimeout(WAIT_MS * slowness());
     const [page] = context.pages();
     page.on("pageerror", (error) => errors.push(error));
     await page.goto(await machine.signInUrl());
@@ -46,6 +48,7 @@ export async function setUpAndUse(t: Deno.TestContext, lab: SetupLab): Promise<v
     paperKey: "",
   };
   for (const step of STEPS) {
+    for (const { page } of [story.desk, story.phone]) page.setDefaultTimeout(WAIT_MS * slowness());
     if (await t.step(step.name, () => step(story))) continue;
     for (const { page } of [story.desk, story.phone]) {
       console.log((await page.locator("body").innerText()).slice(0, 1500));
@@ -183,6 +186,58 @@ async function syncBack(story: Story): Promise<void> {
   await checkAllCopies(story);
 }
 
+async function uploadThroughOutage(story: Story): Promise<void> {
+  const { phone, expected } = story;
+  const { page } = phone;
+  Deno.mkdirSync(`${expected}/Holiday`);
+  for (let i = 0; i < PHOTOS; i++) {
+    // Viewers ignore bytes after a PNG's end. Some photos are large enough to go in parts.
+    const rest = randomBytes(i % 50 === 0 ? 3_000_000 : 20_000);
+    Deno.writeFileSync(`${expected}/Holiday/IMG_${1000 + i}.png`, Buffer.concat([PICTURE, rest]));
+  }
+  await phone.follow("Files", /^(Ada's p|P)ictures/);
+  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), phone.press("Upload folder")]);
+  let sent = 0;
+const underWay = page.waitForRequest((request) => request.method() !== "GET" && ++sent > PHOTOS / 3);
+  await chooser.setFiles(`${expected}/Holiday`);
+  await underWay;
+  await page.context().setOffline(true);
+  await phone.sees("waiting for the connection");
+  assert.notEqual(diff(expected, story.onLaptop), "");
+  await page.context().setOffline(false);
+  await phone.sees(new RegExp(`^Uploaded ${PHOTOS} files$`));
+  await checkAllCopies(story);
+}
+
+async function deleteFolder(story: Story): Promise<void> {
+  const { desk, phone, expected } = story;
+  renameSync(`${expected}/Holiday`, `${expected}-Holiday`);
+  await phone.find("checkbox", "Select Holiday").check();
+  await phone.press("Delete");
+  await phone.page.getByRole("dialog").getByRole("button", { name: "Delete" }).tap();
+  await phone.sees("Deleted 1 item");
+  await phone.press("Dismiss");
+  // Each synced folder holds back so large a deletion.
+  await phone.follow("Overview");
+  for (const me of [phone, desk]) {
+    await me.sees(new RegExp(`holds the deletion of ${PHOTOS} files`));
+    await me.find("button", /^Decide/).click();
+    await me.press("Delete them");
+  }
+  await checkAllCopies(story);
+}
+
+async function restoreFolder(story: Story): Promise<void> {
+  const { phone, expected } = story;
+  renameSync(`${expected}-Holiday`, `${expected}/Holiday`);
+  await phone.follow("History", "Deleted files");
+  await phone.sees(`${PHOTOS} files`);
+  await phone.press("Restore Holiday");
+  await phone.press("Restore");
+  await phone.sees("Restored Holiday");
+  await checkAllCopies(story);
+}
+
 async function anotherSignIn({ lab, desk }: Story): Promise<void> {
   await desk.page.goto("about:blank");
   await desk.page.goto(`${lab.desktop.url}/#ticket=${await lab.desktop.ownerToken()}`);
@@ -204,7 +259,7 @@ async function checkAllCopies(
       .finally(() => assert.equal(diff(expected, folder), ""));
   }
   await desk.goTo("Mesh");
-  await desk.goTo("Overview");
+  await desk.follow("Overview");
   await desk.sees("All is in sync and backed up");
   assert.equal(diff(expected, await lab.readVault(vault, paperKey)), "");
 }
