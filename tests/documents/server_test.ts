@@ -115,6 +115,13 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
     await tree.writeFile("/docs/ctl", "erase bad.json\n");
   });
 
+  await t.step("a save that first moves the file to a backup keeps the document", async () => {
+    const id = await create("sed.json", { n: 1 });
+    await tree.rename("/docs/edit/sed.json", "/docs/edit/sed.json.bak");
+    await write("sed.json", { ...await read("edit/sed.json.bak"), n: 2 });
+    assert.deepEqual([await idOf(tree, "sed.json"), await read("sed.json")], [id, { n: 2 }]);
+  });
+
   const todo = await create("todo.json", { n: 1 });
   const secret = await create("secret.json", { pin: 1234 });
 

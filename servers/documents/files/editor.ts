@@ -1,7 +1,16 @@
 import { errnoOf, NineError, reasonOf } from "lux9";
 import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { type JsonObject, parseDocument } from "../json/mod.ts";
-import { baseOf, commit, isPresent, newId, noteOf, save, withoutOwnKeys } from "../merge/mod.ts";
+import {
+  baseOf,
+  commit,
+  editableText,
+  isPresent,
+  newId,
+  noteOf,
+  save,
+  withoutOwnKeys,
+} from "../merge/mod.ts";
 import type { Settings } from "../settings.ts";
 import { type Documents, idInName, isDocumentName } from "../store/mod.ts";
 import { Drafts } from "./drafts.ts";
@@ -37,10 +46,15 @@ export class Editor {
     return id && await this.documents.isPresent(id) ? id : undefined;
   }
 
+  async textOf(id: string): Promise<string> {
+    const { heads, contents, conflicts } = await this.documents.view(id);
+    return editableText(id, heads, contents, conflicts);
+  }
+
   /** `mv` creates a private file, and a shell's `>` does not. */
   noteCreation(name: string, mode: number): void {
     const removal = this.#removals.get(name);
-    if (removal) removal.isMove = (mode & 0o077) === 0 && performance.now() - removal.atMs < MOVE_MS;
+    if (removal) removal.isMove ||= (mode & 0o077) === 0 && performance.now() - removal.atMs < MOVE_MS;
   }
 
   async write(name: string, bytes: Uint8Array, user: string): Promise<void> {
@@ -85,6 +99,7 @@ export class Editor {
       await this.write(to, this.scratch.read(user, from), user);
       return this.scratch.remove(user, from);
     }
+    if (to.startsWith(from) && !isDocumentName(to)) return await this.#moveToBackup(id, from, to, user);
     const target = await this.idOf(to);
     if (target && target !== id) await this.#saveCopy(id, target, to, user);
     else if (!isDocumentName(to) || idInName(to)) {
@@ -142,6 +157,13 @@ export class Editor {
     const id = newId();
     await documents.names.set(name, id);
     await this.saveAs(id, file, user);
+  }
+
+  /** `sed -i.bak` and some editors move a file aside, and then write it anew. That write brings the document back. */
+  async #moveToBackup(id: string, name: string, backup: string, user: string): Promise<void> {
+    await this.write(backup, new TextEncoder().encode(await this.textOf(id)), user);
+    await this.remove(name, user);
+    this.#removals.set(name, { atMs: performance.now(), isMove: true });
   }
 
   /** A script's `tmp.json` has become a document of its own. Moving it back is the save that the script meant. */

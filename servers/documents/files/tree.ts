@@ -2,7 +2,6 @@
 import { type Call, document, type Folder, folder, type Item, type Items, NineError, splitWords } from "lux9";
 import { SYNC_FILE } from "../../../lib/io/sync_frames.ts";
 import { format } from "../json/mod.ts";
-import { editableText } from "../merge/mod.ts";
 import { idInName, type Watcher } from "../store/mod.ts";
 import type { SyncServer } from "../sync/mod.ts";
 import type { Editor } from "./editor.ts";
@@ -38,9 +37,7 @@ export function documentTree(editor: Editor, watcher: Watcher, sync: SyncServer)
       mode: 0o600,
       async read({ user }) {
         const id = await editor.idOf(name);
-        if (!id) return scratch.read(user.name, name);
-        const { heads, contents, conflicts } = await documents.view(id);
-        return editableText(id, heads, contents, conflicts);
+        return id ? editor.textOf(id) : scratch.read(user.name, name);
       },
       writeBytes: (bytes, { user }) => editor.write(name, bytes, user.name),
     });

@@ -43,13 +43,16 @@ export class Engine {
     return this.#library ??= instantiate();
   }
 
-  /** A `NineError` of the step passes through. Anything else becomes an `EngineFailure`. */
-  run<T>(step: () => T): T {
+  /**
+   * A `NineError` of the step passes through. Anything else becomes an `EngineFailure`. A time limit costs a
+   * thread, which `isQuick` spares for a step whose time grows only with the size of its input.
+   */
+  run<T>(step: () => T, isQuick = false): T {
     const startMs = performance.now();
     const before = process.cpuUsage();
     Object.assign(globalThis, { documentStep: step });
     try {
-      return CALL_STEP.runInThisContext({ timeout: this.stepSec * 1000 });
+      return isQuick ? step() : CALL_STEP.runInThisContext({ timeout: this.stepSec * 1000 });
     } catch (thrown) {
       if (thrown instanceof NineError) throw thrown;
       const isLate = (thrown as { code?: string })?.code === "ERR_SCRIPT_EXECUTION_TIMEOUT";

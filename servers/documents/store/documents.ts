@@ -3,7 +3,7 @@ import { NineError, reasonOf } from "lux9";
 import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { Subscribers } from "../../../os/mod.ts";
 import { format } from "../json/mod.ts";
-import { editableText, Engine, EngineFailure, isPresent, sha256 } from "../merge/mod.ts";
+import { editableText, Engine, EngineFailure, sha256 } from "../merge/mod.ts";
 import type { Limits } from "../settings.ts";
 import type { Catalog, Summary } from "./catalog.ts";
 import { LiveDocument, type View } from "./live_document.ts";
@@ -78,14 +78,9 @@ export class Documents {
     return view;
   }
 
-  /** A document that cannot be read counts as present, so that no new one takes its name. */
   async isPresent(id: string): Promise<boolean> {
     if (!this.loaded.get(id)?.stored.isLoaded) return (await this.summary(id)).isPresent;
-    return await this.use(
-      id,
-      "send",
-      (one) => one.read((doc) => doc.getHeads().length > 0 ? isPresent(doc) : one.problems.length > 0),
-    ).catch(() => true);
+    return await this.use(id, "send", (one) => one.isPresent()).catch(() => true);
   }
 
   /** Loads the document only if its chunks have changed. A failure becomes one of the summary's problems. */

@@ -8,7 +8,6 @@ import {
   contentsOf,
   EngineFailure,
   type Heads,
-  isPresent,
   type SyncState,
   takeChecked,
 } from "../merge/mod.ts";
@@ -27,6 +26,13 @@ export interface View {
 export interface Client {
   /** Changes that it has sent were dropped. It sends them again only on a new connection. */
   reconnect(): void;
+}
+
+/** A sync message, with the sender's version and the size of the changes in it. */
+interface Received {
+  readonly message: Uint8Array;
+  readonly heads: Heads;
+  readonly changeBytes: number;
 }
 
 /** Keystrokes are relayed at once, but stored together. A chunk for each would cost three times the processor time. */
@@ -48,6 +54,7 @@ export class LiveDocument {
   readonly #states = new Map<Client, SyncState>();
   /** The messages whose changes are not stored yet. They are replayed if the document has to be loaded again. */
   #unsaved: Uint8Array[] = [];
+  readonly #writerHeads = new WeakMap<Client, string>();
   #hasQueuedChanges = false;
   #flushedAtMs = -Infinity;
   #flushTimer: ReturnType<typeof setTimeout> | undefined;
@@ -94,11 +101,18 @@ export class LiveDocument {
     return this.#inTurn(() => this.stored.run(step));
   }
 
+  /** A document that cannot be read counts as present, so that no new one takes its name. */
+  isPresent(): Promise<boolean> {
+    return this.#inTurn(() =>
+      this.stored.heads.length > 0 ? this.stored.isPresent : this.problems.length > 0
+    );
+  }
+
   async view(): Promise<View> {
     const { stored } = this;
     try {
       return await this.#inTurn(async () => {
-        const heads = stored.run((doc) => doc.getHeads());
+        const heads = stored.heads;
         if (this.#view && `${this.#view.heads}` === `${heads}`) return this.#view;
         const conflicts = await stored.runInSteps((doc) =>
           this.#finder.find(doc, this.shared.engine.library)
@@ -106,7 +120,7 @@ export class LiveDocument {
         return this.#view = stored.run((doc) => ({
           heads,
           conflicts,
-          isPresent: isPresent(doc),
+          isPresent: stored.isPresent,
           contents: contentsOf(doc),
         }));
       });
@@ -132,24 +146,28 @@ export class LiveDocument {
     });
   }
 
-  /** Takes a sync message. With `isReadOnly`, Automerge ignores its changes. `changeBytes` is their size. */
-  receive(client: Client, message: Uint8Array, changeBytes: number, isReadOnly: boolean): Promise<void> {
+  /** Takes a sync message. With `isReadOnly`, Automerge ignores its changes. */
+  receive(client: Client, { message, heads, changeBytes }: Received, isReadOnly: boolean): Promise<void> {
     return this.#inTurn(() => {
       const take = (doc: Backend) => doc.receiveSyncMessage(this.#stateOf(client, isReadOnly), message);
-      if (isReadOnly || changeBytes === 0) return this.stored.run(take);
+      if (isReadOnly || changeBytes === 0) return this.stored.run(take, message.length < 256);
       if (this.#flushFailure) throw this.#flushFailure;
       this.#withinLimits((doc) => {
         takeChecked(doc, () => take(doc));
         this.#hasQueuedChanges = doc.getMissingDeps().length > 0;
       }, changeBytes);
       this.#unsaved.push(message);
+      this.#writerHeads.set(client, `${heads}`);
       this.#flushIn(this.#flushedAtMs + FLUSH_MS - performance.now());
     });
   }
 
-  /** Null if the client lacks nothing. */
+  /** Null if the client lacks nothing. A mere acknowledgement waits until the changes are stored. */
   messageFor(client: Client, isReadOnly: boolean): Promise<Uint8Array | null> {
-    return this.read((doc) => doc.generateSyncMessage(this.#stateOf(client, isReadOnly)));
+    return this.#inTurn(() => {
+      if (this.#unsaved.length > 0 && this.#writerHeads.get(client) === `${this.stored.heads}`) return null;
+      return this.stored.run((doc) => doc.generateSyncMessage(this.#stateOf(client, isReadOnly)));
+    });
   }
 
   forget(client: Client): void {
@@ -268,7 +286,7 @@ export class LiveDocument {
       stored.run((doc) => doc.receiveSyncMessage(engine.library.initSyncState(), message));
     }
     // A first load is no change.
-    this.#announced ??= `${stored.run((doc) => doc.getHeads())}`;
+    this.#announced ??= `${stored.heads}`;
     // A store that cannot be written, as on a full disk, can still be read.
     try {
       if (stored.isErased) {
@@ -283,7 +301,7 @@ export class LiveDocument {
   }
 
   #announce(): void {
-    const heads = `${this.stored.run((doc) => doc.getHeads())}`;
+    const heads = `${this.stored.heads}`;
     if (heads === this.#announced) return;
     this.#announced = heads;
     this.onChange();

@@ -6,6 +6,8 @@ import {
   contentsOf,
   type Engine,
   EngineFailure,
+  type Heads,
+  isPresent,
   type Outline,
   outlineOf,
   takeChecked,
@@ -63,6 +65,20 @@ export class StoredDocument {
     return this.#doc !== undefined;
   }
 
+  /** This and `isPresent` are quick, and spare the thread that a time limit costs. */
+  get heads(): Heads {
+    return this.#loaded.getHeads();
+  }
+
+  get isPresent(): boolean {
+    return isPresent(this.#loaded);
+  }
+
+  get #loaded(): Backend {
+    if (this.#doc) return this.#doc;
+    throw new Unloaded();
+  }
+
   get isErased(): boolean {
     return this.listing.includes(ERASED);
   }
@@ -85,11 +101,10 @@ export class StoredDocument {
   }
 
   /** Runs one step with Automerge. After a failure, the document is loaded anew. */
-  run<T>(step: (doc: Backend) => T): T {
-    const doc = this.#doc;
-    if (!doc) throw new Unloaded();
+  run<T>(step: (doc: Backend) => T, isQuick = false): T {
+    const doc = this.#loaded;
     try {
-      return this.shared.engine.run(() => step(doc));
+      return this.shared.engine.run(() => step(doc), isQuick);
     } catch (thrown) {
       if (thrown instanceof EngineFailure) this.unload(false);
       throw thrown;
@@ -97,7 +112,7 @@ export class StoredDocument {
   }
 
   async runInSteps<T>(start: (doc: Backend) => Generator<void, T>): Promise<T> {
-    for (const steps = this.run(start);; await this.#letOthersRun()) {
+    for (const steps = this.run(start, true);; await this.#letOthersRun()) {
       const { done, value } = this.run(() => steps.next());
       if (done) return value;
     }
@@ -214,7 +229,7 @@ export class StoredDocument {
     const isFresh = !this.#doc;
     this.#doc ??= this.shared.engine.library.create();
     const hasAll = (hashes: string[]) =>
-      this.run((doc) => hashes.every((hash) => doc.getChangeMetaByHash(hash)));
+      this.run((doc) => hashes.every((hash) => doc.getChangeMetaByHash(hash)), true);
     // Snapshots load fastest into an empty document. Of two chunks that exclude each other, the one that others build on wins.
     const needed = new Set(chunks.values().flatMap(([{ needs }]) => needs));
     const rank = ({ isWhole, operations, hashes }: Chunk) =>

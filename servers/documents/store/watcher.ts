@@ -7,7 +7,7 @@ import type { Documents } from "./documents.ts";
 const RETRY_MS = 10_000;
 /** The pause between two rounds of summaries is this multiple of the longest one, so that typing into a large document stays cheap. */
 const REST_FACTOR = 20;
-const REST_MS = { least: 500, most: 30_000 };
+const REST_MS = { least: 1000, most: 30_000 };
 
 /** Keeps the catalog in step with the store. So a conflict that arrives from another node is reported before anybody reads it. */
 export class Watcher {

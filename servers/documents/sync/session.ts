@@ -130,7 +130,7 @@ export class Session implements Client {
     const { engine, limits } = documents;
     const followed = this.#followed.get(id)!;
     if (followed.dropped === "failed") return;
-    const { changes, heads } = engine.run(() => engine.library.decodeSyncMessage(data));
+    const { changes, heads } = engine.run(() => engine.library.decodeSyncMessage(data), true);
     const isPresent = await documents.isPresent(id);
     const isOffered = type === "sync" && heads.length > 0;
     const right = isPresent || isOffered ? await this.#rightOn(id, isPresent) : "none";
@@ -150,7 +150,11 @@ export class Session implements Client {
       );
     }
     const work = operations > 0 ? "receive" : "send";
-    await documents.use(id, work, (document) => document.receive(this, data, changeBytes, right !== "write"));
+    await documents.use(
+      id,
+      work,
+      (document) => document.receive(this, { message: data, heads, changeBytes }, right !== "write"),
+    );
     await this.#answer(id, right);
   }
 
