@@ -34,10 +34,10 @@ export function* pastRows(db: DatabaseSync, of: "snapshots" | "history"): Genera
 export function* keptForCopies(
   db: DatabaseSync,
   reader: ChunkReader,
-): Generator<{ content: Uint8Array; isRemoved: boolean }> {
+): Generator<{ content: Uint8Array; node: string; isRemoved: boolean }> {
   const { copies } = db.prepare("SELECT count(*) AS copies FROM copy").get() as { copies: number };
-  for (const { size, descriptor, isRemoved } of new SqliteTreeIndex(db).kept(copies <= 1)) {
+  for (const { size, descriptor, node, isRemoved } of new SqliteTreeIndex(db).kept(copies <= 1)) {
     if (size === 0 || isRemoved && reader.isCollected(decodeDescriptor(descriptor))) continue;
-    yield { content: descriptor, isRemoved };
+    yield { content: descriptor, node, isRemoved };
   }
 }

@@ -63,6 +63,19 @@ function during(folder: NameInHistory, edges: readonly Edge[]): NameInHistory[] 
   });
 }
 
+/** The nodes of the replicated tree whose present or last name is at or below a path. */
+export function nodesBelow(db: DatabaseSync, path: readonly string[]): Set<string> {
+  const children = db.prepare("SELECT node FROM tree_edge WHERE parent = ?1 AND (?2 IS NULL OR name = ?2)");
+  const inside = (parent: string, name: string | null) =>
+    children.all(parent, name).map(({ node }) => node as string);
+  const root = db.prepare("SELECT id FROM node WHERE ino = ?").get(ROOT_INO)!.id as string;
+  const found = new Set(
+    path.reduce((folders, name) => [...new Set(folders.flatMap((one) => inside(one, name)))], [root]),
+  );
+  for (const node of found) for (const child of inside(node, null)) found.add(child);
+  return found;
+}
+
 /** A file that is or was at or below a path. */
 export interface FileInHistory {
   readonly top: string | undefined;

@@ -10,6 +10,7 @@ import {
   filesInHistory,
   type NameInHistory,
   namesInHistory,
+  nodesBelow,
 } from "./names_in_history.ts";
 import { notePurge } from "../store/noted_purges.ts";
 
@@ -25,6 +26,8 @@ export class Purge {
   /** The current rows of those files. */
   readonly #current = new Map<number, NodeRow>();
   readonly #purged: PastRow[] = [];
+  /** The contents of removed files without history, such as one that arrived together with its removal. */
+  readonly #withoutHistory = new Map<string, Uint8Array>();
   /** The contents that stay, not counting those kept only for other replicas. */
   readonly #staying: ContentTally;
 
@@ -43,17 +46,28 @@ export class Purge {
       if (this.#isPurged(row)) this.#purged.push(row);
       else this.#staying.add(row.node.content);
     }
+    const purged = contentsOf(this.#purged);
+    let below: Set<string> | undefined;
+    for (const { content, node, isRemoved } of keptForCopies(db, contents.reader)) {
+      if (!isRemoved || purged.has(keyOf(content)) || !(below ??= nodesBelow(db, path)).has(node)) continue;
+      if (new ContentTally(contents, this.#staying).add(content) > 0) {
+        this.#withoutHistory.set(keyOf(content), content);
+      }
+    }
   }
 
   /** A dry run. Call it once, instead of `apply`. */
   report(): PurgeReport {
     const versions = this.#purged.map(({ node }) => node).filter(({ size }) => size > 0);
     const bytesBeside = (tally: ContentTally) =>
-      versions.reduce((sum, { content }) => sum + tally.add(content), 0);
+      [...versions.map(({ content }) => content), ...this.#withoutHistory.values()].reduce(
+        (sum, content) => sum + tally.add(content),
+        0,
+      );
     const all = bytesBeside(new ContentTally(this.#contents));
     const merged = new ContentTally(this.#contents);
     let mergeBytes = 0;
-    const purged = contentsOf(this.#purged);
+    const purged = contentsOf(this.#purged).union(this.#withoutHistory);
     for (const { content, isRemoved } of keptForCopies(this.#db, this.#contents.reader)) {
       if (isRemoved && purged.has(keyOf(content))) continue;
       if (this.#staying.add(content) > 0 && purged.has(keyOf(content))) mergeBytes += merged.add(content);
@@ -64,8 +78,9 @@ export class Purge {
     const current = [...this.#current.values()];
     const snapshots = this.#db.prepare("SELECT name, seq FROM snapshot ORDER BY seq, name").all();
     return {
-      isKnown: this.#names.length > 0,
-      versions: new Set(versions.map(({ ino, version }) => `${ino}.${version}`)).size,
+      isKnown: this.#names.length + this.#withoutHistory.size > 0,
+      versions: new Set(versions.map(({ ino, version }) => `${ino}.${version}`)).size +
+        this.#withoutHistory.size,
       bytes,
       mergeBytes,
       sharedBytes: Math.max(0, all - bytes - mergeBytes),
@@ -93,7 +108,7 @@ export class Purge {
       content && !this.#staying.has(content) ? [content] : []
     );
     // A mistyped path must not reach the vaults, which keep more history than this node.
-    if (this.#names.length > 0) {
+    if (this.#names.length + this.#withoutHistory.size > 0) {
       notePurge(db, this.path, this.#current.keys().some((ino) => this.#files.get(ino)!.isThere), erased);
     }
     this.#markRemovedPurged(chunks, versions);
@@ -119,8 +134,8 @@ export class Purge {
    * them absent here.
    */
   #markRemovedPurged(chunks: ChunkRowsWriter, deleted: readonly PastRow[]): void {
-    const purged = contentsOf(this.#purged);
-    const now = contentsOf(deleted);
+    const purged = contentsOf(this.#purged).union(this.#withoutHistory);
+    const now = contentsOf(deleted).union(this.#withoutHistory);
     const givenUp: Uint8Array[] = [];
     for (const { content, isRemoved } of keptForCopies(this.#db, this.#contents.reader)) {
       if (!isRemoved || !purged.has(keyOf(content))) this.#staying.add(content);

@@ -187,3 +187,23 @@ Deno.test("a removed file that is larger than the bound of history does not end 
     assert.deepEqual(copy.tree(seq), ["thesis = good"]);
     assert.equal(usageOf(copy).history, 4);
   }));
+
+Deno.test("purge erases a file that arrived together with its removal", () =>
+  World.with(2, ([a, b]) => {
+    a.write("keys/file", "a secret");
+    a.write("other", "elsewhere");
+    for (const path of ["keys/file", "other"]) a.rm(path);
+    meet([a, b]);
+    assert.ok(isInPacks(b, "secret"));
+    assert.equal(reportOf(b, "keys/file").bytes, "a secret".length);
+    purge(b, "keys");
+    assert.deepEqual([isInPacks(b, "secret"), isInPacks(b, "elsewhere"), b.index.lacking()], [
+      false,
+      true,
+      0,
+    ]);
+    b.check();
+  }, (first) => {
+    first.keeper.copy.letIn(copyKey(newCopyKey()).publicKey);
+    first.mkdir("keys");
+  }));

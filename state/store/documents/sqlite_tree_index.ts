@@ -83,10 +83,16 @@ export class SqliteTreeIndex implements TreeIndex {
    * The contents to keep even if no file shows them: merge bases, and removed files that another replica may
    * revive. With `isAlone` there is no other replica, so removed files are left out.
    */
-  *kept(isAlone: boolean): Generator<Pick<Version, "size" | "descriptor"> & { readonly isRemoved: boolean }> {
+  *kept(
+    isAlone: boolean,
+  ): Generator<
+    Pick<Version, "size" | "descriptor"> & { readonly node: NodeId; readonly isRemoved: boolean }
+  > {
     for (const { id, data } of this.#sql.kept.iterate() as Iterable<{ id: NodeId; data: Uint8Array }>) {
       const { kept, nlink } = unpackTreeNode(id, undefined, data);
-      if (nlink > 0 || !isAlone) yield* kept.map((version) => ({ ...version, isRemoved: nlink === 0 }));
+      if (nlink > 0 || !isAlone) {
+        yield* kept.map((version) => ({ ...version, node: id, isRemoved: nlink === 0 }));
+      }
     }
   }
 
