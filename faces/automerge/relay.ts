@@ -3,6 +3,7 @@ import { orAborted } from "../../lib/async/or_aborted.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { type Control, frameOf, MESSAGE_BYTES_MAX, SyncFrames } from "../../lib/io/sync_frames.ts";
+import type { Tokens } from "../access/mod.ts";
 import { rightOn } from "../client/documents/mod.ts";
 import type { Caller } from "../http/mod.ts";
 
@@ -20,13 +21,15 @@ export async function relay(
   socket: WebSocket,
   stream: RemoteFile,
   { token, files, ended }: Caller,
+  links: Tokens,
 ): Promise<void> {
   const { id, folder, write } = token.documents!;
   const failed = new AbortController();
   const signal = AbortSignal.any([ended, failed.signal]);
   const writes = new Serial();
   const settled = Promise.withResolvers<unknown>();
-  const isOpen = () => socket.readyState === WebSocket.OPEN && !signal.aborted;
+  // `ended` comes up to a second after a revocation.
+  const isOpen = () => socket.readyState === WebSocket.OPEN && !signal.aborted && links.works(token);
   let waitingBytes = 0;
 
   function pass(body: Uint8Array | Control): void {

@@ -1,12 +1,14 @@
 import type { Hono } from "hono";
 import { NineError, O, reasonOf } from "../../9p/mod.ts";
 import { SYNC_FILE } from "../../lib/io/sync_frames.ts";
+import { Tokens } from "../access/mod.ts";
 import { documentServerAt } from "../client/documents/mod.ts";
 import { faceApp, type FaceEnv, type FaceNode, HttpError } from "../http/mod.ts";
 import { relay } from "./relay.ts";
 
 /** A client reads by sending messages, which its link's maker may have no right to write. So the stream is opened as the owner. */
 export function automerge(node: FaceNode): Hono<FaceEnv> {
+  const links = new Tokens(node.folder, "links");
   return faceApp().get("/automerge/*", async ({ req, env: { caller } }) => {
     if (req.header("upgrade")?.toLowerCase() !== "websocket") {
       throw new HttpError(
@@ -24,7 +26,7 @@ export function automerge(node: FaceNode): Hono<FaceEnv> {
     const stream = await tree.open(`/srv/${server}/${SYNC_FILE}`, O.RDWR);
     const { socket, response } = upgrade(req.raw);
     const kept = opened.move();
-    relay(socket, stream, caller).finally(() => kept.disposeAsync());
+    relay(socket, stream, caller, links).finally(() => kept.disposeAsync());
     return response;
   });
 }

@@ -30,6 +30,11 @@ export class Client {
     return this.isConnected && `${this.#state.theirHeads}` === `${Automerge.getHeads(this.doc)}`;
   }
 
+  /** Automerge sends no more changes once the server has said that it takes none. */
+  get isReadOnly(): boolean {
+    return this.#state.peerReadOnly;
+  }
+
   change(edit: (doc: any) => unknown): void {
     this.doc = Automerge.change(this.doc, edit);
     this.sync();

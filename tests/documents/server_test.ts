@@ -122,6 +122,28 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
     assert.deepEqual([await idOf(tree, "sed.json"), await read("sed.json")], [id, { n: 2 }]);
   });
 
+  await t.step("a second name is reported, and removing it keeps the document", async () => {
+    await tree.writeFile("/data/state/names/alias.json", await idOf(tree, "sed.json"));
+    await notices(/alias.json is the same document as sed.json/);
+    await tree.remove("/docs/edit/alias.json");
+    assert.deepEqual(await read("sed.json"), { n: 2 });
+  });
+
+  await t.step(
+    "a chunk that was cut while the server was stopped is reported at the first read",
+    async () => {
+      const folder = `/data/state/chunks/${await create("cut.json", { n: 1 })}`;
+      await update("cut.json", { n: 2 });
+      await tree.stat("/docs/cut.json");
+      await run("server", "stop", "documents");
+      await tree.setattr(`${folder}/${(await list(folder))[1]}`, { size: 30 });
+      await run("server", "start", "documents");
+      await read("cut.json");
+      await notices(/cut.json has a problem/);
+      await tree.writeFile("/docs/ctl", "erase cut.json\n");
+    },
+  );
+
   const todo = await create("todo.json", { n: 1 });
   const secret = await create("secret.json", { pin: 1234 });
 
@@ -155,7 +177,9 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
       assert.equal((await fetch(mixed)).status, 404);
     }
     await run("share-link", "revoke", url);
+    writer.change((doc) => doc.n = 99);
     await until(() => writer.closeCode === 1008);
+    assert.deepEqual(await read("todo.json"), { n: 2 });
   });
 
   await t.step("a link never gives more than its maker may do now", async () => {
@@ -191,8 +215,11 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
     client.change((doc) => doc.n = 3);
     await until(async () => (await read("todo.json")).n === 3);
     await allow("read");
-    await until(() => client.errors.length || client.isInSync && client.change((doc) => doc.n++));
-    assert.deepEqual([(await read("todo.json")).n, denied.doc], [client.doc.n - 1, {}]);
+    await until(() => client.isReadOnly || client.isInSync && client.change((doc) => doc.n++));
+    client.change((doc) => doc.late = true);
+    await update("todo.json", { mark: 1 });
+    await until(() => client.doc.mark);
+    assert.deepEqual([(await read("todo.json")).late, denied.doc], [undefined, {}]);
   });
 
   await t.step(
@@ -210,6 +237,18 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
       assert.deepEqual(await read("app.json"), { n: 2 });
     },
   );
+
+  await t.step("a store that cannot be written shows no change of an application", async () => {
+    await tree.writeFile(
+      "/policies/store.yaml",
+      "rules: [{deny: create, who: 'srv:documents', path: /data}]",
+    );
+    using client = new Client(secret).connect(await link("/docs", "write"));
+    await until(() => client.doc.pin);
+    client.change((doc) => doc.pin = 1);
+    await until(() => client.errors.length).finally(() => tree.remove("/policies/store.yaml"));
+    assert.deepEqual(await read("secret.json"), { pin: 1234 });
+  });
 
   await t.step("limits refuse one client, and idle documents are unloaded", async () => {
     await run(

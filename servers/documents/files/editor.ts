@@ -81,6 +81,9 @@ export class Editor {
     this.scratch.remove(user, name);
     const id = await this.idOf(name);
     if (!id) return;
+    if (this.documents.catalog.doubleNames().some((one) => one.id === id)) {
+      return await this.documents.names.set(name, undefined);
+    }
     await this.documents.use(
       id,
       "save",

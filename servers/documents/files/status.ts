@@ -53,6 +53,13 @@ export class Status {
         text: "is a second document of that name, so rename or remove it in edit",
       });
     }
+    for (const { first, last } of catalog.doubleNames()) {
+      all.push({
+        name: first,
+        kind: "conflicts",
+        text: `is the same document as ${last}, so remove one name in edit`,
+      });
+    }
     for (const { untilMs, ...refusal } of this.#refusals.values()) {
       if (untilMs > Date.now()) all.push(refusal);
     }

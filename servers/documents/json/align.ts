@@ -37,7 +37,8 @@ export function align(old: readonly Json[], edited: readonly Json[]): Pair[] {
   );
 }
 
-function keyOf(item: Json): string {
+/** Identifies an item wherever it is in its list. */
+export function keyOf(item: Json): string {
   return hasId(item) ? `id ${canonical(item.id)}` : canonical(item);
 }
 

@@ -18,7 +18,7 @@ export type Path = readonly (string | number)[];
 const REASONS = {
   lost: "another writer set a different value",
   gone: "another writer moved, replaced or removed this while it was edited",
-  kept: "another writer moved or removed this, but it stays since it was edited",
+  kept: "another writer moved or removed this, but it stays since it was also changed",
   twice: "several writers moved this item, so it appears more than once",
 };
 

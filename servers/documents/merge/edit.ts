@@ -35,8 +35,9 @@ export function edit(doc: Backend, old: JsonObject, wanted: JsonObject, prose: R
     if (isSame(old, value)) return;
     const [type, id] = doc.getWithType(parent, key)!;
     if (type === "map" && isObject(value)) editMap(id, old as JsonObject, value);
-    else if (type === "list" && Array.isArray(value)) editList(id, old as Json[], value);
-    else if (type === "text" && typeof value === "string" && prose.has(`${key}`)) doc.updateText(id, value);
+    else if (type === "list" && Array.isArray(value) && !isNewTuple(old as Json[], value)) {
+      editList(id, old as Json[], value);
+    } else if (type === "text" && typeof value === "string" && prose.has(`${key}`)) doc.updateText(id, value);
     else if (type === "counter" && [old, value, +value! - +old!].every(Number.isSafeInteger)) {
       doc.increment(parent, key, +value! - +old!);
     } else set("put", parent, key, value, type);
@@ -59,6 +60,12 @@ export function edit(doc: Backend, old: JsonObject, wanted: JsonObject, prose: R
   }
 
   editMap(ROOT, old, wanted);
+}
+
+/** A list of numbers that keeps its length and changes in several places is one value, such as a coordinate. */
+function isNewTuple(old: Json[], value: Json[]): boolean {
+  return old.length === value.length && [...old, ...value].every((item) => typeof item === "number") &&
+    value.filter((item, i) => item !== old[i]).length > 1;
 }
 
 /** Hydrating is nine times as fast as a call for each value, but it turns very large and very small numbers into integers. */

@@ -1,8 +1,10 @@
 /** Finds the edits that Automerge's merge drops without a trace. */
-import { isSame, type Json } from "../json/mod.ts";
+import { isSame, type Json, keyOf } from "../json/mod.ts";
 import { type Conflict, conflict, conflictsBelow, type Path } from "./conflicts.ts";
 import type { Backend, Heads, Library } from "./engine.ts";
 import type { Fork } from "./forks.ts";
+import { movedItems } from "./moved_items.ts";
+import { noteOf } from "./note.ts";
 import { jsonOf, type Value } from "./values.ts";
 
 export interface Findings {
@@ -46,11 +48,13 @@ export function* examineFork(doc: Backend, library: Library, fork: Fork): Genera
   for (const { id, pred } of sets) if (pred.some(wasRemoved)) survivors.add(id);
 
   const conflicts: Conflict[] = [];
-  const lists = new Map<string, Json[]>();
-  const listAt = (id: string, heads: Heads) =>
-    lists.getOrInsertComputed(`${id} ${heads}`, () => jsonOf(doc, ["list", id], heads) as Json[]);
+  const removals = fork.heads.filter((hash) => noteOf(doc.getChangeMetaByHash(hash))?.isRemoval).sort();
+  if (removals.length > 0 && removals.length < fork.heads.length) {
+    conflicts.push(conflict("kept", removals[0], [], null));
+  }
+  const comparedLists = new Set<string>();
   for (const [id, all] of successors) {
-    const removers = all.filter(({ action }) => action !== "inc").sort((a, b) => a.id < b.id ? -1 : 1);
+    const removers = all.filter(({ action }) => action !== "inc").sort((a, b) => a.hash < b.hash ? -1 : 1);
     if (removers.length === 0) continue;
     const [{ obj, key, elemId, deps }] = removers;
     const seen = removers.map(({ hash }) => hash);
@@ -64,16 +68,17 @@ export function* examineFork(doc: Backend, library: Library, fork: Fork): Genera
       );
       if (sum !== 0) conflicts.push(conflict("gone", id, path(), { increment: sum }));
     }
+    if (elemId && removers.length > 1 && !comparedLists.has(`${obj} ${seen}`)) {
+      comparedLists.add(`${obj} ${seen}`);
+      conflicts.push(...doubleMoves(doc, removers, fork.heads));
+      yield;
+    }
     if (!type) continue;
     const removed = [type, id] as Value;
     const json = jsonOf(doc, removed);
     // A removed object takes edits only from writers who have not seen its removal.
     if (!isSame(json, jsonOf(doc, removed, seen))) conflicts.push(conflict("gone", id, path(), json));
     if (isContested) conflicts.push(...unseenLosers(doc, removed, path, seen));
-    if (elemId && removers.length > 1) {
-      const count = (heads: Heads) => listAt(obj, heads).filter((item) => isSame(item, json)).length;
-      if (count(fork.heads) > Math.max(count(deps), 1)) conflicts.push(conflict("twice", id, path(), json));
-    }
     yield;
   }
   return { conflicts, survivors: [...survivors], isContested };
@@ -104,6 +109,25 @@ function decode(doc: Backend, library: Library, hashes: string[]): ReturnType<Li
     return library.readBundle(doc.saveBundle(hashes)).changes;
   } catch {
     return hashes.map((hash) => doc.getDecodedChangeByHash(hash)!);
+  }
+}
+
+/** `removers` have each removed the same item of a list. */
+function* doubleMoves(doc: Backend, removers: readonly Operation[], heads: Heads): Generator<Conflict> {
+  const [{ obj, deps, hash }] = removers;
+  const listAt = (version: Heads) => jsonOf(doc, ["list", obj], version) as Json[];
+  const merged = listAt(heads);
+  // The items that all of them had before them. Any other was not seen, rather than removed.
+  const bases = removers.map((one) => listAt(one.deps));
+  const keys = bases.map((list) => new Set(list.map(keyOf)));
+  const base = bases[0].filter((item) => keys.every((known) => known.has(keyOf(item))));
+  for (const [kind, i] of movedItems(base, removers.map((one) => listAt([one.hash])), merged)) {
+    yield conflict(
+      kind,
+      `${hash} ${obj} ${keyOf(merged[i])}`,
+      [...infoOf(doc, obj, deps)?.path ?? [], i],
+      merged[i],
+    );
   }
 }
 

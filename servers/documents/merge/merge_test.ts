@@ -6,6 +6,7 @@ import { seeds } from "../../../tests/support/seeds.ts";
 import { FIRST_VERSION, RandomEdits } from "../testing/random_edits.ts";
 import { seeded } from "../../../state/disk/random.ts";
 import {
+  commit,
   ConflictFinder,
   contentsOf,
   editableText,
@@ -75,9 +76,26 @@ Deno.test("each kind of hidden edit is a conflict", () => {
     assert.deepEqual(merged(list, other, tick).conflicts, [["/items/0", { id: 1, done: true }]]);
   }
   assert.equal(merged(list, (f) => f.items = null, tick).conflicts[0][0], "/items");
-  assert.deepEqual(merged(list, move, move).conflicts, [["/items/0", { id: 1 }]]);
+  assert.deepEqual(merged(list, move, move).conflicts, [["/items/3", { id: 1 }]]);
   assert.deepEqual(merged({ a: 1 }, (f) => delete f.a, (f) => f.a = 2), { a: 2, conflicts: [["/a", 2]] });
   assert.deepEqual(merged(list, (f) => f.items.pop(), (f) => f.items.pop(), tick).conflicts, []);
+});
+
+Deno.test("a move that undoes a removal is a conflict, and two new coordinates are not mixed", () => {
+  for (const items of [["c", "a", "b"], [3, 1, 2]]) {
+    const { conflicts } = merged({ items }, (f) => f.items.sort().push(9), (f) => f.items.shift());
+    assert.deepEqual(conflicts, [["/items/2", items[0]]]);
+  }
+  const { at, conflicts } = merged({ at: [10, 20] }, (f) => f.at = [20, 30], (f) => f.at = [5, 10]);
+  assert.deepEqual([at, conflicts[0][1]].sort(), [[20, 30], [5, 10]]);
+});
+
+Deno.test("a document that an edit has brought back has a conflict", () => {
+  const replica = new Replica({ n: 1 });
+  const file = replica.read();
+  commit(replica.doc, { timeMs: 0, isRemoval: true });
+  replica.save({ ...file, n: 2 });
+  assert.match(replica.read().$conflicts[0].reason, /removed this, but it stays/);
 });
 
 Deno.test("an application's typing and counting in a replaced value are conflicts, until a writer deletes them", () => {

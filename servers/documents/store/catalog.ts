@@ -113,6 +113,13 @@ export class Catalog implements Disposable {
       .map(({ name }) => name);
   }
 
+  /** Two nodes that rename a document differently leave it with both names. */
+  doubleNames(): { id: string; first: string; last: string }[] {
+    return this.#db.all(
+      "SELECT id, min(name) AS first, max(name) AS last FROM names GROUP BY id HAVING count(*) > 1",
+    );
+  }
+
   setName(name: string, id: string | undefined): void {
     if (id) this.#write("REPLACE INTO names VALUES (?, ?, ?)", name, id, this.#scan);
     else this.#write("DELETE FROM names WHERE name = ?", name);

@@ -50,6 +50,7 @@ export class LiveDocument {
   #finder = new ConflictFinder();
   #view: View | undefined;
   #announced: string | undefined;
+  #announcedProblems = "";
   readonly #changedFiles = new Set<string>();
   readonly #states = new Map<Client, SyncState>();
   /** The messages whose changes are not stored yet. They are replayed if the document has to be loaded again. */
@@ -137,12 +138,7 @@ export class LiveDocument {
       this.#withinLimits((doc) =>
         step(doc, `${this.#view?.heads}` === `${doc.getHeads()}` ? this.#view!.contents : undefined)
       );
-      try {
-        await this.#flush();
-      } catch (thrown) {
-        this.stored.unload();
-        throw thrown;
-      }
+      await this.#flushOrUndo();
     });
   }
 
@@ -156,6 +152,8 @@ export class LiveDocument {
         takeChecked(doc, () => take(doc));
         this.#hasQueuedChanges = doc.getMissingDeps().length > 0;
       }, changeBytes);
+      // A read-only replica must not show a change that can never reach the others.
+      if (!this.shared.store.isKnownWritable) return this.#flushOrUndo();
       this.#unsaved.push(message);
       this.#writerHeads.set(client, `${heads}`);
       this.#flushIn(this.#flushedAtMs + FLUSH_MS - performance.now());
@@ -212,6 +210,15 @@ export class LiveDocument {
       this.#canCompact = !(thrown instanceof EngineFailure);
       console.error(`The chunks of ${this.id} were not compacted. ${reasonOf(thrown)}`);
     });
+  }
+
+  async #flushOrUndo(): Promise<void> {
+    try {
+      await this.#flush();
+    } catch (thrown) {
+      this.stored.unload();
+      throw thrown;
+    }
   }
 
   #dropUnsaved(): void {
@@ -302,7 +309,9 @@ export class LiveDocument {
 
   #announce(): void {
     const heads = `${this.stored.heads}`;
-    if (heads === this.#announced) return;
+    const problems = `${this.problems}`;
+    if (heads === this.#announced && problems === this.#announcedProblems) return;
+    this.#announcedProblems = problems;
     this.#announced = heads;
     this.onChange();
   }

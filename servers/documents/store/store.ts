@@ -17,6 +17,9 @@ const READ_MS = 5000;
  * at once could each remove the other's snapshot.
  */
 export class Store {
+  /** The last write has succeeded. */
+  isKnownWritable = false;
+
   constructor(readonly tree: Tree, readonly path: string) {}
 
   async prepare(): Promise<void> {
@@ -120,7 +123,9 @@ export class Store {
       await tree.rename(part, `${folder}/${name}`);
       await using dir = await tree.walk(folder);
       await dir.fsync();
+      this.isKnownWritable = true;
     } catch (thrown) {
+      this.isKnownWritable = false;
       await Promise.allSettled([tree.remove(part)]);
       await this.#explained(Promise.reject(thrown));
     }

@@ -68,7 +68,7 @@ export class Watcher {
         const lines = (rest + decoder.decode(bytes, { stream: true })).split("\n");
         rest = lines.pop()!;
         for (const { path = "/", from, user, event } of lines.map((line) => JSON.parse(line))) {
-          if (user === this.user || event === "setattr") continue;
+          if (user === this.user || event === "setattr" && !/\/chunks\/\w+\//.test(path)) continue;
           for (const one of from ? [from, path] : [path]) this.#noteChange(one);
         }
       }
