@@ -4,7 +4,7 @@ import config from "../deno.json" with { type: "json" };
 /** The heading of each group, and the names of its tasks. */
 const GROUPS: Readonly<Record<string, RegExp>> = {
   "Daily work": /^(ok|static|static-page|imports|unit|test|coverage|deno)$/,
-  "Generated files": /^(commands|manual-index|screenshots|gallery)$/,
+  "Generated files": /^(commands|manual-index|reference|screenshots|gallery)$/,
   "Packages": /^(package|deb|bundle)$/,
   "Examples": /^(example|meter)$/,
   "Compatibility": /^(conformance|interop|wasi|webdav-clients|test-aarch64|.+-suites?)$/,
