@@ -2,8 +2,8 @@ import { isSameFile, type RemoteFile } from "../../9p/client_only.ts";
 import type { CopySide, Identity } from "../../9p/mod.ts";
 import { NineError } from "../../os/mod.ts";
 
-const loadMachineSide = (): Promise<typeof import("../../services/jobs/machine_side.ts")> =>
-  import(import.meta.resolve("../../services/jobs/machine_side.ts"));
+const loadMachineSide = (): Promise<typeof import("./machine_side.ts")> =>
+  import(import.meta.resolve("./machine_side.ts"));
 
 const INPUT = "/proc/self/fd/0";
 const OUTPUT = "/proc/self/fd/1";

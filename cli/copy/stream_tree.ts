@@ -12,7 +12,7 @@ import type { Bulk, BulkEntry, Listed } from "../../faces/bulk/mod.ts";
 import { onAbort } from "../../lib/async/or_aborted.ts";
 import { mapConcurrently } from "../../lib/async/slots.ts";
 import { bulkOn } from "../tree_paths.ts";
-import type { MachineSide } from "../../services/jobs/machine_side.ts";
+import type { MachineSide } from "./machine_side.ts";
 
 /** The two sides of `put` or `get`. */
 export interface Ends {

@@ -4,7 +4,7 @@ import { type CopyOptions, Errno, errnoOf, remoteSide, Tree } from "../../9p/mod
 import { liveNode } from "../../services/testing/live_node.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { removeTree } from "../tree_paths.ts";
-import { machineSide } from "../../services/jobs/machine_side.ts";
+import { machineSide } from "./machine_side.ts";
 import { streamTree } from "./stream_tree.ts";
 
 const FILL =

@@ -3,7 +3,7 @@ import type { Command } from "../command_line/command.ts";
 import { remoteSide } from "../../9p/client/copy/mod.ts";
 import { S } from "../../9p/client_only.ts";
 import { eachSource, operandsOf } from "../copy/each_source.ts";
-import { machineSide } from "../../services/jobs/machine_side.ts";
+import { machineSide } from "../copy/machine_side.ts";
 import { copySource } from "./copy_source.ts";
 import { printNotes } from "../copy/translator_notes.ts";
 import { onPath } from "../on_path.ts";

@@ -6,7 +6,7 @@ import { loadControl } from "../load_control.ts";
 import { isAgreed } from "../agreed/ask.ts";
 import { type AgreedOptions, parseFence, parseVersion, putAgreed } from "../agreed/put_agreed.ts";
 import { eachSource, operandsOf } from "../copy/each_source.ts";
-import { machineSide, machineSource } from "../../services/jobs/machine_side.ts";
+import { machineSide, machineSource } from "../copy/machine_side.ts";
 import { inputSide } from "../copy/standard_streams.ts";
 import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";

@@ -3,7 +3,7 @@ import { Files } from "../../faces/files/mod.ts";
 import { resolvePath, unless } from "../../os/mod.ts";
 import type { Command } from "../command_line/command.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
-import { machineSide } from "../../services/jobs/machine_side.ts";
+import { machineSide } from "../copy/machine_side.ts";
 import { transfer } from "../copy/transfer.ts";
 import { Exit } from "../exit.ts";
 import { TIMES_HELP } from "../history/moment.ts";

@@ -3,7 +3,7 @@ import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
 import { remoteSide, S, type Tree } from "../../9p/mod.ts";
 import { order, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
-import { machineSide } from "../../services/jobs/machine_side.ts";
+import { machineSide } from "../copy/machine_side.ts";
 import { Exit } from "../exit.ts";
 import { THIN_HELP, thinOption } from "../folders/thin.ts";
 import {

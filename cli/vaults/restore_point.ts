@@ -15,7 +15,7 @@ import {
 } from "../../services/vaults/points/mod.ts";
 import { COMPANIONS } from "../../state/store/sqlite_files.ts";
 import { would } from "../command_line/dry_run.ts";
-import { machineSide } from "../../services/jobs/machine_side.ts";
+import { machineSide } from "../copy/machine_side.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { plural, print, printJson, visible, warn } from "../output.ts";

@@ -9,7 +9,7 @@ import { until } from "../support/slowness.ts";
 import { add, Connection, crash, CREATE, rowsIn, sql } from "./sqlite_user.ts";
 import { FolderNode, numbered, settle, type SyncedFolder } from "./synced_folder.ts";
 import { copyDatabase } from "../../cli/copy/databases/copy_database.ts";
-import { machineSide } from "../../services/jobs/machine_side.ts";
+import { machineSide } from "../../cli/copy/machine_side.ts";
 
 const missing = which("sqlite3") ? undefined : "needs the package sqlite3";
 

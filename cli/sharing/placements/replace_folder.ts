@@ -4,7 +4,7 @@ import { type Place, remoteSide, type Tree } from "../../../9p/mod.ts";
 import { readMounts } from "../../../servers/host/mod.ts";
 import { keepLocal } from "../../../services/jobs/sharing/keep_local.ts";
 import { order, volumeOf, volumesOf } from "../../../faces/client/control/mod.ts";
-import { machineSide } from "../../../services/jobs/machine_side.ts";
+import { machineSide } from "../../copy/machine_side.ts";
 import { Exit } from "../../exit.ts";
 import { meshStatusOf } from "../../../services/jobs/mesh/order_mesh.ts";
 import { fuseMissing } from "../../mount/fuse_missing.ts";

@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import { remoteSide, type Tree } from "../../../9p/mod.ts";
 import { isInMesh } from "../../../node/home/mod.ts";
 import { unmount } from "../../mount/unmount.ts";
-import { machineSide } from "../../../services/jobs/machine_side.ts";
+import { machineSide } from "../../copy/machine_side.ts";
 import { Exit } from "../../exit.ts";
 import { meshStatusOf } from "../../../services/jobs/mesh/order_mesh.ts";
 import { plural, print, visible, warn } from "../../output.ts";
