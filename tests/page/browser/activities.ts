@@ -120,7 +120,7 @@ export async function editing(me: Person): Promise<void> {
   // Leaving asks first, and "no" keeps the text.
   await Promise.all([
     me.page.waitForEvent("dialog").then((asked) => asked.dismiss()),
-    me.find("link", "Mesh").click(),
+    me.find("link", "Conflicts").click(),
   ]);
   await area.fill(trip("Night train on Thursday", "- A day in Sintra\n"));
   await me.press("Save");
@@ -265,6 +265,8 @@ export async function conflicts(me: Person): Promise<void> {
   await me.sees("No conflicts");
   const kept = await Promise.all([...paths, "/data/trips/second.md"].map((path) => lab.read(path)));
   assert.deepEqual(kept, [current[0], other[1], current[2], "merged\n", other[2]]);
+  await me.open("time", paths[0]);
+  await me.sees("Version dropped in a conflict");
 }
 
 export async function revoking(me: Person): Promise<void> {

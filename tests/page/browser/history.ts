@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { until } from "../../support/slowness.ts";
 import type { Person } from "./person.ts";
 
 const TOP = "/vol/Papers";
@@ -29,6 +31,10 @@ export async function gettingBack(me: Person): Promise<void> {
     await me.sees("Deleted 1 item");
     if (way === "Undo") await me.press(way);
     else {
+      // The folder holds so large a deletion back. The first round restores while it does.
+      await assert.rejects(lab.lux9("folder", "scan", folder));
+      await lab.lux9("folder", "confirm", folder);
+      await until("the photos have left the disk", () => !existsSync(`${folder}/wedding`));
       await me.follow("History", way);
       await me.sees(`${PHOTOS} files`);
       await me.check("deleted");
@@ -36,6 +42,7 @@ export async function gettingBack(me: Person): Promise<void> {
       await me.press("Restore");
     }
     await me.sees("Restored wedding");
+    assert.equal((await lab.lux9("ls", `${TOP}/wedding`)).trim().split("\n").length, PHOTOS);
     assert.equal([...Deno.readDirSync(`${folder}/wedding`)].length, PHOTOS);
   }
 

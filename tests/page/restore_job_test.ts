@@ -7,8 +7,8 @@ import { Files } from "../../faces/files/mod.ts";
 import { restoreItems } from "../../faces/restore/mod.ts";
 import { socketOf } from "../../node/home/mod.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
-import { ok } from "../../tests/support/lux9_command.ts";
-import { liveNode } from "../testing/live_node.ts";
+import { ok } from "../support/lux9_command.ts";
+import { liveNode } from "../../services/testing/live_node.ts";
 
 const utf8 = new TextEncoder();
 const summary = ({ kind, files, items }: Action) => `${kind} ${files} ${items[0].path}`;
