@@ -11,8 +11,12 @@ const ALBUM = "/data/Pictures/trip";
 export async function ownFolders(me: Person): Promise<void> {
   const scratch = await Deno.makeTempDir({ prefix: "lux9-" });
   try {
-    for (const name of ["Pictures", "papers", "trip/raw"]) await Deno.mkdir(`${scratch}/${name}`, { recursive: true });
-    for (const name of ["tax.pdf", "a.txt", "b.txt"]) await Deno.writeTextFile(`${scratch}/papers/${name}`, name);
+    for (const name of ["Pictures", "papers", "trip/raw"]) {
+      await Deno.mkdir(`${scratch}/${name}`, { recursive: true });
+    }
+    for (const name of ["tax.pdf", "a.txt", "b.txt"]) {
+      await Deno.writeTextFile(`${scratch}/papers/${name}`, name);
+    }
     await me.lab.lux9("folder", "add", `${scratch}/Pictures`, "/data/Pictures");
     await me.lab.lux9("serve", `${scratch}/papers`, "/papers");
     await starting(me);
@@ -66,8 +70,14 @@ async function renaming(me: Person): Promise<void> {
 async function failingUpload(me: Person): Promise<void> {
   const { page } = me;
   const choose = (name: string) =>
-    page.locator("input[multiple]").setInputFiles({ name, mimeType: "text/plain", buffer: Buffer.from(name) });
-  await page.context().route("**/files/papers/film*", (route) => route.fulfill({ status: 403 }), { times: 1 });
+    page.locator("input[multiple]").setInputFiles({
+      name,
+      mimeType: "text/plain",
+      buffer: Buffer.from(name),
+    });
+  await page.context().route("**/files/papers/film*", (route) => route.fulfill({ status: 403 }), {
+    times: 1,
+  });
   await choose("film");
   await me.sees("1 upload failed");
   await choose("other");

@@ -18,7 +18,9 @@ export class Person {
   /** Opens the menu, if a phone has the action of that name there. */
   async reveal(name: string): Promise<void> {
     if (this.size !== "phone" || await this.find("button", name).count() > 0) return;
-    if (await this.page.locator(".menu").getByText(name, { exact: true }).count() > 0) await this.press("More actions");
+    if (await this.page.locator(".menu").getByText(name, { exact: true }).count() > 0) {
+      await this.press("More actions");
+    }
   }
 
   async press(name: string): Promise<void> {

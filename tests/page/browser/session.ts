@@ -28,7 +28,11 @@ export async function openFirstView(page: Page, url: string): Promise<{ ms: numb
   return await page.evaluate(() => ({
     ms: performance.getEntriesByName("listed")[0].startTime,
     bytes: (performance.getEntriesByType("resource") as PerformanceResourceTiming[]).reduce(
-      (sum, one) => sum + (one.name.endsWith(".ts") && one.startTime < performance.getEntriesByName("listed")[0].startTime ? one.decodedBodySize : 0),
+      (sum, one) =>
+        sum +
+        (one.name.endsWith(".ts") && one.startTime < performance.getEntriesByName("listed")[0].startTime
+          ? one.decodedBodySize
+          : 0),
       0,
     ),
   }));

@@ -24,7 +24,17 @@ interface Story {
   paperKey: string;
 }
 
-const STEPS = [addFolder, backUp, createAndJoinMesh, shareAndAccept, syncBack, uploadThroughOutage, deleteFolder, restoreFolder, anotherSignIn];
+const STEPS = [
+  addFolder,
+  backUp,
+  createAndJoinMesh,
+  shareAndAccept,
+  syncBack,
+  uploadThroughOutage,
+  deleteFolder,
+  restoreFolder,
+  anotherSignIn,
+];
 
 export async function setUpAndUse(t: Deno.TestContext, lab: SetupLab): Promise<void> {
   await using stack = new AsyncDisposableStack();
@@ -152,11 +162,11 @@ async function shareAndAccept({ lab, desk, phone, expected, onDesktop, onLaptop 
   await desk.check("setup-share");
   await desk.press("Share folder");
   await isDone(desk, "The volume Pictures is shared with laptop");
-await desk.press("Dismiss");
-await desk.find("radio", /^All nodes/).check();
-await desk.press("Share folder");
-await desk.sees(/is already shared with .*laptop/);
-await desk.press("Cancel");
+  await desk.press("Dismiss");
+  await desk.find("radio", /^All nodes/).check();
+  await desk.press("Share folder");
+  await desk.sees(/is already shared with .*laptop/);
+  await desk.press("Cancel");
 
   await phone.goTo("Mesh");
   await phone.sees("desktop shares Pictures with this node");
@@ -198,7 +208,7 @@ async function uploadThroughOutage(story: Story): Promise<void> {
   await phone.follow("Files", /^(Ada's p|P)ictures/);
   const [chooser] = await Promise.all([page.waitForEvent("filechooser"), phone.press("Upload folder")]);
   let sent = 0;
-const underWay = page.waitForRequest((request) => request.method() !== "GET" && ++sent > PHOTOS / 3);
+  const underWay = page.waitForRequest((request) => request.method() !== "GET" && ++sent > PHOTOS / 3);
   await chooser.setFiles(`${expected}/Holiday`);
   await underWay;
   await page.context().setOffline(true);

@@ -24,7 +24,8 @@ export async function chooseFolder(
   const body = div("folders card");
   let folder = start;
   const isAllowed = ({ path }: { path: string }) => !excluded.some((one) => isWithin(path, one));
-  const folderButton = ({ path }: { path: string }) => button([icon("files"), span("", visible(nameOf(path) || "/"))], () => open(path), "quiet");
+  const folderButton = ({ path }: { path: string }) =>
+    button([icon("files"), span("", visible(nameOf(path) || "/"))], () => open(path), "quiet");
 
   async function open(path: string): Promise<void> {
     const signal = next();
@@ -32,7 +33,9 @@ export async function chooseFolder(
     fill(body, note("Reading…"));
     try {
       const { entries } = await readFolder(path, signal, { entriesMax: ENTRIES_MAX });
-const buttons = entries.filter((entry) => entry.type === "directory" && isAllowed(entry)).map(folderButton);
+      const buttons = entries.filter((entry) => entry.type === "directory" && isAllowed(entry)).map(
+        folderButton,
+      );
       fill(body, buttons.length > 0 ? buttons : note("There are no folders in here."));
     } catch (thrown) {
       if (!signal.aborted) fill(body, failure(thrown));
@@ -61,5 +64,11 @@ const buttons = entries.filter((entry) => entry.type === "directory" && isAllowe
     here,
     iconButton("add", "Add a folder", newFolder),
   );
-  return await dialog(title, [top, body], { [verb]() { if (here.textContent === "Your folders") throw new Error("Choose a folder first"); } }) ? folder : undefined;
+  return await dialog(title, [top, body], {
+      [verb]() {
+        if (here.textContent === "Your folders") throw new Error("Choose a folder first");
+      },
+    })
+    ? folder
+    : undefined;
 }

@@ -34,6 +34,8 @@ export async function readFolder(
 
 /** The listing that was shown last, in its order. Back draws it at once, and Next and Previous follow it. */
 export const lastListing: {
- key?: string; shown?: Entries;
- /** The open file was chosen in it, so Back leads there. */
- isPrevious?: boolean } = {};
+  key?: string;
+  shown?: Entries;
+  /** The open file was chosen in it, so Back leads there. */
+  isPrevious?: boolean;
+} = {};

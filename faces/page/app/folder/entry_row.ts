@@ -10,7 +10,6 @@ const PHOTOS = /^(jpe?g|png|webp|gif|avif|bmp)$/;
 export const isPhoto = ({ type, path }: FileInfo): boolean =>
   type === "file" && PHOTOS.test(extensionOf(path));
 
-
 interface RowParts {
   readonly label: string;
   readonly href: string;
@@ -28,9 +27,9 @@ export function entryRow(
   const isFolder = entry.type === "directory";
   const frame = span("frame", icon(isFolder ? "files" : isComputed ? "compute" : "file"));
   if (isTile && isPhoto(entry)) {
-// While the node is out of reach, the tile keeps its icon.
-import("./thumbnail.ts").then(({ showThumbnail }) => showThumbnail(frame, entry), () => {});
-}
+    // While the node is out of reach, the tile keeps its icon.
+    import("./thumbnail.ts").then(({ showThumbnail }) => showThumbnail(frame, entry), () => {});
+  }
   function ondragstart({ dataTransfer }: DragEvent): void {
     // Chromium downloads the file to where it is dropped. Colons part the three fields.
     dataTransfer!.setData(

@@ -102,7 +102,9 @@ export async function listing(
     );
     list.show(entries, `entries ${hasTiles ? "tiles" : "rows"}`);
     marks?.update(entries);
-    if (wantedFocus && paths.has(wantedFocus)) list.focus(entries.findIndex((one) => one.path === wantedFocus));
+    if (wantedFocus && paths.has(wantedFocus)) {
+      list.focus(entries.findIndex((one) => one.path === wantedFocus));
+    }
     wantedFocus = undefined;
     fill(
       below,
@@ -176,13 +178,23 @@ export async function listing(
   }
   const card = div(
     "card",
-    div("toolbar arrange", marks?.all, search, h("label", { class: "switch" }, inContents, "In contents"), count, order, layout),
+    div(
+      "toolbar arrange",
+      marks?.all,
+      search,
+      h("label", { class: "switch" }, inContents, "In contents"),
+      count,
+      order,
+      layout,
+    ),
     list.element,
     below,
   );
-  return { element: div("stack listing", card, marks?.bar),
- async refresh(focusedPath) {
-   wantedFocus = focusedPath;
-   await refresh();
- } };
+  return {
+    element: div("stack listing", card, marks?.bar),
+    async refresh(focusedPath) {
+      wantedFocus = focusedPath;
+      await refresh();
+    },
+  };
 }

@@ -65,7 +65,11 @@ export async function linkList(path: string | undefined, whenEmpty: Child): Prom
         "grow lines",
         path === undefined && h("a", { href: link("files", target) }, visible(target)),
         span("muted", `Link ${id}`, user && ` by ${visible(user)}`, `, until ${timeText(expires)}`),
-        automerge && span("muted", `Automerge applications can ${automerge === "write" ? "read and change" : "read"} it`),
+        automerge &&
+          span(
+            "muted",
+            `Automerge applications can ${automerge === "write" ? "read and change" : "read"} it`,
+          ),
         isMissing &&
           span("trouble", "Broken: this was renamed, moved or deleted. Put it back, or share it again."),
       ),

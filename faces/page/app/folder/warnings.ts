@@ -11,12 +11,16 @@ export async function syncWarning(
 ): Promise<HTMLElement | undefined> {
   // Offline, the change goes without `force`, so the node refuses it later.
   const places = await readPlaces().catch((thrown) => hasStatus(thrown, 0) ? [] : Promise.reject(thrown));
-  const synced = places.filter(({ path, kind }) => kind === "synced" && entries.some((one) => isWithin(path, one.path)));
+  const synced = places.filter(({ path, kind }) =>
+    kind === "synced" && entries.some((one) => isWithin(path, one.path))
+  );
   if (synced.length === 0) return undefined;
   return h(
     "p",
     { class: "failure" },
-    synced.map(({ path, folder }) => visible(`${path} is synced with ${folder ?? "a folder of the node's machine"}. `)),
+    synced.map(({ path, folder }) =>
+      visible(`${path} is synced with ${folder ?? "a folder of the node's machine"}. `)
+    ),
     `${change} it stops the sync and the backup of that folder`,
     change === "Deleting" ? ", and can delete the files there too." : ", until it has its old path again.",
   );

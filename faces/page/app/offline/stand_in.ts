@@ -42,8 +42,8 @@ export function standInFor(store: Store, onEdit: (paths: string[]) => void): Sta
           entries: (await store.copiesBelow(path)).filter((one) => parentOf(one.path) === path).map(infoOf),
         });
       case "GET search": {
-const matches = nameMatcher(query.get("name")!);
-const found = (await store.copiesBelow(path)).filter(({ name }) => matches(name));
+        const matches = nameMatcher(query.get("name")!);
+        const found = (await store.copiesBelow(path)).filter(({ name }) => matches(name));
         return Response.json({ entries: found.map(infoOf), complete: true });
       }
       case "GET files": {

@@ -100,7 +100,10 @@ export function menu(signal: AbortSignal, ...actions: Child[]): HTMLElement {
     show(false);
   }
   show(false);
-  addEventListener("click", ({ target }) => opener.contains(target as Node) || close(), { signal, capture: true });
+  addEventListener("click", ({ target }) => opener.contains(target as Node) || close(), {
+    signal,
+    capture: true,
+  });
   addEventListener("keydown", ({ key }) => key === "Escape" && close(), { signal });
   return div("menu", opener, div("row", actions));
 }

@@ -56,9 +56,13 @@ export function askName(
     value,
     autocapitalize: "off",
     spellcheck: "false",
-    onfocus: (): void => input.setSelectionRange(0, input.value === value ? selectedLength : input.value.length),
+    onfocus: (): void =>
+      input.setSelectionRange(0, input.value === value ? selectedLength : input.value.length),
   });
-  return dialog(title, [field("Name", input), typeof hint === "string" ? h("p", { class: "muted" }, hint) : hint], {
+  return dialog(title, [
+    field("Name", input),
+    typeof hint === "string" ? h("p", { class: "muted" }, hint) : hint,
+  ], {
     [verb]() {
       if (/^\.{0,2}$|\//.test(input.value)) throw new Error("Write a name without a slash");
       return act(input.value);

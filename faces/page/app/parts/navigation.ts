@@ -24,7 +24,8 @@ export function drawNavigation(all: readonly Destination[], current: string, sub
     const standsFor = (name === "more" ? minor.map((one) => one.name) : []).concat(name);
     const count = standsFor.reduce((sum, one) => sum + (counts.get(one) ?? 0), 0);
     // Files leads back to the subject only from another view of that subject, and otherwise to the user's folders.
-    const keepsSubject = name !== "files" || all.some((one) => one.name === current && one.name !== name && one.hasPath);
+    const keepsSubject = name !== "files" ||
+      all.some((one) => one.name === current && one.name !== name && one.hasPath);
     const withPath = subject && keepsSubject ? link(name, subject) : `#/${name}`;
     return h(
       "a",

@@ -72,7 +72,9 @@ export function parameterForm(
       }),
     );
   }
-  const switches = parameters.filter(({ type, name }) => type === "boolean" && (!RARE_SWITCHES.includes(name) || Object.hasOwn(values, name)));
+  const switches = parameters.filter(({ type, name }) =>
+    type === "boolean" && (!RARE_SWITCHES.includes(name) || Object.hasOwn(values, name))
+  );
   const main = parameters.filter((one, i) =>
     one.type !== "boolean" && (i === 0 || Object.hasOwn(values, one.name))
   );

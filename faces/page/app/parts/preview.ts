@@ -17,7 +17,8 @@ export async function preview(path: string, signal: AbortSignal, as = path): Pro
   const name = nameOf(as);
   if (PICTURES.test(extension) || extension === "pdf") return await media(path, name, signal);
   if (RECORDINGS.test(extension)) {
-    const onerror = (): void => player.replaceWith(empty("file", "This browser cannot play this file", "Download it to open it."));
+    const onerror = (): void =>
+      player.replaceWith(empty("file", "This browser cannot play this file", "Download it to open it."));
     const player = h("video", { src: fileUrl(path), controls: true, "aria-label": name, onerror });
     return player;
   }
@@ -97,7 +98,9 @@ async function media(path: string, name: string, signal: AbortSignal): Promise<C
   reader.readAsDataURL(new Blob([bytes], { type: `image/${extension === "svg" ? "svg+xml" : extension}` }));
   await new Promise((done) => reader.onloadend = done);
   signal.throwIfAborted();
-  const reason = /^hei/.test(extension) ? "This browser cannot show HEIC pictures" : "This picture cannot be read";
+  const reason = /^hei/.test(extension)
+    ? "This browser cannot show HEIC pictures"
+    : "This picture cannot be read";
   const picture = h("img", {
     class: "picture",
     src: String(reader.result),

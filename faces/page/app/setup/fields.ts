@@ -8,7 +8,12 @@ type Attributes = Parameters<typeof h>[1];
 const PLAIN_TEXT = { autocapitalize: "off", autocomplete: "off", autocorrect: "off", spellcheck: "false" };
 let lastId = 0;
 
-export function labelled(label: string, control: HTMLElement, hint?: string, ...beside: Child[]): HTMLElement {
+export function labelled(
+  label: string,
+  control: HTMLElement,
+  hint?: string,
+  ...beside: Child[]
+): HTMLElement {
   control.id = `setup-${++lastId}`;
   if (hint) control.setAttribute("aria-describedby", `${control.id}-hint`);
   return div(
@@ -27,7 +32,11 @@ export function textArea(name: string, label: string, attributes: Attributes, hi
   return labelled(label, h("textarea", { name, rows: 3, ...PLAIN_TEXT, ...attributes }), hint);
 }
 
-export function folder(name: string, label: string, options: { placeholder: string; hint: string; value?: string; mayBeNew?: boolean }): HTMLElement {
+export function folder(
+  name: string,
+  label: string,
+  options: { placeholder: string; hint: string; value?: string; mayBeNew?: boolean },
+): HTMLElement {
   const { placeholder, hint, value, mayBeNew = false } = options;
   const input = h("input", { name, required: true, placeholder, value, ...PLAIN_TEXT });
   const browse = button("Browse", async () => {
@@ -40,7 +49,12 @@ export function folder(name: string, label: string, options: { placeholder: stri
 
 /** With a `value`, the boxes of one name make a list. */
 export function checkbox(name: string, label: string, hint?: string, value?: string): HTMLElement {
-  return h("label", { class: "choice" }, h("input", { type: "checkbox", name, value }), span("", label, hint && [" ", span("muted", hint)]));
+  return h(
+    "label",
+    { class: "choice" },
+    h("input", { type: "checkbox", name, value }),
+    span("", label, hint && [" ", span("muted", hint)]),
+  );
 }
 
 /** Radio buttons, each with the fields that count only while it is chosen. */
@@ -50,7 +64,12 @@ export function oneOf(legend: string, choices: Record<string, Child>): Child {
   const choose = (chosen: number) => groups.forEach((group, i) => group.disabled = i !== chosen);
   choose(0);
   const radios = Object.keys(choices).map((label, i) =>
-    h("label", { class: "choice" }, h("input", { type: "radio", name, checked: i === 0, onchange: () => choose(i) }), label)
+    h(
+      "label",
+      { class: "choice" },
+      h("input", { type: "radio", name, checked: i === 0, onchange: () => choose(i) }),
+      label,
+    )
   );
   return [h("fieldset", { class: "row" }, h("legend", {}, legend), radios), groups];
 }

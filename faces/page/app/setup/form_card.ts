@@ -7,7 +7,12 @@ import type { Kind } from "./links.ts";
 import type { Job } from "./status.ts";
 
 /** A form that starts its job, or shows its command. The style sheet hides what needs the right to set up. */
-export function formCard(kind: Kind, known: Known, hasRight: () => boolean, onStarted: (job: Job) => void): HTMLFormElement {
+export function formCard(
+  kind: Kind,
+  known: Known,
+  hasRight: () => boolean,
+  onStarted: (job: Job) => void,
+): HTMLFormElement {
   const { purpose, verb, fields } = FORMS[kind];
   const outcome = h("div", { class: "stack", "aria-live": "polite" });
   const form = h(

@@ -5,7 +5,12 @@ import type { Kind } from "./links.ts";
 
 export interface Mesh {
   readonly members: readonly { readonly name: string; readonly way: string; readonly role: string }[];
-  readonly volumes: readonly { readonly name: string; readonly sharer: string; readonly access?: string; readonly here?: object }[];
+  readonly volumes: readonly {
+    readonly name: string;
+    readonly sharer: string;
+    readonly access?: string;
+    readonly here?: object;
+  }[];
 }
 
 export interface Known {
@@ -25,11 +30,21 @@ interface Form {
 
 export const FORMS: Readonly<Record<Kind, Form>> = {
   folder: {
-    purpose: "Keep the history of a folder, and reach its files from here. It stays private until you share it.",
+    purpose:
+      "Keep the history of a folder, and reach its files from here. It stays private until you share it.",
     verb: "Add folder",
     fields: ({ subject }) => [
-      folder("folder", "Folder", { value: subject, placeholder: "~/Documents", hint: "It stays an ordinary folder on the node's machine.", mayBeNew: true }),
-      moreOptions(volumeName(), checkbox("sendOnly", "Send only", "Lux9 never writes to the folder."), thin()),
+      folder("folder", "Folder", {
+        value: subject,
+        placeholder: "~/Documents",
+        hint: "It stays an ordinary folder on the node's machine.",
+        mayBeNew: true,
+      }),
+      moreOptions(
+        volumeName(),
+        checkbox("sendOnly", "Send only", "Lux9 never writes to the folder."),
+        thin(),
+      ),
     ],
   },
   backup: {
@@ -38,14 +53,28 @@ export const FORMS: Readonly<Record<Kind, Form>> = {
     fields: ({ subject }) => [
       source("Folder to back up", subject),
       oneOf("Store the backup", {
-        "On a disk": folder("vault", "Backup location", { placeholder: "/media/usb/backup", hint: "A folder on another disk than your files.", mayBeNew: true }),
+        "On a disk": folder("vault", "Backup location", {
+          placeholder: "/media/usb/backup",
+          hint: "A folder on another disk than your files.",
+          mayBeNew: true,
+        }),
         "In an S3 bucket": bucket(),
       }),
       moreOptions(
-        textArea("exclude", "Leave out", { placeholder: "*.iso" }, "One pattern on each line, as in .gitignore. For a synced folder, use its .lux9ignore instead."),
+        textArea(
+          "exclude",
+          "Leave out",
+          { placeholder: "*.iso" },
+          "One pattern on each line, as in .gitignore. For a synced folder, use its .lux9ignore instead.",
+        ),
         checkbox("excludeCaches", "Leave out caches", "These are folders with a CACHEDIR.TAG."),
         thin(),
-        text("paperKey", "Paper key that you already have", { placeholder: "AGE-SECRET-KEY-1…" }, "For a backup that another machine has made (--key)."),
+        text(
+          "paperKey",
+          "Paper key that you already have",
+          { placeholder: "AGE-SECRET-KEY-1…" },
+          "For a backup that another machine has made (--key).",
+        ),
       ),
     ],
   },
@@ -54,7 +83,12 @@ export const FORMS: Readonly<Record<Kind, Form>> = {
     verb: "Create mesh",
     isInMesh: false,
     fields: (known) => [
-      text("mesh", "Name of the mesh", { required: true, value: "home" }, "If one of your machines has a public address, create the mesh there."),
+      text(
+        "mesh",
+        "Name of the mesh",
+        { required: true, value: "home" },
+        "If one of your machines has a public address, create the mesh there.",
+      ),
       nodeName(known),
     ],
   },
@@ -63,7 +97,12 @@ export const FORMS: Readonly<Record<Kind, Form>> = {
     verb: "Join mesh",
     isInMesh: false,
     fields: (known) => [
-      textArea("invitation", "Invitation", { required: true }, 'On the other machine, open Mesh and press "Invite a node".'),
+      textArea(
+        "invitation",
+        "Invitation",
+        { required: true },
+        'On the other machine, open Mesh and press "Invite a node".',
+      ),
       nodeName(known),
     ],
   },
@@ -72,12 +111,20 @@ export const FORMS: Readonly<Record<Kind, Form>> = {
     verb: "Share folder",
     isInMesh: true,
     fields({ subject, mesh }) {
-      const others = mesh!.members.filter(({ way, role }) => way !== "self" && role !== "relay" && role !== "vault");
+      const others = mesh!.members.filter(({ way, role }) =>
+        way !== "self" && role !== "relay" && role !== "vault"
+      );
       return [
         source("Folder to share", subject),
         oneOf("Share it with", {
           "All nodes, also future ones": undefined,
-          ...others.length > 0 && { "Only some nodes": div("setup-nodes", others.map(({ name }) => checkbox("with", visible(name), undefined, name))) },
+          ...others.length > 0 &&
+            {
+              "Only some nodes": div(
+                "setup-nodes",
+                others.map(({ name }) => checkbox("with", visible(name), undefined, name)),
+              ),
+            },
         }),
         checkbox("readOnly", "Read-only", "The other nodes cannot change it."),
         moreOptions(volumeName(), thin()),
@@ -89,13 +136,29 @@ export const FORMS: Readonly<Record<Kind, Form>> = {
     verb: "Accept folder",
     isInMesh: true,
     fields({ subject, mesh }) {
-      const offered = mesh!.volumes.filter(({ access }) => access).sort((a, b) => Number(!!a.here) - Number(!!b.here));
+      const offered = mesh!.volumes.filter(({ access }) => access).sort((a, b) =>
+        Number(!!a.here) - Number(!!b.here)
+      );
       const options = offered.map(({ name, sharer, access }) =>
-        h("option", { value: name, selected: name === subject }, visible(`${name}, from ${sharer}${access === "read" ? " (read-only)" : ""}`))
+        h(
+          "option",
+          { value: name, selected: name === subject },
+          visible(`${name}, from ${sharer}${access === "read" ? " (read-only)" : ""}`),
+        )
       );
       return [
-        labelled("Shared folder", h("select", { name: "volume", required: true }, options), options.length > 0 ? undefined : "Nothing is shared with this node yet. Share a folder on the other machine, then reload this page."),
-        folder("folder", "Keep it in", { placeholder: "~/Documents", hint: "A new folder, or one whose files you want to merge with the shared ones.", mayBeNew: true }),
+        labelled(
+          "Shared folder",
+          h("select", { name: "volume", required: true }, options),
+          options.length > 0
+            ? undefined
+            : "Nothing is shared with this node yet. Share a folder on the other machine, then reload this page.",
+        ),
+        folder("folder", "Keep it in", {
+          placeholder: "~/Documents",
+          hint: "A new folder, or one whose files you want to merge with the shared ones.",
+          mayBeNew: true,
+        }),
         checkbox("receiveOnly", "Receive only", "Changes on this machine are not sent."),
         moreOptions(volumeName(), thin()),
       ];
@@ -104,20 +167,52 @@ export const FORMS: Readonly<Record<Kind, Form>> = {
 };
 
 function source(label: string, value: string | undefined): Child {
-  return folder("source", label, { value, placeholder: "~/Documents", hint: "A folder of the node's machine, or the name of a volume." });
+  return folder("source", label, {
+    value,
+    placeholder: "~/Documents",
+    hint: "A folder of the node's machine, or the name of a volume.",
+  });
 }
 
 function bucket(): Child {
   return [
-    text("vault", "Bucket", { required: true, placeholder: "s3://bucket/prefix", pattern: "\\s*s3://.+" }, "Write it as s3://BUCKET/PREFIX. The bucket must exist."),
+    text(
+      "vault",
+      "Bucket",
+      { required: true, placeholder: "s3://bucket/prefix", pattern: "\\s*s3://.+" },
+      "Write it as s3://BUCKET/PREFIX. The bucket must exist.",
+    ),
     text("endpoint", "Endpoint", { type: "url", placeholder: "https://s3.eu-west-1.amazonaws.com" }),
-    div("stack needs-right", text("keyId", "Access key ID"), text("keySecret", "Secret access key", { type: "password" }, "The node keeps these keys. You need them for a restore too.")),
-    h("p", { class: "muted without-right" }, "The command takes the keys from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY."),
-    h("details", {}, h("summary", {}, "Provider's settings"), div("stack",
-      text("region", "Region", {}, "Only if the endpoint does not name it."),
-      checkbox("virtualHost", "Virtual host", "Address the bucket as BUCKET.HOST."),
-      checkbox("singleWriter", "Single writer", "Accept a bucket without conditional writes. No other node may write to it."),
-    )),
+    div(
+      "stack needs-right",
+      text("keyId", "Access key ID"),
+      text(
+        "keySecret",
+        "Secret access key",
+        { type: "password" },
+        "The node keeps these keys. You need them for a restore too.",
+      ),
+    ),
+    h(
+      "p",
+      { class: "muted without-right" },
+      "The command takes the keys from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.",
+    ),
+    h(
+      "details",
+      {},
+      h("summary", {}, "Provider's settings"),
+      div(
+        "stack",
+        text("region", "Region", {}, "Only if the endpoint does not name it."),
+        checkbox("virtualHost", "Virtual host", "Address the bucket as BUCKET.HOST."),
+        checkbox(
+          "singleWriter",
+          "Single writer",
+          "Accept a bucket without conditional writes. No other node may write to it.",
+        ),
+      ),
+    ),
   ];
 }
 
@@ -130,5 +225,9 @@ function volumeName(): Child {
 }
 
 function thin(): Child {
-  return checkbox("thin", "Thin folder", "Keeps no second copy of files above 1 MiB. Their older versions survive only on another node or in a backup.");
+  return checkbox(
+    "thin",
+    "Thin folder",
+    "Keeps no second copy of files above 1 MiB. Their older versions survive only on another node or in a backup.",
+  );
 }

@@ -37,7 +37,12 @@ export function jobCard(first: Job, { backLabel, refresh, onDismissed }: Owner):
   const tag = h("span", { role: "status" });
   const progress = span("muted");
   const body = div("stack");
-  const element = h("section", { class: "card padded stack setup-job", tabindex: -1 }, div("row", h("h2", { class: "grow" }, visible(first.title)), tag), body);
+  const element = h(
+    "section",
+    { class: "card padded stack setup-job", tabindex: -1 },
+    div("row", h("h2", { class: "grow" }, visible(first.title)), tag),
+    body,
+  );
   let shown = first;
   let shownText = "";
   let isLost = false;
@@ -51,17 +56,28 @@ export function jobCard(first: Job, { backLabel, refresh, onDismissed }: Owner):
       return [
         h("progress", { "aria-label": "Progress" }),
         progress,
-        div("row spread", span("muted", "You can close this page. The node goes on."), job.canStop && button("Stop waiting", () => remove().then(refresh))),
+        div(
+          "row spread",
+          span("muted", "You can close this page. The node goes on."),
+          job.canStop && button("Stop waiting", () => remove().then(refresh)),
+        ),
       ];
     }
     if (job.key) return keySheet(job, (keyEnd) => answer({ keyEnd }), dismiss("Cancel"));
     if (job.question) {
       return [
         h("strong", {}, job.question),
-        div("row end", dismiss("Cancel"), button("No", () => answer({ yes: false })), button("Yes", () => answer({ yes: true }), "primary")),
+        div(
+          "row end",
+          dismiss("Cancel"),
+          button("No", () => answer({ yes: false })),
+          button("Yes", () => answer({ yes: true }), "primary"),
+        ),
       ];
     }
-    if (job.state === "asking") return h("p", {}, "Nothing is set up yet. Run lux9 open again to continue here.");
+    if (job.state === "asking") {
+      return h("p", {}, "Nothing is set up yet. Run lux9 open again to continue here.");
+    }
     return div("row end", job.state === "done" ? [dismiss("Dismiss"), nextSteps(job)] : dismiss(backLabel));
   }
 
@@ -81,8 +97,15 @@ export function jobCard(first: Job, { backLabel, refresh, onDismissed }: Owner):
   function showLost(): void {
     isLost = true;
     if (shown.state !== "running" && shown.state !== "asking") return;
-    const text = "The result is unknown: the node has restarted, or this job was ended in another window. Overview shows what is set up.";
-    show({ ...shown, state: "failed", key: undefined, question: undefined, lines: [{ level: "error", text }] });
+    const text =
+      "The result is unknown: the node has restarted, or this job was ended in another window. Overview shows what is set up.";
+    show({
+      ...shown,
+      state: "failed",
+      key: undefined,
+      question: undefined,
+      lines: [{ level: "error", text }],
+    });
   }
 
   show(first);
@@ -90,7 +113,9 @@ export function jobCard(first: Job, { backLabel, refresh, onDismissed }: Owner):
 }
 
 function nextSteps({ kind }: Job): Child {
-  if (kind === "create") return [formButton("share"), linkButton("mesh", "Invite other machines", link("mesh"))];
+  if (kind === "create") {
+    return [formButton("share"), linkButton("mesh", "Invite other machines", link("mesh"))];
+  }
   if (kind === "join") return formButton("accept");
   return linkButton("overview", "Go to Overview", link("overview"));
 }

@@ -7,17 +7,23 @@ import type { Job } from "./status.ts";
 
 const PAPER_KEY = {
   name: "Lux9 paper key",
-  purpose: "If this machine is lost, only this key opens its backups. Keep it away from the machine and from the backup.",
+  purpose:
+    "If this machine is lost, only this key opens its backups. Keep it away from the machine and from the backup.",
   use: "To get your files back, install Lux9 on any machine, run this command, and type the key:",
 };
 const RECOVERY_KEY = {
   name: "Lux9 recovery key",
-  purpose: "This key can remove any machine from the mesh, even the first one. Keep it away from your machines.",
+  purpose:
+    "This key can remove any machine from the mesh, even the first one. Keep it away from your machines.",
   use: "To remove a stolen machine, run this command on another one, and type the key:",
 };
 
 /** A new key to print or write down. `confirm` gets the key's end, which the user types from their copy. */
-export function keySheet({ kind, title, key }: Job, confirm: (keyEnd: string) => Promise<unknown>, cancel: Child): Child {
+export function keySheet(
+  { kind, title, key }: Job,
+  confirm: (keyEnd: string) => Promise<unknown>,
+  cancel: Child,
+): Child {
   const { name, purpose, use } = kind === "create" ? RECOVERY_KEY : PAPER_KEY;
   const sheet = div(
     "key-sheet stack",
@@ -29,7 +35,12 @@ export function keySheet({ kind, title, key }: Job, confirm: (keyEnd: string) =>
     h("p", { class: "muted" }, visible(`${title}, ${timeText(new Date().toISOString())}`)),
   );
   async function check(): Promise<void> {
-    const end = text("keyEnd", "Last 6 letters and digits of the key", {}, "Type them from your copy. The key is not shown again afterwards.");
+    const end = text(
+      "keyEnd",
+      "Last 6 letters and digits of the key",
+      {},
+      "Type them from your copy. The key is not shown again afterwards.",
+    );
     sheet.classList.add("covered");
     await dialog("Check your copy", end, { Continue: () => confirm(end.querySelector("input")!.value) });
     sheet.classList.remove("covered");

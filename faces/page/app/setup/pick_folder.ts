@@ -40,8 +40,14 @@ export async function pickFolder(start: string, mayBeNew: boolean): Promise<stri
     );
     fill(
       body,
-      names.map((name) => button([icon("files"), span("", visible(name))], () => open(join(path, name)), "quiet")),
-      note(isCut ? "There are more folders. Type the path of one in the form." : names.length === 0 && "There are no folders in here."),
+      names.map((name) =>
+        button([icon("files"), span("", visible(name))], () => open(join(path, name)), "quiet")
+      ),
+      note(
+        isCut
+          ? "There are more folders. Type the path of one in the form."
+          : names.length === 0 && "There are no folders in here.",
+      ),
     );
     body.scrollTop = 0;
   }
@@ -76,7 +82,11 @@ export async function pickFolder(start: string, mayBeNew: boolean): Promise<stri
     div("row machine-path", iconButton("up", "Go up", () => open(parentOf(shown.path))), here),
     error,
     body,
-    div("row spread", h("label", { class: "choice" }, hidden, "Show hidden folders"), mayBeNew && button([icon("add"), "New folder"], newFolder)),
+    div(
+      "row spread",
+      h("label", { class: "choice" }, hidden, "Show hidden folders"),
+      mayBeNew && button([icon("add"), "New folder"], newFolder),
+    ),
   ], { "Choose this folder": choose });
   return isChosen ? shown.path : undefined;
 }

@@ -6,7 +6,10 @@ export interface Job {
   readonly kind: Kind;
   readonly title: string;
   readonly state: "running" | "asking" | "done" | "failed" | "stopped";
-  readonly lines: readonly { readonly level: "result" | "note" | "warning" | "error"; readonly text: string }[];
+  readonly lines: readonly {
+    readonly level: "result" | "note" | "warning" | "error";
+    readonly text: string;
+  }[];
   readonly progress?: string;
   readonly canStop?: boolean;
   readonly question?: string;
@@ -21,6 +24,10 @@ export interface Status {
 }
 
 /** Unlike `get`, it keeps nothing for offline use: the answers have keys and the machine's folders. */
-export async function getFresh<T>(route: string, query?: Record<string, string>, signal?: AbortSignal): Promise<T> {
+export async function getFresh<T>(
+  route: string,
+  query?: Record<string, string>,
+  signal?: AbortSignal,
+): Promise<T> {
   return await (await request(apiUrl(route, query), { signal })).json();
 }

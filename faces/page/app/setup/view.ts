@@ -16,7 +16,9 @@ import { getFresh, type Job, type Status } from "./status.ts";
 const POLL_MS = 700;
 
 const styles = new Promise((onload) => {
-  document.head.append(h("link", { rel: "stylesheet", href: "app/setup/setup.css", onload, onerror: onload }));
+  document.head.append(
+    h("link", { rel: "stylesheet", href: "app/setup/setup.css", onload, onerror: onload }),
+  );
 });
 
 export const view: View = async ({ query, signal }) => {
@@ -29,7 +31,13 @@ export const view: View = async ({ query, signal }) => {
   const cards = new Map<string, JobCard>();
   const jobs = div("stack");
   const timeLeft = h("p", { class: "muted needs-right" });
-  const page: HTMLElement = div("setup stack", withoutRight(first), jobs, form ?? div("setup-choices", kinds.map(choice)), timeLeft);
+  const page: HTMLElement = div(
+    "setup stack",
+    withoutRight(first),
+    jobs,
+    form ?? div("setup-choices", kinds.map(choice)),
+    timeLeft,
+  );
   /** Counts requests and changes, so that a late answer cannot undo a newer state. */
   let turn = 0;
 
@@ -60,15 +68,17 @@ export const view: View = async ({ query, signal }) => {
 
   function show({ secondsLeft, jobs: all }: Status): void {
     page.classList.toggle("has-right", secondsLeft > 0);
-    timeLeft.textContent = `This browser can set up the node for ${plural(Math.ceil(secondsLeft / 60), "more minute")}.`;
+    timeLeft.textContent = `This browser can set up the node for ${
+      plural(Math.ceil(secondsLeft / 60), "more minute")
+    }.`;
     for (const [id, card] of cards) if (!all.some((job) => job.id === id)) card.showLost();
     for (const job of all) {
       const isOpen = job.state === "running" || job.state === "asking";
       if (cards.has(job.id)) cards.get(job.id)!.show(job);
       else if (!form || !form.hidden && job.kind === kind && isOpen) {
-// A key that waits after a closed tab takes the place of the form, which would make another one.
-addCard(job, job.key && form);
-}
+        // A key that waits after a closed tab takes the place of the form, which would make another one.
+        addCard(job, job.key && form);
+      }
     }
   }
 
@@ -81,24 +91,38 @@ addCard(job, job.key && form);
   show(first);
   poll(signal, refresh, POLL_MS);
   return [
-    kind ? heading(FORM_NAMES[kind].title, h("a", { href: link("setup") }, "Set up")) : heading("Set up", "Folders, backups and your other machines"),
+    kind
+      ? heading(FORM_NAMES[kind].title, h("a", { href: link("setup") }, "Set up"))
+      : heading("Set up", "Folders, backups and your other machines"),
     page,
   ];
 };
 
 function readMesh(signal: AbortSignal): Promise<Mesh | undefined> {
-  return getFresh<Mesh>("mesh", undefined, signal).catch((thrown) => hasStatus(thrown, 404) ? undefined : Promise.reject(thrown));
+  return getFresh<Mesh>("mesh", undefined, signal).catch((thrown) =>
+    hasStatus(thrown, 404) ? undefined : Promise.reject(thrown)
+  );
 }
 
 function withoutRight({ openCommand }: Status): Child {
   return div(
     "stack setup-notice without-right",
-    h("p", {}, h("strong", {}, "Here, the forms give you a command to copy. "), "To set up directly in the browser, run this on the node's machine. It allows that for some minutes."),
+    h(
+      "p",
+      {},
+      h("strong", {}, "Here, the forms give you a command to copy. "),
+      "To set up directly in the browser, run this on the node's machine. It allows that for some minutes.",
+    ),
     copyable(openCommand),
   );
 }
 
 function choice(kind: Kind): Child {
   const { title, icon: name } = FORM_NAMES[kind];
-  return h("a", { class: "card padded", href: formLink(kind) }, icon(name), div("", h("h2", {}, title), span("muted", FORMS[kind].purpose)));
+  return h(
+    "a",
+    { class: "card padded", href: formLink(kind) },
+    icon(name),
+    div("", h("h2", {}, title), span("muted", FORMS[kind].purpose)),
+  );
 }

@@ -34,7 +34,9 @@ function send({ method, route, headers = {}, body, signal, onSent }: Call): Prom
       // The sign-in page of a proxy or a hotel's network must not pass for the node's answer.
       if (xhr.status === 0 || xhr.responseURL !== url) return resolve(undefined);
       const offset = xhr.getResponseHeader("Upload-Offset") ?? "";
-      resolve(new Response(xhr.responseText || null, { status: xhr.status, headers: { "Upload-Offset": offset } }));
+      resolve(
+        new Response(xhr.responseText || null, { status: xhr.status, headers: { "Upload-Offset": offset } }),
+      );
     };
     signal?.addEventListener("abort", abort);
     xhr.send(new Blob([body]));
@@ -45,7 +47,10 @@ async function awaitNode(failures: number, signal: AbortSignal): Promise<boolean
   for (let wasAway = false;; wasAway = true) {
     const isThere = await requestNode(apiUrl("session"), {
       signal: AbortSignal.any([signal, AbortSignal.timeout(PROBE_MS)]),
-    }).then(() => true, (thrown) => hasStatus(thrown, 0) || thrown.name === "TimeoutError" ? false : Promise.reject(thrown));
+    }).then(
+      () => true,
+      (thrown) => hasStatus(thrown, 0) || thrown.name === "TimeoutError" ? false : Promise.reject(thrown),
+    );
     await new Promise((wake) => setTimeout(wake, isThere ? failures * PAUSE_MS / 2 : PAUSE_MS));
     if (isThere) return wasAway;
   }

@@ -46,7 +46,9 @@ export function showProgress(tally: Readonly<Tally>, cancel: () => void): () => 
 
   function draw(): void {
     const { files, done, skipped, failed, bytes, sentBytes, path } = tally;
-    title.textContent = `Uploading ${Math.min(files, done + skipped + failed + 1).toLocaleString()} of ${plural(files, "file")}`;
+    title.textContent = `Uploading ${Math.min(files, done + skipped + failed + 1).toLocaleString()} of ${
+      plural(files, "file")
+    }`;
     name.textContent = visible(nameOf(path));
     bar.value = sentBytes / (bytes || 1);
     rest.textContent = `${sizeText(sentBytes)} of ${sizeText(bytes)}${timeLeft()}`;
@@ -64,7 +66,10 @@ export function showProgress(tally: Readonly<Tally>, cancel: () => void): () => 
     const { files, done, skipped, failed } = tally;
     if (failed > 0 && failed === files) return;
     const others = Object.entries({ skipped, failed, cancelled: files - done - skipped - failed });
-    toast(`Uploaded ${plural(done, "file")}`, others.map(([word, count]) => count > 0 && `, ${word} ${count.toLocaleString()}`));
+    toast(
+      `Uploaded ${plural(done, "file")}`,
+      others.map(([word, count]) => count > 0 && `, ${word} ${count.toLocaleString()}`),
+    );
   };
 }
 

@@ -54,7 +54,7 @@ export const view: View = async ({ signal }) => {
       h("ul", { class: "evidence" }, evidence.map((line) => h("li", {}, visible(line)))),
       h("p", {}, on && h("strong", {}, `On ${visible(on)}: `), visible(effect)),
       copyable(command),
- id.startsWith(ONLY_COPY) && div("row", formButton("backup", id.slice(ONLY_COPY.length))),
+      id.startsWith(ONLY_COPY) && div("row", formButton("backup", id.slice(ONLY_COPY.length))),
       div("row spread", span("muted", visible(rule)), muteButton(finding, true)),
     );
   }
