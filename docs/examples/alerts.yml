@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. They expect the nodes in a job named lux9: see docs/how-to/monitoring.md.
+# Alert rules for Prometheus. They expect the nodes in a job named lux9: see docs/reference/status.md.
 groups:
   - name: lux9
     rules:

@@ -10,7 +10,6 @@ const FEATURES: readonly string[] = [
   "tests/docs/how_to/encryption_test.ts",
   "tests/docs/how_to/exec_test.ts",
   "tests/docs/how_to/mcp_test.ts",
-  "tests/docs/how_to/monitoring_test.ts",
   "tests/docs/how_to/net_test.ts",
   "tests/docs/how_to/releases_test.ts",
   "tests/docs/how_to/search_test.ts",

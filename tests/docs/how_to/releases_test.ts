@@ -3,7 +3,7 @@ import { tempFolder } from "../../policies/ruled_node.ts";
 import { run } from "../../support/lux9_command.ts";
 import { checkPage, ROOT } from "../page.ts";
 
-for (const page of ["docs/how-to/releases.md", "docs/how-to/registry.md"]) {
+for (const page of ["docs/how-to/updates.md", "docs/how-to/registry.md"]) {
   Deno.test(`${page}: every command of its sessions prints what it shows`, async (t) => {
     using folder = tempFolder();
     const cwd = folder.path;

@@ -2,7 +2,7 @@ import { tempFolder } from "../../policies/ruled_node.ts";
 import { skipUnless, WASMTIME } from "../../support/skip.ts";
 import { checkPage, ROOT } from "../page.ts";
 
-const page = "docs/reference/advice.md";
+const page = "docs/reference/status.md";
 const name = `${page}: every command of its sessions prints what it shows`;
 Deno.test(name, { ignore: !skipUnless(name, WASMTIME) }, async (t) => {
   using folder = tempFolder();
