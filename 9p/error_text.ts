@@ -77,7 +77,7 @@ export function isPlan9Kernel(msize: number, firstFid: number): boolean {
 }
 
 /**
- * Whether a client of 9P2000 is 9pfuse: as plan9port builds it, or with larger messages (docs/how-to/mounting.md#9pfuse).
+ * Whether a client of 9P2000 is 9pfuse: as plan9port builds it, or with larger messages (docs/reference/mounting.md#9pfuse).
  * Linux's default msize is 131,096 too, but it attaches as "nobody" unless the mount names a user.
  */
 export function is9pfuse(msize: number, uname: string): boolean {

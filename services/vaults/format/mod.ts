@@ -1,5 +1,5 @@
 /**
- * The bytes of a vault: keys, the sealed head, sealed objects and the catalog of chunks. docs/reference/vaults.md describes them.
+ * The bytes of a vault: keys, the sealed head, sealed objects and the catalog of chunks. docs/design/vaults.md describes them.
  *
  * @module
  */
