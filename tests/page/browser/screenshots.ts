@@ -129,6 +129,7 @@ async function history(me: Person): Promise<void> {
 }
 
 async function devices(me: Person): Promise<void> {
+  await me.page.keyboard.press("Escape");
   await me.lab.lux9("token", "create", "--name", "Photo frame", "--scope", "/vol/Pictures:read");
   await me.follow("Devices");
   await me.sees("Photo frame");
