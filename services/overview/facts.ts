@@ -20,6 +20,7 @@ export interface Facts {
     readonly mountWaiting?: string;
     readonly update?: string;
     readonly notifyTrouble?: string;
+    readonly serverNotice?: string;
   };
   readonly health?: Health;
   readonly advice?: Advice;

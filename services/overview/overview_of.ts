@@ -116,6 +116,7 @@ function warningLines({ status, advice, folders = [] }: Facts): Line[] {
     const text = massDeletionText(row);
     if (text) lines.push({ ...warning, name: `deletion in ${row.folder}`, text });
   }
+  if (status?.serverNotice) lines.push({ ...warning, name: "documents", text: status.serverNotice });
   if (status?.notifyTrouble) {
     lines.push({ ...warning, name: "notify", text: status.notifyTrouble, command: "lux9 notify test" });
   }

@@ -125,6 +125,7 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
   await t.step("a second name is reported, and removing it keeps the document", async () => {
     await tree.writeFile("/data/state/names/alias.json", await idOf(tree, "sed.json"));
     await notices(/alias.json is the same document as sed.json/);
+    assert.match(await run("status", "--short"), /alias.json is the same document/);
     await tree.remove("/docs/edit/alias.json");
     assert.deepEqual(await read("sed.json"), { n: 2 });
   });

@@ -30,7 +30,11 @@ export const view: View = async ({ signal }) => {
     if (verdict.textContent !== text) {
       fill(verdict, icon(level === "ok" ? "done" : level === "working" ? "time" : "alert"), text);
     }
-    const next = div("stack", isKnown && SECTIONS.map((one) => section(one, lines, refresh)));
+    // A section that needs the user comes first, or it could be out of sight.
+    const needsUser = (kinds: string[]) =>
+      lines.some((one) => one.level === "attention" && kinds.includes(one.kind));
+    const sections = SECTIONS.toSorted((a, b) => +needsUser(b.kinds) - +needsUser(a.kinds));
+    const next = div("stack", isKnown && sections.map((one) => section(one, lines, refresh)));
     // A dialog returns the focus to the button that opened it.
     if (next.textContent !== body.textContent && !document.querySelector("dialog")) fill(body, next);
   }
