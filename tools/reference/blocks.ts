@@ -3,6 +3,8 @@
  *
  * A page marks such a block with the lines `<!-- generated: NAME -->` and `<!-- end generated -->`.
  */
+import { routeTable } from "./routes.ts";
+import { settingTable } from "./settings.ts";
 import { translatorTable } from "./translators.ts";
 
 export interface Block {
@@ -14,6 +16,8 @@ export interface Block {
 
 export const BLOCKS: readonly Block[] = [
   { page: "reference/gallery.md", name: "translators", markdown: translatorTable },
+  { page: "reference/api.md", name: "routes", markdown: routeTable },
+  { page: "reference/settings.md", name: "settings", markdown: settingTable },
 ];
 
 const END = "<!-- end generated -->";

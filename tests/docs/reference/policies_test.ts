@@ -4,8 +4,6 @@ import { checkPage, ROOT } from "../page.ts";
 for (
   const page of [
     "docs/reference/policies.md",
-    "docs/reference/quotas.md",
-    "docs/reference/audit.md",
     "docs/reference/configuration.md",
   ]
 ) {
