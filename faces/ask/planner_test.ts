@@ -246,7 +246,7 @@ Deno.test("a how-to question gets its page, and an order none", async () => {
     "how can I move over from Syncthing?": "docs/guide/sync.md",
     "how to use WebDAV on Windows": "docs/how-to/webdav.md",
     "how do I get a deleted file back": "docs/guide/recovery.md",
-    "how do quotas work": "docs/reference/quotas.md",
+    "how do quotas work": "docs/reference/policies.md",
     "how do I bake bread": undefined,
     "back up photos": undefined,
   };
