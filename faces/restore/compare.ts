@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import { isWithin, NineError, unless } from "../../os/mod.ts";
 import type { FileInfo, Files } from "../files/mod.ts";
 import { RESTORE_POINTS } from "../client/history/mod.ts";
+import { CONTENT_XATTR } from "../../9p/mod.ts";
 
 /** A name that differs. The side that lacks it is absent. */
 export interface Difference {
@@ -82,15 +83,23 @@ export async function isEqual(
   b: FileInfo,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  // Comparing the bytes would download the whole backup. A restore point may show a narrower mode than the file had.
-  if (isWithin(a.path, RESTORE_POINTS) && a.type === b.type && a.target === b.target) {
-    if (a.type !== "file" || a.size === b.size && a.modified === b.modified) return true;
-  }
-  if (a.type !== b.type || a.mode !== b.mode || a.target !== b.target) return false;
-  if (a.type !== "file" || isSameVersion(a, b)) return true;
-  if (a.size !== b.size) return false;
+  if (a.type !== b.type || a.target !== b.target) return false;
+  // A restore point may show a narrower mode than the file had, and does not number its versions.
+  const isBackup = isWithin(a.path, RESTORE_POINTS);
+  if (a.type !== "file") return isBackup || a.mode === b.mode;
+  if (a.size !== b.size || a.mode !== b.mode && !(isBackup && a.modified === b.modified)) return false;
+  if (isBackup ? await hasSameDescriptor(tree, a, b) : isSameVersion(a, b)) return true;
   // A version whose contents are lost differs. The restore then names it, and the rest of a folder can still be compared.
   return await unless(["EIO"], hasSameBytes(tree, a, b, signal)) ?? false;
+}
+
+/** Saves downloading the whole backup. Files with different descriptors may still have the same bytes. */
+async function hasSameDescriptor(tree: Files["tree"], a: FileInfo, b: FileInfo): Promise<boolean> {
+  const [one, other] = await Promise.all([a, b].map(async ({ path }) => {
+    await using file = await tree.walk(path);
+    return (await unless(["ENODATA", "EOPNOTSUPP"], file.getxattr(CONTENT_XATTR)))?.toHex();
+  }));
+  return Boolean(one) && one === other;
 }
 
 async function hasSameBytes(

@@ -1,7 +1,7 @@
 import { O } from "../../9p/mod.ts";
 import { COMPANIONS, HEAD_BYTES, isHot } from "../../state/store/sqlite_files.ts";
-import { historyOf } from "../client/history/mod.ts";
-import { NineError, reasonOf } from "../../os/mod.ts";
+import { historyOf, RESTORE_POINTS } from "../client/history/mod.ts";
+import { isWithin, NineError, reasonOf } from "../../os/mod.ts";
 import type { FileInfo, Files } from "../files/mod.ts";
 import { compare, isSameVersion } from "./compare.ts";
 
@@ -114,6 +114,10 @@ export async function replace(files: Files, path: string, source: FileInfo, base
   if (base.type === "file") {
     const opened = await files.open(source.path);
     await files.write(path, opened.stream(), { ifMatch }).finally(() => opened.close());
+    if (isWithin(source.path, RESTORE_POINTS)) {
+      const { mtimeSec: sec, mtimeNsec: nsec } = await files.tree.stat(source.path);
+      await files.tree.setattr(path, { mtime: { sec, nsec } });
+    }
   }
   if (source.mode !== base.mode) await files.change(path, { mode: source.mode });
 }

@@ -1,6 +1,6 @@
 /** Finding and restoring files with the rights of tokens, as the routes and MCP do. */
 import assert from "node:assert/strict";
-import { Errno, type Scope, Tree } from "../../9p/mod.ts";
+import { CONTENT_XATTR, Errno, type Scope, Tree } from "../../9p/mod.ts";
 import { type Action, actionsOf, fullHistoryOf, restorePointsOf } from "../../faces/client/history/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
@@ -9,6 +9,7 @@ import { socketOf } from "../../node/home/mod.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
 import { ok } from "../support/lux9_command.ts";
 import { liveNode } from "../../services/testing/live_node.ts";
+import { mustRun } from "../interop/command.ts";
 
 const utf8 = new TextEncoder();
 const summary = ({ kind, files, items }: Action) => `${kind} ${files} ${items[0].path}`;
@@ -274,6 +275,25 @@ for (const kind of ["backed-up", "thin"]) {
         }
       },
     );
+    await t.step("an edit that keeps the size and time is taken back, with the old time", async () => {
+      const notes = `${folder}/films/notes`;
+      const { mtime } = Deno.statSync(notes);
+      await mustRun("sh", [
+        "-c",
+        'cp -p "$0" "$1"; printf FILMS/NOTES >"$0"; touch -r "$1" "$0"',
+        notes,
+        `${disk}/time`,
+      ]);
+      const { changes } = await restoreItems(phone, { items, mode: "replace" });
+      assert.deepEqual(changes, [{ action: "replace", path: `${path}/notes` }]);
+      assert.deepEqual([Deno.readTextFileSync(notes), Deno.statSync(notes).mtime], ["films/notes", mtime]);
+    });
+    await t.step("an unchanged file is recognised without its bytes", async () => {
+      const { versions: [now] } = await fullHistoryOf(owner.tree, path);
+      await using kept = await phone.tree.walk(`${point.source}/film`);
+      await using present = await phone.tree.walk(`${now.source}/film`);
+      assert.deepEqual(await kept.getxattr(CONTENT_XATTR), await present.getxattr(CONTENT_XATTR));
+    });
     await t.step("the vault has a folder that has left the history", async () => {
       Deno.removeSync(`${folder}/films`, { recursive: true });
       await order(node.client, ["scan", folder], "/folders.ctl");

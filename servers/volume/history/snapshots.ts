@@ -1,6 +1,7 @@
 import {
   type Attr,
   canWrite,
+  CONTENT_XATTR,
   type Entry,
   type FileServer,
   type Later,
@@ -204,6 +205,7 @@ export function snapshots(
       return row.target;
     },
     getxattr({ row, seq }, name) {
+      if (name === CONTENT_XATTR && row?.content) return new TextEncoder().encode(row.content.toHex());
       const value = row && store.index.past.xattrs(row.ino, seq).get(name);
       if (!value) throw new NineError("ENODATA", `No attribute ${JSON.stringify(name)}`);
       return value;

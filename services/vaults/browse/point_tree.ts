@@ -2,6 +2,7 @@ import {
   type Attr,
   type Call,
   canWrite,
+  CONTENT_XATTR,
   type FileServer,
   NineError,
   O,
@@ -112,7 +113,9 @@ export function pointTree(
         const hidden = accessTo(place.path, call) < Access.READ && { files: undefined, size: undefined };
         return new TextEncoder().encode(JSON.stringify({ ...place.item.facts, ...hidden }));
       }
-      const value = entryOf(place, call)?.xattrs.get(name);
+      const entry = entryOf(place, call);
+      if (name === CONTENT_XATTR && entry?.content) return new TextEncoder().encode(entry.content.toHex());
+      const value = entry?.xattrs.get(name);
       if (value === undefined) throw new NineError("ENODATA", `No attribute ${JSON.stringify(name)}`);
       return value;
     },
