@@ -18,3 +18,4 @@ export { noticePage, plainPage } from "./plain_page.ts";
 export { attachment, sendFile } from "./send_file.ts";
 export { SESSION_PATH } from "./session.ts";
 export type { Site } from "./site.ts";
+export { slowJson } from "./slow_json.ts";

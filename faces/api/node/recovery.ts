@@ -1,8 +1,10 @@
 /** The routes that find lost files and bring them back. */
 import { createRoute, z } from "@hono/zod-openapi";
+import type { TypedResponse } from "hono";
 import { type Api, FileInfoSchema, json, jsonBody, TreePath } from "../schemas.ts";
 import { Skipped, Source } from "./history.ts";
 import { load } from "./lazy.ts";
+import { errorResponse, explained, slowJson } from "../../http/mod.ts";
 
 const tags = ["history"];
 const text = z.string();
@@ -79,7 +81,9 @@ const RestoreReport = z.object({
   ).describe("The first of each action"),
   skipped: z.array(Skipped),
   notes: z.array(text),
-  problem: text.optional().describe("Why a synced folder does not have the files on its disk"),
+  problem: text.optional().describe(
+    "Why a synced folder does not have the files on its disk, or why a long restore failed",
+  ),
   digest: text,
   undo: RestoreRequest.optional(),
 }).openapi("RestoreReport");
@@ -120,6 +124,21 @@ const RESTORE = createRoute({
   responses: { 200: json(RestoreReport, "All files are back if nothing is skipped and there is no problem") },
 });
 
+const SETTLE = createRoute({
+  method: "post",
+  path: "/api/v1/history/settle",
+  operationId: "settleFolders",
+  tags,
+  summary: "Wait until synced folders have the changes at a path",
+  request: { body: jsonBody(z.strictObject({ path: TreePath }).openapi("SettleRequest")) },
+  responses: {
+    200: json(
+      z.object({ problem: text.optional() }).openapi("Settled"),
+      "They have, unless there is a problem",
+    ),
+  },
+});
+
 export function recoveryRoutes(api: Api): void {
   api.openapi(ACTIONS, async (c) => {
     const { path, only, cursor } = c.req.valid("query");
@@ -137,6 +156,21 @@ export function recoveryRoutes(api: Api): void {
   });
   api.openapi(RESTORE, async (c) => {
     const { restoreItems } = await load("restore");
-    return c.json(await restoreItems(c.env.caller, c.req.valid("json")), 200);
+    const { caller } = c.env;
+    const response = await slowJson(restoreItems(caller, c.req.valid("json")), async (thrown) => ({
+      counts: { create: 0, replace: 0, remove: 0, kept: 0, skipped: 0 },
+      changes: [],
+      skipped: [],
+      notes: [],
+      problem: (await errorResponse(await explained(thrown, caller.files.tree)).json()).message,
+      digest: "",
+    }));
+    return response as Response & TypedResponse<z.infer<typeof RestoreReport>, 200, "json">;
+  });
+  api.openapi(SETTLE, async (c) => {
+    const { askedFolders } = await load("client/history");
+    return c.json({
+      problem: await askedFolders(c.env.caller.files.tree).settle(c.req.valid("json").path, {}),
+    }, 200);
   });
 }

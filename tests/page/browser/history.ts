@@ -28,7 +28,7 @@ export async function gettingBack(me: Person): Promise<void> {
     await me.find("checkbox", "Select wedding").check();
     await me.press("Delete");
     await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
-    await me.sees("Deleted 1 item");
+    await me.sees(/the files are still on the disk/);
     if (way === "Undo") await me.press(way);
     else {
       // The folder holds so large a deletion back. The first round restores while it does.

@@ -225,7 +225,7 @@ async function deleteFolder(story: Story): Promise<void> {
   await phone.find("checkbox", "Select Holiday").check();
   await phone.press("Delete");
   await phone.page.getByRole("dialog").getByRole("button", { name: "Delete" }).tap();
-  await phone.sees("Deleted 1 item");
+  await phone.sees(/the files are still on the disk/);
   await phone.press("Dismiss");
   // Each synced folder holds back so large a deletion.
   await phone.follow("Overview");

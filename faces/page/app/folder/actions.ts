@@ -7,7 +7,7 @@ import { askName, dialog } from "../parts/dialog.ts";
 import { chooseFolder } from "./choose_folder.ts";
 import { freePath, targetChooser } from "./clashes.ts";
 import { withProgress } from "./progress.ts";
-import { deletionText, syncWarning } from "./warnings.ts";
+import { deletionText, heldDeletion, syncWarning } from "./warnings.ts";
 import { undoButton } from "./undo_deletion.ts";
 
 export { share } from "./share.ts";
@@ -52,6 +52,8 @@ export async function remove(entries: readonly FileInfo[]): Promise<boolean> {
   );
   return isAgreed && await withProgress({
     undo: await undoButton(outermost(entries), nameOfAll(entries)),
+    // The check scans the synced folder, which is too slow for every single file.
+    check: !warning && (hasFolder || entries.length > 1) ? () => heldDeletion(entries) : undefined,
     words: { job: "deletion", done: "Deleted", noun: "item" },
     items: outermost(entries),
     cancel: new AbortController(),

@@ -1,4 +1,4 @@
-import { div, h, span } from "../base/dom.ts";
+import { type Child, div, h, span } from "../base/dom.ts";
 import { plural, visible } from "../base/words.ts";
 import { failureToast, iconButton, lastingToast, messageOf, toast, toasts } from "../parts/controls.ts";
 
@@ -9,6 +9,8 @@ export interface Job<Item> {
   readonly cancel: AbortController;
   /** A button for the last message, which then stays. */
   readonly undo?: HTMLElement;
+  /** Says what is left undone after the last item, if anything. */
+  check?(): Promise<Child>;
   /** An item's share of the progress bar. Default: 1. */
   weight?(item: Item): number;
   /** `onProgress` takes the part of the item's weight that is done. */
@@ -17,7 +19,7 @@ export interface Job<Item> {
 
 /** Works through items with a progress bar, also while the person looks at other views. Returns whether it reached the end. */
 export async function withProgress<Item extends { readonly name: string }>(
-  { words, items, cancel, undo, weight = () => 1, act }: Job<Item>,
+  { words, items, cancel, undo, check, weight = () => 1, act }: Job<Item>,
 ): Promise<boolean> {
   const label = span("");
   const bar = h("progress", {
@@ -45,7 +47,9 @@ export async function withProgress<Item extends { readonly name: string }>(
       `${words.done} ${plural(counts.done, words.noun)}`,
       counts.skipped > 0 && `, skipped ${counts.skipped.toLocaleString()}`,
     ];
-    if (undo) lastingToast(div("row spread", summary, undo));
+    const undone = await check?.();
+    if (undone) failureToast(div("row spread", undone, undo));
+    else if (undo) lastingToast(div("row spread", summary, undo));
     else toast(summary);
     return true;
   } catch (thrown) {

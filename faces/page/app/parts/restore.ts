@@ -39,7 +39,8 @@ async function send(request: Request): Promise<Report> {
   try {
     return await post<Report>("history/restore", request);
   } catch (thrown) {
-    throw hasStatus(thrown, 0)
+    // A TypeError is an answer that broke off.
+    throw hasStatus(thrown, 0) || thrown instanceof TypeError
       ? new Error(
         "The node did not answer, but may still be restoring. Restore again to get whatever is missing",
       )
