@@ -42,9 +42,18 @@ export async function answerSession(
   callers: Callers,
   setupRights: SetupRights,
 ): Promise<Response> {
-  const text = await tokenInBody(request) ?? credentialOf(request, site);
+  const fromPage = await tokenInBody(request);
+  const text = fromPage ?? credentialOf(request, site);
   const tickets = new Tokens(callers.tokens.httpFolder, "tickets");
-  const token = await callers.verify(text, await tickets.find(text) ? tickets : callers.tokens);
+  const shelf = await tickets.find(text) ? tickets : callers.tokens;
+  if (fromPage !== undefined && !await shelf.find(text)) {
+    throw new HttpError(
+      401,
+      "EACCES",
+      'This token or link is unknown or was revoked. A link or QR code works only once: get a new one from Devices, or with "lux9 open"',
+    );
+  }
+  const token = await callers.verify(text, shelf);
   if (token.uid !== undefined && !await isFromUser(peer, site.port, token.uid)) {
     throw new HttpError(
       401,
