@@ -58,7 +58,8 @@ export async function restoreItems(
     notices: { note, warn: note },
   });
   checkItems(items);
-  for (const top of topsOf(items.map(({ path }) => path))) await job.begin(top, mode);
+  let obstacle: string | undefined;
+  for (const top of topsOf(items.map(({ path }) => path))) obstacle = await job.begin(top, mode) ?? obstacle;
   const pastAt = pastReader(files);
   const plans: Plan[] = [];
   let kept = 0;
@@ -79,6 +80,9 @@ export async function restoreItems(
   }
   if (dryRun) { for (const plan of plans) await warnOfThinLoss(job.context, plan); }
   const outcome: Outcome = dryRun ? { changes: planned, skipped: [] } : await carryOut(job, plans);
+  if (obstacle !== undefined && plans.length === 0) {
+    outcome.problem = `The volume has these files, but ${obstacle}`;
+  }
   const { create = [], replace = [], remove = [] } = Object.groupBy(outcome.changes, ({ action }) => action);
   return {
     ...outcome,

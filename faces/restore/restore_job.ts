@@ -35,8 +35,8 @@ export class RestoreJob {
 
   constructor(readonly context: RestoreContext) {}
 
-  /** Brings the edits of synced folders and links into history, so that the plan knows them. */
-  async begin(path: string, mode?: RestoreMode): Promise<void> {
+  /** Brings the edits of synced folders and links into history, so that the plan knows them. Returns why a folder cannot get files. */
+  async begin(path: string, mode?: RestoreMode): Promise<string | undefined> {
     const { folders, notices } = this.context;
     const obstacle = await folders.settle(path, { onlyAdds: true });
     if (obstacle !== undefined) {
@@ -46,6 +46,7 @@ export class RestoreJob {
       notices.warn(`Only the volume gets the files for now: ${obstacle}`);
     }
     await folders.scanLinks(path);
+    return obstacle;
   }
 
   /** Without a source, a folder gets the files that were removed from it. `kept` counts the edited files that the mode leaves alone. */

@@ -11,6 +11,7 @@ import { overviewOf } from "./overview_of.ts";
 import { reportReader } from "./read_overview.ts";
 import { nodeMetrics } from "./metrics.ts";
 import { type Problems, problemsOf } from "./problems.ts";
+import { refill } from "./refill.ts";
 
 interface Host {
   readonly home: string;
@@ -96,13 +97,16 @@ export class NodeOverview {
   /** The part of `/folders.ctl` that a token may use: no line makes the node sync another directory of the machine. */
   command(line: string): Promise<void> {
     const [verb, folder, ...rest] = splitWords(line);
+    if (verb === "refill" && folder && rest.length === 0) {
+      return this.#asOwner((tree) => refill(tree, folder));
+    }
     const isDecision = verb === "confirm" || verb === "revert";
     if (
       !folder || !isDecision && verb !== "pause" && verb !== "resume" || rest.length !== Number(isDecision)
     ) {
       throw new NineError(
         "EINVAL",
-        "The lines are: pause or resume FOLDER, and confirm or revert FOLDER COUNT",
+        "The lines are: pause, resume or refill FOLDER, and confirm or revert FOLDER COUNT",
       );
     }
     return this.#asOwner(async (tree) => {

@@ -167,7 +167,13 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
     kind: "folder",
     name,
     level,
-    folder: { path, state, held, isOneWay: row.direction !== "both" },
+    folder: {
+      path,
+      state,
+      held,
+      isOneWay: row.direction !== "both",
+      ...row.canRefill && { canRefill: true },
+    },
   } as const;
   const size = `${counted(files, "file")} (${bytesText(bytes)})`;
   if (row.unconfirmed && row.reason && level !== "working") {

@@ -40,8 +40,9 @@ export function runForm(ui: WebFrontEnd, tree: Tree, form: SetupForm): Promise<v
 
 async function addFolder(ui: WebFrontEnd, tree: Tree, form: Form<"folder">): Promise<void> {
   const folder = withUserFolder(form.folder);
+  const isSynced = (await foldersOf(tree)).some((one) => one.folder === realFolder(folder));
   // A form does not complete paths as a shell does, and a mistyped folder would be "in sync".
-  if (!exists(folder)) confirm(ui, `There is no folder ${folder}. Create it?`);
+  if (!isSynced && !exists(folder)) confirm(ui, `There is no folder ${folder}. Create it?`);
   await setUpInNewVolume(ui, tree, folder, newVolumeName(form), form);
 }
 

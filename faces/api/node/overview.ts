@@ -21,7 +21,7 @@ const FolderOrder = z.strictObject({
     (path) => !/\p{Cc}/u.test(path),
     "Write it without control characters",
   ),
-  action: z.enum(["pause", "resume", "confirm", "revert"]),
+  action: z.enum(["pause", "resume", "confirm", "revert", "refill"]),
   held: z.int().min(1).optional().describe("For confirm and revert: the number of files that you decide on"),
 }).openapi("FolderOrder");
 
@@ -45,7 +45,7 @@ const ORDER = createRoute({
   path: "/api/v1/overview/folder",
   operationId: "commandFolder",
   tags,
-  summary: "Pause or resume a synced folder, or decide on its held deletion",
+  summary: "Pause, resume or refill a synced folder, or decide on its held deletion",
   request: { body: jsonBody(FolderOrder) },
   responses: { 204: { description: "It is done" } },
 });

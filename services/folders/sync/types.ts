@@ -95,6 +95,8 @@ export interface FolderStatus {
   readonly scanSeconds?: number;
   /** Another machine can overwrite a file here without a trace in its attributes. Only a thorough scan finds that. */
   readonly lacksChangeTimes?: boolean;
+  /** The folder is gone from its disk, and `confirm` would fill it from the volume. */
+  readonly canRefill?: boolean;
 }
 
 /** How far the engine has come. The times are by a clock that never goes back. */

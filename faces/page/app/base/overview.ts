@@ -15,6 +15,7 @@ export interface Line {
     readonly state: string;
     readonly held: number;
     readonly isOneWay: boolean;
+    readonly canRefill?: boolean;
   };
 }
 

@@ -98,7 +98,8 @@ async function askCopy({ what, state, items: [{ path, source }] }: Wish): Promis
   await askRestore({ what: visible(target), state, items: [{ path: target, source }] });
 }
 
-function effectsOf({ counts, changes, notes }: Report, folder: string): Child {
+function effectsOf({ counts, changes, notes, problem }: Report, folder: string): Child {
+  if (problem !== undefined) return h("p", { class: "banner" }, visible(problem));
   const sentences = (["create", "replace", "remove"] as const).filter((action) => counts[action] > 0)
     .map((action) => `${ACTIONS[action].verb} ${plural(counts[action], "item")}.`);
   const unlisted = counts.create + counts.replace + counts.remove - changes.length;

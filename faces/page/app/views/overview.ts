@@ -81,7 +81,7 @@ function row(line: Line, refresh: () => Promise<void>): Child {
   const { kind, name, level, text, command, succeeded, awaySince, progress, folder } = line;
   const hasTag = level !== "ok" || kind !== "link" && kind !== "backup";
   const path = pathOf(line);
-  const hasButton = folder?.state === "paused" || folder?.state === "held" ||
+  const hasButton = folder?.state === "paused" || folder?.state === "held" || folder?.canRefill ||
     kind === "backup" && command?.startsWith("lux9 vault add");
   return div(
     "row",
@@ -122,7 +122,7 @@ function pathOf({ kind, name, folder }: Line): string | undefined {
 
 function folderActions(
   { name: folder, text }: Line,
-  { path, state, held, isOneWay }: NonNullable<Line["folder"]>,
+  { path, state, held, isOneWay, canRefill }: NonNullable<Line["folder"]>,
   refresh: () => Promise<void>,
 ): Child {
   const order = (action: string, held?: number) => post("overview/folder", { folder, action, held });
@@ -143,7 +143,13 @@ function folderActions(
         "In a one-way folder, bringing them back also undoes other changes against its direction.",
       ),
     ], { "Bring them back": () => order("revert", held), "Delete them": () => order("confirm", held) });
+  const refill = () =>
+    dialog(`Refill ${visible(folder)}?`, [
+      h("p", {}, "If its disk is only unplugged, cancel and plug it in: syncing then goes on by itself."),
+      h("p", {}, visible(`If the folder was deleted, this creates it again with the files of ${path}.`)),
+    ], { Refill: () => order("refill") });
   return [
+    canRefill && action("Refill", refill, "primary"),
     held > 0 && action("Decide", decide, "primary"),
     state === "paused"
       ? action("Resume", () => order("resume"), "primary")

@@ -264,6 +264,7 @@ export class FolderSync implements Watcher {
         : this.#backlog.leftovers.warning(this.#options.path),
       scanSeconds,
       lacksChangeTimes,
+      canRefill: this.#failure?.error instanceof Missing && this.#failure.error.canRefill || undefined,
     };
   }
 

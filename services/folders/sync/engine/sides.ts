@@ -21,7 +21,8 @@ const OTHER_VOLUME = "The volume or its directory was replaced, as from a backup
 
 /** The folder or the path is not there. */
 export class Missing extends NineError {
-  constructor(message: string) {
+  /** `canRefill`: the folder is gone from its disk, and the volume could fill it again. */
+  constructor(message: string, readonly canRefill = false) {
     super("ENOENT", message);
   }
 }
@@ -113,9 +114,14 @@ export class Sides {
       throw new Missing(
         `${root} is not the folder that was synced: is its disk mounted? Nothing is deleted. ` +
           `lux9 folder confirm ${folder} fills this one from the volume, and sends its files`,
+        this.#canRefill,
       );
     }
     return false;
+  }
+
+  get #canRefill(): boolean {
+    return !this.#options.isSingle && this.#options.direction !== "send-only";
   }
 
   #openDisk(mayCreate: boolean): Disk {
@@ -138,7 +144,15 @@ export class Sides {
       if (this.#options.backup) {
         advice = ". If you moved it, change its path in lux9.yaml, and run lux9 apply";
       }
-      throw new Missing(`${root} is not there: is its disk mounted? Nothing is deleted${advice}`);
+      if (this.#canRefill) {
+        advice = `. If you deleted it, choose Refill in the web UI's Overview, or run lux9 folder confirm ${
+          shellWord(folder)
+        }${advice}`;
+      }
+      throw new Missing(
+        `${root} is not there: is its disk mounted? Nothing is deleted${advice}`,
+        this.#canRefill,
+      );
     }
   }
 }
