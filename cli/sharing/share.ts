@@ -36,6 +36,7 @@ import {
   shareVolume,
 } from "../../services/jobs/sharing/share.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
+import { warnIfExposed } from "../../services/jobs/folders/privacy.ts";
 
 interface Options extends Where, ShareOptions {
   owner?: string;
@@ -153,6 +154,7 @@ async function shareAsPlacement(folder: string, options: Options): Promise<void>
     terms,
     usualName: volumeNameOf(folder),
   });
+  if (!begun) await warnIfExposed(TERMINAL, tree, { folder, path: `/vol/${placement.name}` });
   // Mounting a folder again does not change who has the volume.
   const due = terms ?? (await isShared(tree, placement.name) ? undefined : placement.terms);
   if (due) await shareVolume(TERMINAL, tree, placement.name, due);
@@ -196,6 +198,7 @@ async function importFolder(tree: Tree, folder: string, options: Options): Promi
   await order(tree, ["volume", "create", name], "/ctl");
   await keepLocal(tree, name, local);
   await transfer(source, { side: remoteSide(tree), path: `/vol/${name}` }, { archive: true });
+  await warnIfExposed(TERMINAL, tree, { folder: source.path, path: `/vol/${name}` });
   print(`Copied ${visible(folder)} into the volume ${name}, at /vol/${name}`);
   print(`Only the volume is shared: later changes in ${visible(folder)} will not reach it`);
   if (Deno.stderr.isTerminal()) {

@@ -12,6 +12,8 @@ export interface FrontEnd {
   /** If false, the job saves the work of measuring its progress. */
   readonly showsProgress: boolean;
   readonly progress: { begin(title: string): void; tell(detail: string): void; end(): void };
+  /** Whether the new volume of a private folder is closed to other users. Commands only warn, as scripts rely on open volumes. */
+  readonly closesVolumes?: boolean;
   /** False for a script. */
   readonly canAsk: boolean;
   /** Ask before any change: the web UI throws here, and runs the job again once it has the answer. */

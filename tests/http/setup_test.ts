@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import type { SetupForm, SetupJob } from "../../faces/setup/mod.ts";
 import { PROGRAM_ROOT } from "../../os/mod.ts";
 import { mustRun } from "../interop/command.ts";
-import { ok } from "../support/lux9_command.ts";
+import { lux9, ok } from "../support/lux9_command.ts";
 import { skipUnless } from "../support/skip.ts";
 import { until } from "../support/slowness.ts";
 import { KEYS, S3_SERVER, S3Server } from "../vaults/s3_server.ts";
@@ -129,6 +129,53 @@ Deno.test("setting up over HTTP", async (t) => {
     const { command } = await call(200, "setup/command", { token: rig.token, json: { form } });
     await mustRun("sh", ["-c", `PATH="$0:$PATH"; ${command}`, PROGRAM_ROOT]);
     assert.match(await ok("folder", "ls", form.folder, "--home", home), /synced/);
+  });
+
+  const tax = `${scratch.path}/tax`;
+  await t.step("a folder that other users cannot reach on disk is closed to them", async () => {
+    Deno.mkdirSync(`${tax}/bills`, { recursive: true });
+    for (let i = 0; i < 94; i++) Deno.writeTextFileSync(`${tax}/bills/${i}`, "bill");
+    Deno.writeTextFileSync(`${tax}/a.txt`, "a");
+    const { mode } = Deno.statSync(tax);
+    assert.equal((await run({ kind: "folder", folder: tax })).state, "done");
+    const token = await rig.newToken({ user: "nobody" });
+    for (const path of ["/vol/tax", "/vol/notes"]) {
+      const { versions: [{ source }] } = await call(200, `history?path=${path}`);
+      for (const top of [path, source]) await call(403, `files${top}/a.txt`, { token });
+    }
+    assert.equal(Deno.statSync(tax).mode, mode);
+    const { err } = await lux9("folder", "add", `${scratch.path}/letters`, "--home", home);
+    assert.match(err, /closed to other users on disk, but .* at .data.letters/);
+  });
+
+  await t.step("a deleted folder is refilled, but no other directory is taken for it", async () => {
+    Deno.removeSync(tax, { recursive: true });
+    const { versions: [{ source }] } = await call(200, "history?path=/vol/tax");
+    const { problem } = await call(200, "history/restore", {
+      json: { items: [{ path: "/vol/tax", source }] },
+    });
+    assert.match(problem, /Refill/);
+    assert.match(textOf(await run({ kind: "folder", folder: tax })), /Refill/);
+    assert.match(JSON.stringify(await call(200, "overview")), /"canRefill":true/);
+    const json = { folder: tax, action: "refill" };
+    Deno.symlinkSync(notes, tax);
+    await call(400, "overview/folder", { json });
+    Deno.removeSync(tax);
+    await call(204, "overview/folder", { json });
+    assert.equal([...Deno.readDirSync(`${tax}/bills`)].length, 94);
+  });
+
+  await t.step("a deletion that the folder holds back is reported", async () => {
+    const json = { path: "/vol/tax" };
+    assert.deepEqual(await call(200, "history/settle", { json }), {});
+    await call(204, "files/vol/tax/bills?recursive=true", { method: "DELETE" });
+    assert.match((await call(200, "history/settle", { json })).problem, /holds back a large deletion/);
+  });
+
+  await t.step("a used QR code says where to get a new one", async () => {
+    const token = (await call(201, "devices", { json: { name: "phone" } })).url.split("#ticket=")[1];
+    await signIn(token);
+    assert.match((await call(401, "session", { json: { token } })).message, /works only once/);
   });
 
   await t.step("a restart ends the right, and lux9 open gives it again", async () => {

@@ -1,5 +1,5 @@
 import type { Tree } from "../../../9p/mod.ts";
-import { order, volumesOf } from "../../../faces/client/control/mod.ts";
+import { volumesOf } from "../../../faces/client/control/mod.ts";
 import { exists, Exit, resolvePath, unless } from "../../../os/mod.ts";
 import { addFolder, folderOf, type FolderRow, foldersOf, removeNewVolume } from "./folder_files.ts";
 import { syncFolder } from "./sync_folder.ts";
@@ -11,6 +11,7 @@ import { freePath, meshSyncWords } from "./default_place.ts";
 import { wantsSharing } from "./wants_sharing.ts";
 import { addFlags } from "../../folders/sync/add_flags.ts";
 import type { FrontEnd } from "../front_end.ts";
+import { createVolumeFor } from "./privacy.ts";
 
 interface FolderOptions {
   /** A directory in a volume. */
@@ -65,6 +66,12 @@ export async function setUpInNewVolume(
   const folder = await folderOf(tree, given);
   const synced = await foldersOf(tree);
   const before = synced.find((one) => one.folder === folder);
+  if (before && before.direction !== "send-only" && (before.canRefill || !exists(folder))) {
+    throw new Exit(
+      "failed",
+      visible(`${folder} was synced with ${before.path}, and is missing now: choose Refill in Overview`),
+    );
+  }
   if (before) throw new Exit("failed", visible(`${folder} is already synced with ${before.path}`));
   checkNotMovedThin(folder, synced);
   warnOfMoves(ui, folder, synced);
@@ -78,7 +85,7 @@ export async function setUpInNewVolume(
     thin: options.thin,
   } as const;
   const thin = await checkFolder(ui, tree, wanted, { volume: name });
-  await order(tree, ["volume", "create", name], "/ctl");
+  await createVolumeFor(ui, tree, name, folder);
   try {
     await syncFolder(ui, tree, { ...wanted, thin });
   } catch (thrown) {

@@ -1,5 +1,5 @@
 import type { Tree } from "../../../9p/mod.ts";
-import { order, volumesOf } from "../../../faces/client/control/mod.ts";
+import { volumesOf } from "../../../faces/client/control/mod.ts";
 import { Exit, statIfThere } from "../../../os/mod.ts";
 import { foldersOf, removeNewVolume } from "../folders/folder_files.ts";
 import { syncFolder } from "../folders/sync_folder.ts";
@@ -12,6 +12,7 @@ import { volumeNameOf } from "../folders/default_place.ts";
 import { findMember } from "../../../lib/text/mesh_names.ts";
 import { checkFolder } from "../folders/folder_space.ts";
 import type { FrontEnd } from "../front_end.ts";
+import { createVolumeFor } from "../folders/privacy.ts";
 
 export interface ShareOptions {
   /** Names of nodes, separated by commas. */
@@ -60,7 +61,7 @@ export async function shareSynced(
   }
   const direction = options.sendOnly ? "send-only" : synced?.direction ?? "both";
   const thin = await checkFolder(ui, tree, { folder, path, direction, thin: options.thin }, { volume: name });
-  if (!left) await order(tree, ["volume", "create", name], "/ctl");
+  if (!left) await createVolumeFor(ui, tree, name, folder);
   let isAdded = false;
   await syncFolder(ui, tree, { folder, path, direction, thin }, {
     meanwhile() {

@@ -1,5 +1,5 @@
 import type { Tree } from "../../../9p/mod.ts";
-import { order } from "../../../faces/client/control/mod.ts";
+import { createVolumeFor } from "../folders/privacy.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { Exit } from "../../../os/mod.ts";
 import { foldersOf, removeNewVolume } from "../folders/folder_files.ts";
@@ -35,7 +35,7 @@ export async function withVolume<Plan>(
   const copy = { volume, vault, compresses: compress, backup: entry.backup };
   const thin = await checkFolder(ui, tree, { ...entry, direction: "both" }, copy, { isQuiet: json });
   const planned = await ui.interruptible(() => NO_BACKUP, async (signal) => {
-    await order(tree, ["volume", "create", volume], "/ctl");
+    await createVolumeFor(ui, tree, volume, entry.folder);
     return await orAborted(plan(), signal).catch(async (thrown) => {
       await removeNewVolume(tree, volume);
       throw thrown;
