@@ -6,6 +6,7 @@ Deno.test("Serial runs steps in order, and goes on after a failure", async () =>
   const serial = new Serial();
   const ran: string[] = [];
   const failed = serial.run(async () => {
+    // A slow step, which the second would overtake.
     await pause(1);
     ran.push("first");
     throw new Error("broken");

@@ -43,6 +43,7 @@ Deno.test("DescriptorStream: is freed when it is closed just after the other end
   setFlagsFromString("--expose-gc");
   for (let tries = 0; stream.deref(); tries++) {
     assert.ok(tries < 20, "it is still reachable");
+    // `deref` keeps its target alive until the next turn.
     await sleep(1);
     runInNewContext("gc")();
   }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { asUser, UNPRIVILEGED } from "../../tests/support/privileges.ts";
 import { skipUnless } from "../../tests/support/skip.ts";
-import { until } from "../../tests/support/slowness.ts";
+import { eventually, until } from "../../tests/support/slowness.ts";
 import { descriptorCount, fails, Fixture, isRoot, owner, run } from "./testing/fixture.ts";
 import type { Place } from "./place.ts";
 import { sleep } from "../../tests/support/process.ts";
@@ -92,6 +92,7 @@ Deno.test("a path longer than the cache is large, and than PATH_MAX, is found ag
   let dir = f.root;
   for (let depth = 0; depth < 300; depth++) dir = f.mkdir(dir, "a directory with a long name");
   const file = f.create(dir, "file", "content");
+  // Outlasts the second for which the server trusts a descriptor. Nothing shows its end.
   await sleep(1100);
   assert.equal(f.read(file), "content");
   assert.ok(descriptorCount() <= before + 11);
@@ -103,8 +104,7 @@ Deno.test("a descriptor that nobody uses is closed after some seconds", async ()
   const place = f.create(f.root, "file", "content");
   f.server.setxattr(place, "user.x", new Uint8Array(1), 0, owner);
   assert.equal(descriptorCount(), before + 1);
-  await sleep(6000);
-  assert.equal(descriptorCount(), before);
+  await eventually(() => descriptorCount() === before);
   assert.equal(f.read(place), "content");
 });
 

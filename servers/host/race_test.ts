@@ -56,6 +56,7 @@ Deno.test("a directory that was moved out of the folder is served no longer", as
   const file = f.create(sub, "file", "content");
   const listing = f.open(sub, 0);
   Deno.renameSync(f.at("dir"), `${f.folder}/outside`);
+  // The server promises to notice the move after one second.
   await sleep(1100);
   fails("ESTALE", () => f.server.walk(sub, "file", owner));
   fails("ESTALE", () => f.server.getattr(file, undefined, owner));

@@ -4,6 +4,7 @@ import { Fixture, owner, run } from "./testing/fixture.ts";
 import type { Handle } from "./handle.ts";
 import { host } from "./host.ts";
 import type { Place } from "./place.ts";
+import { eventually } from "../../tests/support/slowness.ts";
 
 const MIB = 1024 * 1024;
 const COUNT = 64 * 1024;
@@ -83,10 +84,7 @@ windowTest("a window that nobody uses is given back after some seconds", async (
   const { place, handle } = opened(f, "idle", 2 * MIB);
   assert.equal(lend(f, place, handle, 0)!.bytes, COUNT);
   assert.equal(mapped(f.at("idle")), 1);
-  for (const end = performance.now() + 15_000; mapped(f.at("idle")) > 0;) {
-    assert.ok(performance.now() < end, "It is still mapped");
-    await new Promise((wake) => setTimeout(wake, 200));
-  }
+  await eventually(() => mapped(f.at("idle")) === 0);
   f.close(place, handle);
 });
 

@@ -16,7 +16,7 @@ import {
 } from "../../9p/mod.ts";
 import { mem } from "../mem/mod.ts";
 import { remote } from "./mod.ts";
-import { assertTook, until } from "../../tests/support/slowness.ts";
+import { assertTook, eventually, until } from "../../tests/support/slowness.ts";
 
 /** How long the other side has to answer a Tflush here, ms. */
 const FLUSH_MS = 100;
@@ -113,7 +113,7 @@ for (const [name, request] of Object.entries(REQUESTS)) {
     const thaw = both.freeze();
     const aborter = new AbortController();
     const asked = request(files, aborter.signal);
-    await new Promise((wake) => setTimeout(wake, 30));
+    await eventually(() => between.inFlight > 0);
     const start = performance.now();
     aborter.abort();
     await assert.rejects(asked, (thrown) => errnoOf(thrown) === Errno.EINTR);
@@ -132,10 +132,11 @@ for (const [name, request] of Object.entries(REQUESTS)) {
 Deno.test("remote says in the log that nobody knows how a request ended", async () => {
   await using both = await chain();
   const { idle } = await filesOf(both.here);
+  await eventually(() => both.between.inFlight === 0);
   const thaw = both.freeze();
   const aborter = new AbortController();
   const asked = idle.setattr({ mode: 0o600 }, aborter.signal);
-  await new Promise((wake) => setTimeout(wake, 30));
+  await eventually(() => both.between.inFlight > 0);
   aborter.abort();
   await assert.rejects(asked);
   assert.match(both.reports.at(-1)!.reason, /within 100 ms: it may have taken effect/);
@@ -180,11 +181,12 @@ Deno.test("remote keeps the fid of a hanging open until the other side has ended
 Deno.test("remote ends a flushed clunk that the other side never answers", async () => {
   await using both = await chain();
   const { open } = await filesOf(both.here);
+  await eventually(() => both.between.inFlight === 0);
   const thaw = both.freeze();
   const aborter = new AbortController();
   const { client } = open;
   const asked = client.rpc("Tclunk", { fid: open.fid }, aborter.signal);
-  await new Promise((wake) => setTimeout(wake, 30));
+  await eventually(() => both.between.inFlight > 0);
   aborter.abort();
   const start = performance.now();
   await assert.rejects(asked, (thrown) => errnoOf(thrown) === Errno.EINTR);
@@ -199,6 +201,7 @@ Deno.test("remote gives up on what never left, as the other side reads nothing a
   const data = new Uint8Array(open.iounit);
   const aborter = new AbortController();
   const asked = Array.from({ length: 40 }, (_, i) => open.write(i * data.byteLength, data, aborter.signal));
+  // Lets the writes fill the socket's buffers, whose state cannot be asked.
   await new Promise((wake) => setTimeout(wake, 100));
   aborter.abort();
   const start = performance.now();

@@ -1,11 +1,12 @@
 /** What becomes of files and requests when the connection to the other side is lost. */
 import assert from "node:assert/strict";
 import { type Call, NineError, O, S, Tree } from "../../9p/mod.ts";
-import { assertTook, until } from "../../tests/support/slowness.ts";
+import { assertTook, eventually, until } from "../../tests/support/slowness.ts";
 import { chain } from "./testing/chain.ts";
 import { remote } from "./mod.ts";
 import { errno } from "../../tests/support/errno.ts";
 import { text } from "../../tests/support/read_tree.ts";
+import { nextSecond } from "../../tests/support/clock_ticks.ts";
 
 const CALL: Call = {
   user: { name: "owner", groups: new Set(["owner"]), standing: "owner" },
@@ -111,7 +112,7 @@ Deno.test("remote fails within 3 s while the other side is away, names it, and c
     /^NineError: beta is disconnected \(beta sleeps\)/,
   );
   both.comeBack();
-  while (!both.through.isConnected) await new Promise((wake) => setTimeout(wake, 10));
+  await eventually(() => both.through.isConnected);
   assert.equal(await open.read(0, new Uint8Array(9)), 4);
 });
 
@@ -124,7 +125,7 @@ Deno.test("remote fails within 3 s where the other side says nothing any more", 
   await assert.rejects(open.read(0, new Uint8Array(4)), errno("EIO"));
   assertTook(performance.now() - start, 3100, "reading a file of a node that says nothing");
   both.comeBack();
-  while (!both.through.isConnected) await new Promise((wake) => setTimeout(wake, 10));
+  await eventually(() => both.through.isConnected);
   assert.equal(await open.read(0, new Uint8Array(9)), 4);
 });
 
@@ -154,16 +155,15 @@ Deno.test("remote goes over to another connection without a break", async () => 
 Deno.test("remote with a root of its own shows when the other side came, or was last there", async () => {
   await using both = await chain({ ownRoot: { uid: "owner", gid: "owner" } });
   const { here, through } = both;
-  const second = () => new Promise((done) => setTimeout(done, 1000));
   await until("the other side is there", () => through.isConnected);
   const { mtimeSec: came } = await here.stat("/");
-  await second();
+  await nextSecond();
   assert.equal((await here.stat("/")).mtimeSec, came);
   both.goAway();
   await until("the other side has gone", () => !through.isConnected);
   const { mtimeSec: gone } = await here.stat("/");
   assert.ok(gone > came, `${gone} is not after ${came}`);
-  await second();
+  await nextSecond();
   assert.equal((await here.stat("/")).mtimeSec, gone);
   both.comeBack();
   await until("the other side is back", () => through.isConnected);

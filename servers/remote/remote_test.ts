@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { served } from "../../9p/client/testing/served.ts";
-import { type Call, type FileServer, O, S, Tree } from "../../9p/mod.ts";
+import { type Call, dial, type FileServer, O, S, Tree } from "../../9p/mod.ts";
 import { type Dialect, DIALECTS } from "../../9p/wire/field.ts";
 import { mem } from "../mem/mod.ts";
 import { remote } from "./mod.ts";
 import { errno } from "../../tests/support/errno.ts";
 import { names, text } from "../../tests/support/read_tree.ts";
+import { eventually } from "../../tests/support/slowness.ts";
 
 const CALL: Call = {
   user: { name: "owner", groups: new Set(["owner"]), standing: "owner" },
@@ -20,6 +21,8 @@ interface Chain extends AsyncDisposable {
   /** One more client of it. */
   another(): Promise<Tree>;
   cut(): void;
+  /** How often `remote` has connected to the server behind it. */
+  dials(): number;
 }
 
 /** A client in front of `remote` in front of a server. */
@@ -32,11 +35,20 @@ async function chain(
   const stack = new AsyncDisposableStack();
   const behind = stack.use(await served(server ?? mem() as FileServer, options));
   const there = stack.use(await Tree.dial(behind.address));
-  const through = stack.use(remote(behind.address, { dialects: [dialect] }));
+  let dials = 0;
+  const connect = (signal: AbortSignal) => dial(behind.address, signal).finally(() => dials++);
+  const through = stack.use(remote(connect, { dialects: [dialect] }));
   const node = stack.use(await served(through.server));
   const here = stack.use(await Tree.dial(node.address, { dialects: [front ?? dialect] }));
   const another = async () => stack.use(await Tree.dial(node.address));
-  return { there, here, another, cut: () => behind.cut(), [Symbol.asyncDispose]: () => stack.disposeAsync() };
+  return {
+    there,
+    here,
+    another,
+    cut: () => behind.cut(),
+    dials: () => dials,
+    [Symbol.asyncDispose]: () => stack.disposeAsync(),
+  };
 }
 
 for (const dialect of DIALECTS) {
@@ -200,7 +212,7 @@ Deno.test("remote dials again after the connection has died, and finds places by
   await there.writeFile("/dir/new", "new");
   await there.rename("/dir/new", "/dir/replaced");
   both.cut();
-  await new Promise((done) => setTimeout(done, 20));
+  await eventually(() => both.dials() > 1);
   assert.equal((await kept.getattr()).size, 4);
   await assert.rejects(replaced.getattr(), errno("ESTALE"));
   assert.equal(await open.read(0, new Uint8Array(4)), 4, "what was open is open again");
@@ -284,7 +296,7 @@ Deno.test("remote says ENOTCONN while the other side is away, and dials at most 
   const { server } = through;
   const root = await server.attach("", CALL);
   await behind[Symbol.asyncDispose]();
-  await new Promise((done) => setTimeout(done, 20));
+  await eventually(() => !through.isConnected);
   const walk = async () => await server.walk(root, "file", CALL);
   await assert.rejects(walk(), (thrown: Error) => /the socket does not exist/.test(thrown.message));
   await assert.rejects(walk(), errno("ENOTCONN"));

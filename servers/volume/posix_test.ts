@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { type Call, O, S } from "../../9p/mod.ts";
 import { call, mkdir, now, type Place, put, type Server, walk, withVolume } from "./testing/fixture.ts";
+import { nextMillisecond } from "../../tests/support/clock_ticks.ts";
 
 const other: Call = {
   user: { name: "you", groups: new Set(["us"]), standing: "claimed" },
@@ -77,7 +78,7 @@ Deno.test("volume: a change of nothing is none, a size that is set is a change, 
   await withVolume(async (server, root) => {
     const file = put(server, root, "file", "hello");
     const before = times(server, file);
-    await new Promise((resolve) => setTimeout(resolve, 5));
+    await nextMillisecond();
     now(server.setattr(file, {}, undefined, call));
     now(server.setattr(file, { size: undefined, mode: undefined }, undefined, call));
     assert.deepEqual(times(server, file), before);

@@ -15,6 +15,7 @@ import {
   walk,
 } from "./testing/fixture.ts";
 import { type Side, withPair } from "./testing/pair.ts";
+import { eventually } from "../../tests/support/slowness.ts";
 
 const text = (bytes: string) => new TextEncoder().encode(bytes);
 const conflictOf = ({ server, root }: Side) => dump(server, root).join("\n").match(/\S*\.conflict-\S*/)![0];
@@ -112,10 +113,7 @@ Deno.test("with conflicts, an operation's side effects on other names are visibl
     a.server.hold(conflict);
     assert.equal(get(a.server, conflict), "mine");
     a.server.rename(walk(a.server, a.root, "f"), mkdir(a.server, a.root, "d"), "g", false, call);
-    for (let tries = 0; tries < 100 && !conflict.path.startsWith("/d/g.conflict-"); tries++) {
-      await new Promise((wake) => setTimeout(wake, 20));
-    }
-    assert.match(conflict.path, /^\/d\/g\.conflict-/);
+    await eventually(() => conflict.path.startsWith("/d/g.conflict-"));
     // It is a file like any other.
     const writing = now(a.server.open(conflict, O.WRONLY, call));
     now(a.server.write(conflict, writing, 0, text("M"), call));

@@ -4,6 +4,7 @@ import { type Call, type Creation, O, S, type User } from "../../9p/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
 import { type FileVersion, type FileVersions, HISTORY_XATTR, snapshots, volume } from "./mod.ts";
+import { nextSecond } from "../../tests/support/clock_ticks.ts";
 
 const owner: User = { name: "me", groups: new Set(["us"]), standing: "owner" };
 const call: Call = { user: owner, signal: new AbortController().signal };
@@ -242,7 +243,6 @@ Deno.test("snapshots: a snapshot is unaffected by later changes, and can be remo
 });
 
 Deno.test("snapshots: a time shows the last kept tree, and a held directory lists the files that thinning left", async () => {
-  const second = () => new Promise((wake) => setTimeout(wake, 1100));
   await volumes(async (server, root, store) => {
     const owned = { uid: "me", gid: "us" };
     const rewrite = async (byte: number) => {
@@ -257,15 +257,15 @@ Deno.test("snapshots: a time shows the last kept tree, and a held directory list
     put(server, root, "other", new Uint8Array([0]));
     await rewrite(1);
     await store.snapshot("kept", "me");
-    await second();
+    await nextSecond();
     await rewrite(2);
     const time = `${new Date().toISOString().slice(0, 19)}Z`;
-    await second();
+    await nextSecond();
     await rewrite(3);
     await rewrite(4);
     server.remove(now(server.walk(root, "other", call)), call);
     await store.caughtUp();
-    await second();
+    await nextSecond();
     const list = (past: Server, dir: Place, max = 10) => {
       const names: string[] = [];
       for (let cookie = 0;;) {

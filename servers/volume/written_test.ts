@@ -5,6 +5,7 @@ import { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
 import { call, file, get, now, type Place, put, type Server, walk, withVolume } from "./testing/fixture.ts";
 import { volume } from "./mod.ts";
+import { nextMillisecond } from "../../tests/support/clock_ticks.ts";
 
 const text = (words: string) => new TextEncoder().encode(words);
 
@@ -63,7 +64,7 @@ Deno.test("volume: settling earlier writes does not move the ctime back", async 
   await withVolume(async (server, root) => {
     const a = begin(server, root, "a");
     a.write("a");
-    await new Promise((wake) => setTimeout(wake, 2));
+    await nextMillisecond();
     now(server.link(a.node, root, "b", call));
     times = timesOf(a.node, server);
     a.end();

@@ -189,6 +189,7 @@ mounts: [{at: /bound, bind: /base/folder}]
     assert.deepEqual(await node.status("late").then(({ state, pid }) => [state, pid]), ["resting", null]);
     const open = await node.client.open("/late", O.RDONLY);
     const { pid } = await node.status("late");
+    // Outlasts the idle time, which must not stop a server with an open file.
     await new Promise((wake) => setTimeout(wake, 500));
     assert.equal((await node.status("late")).pid, pid);
     await open.close();

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
 import { type LiveNode, liveNode } from "../testing/live_node.ts";
+import { eventually } from "../../tests/support/slowness.ts";
 
 const NAMES = ["name", "only-a", "only-b"];
 const mounts = (...entries: string[]) => `mounts:\n${entries.map((entry) => `  - {${entry}}\n`).join("")}`;
@@ -134,8 +135,5 @@ Deno.test("mounts: an import whose other side is away keeps its bind, and blocks
   await node.apply(mounts(...kept, "at: /b, host: b"));
   assert.equal(await node.read("/b/name"), "b");
   await other.apply(serving);
-  for (let tries = 0; await node.read("/near/name").catch(() => "") !== "a"; tries++) {
-    assert.ok(tries < 1000);
-    await new Promise((done) => setTimeout(done, 50));
-  }
+  await eventually(async () => await node.read("/near/name").catch(() => "") === "a");
 });

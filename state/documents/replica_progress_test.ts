@@ -7,7 +7,8 @@ import { carry } from "../testing/carry_exchange.ts";
 import { copyFolder } from "../testing/folder_exchange.ts";
 import { Volume } from "../testing/volume_client.ts";
 import { receiveClone, verify } from "../worker/mod.ts";
-import { sleep } from "../../tests/support/process.ts";
+import { eventually } from "../../tests/support/slowness.ts";
+import { nextSecond } from "../../tests/support/clock_ticks.ts";
 
 const JOURNAL = { records: 20, bytes: 1 << 20 };
 /** A replica that was silent in this second counts as long absent. */
@@ -112,8 +113,7 @@ Deno.test("a Worker is idle if its journal is too long but cannot be pruned", as
     await write(a, 40);
     const before = rested;
     const seq = a.store.index.seq;
-    for (let i = 0; i < 100 && rested === before; i++) await sleep(100);
-    assert.ok(rested > before, "it rests");
+    await eventually(() => rested > before);
     assert.equal(a.store.index.seq, seq, "nothing was written for nothing");
     assert.ok(records(a) >= 40);
   });
@@ -128,7 +128,7 @@ Deno.test("a replica absent for the retention time is not waited for, is reporte
     await first.store.collect();
     assert.ok(records(first) >= 40);
     const a = await reopened(copies, { journal: JOURNAL, ...SHORT });
-    await sleep(1100);
+    await nextSecond();
     await a.store.collect();
     assert.ok(records(a) <= JOURNAL.records + 1, `${records(a)}`);
     assert.deepEqual(copiesOf(a).slice(1).map(({ isLeftOut }) => isLeftOut), [true, true]);
@@ -150,7 +150,7 @@ Deno.test("stable tombstones are trimmed on one replica and through it on the ot
     // The pending trim survives a restart.
     const again = await reopened(copies, {});
     await again.put("g", "x");
-    for (let i = 0; i < 100 && nodes(again) >= 90; i++) await sleep(100);
+    await eventually(() => nodes(again) < 90);
     assert.ok(nodes(again) < 20, `${nodes(again)} nodes`);
     assert.ok(nodes(b) >= 90);
     await meet(again, b);
@@ -192,7 +192,7 @@ Deno.test("so does a write by a replica absent for the retention time, unless re
     await first.rm("d/kept");
     await meet(first, b);
     const a = await reopened(copies, SHORT);
-    await sleep(1100);
+    await nextSecond();
     await a.store.collect();
     assert.deepEqual(copiesOf(a).filter(({ isLeftOut }) => isLeftOut).length, 2);
     assert.ok(nodes(a) >= 90, `${nodes(a)} nodes`);
@@ -305,8 +305,10 @@ Deno.test("a large file's contents go once all copies have seen its removal, als
     await a.rm("large");
     assert.ok(await keptAfterCollecting() > 1_000_000);
     await meet(a, b);
-    for (let i = 0; i < 20 && await keptAfterCollecting() > 0; i++) await sleep(1000);
-    assert.equal(await keptAfterCollecting(), 0);
+    await eventually(async () => {
+      await nextSecond();
+      return await keptAfterCollecting() === 0;
+    });
     await meet(a, b);
     assert.deepEqual(b.tree(), a.tree());
   });

@@ -204,6 +204,7 @@ Deno.test("a replica whose disk fills up reports it, stays unchanged, and resume
 Deno.test("a batch that waits to be applied blocks only its session", async () => {
   class Slow extends Copy {
     override async take(...given: Parameters<Copy["take"]>): Promise<Awaited<ReturnType<Copy["take"]>>> {
+      // Simulates a slow disk.
       await new Promise((resolve) => setTimeout(resolve, 5));
       return await super.take(...given);
     }

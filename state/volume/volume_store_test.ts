@@ -6,6 +6,7 @@ import { verify } from "../worker/mod.ts";
 import { DATABASE, GUARD, VolumeStore } from "./mod.ts";
 import { flip } from "../../tests/support/flip.ts";
 import { createFile } from "../testing/create_file.ts";
+import { eventually } from "../../tests/support/slowness.ts";
 
 const ROOT_INO = 1;
 const time = { sec: 1_700_000_000, nsec: 5 };
@@ -72,10 +73,7 @@ Deno.test("operations appended during a sync are applied even if no more follow"
       return synced;
     };
     append();
-    const until = performance.now() + 5000;
-    while ((log.sync !== sync || store.index.applied < log.last) && performance.now() < until) {
-      await new Promise((wake) => setTimeout(wake, 10));
-    }
+    await eventually(() => log.sync === sync && store.index.applied >= log.last);
     assert.equal(store.index.applied, log.last);
     await store.close();
   });

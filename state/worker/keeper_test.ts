@@ -10,6 +10,7 @@ import { verify } from "./mod.ts";
 import { flip } from "../../tests/support/flip.ts";
 import { inFolder } from "../../tests/support/lux9_command.ts";
 import { createFile } from "../testing/create_file.ts";
+import { eventually } from "../../tests/support/slowness.ts";
 
 const ROOT_INO = 1;
 const time = { sec: 1_700_000_000, nsec: 5 };
@@ -391,9 +392,7 @@ Deno.test("a damaged document is made anew from the journal, and damaged rows of
       store.append({ kind: "unlink", by: "me", time, ino, parent: ROOT_INO, name: "file", held: false });
       createFile(store, "other");
       // The Worker retries by itself.
-      for (let tries = 0; tries < 600 && store.index.edge(ROOT_INO, "other") === undefined; tries++) {
-        await new Promise((wake) => setTimeout(wake, 100));
-      }
+      await eventually(() => store.index.edge(ROOT_INO, "other") !== undefined);
       assert.match(troubles.join(), told);
       assert.ok(store.index.edge(ROOT_INO, "other"));
       await store.close();

@@ -39,6 +39,7 @@ Deno.test("on a disk that is full at any place writes fail, what was answered is
         const failed = await write(server, root, answered, `file ${free}.${i}`, (i * 7919) % 30_000);
         if (failed !== undefined) failures.set(failed, (failures.get(failed) ?? 0) + 1);
       }
+      // On a full disk, the index may never catch up.
       await Promise.race([store.caughtUp().catch((thrown) => isFull(thrown)), sleep(300)]);
       areThere(server, root, answered, `with ${free} pages`);
       if (turn % 2 === 1) {

@@ -186,6 +186,7 @@ for (const { pace, files, nameLength, bytes } of REMOVALS) {
       await disk.open({ retention: { everything: 0, hourly: 0, daily: 0 } });
       for (const name of names.slice(10)) {
         await disk.remove(name);
+        // The pause spreads the removals over many transactions.
         if (pace === "slowly") await pause(3);
       }
       await free(disk);

@@ -48,7 +48,7 @@ interopTest("a database and its journals are one in plain folders", missing, asy
     const [f, g] = await pair({}, "delete");
     await using writer = new Connection(f.at("db"));
     await writer.run(`pragma journal_mode=memory; pragma cache_size=1; begin; ${add(2000)}`);
-    // A writer gets two seconds of rest before its file is sent.
+    // Outlasts the two seconds after which an idle writer's file is sent. This one must not be.
     await new Promise((resolve) => setTimeout(resolve, 3500));
     await until("the wait is shown", async () => /is writing it/.test(JSON.stringify(await f.status())));
     assert.ok(Deno.statSync(g.at("db")).size < Deno.statSync(f.at("db")).size);

@@ -165,6 +165,7 @@ interopTest(
               connections[side] = new DatabaseSync(`${mounts[side]}/${name}`);
             }
           }
+          // Paces the writers, so that replication runs between their commits.
           await new Promise((wake) => setTimeout(wake, 50));
         }
         for (const db of connections) db.close();

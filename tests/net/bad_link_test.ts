@@ -71,6 +71,7 @@ interopTest(
       });
 
     await step("a cut", () => network.isolate("alpha"), async () => {
+      // The length of the outage is the input of this step.
       const over = sleep(CUT_MS);
       // The first is sent before the silence is noticed.
       for (let i = 0; i < 2; i++) {

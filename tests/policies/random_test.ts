@@ -5,6 +5,7 @@ import { parsePolicy, standIn } from "../../policies/text/mod.ts";
 import { Random } from "../fuzz/random.ts";
 import { ALL_ACTIONS, NAMES, randomRules, reference } from "./reference.ts";
 import { fill, outcome, ruledNode } from "./ruled_node.ts";
+import { nextSecond } from "../support/clock_ticks.ts";
 
 const SEED = Number(Deno.env.get("LUX9_SEED") ?? 18);
 const REQUESTS = Number(Deno.env.get("LUX9_REQUESTS") ?? 3000);
@@ -59,7 +60,7 @@ Deno.test(`1,000 rules hold as the reference says, through every way in which a 
   const rules = randomRules(random, 1000, PLACES.flatMap((place) => FILES.map((file) => `${place}/${file}`)));
   const moment = new Date().toISOString().slice(0, 19);
   // What is changed from here on has a later second.
-  await new Promise((done) => setTimeout(done, 1100));
+  await nextSecond();
   await node.rule(...rules);
   node.policies.setMesh({ roles: ROLES, shared: [] });
   const trees = new Map<string, Tree>();

@@ -43,6 +43,7 @@ async function gather(): Promise<Crowd> {
     clients.push(...await Promise.all(some));
   }
   await probe.lap();
+  // The probe samples the idle node for this long.
   await sleep(500);
   const { p99Ms: idleP99Ms } = await probe.lap();
   resetPeak(node.pid);
@@ -107,6 +108,7 @@ Deno.test("1,000 clients ask for 8 MiB at once, and half of them never read it",
     assert.ok(reply.kind === "Rread" && reply.data.byteLength >= 4096, reply.kind);
     assert.ok(reply.data.every((byte) => byte === 1));
   }
+  // The probe samples the loaded node for this long.
   await sleep(LOAD_MS);
   await checkUnderLoad(crowd);
   for (const client of clients) client.close();
@@ -141,6 +143,7 @@ Deno.test("1,000 clients announce a Twrite of 8 MiB and send half of it", async 
   console.log(`beside them, 4 MiB in pieces of 512 KiB took ${(performance.now() - started).toFixed(0)} ms`);
   other.wire.close();
 
+  // The probe samples the loaded node for this long.
   await sleep(LOAD_MS);
   await checkUnderLoad(crowd);
   for (const client of clients) client.close();

@@ -116,6 +116,7 @@ Deno.test(`${DEAD} clients that die leave no fid, no descriptor and no file`, as
   await crowd(0, 50);
   await released(node);
   const idle = "descriptors of places that nobody uses any more are closed";
+  // Lets the baseline settle. Its final value is unknown, and a higher one cannot fail the test.
   await sleep(300);
   const before = node.descriptors();
   await crowd(50, 50 + DEAD);

@@ -80,6 +80,7 @@ Deno.test("EMFILE in the node: for that request only, others and later clients a
 
   // Nobody can be let in now; who waits is let in as soon as there is room.
   const waiting = Array.from({ length: 40 }, () => node.connect());
+  // These connections may stay pending, so the wait has a limit.
   await Promise.race([Promise.allSettled(waiting), new Promise((later) => setTimeout(later, 1000))]);
   assert.equal(await second.readText(held), "CONTENTS");
   for (const fid of fids) await greedy.clunk(fid);

@@ -208,6 +208,7 @@ Deno.test("a flush ends a blocked read, and the next read goes on", async () => 
   const { wire } = listener.client;
   for (let i = 0; i < 20; i++) {
     const tag = listener.ask();
+    // Lets the read block in the node, which 9P does not acknowledge.
     await sleep(5);
     await wire.rpc("Tflush", { oldtag: tag });
     assert.ok(await wire.silent(tag, 10), "a flushed read is not answered");
@@ -254,6 +255,7 @@ Deno.test("a listener that hangs up while it waits leaves nothing, and names are
   await using node = await start();
   const gone = await Listener.of(await node.connect());
   gone.ask();
+  // Lets the read block in the node, which 9P does not acknowledge.
   await sleep(20);
   gone.client.wire.close();
   const client = await node.connect();

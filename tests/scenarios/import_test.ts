@@ -69,6 +69,7 @@ Deno.test("a node that is killed: its files fail, nothing else does, and they co
   const events = await client.walk(client.root, "n", "far", "log", "events");
   await client.open(events, "r");
   const blocked = client.wire.send("Tread", { fid: events, offset: 0, count: 1000 });
+  // Lets the read block in the node, which 9P does not acknowledge.
   await sleep(50);
 
   far.signal("SIGKILL");

@@ -58,6 +58,7 @@ for (const count of [64 * 1024, MIB, 8 * MIB]) {
       const client = await RawClient.dial(socket, MSIZE);
       await client.open("data", "large");
       await probe.lap();
+      // The probe samples the idle node for this long.
       await sleep(300);
       const idle = await probe.lap();
       const before = rssBytes(Deno.pid);
@@ -118,6 +119,7 @@ Deno.test("a client that rests after a large write is not taken for one that doe
   const fid = await client.walk(client.root, "data", "large");
   await client.open(fid, "rw");
   assert.equal(await client.write(fid, 0, new Uint8Array(8 * MIB).fill(2)), 8 * MIB);
+  // Outlasts the stall time, which must not end an idle connection.
   await sleep(2 * STALL_MS);
   assert.equal(served.engine.budget.used, 0, "what it does not use is given back");
   assert.equal((await client.read(fid, 0, 100)).byteLength, 100);
@@ -228,6 +230,7 @@ Deno.test("a client that dies while it waits for memory is let go, though there 
     await client.sendPartOfWrite(8 * MIB, new Uint8Array(100 * 1024));
   }
   await until("both are there", () => service.connections.size === 3);
+  // Neither may be dropped while it is still connected.
   await sleep(50);
   assert.equal(service.connections.size, 3);
   for (const client of clients) client.close();
@@ -270,6 +273,7 @@ Deno.test("a client that waits for memory for too long is closed, and it says so
   await client.open("data", "large");
   // More than the node and the kernel keep: nobody can see that it has gone.
   client.sendPartOfWrite(8 * MIB, new Uint8Array(4 * MIB)).catch(() => {});
+  // Lets the write fill the buffers. It never completes.
   await sleep(200);
   client.close();
   await until("it is closed", () => service.connections.size === 1, 5000);

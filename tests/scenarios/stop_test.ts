@@ -6,7 +6,7 @@ import { connect } from "../support/connect.ts";
 import { makeHome, TestNode } from "../support/node.ts";
 import { sleep } from "../support/process.ts";
 import { RawClient } from "../support/raw_client.ts";
-import { assertTook, until } from "../support/slowness.ts";
+import { assertTook, eventually, until } from "../support/slowness.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 
 /** A node that stops finishes the requests under way, and does not wait for blocked reads, which have no end. */
@@ -113,7 +113,7 @@ Deno.test("SIGTERM during 64 writes in flight: none that was answered is lost, a
     }
   };
   const writers = Array.from({ length: 64 }, writer);
-  await sleep(300);
+  await eventually(() => answered.length > 4 * writers.length);
   const { code, ms } = await node.stop();
   await Promise.all(writers);
   console.log(`${answered.length} writes were answered, stopped within ${ms.toFixed(0)} ms`);

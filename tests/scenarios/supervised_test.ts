@@ -71,6 +71,7 @@ Deno.test("up --detach, kills of Workers under load, ps and down", (t) =>
       async function write(by: string, put: (path: string) => Promise<boolean | void>): Promise<void> {
         for (let i = 0; isWriting; i++) {
           if (await put(`/data/${by}${i}`) !== false) written.push(`/data/${by}${i}`);
+          // Paces the writer, to bound the number of files.
           await new Promise((wake) => setTimeout(wake, 5));
         }
       }

@@ -46,7 +46,7 @@ Deno.test("40 clients read 8 MiB at once: one turn of the event loop copies a pa
   }
   console.log(`at most ${(most / MIB).toFixed(1)} MiB in one turn`);
   assert.ok(most <= TURN_BYTES + CLIENTS * SHORT_BYTES, `${most} bytes in one turn`);
-  // Who is alone gets all of it.
+  // A client that is alone gets all of it. The pause starts a new turn of the event loop.
   await sleep(5);
   const fid = await owner.walk(data, "large");
   await owner.open(fid, "r");

@@ -125,6 +125,7 @@ test("a client that goes away ends the run that only it waited for", async () =>
   for (let i = 0; i < 5; i++) {
     const other = await Tree.dial(node.node.socket);
     const read = text(other, "/x/endless/data/t").catch(() => {});
+    // Hangs up during the endless run. The test must pass at any other moment too.
     await new Promise((wake) => setTimeout(wake, 100));
     await other[Symbol.asyncDispose]();
     await read;

@@ -5,8 +5,8 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { O, Qt, Tree } from "../../9p/mod.ts";
 import { outcome, ruledNode, tempFolder } from "../policies/ruled_node.ts";
 import { names, whyNot } from "./computing_node.ts";
-import { pause } from "../../lib/async/pause.ts";
 import { text } from "../support/read_tree.ts";
+import { nextMillisecond } from "../support/clock_ticks.ts";
 
 const reason = whyNot();
 if (reason) console.log(`SKIP views: ${reason}`);
@@ -228,7 +228,7 @@ export:
     async () => {
       const view = "/x/yaml2json/data/open/c.yaml";
       await owner.writeFile(`${view}.tmp`, '{"a": 3}');
-      await pause(5);
+      await nextMillisecond();
       await owner.writeFile("/data/open/c.yaml", "a: 2\nb: 1\n");
       await rejects(owner.rename(`${view}.tmp`, view), { code: "ESTALE" });
       strictEqual(await read("/data/open/c.yaml"), "a: 2\nb: 1\n");

@@ -208,6 +208,7 @@ Deno.test("a vault in a bucket", { ignore: !skipUnless("a vault in a bucket", S3
     async () => {
       await using bucket = inBucket(server);
       const s3 = bucket.s3Of("", 1000);
+      // Simulates the slow link.
       server.fault = () => pause(4000);
       await s3.put("slow", randomBytes(125_000), NEVER);
       assert.equal(s3.requests, 1);

@@ -13,7 +13,7 @@ import { WasmEngine } from "../engine/mod.ts";
 import { wasmOf } from "../wasmtime/wat.ts";
 import { Grants, Library } from "../library/mod.ts";
 import { Compute, type Opened, type Output, Outputs } from "./mod.ts";
-import { assertTook } from "../../tests/support/slowness.ts";
+import { assertTook, eventually, until } from "../../tests/support/slowness.ts";
 import { sleep } from "../../tests/support/process.ts";
 import { recordLatency } from "../../tests/support/record_latency.ts";
 
@@ -162,10 +162,7 @@ class Computing {
 
   /** Resolves when no run is under way. It takes a moment to stop one; the slow module would go on for 20 s. */
   async idle(): Promise<void> {
-    for (let i = 0; this.outputs.options.compute.running > 0; i++) {
-      ok(i < 200, "A run that nobody wants goes on");
-      await sleep(10);
-    }
+    await until("the unwanted runs have ended", () => this.outputs.options.compute.running === 0, 2000);
   }
 
   async close(): Promise<void> {
@@ -201,6 +198,7 @@ test("Outputs run nothing for an open of a chain that was given up", {}, async (
   await computing.write("big", LINES.repeat(20));
   await computing.write("b.fn", "from: big\npipe: 'grep:line'\n");
   await computing.write("c.fn", "from: b\npipe: wc\n");
+  // A file's hash is cached only if its last change is older than a tick of the clock.
   await sleep(30);
   const aborter = new AbortController();
   const open = (await computing.output("c")).open(computing.call(aborter.signal));
@@ -208,6 +206,7 @@ test("Outputs run nothing for an open of a chain that was given up", {}, async (
   await sleep(1);
   aborter.abort();
   await rejects(async () => await open, { code: "EINTR" });
+  // Leaves time for a run, which must not start.
   await sleep(1000);
   deepStrictEqual([computing.runs("grep"), computing.runs("wc")], [0, 0]);
   await computing.idle();
@@ -228,7 +227,7 @@ test("An open and an explanation that are given up end at once", {}, async (comp
   ) {
     const aborter = new AbortController();
     const asked = ask(computing.call(aborter.signal));
-    await sleep(200);
+    await eventually(() => computing.outputs.options.compute.running > 0);
     const begun = performance.now();
     aborter.abort();
     await rejects(async () => await asked, { code: "EINTR" });
@@ -278,6 +277,7 @@ test("A recipe that is none is parsed once, and told by its own path", {}, async
   const wrong = `pipe: wc\nfrom:\n${"- x\n".repeat(7000)}`;
   await computing.write("bad.fn", wrong);
   await computing.write("same.fn", wrong);
+  // A file's hash is cached only if its last change is older than a tick of the clock.
   await sleep(30);
   const failure = async (name: string): Promise<Error> => {
     try {
@@ -405,7 +405,7 @@ test("A long output is ENOSPC where those that are read leave no room", LONG, as
   strictEqual((await computing.text("r5", "carol")).length, LINES.length);
   // The short one has a file when nothing new has come for a moment.
   const kept = () => [...Deno.readDirSync(computing.results)].map(({ name }) => name.length);
-  for (let i = 0; i < 100 && kept().length === 0; i++) await sleep(20);
+  await eventually(() => kept().length > 0);
   deepStrictEqual(kept(), [64]);
 });
 
@@ -428,8 +428,7 @@ test("Looks at many slow files at once begin few runs, which end soon after", {}
   const opened = performance.now();
   strictEqual((await computing.text("q")).trim(), "quick");
   recordLatency("a quick recipe beside 200 slow ones", performance.now() - opened);
-  await sleep(600);
-  strictEqual(computing.outputs.options.compute.running, 0);
+  await computing.idle();
 });
 
 test(

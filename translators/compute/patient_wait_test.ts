@@ -13,6 +13,7 @@ Deno.test("PatientWait waits until the promise is settled, or the time is over",
     return performance.now() - begun;
   };
   const first = since("first", never);
+  // The second wait begins partway through the first.
   await sleep(30);
   const second = since("second", never);
   ok(await since("quick", Promise.resolve()) < 55);

@@ -6,7 +6,7 @@ import { CAT, command, engineTest, LIMITS, testEngine, wat } from "./testing/fix
 import { collectGarbage } from "../wasmtime/mod.ts";
 import type { RunResult } from "./run.ts";
 import { openDescriptors } from "../../tests/support/process.ts";
-import { assertTook, until } from "../../tests/support/slowness.ts";
+import { assertTook, eventually, until } from "../../tests/support/slowness.ts";
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 const bytesOf = (text: string) => new TextEncoder().encode(text);
@@ -183,7 +183,7 @@ engineTest({
     const first = engine.run(request(spin, { signal: busy.signal }));
     const waiting = new AbortController();
     const second = engine.run(request(spin, { signal: waiting.signal }));
-    while (engine.status().queued === 0) await new Promise((resolve) => setTimeout(resolve, 5));
+    await eventually(() => engine.status().queued > 0);
     waiting.abort();
     assert.equal((await second).failure?.reason, "aborted");
     busy.abort();
@@ -212,7 +212,8 @@ engineTest({
       done.push("mallory");
       return failure?.reason;
     });
-    await new Promise((resolve) => setTimeout(resolve, 10));
+    // Three are refused once the queue is full.
+    await eventually(() => done.length >= 3);
     const mine = await engine.run(request(cat, { stdin: input("mine"), caller: "alice" }));
     assert.equal(outputOf(mine), "mine");
     // Those that were refused at once, and at most two that ran before.
@@ -256,10 +257,7 @@ engineTest({
     over.abort();
     for (const run of [...runs, ...ofMallory, ofAlice]) assert.equal((await run).failure?.reason, "aborted");
     // And go again.
-    const until = performance.now() + 20_000;
-    while (engine.status().workers > 1 && performance.now() < until) {
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
+    await eventually(() => engine.status().workers <= 1);
     assert.equal(engine.status().workers, 1);
     assert.equal(outputOf(await engine.run(request(cat, { stdin: input("still here") }))), "still here");
     assert.equal(engine.status().replaced, 0);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { hammer, pair, TGETATTR } from "./testing/peers.ts";
 import { Descriptor } from "./descriptor.ts";
+import { eventually } from "../../../tests/support/slowness.ts";
 
 const ignore = !Descriptor.isPossible;
 
@@ -40,6 +41,7 @@ Deno.test({
     descriptor.close();
     server.close();
     client.close();
+    // Deno closes the socket in a later turn. A poll with `of` could keep it open.
     await new Promise((wake) => setTimeout(wake, 10));
     assert.equal(Descriptor.of(server), undefined);
   },
@@ -73,7 +75,7 @@ Deno.test({
     // Half-closed: the client still gets its reply.
     assert.equal(descriptor.send(TGETATTR), TGETATTR.length);
     assert.equal(await client.read(into), TGETATTR.length);
-    // Closing with bytes unread resets.
+    // Closing with bytes unread resets. Their arrival and the reset cannot be polled without consuming them.
     descriptor.send(TGETATTR);
     await new Promise((wake) => setTimeout(wake, 10));
     client.close();
@@ -92,10 +94,7 @@ Deno.test({
     second.send(TGETATTR);
     child.kill("SIGKILL");
     await child.output();
-    await new Promise((wake) => setTimeout(wake, 10));
-    assert.throws(() => {
-      while (second.receive(into) > 0);
-    }, Deno.errors.ConnectionReset);
+    await assert.rejects(eventually(() => second.receive(into) === 0), Deno.errors.ConnectionReset);
     second.close();
     other.close();
   },

@@ -56,6 +56,7 @@ Deno.test({
       for (let sent = 0; sent < long.length;) sent += await client.write(long.subarray(sent));
       await client.closeWrite();
     })();
+    // The client reads late, so that the buffers fill. The send may block until it reads.
     await Promise.race([sending, new Promise((wake) => setTimeout(wake, 300))]);
     const got = new Uint8Array(long.length);
     let length = 0;
@@ -99,6 +100,7 @@ Deno.test({
     const late: number[] = [];
     for (const end = performance.now() + 500; performance.now() < end;) {
       const start = performance.now();
+      // The delay of this timer is what is measured.
       await new Promise((wake) => setTimeout(wake, 1));
       late.push(performance.now() - start);
       wasEager ||= socket.isEager;
@@ -114,6 +116,7 @@ Deno.test({
       const start = performance.now();
       await turn(client);
       waited.push(performance.now() - start);
+      // This client is the one that asks only now and then.
       await new Promise((wake) => setTimeout(wake, 15));
     }
     client.close();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { dial, Tree } from "../../../9p/mod.ts";
 import type { ChangeEvent } from "../../../namespace/mod.ts";
-import { until } from "../../../tests/support/slowness.ts";
+import { eventually, until } from "../../../tests/support/slowness.ts";
 import { alpha, beta, call, presence } from "../mounts/testing/nodes.ts";
 import { changesIn } from "./changes_in.ts";
 import { FollowedChanges } from "./followed_changes.ts";
@@ -24,12 +24,15 @@ Deno.test("a change on another node is announced here once, under its local path
       await other.writeFile("/data/probe", "");
       return events.some((line) => line.includes("probe"));
     });
-    await new Promise((done) => setTimeout(done, 300));
+    // Events keep their order, so this one comes after those of all probes.
+    await other.mkdir("/data/last");
+    await eventually(() => events.includes("create /n/alpha/data/last by alpha"));
     events.length = 0;
     await other.writeFile("/data/theirs", "1");
     await other.rename("/data/theirs", "/data/moved");
     await owner.mkdir("/n/alpha/data/ours");
     await until("all has been told", () => events.length >= 4);
+    // Leaves time for a duplicate, which must not come.
     await new Promise((done) => setTimeout(done, 300));
     assert.deepEqual(events.toSorted(), [
       "create /n/alpha/data/ours",

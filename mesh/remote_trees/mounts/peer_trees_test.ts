@@ -81,6 +81,7 @@ Deno.test("a tree's connection ends when idle, but not under an open file or a r
   const rest = () => until("the connection has ended", () => !peers.isConnected("aa"));
   const staysConnected = async () => {
     const before = dials;
+    // Outlasts the idle time, which must not end the connection.
     await pause(5 * IDLE_MS);
     assert.deepEqual([peers.isConnected("aa"), dials], [true, before]);
   };

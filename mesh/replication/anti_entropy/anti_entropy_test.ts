@@ -7,6 +7,7 @@ import { duplexPair } from "../../../lib/io/duplex_pair.ts";
 import { connect, get, keyOf, names, openNode, put, withNodes } from "./testing/volumes.ts";
 import { firstCopy } from "./first_copy/first_copy.ts";
 import { noise } from "../../../tests/support/noise.ts";
+import { nextSecond } from "../../../tests/support/clock_ticks.ts";
 
 Deno.test("two replicas converge after concurrent edits, and again after each further change", async () => {
   await withNodes(2, async (nodes) => {
@@ -66,7 +67,7 @@ Deno.test("replicas that were apart for longer than records are kept agree on a 
         put(store, `of ${i}`, `${i}`);
         await store.caughtUp();
         if (i === 1 && !both) break;
-        await new Promise((wake) => setTimeout(wake, 1100));
+        await nextSecond();
         await store.collect();
         for (let count = 0; count < 12; count++) {
           put(store, "filler", `filler ${count}`);

@@ -136,6 +136,7 @@ Deno.test("a reader of a fifo waits for its first writer, then reads to the end"
   const into = new Uint8Array(10);
   const first = f.server.read(fifo, handle, 0, into, owner);
   assert.ok(first instanceof Promise);
+  // The read must keep waiting while the fifo has no writer.
   await sleep(20);
   const writer = new Deno.Command("sh", { args: ["-c", 'printf hello > "$0"', f.at("fifo")] }).spawn();
   assert.equal(text(await first), "hello");

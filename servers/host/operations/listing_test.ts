@@ -28,6 +28,7 @@ Deno.test("list gives each entry once with the qid that a walk gives, cached or 
   Deno.symlinkSync("nowhere", f.at("link"));
   expected.push("dir", "link");
   expected.sort();
+  // A listing is cached only if the directory's last change is older than a tick of the kernel's clock.
   await sleep(30);
   for (const max of [7, 1000, 100_000]) {
     for (const withAttr of [false, true]) assert.deepEqual(names(list(f, f.root, max, withAttr)), expected);
@@ -55,6 +56,7 @@ Deno.test("list shows at once what we or other programs change", async () => {
   for (let round = 0; round < 20; round++) {
     Deno.writeTextFileSync(f.at(`by another ${round}`), "");
     f.drop(f.create(f.root, `by us ${round}`));
+    // A listing is cached only if the directory's last change is older than a tick of the kernel's clock.
     if (round % 2 === 0) await sleep(30);
     assert.equal(list(f, f.root).length, 2 * round + 2);
     assert.equal(list(f, f.root).length, 2 * round + 2);
@@ -70,6 +72,7 @@ Deno.test("R29 cookies stay valid while the directory changes", async () => {
   for (const quiet of [false, true]) {
     using f = new Fixture();
     for (let i = 0; i < 2000; i++) Deno.writeTextFileSync(f.at(`stays ${i}`), "");
+    // A listing is cached only if the directory's last change is older than a tick of the kernel's clock.
     if (quiet) await sleep(30);
     if (quiet) list(f, f.root);
     const handle = f.open(f.root, 0);
@@ -115,6 +118,7 @@ Deno.test("listings beyond the bound are read in pieces and not kept", async () 
   for (const dir of ["small", "large"]) Deno.mkdirSync(f.at(dir));
   for (let i = 0; i < 2500; i++) Deno.writeTextFileSync(f.at(`small/${i}`), "");
   for (let i = 0; i < 7000; i++) Deno.writeTextFileSync(f.at(`large/${i}`), "");
+  // A listing is cached only if the directory's last change is older than a tick of the kernel's clock.
   await sleep(30);
   const small = f.walk("small");
   const large = f.walk("large");

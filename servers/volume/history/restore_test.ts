@@ -293,6 +293,7 @@ Deno.test("a file that stays open across a snapshot is read from its new version
 });
 
 async function waitUntil(isSo: () => boolean): Promise<void> {
+  // Polls more often than `eventually`, to catch a restore while it runs.
   while (!isSo()) await new Promise((wake) => setTimeout(wake, 1));
 }
 

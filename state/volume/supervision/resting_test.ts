@@ -187,6 +187,7 @@ Deno.test("a volume closes cleanly even while its Worker starts", async () => {
     await make(folder);
     let store = await VolumeStore.open(folder, { gatherMs: 0, onTrouble: assert.fail });
     put(store, "late", "at the end");
+    // Aims at the middle of the start. The test must pass at any other moment too.
     await new Promise((wake) => setTimeout(wake, 5));
     await store.close();
     store = await VolumeStore.open(folder, { onTrouble: assert.fail });

@@ -49,6 +49,7 @@ Deno.test("files that another program renames, replaces and removes", async () =
   await Deno.mkdir(node.data("dir"));
   await write("dir/file", "second dir");
   await Deno.rename(node.data("moved"), node.data("moved-elsewhere"));
+  // The server promises to notice the changes within this time.
   await sleep(NOTICED_MS);
 
   for (const { client, data, fids } of held) {

@@ -160,7 +160,7 @@ Deno.test("a node whose /data is a volume rests within its memory limit, also af
         await until("the Worker rests", () => isAtRest(home), 20_000);
       }
       // What it left is given back a second later.
-      await sleep(2000);
+      await until("the memory is given back", () => anonymousBytes(node.pid) < IDLE_BYTES_MAX);
       check(node, "written to, and at rest");
       // The node is killed while it writes, after a rest.
       await node.asOwner(async (client) =>

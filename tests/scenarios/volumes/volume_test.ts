@@ -219,6 +219,7 @@ Deno.test("volumes: on a full disk a write fails, the rest goes on, and so does 
     await client.unlink(data, "kept");
     await refuses("ENOSPC", client.put(data, "refused", "x"));
     await Deno.remove(other);
+    // The very first write after a second must succeed, so this does not poll.
     await new Promise((wake) => setTimeout(wake, 1000));
     await client.put(data, "again", "again");
     const large = await client.walk(data, "large");

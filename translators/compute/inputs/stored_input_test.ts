@@ -51,6 +51,7 @@ async function stored(size: number) {
   const contents = new Uint8Array(size).map((_, i) => i >> 10);
   const write = (at: number, bytes: Uint8Array) => server.write!(made.node, made.handle, at, bytes, call());
   await write(0, contents);
+  // A file's hash is cached only if its last change is older than a tick of the clock.
   await sleep(30);
   const known = new HashCache();
   const jobs = new HashJobs();
@@ -122,6 +123,7 @@ Deno.test("A stored input that is read in part is compared with the rest where t
     await input.verify();
     input.close();
   }
+  // A file's hash is cached only if its last change is older than a tick of the clock.
   await sleep(30);
   const input = (await file.open())!;
   await file.write(10, new Uint8Array([99]));
@@ -194,6 +196,7 @@ Deno.test("A long stored input is read on for who is left, and no longer than an
   const other = new AbortController();
   const opens = [file.open(one.signal), file.open(other.signal)] as Promise<Input>[];
   const given = rejects(opens[0], { code: "EINTR" });
+  // Lets the hashing begin. A poll could miss its end.
   await new Promise((next) => setTimeout(next, 1));
   one.abort(UNWANTED);
   await given;
@@ -207,6 +210,7 @@ Deno.test("A long stored input is read on for who is left, and no longer than an
   const open = file.open(third.signal) as Promise<Input>;
   third.abort(UNWANTED);
   await rejects(open, { code: "EINTR" });
+  // Leaves time for further reads, which must not come.
   await sleep(20);
   strictEqual(file.bytesRead, 8 * MIB);
 });

@@ -11,6 +11,7 @@ Deno.test("a granted reservation outlasts the timers of its renewals, and goes w
   const granted = new GrantedReservations(store);
   const peer = peerOf("11".repeat(32));
   for (let i = 0; i < 3; i++) store.reserve(peer);
+  // Outlasts the time to live, which must not end the reservation.
   await pause(20);
   granted.dropWhere(() => false);
   assert.ok(store.reservations.get(peer));

@@ -11,6 +11,7 @@ import { type Copy, World } from "../testing/vaults.ts";
 import { Objects, OpenVault } from "../../objects/mod.ts";
 import { textsOf } from "../../points/testing/points.ts";
 import { refsOf } from "../../head/mod.ts";
+import { nextSecond } from "../../../../tests/support/clock_ticks.ts";
 
 const bytesOf = (count: number) => new Uint8Array(randomBytes(count));
 const sizeOf = (world: World) => world.files().reduce((sum, path) => sum + Deno.statSync(path).size, 0);
@@ -328,8 +329,8 @@ Deno.test("a checkpoint is stored although the volume prunes its journal during 
     store.put = async (...args) => {
       if (!isPruned && OBJECT.test(args[0])) {
         isPruned = true;
-        // After a second, alpha no longer waits for beta.
-        await new Promise((wake) => setTimeout(wake, 1100));
+        // From the next second on, alpha no longer waits for beta.
+        await nextSecond();
         for (let i = 0; i < 20; i++) {
           await alpha.write("during", `${i}`);
           await alpha.store.caughtUp();
