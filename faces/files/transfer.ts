@@ -166,6 +166,7 @@ async function replacing(
   await removeAll(tree, aside);
 }
 
+/** Unlike `copyTree`, this leaves out unfinished uploads, can skip a directory's contents, and refuses the endless log. */
 async function copyEntry(tree: Tree, source: FileInfo, to: string, shallow = false): Promise<void> {
   if (source.target !== undefined) return await tree.symlink(source.target, to);
   if (source.path === "/log/events") {

@@ -4,6 +4,8 @@ import { DatabaseSync } from "node:sqlite";
 import { type Files, isRacyTag, type OpenFile } from "../files/mod.ts";
 import { Slots } from "../../lib/async/slots.ts";
 import { HttpError } from "../http/mod.ts";
+import { sqlitePaths } from "../../lib/sqlite_paths.ts";
+import { removeQuietly } from "../../os/mod.ts";
 
 export const OWNCLOUD = "http://owncloud.org/ns";
 export const CHECKSUMS_KEY = `{${OWNCLOUD}}checksums`;
@@ -72,11 +74,7 @@ export class Checksums {
     } catch {
       this.#db?.close();
       this.#db = undefined;
-      for (const suffix of ["", "-wal", "-shm"]) {
-        try {
-          Deno.removeSync(this.file + suffix);
-        } catch { /* It was never made. */ }
-      }
+      for (const path of sqlitePaths(this.file)) removeQuietly(path);
     }
   }
 }

@@ -5,3 +5,8 @@ export async function writeAll(
 ): Promise<void> {
   for (let done = 0; done < bytes.length;) done += await target.write(bytes.subarray(done));
 }
+
+/** The same for a target that writes synchronously. */
+export function writeAllSync(target: { writeSync(bytes: Uint8Array): number }, bytes: Uint8Array): void {
+  for (let done = 0; done < bytes.length;) done += target.writeSync(bytes.subarray(done));
+}

@@ -17,6 +17,7 @@ import { RemoteState } from "../documents/mod.ts";
 import { agreedColumns } from "./exchange_format.ts";
 import type { VaultRejoin } from "./exchange_messages.ts";
 import { parseHead, STATE, stateMessage } from "./state_messages.ts";
+import { sqlitePaths } from "../../lib/sqlite_paths.ts";
 
 /** The tables that a state merge needs: documents, journal and authors. */
 export const STATE_TABLES = ["document", "extent", "journal", "change", "author", "copy"] as const;
@@ -137,5 +138,5 @@ export class Rejoin implements Disposable {
 
 /** Removes the temporary database, also one that a killed process left. */
 export function removeRejoin(folder: string): void {
-  for (const end of ["", "-wal", "-shm", "-journal"]) rmSync(join(folder, DATABASE + end), { force: true });
+  for (const path of sqlitePaths(join(folder, DATABASE))) rmSync(path, { force: true });
 }

@@ -1,4 +1,10 @@
-import { type AppendChunks, type Logged, type Packer, type Span, Unpacker } from "../operation/mod.ts";
+import {
+  type AppendChunks,
+  type FixedPacker,
+  FixedUnpacker,
+  type Logged,
+  type Span,
+} from "../operation/mod.ts";
 
 /** A chunk with its `chunkSum`, or without an id a hole. In the spool the chunks lie back to back. */
 export interface TableEntry {
@@ -7,13 +13,13 @@ export interface TableEntry {
   readonly sum: number;
 }
 
-export function packEntry(into: Packer, { length, id, sum }: TableEntry): void {
+export function packEntry(into: FixedPacker, { length, id, sum }: TableEntry): void {
   into.integer(length).bytes(id ?? null).u32(sum >>> 0);
 }
 
 /** The ids are views of the table. */
 export function* entriesOf(table: Uint8Array): Generator<TableEntry> {
-  for (const from = new Unpacker(table); from.left > 0;) {
+  for (const from = new FixedUnpacker(table); from.left > 0;) {
     yield { length: from.integer(), id: from.bytes() ?? undefined, sum: from.u32() | 0 };
   }
 }

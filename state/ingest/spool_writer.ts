@@ -1,6 +1,6 @@
 import { chunkSum } from "../chunks/mod.ts";
 import type { DiskFile } from "../disk/mod.ts";
-import { type AppendChunks, Packer } from "../operation/mod.ts";
+import { type AppendChunks, FixedPacker } from "../operation/mod.ts";
 import { packEntry } from "./chunk_table.ts";
 
 /** A part of a file that lies in a spool, or in a thin folder. */
@@ -12,7 +12,7 @@ const WRITEBACK_BYTES = 4 << 20;
 /** Fills a lent spool with the chunks of one file after the other. Any isolate may have one. */
 export class SpoolWriter implements Disposable {
   readonly #file: DiskFile;
-  readonly #table = new Packer();
+  readonly #table = new FixedPacker();
   #start = 0;
   #end = 0;
   #writtenBack = 0;

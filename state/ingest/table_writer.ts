@@ -1,4 +1,4 @@
-import { type AppendChunks, Packer } from "../operation/mod.ts";
+import { type AppendChunks, FixedPacker } from "../operation/mod.ts";
 import { packEntry } from "./chunk_table.ts";
 import type { Chunks } from "./spool_writer.ts";
 
@@ -11,7 +11,7 @@ export const NO_SPOOL = 0;
 export class TableWriter {
   /** The length of the chunks since the last `take`. */
   bytes = 0;
-  readonly #table = new Packer();
+  readonly #table = new FixedPacker();
 
   constructor(readonly source: ChunkSource) {}
 

@@ -1,6 +1,6 @@
 import { NineError } from "../../os/mod.ts";
 import { type Operation, RECORD_TYPES } from "./operation.ts";
-import { Packer, Unpacker } from "./packer.ts";
+import { FixedPacker, FixedUnpacker } from "./fixed_packer.ts";
 
 /** An operation as a log record. For a write or a file it lacks the data, which the caller appends. */
 export interface Encoded {
@@ -9,7 +9,7 @@ export interface Encoded {
   readonly payload: Uint8Array<ArrayBuffer>;
 }
 
-const packer = new Packer();
+const packer = new FixedPacker();
 /** Encodes "the size does not change". */
 const UNCHANGED = -1;
 
@@ -74,7 +74,7 @@ export function encode(operation: Operation): Encoded {
 
 /** Decodes a record. Byte fields are views of the payload. Throws EIO if the record is not an operation. */
 export function decode(type: number, payload: Uint8Array): Operation {
-  const from = new Unpacker(payload);
+  const from = new FixedUnpacker(payload);
   const by = from.text();
   const time = from.time();
   switch (type) {
@@ -185,13 +185,13 @@ export function decode(type: number, payload: Uint8Array): Operation {
   throw new NineError("EIO", `A record of type ${type}, which this version does not support`);
 }
 
-function tableOf(from: Unpacker): Uint8Array {
+function tableOf(from: FixedUnpacker): Uint8Array {
   const table = from.bytes();
   if (table === null) throw new NineError("EIO", "A record of chunks has no table");
   return table;
 }
 
-function integersOf(from: Unpacker): number[] {
+function integersOf(from: FixedUnpacker): number[] {
   const count = from.u32();
   const integers: number[] = [];
   // Do not preallocate: the count may come from a damaged record.
@@ -199,7 +199,7 @@ function integersOf(from: Unpacker): number[] {
   return integers;
 }
 
-function sizeOf(from: Unpacker): number | undefined {
+function sizeOf(from: FixedUnpacker): number | undefined {
   const size = from.integer();
   return size === UNCHANGED ? undefined : size;
 }

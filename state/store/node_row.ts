@@ -2,7 +2,7 @@ import { crc32 } from "node:zlib";
 import { NineError } from "../../os/mod.ts";
 import type { Principal, Timestamp } from "../../9p/mod.ts";
 import { S } from "../../9p/qid.ts";
-import { type Fields, Packer, Unpacker } from "../operation/mod.ts";
+import { type Fields, FixedPacker, FixedUnpacker } from "../operation/mod.ts";
 
 export const ROOT_INO = 1;
 
@@ -72,7 +72,7 @@ export function sameTime(a: Timestamp, b: Timestamp): boolean {
 }
 
 const utf8 = new TextEncoder();
-const packer = new Packer();
+const packer = new FixedPacker();
 
 /**
  * Packs a row: a checksum, the inode number, and the fields. The view is valid until the next row or checksum
@@ -89,8 +89,8 @@ export function packNode(row: NodeRow): Uint8Array {
 }
 
 /** Verifies the checksum and the inode number. The returned reader is positioned at the mode. */
-function checked(ino: number, packed: Uint8Array): Unpacker {
-  const from = new Unpacker(packed);
+function checked(ino: number, packed: Uint8Array): FixedUnpacker {
+  const from = new FixedUnpacker(packed);
   if (from.left < 4 || from.u32() !== crc32(packed.subarray(4)) || from.integer() !== ino) {
     throw new NineError(
       "EIO",
@@ -111,7 +111,7 @@ export function unpackHead(ino: number, packed: Uint8Array): NodeHead {
   return headOf(ino, checked(ino, packed));
 }
 
-function headOf(ino: number, from: Unpacker): NodeHead {
+function headOf(ino: number, from: FixedUnpacker): NodeHead {
   return {
     ino,
     mode: from.u32(),

@@ -6,7 +6,8 @@ import { decompressed, TarReader } from "../../tar/mod.ts";
 import { type Blobs, blobsOf, piecesOf } from "./blobs.ts";
 import type { Reference } from "./reference.ts";
 import { MANIFEST_TYPES } from "./registry.ts";
-import { Unpacker, writeAll } from "./unpacker.ts";
+import { Unpacker } from "./unpacker.ts";
+import { writeAllSync } from "../../../lib/io/write_all.ts";
 
 export interface Image {
   readonly root: string;
@@ -127,7 +128,7 @@ async function download(
     for await (const piece of piecesFrom(kept)) {
       if ((bytes += piece.length) > bytesMax) throw new Error(`${digest} has more than ${bytesMax} bytes`);
       hash.update(piece);
-      writeAll(file, piece);
+      writeAllSync(file, piece);
     }
     const found = `sha256:${hash.digest("hex")}`;
     if (found === digest) return path;

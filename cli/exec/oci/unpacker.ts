@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import { NineError } from "../../../os/mod.ts";
 import type { TarEntry, TarReader } from "../../tar/mod.ts";
 import { piecesOf } from "./blobs.ts";
+import { writeAllSync } from "../../../lib/io/write_all.ts";
 
 const BYTES_MAX = 64 * 2 ** 30;
 const ENTRIES_MAX = 2_000_000;
@@ -54,7 +55,7 @@ export class Unpacker {
     else if (kind === "directory") Deno.chmodSync(path, mode & 0o777 | 0o700);
     else if (kind === "file") {
       using file = Deno.openSync(path, { write: true, createNew: true });
-      if (entry.size > 0) { for await (const piece of piecesOf(layer)) writeAll(file, piece); }
+      if (entry.size > 0) { for await (const piece of piecesOf(layer)) writeAllSync(file, piece); }
       Deno.chmodSync(path, mode & 0o777 | 0o400);
     } else return;
     lutimesSync(path, Math.max(0, mtime.sec), Math.max(0, mtime.sec));
@@ -90,10 +91,6 @@ export class Unpacker {
     if (!lstat(folder)?.isDirectory) return;
     for (const { name } of [...Deno.readDirSync(folder)]) this.#removeLower(`${folder}/${name}`);
   }
-}
-
-export function writeAll(file: Deno.FsFile, bytes: Uint8Array): void {
-  for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
 }
 
 /** Any other error is thrown: a symlink that was taken for missing would be followed by the kernel. */

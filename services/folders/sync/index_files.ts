@@ -1,6 +1,7 @@
 /** The files of the folders' indexes. Those of removed folders are kept for a while, in case the folder was only moved. */
 import { listDirectory } from "../../../os/libc/mod.ts";
 import { isPresent, removeQuietly, statIfThere } from "../../../os/mod.ts";
+import { sqlitePaths } from "../../../lib/sqlite_paths.ts";
 
 const RETIRED = ".retired";
 const OPENINGS = "-openings";
@@ -9,7 +10,7 @@ const RETIRED_MS_MAX = 30 * 24 * 3600_000;
 export function removeIndexFile(file: string): void {
   removeQuietly(sendNotesFile(file));
   removeQuietly(openingsFile(file));
-  for (const suffix of ["-wal", "-shm", ""]) removeQuietly(file + suffix);
+  for (const path of sqlitePaths(file)) removeQuietly(path);
 }
 
 export function sendNotesFile(file: string): string {

@@ -1,7 +1,7 @@
 /** A file as a restore point has it. Only its rights depend on the replica, so all writers pack one file to the same bytes. */
 import type { Timestamp } from "../../../9p/mod.ts";
 import { S } from "../../../9p/qid.ts";
-import { Packer, Unpacker } from "../../../state/operation/mod.ts";
+import { FixedPacker, FixedUnpacker } from "../../../state/operation/mod.ts";
 import type { FileRights } from "../../../lib/rights/mod.ts";
 
 export interface Entry {
@@ -35,7 +35,7 @@ export interface RecordedRights extends FileRights {
 
 const Flag = { PLAIN: 1, HAS_TIME: 2 } as const;
 
-const packer = new Packer();
+const packer = new FixedPacker();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 export function packEntry(entry: Entry): Uint8Array {
@@ -56,7 +56,7 @@ function packRights({ mode, uid, gid, recorder, isPlain, mtime, xattrs }: Record
   for (const [name, value] of xattrs) packer.text(name).bytes(value);
 }
 
-function readRights(from: Unpacker): RecordedRights {
+function readRights(from: FixedUnpacker): RecordedRights {
   const flags = from.u8();
   const rights = {
     mode: from.u32(),
@@ -73,7 +73,7 @@ function readRights(from: Unpacker): RecordedRights {
 
 /** Throws EIO if the bytes end early. */
 export function unpackEntry(bytes: Uint8Array): Entry {
-  const from = new Unpacker(bytes);
+  const from = new FixedUnpacker(bytes);
   const entry = {
     ...readStart(from),
     mtime: from.time(),
@@ -96,10 +96,10 @@ export function unpackEntry(bytes: Uint8Array): Entry {
 
 /** The first fields, which are all that counting and collecting need. */
 export function startOf(bytes: Uint8Array): Pick<Entry, "mode" | "size" | "content"> {
-  return readStart(new Unpacker(bytes));
+  return readStart(new FixedUnpacker(bytes));
 }
 
-function readStart(from: Unpacker): Pick<Entry, "mode" | "size" | "content"> {
+function readStart(from: FixedUnpacker): Pick<Entry, "mode" | "size" | "content"> {
   return { mode: from.u32(), size: from.integer(), content: from.bytes() };
 }
 

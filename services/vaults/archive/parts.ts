@@ -1,7 +1,7 @@
 /** The objects of an archive. A change is `point[8] length[4] path length[4] entry`, little-endian. */
 import { z } from "zod";
 import { isWithin, NineError } from "../../../os/mod.ts";
-import { Packer, Unpacker } from "../../../state/operation/mod.ts";
+import { FixedPacker, FixedUnpacker } from "../../../state/operation/mod.ts";
 import { type Archive, POINT, type Point } from "../head/mod.ts";
 import type { Objects } from "../objects/mod.ts";
 
@@ -18,13 +18,13 @@ export interface Change {
   readonly entry: Uint8Array | null;
 }
 
-export function packChange(into: Packer, { point, path, entry }: Change): Packer {
+export function packChange(into: FixedPacker, { point, path, entry }: Change): FixedPacker {
   return into.integer(point).text(path).bytes(entry);
 }
 
 /** The entries are views of the bytes. Throws EIO if these end within a change. */
 export function* unpackChanges(bytes: Uint8Array): Generator<Change> {
-  for (const from = new Unpacker(bytes); from.left > 0;) {
+  for (const from = new FixedUnpacker(bytes); from.left > 0;) {
     yield { point: from.integer(), path: from.text(), entry: from.bytes() };
   }
 }
@@ -48,7 +48,7 @@ export async function writePoints(objects: Objects, points: readonly Point[]): P
 
 export async function writeChanges(objects: Objects, changes: Iterable<Change>): Promise<Archive["changes"]> {
   const parts: Archive["changes"] = [];
-  const packer = new Packer();
+  const packer = new FixedPacker();
   let bounds: { first: string; last: string } | undefined;
   const flush = async () => {
     if (bounds) parts.push({ ref: await objects.writeTable(packer.packed()), ...bounds });

@@ -3,7 +3,7 @@ import { mkdirSync, rmSync } from "node:fs";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { NineError } from "../../../os/mod.ts";
-import { Packer } from "../../../state/operation/mod.ts";
+import { FixedPacker } from "../../../state/operation/mod.ts";
 import { rowsOf, run, sameBytes, statementsOf } from "../../../state/store/mod.ts";
 import { type Archive, partsOfArchive, type Point } from "../head/mod.ts";
 import type { Objects } from "../objects/mod.ts";
@@ -25,7 +25,7 @@ type Stored = Omit<Archive, "chunkKey" | "clock" | "thinnedSec">;
 export class ArchiveTable implements Disposable {
   readonly #db: DatabaseSync;
   readonly #sql: Record<keyof typeof SQL, StatementSync>;
-  readonly #packer = new Packer();
+  readonly #packer = new FixedPacker();
   #stored: Stored = emptyArchive();
   #sum = 0;
   /** The points that are in no object yet, and the number from which on the changes are in none. */
@@ -226,7 +226,7 @@ export class ArchiveTable implements Disposable {
     const { generation, points, changes } = this.#stored;
     const stored = { ...emptyArchive(), generation, points, changes, sum: this.#sum };
     const recentPoints = [...this.#recentPoints.values()];
-    const recent = new Packer();
+    const recent = new FixedPacker();
     const fitsHead = recentPoints.length <= RECENT_POINTS_MAX &&
       this.changes(this.#recentFrom).every((change) =>
         packChange(recent, change).packed().length <= RECENT_BYTES_MAX

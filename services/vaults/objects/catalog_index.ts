@@ -5,6 +5,7 @@ import { crc32 } from "node:zlib";
 import { statementsOf, transaction } from "../../../state/store/mod.ts";
 import type { Pack } from "../format/mod.ts";
 import type { Ref } from "../head/mod.ts";
+import { sqlitePaths } from "../../../lib/sqlite_paths.ts";
 
 const FILE = "catalog.sqlite";
 
@@ -71,7 +72,7 @@ export class CatalogIndex implements Disposable {
   }
 
   static remove(folder: string): void {
-    for (const end of ["", "-wal", "-shm"]) rmSync(`${folder}/${FILE}${end}`, { force: true });
+    for (const path of sqlitePaths(`${folder}/${FILE}`)) rmSync(path, { force: true });
   }
 
   /** Undefined unless the part was added. A wrong entry could make a pack look unused, so the row has a checksum. */

@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { Packer, Unpacker } from "../../operation/mod.ts";
+import { FixedPacker, FixedUnpacker } from "../../operation/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import type {
   Attributes,
@@ -18,11 +18,11 @@ import type {
 const KINDS: readonly Kind[] = ["file", "directory", "symlink", "fifo", "character", "block", "socket"];
 /** Tags a content that was merged from several versions. Any other content has the tag 1. */
 const MERGED = 2;
-const packer = new Packer();
+const packer = new FixedPacker();
 
 /** Throws EIO if the bytes do not match their checksum. */
-function unsealed(packed: Uint8Array, what: string): Unpacker {
-  const from = new Unpacker(packed);
+function unsealed(packed: Uint8Array, what: string): FixedUnpacker {
+  const from = new FixedUnpacker(packed);
   if (from.left < 4 || from.u32() !== crc32(packed.subarray(4))) {
     throw new NineError(
       "EIO",
@@ -134,7 +134,7 @@ function attributesInto({ kind, mode, uid, gid, atime, mtime, ctime, target, rde
   packer.text(target).integer(rdev);
 }
 
-function attributesOf(from: Unpacker): Attributes {
+function attributesOf(from: FixedUnpacker): Attributes {
   return {
     kind: KINDS[from.u8()],
     mode: from.u32(),
@@ -158,7 +158,7 @@ function versionInto({ stamp, size, descriptor, mtime, text, bases = [] }: Versi
   }
 }
 
-function versionOf(from: Unpacker): Version {
+function versionOf(from: FixedUnpacker): Version {
   const version = {
     stamp: stampOf(from),
     size: from.integer(),
@@ -174,6 +174,6 @@ function versionOf(from: Unpacker): Version {
   return bases.length > 0 ? { ...version, bases } : version;
 }
 
-function stampOf(from: Unpacker): Version["stamp"] {
+function stampOf(from: FixedUnpacker): Version["stamp"] {
   return { at: from.integer(), author: from.text() as Author };
 }

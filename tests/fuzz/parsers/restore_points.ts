@@ -6,7 +6,7 @@ import { packEntry, unpackEntry } from "../../../services/vaults/archive/entry.t
 import { packChange, unpackChanges, unpackPoints } from "../../../services/vaults/archive/parts.ts";
 import { expiredPoints } from "../../../services/vaults/archive/retention.ts";
 import { ARCHIVE } from "../../../services/vaults/head/archive.ts";
-import { Packer } from "../../../state/operation/mod.ts";
+import { FixedPacker } from "../../../state/operation/mod.ts";
 import { ofBytes, ofText, type Parser } from "./parsers.ts";
 
 const ENTRY = packEntry({
@@ -35,7 +35,7 @@ const ARCHIVE_FIELDS = {
   points: [REF],
   changes: [{ ref: REF, first: "/a", last: "/b" }],
   recentPoints: [POINT, SNAPSHOT],
-  recentChanges: packChange(new Packer(), { point: 1, path: "/a", entry: ENTRY }).packed().toBase64(),
+  recentChanges: packChange(new FixedPacker(), { point: 1, path: "/a", entry: ENTRY }).packed().toBase64(),
 };
 
 export const RESTORE_POINTS: Readonly<Record<string, Parser>> = {
@@ -53,10 +53,12 @@ export const RESTORE_POINTS: Readonly<Record<string, Parser>> = {
   "changes of restore points": ofBytes(
     (bytes) => {
       for (const change of unpackChanges(new Uint8Array(bytes))) {
-        assert.deepEqual([...unpackChanges(packChange(new Packer(), change).packed())], [change]);
+        assert.deepEqual([...unpackChanges(packChange(new FixedPacker(), change).packed())], [change]);
       }
     },
-    ...[ENTRY, null].map((entry) => packChange(new Packer(), { point: 1, path: "/a/é", entry }).packed()),
+    ...[ENTRY, null].map((entry) =>
+      packChange(new FixedPacker(), { point: 1, path: "/a/é", entry }).packed()
+    ),
   ),
   "lists of restore points": ofBytes((bytes) => {
     const points = unpackPoints(bytes);

@@ -1,4 +1,5 @@
 import { dirname } from "node:path";
+import { writeAllSync } from "../../../lib/io/write_all.ts";
 
 /** How often a reader hears of more, ms. */
 const PROGRESS_MS = 10;
@@ -45,7 +46,7 @@ export class Output {
     if (this.#used + bytes.length <= GATHER_BYTES) return this.#keep(bytes, GATHER_BYTES);
     this.#flush();
     if (bytes.length < GATHER_BYTES / 4) return this.#keep(bytes, GATHER_BYTES);
-    writeAll(this.#file, bytes);
+    writeAllSync(this.#file, bytes);
     this.#written += bytes.length;
     this.#tell();
   }
@@ -98,7 +99,7 @@ export class Output {
   }
 
   #flush(): void {
-    writeAll(this.#file!, this.#kept.subarray(0, this.#used));
+    writeAllSync(this.#file!, this.#kept.subarray(0, this.#used));
     this.#written += this.#used;
     this.#used = 0;
     this.#tell();
@@ -124,10 +125,6 @@ export function openSpool(path: string): Deno.FsFile {
     Deno.mkdirSync(dirname(path), { mode: 0o700 });
     return Deno.openSync(path, options);
   }
-}
-
-function writeAll(file: Spool, bytes: Uint8Array): void {
-  for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
 }
 
 /** The last bytes of a stream, in a ring. */

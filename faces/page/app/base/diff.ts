@@ -8,7 +8,10 @@ export interface Hunk {
 /** The trace grows with the square of this. Texts that differ more are one hunk. */
 const EDITS_MAX = 2000;
 
-/** Myers, "An O(ND) Difference Algorithm and Its Variations" (1986), section 3. */
+/**
+ * Myers, "An O(ND) Difference Algorithm and Its Variations" (1986), section 3. The diff in state/text is not used here:
+ * its results and its lower limit on edits are part of the volume format, while this one only serves the display.
+ */
 export function diffLines(leftText: string, rightText: string): Hunk[] {
   const [left, right] = [leftText, rightText].map((text): string[] => text.match(/[^\n]*\n|[^\n]+/g) ?? []);
   const trace = shortestEdit(left, right);

@@ -13,8 +13,9 @@ const WORD = new DataView(new ArrayBuffer(8));
 
 /**
  * Writes values back to back, little-endian: integers as 64-bit floats, texts and bytes after their length.
+ * Each number has a fixed width, unlike in the `Packer` of state/entries. Both encodings are stored formats.
  */
-export class Packer {
+export class FixedPacker {
   #bytes = new Uint8Array(4096);
   #view = new DataView(this.#bytes.buffer);
   #length = 0;
@@ -99,8 +100,8 @@ export class Packer {
   }
 }
 
-/** Reads the output of a Packer. Throws EIO if the input ends early. */
-export class Unpacker {
+/** Reads the output of a FixedPacker. Throws EIO if the input ends early. */
+export class FixedUnpacker {
   #at = 0;
 
   constructor(readonly source: Uint8Array) {}
