@@ -120,6 +120,7 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
     await tree.rename("/docs/edit/sed.json", "/docs/edit/sed.json.bak");
     await write("sed.json", { ...await read("edit/sed.json.bak"), n: 2 });
     assert.deepEqual([await idOf(tree, "sed.json"), await read("sed.json")], [id, { n: 2 }]);
+    await assert.rejects(tree.writeFile("/docs/ctl", "erase sed.json\n"), { code: "EBUSY" });
   });
 
   await t.step("a second name is reported, and removing it keeps the document", async () => {

@@ -24,6 +24,10 @@ export class Drafts {
     return Deno.readFileSync(this.#pathOf(user, name));
   }
 
+  containing(user: string, text: string): string[] {
+    return this.names(user).filter((name) => new TextDecoder().decode(this.read(user, name)).includes(text));
+  }
+
   hasRoom(user: string, size: number): boolean {
     const names = this.names(user);
     return names.length < FILES_MAX &&

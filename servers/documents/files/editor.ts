@@ -99,7 +99,12 @@ export class Editor {
     const id = await this.idOf(from);
     if (!id && !isDocumentName(to)) return this.scratch.rename(user, from, to);
     if (!id) {
-      await this.write(to, this.scratch.read(user, from), user);
+      await this.write(to, this.scratch.read(user, from), user).catch((thrown) => {
+        // For EINVAL, mv would speak of moving a folder into itself.
+        throw thrown instanceof NineError && thrown.code === "EINVAL"
+          ? new NineError("EILSEQ", thrown.message)
+          : thrown;
+      });
       return this.scratch.remove(user, from);
     }
     if (to.startsWith(from) && !isDocumentName(to)) return await this.#moveToBackup(id, from, to, user);
@@ -125,6 +130,19 @@ export class Editor {
         save(doc, file, { id, user, prose, timeMs, present });
         if (!isPresent(doc)) commit(doc, { timeMs });
       }));
+  }
+
+  /** Also removes the drafts of it. The caller's own temporary file may be the copy that is to replace it, so that is left to them. */
+  async erase(id: string, name: string, user: string): Promise<void> {
+    const [own] = this.scratch.containing(user, id);
+    if (own) throw new NineError("EBUSY", `edit/${own} has a copy of ${name}: remove it first`);
+    await this.documents.erase(id);
+    await this.documents.names.set(name, undefined);
+    for (const drafts of [this.scratch, this.refused]) {
+      for (const one of drafts.users()) {
+        for (const file of drafts.containing(one, id)) drafts.remove(one, file);
+      }
+    }
   }
 
   /** A file that stays was probably meant to be a document. Editors' backups and lock files are left alone. */

@@ -63,7 +63,8 @@ export class Status {
     for (const { untilMs, ...refusal } of this.#refusals.values()) {
       if (untilMs > Date.now()) all.push(refusal);
     }
-    return all;
+    // Many conflicts must not hide a failure.
+    return all.sort((a, b) => +(a.kind === "conflicts") - +(b.kind === "conflicts"));
   }
 
   lines(): string[] {

@@ -7,6 +7,9 @@ import type { SyncServer } from "../sync/mod.ts";
 import type { Editor } from "./editor.ts";
 import { contentsAt, historyFolder } from "./history.ts";
 
+/** A listing waits no longer for the catalog, as after a restore of many documents. */
+const LISTING_MS = 5000;
+
 export function documentTree(editor: Editor, watcher: Watcher, sync: SyncServer): Folder {
   const { documents, scratch, refused, status } = editor;
   const itemsOf = (names: string[], itemOf: (name: string) => Item): Items =>
@@ -16,9 +19,13 @@ export function documentTree(editor: Editor, watcher: Watcher, sync: SyncServer)
     await watcher.scanned;
     await documents.names.settled;
     if (watcher.failure) throw new NineError("EIO", watcher.failure);
-    // A document that was just removed or brought back has no new summary yet.
-    for (const id of [...documents.loaded.keys()]) await documents.summary(id);
-    return documents.catalog.fileNames(withRemoved);
+    // Only its summary tells whether a document was removed.
+    const { catalog } = documents;
+    const endMs = performance.now() + LISTING_MS;
+    for (let id = catalog.nextStale(""); id && performance.now() < endMs; id = catalog.nextStale(id)) {
+      await documents.summary(id);
+    }
+    return catalog.fileNames(withRemoved);
   }
 
   async function storedId(name: string): Promise<string> {
@@ -53,8 +60,7 @@ export function documentTree(editor: Editor, watcher: Watcher, sync: SyncServer)
       const id = await storedId(name);
       await editor.saveAs(id, { ...await contentsAt(documents, id, rest[0]), $base: "now" }, user.name);
     } else if (verb === "erase" && name && rest.length === 0) {
-      await documents.erase(await storedId(name));
-      await documents.names.set(name, undefined);
+      await editor.erase(await storedId(name), name, user.name);
     } else throw new NineError("EINVAL", "The commands are: restore NAME.json TIME, and erase NAME.json");
   }
 

@@ -47,7 +47,7 @@ function hasId(item: Json): item is { id: Json } {
 }
 
 /** Objects and lists are one item if they share half of their fields. A plain value may replace any other. */
-function likeness(a: Json, b: Json): number {
+export function likeness(a: Json, b: Json): number {
   const isPlain = (value: Json) => typeof value !== "object" || value === null;
   if (isPlain(a) || isPlain(b)) return isPlain(a) && isPlain(b) ? 0.001 : 0;
   if (Array.isArray(a) !== Array.isArray(b) || hasId(a) && hasId(b)) return 0;

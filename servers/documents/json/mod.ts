@@ -3,6 +3,6 @@
  *
  * @module
  */
-export { align, keyOf } from "./align.ts";
+export { align, keyOf, likeness } from "./align.ts";
 export { canonical, format, isObject, isSame, type Json, type JsonObject, pointerOf } from "./json.ts";
 export { parseDocument } from "./parse.ts";

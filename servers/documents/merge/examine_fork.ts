@@ -3,6 +3,7 @@ import { isSame, type Json, keyOf } from "../json/mod.ts";
 import { type Conflict, conflict, conflictsBelow, type Path } from "./conflicts.ts";
 import type { Backend, Heads, Library } from "./engine.ts";
 import type { Fork } from "./forks.ts";
+import { InsertedItems } from "./inserted_items.ts";
 import { movedItems } from "./moved_items.ts";
 import { noteOf } from "./note.ts";
 import { jsonOf, type Value } from "./values.ts";
@@ -35,7 +36,23 @@ const NONE: ReadonlySet<string> = new Set();
 
 /** The caller may pause at each yield. */
 export function* examineFork(doc: Backend, library: Library, fork: Fork): Generator<void, Findings> {
-  const operations = yield* operationsOf(doc, library, fork);
+  const { inserts = [], operations = [] } = Object.groupBy(
+    yield* operationsOf(doc, library, fork),
+    ({ insert }) => insert ? "inserts" : "operations",
+  );
+  const newObjects = Map.groupBy(
+    inserts.filter(({ action }) => action.startsWith("make")),
+    ({ hash }) => hash,
+  );
+  const inserted = new Map<string, InsertedItems>();
+  const insertedBy = (hash: string) =>
+    inserted.getOrInsertComputed(
+      hash,
+      () =>
+        new InsertedItems((newObjects.get(hash) ?? []).map(({ id }) =>
+          jsonOf(doc, [infoOf(doc, id)!.type, id] as Value, [hash])
+        )),
+    );
   const successors = new Map<string, Operation[]>();
   for (const one of operations) for (const id of one.pred) successors.getOrInsert(id, []).push(one);
 
@@ -68,7 +85,7 @@ export function* examineFork(doc: Backend, library: Library, fork: Fork): Genera
       );
       if (sum !== 0) conflicts.push(conflict("gone", id, path(), { increment: sum }));
     }
-    if (elemId && removers.length > 1 && !comparedLists.has(`${obj} ${seen}`)) {
+    if (!type && elemId && removers.length > 1 && !comparedLists.has(`${obj} ${seen}`)) {
       comparedLists.add(`${obj} ${seen}`);
       conflicts.push(...doubleMoves(doc, removers, fork.heads));
       yield;
@@ -78,6 +95,10 @@ export function* examineFork(doc: Backend, library: Library, fork: Fork): Genera
     const json = jsonOf(doc, removed);
     // A removed object takes edits only from writers who have not seen its removal.
     if (!isSame(json, jsonOf(doc, removed, seen))) conflicts.push(conflict("gone", id, path(), json));
+    const movers = elemId && seen.length > 1
+      ? seen.filter((hash) => insertedBy(hash).hasLike(jsonOf(doc, removed, [hash])))
+      : [];
+    if (movers.length > 0) conflicts.push(conflict(movers.length > 1 ? "twice" : "kept", id, path(), json));
     if (isContested) conflicts.push(...unseenLosers(doc, removed, path, seen));
     yield;
   }
@@ -92,7 +113,7 @@ function* operationsOf(doc: Backend, library: Library, { hashes }: Fork): Genera
     for (const { ops, startOp, actor, hash, deps } of changes) {
       for (const [i, op] of ops.entries()) {
         const one: Operation = { ...op, id: `${startOp + i}@${actor}`, hash, deps };
-        if (one.insert || types.getOrInsertComputed(op.obj, (id) => infoOf(doc, id)?.type) === "text") {
+        if (types.getOrInsertComputed(op.obj, (id) => infoOf(doc, id)?.type) === "text") {
           continue;
         }
         operations.push(one);
@@ -112,7 +133,7 @@ function decode(doc: Backend, library: Library, hashes: string[]): ReturnType<Li
   }
 }
 
-/** `removers` have each removed the same item of a list. */
+/** `removers` have each removed the same plain value of a list. It cannot be read by its id, so the lists are compared. */
 function* doubleMoves(doc: Backend, removers: readonly Operation[], heads: Heads): Generator<Conflict> {
   const [{ obj, deps, hash }] = removers;
   const listAt = (version: Heads) => jsonOf(doc, ["list", obj], version) as Json[];

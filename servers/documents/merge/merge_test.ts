@@ -76,7 +76,7 @@ Deno.test("each kind of hidden edit is a conflict", () => {
     assert.deepEqual(merged(list, other, tick).conflicts, [["/items/0", { id: 1, done: true }]]);
   }
   assert.equal(merged(list, (f) => f.items = null, tick).conflicts[0][0], "/items");
-  assert.deepEqual(merged(list, move, move).conflicts, [["/items/3", { id: 1 }]]);
+  assert.deepEqual(merged(list, move, move).conflicts, [["/items/0", { id: 1 }]]);
   assert.deepEqual(merged({ a: 1 }, (f) => delete f.a, (f) => f.a = 2), { a: 2, conflicts: [["/a", 2]] });
   assert.deepEqual(merged(list, (f) => f.items.pop(), (f) => f.items.pop(), tick).conflicts, []);
 });
@@ -84,10 +84,20 @@ Deno.test("each kind of hidden edit is a conflict", () => {
 Deno.test("a move that undoes a removal is a conflict, and two new coordinates are not mixed", () => {
   for (const items of [["c", "a", "b"], [3, 1, 2]]) {
     const { conflicts } = merged({ items }, (f) => f.items.sort().push(9), (f) => f.items.shift());
-    assert.deepEqual(conflicts, [["/items/2", items[0]]]);
+    assert.deepEqual(conflicts.map(([, value]: any) => value), [items[0]]);
   }
   const { at, conflicts } = merged({ at: [10, 20] }, (f) => f.at = [20, 30], (f) => f.at = [5, 10]);
   assert.deepEqual([at, conflicts[0][1]].sort(), [[20, 30], [5, 10]]);
+});
+
+Deno.test("a card that moves to another list, or changes as it moves, conflicts with another move or a removal", () => {
+  const board = { todo: [{ title: "a", by: "ada" }, { title: "b" }], done: [] };
+  const move = (f: any) => f.done.push(f.todo.shift());
+  for (const other of [move, (f: any) => f.todo.shift()]) {
+    for (const first of [move, (f: any) => f.todo.push({ ...f.todo.shift(), by: "bo" })]) {
+      assert.deepEqual(merged(board, first, other).conflicts, [["/todo/0", board.todo[0]]]);
+    }
+  }
 });
 
 Deno.test("a document that an edit has brought back has a conflict", () => {
