@@ -110,4 +110,21 @@ Deno.test("a copy that fails or is overtaken loses no data", async (t) => {
     }
     await assertKeeps(folder, ["mine", "theirs"]);
   });
+
+  await t.step("a file that is cut short during its send arrives as it is now", async () => {
+    const folder = await node.folder({ other: "" }).add();
+    let cut: Promise<void> | undefined;
+    using _ = before(TreeSide.prototype, "lendSpool", () => cut ??= Deno.truncate(folder.at("file"), 3));
+    await folder.whilePaused(() => folder.write("file", large("a")));
+    await assertKeeps(folder, ["", "aaa"]);
+    assert.deepEqual((await folder.history("file")).filter((text) => text.length > 3), []);
+  });
+
+  await t.step("a rename keeps a file that took the new name in the volume just before it", async () => {
+    const folder = await node.folder({ from: "moved", other: "" }).add();
+    let taken: Promise<unknown> | undefined;
+    using _ = before(TreeSide.prototype, "apply", () => taken ??= folder.put("to", "theirs"));
+    await folder.whilePaused(() => Deno.renameSync(folder.at("from"), folder.at("to")));
+    await assertKeeps(folder, ["", "moved", "theirs"]);
+  });
 });
