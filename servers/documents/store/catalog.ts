@@ -1,4 +1,5 @@
 import { Database, reasonOf } from "lux9";
+import { sqlitePaths } from "../../../lib/sqlite_paths.ts";
 import { unlessSync } from "../../../os/mod.ts";
 
 /** All that a listing, a stat and the status need to know of a document. */
@@ -150,8 +151,8 @@ export class Catalog implements Disposable {
   /** A full disk or a damaged index must not keep anybody from reading. */
   #inMemory(thrown: unknown): Database {
     console.error(`The index is kept in memory until the next start. ${reasonOf(thrown)}`);
-    for (const suffix of ["", "-wal"]) {
-      unlessSync(["ENOENT", "EROFS"], () => Deno.removeSync(this.path + suffix));
+    for (const path of sqlitePaths(this.path)) {
+      unlessSync(["ENOENT", "EROFS"], () => Deno.removeSync(path));
     }
     return new Database(":memory:", [TABLES]);
   }
