@@ -1,6 +1,6 @@
 /** How a node reports other clients' changes to a caching client. Both are ordinary 9P: a file and an attribute. */
 import type { U64 } from "./qid.ts";
-import type { Attr, Call, FileServer, Later } from "./server/file_server.ts";
+import type { Attr, Call, FileServer, MaybePromise } from "./server/file_server.ts";
 
 /** A read waits for the next `Invalidation`s, a line of JSON each. Changes by the reader's own session are left out. */
 export const INVALIDATIONS_PATH = "/log/invalidations";
@@ -47,7 +47,7 @@ export interface Watcher {
  * Has changes in a directory of a server with global qids reported, for as long as the directory is held. Returns the seconds of
  * `WATCHED_XATTR`; undefined where it cannot be watched.
  */
-export type Watch<Node = object> = (dir: Node, watcher: Watcher) => Later<number | undefined>;
+export type Watch<Node = object> = (dir: Node, watcher: Watcher) => MaybePromise<number | undefined>;
 
 /** A line that names nothing, as the one for dropped lines, stands for everything. Throws for what is no JSON object. */
 export function parseInvalidation(line: string): Invalidation {

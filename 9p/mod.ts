@@ -58,8 +58,8 @@ export type {
   Export,
   FileLocks,
   FileServer,
-  Later,
   LockRequest,
+  MaybePromise,
   Principal,
   Scope,
   StatFs,
@@ -95,3 +95,8 @@ export { Reader } from "./wire/reader.ts";
 export * from "./client/mod.ts";
 export { Descriptor } from "./server/eager/descriptor.ts";
 export * from "./released_helpers.ts";
+
+export type {
+  /** @deprecated Use `MaybePromise`. */
+  MaybePromise as Later,
+} from "./server/file_server.ts";

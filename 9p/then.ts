@@ -1,4 +1,4 @@
-import { type Later, then as goOn } from "./server/file_server.ts";
+import { type MaybePromise, then as goOn } from "./server/file_server.ts";
 
 /** The result of `await import()`: to the type checker a module with a `then` is a Promise. */
 type Module = Omit<typeof import("./mod.ts"), "then">;
@@ -14,7 +14,11 @@ type Caller = void | { Engine: unknown; isPromise?: never };
  * A module that exports a function of this name is taken for a Promise by `await import()`, which calls the function with
  * two of its own. It is given the module's exports then.
  */
-export function then<T, R>(this: Caller, value: Later<T>, next: (value: T) => Later<R>): Later<R>;
+export function then<T, R>(
+  this: Caller,
+  value: MaybePromise<T>,
+  next: (value: T) => MaybePromise<R>,
+): MaybePromise<R>;
 /** Not for programs: a Promise's, as the type checker sees it. */
 export function then(resolve: (module: Module) => void, reject: () => void, more: never): void;
 export function then(this: unknown, value: unknown, next: (value: unknown) => unknown): unknown {

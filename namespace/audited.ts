@@ -5,7 +5,7 @@ import {
   Errno,
   errnoOf,
   type FileServer,
-  type Later,
+  type MaybePromise,
   O,
   reasonOf,
 } from "../9p/mod.ts";
@@ -15,7 +15,7 @@ import { actionOf, type Guard } from "./guard.ts";
 import type { Node } from "./node.ts";
 import type { Handle } from "./handle.ts";
 import type { Tree } from "./tree.ts";
-import { attempt } from "../lib/async/later.ts";
+import { attempt } from "../lib/async/maybe_promise.ts";
 
 type Server = FileServer<Node, Handle>;
 
@@ -29,9 +29,9 @@ export function audited(server: Server, tree: Tree, guard: Guard, auditor: Audit
     node: Node,
     name: string | undefined,
     { user }: Call,
-    act: () => Later<T>,
+    act: () => MaybePromise<T>,
     source?: Node,
-  ): Later<T> {
+  ): MaybePromise<T> {
     const isOwner = user.standing === "owner";
     if (isOwner && !auditor.recordsOwner && action !== "read") return act();
     const path = tree.path(node, name);
@@ -52,7 +52,7 @@ export function audited(server: Server, tree: Tree, guard: Guard, auditor: Audit
     return attempt(act, done, failed);
   }
 
-  function open(node: Node, flags: number, call: Call): Later<Handle> {
+  function open(node: Node, flags: number, call: Call): MaybePromise<Handle> {
     if (!canWrite(flags) && (flags & O.TRUNC) === 0) return server.open!(node, flags, call);
     return recorded("write", node, undefined, call, () => server.open!(node, flags, call));
   }

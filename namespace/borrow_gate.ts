@@ -1,4 +1,4 @@
-import type { Call, Later } from "../9p/mod.ts";
+import type { Call, MaybePromise } from "../9p/mod.ts";
 import type { Location } from "./aliases.ts";
 import type { Backing } from "./node.ts";
 
@@ -17,7 +17,7 @@ export interface Use {
 }
 
 /** Calls `act` when no borrow is in the way any more, in the same turn as that is decided. Throws EBUSY. */
-export type Wait = <T>(act: () => Later<T>) => Promise<T>;
+export type Wait = <T>(act: () => MaybePromise<T>) => Promise<T>;
 
 export interface HeldBorrows {
   /** Undefined if the request may go on at once. */
@@ -36,13 +36,13 @@ export class BorrowGate {
   readonly changes = new Map<Promise<unknown>, Use>();
 
   /** Makes a change when no borrow is in its way. */
-  change<T>(use: Use, call: Call, act: () => Later<T>): Later<T> {
+  change<T>(use: Use, call: Call, act: () => MaybePromise<T>): MaybePromise<T> {
     const wait = this.borrows?.wait(use, call);
     return wait ? wait(() => this.begun(use, act())) : this.begun(use, act());
   }
 
   /** Notes a change that has been handed to its server. */
-  begun<T>(use: Use, change: Later<T>): Later<T> {
+  begun<T>(use: Use, change: MaybePromise<T>): MaybePromise<T> {
     if (change instanceof Promise) {
       const ended = () => this.changes.delete(change);
       this.changes.set(change, use);

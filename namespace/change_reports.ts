@@ -1,4 +1,4 @@
-import { type Call, type Invalidation, type Later, NineError, Qt, then } from "../9p/mod.ts";
+import { type Call, type Invalidation, type MaybePromise, NineError, Qt, then } from "../9p/mod.ts";
 import type { ChangeEvent, Events } from "./events.ts";
 import type { Node } from "./node.ts";
 import type { Sight } from "./sight.ts";
@@ -22,7 +22,7 @@ export class ChangeReports {
     events.invalidate({ file: path, dir: tree.qid(tree.holder(node)).path, name: tree.name(node) }, origin);
   }
 
-  watched(node: Node, { user }: Call): Later<Uint8Array> {
+  watched(node: Node, { user }: Call): MaybePromise<Uint8Array> {
     const { tree, events } = this;
     const [first, second] = tree.backings(node);
     const source = first && !first.mount.bound && !second ? first.mount.source : undefined;

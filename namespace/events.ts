@@ -1,4 +1,4 @@
-import type { Invalidation, Later, Principal, User, Watcher } from "../9p/mod.ts";
+import type { Invalidation, MaybePromise, Principal, User, Watcher } from "../9p/mod.ts";
 
 /** A change that was made through the node. */
 export interface ChangeEvent {
@@ -94,7 +94,7 @@ export class Events {
 }
 
 /** Goes on to `after` once the change was made, now or later, and passes its result on. */
-export function afterwards<T>(result: Later<T>, after: () => void): Later<T> {
+export function afterwards<T>(result: MaybePromise<T>, after: () => void): MaybePromise<T> {
   if (result instanceof Promise) {
     return result.then((value) => {
       after();

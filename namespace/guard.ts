@@ -6,7 +6,7 @@ import {
   type Change,
   type Creation,
   type Export,
-  type Later,
+  type MaybePromise,
   NineError,
   O,
   S,
@@ -39,7 +39,7 @@ import type { Positions } from "./positions.ts";
 
 /** The guard's queries about files. */
 export interface Files {
-  getattr(node: Node, handle: undefined, call: Call): Later<Attr>;
+  getattr(node: Node, handle: undefined, call: Call): MaybePromise<Attr>;
   /** The directory that has the node's name. */
   holder(node: Node): Node;
   path(node: Node, name?: string): string;
@@ -125,7 +125,7 @@ export class Guard {
     throw refusal;
   }
 
-  #bits(node: Node, wanted: number, call: Call): Later<void> {
+  #bits(node: Node, wanted: number, call: Call): MaybePromise<void> {
     return then(this.files.getattr(node, undefined, call), (attr) => this.#check(node, attr, wanted, call));
   }
 
@@ -139,11 +139,11 @@ export class Guard {
     );
   }
 
-  walk(dir: Node, call: Call): Later<void> {
+  walk(dir: Node, call: Call): MaybePromise<void> {
     if (this.#leave(dir, "walk", call) === "bits") return this.#bits(dir, Want.EXEC, call);
   }
 
-  open(node: Node, flags: number, call: Call): Later<void> {
+  open(node: Node, flags: number, call: Call): MaybePromise<void> {
     const writes = canWrite(flags) || (flags & O.TRUNC) !== 0;
     const read = flags & O.EXEC ? Want.EXEC : canRead(flags) ? Want.READ : 0;
     const wanted = (writes && this.#leave(node, "write", call) === "bits" ? Want.WRITE : 0) |
@@ -152,14 +152,14 @@ export class Guard {
   }
 
   /** Giving a file a name in a directory. That puts contents at the path, so a rule against writing there holds too. */
-  #add(dir: Node, name: string, call: Call): Later<void> {
+  #add(dir: Node, name: string, call: Call): MaybePromise<void> {
     const leave = this.#leave(dir, "create", call, name);
     this.checkRules(dir, "write", call, name);
     if (leave === "bits") return this.#bits(dir, Want.WRITE | Want.EXEC, call);
   }
 
   /** Checks a new hard link. It needs write access, or the user could gain that through the new name. */
-  link(node: Node, dir: Node, name: string, call: Call): Later<void> {
+  link(node: Node, dir: Node, name: string, call: Call): MaybePromise<void> {
     if (call.user.standing === "owner") return;
     const leave = this.#leave(node, "write", call);
     return then(this.#add(dir, name, call), () =>
@@ -170,7 +170,7 @@ export class Guard {
   }
 
   /** Checks the creation of a file, and returns it as the user may make it. */
-  create(dir: Node, name: string, what: Creation, call: Call): Later<Creation> {
+  create(dir: Node, name: string, what: Creation, call: Call): MaybePromise<Creation> {
     const leave = this.#leave(dir, "create", call, name);
     checkType(call.user, what);
     if ((what.mode & S.IFMT) !== S.IFDIR) this.checkRules(dir, "write", call, name);
@@ -181,7 +181,7 @@ export class Guard {
     });
   }
 
-  remove(node: Node, call: Call): Later<void> {
+  remove(node: Node, call: Call): MaybePromise<void> {
     if (this.#leave(node, "remove", call) !== "bits") return;
     const dir = this.files.holder(node);
     return then(this.files.getattr(dir, undefined, call), (above) => {
@@ -193,7 +193,7 @@ export class Guard {
   }
 
   /** Checks a rename, which may replace another file. */
-  rename(node: Node, dir: Node, name: string, replaced: Node | undefined, call: Call): Later<void> {
+  rename(node: Node, dir: Node, name: string, replaced: Node | undefined, call: Call): MaybePromise<void> {
     const asksBits = this.#leave(node, "remove", call) === "bits";
     const removed = then(this.remove(node, call), () => replaced && this.remove(replaced, call));
     return then(then(removed, () => this.#add(dir, name, call)), () => {
@@ -227,7 +227,7 @@ export class Guard {
   }
 
   /** Checks a change of attributes, and returns it as the user may make it. */
-  setattr(node: Node, change: Change, isOpenToWrite: boolean, call: Call): Later<Change> {
+  setattr(node: Node, change: Change, isOpenToWrite: boolean, call: Call): MaybePromise<Change> {
     if (call.user.standing === "owner") return change;
     const leave = this.#leave(node, actionOf(change), call);
     const cutting = change.size === undefined ? undefined : this.#leave(node, "write", call);
@@ -245,7 +245,7 @@ export class Guard {
    * A borrow stops others, so reading is not enough: as for a lease of fcntl(2), the user owns the file, unless a rule allows
    * it. Returns the rule that decided.
    */
-  borrow(node: Node, isExclusive: boolean, call: Call): Later<string> {
+  borrow(node: Node, isExclusive: boolean, call: Call): MaybePromise<string> {
     const { user } = call;
     const path = this.files.path(node);
     if (user.scopes && accessAt(user.scopes, path) < Access.WRITE) {
@@ -269,7 +269,7 @@ export class Guard {
   }
 
   /** Extended attributes in `user.` follow the bits of the file; the others are the owner's. */
-  xattr(node: Node, name: string, wanted: number, call: Call): Later<void> {
+  xattr(node: Node, name: string, wanted: number, call: Call): MaybePromise<void> {
     const leave = this.#leave(node, wanted === Want.READ ? "read" : "setattr", call);
     if (leave === "free") return;
     if (name !== "" && !name.startsWith("user.")) {

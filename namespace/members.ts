@@ -1,12 +1,12 @@
-import { Errno, errnoOf, type Later, then } from "../9p/mod.ts";
+import { Errno, errnoOf, type MaybePromise, then } from "../9p/mod.ts";
 import type { Node } from "./node.ts";
-import { attempt } from "../lib/async/later.ts";
+import { attempt } from "../lib/async/maybe_promise.ts";
 
 /** Checks access to one member of a directory: returns, or throws EACCES. */
-export type Ask = (member: Node) => Later<void>;
+export type Ask = (member: Node) => MaybePromise<void>;
 
 /** The members that `ask` lets pass, in order. Where it refuses them all: the refusal of the first. */
-export function passing(members: readonly Node[], ask: Ask): Later<readonly Node[]> {
+export function passing(members: readonly Node[], ask: Ask): MaybePromise<readonly Node[]> {
   if (members.length === 1) return then(ask(members[0]), () => members);
   return passingFrom(members, 0, [], undefined, ask);
 }
@@ -17,7 +17,7 @@ function passingFrom(
   passed: readonly Node[],
   refusal: unknown,
   ask: Ask,
-): Later<readonly Node[]> {
+): MaybePromise<readonly Node[]> {
   if (from === members.length) {
     if (passed.length === 0) throw refusal;
     return passed;

@@ -2,7 +2,7 @@ import {
   type Call,
   type FileServer,
   type Invalidation,
-  type Later,
+  type MaybePromise,
   NineError,
   type User,
   type Watch,
@@ -292,7 +292,7 @@ export class Namespace {
   }
 
   /** The rule by which the user may borrow the node, or EACCES. */
-  checkBorrow(node: Node, isExclusive: boolean, call: Call): Later<string> {
+  checkBorrow(node: Node, isExclusive: boolean, call: Call): MaybePromise<string> {
     return this.#guard.borrow(node, isExclusive, call);
   }
 

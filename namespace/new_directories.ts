@@ -1,5 +1,5 @@
 import { NEW_DIRECTORY_MS } from "../9p/client_only.ts";
-import { type Call, type FileServer, type Later, then, type U64 } from "../9p/mod.ts";
+import { type Call, type FileServer, type MaybePromise, then, type U64 } from "../9p/mod.ts";
 import { pause } from "../lib/async/pause.ts";
 import type { Events } from "./events.ts";
 import type { Node } from "./node.ts";
@@ -26,7 +26,7 @@ export function withNewDirectories(server: Server, events: Events): Server {
     return node;
   }
 
-  function addingTo<T>(dir: Node, call: Call, added: Later<T>): Later<T> {
+  function addingTo<T>(dir: Node, call: Call, added: MaybePromise<T>): MaybePromise<T> {
     if (recent.size === 0) return added;
     const { path } = server.qid(dir);
     const made = recent.get(path);

@@ -1,4 +1,14 @@
-import { type Attr, type Call, Errno, errnoOf, type Later, NineError, O, Qt, then } from "../9p/mod.ts";
+import {
+  type Attr,
+  type Call,
+  Errno,
+  errnoOf,
+  type MaybePromise,
+  NineError,
+  O,
+  Qt,
+  then,
+} from "../9p/mod.ts";
 import { isWithin } from "../os/mod.ts";
 import { Access, accessAt } from "../policies/mod.ts";
 import type { Guard } from "./guard.ts";
@@ -17,7 +27,7 @@ export class ReadCheck {
   constructor(
     readonly tree: Tree,
     readonly guard: Guard,
-    readonly getattr: (node: Node) => Later<Attr>,
+    readonly getattr: (node: Node) => MaybePromise<Attr>,
     readonly top: string,
     readonly call: Call,
   ) {}

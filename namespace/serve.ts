@@ -1,4 +1,4 @@
-import { type Call, type FileServer, type Later, NineError } from "../9p/mod.ts";
+import { type Call, type FileServer, type MaybePromise, NineError } from "../9p/mod.ts";
 import type { BorrowGate } from "./borrow_gate.ts";
 import type { Events } from "./events.ts";
 import type { Guard } from "./guard.ts";
@@ -46,7 +46,7 @@ export function serve(
     return node;
   }
 
-  function walk(dir: Node, name: string, call: Call): Later<Node> {
+  function walk(dir: Node, name: string, call: Call): MaybePromise<Node> {
     return tree.walk(dir, name, call, (member) => guard.walk(member, call));
   }
 

@@ -5,7 +5,7 @@ import {
   errnoOf,
   formatIdentity,
   IDENTITY_XATTR,
-  type Later,
+  type MaybePromise,
   NineError,
   plainAttr,
   type Principal,
@@ -19,7 +19,7 @@ import type { Mount } from "./mount.ts";
 import type { Backing, Node } from "./node.ts";
 import { Point } from "./point.ts";
 import type { Handle } from "./handle.ts";
-import { recover } from "../lib/async/later.ts";
+import { recover } from "../lib/async/maybe_promise.ts";
 
 /** Who owns the directories that only lead to mounts. */
 export interface Owner {
@@ -116,7 +116,7 @@ export class Tree {
   }
 
   /** The first member before `member` in which a walk finds the name, and which so hides that name in `member`. */
-  memberHiding(dir: Node, member: Node, name: string, call: Call, ask: Ask): Later<Node | undefined> {
+  memberHiding(dir: Node, member: Node, name: string, call: Call, ask: Ask): MaybePromise<Node | undefined> {
     const members = this.members(dir);
     const index = members.findIndex(({ mount }) => mount === member.mount);
     if (index <= 0) return undefined;
@@ -166,7 +166,7 @@ export class Tree {
    * The child of that name, or ENOENT. `ask` checks each member before the lookup. A refused member is
    * skipped, and its error is thrown only if no other member has the name.
    */
-  walk(dir: Node, name: string, call: Call, ask: Ask = NO_CHECK): Later<Node> {
+  walk(dir: Node, name: string, call: Call, ask: Ask = NO_CHECK): MaybePromise<Node> {
     if (!dir.point) return this.#walkMember(dir, name, call, ask);
     const child = dir.point.children.get(name);
     const members = this.members(dir);
@@ -192,7 +192,7 @@ export class Tree {
     ask: Ask,
     from: number,
     refusal?: unknown,
-  ): Later<Node> {
+  ): MaybePromise<Node> {
     // A single member's own error may be more precise.
     if (members.length === 1) return this.#walkMember(members[0], name, call, ask);
     if (from === members.length) throw refusal ?? this.#missing(dir, name);
@@ -204,7 +204,7 @@ export class Tree {
     });
   }
 
-  #walkMember(dir: Node, name: string, call: Call, ask: Ask): Later<Node> {
+  #walkMember(dir: Node, name: string, call: Call, ask: Ask): MaybePromise<Node> {
     return then(ask(dir), () => {
       const { mount, inner } = dir;
       if (!mount) throw this.#missing(dir, name);
@@ -238,7 +238,7 @@ export class Tree {
   }
 
   /** Attributes with the qid of this tree. */
-  getattr(node: Node, handle: Handle | undefined, call: Call): Later<Attr> {
+  getattr(node: Node, handle: Handle | undefined, call: Call): MaybePromise<Attr> {
     const backing = this.backing(node, handle);
     if (!backing) return pointAttr(node.point!, this.owner);
     const { mount, inner } = backing;
@@ -252,7 +252,7 @@ export class Tree {
   }
 
   /** Which file a node is, as `formatIdentity` writes it. A server that does not know that its files are shown elsewhere has its own. */
-  identity(node: Node, call: Call): Later<Uint8Array> {
+  identity(node: Node, call: Call): MaybePromise<Uint8Array> {
     const backing = this.backing(node, undefined);
     const { path } = this.qid(node);
     const own = () => utf8.encode(formatIdentity({ store: this.#store, file: `${path}`, isRelayed: false }));
@@ -268,7 +268,7 @@ export class Tree {
   }
 
   /** Turns ENOENT into undefined. */
-  ifThere(find: () => Later<Node>): Later<Node | undefined> {
+  ifThere(find: () => MaybePromise<Node>): MaybePromise<Node | undefined> {
     const missing = (thrown: unknown): undefined => {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
     };

@@ -4,7 +4,7 @@ import {
   Errno,
   errnoOf,
   type FileServer,
-  type Later,
+  type MaybePromise,
   pathOfText,
   type Qid,
   Qt,
@@ -14,7 +14,7 @@ import {
 } from "../9p/mod.ts";
 import type { Backing } from "./node.ts";
 import type { Point } from "./point.ts";
-import { recover } from "../lib/async/later.ts";
+import { recover } from "../lib/async/maybe_promise.ts";
 
 /** The mount point of such a server can be walked to, but is in no listing. Binds of its files are listed. */
 export const unlistedServers: WeakSet<FileServer<object>> = new WeakSet();
@@ -53,7 +53,7 @@ export class UnionListing {
     this.#numbers = Array.from({ length: 1 + parts.length }, () => new Map());
   }
 
-  list(cookie: U64, max: number, withAttr: boolean, call: Call): Later<Entry[]> {
+  list(cookie: U64, max: number, withAttr: boolean, call: Call): MaybePromise<Entry[]> {
     if (cookie === 0) {
       this.#shownBy.clear();
       this.#broken = undefined;
@@ -62,7 +62,7 @@ export class UnionListing {
     return from ? this.#listFrom(from, max, withAttr, call) : [];
   }
 
-  #listFrom(from: Position, max: number, withAttr: boolean, call: Call): Later<Entry[]> {
+  #listFrom(from: Position, max: number, withAttr: boolean, call: Call): MaybePromise<Entry[]> {
     if (from.part === MOUNTED) {
       // Children are in the order of their serials.
       const children = [...this.point.children.values()].filter((child) =>
@@ -106,7 +106,13 @@ export class UnionListing {
   }
 
   /** A member whose listing fails does not hide the others: its error is thrown at the end. */
-  #page({ backing, handle }: Part, cookie: U64, max: number, withAttr: boolean, call: Call): Later<Entry[]> {
+  #page(
+    { backing, handle }: Part,
+    cookie: U64,
+    max: number,
+    withAttr: boolean,
+    call: Call,
+  ): MaybePromise<Entry[]> {
     const { mount, inner } = backing;
     const broken = (thrown: unknown): Entry[] => {
       if (errnoOf(thrown) === Errno.EINTR) throw thrown;

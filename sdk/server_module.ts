@@ -1,4 +1,4 @@
-import type { FileServer, Later, Tree } from "../9p/mod.ts";
+import type { FileServer, MaybePromise, Tree } from "../9p/mod.ts";
 
 /** The node's services and settings for a server. */
 export interface Context {
@@ -23,13 +23,13 @@ type AnyFileServer = FileServer<any, any>;
 
 /** The exports of a server's module. */
 export interface ServerModule {
-  readonly default: AnyFileServer | ((context: Context) => Later<AnyFileServer>);
+  readonly default: AnyFileServer | ((context: Context) => MaybePromise<AnyFileServer>);
   /** With `liveOptions` in lux9.yaml, takes the changed `options` of a server that runs. */
-  configure?(options: Context["options"]): Later<void>;
+  configure?(options: Context["options"]): MaybePromise<void>;
   /** Before a swap or an idle stop, returns the state that the next process gets. */
-  save?(): Later<unknown>;
+  save?(): MaybePromise<unknown>;
   /** Takes the state that the previous process saved. */
-  restore?(state: never): Later<void>;
+  restore?(state: never): MaybePromise<void>;
   /** Called before an orderly exit, after the last request. */
-  stop?(): Later<void>;
+  stop?(): MaybePromise<void>;
 }

@@ -1,4 +1,11 @@
-import { type Call, type ErrorReport, type FileServer, type Later, NineError, then } from "../9p/mod.ts";
+import {
+  type Call,
+  type ErrorReport,
+  type FileServer,
+  type MaybePromise,
+  NineError,
+  then,
+} from "../9p/mod.ts";
 import { Namespace } from "../namespace/mod.ts";
 import { splitLines, splitWords } from "../lib/text/words.ts";
 import { ctl, type CtlFile } from "../servers/ctl/mod.ts";
@@ -127,7 +134,7 @@ function control(services: RunningServices, { policies, audit }: ServiceContext)
     mode: 0o600,
     text: () => "",
     splitLines,
-    command(line: string, by: Call): Later<void> {
+    command(line: string, by: Call): MaybePromise<void> {
       const words = splitWords(line);
       const rule = policies.checkControl(words, by.user);
       const command = services.all.flatMap(({ commands }) => Object.entries(commands ?? {})).find(([word]) =>

@@ -4,7 +4,7 @@ import { Qt, type U64 } from "../qid.ts";
 import { Accounts } from "./accounts.ts";
 import { Budget } from "./budget.ts";
 import type { Fid, FidStream, OpenUse } from "./fid.ts";
-import { type Call, type FileServer, type Later, then, type User } from "./file_server.ts";
+import { type Call, type FileServer, type MaybePromise, then, type User } from "./file_server.ts";
 import { LockQueue } from "./locks/lock_queue.ts";
 import type { Request } from "./request.ts";
 import { Turn } from "./turn.ts";
@@ -151,7 +151,7 @@ export class Engine {
   }
 
   /** Clunks the fid: commits its attribute, closes its file, and releases its locks and node. */
-  close(fid: Fid, request: Request): Later<void> {
+  close(fid: Fid, request: Request): MaybePromise<void> {
     const use = fid.use;
     if (use.kind === "xattr-read" || use.kind === "xattr-write") {
       request.session.attributeBytes -= use.value.byteLength;
@@ -177,11 +177,11 @@ export class Engine {
     letGo();
   }
 
-  #closeOpen(fid: Fid, use: OpenUse, request: Request): Later<void> {
+  #closeOpen(fid: Fid, use: OpenUse, request: Request): MaybePromise<void> {
     this.unclaim(use.exclusive);
     this.locks.releaseThrough(use.file, fid);
     const remove = () => use.removeOnClose ? this.server.remove?.(fid.node, request) : undefined;
-    let closed: Later<void> | undefined;
+    let closed: MaybePromise<void> | undefined;
     try {
       const call: Call = fid.isDiscarded
         ? { user: request.user, signal: request.signal, session: request.session, dropped: true }
@@ -197,7 +197,11 @@ export class Engine {
   }
 
   /** Rule R42: an attribute of another size than was announced is an error, and nothing is set. */
-  #commitXattr(fid: Fid, use: Extract<Fid["use"], { kind: "xattr-write" }>, request: Request): Later<void> {
+  #commitXattr(
+    fid: Fid,
+    use: Extract<Fid["use"], { kind: "xattr-write" }>,
+    request: Request,
+  ): MaybePromise<void> {
     if (use.written !== use.value.byteLength) {
       throw new NineError(
         "EINVAL",

@@ -17,7 +17,7 @@ import type { Principal } from "../principal.ts";
 import { type Qid, Qt, type U64 } from "../qid.ts";
 import type { Lent } from "./lent.ts";
 
-export type Later<T> = T | Promise<T>;
+export type MaybePromise<T> = T | Promise<T>;
 
 export type { Principal };
 
@@ -192,7 +192,7 @@ export interface FileLocks {
  */
 export interface FileServer<N = unknown, H = unknown> {
   /** The root of the tree `aname` (`""` and `"/"` are the default one). Throw ENOENT for one that is not exported. */
-  attach(aname: string, call: Call): Later<N>;
+  attach(aname: string, call: Call): MaybePromise<N>;
 
   /**
    * Whether no file of another server has the same qid.path, but where it is the same file: so two servers can show one
@@ -211,28 +211,28 @@ export interface FileServer<N = unknown, H = unknown> {
   holderOfNew?(dir: N): N;
 
   /** The child of that name, or ENOENT. `dir` is a directory; `name` is valid and neither `.` nor `..`. Allowed. */
-  walk(dir: N, name: string, call: Call): Later<N>;
+  walk(dir: N, name: string, call: Call): MaybePromise<N>;
 
   /** One more fid (or other long-lived reference) binds to the node. */
   hold?(node: N): void;
   /** One fewer. After the last one, nothing but the interning of the server itself refers to the node. */
   drop?(node: N): void;
 
-  getattr(node: N, handle: H | undefined, call: Call): Later<Attr>;
+  getattr(node: N, handle: H | undefined, call: Call): MaybePromise<Attr>;
   /** Allowed; `size` only for regular files. An empty change is nothing to do. */
-  setattr?(node: N, change: Change, handle: H | undefined, call: Call): Later<void>;
+  setattr?(node: N, change: Change, handle: H | undefined, call: Call): MaybePromise<void>;
 
   /**
    * `flags` are `O` flags, of which ACCMODE, TRUNC, APPEND, NONBLOCK, SYNC and DSYNC matter here. Allowed. Truncation
    * and O_APPEND are the server's to do. Absent: every open succeeds with an undefined handle.
    */
-  open?(node: N, flags: number, call: Call): Later<H>;
+  open?(node: N, flags: number, call: Call): MaybePromise<H>;
   /** Makes a regular file and opens it. EEXIST if the name is there. Allowed; `name` is valid. */
-  create?(dir: N, name: string, what: Creation, flags: number, call: Call): Later<Created<N, H>>;
+  create?(dir: N, name: string, what: Creation, flags: number, call: Call): MaybePromise<Created<N, H>>;
   /** Makes a directory, symlink, device, fifo or socket. EEXIST if the name is there. Allowed; `name` is valid. */
-  make?(dir: N, name: string, what: Creation, call: Call): Later<N>;
+  make?(dir: N, name: string, what: Creation, call: Call): MaybePromise<N>;
   /** The fid of an open file has gone. Errors are reported to the client, yet the handle is closed all the same. */
-  close?(node: N, handle: H, call: Call): Later<void>;
+  close?(node: N, handle: H, call: Call): MaybePromise<void>;
 
   /**
    * Reads up to `into.length` bytes, at least one unless at the end. At once: fill `into` from its start and return how
@@ -247,17 +247,17 @@ export interface FileServer<N = unknown, H = unknown> {
    */
   lend?(node: N, handle: H, offset: number, length: number, call: Call): Lent | undefined;
   /** Writes all of `data`, or says how much it took. `data` is a view that dies when this function returns. */
-  write?(node: N, handle: H, offset: number, data: Uint8Array, call: Call): Later<number>;
+  write?(node: N, handle: H, offset: number, data: Uint8Array, call: Call): MaybePromise<number>;
   /**
    * The entries after `cookie` (0: from the start), without `.` and `..`, about `max` of them; none means the end.
    * `withAttr` asks to fill `attr` where that is cheap.
    */
-  list?(dir: N, handle: H, cookie: U64, max: number, withAttr: boolean, call: Call): Later<Entry[]>;
+  list?(dir: N, handle: H, cookie: U64, max: number, withAttr: boolean, call: Call): MaybePromise<Entry[]>;
   /**
    * Answered when what was written is durable, never before (rule R43); of a directory that is not open: when all that was
    * written below it is. Absent: there is nothing to make durable.
    */
-  fsync?(node: N, handle: H | undefined, dataOnly: boolean, call: Call): Later<void>;
+  fsync?(node: N, handle: H | undefined, dataOnly: boolean, call: Call): MaybePromise<void>;
 
   /**
    * At once: who keeps the locks of an open file. Absent or undefined: the engine does, by the file's qid. It is asked before each
@@ -266,27 +266,27 @@ export interface FileServer<N = unknown, H = unknown> {
   locks?(node: N, handle: H, isLocked?: () => boolean): FileLocks | undefined;
 
   /** Removes the place: a name of a file, or an empty directory (ENOTEMPTY). Allowed. */
-  remove?(node: N, call: Call): Later<void>;
+  remove?(node: N, call: Call): MaybePromise<void>;
   /** Throws where `remove` would not be allowed. For wrappers that decide; a server of files has no need of it. */
-  removable?(node: N, call: Call): Later<void>;
+  removable?(node: N, call: Call): MaybePromise<void>;
   /**
    * Moves the place, replacing what is there as rename(2) does; `noReplace` makes that EEXIST. Both are in this server.
    * Allowed; a directory never goes below itself (EINVAL).
    */
-  rename?(node: N, dir: N, name: string, noReplace: boolean, call: Call): Later<void>;
+  rename?(node: N, dir: N, name: string, noReplace: boolean, call: Call): MaybePromise<void>;
   /** Another name for the file. EEXIST if the name is there. Allowed. */
-  link?(node: N, dir: N, name: string, call: Call): Later<void>;
-  readlink?(node: N, call: Call): Later<string>;
-  statfs?(node: N, call: Call): Later<StatFs>;
+  link?(node: N, dir: N, name: string, call: Call): MaybePromise<void>;
+  readlink?(node: N, call: Call): MaybePromise<string>;
+  statfs?(node: N, call: Call): MaybePromise<StatFs>;
 
   /**
    * ENODATA where there is none of that name. A server that shows files which others show as well answers
    * `IDENTITY_XATTR` for each (`formatIdentity`); for all others the namespace does.
    */
-  getxattr?(node: N, name: string, call: Call): Later<Uint8Array>;
-  listxattr?(node: N, call: Call): Later<string[]>;
+  getxattr?(node: N, name: string, call: Call): MaybePromise<Uint8Array>;
+  listxattr?(node: N, call: Call): MaybePromise<string[]>;
   /** `value` is null to remove. `flags`: 1 XATTR_CREATE (EEXIST), 2 XATTR_REPLACE (ENODATA). `value` is yours. */
-  setxattr?(node: N, name: string, value: Uint8Array | null, flags: number, call: Call): Later<void>;
+  setxattr?(node: N, name: string, value: Uint8Array | null, flags: number, call: Call): MaybePromise<void>;
 }
 
 export interface Created<N, H> {
@@ -295,7 +295,7 @@ export interface Created<N, H> {
 }
 
 /** Goes on with a value that is there now or later; now costs no microtask. */
-export function then<T, R>(value: Later<T>, next: (value: T) => Later<R>): Later<R> {
+export function then<T, R>(value: MaybePromise<T>, next: (value: T) => MaybePromise<R>): MaybePromise<R> {
   return value instanceof Promise ? value.then(next) : next(value);
 }
 

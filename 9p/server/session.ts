@@ -9,7 +9,7 @@ import type { Reader } from "../wire/reader.ts";
 import type { GateClient, GateQueue, Job } from "./accounts.ts";
 import type { Engine } from "./engine.ts";
 import { Fid } from "./fid.ts";
-import type { FileServer, Later, User } from "./file_server.ts";
+import type { FileServer, MaybePromise, User } from "./file_server.ts";
 import { handlersOf } from "./dialects/handlers.ts";
 import { fidOf, GatedRequest } from "./gated_request.ts";
 import type { LeaseServer, Listener } from "./listener.ts";
@@ -122,7 +122,7 @@ export class Session {
     }
   }
 
-  #dispatch(request: Request, type: number, from: Reader): Later<void> {
+  #dispatch(request: Request, type: number, from: Reader): MaybePromise<void> {
     // A request is settled a few microtasks after its reply, and a quick client has used the tag again by then.
     const earlier = this.#waiting.get(request.tag);
     if (earlier?.dropped) this.#waiting.delete(request.tag);
@@ -160,7 +160,7 @@ export class Session {
   }
 
   /** `others`: how many other requests have their tags in use. */
-  #handle(request: Request, type: number, message: Message, others: number): Later<void> {
+  #handle(request: Request, type: number, message: Message, others: number): MaybePromise<void> {
     const underWay = others - (this.#queue?.size ?? 0);
     if (underWay >= WAITING_MAX && !ENDING.has(message.kind)) {
       throw new NineError(
@@ -365,7 +365,7 @@ export class Session {
   }
 
   /** Takes a fid out of the table and closes what it stood for, once the requests on it have ended. */
-  release(number: number, fid: Fid, request: Request): Later<void> {
+  release(number: number, fid: Fid, request: Request): MaybePromise<void> {
     // Another request, such as a Tclunk that overtook a Tremove, was faster.
     if (this.fids.get(number) !== fid) return;
     this.fids.delete(number);
@@ -385,7 +385,7 @@ export class Session {
   }
 
   /** Keeps the fid's handle open until the request has ended. */
-  during<T>(fid: Fid, request: Request, later: Later<T>): Later<T> {
+  during<T>(fid: Fid, request: Request, later: MaybePromise<T>): MaybePromise<T> {
     if (!(later instanceof Promise)) return later;
     fid.pending.add(request);
     request.onDone(() => fid.pending.delete(request));

@@ -1,4 +1,4 @@
-import type { Entry, Later } from "./file_server.ts";
+import type { Entry, MaybePromise } from "./file_server.ts";
 import { then } from "./file_server.ts";
 import type { U64 } from "../qid.ts";
 
@@ -14,10 +14,10 @@ export class SplicedListing {
   /** `rest` lists the other server's entries after a cookie of its own. */
   constructor(
     readonly first: readonly Entry[],
-    readonly rest: (cookie: U64, max: number) => Later<Entry[]>,
+    readonly rest: (cookie: U64, max: number) => MaybePromise<Entry[]>,
   ) {}
 
-  list(cookie: U64, max: number): Later<Entry[]> {
+  list(cookie: U64, max: number): MaybePromise<Entry[]> {
     const { first } = this;
     const position = Number(cookie);
     if (position < first.length) {

@@ -1,5 +1,5 @@
 import { copiedMode, O, Qt, S } from "../../9p/client_only.ts";
-import type { Attr, Call, Change, Entry, FileServer, Later } from "../../9p/mod.ts";
+import type { Attr, Call, Change, Entry, FileServer, MaybePromise } from "../../9p/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { type Attributes, type BulkEntry, CONTENT_BYTES_MAX, type NewEntry } from "./bulk.ts";
 import { join, split } from "./paths.ts";
@@ -27,7 +27,7 @@ export class HeldFiles {
   }
 
   /** The node is held until the next call, or `forget`. */
-  directory(path: string): Later<object> {
+  directory(path: string): MaybePromise<object> {
     return this.#last?.path === path ? this.#last.node : this.#walk(path);
   }
 
@@ -50,7 +50,7 @@ export class HeldFiles {
     this.#last = { path, node };
   }
 
-  async at<T>(path: string, use: (node: object) => Later<T>): Promise<T> {
+  async at<T>(path: string, use: (node: object) => MaybePromise<T>): Promise<T> {
     const { dir, name } = split(path);
     const node = path === "" ? this.root : await this.server.walk(await this.directory(dir), name, this.call);
     this.server.hold?.(node);
@@ -61,7 +61,7 @@ export class HeldFiles {
     }
   }
 
-  async #reading<T>(node: object, use: (handle: unknown) => Later<T>): Promise<T> {
+  async #reading<T>(node: object, use: (handle: unknown) => MaybePromise<T>): Promise<T> {
     const handle = await this.server.open?.(node, O.RDONLY, this.call);
     try {
       return await use(handle);
@@ -71,7 +71,7 @@ export class HeldFiles {
   }
 
   /** All names of a directory. `breathe` is awaited between pages. */
-  names(path: string, breathe: () => Later<void>): Promise<Pick<Entry, "name" | "qid">[]> {
+  names(path: string, breathe: () => MaybePromise<void>): Promise<Pick<Entry, "name" | "qid">[]> {
     return this.at(path, (dir) => {
       if (!(this.server.qid(dir).type & Qt.DIR)) {
         throw new NineError("ENOTDIR", `${JSON.stringify(path)} is not a directory`);
@@ -134,7 +134,7 @@ export class HeldFiles {
   }
 
   /** Where contents are fetched from another node or computed, the caller does better with many requests at once. */
-  #timed<T>(read: Later<T>): Later<T> {
+  #timed<T>(read: MaybePromise<T>): MaybePromise<T> {
     if (!(read instanceof Promise)) return read;
     const beganMs = performance.now();
     return read.finally(() => this.#skips = performance.now() - beganMs > SLOW_READ_MS ? SKIPPED_FILES : 0);

@@ -1,4 +1,4 @@
-import type { Call, FileServer, Later } from "../../9p/mod.ts";
+import type { Call, FileServer, MaybePromise } from "../../9p/mod.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { Slice } from "../../lib/async/turns.ts";
 import { NineError } from "../../os/mod.ts";
@@ -22,14 +22,14 @@ export function serverBulk(server: FileServer<object>, root: object, call: Call,
   const slice = new Slice(sliceMs);
   let queued = 0;
 
-  function breathe(): Later<void> {
+  function breathe(): MaybePromise<void> {
     if (call.signal.aborted) throw new NineError("EINTR", "The work was cancelled");
     const turn = slice.breathe();
     if (turn) files.forget();
     return turn;
   }
 
-  function run<T>(path: string, step: () => Later<T>): Promise<T> {
+  function run<T>(path: string, step: () => MaybePromise<T>): Promise<T> {
     queued++;
     return serial.run(async () => {
       try {

@@ -1,6 +1,6 @@
 /** Listing and removing a directory with everything below it. */
 import { Qt } from "../../9p/client_only.ts";
-import type { Later, U64 } from "../../9p/mod.ts";
+import type { MaybePromise, U64 } from "../../9p/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Listed } from "./bulk.ts";
 import type { HeldFiles } from "./held_files.ts";
@@ -13,7 +13,7 @@ const ENTRY_BYTES = 64;
 const DIRECTORY_CHARS_MAX = 32 * 1024 * 1024;
 
 /** Lets other clients have a turn if that is due, and throws once the work is cancelled. */
-type Breathe = () => Later<void>;
+type Breathe = () => MaybePromise<void>;
 
 interface Directory {
   readonly path: string;

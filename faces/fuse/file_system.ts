@@ -4,7 +4,7 @@ import {
   Errno,
   errnoOf,
   type FileServer,
-  type Later,
+  type MaybePromise,
   type MountedServer,
   NineError,
   S,
@@ -28,7 +28,7 @@ export type Server =
   & Required<FileServer<object>>
   & Partial<Pick<MountedServer, "unlink" | "moved" | "signalOf">>;
 /** `inode` is the one that the request's header names. What it throws is answered by its errno. */
-export type Operation = (request: Request, inode: Inode) => Later<Reply | void>;
+export type Operation = (request: Request, inode: Inode) => MaybePromise<Reply | void>;
 export type Operations = { readonly [name in keyof typeof Opcode]?: Operation };
 
 /** Programs size their buffers by st_blksize, and each write is a round trip. */
@@ -168,7 +168,7 @@ export class FileSystem {
   async through<T>(
     inode: Inode,
     file: OpenFile | undefined,
-    action: (node: object, handle: unknown) => Later<T>,
+    action: (node: object, handle: unknown) => MaybePromise<T>,
   ): Promise<T> {
     if (inode.dentries.length === 0) file ??= inode.opens.at(-1);
     if (file) return await action(file.node, file.handle);

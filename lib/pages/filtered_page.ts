@@ -1,12 +1,12 @@
-type Later<T> = T | Promise<T>;
+type MaybePromise<T> = T | Promise<T>;
 
 /** The next page of a listing, with only the entries that `isShown` accepts. An empty page would end the listing, so it reads on. */
 export function filteredPage<Entry extends { readonly cookie: unknown }>(
   cookie: Entry["cookie"],
-  list: (cookie: Entry["cookie"]) => Later<Entry[]>,
+  list: (cookie: Entry["cookie"]) => MaybePromise<Entry[]>,
   isShown: (entry: Entry) => boolean,
-): Later<Entry[]> {
-  function filter(entries: Entry[]): Later<Entry[]> {
+): MaybePromise<Entry[]> {
+  function filter(entries: Entry[]): MaybePromise<Entry[]> {
     const shown = entries.filter(isShown);
     return shown.length > 0 || entries.length === 0
       ? shown

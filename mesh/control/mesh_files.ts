@@ -1,4 +1,4 @@
-import type { Call, Later } from "../../9p/mod.ts";
+import type { Call, MaybePromise } from "../../9p/mod.ts";
 import { type CtlFile, type CtlTree, quoteWord } from "../../servers/ctl/mod.ts";
 import { escapeJson, escapeText } from "../../lib/text/escape.ts";
 import type { Feed } from "../../servers/log/mod.ts";
@@ -7,12 +7,12 @@ import type { CopyStatus } from "../replication/shares/mod.ts";
 import type { MemberStatus, MeshStatus } from "./status.ts";
 
 export interface MeshFilesOptions {
-  status(): Later<MeshStatus>;
+  status(): MaybePromise<MeshStatus>;
   members(): readonly MemberStatus[];
   /** Tries the routes to members that this node knows of only through others. */
   checkWays(): Promise<void>;
   /** The status of a member's replicas, by the volume's name. */
-  copiesWith(node: string): Later<Readonly<Record<string, CopyStatus>>>;
+  copiesWith(node: string): MaybePromise<Readonly<Record<string, CopyStatus>>>;
   /** Measures the round-trip time to a member, ms. */
   ping(node: string, call: Call): Promise<number>;
   voters(): Promise<object>;
@@ -20,7 +20,7 @@ export interface MeshFilesOptions {
   allowed(): readonly object[];
   dag(): readonly object[];
   netcheck(): Promise<object>;
-  command(line: string, call: Call): Later<void>;
+  command(line: string, call: Call): MaybePromise<void>;
   /** Answers a line of `attest`. */
   attest(line: string): Promise<string>;
   readonly events: Feed;
@@ -61,7 +61,7 @@ export function meshFiles(options: MeshFilesOptions): CtlTree {
 }
 
 /** `NAME` as text, and `NAME.json`. */
-function both(name: string, value: () => Later<object>): Record<string, CtlFile> {
+function both(name: string, value: () => MaybePromise<object>): Record<string, CtlFile> {
   return {
     [name]: { text: async () => linesOf(await value()).join("\n") + "\n" },
     [`${name}.json`]: { text: async () => `${escapeJson(await value(), 2)}\n` },

@@ -1,5 +1,5 @@
 import type { BorrowStatus, MountAnswer } from "../../9p/client_only.ts";
-import { type Call, type Later, NineError, Qt, then } from "../../9p/mod.ts";
+import { type Call, type MaybePromise, NineError, Qt, then } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { locationOf } from "../aliases.ts";
 import type { HeldBorrows, Use, Wait } from "../borrow_gate.ts";
@@ -57,7 +57,7 @@ export interface BorrowsOptions {
   /** Whether a name at the top of the tree controls the node. */
   isControl(top: string): boolean;
   /** Resolves when changes to a store have ended that do not go through the namespace and are under way. */
-  settled(store: unknown): Later<void>;
+  settled(store: unknown): MaybePromise<void>;
 }
 
 interface Turn extends Waiter<Loan> {
@@ -224,7 +224,7 @@ export class Borrows implements HeldBorrows {
     return this.#table.obstacles(access, this.callers.keysOf(call, handle));
   }
 
-  #inTurn<T>(use: Use, call: Call, mayWait: boolean, access: Access, act: () => Later<T>): Promise<T> {
+  #inTurn<T>(use: Use, call: Call, mayWait: boolean, access: Access, act: () => MaybePromise<T>): Promise<T> {
     const { signal } = call;
     signal.throwIfAborted();
     const waitsMs = this.#obstacles(access, use, call).map(({ othersWaitMs }) => othersWaitMs);
@@ -261,7 +261,7 @@ export class Borrows implements HeldBorrows {
   }
 
   /** Finds out whether the file has further names, and then whether a borrow covers one, only if the answer matters. */
-  #accessOf(use: Use, call: Call): Later<Access> {
+  #accessOf(use: Use, call: Call): MaybePromise<Access> {
     const { kind, file } = use;
     const plain = { kind, locations: locationsOf(use) };
     if (!file) return plain;

@@ -2,7 +2,7 @@
 import { type Call, NineError } from "../../9p/mod.ts";
 import { type Location, locationOf } from "../aliases.ts";
 import type { Use } from "../borrow_gate.ts";
-import { attempt } from "../../lib/async/later.ts";
+import { attempt } from "../../lib/async/maybe_promise.ts";
 
 export function locationsOf({ file, places = [] }: Use): Location[] {
   return [...file ? [file] : [], ...places].map((one) =>

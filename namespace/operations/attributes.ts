@@ -2,7 +2,7 @@ import {
   type Call,
   type FileServer,
   IDENTITY_XATTR,
-  type Later,
+  type MaybePromise,
   MESSAGES_XATTR,
   NineError,
   plainStatfs,
@@ -31,8 +31,8 @@ export function attributeOperations(
     file: Backing,
     handle: Handle | undefined,
     call: Call,
-    act: () => Later<T>,
-  ): Later<T> {
+    act: () => MaybePromise<T>,
+  ): MaybePromise<T> {
     return gate.change({ kind: "write", file, handle }, call, act);
   }
 

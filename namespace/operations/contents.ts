@@ -2,7 +2,7 @@ import {
   type Call,
   type Entry,
   type FileServer,
-  type Later,
+  type MaybePromise,
   NineError,
   then,
   type U64,
@@ -34,7 +34,7 @@ export function contentOperations(
     offset: number,
     data: Uint8Array,
     call: Call,
-  ): Later<number> {
+  ): MaybePromise<number> {
     const written = file.mount.server.write!(file.inner, innerHandle(handle), offset, data, call);
     if (written instanceof Promise) gate.begun({ kind: "write", file }, written);
     if (events.isWatched) reports.wrote(node, handle, call);
@@ -48,7 +48,7 @@ export function contentOperations(
     max: number,
     withAttr: boolean,
     call: Call,
-  ): Later<Entry[]> {
+  ): MaybePromise<Entry[]> {
     const { mount, inner } = dir;
     if (handle.union) return handle.union.list(cookie, max, withAttr, call);
     if (!mount.server.list) throw new NineError("EOPNOTSUPP", "The file server cannot list directories");

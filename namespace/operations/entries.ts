@@ -3,7 +3,7 @@ import {
   type Created,
   type Creation,
   type FileServer,
-  type Later,
+  type MaybePromise,
   NineError,
   then,
 } from "../../9p/mod.ts";
@@ -56,7 +56,12 @@ export function entryOperations(
   }
 
   /** Adds a name to a directory, when no borrow is in the way. */
-  function addName<T>({ mount, inner }: Backing, name: string, call: Call, act: () => Later<T>): Later<T> {
+  function addName<T>(
+    { mount, inner }: Backing,
+    name: string,
+    call: Call,
+    act: () => MaybePromise<T>,
+  ): MaybePromise<T> {
     return gate.change({ kind: "write", places: [{ mount, inner, name }] }, call, act);
   }
 
@@ -67,7 +72,7 @@ export function entryOperations(
     name: string,
     noReplace: boolean,
     call: Call,
-  ): Later<void> {
+  ): MaybePromise<void> {
     const { mount, inner } = notPoint(node, "rename");
     if (!target) {
       throw new NineError(
@@ -90,7 +95,7 @@ export function entryOperations(
   }
 
   /** A rename must replace the file that a union shows, or the new one would lie hidden behind it. */
-  function memberForRename(node: Node, dir: Node, name: string, call: Call): Later<Node | undefined> {
+  function memberForRename(node: Node, dir: Node, name: string, call: Call): MaybePromise<Node | undefined> {
     const member = tree.memberFor(node, dir);
     return then(memberHiding(dir, member, name, call), (hiding) => {
       if (!hiding || hiding.mount!.source === node.mount!.source) return hiding ?? member;
@@ -106,12 +111,18 @@ export function entryOperations(
     member: Node | undefined,
     name: string,
     call: Call,
-  ): Later<Node | undefined> {
+  ): MaybePromise<Node | undefined> {
     return dir.point && member && tree.memberHiding(dir, member, name, call, (one) => guard.walk(one, call));
   }
 
   /** Checks that the name may be made in that member, and returns the guard's version of `wanted`. */
-  function checkNew(dir: Node, member: Node, name: string, wanted: Creation, call: Call): Later<Creation> {
+  function checkNew(
+    dir: Node,
+    member: Node,
+    name: string,
+    wanted: Creation,
+    call: Call,
+  ): MaybePromise<Creation> {
     return then(
       guard.create(member, name, wanted, call),
       (allowed) => then(checkFree(dir, member, name, call), () => allowed),
@@ -119,7 +130,7 @@ export function entryOperations(
   }
 
   /** A name that is mounted or in an earlier member is there, whatever `member` says. */
-  function checkFree(dir: Node, member: Node | undefined, name: string, call: Call): Later<void> {
+  function checkFree(dir: Node, member: Node | undefined, name: string, call: Call): MaybePromise<void> {
     if (dir.point?.children.has(name)) {
       throw new NineError("EEXIST", `Something is mounted at ${name} in ${tree.path(dir)}`);
     }
@@ -135,7 +146,7 @@ export function entryOperations(
 
     create: (dir, name, wanted, flags, call) => {
       const member = tree.memberForNew(dir);
-      return then(checkNew(dir, member, name, wanted, call), (what): Later<Created<Node, Handle>> => {
+      return then(checkNew(dir, member, name, wanted, call), (what): MaybePromise<Created<Node, Handle>> => {
         const { mount, inner } = creatable(member);
         if (!mount.server.create) throw new NineError("EROFS", "The file server cannot make files");
         const creating = addName(
@@ -159,7 +170,7 @@ export function entryOperations(
 
     make: (dir, name, wanted, call) => {
       const member = tree.memberForNew(dir);
-      return then(checkNew(dir, member, name, wanted, call), (what): Later<Node> => {
+      return then(checkNew(dir, member, name, wanted, call), (what): MaybePromise<Node> => {
         const { mount, inner } = creatable(member);
         if (!mount.server.make) {
           throw new NineError("EROFS", "The file server cannot make files of this type");

@@ -1,5 +1,5 @@
 /** A server such as kv stores writes at fsync or close. A borrow that began after the writes has to hold these calls back. */
-import { type Call, DURABLE_XATTR, type Later, NineError, reasonOf } from "../../9p/mod.ts";
+import { type Call, DURABLE_XATTR, type MaybePromise, NineError, reasonOf } from "../../9p/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { BorrowGate, Use } from "../borrow_gate.ts";
 import type { Backing } from "../node.ts";
@@ -13,8 +13,8 @@ export function storeDraft(
   file: Backing,
   handle: object,
   call: Call,
-  store: () => Later<void>,
-): Later<void> {
+  store: () => MaybePromise<void>,
+): MaybePromise<void> {
   const { mount: { server }, inner } = file;
   if (server.qid(inner).version !== 0) return store();
   const use: Use = { kind: "write", file, handle };
@@ -31,8 +31,8 @@ export function closeDraft(
   file: Backing,
   handle: object,
   call: Call,
-  close: (call: Call) => Later<void>,
-): Later<void> {
+  close: (call: Call) => MaybePromise<void>,
+): MaybePromise<void> {
   if (!gate.borrows) return storeDraft(gate, file, handle, call, () => close(call));
   const { mount: { server }, inner } = file;
   let isClosed = false;

@@ -1,4 +1,4 @@
-import { type Call, canWrite, type FileServer, type Later, O, then } from "../../9p/mod.ts";
+import { type Call, canWrite, type FileServer, type MaybePromise, O, then } from "../../9p/mod.ts";
 import type { BorrowGate, Use } from "../borrow_gate.ts";
 import type { Events } from "../events.ts";
 import type { Guard } from "../guard.ts";
@@ -9,7 +9,7 @@ import type { Backing, Node } from "../node.ts";
 import type { Point } from "../point.ts";
 import type { Tree } from "../tree.ts";
 import type { ChangeReports } from "../change_reports.ts";
-import { attempt } from "../../lib/async/later.ts";
+import { attempt } from "../../lib/async/maybe_promise.ts";
 import type { Handle } from "../handle.ts";
 
 /** Opens and closes files. Opening a union opens each member that the user may open. */
@@ -21,9 +21,9 @@ export function openCloseOperations(
   reports: ChangeReports,
 ): Pick<FileServer<Node, Handle>, "open" | "close"> {
   /** Opens members of a point, one after the other: all of them or none. Open members survive an unmount. */
-  function openAll(point: Point, members: readonly Node[], flags: number, call: Call): Later<Handle> {
+  function openAll(point: Point, members: readonly Node[], flags: number, call: Call): MaybePromise<Handle> {
     const parts: Part[] = [];
-    const from = (i: number): Later<Handle> => {
+    const from = (i: number): MaybePromise<Handle> => {
       if (i === members.length) return newHandle(gate, parts, flags, call, new UnionListing(point, parts));
       const backing = members[i] as Backing;
       return attempt(() => open(backing, flags, call), (handle) => {
@@ -38,7 +38,7 @@ export function openCloseOperations(
     return from(0);
   }
 
-  function closeAll(parts: readonly Part[], areHeld: boolean, call: Call): Later<void> {
+  function closeAll(parts: readonly Part[], areHeld: boolean, call: Call): MaybePromise<void> {
     let later: Promise<void> | undefined;
     for (const { backing: { mount, inner }, handle } of parts) {
       const closed = mount.server.close?.(inner, handle, call);
@@ -48,7 +48,7 @@ export function openCloseOperations(
     return later;
   }
 
-  function open(file: Backing, flags: number, call: Call): Later<unknown> {
+  function open(file: Backing, flags: number, call: Call): MaybePromise<unknown> {
     const { mount, inner } = file;
     if (!gate.borrows && !(flags & O.TRUNC)) return mount.server.open?.(inner, flags, call);
     const kind = canWrite(flags) || flags & O.TRUNC ? "write" : "read";

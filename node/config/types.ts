@@ -1,4 +1,4 @@
-import type { Later } from "../../9p/mod.ts";
+import type { MaybePromise } from "../../9p/mod.ts";
 import type { Config, ConfigKeys } from "./schema/config.ts";
 
 /** One difference between a configuration and what runs. */
@@ -19,8 +19,8 @@ export interface Configured {
   readonly keys: ConfigKeys;
   readonly isStopped?: boolean;
   /** With `isEdit`, here and in `apply`, entries that were unmounted through `/ctl` stay unmounted. */
-  verify(next: Config, isEdit?: boolean): Later<readonly Change[]>;
-  apply(config: Config, isEdit?: boolean): Later<void>;
+  verify(next: Config, isEdit?: boolean): MaybePromise<readonly Change[]>;
+  apply(config: Config, isEdit?: boolean): MaybePromise<void>;
   /** Takes a snapshot of every volume before a generation is applied. Returns its name, if there was a volume. */
   snapshot?(): Promise<string | undefined>;
   /** Tells of something that happened without a command, such as the end of a trial. */

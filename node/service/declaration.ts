@@ -1,4 +1,12 @@
-import type { Call, Duplex, ErrorReport, FileServer, Later, Listener, Principal } from "../../9p/mod.ts";
+import type {
+  Call,
+  Duplex,
+  ErrorReport,
+  FileServer,
+  Listener,
+  MaybePromise,
+  Principal,
+} from "../../9p/mod.ts";
 import type { Namespace } from "../../namespace/mod.ts";
 import type { CtlFile } from "../../servers/ctl/mod.ts";
 import type { AuditLog } from "../audit/mod.ts";
@@ -37,7 +45,7 @@ export interface Declaration<
   /** Its file servers that run in processes of their own. Each is at or below a path that it declares as `PART`. */
   servers?(config: ConfigWith<Keys>): readonly PartServer[];
   /** Mounts its file servers. Import large modules only when they are used: every node runs this. */
-  start(node: ServiceContext<Keys>, needs: Started<Needs>): Later<Running & Service<Keys>>;
+  start(node: ServiceContext<Keys>, needs: Started<Needs>): MaybePromise<Running & Service<Keys>>;
 }
 
 /** The sum of all declarations. */
@@ -74,7 +82,7 @@ export interface Service<Keys = ConfigKeys> {
   /** Files at the top of the tree, such as `status`. */
   readonly files?: Readonly<Record<string, CtlFile>>;
   /** Lines that `/ctl` takes, by their first word. Throws EINVAL for a line that is wrong. */
-  readonly commands?: Readonly<Record<string, (line: string, by: Call) => Later<void>>>;
+  readonly commands?: Readonly<Record<string, (line: string, by: Call) => MaybePromise<void>>>;
   /** The syntax of these lines, for error messages. */
   readonly usage?: string;
   /** A file server around the namespace, which clients see instead. */
@@ -85,18 +93,18 @@ export interface Service<Keys = ConfigKeys> {
    * Compares `next` with what runs, and changes nothing. Refuses it by throwing `refusal(…)`. With `isEdit`, here and in
    * `apply`, a command changes one setting, and what was changed through `/ctl` is no difference.
    */
-  verify?(next: ConfigWith<Keys>, isEdit?: boolean): Later<readonly Change[]>;
+  verify?(next: ConfigWith<Keys>, isEdit?: boolean): MaybePromise<readonly Change[]>;
   /**
    * Goes to `config` from any state, including the one that a failed `apply` left, and touches only what differs. Skips
    * the changes that need a restart. Never deletes data.
    */
-  apply?(config: ConfigWith<Keys>, isEdit?: boolean): Later<void>;
+  apply?(config: ConfigWith<Keys>, isEdit?: boolean): MaybePromise<void>;
   /** Serves the tree to a client that came by no listener. */
   serve?(duplex: Duplex, who: Listener): void;
   /** Called for each request that failed. */
   onError?(report: ErrorReport): void;
   /** Flushes its data, and stops everything that it started. */
-  stop?(): Later<void>;
+  stop?(): MaybePromise<void>;
 }
 
 export type { Change, TopPath };

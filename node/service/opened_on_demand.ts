@@ -1,7 +1,7 @@
 import {
   type Attr,
   type FileServer,
-  type Later,
+  type MaybePromise,
   NineError,
   plainStatfs,
   type Qid,
@@ -42,7 +42,7 @@ export function openedOnDemand(begin: () => Promise<Server>, options: OnDemandOp
   }
 
   /** Any node but the root implies that the server is open. */
-  function on<T>(node: object, act: (server: Server, node: object) => Later<T>): Later<T> {
+  function on<T>(node: object, act: (server: Server, node: object) => MaybePromise<T>): MaybePromise<T> {
     if (begun !== undefined) return act(begun.server, inner(node));
     beginning ??= start().finally(() => beginning = undefined);
     return beginning.then(({ server }) => act(server, inner(node)));

@@ -1,4 +1,4 @@
-import { type Call, canRead, canWrite, type Later, NineError, O } from "../../9p/mod.ts";
+import { type Call, canRead, canWrite, type MaybePromise, NineError, O } from "../../9p/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import type { ChangeTimes } from "./change_times.ts";
 import { bytesOf, Document } from "./description.ts";
@@ -21,7 +21,7 @@ export class Documents {
   constructor(readonly nodes: Nodes, readonly times: ChangeTimes) {}
 
   /** Runs `step` after all earlier steps on these slots. A mount does not wait for a close, so the next request could overtake it. */
-  inTurn<T>(slots: readonly string[], step: () => Later<T>): Promise<T> {
+  inTurn<T>(slots: readonly string[], step: () => MaybePromise<T>): Promise<T> {
     const result = Promise.all(slots.map((slot) => this.#turns.get(slot))).then(step);
     const ended: Promise<void> = Promise.allSettled([result]).then(() => {
       for (const slot of slots) if (this.#turns.get(slot) === ended) this.#turns.delete(slot);
@@ -31,7 +31,7 @@ export class Documents {
   }
 
   /** Resolves when the changes to a file that have begun are over. */
-  settled(node: Node): Later<unknown> {
+  settled(node: Node): MaybePromise<unknown> {
     return this.#turns.size > 0 ? this.#turns.get(node.slot) : undefined;
   }
 
@@ -53,7 +53,7 @@ export class Documents {
     return file;
   }
 
-  write(file: OpenDocument, offset: number, data: Uint8Array): Later<number> {
+  write(file: OpenDocument, offset: number, data: Uint8Array): MaybePromise<number> {
     const write = (bytes: Uint8Array) => {
       if (bytes.length > 0) file.write(offset, bytes, this.#roomBytes);
       return bytes.length;

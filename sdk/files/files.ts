@@ -6,7 +6,7 @@ import {
   DURABLE_XATTR,
   type Entry,
   type FileServer,
-  type Later,
+  type MaybePromise,
   MESSAGES_XATTR,
   NineError,
   plainAttr,
@@ -14,7 +14,7 @@ import {
   S,
   then,
 } from "../../9p/mod.ts";
-import { always } from "../../lib/async/later.ts";
+import { always } from "../../lib/async/maybe_promise.ts";
 import type { SwappableServer } from "./swappable_server.ts";
 import {
   checkItems,
@@ -155,7 +155,7 @@ export function files(items: Items | Folder): FileServer {
       const present = then(documents.settled(node), () => nodes.present(node, "use", call));
       return then(
         present,
-        (item): Later<Handle> =>
+        (item): MaybePromise<Handle> =>
           item instanceof Document
             ? documents.open(node, item, flags, call)
             : new OpenFile(item as FileFunctions, node.path, flags, call),

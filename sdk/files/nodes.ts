@@ -1,7 +1,7 @@
 import {
   type Call,
   checkNewName,
-  type Later,
+  type MaybePromise,
   NineError,
   pathOfText,
   type Qid,
@@ -92,7 +92,7 @@ export class Nodes {
     return item instanceof Folder && (item.isEditable || this.#withDocuments.has(id));
   }
 
-  child(dir: Node, name: string, purpose: Purpose, call: Call): Later<Node | undefined> {
+  child(dir: Node, name: string, purpose: Purpose, call: Call): MaybePromise<Node | undefined> {
     return then(
       this.#find(dir, name, purpose, call),
       (item) => item === undefined ? undefined : this.intern(dir, name, item),
@@ -107,7 +107,7 @@ export class Nodes {
   }
 
   /** Looks the node up again: a client may hold it for long, as a shell holds its working directory. */
-  present(node: Node, purpose: Purpose, call: Call): Later<FullItem> {
+  present(node: Node, purpose: Purpose, call: Call): MaybePromise<FullItem> {
     const { parent, name, path } = node;
     if (!parent) return node.item;
     return then(this.#find(parent, name, purpose, call), (given) => {
@@ -118,7 +118,7 @@ export class Nodes {
   }
 
   /** All nodes in a folder. An item that cannot be a file is left out, and reported in the server's log. */
-  children(dir: Node, call: Call): Later<Node[]> {
+  children(dir: Node, call: Call): MaybePromise<Node[]> {
     const listed = then(
       this.present(dir, "list", call),
       (item) => this.listings.list(dir.id, item as Folder, call),
@@ -151,7 +151,7 @@ export class Nodes {
     this.movedIds.set(node.slot, node.id);
   }
 
-  #find(dir: Node, name: string, purpose: Purpose, call: Call): Later<Item | undefined> {
+  #find(dir: Node, name: string, purpose: Purpose, call: Call): MaybePromise<Item | undefined> {
     if (name === STORE_NAME) return undefined;
     return then(this.present(dir, purpose, call), (item) => {
       const folder = item as Folder;
@@ -159,7 +159,7 @@ export class Nodes {
       if (file?.bytes) return new TemporaryFile(file);
       const found = this.listings.find(dir.id, folder, name, purpose, call);
       return file
-        ? then(found, (stored): Later<Item | undefined> => stored ?? newDocument(folder, name, call))
+        ? then(found, (stored): MaybePromise<Item | undefined> => stored ?? newDocument(folder, name, call))
         : found;
     });
   }

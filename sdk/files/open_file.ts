@@ -1,4 +1,4 @@
-import { type Call, canRead, canWrite, type Later, NineError, then } from "../../9p/mod.ts";
+import { type Call, canRead, canWrite, type MaybePromise, NineError, then } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { bytesOf, type Contents, type FileFunctions } from "./description.ts";
 import { type SavedStream, StreamReader } from "./stream_reader.ts";
@@ -37,7 +37,7 @@ export class OpenFile {
     return part.byteLength;
   }
 
-  write(offset: number, data: Uint8Array, call: Call): Later<number> {
+  write(offset: number, data: Uint8Array, call: Call): MaybePromise<number> {
     const { file } = this;
     const count = data.byteLength;
     const done = file.write

@@ -1,4 +1,4 @@
-import { type Call, type Later, then } from "../../9p/mod.ts";
+import { type Call, type MaybePromise, then } from "../../9p/mod.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
 import type { Folder, Item, Items } from "./description.ts";
 
@@ -30,7 +30,7 @@ export class RecentListings {
   readonly invalidate = (): void => void this.#changes++;
 
   /** Calls the folder's `list`, and begins a scan. `id` identifies the folder. */
-  list(id: string, folder: Folder, call: Call): Later<Items> {
+  list(id: string, folder: Folder, call: Call): MaybePromise<Items> {
     if (folder.fixedItems) return folder.fixedItems;
     if (folder.find) return folder.list(call);
     const scan = { usedAtMs: performance.now(), reachedNames: new Set<string>() };
@@ -39,7 +39,13 @@ export class RecentListings {
     return this.#refresh(scan, folder, call);
   }
 
-  find(id: string, folder: Folder, name: string, purpose: Purpose, call: Call): Later<Item | undefined> {
+  find(
+    id: string,
+    folder: Folder,
+    name: string,
+    purpose: Purpose,
+    call: Call,
+  ): MaybePromise<Item | undefined> {
     if (folder.find) return folder.find(name, call);
     const pick = (items: Items) => Object.hasOwn(items, name) ? items[name] : undefined;
     if (folder.fixedItems || purpose === "list") return then(this.list(id, folder, call), pick);
@@ -63,7 +69,7 @@ export class RecentListings {
     return reused ?? then(this.#refresh(scan, folder, call), pick);
   }
 
-  #refresh(scan: Scan, folder: Folder, call: Call): Later<Items> {
+  #refresh(scan: Scan, folder: Folder, call: Call): MaybePromise<Items> {
     const changes = this.#changes;
     return then(folder.list(call), (items) => {
       scan.usedAtMs = performance.now();

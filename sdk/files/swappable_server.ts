@@ -1,4 +1,4 @@
-import type { FileServer, Later } from "../../9p/mod.ts";
+import type { FileServer, MaybePromise } from "../../9p/mod.ts";
 
 /** A file server whose open files have a state that opening them again would lose, such as a draft. A swap carries it over. */
 export interface SwappableServer<N = unknown, H = unknown> extends FileServer<N, H> {
@@ -8,5 +8,5 @@ export interface SwappableServer<N = unknown, H = unknown> extends FileServer<N,
    */
   saveHandle?(node: N, handle: H): unknown;
   /** On the new version, after `open` and before any request: gives the fresh handle the saved state. */
-  restoreHandle?(node: N, handle: H, saved: unknown): Later<void>;
+  restoreHandle?(node: N, handle: H, saved: unknown): MaybePromise<void>;
 }

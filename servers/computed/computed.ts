@@ -1,4 +1,4 @@
-import type { Attr, Call, Entry, Later, Principal, Qid } from "../../9p/mod.ts";
+import type { Attr, Call, Entry, MaybePromise, Principal, Qid } from "../../9p/mod.ts";
 import { pathOfText, plainAttr, Qt, S, VIEW_CTIME_NSEC } from "../../9p/mod.ts";
 
 /** A computed file's attributes. */
@@ -28,8 +28,8 @@ export interface Pipe extends Opened {
 
 /** A view that is open for writing. It is saved by `sync` and by `close`, which throw a refusal. */
 export interface Edited extends Omit<Opened, "close"> {
-  write(offset: number, data: Uint8Array): Later<number>;
-  truncate(size: number): Later<void>;
+  write(offset: number, data: Uint8Array): MaybePromise<number>;
+  truncate(size: number): MaybePromise<void>;
   sync(call: Call): Promise<void>;
   close(call: Call): Promise<void>;
 }
@@ -51,21 +51,21 @@ export type Members = (
 /** The output of a pipeline. Its modules and its recipe may change, so each walk asks what it is now. */
 export interface Resolvable {
   /** A file, or the top directory of a tree. */
-  resolve(call: Call): Later<Computed>;
+  resolve(call: Call): MaybePromise<Computed>;
 }
 
 /** A file that is computed when it is read or, from a tree translator, a directory or a link. */
 export interface Computed {
   readonly type: ComputedType;
   /** Of a directory. */
-  walk?(name: string, call: Call): Later<Computed>;
+  walk?(name: string, call: Call): MaybePromise<Computed>;
   /** Of a directory. They stay as they are now. */
-  members?(call: Call): Later<Members>;
+  members?(call: Call): MaybePromise<Members>;
   /** Of a link. */
-  readlink?(call: Call): Later<string>;
+  readlink?(call: Call): MaybePromise<string>;
   /** Fails only for a member whose tree cannot be listed, or no longer has it. */
-  look(call: Call): Later<Look>;
-  open(call: Call): Later<Opened>;
+  look(call: Call): MaybePromise<Look>;
+  open(call: Call): MaybePromise<Opened>;
   /** How its contents come about, for people. */
   explain(call: Call): Promise<unknown>;
   /** Computes it on any willing node, and says how that went. A directory tells what is cached, from the entry `from` on. */

@@ -1,5 +1,5 @@
 import { type Call, type FileServer, namesOf } from "../../9p/mod.ts";
-import { attempt } from "../../lib/async/later.ts";
+import { attempt } from "../../lib/async/maybe_promise.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
 import { outputName } from "./recipe_name.ts";
 

@@ -10,7 +10,7 @@ import {
   S,
   then,
 } from "../../9p/mod.ts";
-import { attempt } from "../../lib/async/later.ts";
+import { attempt } from "../../lib/async/maybe_promise.ts";
 import { SOURCES_XATTR, STAT_XATTR } from "./xattrs.ts";
 
 type Server = FileServer<object, unknown>;

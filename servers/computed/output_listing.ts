@@ -5,7 +5,7 @@ import {
   Errno,
   errnoOf,
   type FileServer,
-  type Later,
+  type MaybePromise,
   type Qid,
   SplicedListing,
   then,
@@ -16,7 +16,7 @@ import { Slice } from "../../lib/async/turns.ts";
 import { racyMs } from "../../lib/time/racy_times.ts";
 import { modeType } from "./computed.ts";
 import { outputName } from "./recipe_name.ts";
-import { recover } from "../../lib/async/later.ts";
+import { recover } from "../../lib/async/maybe_promise.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -28,8 +28,8 @@ const KNOWN_MAX = 1000;
 
 export interface ListedOutputs<N extends object> {
   /** Whether the node is a recipe whose output is there. */
-  makes(node: object, call: Call): Later<boolean>;
-  output(recipe: object, call: Call): Later<N>;
+  makes(node: object, call: Call): MaybePromise<boolean>;
+  output(recipe: object, call: Call): MaybePromise<N>;
   qid(output: N): Qid;
   isUnion(dir: object): boolean;
   /** A stored file has the name of an output. */
@@ -70,7 +70,7 @@ export class OutputListing<N extends object = object> {
     readonly listed: ListedOutputs<N>,
   ) {}
 
-  list(cookie: U64, max: number, withAttr: boolean, call: Call): Later<Entry[]> {
+  list(cookie: U64, max: number, withAttr: boolean, call: Call): MaybePromise<Entry[]> {
     if (cookie !== 0) {
       return this.#spliced ? this.#spliced.list(cookie, max) : this.#inner(cookie, max, withAttr, call);
     }
@@ -86,7 +86,7 @@ export class OutputListing<N extends object = object> {
     });
   }
 
-  #inner(cookie: U64, max: number, withAttr: boolean, call: Call): Later<Entry[]> {
+  #inner(cookie: U64, max: number, withAttr: boolean, call: Call): MaybePromise<Entry[]> {
     const ask = () => {
       scans.delete(this);
       return this.server.list?.(this.dir, this.inner, cookie, max, withAttr, call) ?? [];
@@ -107,7 +107,7 @@ export class OutputListing<N extends object = object> {
    * Names that look like recipes, cached while the directory is unchanged. A union is always scanned: its
    * attributes cover only one member.
    */
-  #recipes(call: Call): Later<readonly string[]> {
+  #recipes(call: Call): MaybePromise<readonly string[]> {
     if (this.listed.isUnion(this.dir)) return this.#scan(call);
     return then(this.server.getattr(this.dir, this.inner, call), (attr) => {
       const stamp = stampOf(attr);
@@ -128,10 +128,10 @@ export class OutputListing<N extends object = object> {
   }
 
   /** At once where that is quick. */
-  #scan(call: Call, scanned: Entry[] = []): Later<string[]> {
+  #scan(call: Call, scanned: Entry[] = []): MaybePromise<string[]> {
     const recipes: string[] = [];
     const slice = new Slice();
-    const from = (cookie: U64): Later<string[]> =>
+    const from = (cookie: U64): MaybePromise<string[]> =>
       then(this.#page(cookie, call), (entries) => {
         for (const { name } of entries) if (outputName(name) !== undefined) recipes.push(name);
         for (const entry of entries) scanned.push(entry);
@@ -146,7 +146,7 @@ export class OutputListing<N extends object = object> {
   }
 
   /** A listing error is left for the client's own read. The entries before it still count. */
-  #page(cookie: U64, call: Call): Later<Entry[]> {
+  #page(cookie: U64, call: Call): MaybePromise<Entry[]> {
     const broken = (thrown: unknown): Entry[] => {
       if (errnoOf(thrown) === Errno.EINTR) throw thrown;
       return [];

@@ -9,7 +9,7 @@ import {
   type FileServer,
   formatIdentity,
   IDENTITY_XATTR,
-  type Later,
+  type MaybePromise,
   NineError,
   O,
   Qt,
@@ -44,7 +44,7 @@ import { OutputListing } from "./output_listing.ts";
 import { outputName, recipeName } from "./recipe_name.ts";
 import { RecipeTexts } from "./recipe_text.ts";
 import { Removed } from "./removed.ts";
-import { attempt, recover } from "../../lib/async/later.ts";
+import { attempt, recover } from "../../lib/async/maybe_promise.ts";
 import { HiddenOutputs } from "./hidden_outputs.ts";
 import { BATCH_XATTR } from "../../9p/client_only.ts";
 
@@ -110,7 +110,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     return recipe !== undefined && await texts.isRecipe(recipe, call);
   });
 
-  function outputNode(recipe: object, call: Call): Later<OutputNode> {
+  function outputNode(recipe: object, call: Call): MaybePromise<OutputNode> {
     const known = nodes.getOrInsertComputed(recipe, () => ({ output: options.make(recipe) }));
     return then(
       known.output.resolve(call),
@@ -119,7 +119,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     );
   }
 
-  function member(dir: OutputNode, name: string, call: Call): Later<OutputNode> {
+  function member(dir: OutputNode, name: string, call: Call): MaybePromise<OutputNode> {
     if (dir.computed.type !== "directory") {
       throw new NineError("ENOTDIR", `${nameOf(dir)} is a computed file`);
     }
@@ -144,7 +144,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   }
 
   /** The recipe beside a name; undefined where there is none. */
-  function recipeOf(dir: object, name: string, call: Call): Later<object | undefined> {
+  function recipeOf(dir: object, name: string, call: Call): MaybePromise<object | undefined> {
     const wanted = recipeName(name);
     if (wanted === undefined) return undefined;
     const found = (node: object) => mayBeRecipe(node) ? node : undefined;
@@ -152,7 +152,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   }
 
   /** The output of that name; undefined where no recipe makes it. */
-  function find(dir: object, name: string, call: Call): Later<OutputNode | undefined> {
+  function find(dir: object, name: string, call: Call): MaybePromise<OutputNode | undefined> {
     return then(
       recipeOf(dir, name, call),
       (recipe) =>
@@ -161,7 +161,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   }
 
   /** Removes or renames a stored file. An output that it hid stays hidden briefly, so the name can be reused. */
-  function takeAway(node: object, call: Call, act: () => Later<void>): Later<void> {
+  function takeAway(node: object, call: Call, act: () => MaybePromise<void>): MaybePromise<void> {
     if (inner.qid(node).type & Qt.DIR) return act();
     // Not one after the other: on another node, each takes a round trip.
     const looking = recipeOf(inner.parent(node), inner.name(node), call);
@@ -178,7 +178,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   }
 
   /** Whether the node is a recipe whose output is there. */
-  function makes(node: object, call: Call): Later<boolean> {
+  function makes(node: object, call: Call): MaybePromise<boolean> {
     const qid = inner.qid(node);
     const isHidden = (removed.has(qid) || arriving.has(qid.path)) && !options.isEvaluating?.(call);
     return mayBeRecipe(node) && !isHidden && texts.isRecipe(node, call);
@@ -196,9 +196,9 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     return utf8.encode(path ?? "");
   }
 
-  function walk(dir: object, name: string, call: Call): Later<object> {
+  function walk(dir: object, name: string, call: Call): MaybePromise<object> {
     if (dir instanceof OutputNode) return member(dir, name, call);
-    const orOutput = (thrown: unknown): Later<object> => {
+    const orOutput = (thrown: unknown): MaybePromise<object> => {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
       return then(find(dir, name, call), (output) => {
         if (!output) throw thrown;
@@ -230,7 +230,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     );
   };
 
-  function getattr(node: OutputNode, handle: unknown, call: Call): Later<Attr> {
+  function getattr(node: OutputNode, handle: unknown, call: Call): MaybePromise<Attr> {
     const opened = handle instanceof OpenDirectory ? undefined : handle as Opened | undefined;
     return then(opened?.look() ?? node.computed.look(call), (look) => {
       node.looked = look;
@@ -241,7 +241,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     });
   }
 
-  function open(node: OutputNode, flags: number, call: Call): Later<Opened | OpenDirectory> {
+  function open(node: OutputNode, flags: number, call: Call): MaybePromise<Opened | OpenDirectory> {
     if (canWrite(flags) || flags & O.TRUNC) readOnly(node);
     checkMember(node, "read", call);
     if (node.computed.type === "symlink") throw new NineError("ELOOP", `${nameOf(node)} is a symbolic link`);
@@ -298,7 +298,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
           }),
       );
     },
-    create: (dir, name, what, flags, call): Later<Created<object, unknown>> =>
+    create: (dir, name, what, flags, call): MaybePromise<Created<object, unknown>> =>
       dir instanceof OutputNode
         ? readOnly(dir)
         : then(inner.create!(dir, name, what, flags, call), (made) => {
@@ -306,7 +306,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
           return made;
         }),
     ...(inner.make && {
-      make: (dir, name, what, call): Later<object> =>
+      make: (dir, name, what, call): MaybePromise<object> =>
         dir instanceof OutputNode ? readOnly(dir) : then(inner.make!(dir, name, what, call), (made) => {
           arriving.made(call.user.name);
           hidden.onStored(dir, name);
@@ -332,7 +332,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     },
     lend: (node, handle, offset, length, call) =>
       node instanceof OutputNode ? undefined : inner.lend?.(node, handle, offset, length, call),
-    list: (_dir, handle, cookie, max, withAttr, call): Later<Entry[]> =>
+    list: (_dir, handle, cookie, max, withAttr, call): MaybePromise<Entry[]> =>
       handle instanceof OpenDirectory
         ? filteredPage(
           cookie,

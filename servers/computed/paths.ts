@@ -5,7 +5,7 @@ import {
   type Change,
   DURABLE_XATTR,
   type FileServer,
-  type Later,
+  type MaybePromise,
   NineError,
   O,
   plainAttr,
@@ -51,7 +51,7 @@ export interface PathsOptions {
   /** The output of a pipeline for a file. */
   readonly make: (pipeline: string, target: () => object, path: string) => Resolvable;
   /** Whether that output can be saved. */
-  readonly isWritable: (pipeline: string, target: object) => Later<boolean>;
+  readonly isWritable: (pipeline: string, target: object) => MaybePromise<boolean>;
   /** Without it, views cannot be saved by a rename. */
   readonly drafts?: () => Promise<Drafts>;
   /** Opens it for writing; EROFS with the reason where it cannot be saved. */
@@ -172,7 +172,13 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
   }
 
   /** The one node of that name for that place. */
-  function child(parent: Node, name: string, pipeline: string, target: object, call: Call): Later<Node> {
+  function child(
+    parent: Node,
+    name: string,
+    pipeline: string,
+    target: object,
+    call: Call,
+  ): MaybePromise<Node> {
     const children = parent.children ??= new Children();
     const known = (isWritable: boolean) => {
       const before = children.get(name);
@@ -209,7 +215,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
   const topOf = (at: Node): Node => at.parent!.computed ? topOf(at.parent!) : at;
 
   /** Lets a writable view show the file that has its source's name now, for clients that walked to it before. */
-  function follow(at: Node, call: Call): Later<void> {
+  function follow(at: Node, call: Call): MaybePromise<void> {
     if (!at.target?.isWritable) return;
     const { parent, name } = topOf(at);
     try {
@@ -226,7 +232,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
       children.set(REFUSED_NAME, node(root, REFUSED_NAME, REFUSED_NAME, place, computed));
   }
 
-  function member(dir: Node, name: string, call: Call): Later<Node> {
+  function member(dir: Node, name: string, call: Call): MaybePromise<Node> {
     return then(then(follow(dir, call), () => dir.computed!.walk!(name, call)), (computed) => {
       const children = dir.children ??= new Children();
       const before = children.get(name);
@@ -244,12 +250,12 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     return { type, version: 0, path: at.qidPath };
   }
 
-  function hasViews({ pipeline, target, computed }: Node): Later<boolean> {
+  function hasViews({ pipeline, target, computed }: Node): MaybePromise<boolean> {
     return target !== undefined && (computed ? target.isWritable : options.isWritable(pipeline, target.node));
   }
 
-  function getattr(at: Node, opened: Handle, call: Call): Later<Attr> {
-    return then(files.getattr(at.target!.node, undefined, call), (from): Later<Attr> => {
+  function getattr(at: Node, opened: Handle, call: Call): MaybePromise<Attr> {
+    return then(files.getattr(at.target!.node, undefined, call), (from): MaybePromise<Attr> => {
       if (!at.computed) {
         // A kernel lets nobody create a temporary file in a read-only directory.
         return then(hasViews(at), (isWritable) => ({
@@ -323,7 +329,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     }
   }
 
-  function open(at: Node, computed: Computed, call: Call): Later<Handle> {
+  function open(at: Node, computed: Computed, call: Call): MaybePromise<Handle> {
     if (computed.type === "symlink") throw new NineError("ELOOP", `${at.name} is a symbolic link`);
     if (computed.type === "directory") {
       return then(

@@ -1,7 +1,16 @@
-import { type Attr, type Call, Errno, errnoOf, type FileServer, type Later, O, then } from "../../9p/mod.ts";
+import {
+  type Attr,
+  type Call,
+  Errno,
+  errnoOf,
+  type FileServer,
+  type MaybePromise,
+  O,
+  then,
+} from "../../9p/mod.ts";
 import { racyMs } from "../../lib/time/racy_times.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
-import { recover } from "../../lib/async/later.ts";
+import { recover } from "../../lib/async/maybe_promise.ts";
 
 /** No recipe is longer. */
 export const RECIPE_HEAD_BYTES = 32 * 1024;
@@ -31,7 +40,7 @@ export class RecipeTexts {
   constructor(readonly server: FileServer<object, unknown>) {}
 
   /** A file that the caller cannot read now counts as a recipe: opening its output gives the reason. */
-  isRecipe(node: object, call: Call): Later<boolean> {
+  isRecipe(node: object, call: Call): MaybePromise<boolean> {
     const failed = (thrown: unknown) => errnoOf(thrown) !== Errno.ENOENT && errnoOf(thrown) !== Errno.ESTALE;
     return recover(() =>
       then(this.server.getattr(node, undefined, call), (attr) => {

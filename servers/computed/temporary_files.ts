@@ -1,7 +1,7 @@
 import {
   type Call,
   type FileServer,
-  type Later,
+  type MaybePromise,
   NineError,
   O,
   plainAttr,
@@ -10,7 +10,7 @@ import {
   Qt,
   S,
 } from "../../9p/mod.ts";
-import { attempt } from "../../lib/async/later.ts";
+import { attempt } from "../../lib/async/maybe_promise.ts";
 import { computedPath } from "./computed.ts";
 
 /** The contents of a temporary file. */
@@ -30,7 +30,7 @@ export interface Drafts {
 interface Options<N> {
   readonly drafts: () => Promise<Drafts>;
   /** Whether the files of a directory are views, or the members of one. */
-  readonly contentsOf: (dir: N) => Later<"views" | "members" | undefined>;
+  readonly contentsOf: (dir: N) => MaybePromise<"views" | "members" | undefined>;
   /** When the source of a view last changed, in milliseconds since 1970. */
   readonly changedMs: (view: N, call: Call) => Promise<number>;
   readonly newNode: (dir: N, name: string) => N;
@@ -76,7 +76,7 @@ export function withTemporaryFiles<N extends { renamedTo?: N }>(
   const unsaved = (node: N): Temporary | undefined => temporaries.get(shown(node));
   const isOwn = (handle: unknown): boolean => handle === WRITING || handle === APPENDING;
   const handleFor = (flags: number): object => flags & O.APPEND ? APPENDING : WRITING;
-  const exists = (dir: N, name: string, call: Call): Later<boolean> =>
+  const exists = (dir: N, name: string, call: Call): MaybePromise<boolean> =>
     attempt(() => inner.walk(dir, name, call), () => true, () => false);
 
   async function admits(dir: N, name: string, call: Call): Promise<boolean> {

@@ -2,7 +2,7 @@ import {
   type Attr,
   type Entry,
   type FileServer,
-  type Later,
+  type MaybePromise,
   NineError,
   pathOfText,
   plainAttr,
@@ -69,7 +69,7 @@ export function besides(
     qid: (node) => node instanceof Beside ? qid(node) : inner.qid(node),
     name: (node) => node instanceof Beside ? node.name : inner.name(node),
     parent: (node) => node instanceof Beside ? node.dir : inner.parent(node),
-    walk(dir, name, call): Later<object> {
+    walk(dir, name, call): MaybePromise<object> {
       return besideIn(dir).find((node) => node.name === name) ?? inner.walk(dir, name, call);
     },
     hold: (node) => inner.hold?.(node instanceof Beside ? node.dir : node),
@@ -112,7 +112,7 @@ export function besides(
           mode: ctlMode(node.file),
           attr: attr(node),
         }));
-        const rest = (after: U64, max: number): Later<Entry[]> =>
+        const rest = (after: U64, max: number): MaybePromise<Entry[]> =>
           filteredPage(
             after,
             (from: U64) => inner.list!(dir, handle.inner, from, max, withAttr, call),

@@ -1,13 +1,22 @@
-import { type Call, type Later, MESSAGES_XATTR, NineError, O, READS_XATTR, S, then } from "../../9p/mod.ts";
+import {
+  type Call,
+  type MaybePromise,
+  MESSAGES_XATTR,
+  NineError,
+  O,
+  READS_XATTR,
+  S,
+  then,
+} from "../../9p/mod.ts";
 
 /** A control file's operations. Leave out those it lacks: its permission bits follow from that. */
 export interface CtlFile {
   /** The whole text as it is at open. */
-  text?(call: Call): Later<string>;
+  text?(call: Call): MaybePromise<string>;
   /** Takes one line that was written, without its newline; throw NineError("EINVAL", …) for one that is wrong. */
-  command?(line: string, call: Call): Later<void>;
+  command?(line: string, call: Call): MaybePromise<void>;
   /** Takes a line as a question, in place of `command`. The reads of that open file get the answer, whatever their offsets. */
-  answer?(line: string, call: Call): Later<string>;
+  answer?(line: string, call: Call): MaybePromise<string>;
   /** Opens one reader of an endless file. */
   stream?(call: Call): Stream;
   /** The lines that are written go to the `command` of that open file's stream. */
@@ -27,9 +36,9 @@ export interface CtlFile {
 /** One reader of a file that goes on for ever. */
 export interface Stream {
   /** The next bytes, at most `max`; later where there are none yet. Must end soon after the signal is aborted. */
-  read(max: number, signal: AbortSignal): Later<Uint8Array>;
+  read(max: number, signal: AbortSignal): MaybePromise<Uint8Array>;
   /** Takes a line, in a file with `isDialogue`. */
-  command?(line: string, call: Call): Later<void>;
+  command?(line: string, call: Call): MaybePromise<void>;
   close(): void;
 }
 
@@ -58,7 +67,7 @@ export function ctlXattr(file: CtlFile, name: string): Uint8Array | undefined {
   return utf8.encode(!file.stream ? "finite" : file.isDialogue || file.command ? "stream" : "waiting");
 }
 
-export function openCtl(file: CtlFile, name: string, flags: number, call: Call): Later<CtlHandle> {
+export function openCtl(file: CtlFile, name: string, flags: number, call: Call): MaybePromise<CtlHandle> {
   if (file.answer) return { bytes: new Uint8Array(), stream: undefined, isAnswer: true };
   if (file.isDialogue) return { bytes: new Uint8Array(), stream: file.stream!(call) };
   const access = flags & O.ACCMODE;
@@ -96,7 +105,7 @@ export function writeCtl(
   handle: CtlHandle,
   data: Uint8Array,
   call: Call,
-): Later<number> {
+): MaybePromise<number> {
   const { lineBytesMax = LINE_BYTES_MAX } = file;
   if (data.byteLength > lineBytesMax) {
     throw new NineError(
@@ -123,6 +132,6 @@ function textOf(data: Uint8Array, name: string): string {
 }
 
 /** Does one after the other; the first failure ends it. */
-function inOrder(lines: readonly string[], act: (line: string) => Later<void>): Later<void> {
-  return lines.reduce<Later<void>>((before, line) => then(before, () => act(line)), undefined);
+function inOrder(lines: readonly string[], act: (line: string) => MaybePromise<void>): MaybePromise<void> {
+  return lines.reduce<MaybePromise<void>>((before, line) => then(before, () => act(line)), undefined);
 }

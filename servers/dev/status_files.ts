@@ -1,9 +1,9 @@
-import type { Items, Later } from "lux9";
+import type { Items, MaybePromise } from "lux9";
 
 export type Fields = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /** `NAME` with a line for each field, and `NAME.json`. Undefined fields are left out. */
-export function statusFiles(name: string, fields: () => Later<Fields>): Items {
+export function statusFiles(name: string, fields: () => MaybePromise<Fields>): Items {
   return textAndJson(
     name,
     fields,
@@ -11,7 +11,11 @@ export function statusFiles(name: string, fields: () => Later<Fields>): Items {
   );
 }
 
-export function textAndJson<T>(name: string, value: () => Later<T>, lines: (value: T) => string[]): Items {
+export function textAndJson<T>(
+  name: string,
+  value: () => MaybePromise<T>,
+  lines: (value: T) => string[],
+): Items {
   return {
     [name]: async () => lines(await value()).map((line) => `${line}\n`).join(""),
     [`${name}.json`]: async () => `${JSON.stringify(await value(), null, 2)}\n`,

@@ -1,4 +1,4 @@
-import { type Call, files, type FileServer, type Items, type Later, READS_XATTR, then } from "lux9";
+import { type Call, files, type FileServer, type Items, type MaybePromise, READS_XATTR, then } from "lux9";
 
 /** The file `data` of a driver. Unlike those of `files`, it has a handle for each open. */
 export interface DataFile<H> {
@@ -6,11 +6,11 @@ export interface DataFile<H> {
   readonly reads: "stream" | "finite";
   readonly mode: number;
   size?(): number;
-  open(flags: number, call: Call): Later<H>;
-  close(handle: H): Later<void>;
+  open(flags: number, call: Call): MaybePromise<H>;
+  close(handle: H): MaybePromise<void>;
   read(handle: H, offset: number, into: Uint8Array, call: Call): number | Promise<Uint8Array>;
-  write(handle: H, offset: number, data: Uint8Array, call: Call): Later<number>;
-  fsync?(handle: H): Later<void>;
+  write(handle: H, offset: number, data: Uint8Array, call: Call): MaybePromise<number>;
+  fsync?(handle: H): MaybePromise<void>;
 }
 
 /** Serves `items` and `data`. That is not listed, so that `grep -r` neither waits for a line nor searches a disk. */

@@ -1,4 +1,4 @@
-import type { Invalidation, Later, Watcher } from "../../9p/mod.ts";
+import type { Invalidation, MaybePromise, Watcher } from "../../9p/mod.ts";
 import { DISK_MAGICS, OVERLAYFS_SUPER_MAGIC, TMPFS_MAGIC, ZFS_SUPER_MAGIC } from "../../os/libc/mod.ts";
 import type { Inode } from "./inodes/inode.ts";
 import { IN, type Inotify, type InotifyEvent } from "./libc/inotify.ts";
@@ -47,7 +47,7 @@ export class Watches {
   constructor(
     inotify: Inotify,
     readonly watcher: Watcher,
-    readonly walk: (dir: Place, name: string) => Later<Place>,
+    readonly walk: (dir: Place, name: string) => MaybePromise<Place>,
     readonly sizeMax: number,
   ) {
     this.#inotify = inotify;

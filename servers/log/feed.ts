@@ -1,4 +1,4 @@
-import { type Later, NineError, type User } from "../../9p/mod.ts";
+import { type MaybePromise, NineError, type User } from "../../9p/mod.ts";
 import { escapeJson } from "../../lib/text/escape.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 
@@ -82,7 +82,7 @@ export class Reader {
   }
 
   /** The next lines, as many whole ones as fit into `max` bytes; waits for the first. */
-  read(max: number, signal: AbortSignal): Later<Uint8Array> {
+  read(max: number, signal: AbortSignal): MaybePromise<Uint8Array> {
     const now = this.#take(max);
     return now.byteLength > 0 ? now : this.#wait(max, signal);
   }

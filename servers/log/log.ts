@@ -3,7 +3,7 @@ import {
   type Call,
   type FileServer,
   type Invalidation,
-  type Later,
+  type MaybePromise,
   NineError,
   O,
   plainAttr,
@@ -175,7 +175,7 @@ export function log(options: LogOptions): Log {
       return file;
     },
     getattr: attr,
-    open(node, flags, call): Later<Handle> {
+    open(node, flags, call): MaybePromise<Handle> {
       const { user } = call;
       if ((flags & O.ACCMODE) !== O.RDONLY) throw new NineError("EACCES", `${node.name} can only be read`);
       if (node === ROOT) return { user, bytes: new Uint8Array() };
@@ -194,7 +194,7 @@ export function log(options: LogOptions): Log {
     read(_node, handle, offset, into, { signal }): number | Promise<Uint8Array> {
       if ("stored" in handle) return handle.stored.read(offset, into.byteLength);
       if ("bytes" in handle) return readBytes(handle.bytes, offset, into);
-      const next: Later<Uint8Array> = handle.reader.read(into.byteLength, signal);
+      const next: MaybePromise<Uint8Array> = handle.reader.read(into.byteLength, signal);
       if (next instanceof Promise) return next;
       into.set(next);
       return next.byteLength;

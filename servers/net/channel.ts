@@ -1,4 +1,4 @@
-import { type Call, type Later, NineError } from "lux9";
+import { type Call, type MaybePromise, NineError } from "lux9";
 import type { Endpoint } from "./address.ts";
 import { Line } from "./line.ts";
 
@@ -11,10 +11,10 @@ export interface Channel {
   /** Why it broke, if it did. */
   readonly failure?: NineError;
   /** With `position`, see `sequenced` in docs/how-to/net.md. */
-  read?(max: number, call: Call, position?: number): Later<Uint8Array>;
+  read?(max: number, call: Call, position?: number): MaybePromise<Uint8Array>;
   /** Keeps `data`. */
-  write?(data: Uint8Array, call: Call, position?: number): Later<number>;
-  accept?(call: Call): Later<Channel>;
+  write?(data: Uint8Array, call: Call, position?: number): MaybePromise<number>;
+  accept?(call: Call): MaybePromise<Channel>;
   /** Replaces an announced UDP port. */
   withHeaders?(check: (to: Endpoint) => Promise<unknown>): Channel;
   /** The descriptor of a socket that has not been read or written. This process then only closes it. */
@@ -24,7 +24,7 @@ export interface Channel {
   shutdown?(): void;
   keepAlive?(ms: number): void;
   /** Sends what was written, and resolves when the socket is closed. With a failure, the other end gets an error instead. */
-  close(failure?: NineError): Later<void>;
+  close(failure?: NineError): MaybePromise<void>;
 }
 
 export const CLOSED = new NineError("ENOTCONN", "The conversation is closed");
@@ -46,7 +46,7 @@ export class Backlog {
     this.#listeners.advance();
   }
 
-  take(call: Call): Later<Channel> {
+  take(call: Call): MaybePromise<Channel> {
     return this.#listeners.join(() => this.#calls.shift(), call);
   }
 

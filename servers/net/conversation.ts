@@ -1,4 +1,4 @@
-import { type Call, type Later, NineError, reasonOf } from "lux9";
+import { type Call, type MaybePromise, NineError, reasonOf } from "lux9";
 import { parseDurationIn } from "../../lib/amounts.ts";
 import { type Endpoint, formatEndpoint, parseEndpoint } from "./address.ts";
 import { type Channel, CLOSED } from "./channel.ts";
@@ -100,14 +100,14 @@ export class Conversation {
     throw new NineError("EINVAL", `${JSON.stringify(line.slice(0, 100))}: write ${USAGE[this.protocol]}`);
   }
 
-  read(offset: number, max: number, call: Call): Later<Uint8Array> {
+  read(offset: number, max: number, call: Call): MaybePromise<Uint8Array> {
     const counted = (bytes: Uint8Array) => (this.#bytesIn += bytes.length, bytes);
     const read = this.#able("read").read(max, call, this.#isSequenced ? offset : undefined);
     return read instanceof Promise ? read.then(counted) : counted(read);
   }
 
   /** Keeps `data`. */
-  write(offset: number, data: Uint8Array, call: Call): Later<number> {
+  write(offset: number, data: Uint8Array, call: Call): MaybePromise<number> {
     const counted = (count: number) => (this.#bytesOut += count, count);
     const written = this.#able("write").write(data, call, this.#isSequenced ? offset : undefined);
     return written instanceof Promise ? written.then(counted) : counted(written);

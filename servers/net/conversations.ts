@@ -1,4 +1,4 @@
-import { type Later, NineError } from "lux9";
+import { type MaybePromise, NineError } from "lux9";
 import { Conversation, type Protocol } from "./conversation.ts";
 import { type Allowed, Rights } from "./rights.ts";
 
@@ -62,7 +62,7 @@ export class Conversations {
   }
 
   /** Runs a request that may wait, and that holds so many bytes meanwhile. Throws ENOBUFS at the user's limits. */
-  waitFor<T>(user: string, bytes: number, request: () => Later<T>): Later<T> {
+  waitFor<T>(user: string, bytes: number, request: () => MaybePromise<T>): MaybePromise<T> {
     const use = this.#useOf(user);
     if (use.waitingRequests >= LIMITS.waitingRequests || use.waitingBytes + bytes > LIMITS.waitingBytes) {
       throw new NineError(

@@ -3,7 +3,7 @@ import {
   canWrite,
   type Context,
   type FileServer,
-  type Later,
+  type MaybePromise,
   MESSAGES_XATTR,
   NineError,
   O,
@@ -128,7 +128,7 @@ export function netFiles(conversations: Conversations, owner: Context["owner"]):
     handle.answers = answers.map((answer) => utf8.encode(answer));
   }
 
-  function bytesOf(handle: Handle, offset: number, max: number, call: Call): Later<Uint8Array> {
+  function bytesOf(handle: Handle, offset: number, max: number, call: Call): MaybePromise<Uint8Array> {
     const { text, answers, conversation } = handle;
     if (text) return text.subarray(offset, offset + max);
     if (!answers) {

@@ -1,4 +1,4 @@
-import { type Later, NineError } from "lux9";
+import { type MaybePromise, NineError } from "lux9";
 
 interface Waiter<T> {
   readonly position: number | undefined;
@@ -23,7 +23,12 @@ export class Line<T> {
    * Calls `attempt` in its turn, and again at each `advance`, until it returns a result or throws. Requests take turns in the order
    * of arrival, or by their `position`: the one at 0 first, then the one at its position plus its `length`.
    */
-  join(attempt: () => T | undefined, call: { signal: AbortSignal }, position?: number, length = 1): Later<T> {
+  join(
+    attempt: () => T | undefined,
+    call: { signal: AbortSignal },
+    position?: number,
+    length = 1,
+  ): MaybePromise<T> {
     if (this.#failure) throw this.#failure;
     if (position !== undefined && position < this.#next) {
       throw new NineError("ESPIPE", `A request at offset ${position}, but the stream is at ${this.#next}`);

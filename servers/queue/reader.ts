@@ -1,4 +1,4 @@
-import { type Later, NineError } from "lux9";
+import { type MaybePromise, NineError } from "lux9";
 import type { Message, Queues } from "./queues.ts";
 
 /** `receive` waits for ever, `drain` ends when no message is ready, and `next` ends after one. */
@@ -27,7 +27,7 @@ export class Reader {
   constructor(readonly queues: Queues, readonly queue: number, readonly kind: ReaderKind) {}
 
   /** The rest of the message at `offset`. */
-  read(offset: number, signal: AbortSignal): Later<Uint8Array> {
+  read(offset: number, signal: AbortSignal): MaybePromise<Uint8Array> {
     const { start, held } = this.position;
     const end = start + (held?.body.length ?? 0);
     if (offset < start || offset > end) {

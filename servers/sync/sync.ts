@@ -1,7 +1,7 @@
 import {
   type Attr,
   type FileServer,
-  type Later,
+  type MaybePromise,
   NineError,
   O,
   plainAttr,
@@ -13,16 +13,16 @@ import {
 /** One exchange with a copy: a stream of bytes each way, which end with it. */
 export interface Exchange {
   /** Resolves when there is room for more. */
-  write(bytes: Uint8Array): Later<void>;
+  write(bytes: Uint8Array): MaybePromise<void>;
   /** The next bytes, at most `max`; later where there are none yet; none at all at the end. Must end soon after the signal is aborted. */
-  read(max: number, signal: AbortSignal): Later<Uint8Array>;
+  read(max: number, signal: AbortSignal): MaybePromise<Uint8Array>;
   close(): void;
 }
 
 /** The copies of this node. */
 export interface Exchanges {
   names(): readonly string[];
-  open(name: string): Later<Exchange>;
+  open(name: string): MaybePromise<Exchange>;
 }
 
 const NOTHING = new Uint8Array(0);

@@ -1,4 +1,4 @@
-import type { Call, Later } from "../../9p/mod.ts";
+import type { Call, MaybePromise } from "../../9p/mod.ts";
 import type { Contents } from "./contents.ts";
 import type { VolumeStore } from "./store.ts";
 
@@ -38,7 +38,7 @@ export function readAfterFetch(
   return read(store, failed, thrown, call.signal);
 }
 
-function readAgain(store: VolumeStore, failed: FailedRead, call: Call): Later<Uint8Array> {
+function readAgain(store: VolumeStore, failed: FailedRead, call: Call): MaybePromise<Uint8Array> {
   const into = new Uint8Array(failed.count);
   try {
     return into.subarray(0, failed.read(into));

@@ -7,7 +7,7 @@ import {
   DURABLE_XATTR,
   Errno,
   type FileServer,
-  type Later,
+  type MaybePromise,
   NineError,
   O,
   plainStatfs,
@@ -112,7 +112,7 @@ export function volume(
   }
 
   /** Runs `act`, after waiting for the index if that is too far behind. */
-  const whenReady = <T>(act: () => T): Later<T> => {
+  const whenReady = <T>(act: () => T): MaybePromise<T> => {
     const behind = store.behind();
     return behind === undefined ? act() : behind.then(() => whenReady(act));
   };
@@ -157,7 +157,7 @@ export function volume(
         ? change.size
         : undefined;
       // In one turn with the change: after any wait, an eviction may have taken the fetched bytes.
-      const act = (): Later<void> => {
+      const act = (): MaybePromise<void> => {
         const waits = store.behind() ??
           (contents && cut !== undefined && fetchAround(store, contents, [cut, cut], call));
         return waits ? waits.then(act) : setattr(tree, place, change, call);
@@ -244,7 +244,7 @@ export function volume(
       const waits = readyToWrite(store, contents, [at, at + data.byteLength], writer);
       if (waits === undefined) return writeThrough(place, handle, offset, data, call);
       const own = data.slice();
-      const again = (): Later<number> => {
+      const again = (): MaybePromise<number> => {
         const at = handle.append ? contents.size : offset;
         const waits = readyToWrite(store, contents, [at, at + own.byteLength], writer);
         return waits === undefined ? writeThrough(place, handle, offset, own, call) : waits.then(again);

@@ -6,7 +6,7 @@ import {
   CONTENT_XATTR,
   DISK_FREE_XATTR,
   Errno,
-  type Later,
+  type MaybePromise,
   NineError,
   OTHERS_CHANGE_XATTR,
   UPTIME_XATTR,
@@ -32,7 +32,7 @@ const NAME_BYTES_MAX = 255;
 const VALUE_BYTES_MAX = 64 * 1024;
 const XATTRS_BYTES_MAX = 256 * 1024;
 
-export function getxattr(tree: Tree, place: Place, name: string, call: Call): Later<Uint8Array> {
+export function getxattr(tree: Tree, place: Place, name: string, call: Call): MaybePromise<Uint8Array> {
   if (name === MOMENTS_XATTR) return momentsOf(tree, place, call);
   if (name === UPTIME_XATTR) return new TextEncoder().encode(`${Deno.osUptime()}`);
   if (name === DISK_FREE_XATTR) return new TextEncoder().encode(`${tree.store.space().free}`);

@@ -1,4 +1,4 @@
-import type { Later } from "../../9p/mod.ts";
+import type { MaybePromise } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 
 /** Lines that wait for the reader of a control file. Their writers keep them few. */
@@ -20,7 +20,7 @@ export class Lines {
     this.#wake();
   }
 
-  read(max: number, signal: AbortSignal): Later<Uint8Array> {
+  read(max: number, signal: AbortSignal): MaybePromise<Uint8Array> {
     if (this.#bytes.length === 0) {
       this.#bytes = new TextEncoder().encode(this.#text);
       this.#text = "";

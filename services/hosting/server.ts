@@ -1,4 +1,4 @@
-import { type Client, type Duplex, type Later, NineError, reasonOf } from "../../9p/mod.ts";
+import { type Client, type Duplex, type MaybePromise, NineError, reasonOf } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { Handover } from "../../servers/remote/handover/mod.ts";
 import { type Remote, remote } from "../../servers/remote/mod.ts";
@@ -140,7 +140,7 @@ export class HostedServer {
   }
 
   /** Starts it if it rests, and waits until it serves. Throws ENOTCONN with the reason if it does not. */
-  whenServing(signal = NEVER, failedStartsMax = FAILED_STARTS_MAX): Later<void> {
+  whenServing(signal = NEVER, failedStartsMax = FAILED_STARTS_MAX): MaybePromise<void> {
     if (!this.isServing) return this.#untilServing(signal, failedStartsMax);
   }
 

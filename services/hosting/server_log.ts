@@ -1,4 +1,4 @@
-import { type Duplex, type Later, NineError } from "../../9p/mod.ts";
+import { type Duplex, type MaybePromise, NineError } from "../../9p/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import type { CtlFile } from "../../servers/ctl/mod.ts";
@@ -78,7 +78,7 @@ export class ServerLog {
   follow(): Stream {
     let number = this.#dropped;
     let rest: Uint8Array = new Uint8Array();
-    const read = (max: number, signal: AbortSignal): Later<Uint8Array> => {
+    const read = (max: number, signal: AbortSignal): MaybePromise<Uint8Array> => {
       if (rest.byteLength === 0 && number < this.#dropped) {
         const gap = `${new Date().toISOString()} ${this.#dropped - number} lines were dropped\n`;
         rest = new TextEncoder().encode(gap);

@@ -1,7 +1,7 @@
 import {
   type Attr,
   type Call,
-  type Later,
+  type MaybePromise,
   NineError,
   pathOfText,
   plainAttr,
@@ -22,7 +22,7 @@ export interface ServerTreeOptions {
   hangMs(): number;
   isServing(): boolean;
   isStarting(): boolean;
-  whenServing(signal: AbortSignal): Later<void>;
+  whenServing(signal: AbortSignal): MaybePromise<void>;
   onHung(reason: string): void;
 }
 
@@ -143,7 +143,7 @@ export class ServerTree {
   }
 
   /** Runs a request once the server serves; at once if it does. `lookup` names a request that must not take long. */
-  async #on<T>(call: Call, request: () => Later<T>, lookup?: string): Promise<T> {
+  async #on<T>(call: Call, request: () => MaybePromise<T>, lookup?: string): Promise<T> {
     this.#uses++;
     let unwatch: (() => void) | undefined;
     try {

@@ -1,4 +1,4 @@
-import { type Call, type FileServer, type Later, NineError, then } from "../../9p/mod.ts";
+import { type Call, type FileServer, type MaybePromise, NineError, then } from "../../9p/mod.ts";
 import { ctl, type CtlFile, type CtlTree } from "../../servers/ctl/mod.ts";
 import { fixedTree } from "../../node/mounts/fixed_tree.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
@@ -46,8 +46,8 @@ export function quotaFiles(quotas: Quotas, node: ServiceContext): FileServer<obj
     const used = () => dispatcher.shareOf(accounts.open(name)).used(dispatcher.clock.now());
 
     /** A file and its `.json` twin. */
-    function twins<T extends object>(file: string, state: () => Later<T>, text: (state: T) => string) {
-      function read({ user }: Call): Later<T> {
+    function twins<T extends object>(file: string, state: () => MaybePromise<T>, text: (state: T) => string) {
+      function read({ user }: Call): MaybePromise<T> {
         if (
           kind === "volumes" || user.name === name || isOwnerByName(user, owned.uid)
         ) {

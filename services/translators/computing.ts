@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type Call, type FileServer, type Later, NineError } from "../../9p/mod.ts";
+import { type Call, type FileServer, type MaybePromise, NineError } from "../../9p/mod.ts";
 import { outputName, REFUSED_NAME } from "../../servers/computed/mod.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
 import { FileStamp } from "../../servers/host/mod.ts";
@@ -122,7 +122,7 @@ export class Computing {
     this.events = mounted && new OutputEvents(this.outputs, mounted.namespace, mounted.call);
   }
 
-  #start(): Later<WasmEngine> {
+  #start(): MaybePromise<WasmEngine> {
     return this.#engine ?? this.#load();
   }
 

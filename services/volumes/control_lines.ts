@@ -1,4 +1,4 @@
-import { type Call, type Later, NineError } from "../../9p/mod.ts";
+import { type Call, type MaybePromise, NineError } from "../../9p/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import type { RetentionConfig } from "../../node/config/mod.ts";
 import type { Volumes } from "./volumes.ts";
@@ -32,7 +32,7 @@ export interface VolumeLinesOptions {
   /** Changes the bounds that a volume's history has of its own, also in `lux9.yaml`. */
   changeRetention(name: string, change: (before: RetentionConfig) => RetentionConfig): Promise<void>;
   /** Changes a volume's files past the namespace, when no borrow is in the way. */
-  change(name: string, by: Call, act: () => Promise<void>): Later<void>;
+  change(name: string, by: Call, act: () => Promise<void>): MaybePromise<void>;
   /** Reports that the files at a path were restored. */
   restored(path: string, by: Call): Promise<void>;
 }

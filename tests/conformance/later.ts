@@ -1,4 +1,4 @@
-import { type Call, type FileServer, type Later, NineError } from "../../9p/mod.ts";
+import { type Call, type FileServer, type MaybePromise, NineError } from "../../9p/mod.ts";
 
 /** One call in so many waits for a turn of the event loop, the others for some microtasks. */
 const TURN_EVERY = 40;
@@ -19,7 +19,7 @@ export function later(server: FileServer<object, unknown>): FileServer<object, u
 
   /** The function, its call being its last argument. */
   function delayed<A extends readonly unknown[], R>(
-    action: ((...args: [...A, Call]) => Later<R>) | undefined,
+    action: ((...args: [...A, Call]) => MaybePromise<R>) | undefined,
   ): ((...args: [...A, Call]) => Promise<R>) | undefined {
     if (!action) return undefined;
     return async (...args) => {

@@ -1,7 +1,7 @@
 import { renameSync } from "node:fs";
 import { join } from "node:path";
 import { Serial } from "../../lib/async/serial.ts";
-import { type Later, then } from "../../9p/mod.ts";
+import { type MaybePromise, then } from "../../9p/mod.ts";
 import { Result } from "./result.ts";
 import { type NineError, removeQuietly } from "../../os/mod.ts";
 import { aboutOf, isWhole, readResult } from "./result_file.ts";
@@ -122,7 +122,7 @@ export class ResultCache {
    * The result of that key, which the caller must release. Asynchronous if it is long and has not been
    * checked since the start; undefined where there is none, or its file was removed from outside.
    */
-  get(key: string): Later<Result | undefined> {
+  get(key: string): MaybePromise<Result | undefined> {
     return then(this.#find(key), (result) => this.#held(key, result));
   }
 
@@ -136,7 +136,7 @@ export class ResultCache {
     }
   }
 
-  #find(key: string): Later<Result | undefined> {
+  #find(key: string): MaybePromise<Result | undefined> {
     const entry = this.#entries.get(key);
     if (!entry) return undefined;
     this.#use(key, entry);
@@ -290,7 +290,7 @@ export class ResultCache {
     }
   }
 
-  #load(key: string): Later<Result | undefined> {
+  #load(key: string): MaybePromise<Result | undefined> {
     const path = join(this.folder, key);
     const about = aboutOf(path);
     if (!about) return undefined;

@@ -1,4 +1,4 @@
-import { type Call, type Later, Qt, then } from "../../9p/mod.ts";
+import { type Call, type MaybePromise, Qt, then } from "../../9p/mod.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import { versionOf } from "./key.ts";
 import type { Look } from "./output.ts";
@@ -11,7 +11,7 @@ export function knownInput(
   { known, options: { files, outputOf, peers } }: Outputs,
   node: object,
   call: Call,
-): Later<InputName & { readonly mtimeSec: number } | undefined> {
+): MaybePromise<InputName & { readonly mtimeSec: number } | undefined> {
   if (!readsEverything(call) || outputOf(node) || files.qid(node).type & (Qt.DIR | Qt.SYMLINK)) {
     return undefined;
   }
@@ -31,7 +31,7 @@ export function cachedLook(
   steps: readonly Step[],
   node: object,
   call: Call,
-): Later<Look | undefined> {
+): MaybePromise<Look | undefined> {
   return then(knownInput(outputs, node, call), (input) => {
     const about = input && outputs.options.compute.peek(steps, [input]);
     return about && { size: about.size, version: versionOf(about.hash), mtimeSec: input!.mtimeSec };

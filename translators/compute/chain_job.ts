@@ -1,6 +1,6 @@
 /** Recipes over other outputs, whose stored inputs are on another node. They run there as a whole, so that only the last result travels. */
 import { type Call, NineError, O } from "../../9p/mod.ts";
-import { attempt } from "../../lib/async/later.ts";
+import { attempt } from "../../lib/async/maybe_promise.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import type { Evaluation } from "./evaluation.ts";
 import { type Input, Inputs, type Labels, textInput } from "./inputs/input.ts";

@@ -3,7 +3,7 @@ import {
   type Call,
   errnoOf,
   type FileServer,
-  type Later,
+  type MaybePromise,
   NineError,
   reasonOf,
   then,
@@ -37,7 +37,7 @@ export interface ComputeOptions {
   readonly cache: ResultCache;
   readonly remote?: RemoteRuns;
   /** Started when it is first needed. Rejects with what to do where there is none. */
-  readonly runner: () => Later<Runner>;
+  readonly runner: () => MaybePromise<Runner>;
   /**
    * The tree behind modules' granted folders. It has no computed files: a module holds a Worker while it
    * reads, and the file might need that Worker.
@@ -109,7 +109,7 @@ export class Compute {
     inputs: Inputs,
     call: Call,
     start = true,
-  ): Later<Evaluation | undefined> {
+  ): MaybePromise<Evaluation | undefined> {
     return then(
       stepsOf(this.library, stages, inputs.labels),
       (steps) => this.evaluateSteps(path, steps, inputs, call, start),
@@ -123,7 +123,7 @@ export class Compute {
     inputs: Inputs,
     { user }: Call,
     start: boolean,
-  ): Later<Evaluation | undefined> {
+  ): MaybePromise<Evaluation | undefined> {
     const { cache, remote } = this.#known;
     const found = this.#find(steps, inputs.list);
     const isFound = found.step === steps.length;
@@ -474,7 +474,7 @@ function besideBytesOf(inputs: readonly Input[]): number {
   return bytesOf.values().reduce((sum, bytes) => sum + bytes, 0);
 }
 
-function sealed(output: RunResult["output"]): Later<Pick<About, "hash" | "size">> {
+function sealed(output: RunResult["output"]): MaybePromise<Pick<About, "hash" | "size">> {
   if (output.kind === "file") return sealOf(output.path);
   return { hash: createHash("sha256").update(output.bytes).digest("hex"), size: output.bytes.byteLength };
 }

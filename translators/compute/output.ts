@@ -1,7 +1,7 @@
-import { type Call, errnoName, errnoOf, type Later, NineError, reasonOf, then } from "../../9p/mod.ts";
+import { type Call, errnoName, errnoOf, type MaybePromise, NineError, reasonOf, then } from "../../9p/mod.ts";
 import { Asking } from "./asking.ts";
 import { Inputs, resultInput, UNWANTED } from "./inputs/input.ts";
-import { always, recover } from "../../lib/async/later.ts";
+import { always, recover } from "../../lib/async/maybe_promise.ts";
 import type { Evaluation, InputReport, StageReport } from "./evaluation.ts";
 import type { Member } from "../listing/mod.ts";
 import type { Outputs } from "./outputs.ts";
@@ -125,26 +125,26 @@ export abstract class Output {
   }
 
   /** The file that a walk finds at its place: itself, or the top directory of its tree. */
-  resolve(_call: Call): Later<Output> {
+  resolve(_call: Call): MaybePromise<Output> {
     return this;
   }
 
   /** Opens what it is made from, as the user who asks, and evaluates. */
-  protected abstract begin(request: Request): Later<Evaluation | undefined>;
+  protected abstract begin(request: Request): MaybePromise<Evaluation | undefined>;
 
   /** The evaluation for the inputs as they are now; with `start` false, undefined unless the result is there already. */
-  evaluate(call: Call, start = true): Later<Evaluation | undefined> {
+  evaluate(call: Call, start = true): MaybePromise<Evaluation | undefined> {
     return this.ask((asking) => this.evaluateFor(asking, call, start));
   }
 
   /** Does one request, and then releases what it has opened on the way. */
-  ask<T>(act: (asking: Asking) => Later<T>): Later<T> {
+  ask<T>(act: (asking: Asking) => MaybePromise<T>): MaybePromise<T> {
     const asking = Asking.first(this.outputs.options.inputsMax);
     return always(() => act(asking), () => asking.end());
   }
 
   /** Like `evaluate`, as part of another evaluation. */
-  evaluateFor(asking: Asking, call: Call, start: boolean): Later<Evaluation | undefined> {
+  evaluateFor(asking: Asking, call: Call, start: boolean): MaybePromise<Evaluation | undefined> {
     const request = this.requestFor(asking, call, start);
     const begun = always(() => this.begin(request), () => request.inputs.release());
     return start || !(begun instanceof Promise) ? begun : begun.catch((thrown) => {
@@ -185,7 +185,7 @@ export abstract class Output {
   }
 
   /** The attributes for a listing: cached, or computed within a small time budget. Never fails. */
-  look(call: Call): Later<Look> {
+  look(call: Call): MaybePromise<Look> {
     // An evaluation that passes by has no use for the size, and might be this one's own.
     if (Asking.of(call)) return lookOf(undefined);
     const quick = recover(() => this.quickLook(call), () => undefined);
@@ -201,7 +201,7 @@ export abstract class Output {
   }
 
   /** The attributes of a cached result, where they can be found without an evaluation. */
-  protected quickLook(_call: Call): Later<Look | undefined> {
+  protected quickLook(_call: Call): MaybePromise<Look | undefined> {
     return undefined;
   }
 
@@ -231,11 +231,11 @@ export abstract class Output {
   }
 
   /** Throws if evaluation cannot start. A failed run shows as an error on the reads. */
-  open(call: Call): Later<Opened> {
+  open(call: Call): MaybePromise<Opened> {
     return then(this.evaluate(call), (evaluation) => this.opened(evaluation!, call));
   }
 
-  protected opened(evaluation: Evaluation, call: Call): Later<Opened> {
+  protected opened(evaluation: Evaluation, call: Call): MaybePromise<Opened> {
     if (call.signal.aborted) {
       evaluation.release();
       throw UNWANTED;

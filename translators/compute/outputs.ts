@@ -3,7 +3,7 @@ import {
   Errno,
   errnoOf,
   type FileServer,
-  type Later,
+  type MaybePromise,
   NineError,
   reasonOf,
   then,
@@ -122,13 +122,13 @@ export class Outputs {
    * Opens one more input; false where it is not there without a run, and none is to be started. With `companions` it is
    * opened for a tree translator, and the files with those suffixes follow it.
    */
-  add(request: Request, node: object, path: string, companions?: readonly string[]): Later<boolean> {
+  add(request: Request, node: object, path: string, companions?: readonly string[]): MaybePromise<boolean> {
     const added = this.#addOne(request, node, path, companions !== undefined);
     if (!companions?.length) return added;
     return then(added, (isThere) => isThere && this.#addCompanions(request, node, path, companions));
   }
 
-  #addOne(request: Request, node: object, path: string, seeks: boolean): Later<boolean> {
+  #addOne(request: Request, node: object, path: string, seeks: boolean): MaybePromise<boolean> {
     const { inputs, call, asking, start } = request;
     asking.count();
     const computed = this.options.outputOf(node);
@@ -178,7 +178,7 @@ export class Outputs {
     return true;
   }
 
-  openStored(options: Omit<StoredOptions, "server" | "known" | "jobs">): Later<Input | undefined> {
+  openStored(options: Omit<StoredOptions, "server" | "known" | "jobs">): MaybePromise<Input | undefined> {
     return openStored({ ...options, server: this.options.files, known: this.known, jobs: this.jobs });
   }
 

@@ -1,4 +1,4 @@
-import { type Call, type Later, then } from "../../9p/mod.ts";
+import { type Call, type MaybePromise, then } from "../../9p/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import type { Evaluation } from "./evaluation.ts";
 import type { Input, Labels } from "./inputs/input.ts";
@@ -20,28 +20,28 @@ export interface Plan {
    * Opens the inputs; false where one is not there without a run, and none is to be started. With `companions`, they
    * are opened for a tree translator.
    */
-  open(companions?: readonly string[]): Later<boolean>;
+  open(companions?: readonly string[]): MaybePromise<boolean>;
 }
 
 /** The output of a pipeline: a file or, if one of the stages is a tree translator, a directory. */
 export abstract class PipelineOutput extends Output {
   #root: Output | undefined;
 
-  abstract plan(request: Request): Later<Plan>;
+  abstract plan(request: Request): MaybePromise<Plan>;
 
   /** The stages alone. It is asked at each walk. */
-  protected abstract stagesFor(call: Call): Later<readonly Stage[]>;
+  protected abstract stagesFor(call: Call): MaybePromise<readonly Stage[]>;
 
-  override resolve(call: Call): Later<Output> {
+  override resolve(call: Call): MaybePromise<Output> {
     return then(this.stagesFor(call), (stages) => this.resolveBy(stages));
   }
 
-  protected resolveBy(stages: readonly Stage[]): Later<Output> {
+  protected resolveBy(stages: readonly Stage[]): MaybePromise<Output> {
     const { trees } = this.outputs;
     return then(trees.makesTree(stages), (isTree) => isTree ? this.#root ??= trees.rootOf(this) : this);
   }
 
-  protected begin(request: Request): Later<Evaluation | undefined> {
+  protected begin(request: Request): MaybePromise<Evaluation | undefined> {
     return then(this.plan(request), (plan) => {
       const { peers, outputOf } = this.outputs.options;
       if (!peers?.isInMesh() || !plan.nodes?.some(outputOf)) return this.#evaluate(plan, request);
@@ -58,7 +58,7 @@ export abstract class PipelineOutput extends Output {
   #evaluate(
     { stages, mtimeSec = 0, labels, open }: Plan,
     { inputs, call, start }: Request,
-  ): Later<Evaluation | undefined> {
+  ): MaybePromise<Evaluation | undefined> {
     return then(open(), (isThere) => {
       if (!isThere) return undefined;
       call.signal.throwIfAborted();
@@ -82,7 +82,7 @@ abstract class GivenOutput extends PipelineOutput {
     super(outputs);
   }
 
-  protected abstract add(request: Request, companions?: readonly string[]): Later<boolean>;
+  protected abstract add(request: Request, companions?: readonly string[]): MaybePromise<boolean>;
 
   plan(request: Request): Plan {
     return { stages: this.stages(), open: (companions) => this.add(request, companions) };
@@ -127,7 +127,7 @@ export class PathOutput extends GivenOutput {
     }]);
   }
 
-  protected add(request: Request, companions?: readonly string[]): Later<boolean> {
+  protected add(request: Request, companions?: readonly string[]): MaybePromise<boolean> {
     const outputs = this.outputs;
     const target = this.target();
     return outputs.add(request, target, pathOf(outputs.options.files, target), companions);

@@ -1,5 +1,5 @@
-import { type Call, Errno, errnoOf, type Later, NineError, then } from "../../9p/mod.ts";
-import { always, recover } from "../../lib/async/later.ts";
+import { type Call, Errno, errnoOf, type MaybePromise, NineError, then } from "../../9p/mod.ts";
+import { always, recover } from "../../lib/async/maybe_promise.ts";
 import { unless } from "../../os/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import { Exclusion } from "../recipe/exclusion.ts";
@@ -40,7 +40,7 @@ export class RecipeFile {
   }
 
   /** For a walk. Undefined if it cannot be read: its output is then a file, and opening that gives the reason. */
-  peek(call: Call): Later<Recipe | undefined> {
+  peek(call: Call): MaybePromise<Recipe | undefined> {
     return then(this.outputs.options.files.getattr(this.node, undefined, call), (attr) => {
       const known = this.outputs.parsedAs(identityOf(attr));
       if (known) return known;
@@ -50,12 +50,12 @@ export class RecipeFile {
     });
   }
 
-  stages(call: Call): Later<readonly Stage[]> {
+  stages(call: Call): MaybePromise<readonly Stage[]> {
     return then(this.peek(call), (recipe) => recipe?.stages ?? []);
   }
 
   /** Like `read`, from a stat alone. Undefined if it is new, or if only an open shows whether the user may read it. */
-  known(call: Call): Later<ReadRecipe | undefined> {
+  known(call: Call): MaybePromise<ReadRecipe | undefined> {
     if (!readsEverything(call)) return undefined;
     const { files } = this.outputs.options;
     return then(files.getattr(this.node, undefined, call), (attr) => {
@@ -139,7 +139,7 @@ export class RecipeFile {
   }
 
   /** If `act` fails for a missing module, the error names the nodes that have it. */
-  withModuleHint<T>({ start, call }: Request, act: () => Later<T>): Later<T> {
+  withModuleHint<T>({ start, call }: Request, act: () => MaybePromise<T>): MaybePromise<T> {
     return recover(act, async (thrown) => {
       const { whoHas, compute: { library } } = this.outputs.options;
       if (errnoOf(thrown) !== Errno.ENOENT || !start || !whoHas) throw thrown;

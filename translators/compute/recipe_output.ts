@@ -1,4 +1,4 @@
-import { type Call, type Later, namesOf, NineError, Qt, then } from "../../9p/mod.ts";
+import { type Call, type MaybePromise, namesOf, NineError, Qt, then } from "../../9p/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import { FILES_MAX } from "../recipe/mod.ts";
 import { noMatchText, partsOf } from "../recipe/glob.ts";
@@ -35,7 +35,7 @@ export class RecipeOutput extends PipelineOutput {
     return this.file.outputPath;
   }
 
-  override resolve(call: Call): Later<Output> {
+  override resolve(call: Call): MaybePromise<Output> {
     return then(
       this.file.peek(call),
       (recipe) =>
@@ -45,11 +45,11 @@ export class RecipeOutput extends PipelineOutput {
     );
   }
 
-  protected stagesFor(call: Call): Later<readonly Stage[]> {
+  protected stagesFor(call: Call): MaybePromise<readonly Stage[]> {
     return this.file.stages(call);
   }
 
-  protected override quickLook(call: Call): Later<Look | undefined> {
+  protected override quickLook(call: Call): MaybePromise<Look | undefined> {
     if (!readsEverything(call)) return undefined;
     const { outputs, file } = this;
     const { files, root, compute, outputOf, isBeyond } = outputs.options;
@@ -59,7 +59,7 @@ export class RecipeOutput extends PipelineOutput {
       if (recipe.using || recipe.exclude) return undefined;
       const path = pathOf(files, file.node);
       const from = file.inputPath(path, recipe.from[0]);
-      let found: Later<object | undefined> = from.startsWith("/") ? root() : file.folder;
+      let found: MaybePromise<object | undefined> = from.startsWith("/") ? root() : file.folder;
       for (const name of namesOf(from)) {
         found = then<object | undefined, object | undefined>(
           found,
@@ -124,7 +124,7 @@ export class RecipeOutput extends PipelineOutput {
     }));
   }
 
-  protected override begin(request: Request): Later<Evaluation | undefined> {
+  protected override begin(request: Request): MaybePromise<Evaluation | undefined> {
     return this.file.withModuleHint(request, () => super.begin(request));
   }
 

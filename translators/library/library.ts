@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { errnoOf, type Later, NineError, reasonOf } from "../../9p/mod.ts";
+import { errnoOf, type MaybePromise, NineError, reasonOf } from "../../9p/mod.ts";
 import { type Capability, defaultManifest, type Manifest, NAME, parseManifest } from "../manifest/mod.ts";
 import type { Times } from "../../lib/time/clock_grain.ts";
 import { racyMs } from "../../lib/time/racy_times.ts";
@@ -47,7 +47,7 @@ export class Library {
   ) {}
 
   /** The module as it is now: ENOENT, or what is wrong with its files. Its bytes are read only if they are new. */
-  get(name: string): Later<Module> {
+  get(name: string): MaybePromise<Module> {
     const known = this.#known.get(name);
     if (known) {
       // Checks every stamp, as each check also resets it.

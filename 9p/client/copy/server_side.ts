@@ -1,7 +1,7 @@
 import { IDENTITY_XATTR, parseIdentity } from "../../identity.ts";
 import { Errno, errnoOf, NineError, unless } from "../../../os/mod.ts";
 import { O, Qt, S, type U64 } from "../../qid.ts";
-import type { Call, Created, Creation, FileServer, Later } from "../../server/file_server.ts";
+import type { Call, Created, Creation, FileServer, MaybePromise } from "../../server/file_server.ts";
 import { ioBuffer } from "../../../lib/io/io_buffer.ts";
 import { namesOf, splitPath } from "../path.ts";
 import { HOLE_BYTES, isZero, type Source } from "../writing.ts";
@@ -247,7 +247,7 @@ class ServerFile implements CopySink, Source {
   }
 
   async read(into: Uint8Array): Promise<number | null> {
-    const read: Later<number | Uint8Array> = this.server.read!(
+    const read: MaybePromise<number | Uint8Array> = this.server.read!(
       this.node,
       this.opened!.handle,
       this.#at,

@@ -7,14 +7,14 @@
  * gets ESTALE, upon which the kernel looks the name up again and repeats the open. It does so only once, which would not be
  * enough for the readers of a file that keeps changing.
  */
-import { recover } from "../../../lib/async/later.ts";
+import { recover } from "../../../lib/async/maybe_promise.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { looksStored } from "../../looks_computed.ts";
 import { O, Qt, type U64 } from "../../qid.ts";
 import { type Fid, isDirectory } from "../fid.ts";
-import { type Attr, type Later, then } from "../file_server.ts";
+import { type Attr, type MaybePromise, then } from "../file_server.ts";
 import { KernelInode } from "../kernel_inode.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
@@ -76,9 +76,9 @@ export function openToRead<T>(
   number: number,
   fid: Fid,
   request: Request,
-  open: () => Later<T>,
-  openOther: (node: unknown) => Later<T>,
-): Later<T> {
+  open: () => MaybePromise<T>,
+  openOther: (node: unknown) => MaybePromise<T>,
+): MaybePromise<T> {
   const { inode } = fid;
   if (!inode) return open();
   request.needsSameFile = true;
@@ -93,7 +93,7 @@ export function openToRead<T>(
   });
 }
 
-function waitIfOutdated(inode: KernelInode, { node, handle }: Fid, request: Request): Later<void> {
+function waitIfOutdated(inode: KernelInode, { node, handle }: Fid, request: Request): MaybePromise<void> {
   const { server } = request.session;
   const qid = server.qid(node);
   const isStored = looksStored(qid);
@@ -115,8 +115,8 @@ export function openToWrite<T>(
   fid: Fid,
   flags: number,
   request: Request,
-  open: () => Later<T>,
-): Later<T> {
+  open: () => MaybePromise<T>,
+): MaybePromise<T> {
   const { inode } = fid;
   if (!inode) return open();
   const checkCurrent = () =>
@@ -136,7 +136,7 @@ export function openToWrite<T>(
   });
 }
 
-function checkLength(inode: KernelInode, { node }: Fid, request: Request): Later<void> {
+function checkLength(inode: KernelInode, { node }: Fid, request: Request): MaybePromise<void> {
   const { session } = request;
   const qid = session.server.qid(node);
   if (inode.size === undefined || !looksStored(qid) || qid.type & Qt.APPEND) return;
@@ -150,7 +150,7 @@ function checkLength(inode: KernelInode, { node }: Fid, request: Request): Later
 }
 
 /** The attributes of the file that is open on the fid's inode, or else of the file that an open would give. */
-export function statInode(fid: Fid, request: Request, stat: () => Later<Attr>): Later<Attr> {
+export function statInode(fid: Fid, request: Request, stat: () => MaybePromise<Attr>): MaybePromise<Attr> {
   const { inode } = fid;
   if (!inode) return stat();
   return then(fid.isOpen ? stat() : statByName(inode, fid, request, stat), (attr) => {
@@ -159,7 +159,12 @@ export function statInode(fid: Fid, request: Request, stat: () => Later<Attr>): 
   });
 }
 
-function statByName(inode: KernelInode, fid: Fid, request: Request, stat: () => Later<Attr>): Later<Attr> {
+function statByName(
+  inode: KernelInode,
+  fid: Fid,
+  request: Request,
+  stat: () => MaybePromise<Attr>,
+): MaybePromise<Attr> {
   const { session } = request;
   const lastOpen = () =>
     session.fids.get(inode.opens.findLast((number) => isOpenOn(session, number, inode)) ?? -1);
@@ -186,9 +191,9 @@ function statByName(inode: KernelInode, fid: Fid, request: Request, stat: () => 
 function orReplacement<T>(
   fid: Fid,
   request: Request,
-  act: () => Later<T>,
-  again: (node: unknown) => Later<T>,
-): Later<T> {
+  act: () => MaybePromise<T>,
+  again: (node: unknown) => MaybePromise<T>,
+): MaybePromise<T> {
   const { session } = request;
   return recover(act, async (thrown) => {
     for (let attempts = 0; attempts < ATTEMPTS_MAX && errnoOf(thrown) === Errno.ESTALE; attempts++) {
@@ -208,7 +213,7 @@ function orReplacement<T>(
  * Throws if 9pfuse is about to open a stored file that has lost its name. Nobody would ever see the bytes written to it,
  * and `mv` would copy the old file and then remove the new one.
  */
-function checkNotReplaced({ node, root }: Fid, request: Request): Later<void> {
+function checkNotReplaced({ node, root }: Fid, request: Request): MaybePromise<void> {
   const { server } = request.session;
   if (node === root || !looksStored(server.qid(node))) return;
   // The walk may be answered from a cache, and an append would then go to the old file's length in the new file.
@@ -223,7 +228,7 @@ function checkNotReplaced({ node, root }: Fid, request: Request): Later<void> {
  * Throws, once, if the file was renamed and another has taken its name, as when vim saves. 9pfuse makes a new inode for each
  * lookup of a folder, and the kernel applies a rename to only one of them. In the others, the old name still leads to this file.
  */
-function checkNotMovedAway(inode: KernelInode, { node, root }: Fid, request: Request): Later<void> {
+function checkNotMovedAway(inode: KernelInode, { node, root }: Fid, request: Request): MaybePromise<void> {
   const { server } = request.session;
   const { name } = inode;
   if (name === undefined || node === root || name === server.name(node)) return;

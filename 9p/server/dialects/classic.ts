@@ -7,7 +7,7 @@ import type { Message } from "../../wire/messages.ts";
 import { Dm, DONT_TOUCH_LENGTH, type Stat } from "../../wire/stat.ts";
 import { becomeFile, openedAsMade, openFid, openNode } from "./common.ts";
 import { type Fid, isDirectory } from "../fid.ts";
-import { type Attr, type Call, type Change, type Creation, type Later, then } from "../file_server.ts";
+import { type Attr, type Call, type Change, type Creation, type MaybePromise, then } from "../file_server.ts";
 import type { Handlers } from "./handlers.ts";
 import { createLink } from "./hard_link.ts";
 import { MAJOR_MAX, makedev, MINOR_MAX, Open, openFlags, permissionsOfDm, statOf } from "../modes.ts";
@@ -15,7 +15,7 @@ import { checkNewName } from "./names.ts";
 import { noteWriter, statAsWritten } from "./own_writes.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
-import { attempt, recover } from "../../../lib/async/later.ts";
+import { attempt, recover } from "../../../lib/async/maybe_promise.ts";
 import { flagsOf } from "../../flags_in_mode.ts";
 import { noteCreated, openToRead, openToWrite, statInode } from "./changed_files.ts";
 
@@ -147,7 +147,7 @@ function readOnly(): never {
   throw new NineError("EROFS", "The file server cannot make files");
 }
 
-function targetOf(session: Session, fid: Fid, attr: Attr, request: Request): Later<string> {
+function targetOf(session: Session, fid: Fid, attr: Attr, request: Request): MaybePromise<string> {
   const wanted = session.dialect === "9P2000.u" && (attr.mode & S.IFMT) === S.IFLNK;
   return wanted && session.server.readlink ? session.server.readlink(fid.node, request) : "";
 }
@@ -250,7 +250,7 @@ function apply(
   change: Change,
   name: string | undefined,
   request: Request,
-): Later<void> {
+): MaybePromise<void> {
   const { server } = session;
   const changes = Object.keys(change).length > 0;
   if (!changes && name === undefined) return server.fsync?.(fid.node, fid.handle, false, request);

@@ -4,11 +4,11 @@ import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { writeStat } from "../../wire/stat.ts";
 import { Writer } from "../../wire/writer.ts";
 import type { Fid } from "../fid.ts";
-import { type Attr, type Entry, type Later, plainAttr, then } from "../file_server.ts";
+import { type Attr, type Entry, type MaybePromise, plainAttr, then } from "../file_server.ts";
 import { statOf } from "../modes.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
-import { recover } from "../../../lib/async/later.ts";
+import { recover } from "../../../lib/async/maybe_promise.ts";
 import { NOBODY } from "../../principal.ts";
 
 /** About what an entry takes; a list asks for as many as may fit, and the rest is asked for again. */
@@ -26,7 +26,7 @@ export function readDirectory(
   fid: Fid,
   { offset, end, room }: Part,
   request: Request,
-): Later<void> {
+): MaybePromise<void> {
   const { handle, list } = fid.opened("read");
   if (offset === 0) {
     list.offset = 0;
@@ -45,7 +45,7 @@ export function readDirectory(
   if (!session.server.list) throw new NineError("EOPNOTSUPP", "The file server cannot list directories");
   const max = Math.ceil(room / ENTRY_BYTES);
   const page = new Page(session, fid, room, request);
-  const more = (entries: Entry[]): Later<void> =>
+  const more = (entries: Entry[]): MaybePromise<void> =>
     then(page.add(entries, 0), (state) => {
       // Entries that have gone since they were listed leave a page empty, yet it is not the end.
       if (state === "room" && page.isEmpty && entries.length > 0) {
@@ -91,7 +91,7 @@ class Page {
   }
 
   /** Adds the entries from index `from` on, until one does not fit. */
-  add(entries: Entry[], from: number): Later<"full" | "room"> {
+  add(entries: Entry[], from: number): MaybePromise<"full" | "room"> {
     for (let i = from; i < entries.length; i++) {
       const entry = entries[i];
       const later = entry.attr && !isSymlink(entry.attr)
@@ -106,7 +106,7 @@ class Page {
   }
 
   /** Fetches attributes that the listing lacks. A file whose stat fails is listed with its type alone. */
-  #lookUp(entry: Entry): Later<boolean> {
+  #lookUp(entry: Entry): MaybePromise<boolean> {
     const { server, engine: { principals } } = this.session;
     const failed = (thrown: unknown): boolean => {
       const errno = errnoOf(thrown);

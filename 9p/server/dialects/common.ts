@@ -17,14 +17,14 @@ import { readDirectory } from "./classic_directory.ts";
 import { type Engine, MSIZE_MIN } from "../engine.ts";
 import type { Fid } from "../fid.ts";
 import { isDirectory, listing, type OpenUse } from "../fid.ts";
-import { type Call, type FileServer, type Later, then } from "../file_server.ts";
+import { type Call, type FileServer, type MaybePromise, then } from "../file_server.ts";
 import { Forwarding } from "../forwarding.ts";
 import type { Handlers } from "./handlers.ts";
 import { checkName } from "./names.ts";
 import { checkWhole } from "./split_writes.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
-import { attempt } from "../../../lib/async/later.ts";
+import { attempt } from "../../../lib/async/maybe_promise.ts";
 import { noteWalked } from "./changed_files.ts";
 import { readAfterLate } from "../late_read.ts";
 
@@ -243,7 +243,7 @@ function walk(
   session: Session,
   { fid: number, newfid, wname }: Message<"Twalk">,
   request: Request,
-): Later<void> {
+): MaybePromise<void> {
   const fid = session.fid(number, request).asFile();
   request.names = wname;
   const { server } = session;
@@ -269,10 +269,10 @@ function walk(
     if (wqid.length === 0) throw thrown;
     request.reply("Rwalk", { wqid });
   };
-  const step = (from: unknown): Later<void> => {
+  const step = (from: unknown): MaybePromise<void> => {
     let node = from;
     while (wqid.length < wname.length) {
-      let next: Later<unknown>;
+      let next: MaybePromise<unknown>;
       try {
         next = child(session, fid, node, wname[wqid.length], request);
       } catch (thrown) {
@@ -292,7 +292,13 @@ function walk(
   return session.during(fid, request, step(fid.node));
 }
 
-function child(session: Session, fid: Fid, dir: unknown, name: string, request: Request): Later<unknown> {
+function child(
+  session: Session,
+  fid: Fid,
+  dir: unknown,
+  name: string,
+  request: Request,
+): MaybePromise<unknown> {
   checkName(name);
   if (!(session.server.qid(dir).type & Qt.DIR)) {
     throw new NineError(
@@ -372,7 +378,7 @@ export function writeFile(
   offset: number,
   data: Uint8Array,
   request: Request,
-): Later<number> {
+): MaybePromise<number> {
   const { handle, flags } = fid.asFile().opened("write");
   if (!session.server.write) throw new NineError("EROFS", "The file server cannot write files");
   if (!(flags & O.APPEND) && offset + data.byteLength > Number.MAX_SAFE_INTEGER) {
@@ -442,7 +448,7 @@ export function openedAsMade(
   { node, handle }: { node: unknown; handle: unknown },
   flags: number,
   request: Request,
-): Later<Opened> {
+): MaybePromise<Opened> {
   try {
     return { node, handle, flags, exclusive: session.engine.claim(session.server.qid(node)) };
   } catch (thrown) {
@@ -460,7 +466,7 @@ export function becomeFile(
   opened: Opened,
   removeOnClose: boolean,
   request: Request,
-): Later<void> {
+): MaybePromise<void> {
   const { server } = session;
   try {
     const next = session.rebind(number, fid, opened.node, request);
@@ -481,7 +487,7 @@ export function openFid(
   flags: number,
   removeOnClose: boolean,
   request: Request,
-): Later<Body<"Ropen">> {
+): MaybePromise<Body<"Ropen">> {
   const opened = then(openNode(session.engine, fid.asClosedFile().node, flags, request), (opened) => {
     // Somebody may have opened or clunked the fid while the server was at it.
     if (fid.isOpen) {
@@ -496,7 +502,7 @@ export function openFid(
 }
 
 /** Opens a file as its type allows. An exclusive-use file is claimed first, as opening it may truncate it. */
-export function openNode(engine: Engine, node: unknown, flags: number, call: Call): Later<Opened> {
+export function openNode(engine: Engine, node: unknown, flags: number, call: Call): MaybePromise<Opened> {
   const { server } = engine;
   const qid = server.qid(node);
   if (qid.type & Qt.SYMLINK) {
@@ -516,7 +522,7 @@ export function closeOpened(
   session: Session,
   { node, handle, exclusive }: Opened,
   request: Request,
-): Later<void> {
+): MaybePromise<void> {
   session.engine.unclaim(exclusive);
   return session.server.close?.(node, handle, request);
 }

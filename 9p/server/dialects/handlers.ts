@@ -2,7 +2,7 @@ import type { Dialect } from "../../wire/field.ts";
 import { LEASES, type Message, type MessageName, MESSAGES, PAGED, type TName } from "../../wire/messages.ts";
 import { classic } from "./classic.ts";
 import { common } from "./common.ts";
-import type { Later } from "../file_server.ts";
+import type { MaybePromise } from "../file_server.ts";
 import { linux } from "./linux.ts";
 import { linuxLocks } from "./linux_locks.ts";
 import { paged } from "./paged.ts";
@@ -14,7 +14,7 @@ export type Handler<K extends MessageName> = (
   session: Session,
   message: Message<K>,
   request: Request,
-) => Later<void>;
+) => MaybePromise<void>;
 export type Handlers<K extends TName> = { readonly [Name in K]: Handler<Name> };
 
 type ByType = readonly (Handler<never> | undefined)[];

@@ -1,12 +1,18 @@
 import type { Message } from "../../wire/messages.ts";
 import { NineError } from "../../../os/mod.ts";
 import { type Fid, isDirectory } from "../fid.ts";
-import { type Later, then } from "../file_server.ts";
+import { type MaybePromise, then } from "../file_server.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 
 /** Gives a fid's file another name in a directory. `name` is valid. */
-export function link(session: Session, fid: Fid, dir: Fid, name: string, request: Request): Later<void> {
+export function link(
+  session: Session,
+  fid: Fid,
+  dir: Fid,
+  name: string,
+  request: Request,
+): MaybePromise<void> {
   const { server } = session;
   if (!server.link) throw new NineError("EOPNOTSUPP", "The file server cannot make hard links");
   if (isDirectory(server.qid(fid.node))) {
@@ -24,7 +30,7 @@ export function createLink(
   dir: Fid,
   message: Message<"Tcreate">,
   request: Request,
-): Later<void> {
+): MaybePromise<void> {
   const [, number] = /^(\d{1,10})\n?$/.exec(message.extension) ?? [];
   if (number === undefined) {
     throw new NineError(

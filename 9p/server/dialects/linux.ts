@@ -17,7 +17,7 @@ import {
 } from "./common.ts";
 import { dotsAfter } from "./dots.ts";
 import { type Fid, isDirectory } from "../fid.ts";
-import type { Change, Creation, Entry, Later } from "../file_server.ts";
+import type { Change, Creation, Entry, MaybePromise } from "../file_server.ts";
 import { plainStatfs, then } from "../file_server.ts";
 import type { Handlers } from "./handlers.ts";
 import { link } from "./hard_link.ts";
@@ -25,7 +25,7 @@ import { getattrOf, makedev } from "../modes.ts";
 import { checkNewName, checkXattrName } from "./names.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
-import { attempt } from "../../../lib/async/later.ts";
+import { attempt } from "../../../lib/async/maybe_promise.ts";
 import { isForeignClient } from "./foreign_client.ts";
 
 /** Of the flags that clients send along, those that mean something to a server. */
@@ -130,7 +130,7 @@ export const linux: Handlers<
     const made = (file: { node: unknown; handle: unknown }) =>
       then(openedAsMade(session, file, kept, request), became);
     // open(2): without O_EXCL, a file that somebody else made a moment ago is opened instead.
-    const instead = (thrown: unknown): Later<void> => {
+    const instead = (thrown: unknown): MaybePromise<void> => {
       if (flags & O.EXCL || !isExists(thrown)) throw thrown;
       return then(server.walk(fid.node, name, request), (node) => {
         if (isDirectory(server.qid(node))) {
@@ -338,7 +338,7 @@ function make(
   more: Partial<Creation>,
   reply: "Rmkdir" | "Rsymlink" | "Rmknod",
   request: Request,
-): Later<void> {
+): MaybePromise<void> {
   const { server } = session;
   const dir = directoryFor(session, dfid, name, request);
   if (!server.make) throw new NineError("EROFS", "The file server cannot make files");
@@ -353,7 +353,7 @@ function makeRegular(
   mode: number,
   gid: number,
   request: Request,
-): Later<void> {
+): MaybePromise<void> {
   const { server } = session;
   const dir = directoryFor(session, dfid, name, request);
   if (!server.create) throw new NineError("EROFS", "The file server cannot make files");
@@ -390,7 +390,7 @@ function rename(
   dir: Fid,
   name: string,
   request: Request,
-): Later<void> {
+): MaybePromise<void> {
   checkNewName(name);
   if (node === root) throw new NineError("EBUSY", "The root of the tree cannot be renamed");
   if (!isDirectory(session.server.qid(dir.node))) throw new NineError("ENOTDIR", "A rename into a file");

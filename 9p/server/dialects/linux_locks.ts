@@ -3,7 +3,7 @@ import type { U64 } from "../../qid.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { Message } from "../../wire/messages.ts";
 import type { Fid } from "../fid.ts";
-import type { FileLocks, Later, LockRequest } from "../file_server.ts";
+import type { FileLocks, LockRequest, MaybePromise } from "../file_server.ts";
 import type { Handlers } from "./handlers.ts";
 import { type Lock, LockType } from "../locks/lock_table.ts";
 import type { Request } from "../request.ts";
@@ -77,7 +77,7 @@ function typeOf({ type }: LockMessage): LockType {
 }
 
 /** Answers when the lock is taken, or BLOCKED after a while, on which the client asks again (rule R41). */
-function waitForLock(session: Session, file: U64, lock: Lock, request: Request): Later<void> {
+function waitForLock(session: Session, file: U64, lock: Lock, request: Request): MaybePromise<void> {
   const { locks, lockWaitMs } = session.engine;
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   let isSettled = false;

@@ -2,7 +2,7 @@
 import { give, type Page, PAGE_BYTES } from "../../../lib/pages/page.ts";
 import { NineError } from "../../../os/mod.ts";
 import { isDirectory } from "../fid.ts";
-import { type Later, then } from "../file_server.ts";
+import { type MaybePromise, then } from "../file_server.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { readFile, writeFile } from "./common.ts";
@@ -17,7 +17,7 @@ export const paged: Handlers<"Tpread" | "Tpwrite"> = {
       if (isDirectory(server.qid(fid.node))) throw new NineError("EISDIR", "Tpread of a directory");
       if (!server.read) throw new NineError("EOPNOTSUPP", "The file server cannot read files");
       const read = then(
-        readFile(session, fid, offset, into, request) as Later<number | Uint8Array>,
+        readFile(session, fid, offset, into, request) as MaybePromise<number | Uint8Array>,
         (data) => {
           if (request.dropped) return;
           request.reply("Rpread", { count: typeof data === "number" ? data : copy(data, into) });
@@ -50,8 +50,8 @@ function withPage(
   number: number,
   count: number,
   request: Request,
-  use: (bytes: Uint8Array) => Later<void>,
-): Later<void> {
+  use: (bytes: Uint8Array) => MaybePromise<void>,
+): MaybePromise<void> {
   if (count > PAGE_BYTES) throw new NineError("EPROTO", `${count} bytes in a page, which has ${PAGE_BYTES}`);
   const page: Page = session.outlet.pages!.accept(number);
   // The reply gives the page back, so the view ends before any reply is written, an error too.

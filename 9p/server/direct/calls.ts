@@ -1,7 +1,7 @@
 import type { Account, Gate, GateQueue, Job } from "../accounts.ts";
 import type { Engine } from "../engine.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
-import { type Call, type Later, then, type User } from "../file_server.ts";
+import { type Call, type MaybePromise, then, type User } from "../file_server.ts";
 import { pathOf } from "../request.ts";
 import { isHarmless } from "../session.ts";
 import { FLUSHED_READ_MS } from "../late_read.ts";
@@ -65,7 +65,7 @@ export class Calls {
   }
 
   /** Does `act` as the session's user, until `by` is aborted. A failure is always a rejected Promise, as from a remote tree. */
-  run<T>(subject: Subject, by: Pick<Call, "signal">, act: (call: Call) => Later<T>): Later<T> {
+  run<T>(subject: Subject, by: Pick<Call, "signal">, act: (call: Call) => MaybePromise<T>): MaybePromise<T> {
     if (this.#hasEnded) return Promise.reject(new NineError("ENOTCONN", "The session has ended"));
     const call = new SessionCall(this.user, this.#session, ++this.#lastTag);
     try {
@@ -97,7 +97,7 @@ export class Calls {
     return Object.assign(new SessionCall(this.user, this.#session), { dropped: true });
   }
 
-  #counted<T>({ bytes }: Subject, call: Call, act: (call: Call) => Later<T>): Later<T> {
+  #counted<T>({ bytes }: Subject, call: Call, act: (call: Call) => MaybePromise<T>): MaybePromise<T> {
     this.account.requests++;
     if (bytes === undefined) return act(call);
     return then(act(call), (result) => {
@@ -107,13 +107,18 @@ export class Calls {
   }
 
   /** The result is there at once if the gate does not hold the call and the server answers at once. */
-  #gated<T>(gate: Gate, subject: Subject, call: SessionCall, act: (call: Call) => Later<T>): Later<T> {
+  #gated<T>(
+    gate: Gate,
+    subject: Subject,
+    call: SessionCall,
+    act: (call: Call) => MaybePromise<T>,
+  ): MaybePromise<T> {
     const queue = this.#queue ??= gate.queue({ deliver: () => undefined });
     const { request: name, bytes = 0 } = subject;
     const file = subject.open ?? subject.closes;
     if (file && !this.#fids.has(file)) this.#fids.set(file, call.tag);
     const fids = file ? [this.#fids.get(file)!] : [];
-    let result: Later<T> | undefined;
+    let result: MaybePromise<T> | undefined;
     let held: PromiseWithResolvers<T> | undefined;
     const job: Job = {
       name,
@@ -143,7 +148,7 @@ export class Calls {
       },
     };
     queue.submit(job);
-    return result as Later<T>;
+    return result as MaybePromise<T>;
   }
 
   async #wait<T>(subject: Subject, signal: AbortSignal, call: SessionCall, later: Promise<T>): Promise<T> {

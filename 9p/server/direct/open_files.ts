@@ -1,10 +1,10 @@
 import type { U64 } from "../../qid.ts";
 import { openNode } from "../dialects/common.ts";
 import type { Engine } from "../engine.ts";
-import { type Call, type FileLocks, type Later, type LockRequest, then } from "../file_server.ts";
+import { type Call, type FileLocks, type LockRequest, type MaybePromise, then } from "../file_server.ts";
 import { type Lock, LockType } from "../locks/lock_table.ts";
 import type { Calls } from "./calls.ts";
-import { always } from "../../../lib/async/later.ts";
+import { always } from "../../../lib/async/maybe_promise.ts";
 import type { LateRead } from "../late_read.ts";
 
 /** The handle of a direct session: what an open fid is to a 9P session. */
@@ -27,7 +27,7 @@ export class OpenFiles {
 
   constructor(readonly engine: Engine, readonly calls: Calls) {}
 
-  open(node: object, flags: number, call: Call): Later<OpenFile> {
+  open(node: object, flags: number, call: Call): MaybePromise<OpenFile> {
     return then(
       openNode(this.engine, node, flags, call),
       ({ handle, exclusive }) => this.#add(node, handle, exclusive),
@@ -40,7 +40,7 @@ export class OpenFiles {
   }
 
   /** After the calls on it have ended. */
-  close(open: OpenFile, call: Call): Later<void> {
+  close(open: OpenFile, call: Call): MaybePromise<void> {
     if (!this.#all.delete(open)) return;
     const { engine } = this;
     const drop = () => engine.server.drop?.(open.node);
@@ -71,7 +71,7 @@ export class OpenFiles {
       waits: false,
       clientId: `${this.#name}:${lock.clientId}`,
     });
-    const run = async <T>(request: string, by: Call, act: (call: Call) => Later<T>) =>
+    const run = async <T>(request: string, by: Call, act: (call: Call) => MaybePromise<T>) =>
       await this.calls.run({ request, node: open.node, open }, by, act);
     return {
       lock: (wanted, by) =>

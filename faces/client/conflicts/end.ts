@@ -1,4 +1,4 @@
-import { type Later, O, type Tree } from "../../../9p/mod.ts";
+import { type MaybePromise, O, type Tree } from "../../../9p/mod.ts";
 import { FRAME, type Frame, FrameReader, packFrame, type VolumeStore } from "../../../state/volume/mod.ts";
 
 /** One copy's end of an exchange: frames out of it and into it. */
@@ -55,7 +55,7 @@ export function wordOf(value: unknown): Frame {
 }
 
 /** Reads until at least one frame is whole. No bytes mean the end. */
-function framesOf(readBytes: (signal: AbortSignal) => Later<Uint8Array>): End["read"] {
+function framesOf(readBytes: (signal: AbortSignal) => MaybePromise<Uint8Array>): End["read"] {
   const reader = new FrameReader();
   return async (signal) => {
     for (;;) {

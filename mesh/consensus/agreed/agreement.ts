@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers";
-import { errnoOf, type Later, NineError, reasonOf } from "../../../9p/mod.ts";
+import { errnoOf, type MaybePromise, NineError, reasonOf } from "../../../9p/mod.ts";
 import { CHANGE, type Change, type Refusal, type Unnamed } from "../ledger/mod.ts";
 import { type Host, isConditional, type Output, type Replica } from "../protocol/mod.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
@@ -26,7 +26,7 @@ export interface AgreementOptions {
   readonly journal: Journal;
   send(output: Pick<Output, "send" | "publish">): void;
   /** Called when new entries are on disk, before any client is answered. */
-  onProgress(final: Final): Later<void>;
+  onProgress(final: Final): MaybePromise<void>;
   onTrouble(thrown: unknown): void;
 }
 
@@ -79,7 +79,7 @@ export class Agreement {
   }
 
   /** Holds a writer back while too many of this node's changes are not final. */
-  room(signal: AbortSignal): Later<void> {
+  room(signal: AbortSignal): MaybePromise<void> {
     if (!this.replica.hasRoom) {
       return this.until(() => this.replica.hasRoom, signal, "No further change is taken");
     }

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { type Later, NineError, then } from "../../../9p/mod.ts";
+import { type MaybePromise, NineError, then } from "../../../9p/mod.ts";
 import { type File, isPolicy, type Unnamed } from "../ledger/mod.ts";
 import { adoptRulesFor } from "./adopt_rules.ts";
 import { type Agreement, check } from "./agreement.ts";
@@ -106,7 +106,7 @@ export class Folder {
     }
   }
 
-  saveDraft(place: Place, draft = place.draft, isRetry = false): Later<void> {
+  saveDraft(place: Place, draft = place.draft, isRetry = false): MaybePromise<void> {
     if (draft?.state !== "changed" || place.isRemoved || draft.serial < place.submitted) return;
     const file = this.fileAt(place);
     // A command that fails after `>` must not lift a policy in the whole mesh.
@@ -136,12 +136,12 @@ export class Folder {
   }
 
   /** When a change may be answered: at once in a mesh, and when it is final on a node without one. */
-  shown(place: Place): Later<void> {
+  shown(place: Place): MaybePromise<void> {
     if (this.#options.isAlone()) return this.sync(place, NEVER);
   }
 
   /** Submits a change when there is room for it. */
-  change(place: Place, signal: AbortSignal, submit: () => void): Later<void> {
+  change(place: Place, signal: AbortSignal, submit: () => void): MaybePromise<void> {
     return then(this.agreement.room(signal), () => {
       submit();
       return this.shown(place);

@@ -3,7 +3,7 @@ import {
   type Created,
   type Entry,
   type FileServer,
-  type Later,
+  type MaybePromise,
   NineError,
   type Principals,
   Qt,
@@ -61,7 +61,7 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
   const mayCompute = (dir: object, call: Call) =>
     call.user.exports!.some(({ compute }) => compute) && allows(dir, "compute", call);
 
-  function walk(dir: object, name: string, call: Call): Later<object> {
+  function walk(dir: object, name: string, call: Call): MaybePromise<object> {
     return then(seen(dir, call).walk(dir, name, call), (node) => {
       if (allows(node, "walk", call)) return node;
       throw new NineError(
@@ -78,9 +78,9 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
     max: number,
     withAttr: boolean,
     call: Call,
-  ): Later<Entry[]> {
+  ): MaybePromise<Entry[]> {
     const listed = seen(dir, call).list!(dir, handle, cookie, max, withAttr, call);
-    return then(listed, (entries): Later<Entry[]> => {
+    return then(listed, (entries): MaybePromise<Entry[]> => {
       for (const { attr } of entries) if (attr) asOwner.show(attr, call);
       if (!entries.some(({ name }) => maySwitch(dir, name))) return entries;
       return exported(dir, entries, call).then((shown) =>
@@ -140,7 +140,7 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
 
     open: (node, flags, call) =>
       (call.user.exports && wayListing(node, call)) ?? tree.open?.(node, flags, call),
-    create: (dir, name, what, flags, call): Later<Created<object, unknown>> =>
+    create: (dir, name, what, flags, call): MaybePromise<Created<object, unknown>> =>
       tree.create!(dir, name, call.user.exports ? asOwner.creation(what) : what, flags, call),
     make: (dir, name, what, call) =>
       tree.make!(dir, name, call.user.exports ? asOwner.creation(what) : what, call),

@@ -1,4 +1,4 @@
-import { type Entry, type Export, type Later, type Qid, Qt, S } from "../../../9p/mod.ts";
+import { type Entry, type Export, type MaybePromise, type Qid, Qt, S } from "../../../9p/mod.ts";
 import { namesOnTheWay } from "../../../policies/mod.ts";
 
 /** An open directory that only leads to exports. It lists the names that do. */
@@ -12,7 +12,7 @@ export class WayListing {
     cookie: Entry["cookie"],
     max: number,
     exports: readonly Export[],
-    find: (name: string) => Later<Qid | undefined>,
+    find: (name: string) => MaybePromise<Qid | undefined>,
   ): Promise<Entry[]> {
     if (cookie === 0) this.#names = namesOnTheWay(exports, this.dir);
     const entries: Entry[] = [];

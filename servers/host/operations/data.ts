@@ -1,5 +1,5 @@
 import { Errno, NineError, O, S } from "../../../9p/interface/mod.ts";
-import type { Call, Later } from "../../../9p/mod.ts";
+import type { Call, MaybePromise } from "../../../9p/mod.ts";
 import { c, errno, F_DUPFD_CLOEXEC, failure, OPEN } from "../../../os/libc/mod.ts";
 import type { Handle } from "../handle.ts";
 import { stat, statFd } from "../libc/statx.ts";
@@ -49,7 +49,7 @@ export function write(
   offset: number,
   data: Uint8Array,
   call: Call,
-): Later<number> {
+): MaybePromise<number> {
   if (data.length === 0) return 0;
   if (handle.clearSetid) clearSetid(tree, place, handle);
   if (handle.writes === undefined || handle.writes.isEmpty) {

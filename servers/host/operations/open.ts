@@ -1,5 +1,5 @@
 import { canWrite, Errno, NineError, O, Qt, S } from "../../../9p/interface/mod.ts";
-import type { Call, Later } from "../../../9p/mod.ts";
+import type { Call, MaybePromise } from "../../../9p/mod.ts";
 import { c, errno, failure, interrupted, OPEN } from "../../../os/libc/mod.ts";
 import { openErrno, stale } from "../descriptors.ts";
 import { Handle } from "../handle.ts";
@@ -11,7 +11,7 @@ import { WaitQueue } from "../stream.ts";
 import type { Tree } from "../tree.ts";
 
 /** Opens the place's file for a client. A fifo for writing waits for its reader, unless `flags` has NONBLOCK. */
-export function open(tree: Tree, place: Place, flags: number, call: Call): Later<Handle> {
+export function open(tree: Tree, place: Place, flags: number, call: Call): MaybePromise<Handle> {
   const { inode } = place;
   if (inode.isDir) return openDirectory(tree, place, flags, call);
   if (inode.isSymlink) {

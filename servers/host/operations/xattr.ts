@@ -12,7 +12,7 @@ import {
   O,
   UPTIME_XATTR,
 } from "../../../9p/interface/mod.ts";
-import type { Call, Later, Whence } from "../../../9p/mod.ts";
+import type { Call, MaybePromise, Whence } from "../../../9p/mod.ts";
 import { c, errno, failure, XATTR_LIST_MAX, XATTR_SIZE_MAX } from "../../../os/libc/mod.ts";
 import { FLAGS_XATTR } from "../inodes/flags.ts";
 import { attribute, procfd } from "../libc/cstring.ts";
@@ -28,7 +28,7 @@ const OWN = [FLAGS_XATTR, IDENTITY_XATTR];
 const buffer = new Uint8Array(new ArrayBuffer(Math.max(XATTR_SIZE_MAX, XATTR_LIST_MAX)));
 
 /** The value of an extended attribute, at most 64 KiB. */
-export function getxattr(tree: Tree, place: Place, name: string, call: Call): Later<Uint8Array> {
+export function getxattr(tree: Tree, place: Place, name: string, call: Call): MaybePromise<Uint8Array> {
   if (name === IDENTITY_XATTR) return identity(tree, place, call);
   if (name === UPTIME_XATTR) return new TextEncoder().encode(`${Deno.osUptime()}`);
   const sought = place.inode.isRegular &&
@@ -46,7 +46,7 @@ function seek(tree: Tree, place: Place, whence: Whence, offset: number): number 
 }
 
 /** A file on a mount of another node has the identity that this other node gives it. */
-function identity(tree: Tree, place: Place, call: Call): Later<Uint8Array> {
+function identity(tree: Tree, place: Place, call: Call): MaybePromise<Uint8Array> {
   const { magic } = place.inode.device;
   if (isRelayedFileSystem(magic)) {
     try {

@@ -5,7 +5,7 @@ import {
   canWrite,
   type Entry,
   IDENTITY_XATTR,
-  type Later,
+  type MaybePromise,
   NineError,
   O,
   Qt,
@@ -188,7 +188,11 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
 function changes(lookups: Lookups): Partial<Server> {
   const { plain } = lookups;
 
-  function change<T>(place: Place, call: Call, act: (chained: CachingCall) => Later<T>): Later<T> {
+  function change<T>(
+    place: Place,
+    call: Call,
+    act: (chained: CachingCall) => MaybePromise<T>,
+  ): MaybePromise<T> {
     const leases = looksStored(place.qid) ? lookups.leasesOf() : undefined;
     if (!leases) return act(call);
     // With `seen`, the walk to a new name is sent behind its creation.

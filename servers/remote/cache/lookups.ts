@@ -4,7 +4,7 @@ import {
   canWrite,
   Errno,
   errnoOf,
-  type Later,
+  type MaybePromise,
   type Message,
   NineError,
   phraseOf,
@@ -112,7 +112,7 @@ export class Lookups {
     return parent !== undefined && this.#leasedChild(parent, name)?.qid.path === qid.path;
   }
 
-  walk(dir: Place, name: string, call: Call): Later<Place> {
+  walk(dir: Place, name: string, call: Call): MaybePromise<Place> {
     const recipe = this.#missingRecipe.get(call);
     this.#missingRecipe.delete(call);
     if (recipe?.dir === dir && recipe.name === name) throw missing();

@@ -1,6 +1,14 @@
 /** A client of `remote`, in front of a tree in memory whose connections end when a test wants it. */
 import { type Served, served } from "../../../9p/client/testing/served.ts";
-import { dial, type Duplex, type FileServer, type Later, NineError, then, Tree } from "../../../9p/mod.ts";
+import {
+  dial,
+  type Duplex,
+  type FileServer,
+  type MaybePromise,
+  NineError,
+  then,
+  Tree,
+} from "../../../9p/mod.ts";
 import { mem } from "../../mem/mod.ts";
 import { type Remote, remote, type RemoteOptions } from "../mod.ts";
 
@@ -97,7 +105,8 @@ export async function chain(options: RemoteOptions = {}): Promise<Chain> {
 /** The server, whose connections die before or after what `dies` says; it counts what it does. */
 function dying(files: FileServer, chain: Pick<Chain, "done" | "dies">, cut: () => void): FileServer {
   const act =
-    <A extends unknown[], T>(name: Act, does: (...args: A) => Later<T>) => (...args: A): Later<T> => {
+    <A extends unknown[], T>(name: Act, does: (...args: A) => MaybePromise<T>) =>
+    (...args: A): MaybePromise<T> => {
       const dies = chain.dies(name);
       if (dies === "before") {
         cut();
@@ -111,6 +120,6 @@ function dying(files: FileServer, chain: Pick<Chain, "done" | "dies">, cut: () =
     };
   const wrapped = ACTS.map((
     name,
-  ) => [name, act(name, files[name] as (...args: unknown[]) => Later<unknown>)]);
+  ) => [name, act(name, files[name] as (...args: unknown[]) => MaybePromise<unknown>)]);
   return { ...files, ...Object.fromEntries(wrapped) };
 }

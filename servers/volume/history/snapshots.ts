@@ -4,7 +4,7 @@ import {
   CONTENT_XATTR,
   type Entry,
   type FileServer,
-  type Later,
+  type MaybePromise,
   NineError,
   O,
   pathOfText,
@@ -84,7 +84,7 @@ export function snapshots(
    * Wait for the index: recently acknowledged changes are in no version yet, and may precede the requested
    * time.
    */
-  function walkRoot(name: string, user: User): Later<SnapshotNode> {
+  function walkRoot(name: string, user: User): MaybePromise<SnapshotNode> {
     const lag = VERSION.test(name) || TIME.test(name) ? store.lag() : undefined;
     return lag === undefined ? walkNow(name, user) : lag.then(() => walkNow(name, user));
   }

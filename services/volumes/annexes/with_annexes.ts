@@ -5,7 +5,7 @@ import {
   Errno,
   errnoOf,
   type FileServer,
-  type Later,
+  type MaybePromise,
   NineError,
   S,
   SplicedListing,
@@ -68,7 +68,13 @@ export function withAnnexes(annexes: Annexes, rule: () => LocalRule | undefined)
     return local ? annexes.ensure(dir, call) : dir;
   }
 
-  function renameShared(node: Place, dir: Node, name: string, noReplace: boolean, call: Call): Later<void> {
+  function renameShared(
+    node: Place,
+    dir: Node,
+    name: string,
+    noReplace: boolean,
+    call: Call,
+  ): MaybePromise<void> {
     if (!(dir instanceof Place)) throw crossing(node);
     if (find(annexes.of(dir, call), name, call)) throw noReplace ? exists(dir, name) : crossing(node);
     // A folder may get a local name, as cargo's `target` does. What is made in it from then on is local.
@@ -86,7 +92,7 @@ export function withAnnexes(annexes: Annexes, rule: () => LocalRule | undefined)
     name: string,
     noReplace: boolean,
     call: Call,
-  ): Later<void> {
+  ): MaybePromise<void> {
     if (!(dir instanceof Place)) return of(node).rename(node, dir, name, noReplace, call);
     const hidden = find(dir, name, call) as Place | undefined;
     if (hidden && noReplace) throw exists(dir, name);
@@ -104,7 +110,7 @@ export function withAnnexes(annexes: Annexes, rule: () => LocalRule | undefined)
   ): SplicedListing {
     const local = annexes.entries(annex, withAttr, call);
     const names = new Set(local.map(({ name }) => name));
-    const rest = (cookie: U64, max: number): Later<Entry[]> =>
+    const rest = (cookie: U64, max: number): MaybePromise<Entry[]> =>
       filteredPage(
         cookie,
         (from: U64) => volume.list(dir, handle, from, max, withAttr, call),

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import type { Later } from "../../../9p/mod.ts";
+import type { MaybePromise } from "../../../9p/mod.ts";
 import { ioBuffer } from "../../../lib/io/io_buffer.ts";
 import { turns } from "../../../lib/async/turns.ts";
 import { onAbort } from "../../../lib/async/or_aborted.ts";
@@ -11,7 +11,7 @@ export const PIECE_BYTES = 256 * 1024;
 export interface Hashable {
   readonly size: number;
   /** Fills `into` from `offset` on; 0 at the end. */
-  read(offset: number, into: Uint8Array): Later<number>;
+  read(offset: number, into: Uint8Array): MaybePromise<number>;
   /** The error for a file that ends before its size. */
   shorter(at: number): Error;
 }

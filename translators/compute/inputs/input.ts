@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type Call, type Later, NineError, then } from "../../../9p/mod.ts";
+import { type Call, type MaybePromise, NineError, then } from "../../../9p/mod.ts";
 import type { Result } from "../../cache/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { Slice } from "../../../lib/async/turns.ts";
@@ -29,13 +29,13 @@ export interface Input {
   /** Set while the contents are on another node, and `hash` is a stamp. It fetches and hashes them, for a run on this node. */
   readonly fetch?: () => Promise<unknown>;
   /** All of it where that is short, else undefined. */
-  whole(): Later<Uint8Array | undefined>;
+  whole(): MaybePromise<Uint8Array | undefined>;
   /** Fills `into` from `offset` on; 0 at the end. */
-  read(offset: number, into: Uint8Array): Later<number>;
+  read(offset: number, into: Uint8Array): MaybePromise<number>;
   /** Throws ESTALE if the bytes that were read do not match `hash`. */
-  verify(): Later<void>;
+  verify(): MaybePromise<void>;
   /** Whether a stored file is surely still as it was opened. It may be asked after `close`, and never fails. */
-  isCurrent?(call: Call): Later<boolean>;
+  isCurrent?(call: Call): MaybePromise<boolean>;
   close(): void;
 }
 
@@ -187,10 +187,10 @@ export interface Concatenated {
   readonly size: number;
   /** All of it where that is short. */
   readonly bytes: Uint8Array | undefined;
-  read(offset: number, into: Uint8Array): Later<number>;
+  read(offset: number, into: Uint8Array): MaybePromise<number>;
 }
 
-export function concatenated(inputs: readonly Input[]): Later<Concatenated> {
+export function concatenated(inputs: readonly Input[]): MaybePromise<Concatenated> {
   if (inputs.length === 1) {
     const [input] = inputs;
     return then(input.whole(), (bytes) => ({ size: input.size, bytes, read: input.read.bind(input) }));
@@ -205,7 +205,7 @@ export function concatenated(inputs: readonly Input[]): Later<Concatenated> {
  * Reads the input at the offset, and as many whole inputs behind it as fit and are ready. Each read of a module is a
  * round trip to its Worker or process, which costs far more than a small file.
  */
-function readAcross(inputs: readonly Input[], offset: number, into: Uint8Array): Later<number> {
+function readAcross(inputs: readonly Input[], offset: number, into: Uint8Array): MaybePromise<number> {
   let first = 0;
   for (; first < inputs.length && offset >= inputs[first].size; first++) offset -= inputs[first].size;
   let filled = 0;

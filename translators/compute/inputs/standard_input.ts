@@ -1,4 +1,4 @@
-import type { Later } from "../../../9p/mod.ts";
+import type { MaybePromise } from "../../../9p/mod.ts";
 import { type Manifest, readsText } from "../../manifest/mod.ts";
 import { Slice } from "../../../lib/async/turns.ts";
 import { type Concatenated, concatenated, type Input, textInput } from "./input.ts";
@@ -16,7 +16,7 @@ export function standardInput(
   inputs: readonly Input[],
   manifest: Manifest,
   isSeekable: boolean,
-): Later<StandardInput> {
+): MaybePromise<StandardInput> {
   return inputs.length > 1 ? joinFiles(inputs, readsText(manifest) && !isSeekable) : concatenated(inputs);
 }
 

@@ -3,7 +3,7 @@ import {
   type Attr,
   type Call,
   type FileServer,
-  type Later,
+  type MaybePromise,
   NineError,
   O,
   Qt,
@@ -19,7 +19,7 @@ import type { HashCache } from "./hash_cache.ts";
 import { ioBuffer } from "../../../lib/io/io_buffer.ts";
 import { turns } from "../../../lib/async/turns.ts";
 import { type Input, SHORT_BYTES } from "./input.ts";
-import { attempt, orElse } from "../../../lib/async/later.ts";
+import { attempt, orElse } from "../../../lib/async/maybe_promise.ts";
 import { readBytes } from "../../../lib/io/read_bytes.ts";
 import { looksComputed } from "../../../9p/client_only.ts";
 
@@ -72,7 +72,7 @@ export interface StoredOptions {
 }
 
 /** Opens and hashes a stored file as the calling user. With `start` false, undefined if that means reading a long file. */
-export function openStored(options: StoredOptions): Later<Input | undefined> {
+export function openStored(options: StoredOptions): MaybePromise<Input | undefined> {
   return new StoredInput(options).open();
 }
 
@@ -110,7 +110,7 @@ class StoredInput implements Input {
     return this.#identity.slice(this.#identity.indexOf(":") + 1);
   }
 
-  open(): Later<this | undefined> {
+  open(): MaybePromise<this | undefined> {
     const { server, node, call } = this.#options;
     server.hold?.(node);
     return orElse(
@@ -125,7 +125,7 @@ class StoredInput implements Input {
   }
 
   /** Waits until a long file that has just changed is no longer racy, so that its hash can be cached. */
-  #settled(attr: Attr): Later<this | undefined> {
+  #settled(attr: Attr): MaybePromise<this | undefined> {
     const { start, seeks } = this.#options;
     // With whole seconds the wait is long, so only a tree waits: it has nothing but the times to go by.
     const isWorthWaiting = start && (seeks || attr.size > SHORT_BYTES && !isCoarse(attr));
@@ -138,7 +138,7 @@ class StoredInput implements Input {
     return (this.#options.seeks ? settleMs(attr) : racyMs(attr)) > 0;
   }
 
-  #examine(attr: Attr): Later<this | undefined> {
+  #examine(attr: Attr): MaybePromise<this | undefined> {
     const { server, node, path, known, start, seeks, peers, bytesMax = Infinity } = this.#options;
     checkRegular(attr, path);
     if (!server.read) throw new NineError("EOPNOTSUPP", `${path} cannot be read`);
@@ -183,7 +183,7 @@ class StoredInput implements Input {
     if (this.origin) known.save(this.origin, this.size, this.hash, call.user.name);
   }
 
-  #hashContents(start: boolean): Later<this | undefined> {
+  #hashContents(start: boolean): MaybePromise<this | undefined> {
     if (this.size > SHORT_BYTES) {
       if (start) return this.#hashOfAll().then((hash) => this.#learn(hash));
       this.close();
@@ -218,7 +218,7 @@ class StoredInput implements Input {
   }
 
   /** Caches the hash, unless the file may have changed while it was read. */
-  #learn(hash: string): Later<this> {
+  #learn(hash: string): MaybePromise<this> {
     this.hash = hash;
     if (this.#isRacy) return this;
     return then(this.#look(), (after) => {
@@ -229,12 +229,12 @@ class StoredInput implements Input {
     });
   }
 
-  whole(): Later<Uint8Array | undefined> {
+  whole(): MaybePromise<Uint8Array | undefined> {
     if (this.#bytes || this.size > SHORT_BYTES || this.#options.seeks) return this.#bytes;
     return then(this.#readWhole(), (bytes) => this.#bytes = bytes);
   }
 
-  read(offset: number, into: Uint8Array): Later<number> {
+  read(offset: number, into: Uint8Array): MaybePromise<number> {
     const wanted = into.subarray(0, Math.max(0, this.size - offset));
     if (this.#bytes) return readBytes(this.#bytes, offset, wanted);
     if (this.#options.seeks) return this.#readAt(offset, wanted);
@@ -259,19 +259,19 @@ class StoredInput implements Input {
     this.#readBytes += bytes.byteLength;
   }
 
-  verify(): Later<void> {
+  verify(): MaybePromise<void> {
     if (this.#isPinned) return;
     if (this.#bytes) return this.#compare(createHash("sha256").update(this.#bytes).digest("hex"));
     const isInOrder = this.#isInOrder && !this.#options.seeks;
     if (isInOrder && this.#readBytes === this.size) return this.#compare(this.#digestRead());
-    return then(this.#look(), (attr): Later<void> => {
+    return then(this.#look(), (attr): MaybePromise<void> => {
       if (identityOf(attr) === this.#identity && !this.#isRacy) return;
       // The run read a prefix: hash the rest to check it.
       return isInOrder ? this.#hashOfRest().then((hash) => this.#compare(hash)) : this.#compare("");
     });
   }
 
-  isCurrent(call: Call): Later<boolean> {
+  isCurrent(call: Call): MaybePromise<boolean> {
     const { server, node } = this.#options;
     const isSame = (now: Attr) => !this.#isRacy && now.nlink > 0 && identityOf(now) === this.#identity;
     return attempt(() => server.getattr(node, undefined, call), isSame, () => false);
@@ -292,12 +292,12 @@ class StoredInput implements Input {
     throw new NineError("ESTALE", `${this.path} changed while it was read: read the result again`);
   }
 
-  #look(): Later<Attr> {
+  #look(): MaybePromise<Attr> {
     const { server, node, call } = this.#options;
     return server.getattr(node, this.#handle, call);
   }
 
-  #readAt(offset: number, into: Uint8Array): Later<number> {
+  #readAt(offset: number, into: Uint8Array): MaybePromise<number> {
     const { server, node, call } = this.#options;
     const count = server.read!(node, this.#handle, offset, into, call);
     if (typeof count === "number") return count;
@@ -307,14 +307,14 @@ class StoredInput implements Input {
     });
   }
 
-  #readWhole(): Later<Uint8Array> {
+  #readWhole(): MaybePromise<Uint8Array> {
     const bytes = new Uint8Array(this.size);
     // Mostly all of it comes at once.
     const first = this.size > 0 ? this.#readAt(0, bytes) : 0;
     return first === this.size ? bytes : this.#readRest(bytes, first);
   }
 
-  async #readRest(bytes: Uint8Array, first: Later<number>): Promise<Uint8Array> {
+  async #readRest(bytes: Uint8Array, first: MaybePromise<number>): Promise<Uint8Array> {
     let coming = first;
     for (let at = 0;;) {
       const count = await coming;

@@ -1,5 +1,5 @@
-import { type Later, NineError, then } from "../../../9p/mod.ts";
-import { orElse } from "../../../lib/async/later.ts";
+import { type MaybePromise, NineError, then } from "../../../9p/mod.ts";
+import { orElse } from "../../../lib/async/maybe_promise.ts";
 import type { Library, Module } from "../../library/mod.ts";
 import type { Environment } from "../../listing/mod.ts";
 import { argvOf, type Stage, withCommaHint } from "../../pipeline/mod.ts";
@@ -31,11 +31,15 @@ export interface Step {
 }
 
 /** Finds the modules of a pipeline. ENOENT for an unknown module, EINVAL for bad arguments. */
-export function stepsOf(library: Library, stages: readonly RunStage[], labels?: Labels): Later<Step[]> {
+export function stepsOf(
+  library: Library,
+  stages: readonly RunStage[],
+  labels?: Labels,
+): MaybePromise<Step[]> {
   return then(addSteps(library, stages, []), (steps) => labels ? withLabels(steps, labels) : steps);
 }
 
-function addSteps(library: Library, stages: readonly RunStage[], steps: Step[]): Later<Step[]> {
+function addSteps(library: Library, stages: readonly RunStage[], steps: Step[]): MaybePromise<Step[]> {
   if (steps.length === stages.length) return steps;
   const stage = stages[steps.length];
   const found = orElse(() => library.get(stage.name), (thrown) => {

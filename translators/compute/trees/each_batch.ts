@@ -1,6 +1,6 @@
 /** Computes many outputs of one directory in one request. The recipe, its modules and its further inputs are checked once. */
 import { Buffer } from "node:buffer";
-import { type Call, type Later, then } from "../../../9p/mod.ts";
+import { type Call, type MaybePromise, then } from "../../../9p/mod.ts";
 import { BATCH_BYTES_MAX } from "../../../9p/client_only.ts";
 import { readBytes } from "../../../lib/io/read_bytes.ts";
 import type { Evaluation } from "../evaluation.ts";
@@ -129,7 +129,7 @@ class BatchOutput extends EachOutput {
     super(file, names);
   }
 
-  protected override begin(request: Request): Later<Evaluation | undefined> {
+  protected override begin(request: Request): MaybePromise<Evaluation | undefined> {
     const { outputs, path, place, common: { steps, further, using, depends } } = this;
     const { inputs, call, asking } = request;
     asking.shared.eachDirectories.add(this.file.outputPath);

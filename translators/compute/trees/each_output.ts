@@ -1,4 +1,4 @@
-import type { Call, Later } from "../../../9p/mod.ts";
+import type { Call, MaybePromise } from "../../../9p/mod.ts";
 import type { Stage } from "../../pipeline/mod.ts";
 import type { Evaluation } from "../evaluation.ts";
 import type { Request } from "../output.ts";
@@ -21,7 +21,7 @@ export class EachOutput extends PipelineOutput {
     return [this.file.outputPath, ...this.names].join("/");
   }
 
-  protected stagesFor(call: Call): Later<readonly Stage[]> {
+  protected stagesFor(call: Call): MaybePromise<readonly Stage[]> {
     return this.file.stages(call);
   }
 
@@ -58,7 +58,7 @@ export class EachOutput extends PipelineOutput {
     };
   }
 
-  protected override begin(request: Request): Later<Evaluation | undefined> {
+  protected override begin(request: Request): MaybePromise<Evaluation | undefined> {
     return this.file.withModuleHint(request, () => super.begin(request));
   }
 

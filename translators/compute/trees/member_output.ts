@@ -1,4 +1,4 @@
-import { type Call, type Later, NineError, reasonOf, then } from "../../../9p/mod.ts";
+import { type Call, type MaybePromise, NineError, reasonOf, then } from "../../../9p/mod.ts";
 import { type Member, readEnvironment } from "../../listing/mod.ts";
 import type { Asking } from "../asking.ts";
 import type { Evaluation } from "../evaluation.ts";
@@ -42,7 +42,7 @@ export class MemberOutput extends Output {
   }
 
   /** The top directory shows without a listing, so that a bad archive does not fail `ls -l` of its folder. */
-  override look(call: Call): Later<Look> {
+  override look(call: Call): MaybePromise<Look> {
     if (this.names.length === 0) return { size: 0, version: 0, mtimeSec: undefined };
     return then(this.tree.listed(call), (listed) => {
       const member = this.#memberOf(listed);
@@ -50,7 +50,7 @@ export class MemberOutput extends Output {
     });
   }
 
-  walk(name: string, call: Call): Later<Output> {
+  walk(name: string, call: Call): MaybePromise<Output> {
     return then(this.tree.listed(call), ({ listing, rest }) => {
       const names = [...this.names, name];
       const number = listing.find(names);
@@ -88,15 +88,15 @@ export class MemberOutput extends Output {
   }
 
   /** Its line of the listing. */
-  member(call: Call): Later<Member> {
+  member(call: Call): MaybePromise<Member> {
     return then(this.tree.listed(call), (listed) => this.#memberOf(listed));
   }
 
-  readlink(call: Call): Later<string> {
+  readlink(call: Call): MaybePromise<string> {
     return then(this.tree.listed(call), (listed) => this.#memberOf(listed).target ?? "");
   }
 
-  override open(call: Call): Later<Opened> {
+  override open(call: Call): MaybePromise<Opened> {
     return then(this.tree.lastBlock.get(call), (block) =>
       (block && this.#openIn(block)) ??
         this.#open(call).catch(async (thrown) => await (await this.#alone(thrown, call)).open(call)));

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type Later, NineError, then } from "../../../9p/mod.ts";
+import { type MaybePromise, NineError, then } from "../../../9p/mod.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import type { Member } from "../../listing/mod.ts";
 import { concatenated, type Input, type Inputs } from "../inputs/input.ts";
@@ -20,7 +20,7 @@ export async function rangeInput(
       `${path} was listed at bytes ${at} to ${at + size}, but there are only ${whole.size}`,
     );
   }
-  const verify = (index = 0): Later<void> =>
+  const verify = (index = 0): MaybePromise<void> =>
     index < source.list.length ? then(source.list[index].verify(), () => verify(index + 1)) : undefined;
   const hashes = source.list.map(({ hash }) => hash).join(" ");
   source.hold();

@@ -1,4 +1,12 @@
-import { type Call, errnoOf, type Later, NineError, reasonOf, then, type User } from "../../../9p/mod.ts";
+import {
+  type Call,
+  errnoOf,
+  type MaybePromise,
+  NineError,
+  reasonOf,
+  then,
+  type User,
+} from "../../../9p/mod.ts";
 import { LIST, type Listing, LISTING_BYTES_MAX } from "../../listing/mod.ts";
 import type { Module } from "../../library/mod.ts";
 import { LastBlock } from "./last_block.ts";
@@ -62,7 +70,7 @@ export class Tree {
   }
 
   /** As the inputs are now. At once, if this user has just asked. */
-  listed(call: Call): Later<Listed> {
+  listed(call: Call): MaybePromise<Listed> {
     const recent = this.#recent;
     const listed = recent?.user === call.user && performance.now() < recent.untilMs && recent.listed.deref();
     if (!listed) return this.#list(call);
@@ -74,7 +82,7 @@ export class Tree {
   }
 
   /** Opens the tree for one operation, which may be a step of a recipe's search for its inputs. */
-  async use<T>(call: Call, act: (open: OpenTree, asking: Asking) => Later<T>): Promise<T> {
+  async use<T>(call: Call, act: (open: OpenTree, asking: Asking) => MaybePromise<T>): Promise<T> {
     const outer = Asking.of(call);
     if (outer) {
       const open = await this.open(outer.asking, call, outer.start).catch((thrown) => {
@@ -177,7 +185,7 @@ export class Tree {
   }
 }
 
-function areCurrent(inputs: readonly Input[], call: Call, index = 0): Later<boolean> {
+function areCurrent(inputs: readonly Input[], call: Call, index = 0): MaybePromise<boolean> {
   if (index === inputs.length) return true;
   return then(
     inputs[index].isCurrent?.(call) ?? false,

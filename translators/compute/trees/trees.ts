@@ -1,4 +1,4 @@
-import { type Later, then } from "../../../9p/mod.ts";
+import { type MaybePromise, then } from "../../../9p/mod.ts";
 import type { Result } from "../../cache/mod.ts";
 import type { Library, Module } from "../../library/mod.ts";
 import { Listing } from "../../listing/mod.ts";
@@ -7,7 +7,7 @@ import type { Output } from "../output.ts";
 import type { PipelineOutput } from "../pipeline_output.ts";
 import { MemberOutput } from "./member_output.ts";
 import { Tree } from "./tree.ts";
-import { recover } from "../../../lib/async/later.ts";
+import { recover } from "../../../lib/async/maybe_promise.ts";
 import { usableMemoryBytes } from "../../../lib/usable_memory.ts";
 
 /** Memory of all parsed listings. The one that was used last stays in any case. */
@@ -37,12 +37,12 @@ export class Trees {
   }
 
   /** False also where a module is missing: the output is then a file, and opening that gives the reason. */
-  makesTree(stages: readonly Stage[]): Later<boolean> {
+  makesTree(stages: readonly Stage[]): MaybePromise<boolean> {
     return recover(() => then(this.firstOf(stages), (first) => first !== undefined), () => false);
   }
 
   /** The first tree translator among the stages. */
-  firstOf(stages: readonly Stage[], index = 0): Later<{ index: number; module: Module } | undefined> {
+  firstOf(stages: readonly Stage[], index = 0): MaybePromise<{ index: number; module: Module } | undefined> {
     if (index === stages.length) return undefined;
     return then(
       this.library.get(stages[index].name),

@@ -1,4 +1,4 @@
-import { type Call, errnoOf, type Later, NineError, reasonOf } from "../../../9p/mod.ts";
+import { type Call, errnoOf, type MaybePromise, NineError, reasonOf } from "../../../9p/mod.ts";
 import { Serial } from "../../../lib/async/serial.ts";
 import type { Input } from "../inputs/input.ts";
 import type { Look } from "../output.ts";
@@ -47,7 +47,7 @@ export class OpenView {
     return this.draft.read(offset, into);
   }
 
-  write(offset: number, data: Uint8Array): Later<number> {
+  write(offset: number, data: Uint8Array): MaybePromise<number> {
     const bytes = this.#savesWaiting > 0 ? data.slice() : data;
     return this.#change(() => {
       this.draft.write(this.appends ? this.draft.size : offset, bytes);
@@ -55,7 +55,7 @@ export class OpenView {
     });
   }
 
-  truncate(size: number): Later<void> {
+  truncate(size: number): MaybePromise<void> {
     return this.#change(() => {
       this.#isAppend = false;
       this.draft.truncate(size);
@@ -78,7 +78,7 @@ export class OpenView {
     }
   }
 
-  #change<T>(act: () => T): Later<T> {
+  #change<T>(act: () => T): MaybePromise<T> {
     const change = () => {
       this.#changes++;
       try {

@@ -1,4 +1,4 @@
-import { type Call, Errno, errnoOf, type Later, NineError, O, then } from "../../../9p/mod.ts";
+import { type Call, Errno, errnoOf, type MaybePromise, NineError, O, then } from "../../../9p/mod.ts";
 import { Serial } from "../../../lib/async/serial.ts";
 import { type Input, type Readable, SHORT_BYTES } from "../inputs/input.ts";
 import type { Outputs } from "../outputs.ts";
@@ -9,7 +9,7 @@ import { Lens } from "./lens.ts";
 import { OpenView } from "./open_view.ts";
 import type { RefusedTexts } from "./refused_texts.ts";
 import { changedMeanwhile, checkWritable, type Found, replaceSource, type Source } from "./replace_source.ts";
-import { attempt } from "../../../lib/async/later.ts";
+import { attempt } from "../../../lib/async/maybe_promise.ts";
 
 /** Limits for one user's drafts. All users together may have twice as much. */
 const LIMITS = { views: 64, bytes: 4 * 1024 ** 3 };
@@ -58,7 +58,7 @@ export class Views {
   ) {}
 
   /** Whether the pipeline's output can be saved. It is asked at each walk, and never fails. */
-  isWritable(pipeline: string): Later<boolean> {
+  isWritable(pipeline: string): MaybePromise<boolean> {
     return attempt(() => this.#obstacle(this.outputs.pipeline(pipeline)), (text) => !text, () => false);
   }
 
@@ -181,7 +181,7 @@ export class Views {
   }
 
   /** Why the pipeline cannot be run backwards, if it cannot. */
-  #obstacle(stages: readonly Stage[], index = 0): Later<string | undefined> {
+  #obstacle(stages: readonly Stage[], index = 0): MaybePromise<string | undefined> {
     if (index === stages.length) return undefined;
     return then(this.outputs.options.compute.library.get(stages[index].name), ({ name, manifest }) => {
       if (!manifest.inverse) return `${name} has no inverse`;

@@ -4,12 +4,12 @@ import {
   canWrite,
   checkNewName,
   type FileServer,
-  type Later,
+  type MaybePromise,
   NineError,
   O,
   then,
 } from "../../../9p/mod.ts";
-import { always, recover } from "../../../lib/async/later.ts";
+import { always, recover } from "../../../lib/async/maybe_promise.ts";
 import { DATA_BYTES_MAX, type FileOp, LIST_MAX, type NodeCard } from "../protocol/remote_files.ts";
 import type { Preopen } from "../run.ts";
 import type { RunOrder } from "../protocol/messages.ts";
@@ -75,7 +75,7 @@ export class FilesDesk {
     this.#passing.clear();
   }
 
-  answer(ask: FileOp): Later<Reply> {
+  answer(ask: FileOp): MaybePromise<Reply> {
     const known = this.#node(ask.node);
     const { node, tree } = known;
     const { server, call } = tree;
@@ -166,7 +166,7 @@ export class FilesDesk {
     }
   }
 
-  #read(known: KnownNode, handle: number, offset: number, count: number): Later<Reply> {
+  #read(known: KnownNode, handle: number, offset: number, count: number): MaybePromise<Reply> {
     const { server, call } = known.tree;
     this.#scratch ??= new Uint8Array(DATA_BYTES_MAX);
     const into = this.#scratch.subarray(0, count);
@@ -260,7 +260,7 @@ export class FilesDesk {
     return open.handle;
   }
 
-  #close(id: number): Later<void> {
+  #close(id: number): MaybePromise<void> {
     const open = this.#handles.get(id);
     if (open === undefined) throw new NineError("EBADF", `The run has no open file ${id}`);
     this.#handles.delete(id);
@@ -282,10 +282,10 @@ function need<K extends keyof Tree["server"]>(
   if (server[method] === undefined) throw new NineError("EOPNOTSUPP", `The file server ${what}`);
 }
 
-function asValue(value: Later<unknown>): Later<Reply> {
+function asValue(value: MaybePromise<unknown>): MaybePromise<Reply> {
   return then(value, (value) => ({ value }));
 }
 
-function done(value: Later<void>): Later<Reply> {
+function done(value: MaybePromise<void>): MaybePromise<Reply> {
   return then(value, () => ({}));
 }

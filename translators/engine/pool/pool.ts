@@ -1,5 +1,5 @@
 import { pause } from "../../../lib/async/pause.ts";
-import { type Later, then } from "../../../9p/mod.ts";
+import { type MaybePromise, then } from "../../../9p/mod.ts";
 import { callersOf } from "./callers.ts";
 import { NineError, reasonOf, removeQuietly } from "../../../os/mod.ts";
 import type { Clockwork } from "../protocol/clockwork.ts";
@@ -449,7 +449,7 @@ function isInline(
   return request.stdin.kind === "bytes" && request.stdin.bytes.length <= STDIN_INLINE_BYTES_MAX;
 }
 
-function replyTo(ask: HostAsk, { current, scratch }: Member): Later<Reply> {
+function replyTo(ask: HostAsk, { current, scratch }: Member): MaybePromise<Reply> {
   const { job: { request }, files } = current!;
   switch (ask.op) {
     case "stdin":
@@ -464,7 +464,7 @@ function replyTo(ask: HostAsk, { current, scratch }: Member): Later<Reply> {
 }
 
 /** The input from that offset on, at most as long as `into`. A stream is read into it. */
-function readInput({ stdin }: RunRequest, offset: number, into: Uint8Array): Later<Reply> {
+function readInput({ stdin }: RunRequest, offset: number, into: Uint8Array): MaybePromise<Reply> {
   if (stdin.kind === "bytes") return { raw: stdin.bytes.subarray(offset, offset + into.length) };
   return then(stdin.read(offset, into), (count) => ({ raw: into.subarray(0, count) }));
 }

@@ -4,7 +4,7 @@ import {
   type Entry,
   type FileServer,
   type Invalidation,
-  type Later,
+  type MaybePromise,
   O,
   type Principals,
   type Qid,
@@ -23,7 +23,7 @@ import {
   pathOf,
   TARGET_MAX,
 } from "../../../../9p/leases/mod.ts";
-import { recover } from "../../../../lib/async/later.ts";
+import { recover } from "../../../../lib/async/maybe_promise.ts";
 import { Slice } from "../../../../lib/async/turns.ts";
 import type { Namespace } from "../../../../namespace/mod.ts";
 import type { Coverage, Directory, LeaseTable } from "./lease_table.ts";
@@ -246,7 +246,7 @@ export class Survey {
 }
 
 /** Runs a step that only saves a round trip. Any error is harmless, as the peer meets it again when it asks for itself. */
-export function optional<T>(step: () => Later<T>): Later<T | undefined> {
+export function optional<T>(step: () => MaybePromise<T>): MaybePromise<T | undefined> {
   return recover<T | undefined>(step, () => undefined);
 }
 

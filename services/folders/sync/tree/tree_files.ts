@@ -1,5 +1,5 @@
 import { Errno, errnoOf, NineError, O, Qt, S, then } from "../../../../9p/interface/mod.ts";
-import type { Attr, Call, FileServer, Later } from "../../../../9p/mod.ts";
+import type { Attr, Call, FileServer, MaybePromise } from "../../../../9p/mod.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import { BLOCK_BYTES, changedMeanwhile, copiedBits, kindOf, split } from "../entry.ts";
 import type { Entry, FolderSpec, Xattrs } from "../types.ts";
@@ -114,7 +114,7 @@ export class TreeFiles {
   }
 
   /** Answers at once where the server does. */
-  find(dir: object, name: string): Later<Found | undefined> {
+  find(dir: object, name: string): MaybePromise<Found | undefined> {
     const { server, call } = this;
     const missing = (thrown: unknown) => {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
@@ -131,13 +131,13 @@ export class TreeFiles {
     }
   }
 
-  async at<T>(path: string, use: (node: object, attr: Attr) => Later<T>): Promise<T> {
+  async at<T>(path: string, use: (node: object, attr: Attr) => MaybePromise<T>): Promise<T> {
     using dir = await this.directory(split(path)[0]);
     return await this.using(dir.node, path, use);
   }
 
   /** `dir` is the directory of `path`. */
-  async using<T>(dir: object, path: string, use: (node: object, attr: Attr) => Later<T>): Promise<T> {
+  async using<T>(dir: object, path: string, use: (node: object, attr: Attr) => MaybePromise<T>): Promise<T> {
     const found = await this.find(dir, this.nameOf(...split(path)));
     if (found === undefined) throw changedMeanwhile(path);
     using _held = this.hold(found.node);

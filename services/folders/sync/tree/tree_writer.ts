@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { NineError, O, S, then } from "../../../../9p/interface/mod.ts";
-import type { Later } from "../../../../9p/mod.ts";
+import type { MaybePromise } from "../../../../9p/mod.ts";
 import { BLOCK_BYTES, changedMeanwhile, parseTime, split } from "../entry.ts";
 import type { Attributes, Entry } from "../types.ts";
 import { entryOf, type Found, type Held, type TreeFiles } from "./tree_files.ts";
@@ -191,7 +191,7 @@ export class TreeWriter {
     dir: object,
     name: string,
     { path, expected }: TreeChange,
-    act: (found: Found) => Later<T>,
+    act: (found: Found) => MaybePromise<T>,
   ): Promise<T> {
     const { volume } = this.#files;
     for (let ready = volume.ready(); ready !== undefined; ready = volume.ready()) await ready;
@@ -259,7 +259,7 @@ export class TreeWriter {
   }
 
   /** For bytes that reach the volume another way: an empty write passes policies and borrows, and has an event. */
-  #announceWrite({ node, handle }: Part): Later<number> {
+  #announceWrite({ node, handle }: Part): MaybePromise<number> {
     const { server, call } = this.#files;
     return this.#act(() => server.write!(node, handle, 0, NO_BYTES, call));
   }

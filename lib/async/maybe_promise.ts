@@ -1,8 +1,8 @@
-type Later<T> = T | Promise<T>;
+type MaybePromise<T> = T | Promise<T>;
 
-/** Like try/finally for a `Later`. A synchronous result costs no microtask. */
-export function always<T>(act: () => Later<T>, end: () => void): Later<T> {
-  let value: Later<T>;
+/** Like try/finally for a `MaybePromise`. A synchronous result costs no microtask. */
+export function always<T>(act: () => MaybePromise<T>, end: () => void): MaybePromise<T> {
+  let value: MaybePromise<T>;
   try {
     value = act();
   } catch (thrown) {
@@ -15,15 +15,18 @@ export function always<T>(act: () => Later<T>, end: () => void): Later<T> {
 }
 
 /** Like `always`, but `undo` runs only on failure. It may throw a better error. */
-export function orElse<T>(act: () => Later<T>, undo: (thrown: unknown) => void): Later<T> {
+export function orElse<T>(act: () => MaybePromise<T>, undo: (thrown: unknown) => void): MaybePromise<T> {
   return recover(act, (thrown): never => {
     undo(thrown);
     throw thrown;
   });
 }
 
-/** Like try/catch for a `Later`. */
-export function recover<T>(act: () => Later<T>, failed: (thrown: unknown) => Later<T>): Later<T> {
+/** Like try/catch for a `MaybePromise`. */
+export function recover<T>(
+  act: () => MaybePromise<T>,
+  failed: (thrown: unknown) => MaybePromise<T>,
+): MaybePromise<T> {
   try {
     const value = act();
     return value instanceof Promise ? value.catch(failed) : value;
@@ -34,11 +37,11 @@ export function recover<T>(act: () => Later<T>, failed: (thrown: unknown) => Lat
 
 /** Calls `succeeded` or `failed` after an action that may be asynchronous. Their own exceptions are not caught. */
 export function attempt<T, R>(
-  action: () => Later<T>,
-  succeeded: (value: T) => Later<R>,
-  failed: (thrown: unknown) => Later<R>,
-): Later<R> {
-  let value: Later<T>;
+  action: () => MaybePromise<T>,
+  succeeded: (value: T) => MaybePromise<R>,
+  failed: (thrown: unknown) => MaybePromise<R>,
+): MaybePromise<R> {
+  let value: MaybePromise<T>;
   try {
     value = action();
   } catch (thrown) {
