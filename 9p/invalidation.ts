@@ -1,6 +1,6 @@
 /** How a node reports other clients' changes to a caching client. Both are ordinary 9P: a file and an attribute. */
 import type { U64 } from "./qid.ts";
-import type { Attr, Call, FileServer, MaybePromise } from "./server/file_server.ts";
+import type { Attr, FileServer, MaybePromise, RequestContext } from "./server/file_server.ts";
 
 /** A read waits for the next `Invalidation`s, a line of JSON each. Changes by the reader's own session are left out. */
 export const INVALIDATIONS_PATH = "/log/invalidations";
@@ -61,7 +61,7 @@ export function parseInvalidation(line: string): Invalidation {
 }
 
 /** A call to a remote node by a client that caches attributes. */
-export interface CachingCall extends Call {
+export interface CachingContext extends RequestContext {
   /** If set, collects the attributes of the files that the call finds or changes, when they cost no round trip. */
   readonly seen?: Map<object, Attr>;
   /** The buffer of a read or write is left alone until that has ended, and needs no copy. */
@@ -71,9 +71,9 @@ export interface CachingCall extends Call {
 /** A remote tree, as a mount uses it. */
 export interface MountedServer<Node = object, Handle = unknown> extends FileServer<Node, Handle> {
   /** unlinkat(2) of the name that led to `node`, whichever file has it by now. Nodes can do it, diod cannot. */
-  unlink(node: Node, call: CachingCall): Promise<void>;
+  unlink(node: Node, call: CachingContext): Promise<void>;
   /** Somebody else has moved the directory `former`, and a walk has found it as `node`: the nodes below it follow. */
   moved?(former: Node, node: Node): void;
-  /** The signal of the call whose request is under way with that `Call.tag`, on the connection of an open file. */
+  /** The signal of the call whose request is under way with that `RequestContext.tag`, on the connection of an open file. */
   signalOf?(tag: number, handle: Handle): AbortSignal | undefined;
 }

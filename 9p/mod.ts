@@ -19,7 +19,7 @@ export {
   parseIdentity,
 } from "./identity.ts";
 export {
-  type CachingCall,
+  type CachingContext,
   DURABLE_XATTR,
   type Invalidation,
   INVALIDATIONS_PATH,
@@ -50,7 +50,6 @@ export { NOBODY, NONUNAME, Principals } from "./principal.ts";
 export { canRead, canWrite, O, pathOfText, type Qid, Qt, S, type U64 } from "./qid.ts";
 export type {
   Attr,
-  Call,
   Change,
   Created,
   Creation,
@@ -61,12 +60,13 @@ export type {
   LockRequest,
   MaybePromise,
   Principal,
+  RequestContext,
   Scope,
   StatFs,
   Timestamp,
   User,
 } from "./server/file_server.ts";
-export type { ForwardingCall } from "./server/forwarding.ts";
+export type { ForwardingContext } from "./server/forwarding.ts";
 export type { Lent } from "./server/lent.ts";
 export { plainAttr, plainStatfs, primaryGroup } from "./server/file_server.ts";
 export { then } from "./then.ts";
@@ -100,3 +100,15 @@ export type {
   /** @deprecated Use `MaybePromise`. */
   MaybePromise as Later,
 } from "./server/file_server.ts";
+export type {
+  /** @deprecated Use `CachingContext`. */
+  CachingContext as CachingCall,
+} from "./invalidation.ts";
+export type {
+  /** @deprecated Use `RequestContext`. */
+  RequestContext as Call,
+} from "./server/file_server.ts";
+export type {
+  /** @deprecated Use `ForwardingContext`. */
+  ForwardingContext as ForwardingCall,
+} from "./server/forwarding.ts";

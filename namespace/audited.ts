@@ -1,5 +1,4 @@
 import {
-  type Call,
   canRead,
   canWrite,
   Errno,
@@ -8,6 +7,7 @@ import {
   type MaybePromise,
   O,
   reasonOf,
+  type RequestContext,
 } from "../9p/mod.ts";
 import { type Action, may } from "../policies/mod.ts";
 import type { Auditor } from "./auditor.ts";
@@ -28,7 +28,7 @@ export function audited(server: Server, tree: Tree, guard: Guard, auditor: Audit
     action: Action | "rename" | "link",
     node: Node,
     name: string | undefined,
-    { user }: Call,
+    { user }: RequestContext,
     act: () => MaybePromise<T>,
     source?: Node,
   ): MaybePromise<T> {
@@ -52,7 +52,7 @@ export function audited(server: Server, tree: Tree, guard: Guard, auditor: Audit
     return attempt(act, done, failed);
   }
 
-  function open(node: Node, flags: number, call: Call): MaybePromise<Handle> {
+  function open(node: Node, flags: number, call: RequestContext): MaybePromise<Handle> {
     if (!canWrite(flags) && (flags & O.TRUNC) === 0) return server.open!(node, flags, call);
     return recorded("write", node, undefined, call, () => server.open!(node, flags, call));
   }

@@ -1,4 +1,4 @@
-import type { Call, MaybePromise } from "../9p/mod.ts";
+import type { MaybePromise, RequestContext } from "../9p/mod.ts";
 import type { Location } from "./aliases.ts";
 import type { Backing } from "./node.ts";
 
@@ -21,9 +21,9 @@ export type Wait = <T>(act: () => MaybePromise<T>) => Promise<T>;
 
 export interface HeldBorrows {
   /** Undefined if the request may go on at once. */
-  wait(use: Use, call: Call): Wait | undefined;
+  wait(use: Use, call: RequestContext): Wait | undefined;
   /** A file that a holder has opened stays the holder's, for every user of the handle. */
-  opened(handle: object, call: Call): void;
+  opened(handle: object, call: RequestContext): void;
   /** Describes a borrow that covers any file of the store. */
   describeIn(store: unknown): string | undefined;
 }
@@ -36,7 +36,7 @@ export class BorrowGate {
   readonly changes = new Map<Promise<unknown>, Use>();
 
   /** Makes a change when no borrow is in its way. */
-  change<T>(use: Use, call: Call, act: () => MaybePromise<T>): MaybePromise<T> {
+  change<T>(use: Use, call: RequestContext, act: () => MaybePromise<T>): MaybePromise<T> {
     const wait = this.borrows?.wait(use, call);
     return wait ? wait(() => this.begun(use, act())) : this.begun(use, act());
   }

@@ -1,4 +1,4 @@
-import { type Call, type Invalidation, type MaybePromise, NineError, Qt, then } from "../9p/mod.ts";
+import { type Invalidation, type MaybePromise, NineError, Qt, type RequestContext, then } from "../9p/mod.ts";
 import type { ChangeEvent, Events } from "./events.ts";
 import type { Node } from "./node.ts";
 import type { Sight } from "./sight.ts";
@@ -12,7 +12,7 @@ export class ChangeReports {
   constructor(readonly tree: Tree, readonly sight: Sight, readonly events: Events) {}
 
   /** Tells caches of a changed file or, with a name, of a changed entry in a member. */
-  invalidate(node: Node, name: string | undefined, call: Call, how?: Invalidation): void {
+  invalidate(node: Node, name: string | undefined, call: RequestContext, how?: Invalidation): void {
     const { tree, events } = this;
     if (!events.isCached) return;
     const { path, type } = tree.qid(node);
@@ -22,7 +22,7 @@ export class ChangeReports {
     events.invalidate({ file: path, dir: tree.qid(tree.holder(node)).path, name: tree.name(node) }, origin);
   }
 
-  watched(node: Node, { user }: Call): MaybePromise<Uint8Array> {
+  watched(node: Node, { user }: RequestContext): MaybePromise<Uint8Array> {
     const { tree, events } = this;
     const [first, second] = tree.backings(node);
     const source = first && !first.mount.bound && !second ? first.mount.source : undefined;
@@ -36,7 +36,7 @@ export class ChangeReports {
   }
 
   /** `node` is the file or, where a name is given, the member that the name is in. */
-  tell(event: ChangeEvent["event"], node: Node, name: string | undefined, call: Call): void {
+  tell(event: ChangeEvent["event"], node: Node, name: string | undefined, call: RequestContext): void {
     const { tree, sight, events } = this;
     if (!events.isWatched) return;
     if (event !== "write") {
@@ -49,7 +49,7 @@ export class ChangeReports {
   }
 
   /** A user who sees only one of the two directories gets a create or a remove. */
-  tellRename(from: { dir: Node; path: string }, dir: Node, name: string, call: Call): void {
+  tellRename(from: { dir: Node; path: string }, dir: Node, name: string, call: RequestContext): void {
     const { tree, sight, events } = this;
     const { user } = call;
     this.invalidate(from.dir, from.path.slice(from.path.lastIndexOf("/") + 1), call, { isMoved: true });
@@ -65,7 +65,7 @@ export class ChangeReports {
     });
   }
 
-  wrote(node: Node, handle: { dirtySince: number | undefined }, call: Call): void {
+  wrote(node: Node, handle: { dirtySince: number | undefined }, call: RequestContext): void {
     const now = performance.now();
     if (handle.dirtySince === undefined) handle.dirtySince = now;
     else if (now - handle.dirtySince > WRITE_EVENT_MS) {

@@ -1,6 +1,5 @@
 import {
   type Attr,
-  type Call,
   canRead,
   canWrite,
   type Change,
@@ -9,6 +8,7 @@ import {
   type MaybePromise,
   NineError,
   O,
+  type RequestContext,
   S,
   then,
   type User,
@@ -39,7 +39,7 @@ import type { Positions } from "./positions.ts";
 
 /** The guard's queries about files. */
 export interface Files {
-  getattr(node: Node, handle: undefined, call: Call): MaybePromise<Attr>;
+  getattr(node: Node, handle: undefined, call: RequestContext): MaybePromise<Attr>;
   /** The directory that has the node's name. */
   holder(node: Node): Node;
   path(node: Node, name?: string): string;
@@ -67,13 +67,13 @@ export class Guard {
   constructor(readonly files: Files, readonly positions: Positions, readonly auditor?: Auditor) {}
 
   /** Throws where the exports or the defaults deny it. */
-  check(node: Node, action: Action, { user }: Call): void {
+  check(node: Node, action: Action, { user }: RequestContext): void {
     if (user.exports) this.#checkExported(node, action, user);
     else this.#ask(node, action, user);
   }
 
   /** Throws where a written rule denies it, for the node or a name in it. */
-  checkRules(node: Node, action: Action, { user }: Call, name?: string): void {
+  checkRules(node: Node, action: Action, { user }: RequestContext, name?: string): void {
     if (user.standing === "owner") return;
     const decision = this.positions.of(node, name)?.verdicts(user).decisions.get(action);
     if (decision?.effect === "deny") throw this.#refusal(user, action, this.files.path(node, name), decision);
@@ -93,7 +93,7 @@ export class Guard {
   }
 
   /** Throws where the policies deny it. `name` names a new file in the node. */
-  #leave(node: Node, action: Action, call: Call, name?: string): Leave {
+  #leave(node: Node, action: Action, call: RequestContext, name?: string): Leave {
     const { user } = call;
     if (user.standing === "owner") return "free";
     if (!user.exports) return this.#ask(node, action, user, this.positions.of(node, name), name);
@@ -125,11 +125,11 @@ export class Guard {
     throw refusal;
   }
 
-  #bits(node: Node, wanted: number, call: Call): MaybePromise<void> {
+  #bits(node: Node, wanted: number, call: RequestContext): MaybePromise<void> {
     return then(this.files.getattr(node, undefined, call), (attr) => this.#check(node, attr, wanted, call));
   }
 
-  #check(node: Node, attr: Attr, wanted: number, { user }: Call): void {
+  #check(node: Node, attr: Attr, wanted: number, { user }: RequestContext): void {
     if (permits(attr, user, wanted)) return;
     const letters = [wanted & 4 ? "r" : "", wanted & 2 ? "w" : "", wanted & 1 ? "x" : ""].join("");
     throw new NineError(
@@ -139,11 +139,11 @@ export class Guard {
     );
   }
 
-  walk(dir: Node, call: Call): MaybePromise<void> {
+  walk(dir: Node, call: RequestContext): MaybePromise<void> {
     if (this.#leave(dir, "walk", call) === "bits") return this.#bits(dir, Want.EXEC, call);
   }
 
-  open(node: Node, flags: number, call: Call): MaybePromise<void> {
+  open(node: Node, flags: number, call: RequestContext): MaybePromise<void> {
     const writes = canWrite(flags) || (flags & O.TRUNC) !== 0;
     const read = flags & O.EXEC ? Want.EXEC : canRead(flags) ? Want.READ : 0;
     const wanted = (writes && this.#leave(node, "write", call) === "bits" ? Want.WRITE : 0) |
@@ -152,14 +152,14 @@ export class Guard {
   }
 
   /** Giving a file a name in a directory. That puts contents at the path, so a rule against writing there holds too. */
-  #add(dir: Node, name: string, call: Call): MaybePromise<void> {
+  #add(dir: Node, name: string, call: RequestContext): MaybePromise<void> {
     const leave = this.#leave(dir, "create", call, name);
     this.checkRules(dir, "write", call, name);
     if (leave === "bits") return this.#bits(dir, Want.WRITE | Want.EXEC, call);
   }
 
   /** Checks a new hard link. It needs write access, or the user could gain that through the new name. */
-  link(node: Node, dir: Node, name: string, call: Call): MaybePromise<void> {
+  link(node: Node, dir: Node, name: string, call: RequestContext): MaybePromise<void> {
     if (call.user.standing === "owner") return;
     const leave = this.#leave(node, "write", call);
     return then(this.#add(dir, name, call), () =>
@@ -170,7 +170,7 @@ export class Guard {
   }
 
   /** Checks the creation of a file, and returns it as the user may make it. */
-  create(dir: Node, name: string, what: Creation, call: Call): MaybePromise<Creation> {
+  create(dir: Node, name: string, what: Creation, call: RequestContext): MaybePromise<Creation> {
     const leave = this.#leave(dir, "create", call, name);
     checkType(call.user, what);
     if ((what.mode & S.IFMT) !== S.IFDIR) this.checkRules(dir, "write", call, name);
@@ -181,7 +181,7 @@ export class Guard {
     });
   }
 
-  remove(node: Node, call: Call): MaybePromise<void> {
+  remove(node: Node, call: RequestContext): MaybePromise<void> {
     if (this.#leave(node, "remove", call) !== "bits") return;
     const dir = this.files.holder(node);
     return then(this.files.getattr(dir, undefined, call), (above) => {
@@ -193,7 +193,13 @@ export class Guard {
   }
 
   /** Checks a rename, which may replace another file. */
-  rename(node: Node, dir: Node, name: string, replaced: Node | undefined, call: Call): MaybePromise<void> {
+  rename(
+    node: Node,
+    dir: Node,
+    name: string,
+    replaced: Node | undefined,
+    call: RequestContext,
+  ): MaybePromise<void> {
     const asksBits = this.#leave(node, "remove", call) === "bits";
     const removed = then(this.remove(node, call), () => replaced && this.remove(replaced, call));
     return then(then(removed, () => this.#add(dir, name, call)), () => {
@@ -209,7 +215,13 @@ export class Guard {
   }
 
   /** Rules go by paths, so a new path must give the user no more rights over a file, or over what is in it. */
-  #checkMove(verb: string, node: Node, attr: Attr, target: Position | undefined, { user }: Call): void {
+  #checkMove(
+    verb: string,
+    node: Node,
+    attr: Attr,
+    target: Position | undefined,
+    { user }: RequestContext,
+  ): void {
     const source = this.positions.of(node);
     if (!source || !target || source === target) return;
     const isDirectory = (attr.mode & S.IFMT) === S.IFDIR;
@@ -227,7 +239,7 @@ export class Guard {
   }
 
   /** Checks a change of attributes, and returns it as the user may make it. */
-  setattr(node: Node, change: Change, isOpenToWrite: boolean, call: Call): MaybePromise<Change> {
+  setattr(node: Node, change: Change, isOpenToWrite: boolean, call: RequestContext): MaybePromise<Change> {
     if (call.user.standing === "owner") return change;
     const leave = this.#leave(node, actionOf(change), call);
     const cutting = change.size === undefined ? undefined : this.#leave(node, "write", call);
@@ -245,7 +257,7 @@ export class Guard {
    * A borrow stops others, so reading is not enough: as for a lease of fcntl(2), the user owns the file, unless a rule allows
    * it. Returns the rule that decided.
    */
-  borrow(node: Node, isExclusive: boolean, call: Call): MaybePromise<string> {
+  borrow(node: Node, isExclusive: boolean, call: RequestContext): MaybePromise<string> {
     const { user } = call;
     const path = this.files.path(node);
     if (user.scopes && accessAt(user.scopes, path) < Access.WRITE) {
@@ -269,7 +281,7 @@ export class Guard {
   }
 
   /** Extended attributes in `user.` follow the bits of the file; the others are the owner's. */
-  xattr(node: Node, name: string, wanted: number, call: Call): MaybePromise<void> {
+  xattr(node: Node, name: string, wanted: number, call: RequestContext): MaybePromise<void> {
     const leave = this.#leave(node, wanted === Want.READ ? "read" : "setattr", call);
     if (leave === "free") return;
     if (name !== "" && !name.startsWith("user.")) {

@@ -1,9 +1,9 @@
 import {
-  type Call,
   type FileServer,
   type Invalidation,
   type MaybePromise,
   NineError,
+  type RequestContext,
   type User,
   type Watch,
 } from "../9p/mod.ts";
@@ -104,7 +104,7 @@ export class Namespace {
   }
 
   /** Whether the audit log would record the user's read of the node, either as allowed or as denied by a rule. */
-  recordsRead(node: Node, { user }: Call): boolean {
+  recordsRead(node: Node, { user }: RequestContext): boolean {
     const verdicts = this.#positions.of(node)?.verdicts(user);
     return verdicts !== undefined &&
       (verdicts.auditsReads || verdicts.decisions.get("read")?.effect === "deny");
@@ -119,7 +119,7 @@ export class Namespace {
   async mount(
     server: FileServer<object>,
     at: string,
-    call: Call,
+    call: RequestContext,
     options: MountOptions,
     aname = "",
   ): Promise<void> {
@@ -136,7 +136,12 @@ export class Namespace {
   }
 
   /** Makes what is at `old` also appear at `at`. Returns the place that it found, which a later bind may pass as `old`. */
-  async bind(old: string | Backing, at: string, call: Call, options: MountOptions): Promise<Backing> {
+  async bind(
+    old: string | Backing,
+    at: string,
+    call: RequestContext,
+    options: MountOptions,
+  ): Promise<Backing> {
     const [first] = typeof old === "string" ? this.#tree.backings(await this.walkPath(old, call)) : [old];
     if (!first) throw new NineError("EINVAL", `Nothing is mounted at ${old}: there is nothing to bind`);
     await this.#add(first.mount.source, first.inner, at, options, call, first.mount);
@@ -144,7 +149,7 @@ export class Namespace {
   }
 
   /** Unmounts everything at a path, or only the member with that label. */
-  unmount(at: string, call: Call, label?: string): void {
+  unmount(at: string, call: RequestContext, label?: string): void {
     const point = this.#tree.pointAt(at);
     const gone = point?.members.filter((member) => label === undefined || member.label === label) ?? [];
     if (!point || gone.length === 0) {
@@ -160,7 +165,7 @@ export class Namespace {
   }
 
   /** A namespace with the same mounts, in which changes can be prepared unseen. Call `clear` when it is done with. */
-  draft(call: Call): Namespace {
+  draft(call: RequestContext): Namespace {
     const draft = new Namespace(this.#tree.owner, undefined, this.name);
     draft.merge(draft, this, call);
     return draft;
@@ -170,7 +175,7 @@ export class Namespace {
    * A three-way merge, in one step: each path whose mounts differ between the drafts `before` and `after` gets those of
    * `after`. A mount that is there already stays the same object, so its open files notice nothing.
    */
-  merge(before: Namespace, after: Namespace, call: Call): void {
+  merge(before: Namespace, after: Namespace, call: RequestContext): void {
     const adopted = new Map<Mount, Mount>();
     const adopt = (mount: Mount): Mount => {
       const { server, root, label, create, isExportable, bound } = mount;
@@ -238,7 +243,7 @@ export class Namespace {
   }
 
   /** Checks files below `top` for the user of the call, without a trace in the audit log. */
-  readCheck(top: string, call: Call): ReadCheck {
+  readCheck(top: string, call: RequestContext): ReadCheck {
     const guard = new Guard(this.#tree, this.#positions);
     return new ReadCheck(this.#tree, guard, (node) => this.server.getattr(node, undefined, call), top, call);
   }
@@ -257,7 +262,7 @@ export class Namespace {
   }
 
   /** The node at an absolute path, without access checks. */
-  walkPath(path: string, call: Call): Promise<Node> {
+  walkPath(path: string, call: RequestContext): Promise<Node> {
     return this.#tree.walkPath(path, call);
   }
 
@@ -277,12 +282,12 @@ export class Namespace {
   }
 
   /** Throws EACCES where a written rule denies this for the node or, with `sibling`, for that name beside it. */
-  checkRules(node: Node, action: Action, call: Call, sibling?: string): void {
+  checkRules(node: Node, action: Action, call: RequestContext, sibling?: string): void {
     this.#guard.checkRules(sibling === undefined ? node : this.#tree.holder(node), action, call, sibling);
   }
 
   /** Throws EACCES where the exports deny this; rules and permission bits are not looked at. */
-  check(node: Node, action: Action, call: Call): void {
+  check(node: Node, action: Action, call: RequestContext): void {
     this.#guard.check(node, action, call);
   }
 
@@ -292,7 +297,7 @@ export class Namespace {
   }
 
   /** The rule by which the user may borrow the node, or EACCES. */
-  checkBorrow(node: Node, isExclusive: boolean, call: Call): MaybePromise<string> {
+  checkBorrow(node: Node, isExclusive: boolean, call: RequestContext): MaybePromise<string> {
     return this.#guard.borrow(node, isExclusive, call);
   }
 
@@ -304,7 +309,7 @@ export class Namespace {
   }
 
   /** Reports that the subtree at a path was restored to an earlier state. */
-  async restored(path: string, call: Call): Promise<void> {
+  async restored(path: string, call: RequestContext): Promise<void> {
     this.#sight.forget();
     if (!this.events.isWatched) return;
     this.events.invalidate({});
@@ -314,7 +319,7 @@ export class Namespace {
   }
 
   /** Reports changes that no client of this node made, such as those from another replica. */
-  async changed(changes: readonly ChangeEvent[], call: Call): Promise<void> {
+  async changed(changes: readonly ChangeEvent[], call: RequestContext): Promise<void> {
     this.#sight.forget();
     const directories = new Map<string, Node | undefined>();
     /** If the parent directory is gone too, only the owner sees the event. */
@@ -368,7 +373,7 @@ export class Namespace {
     root: object,
     at: string,
     options: MountOptions,
-    call: Call,
+    call: RequestContext,
     bound?: Mount,
   ): Promise<void> {
     const names = namesOf(at);
@@ -396,7 +401,7 @@ export class Namespace {
     this.#tell("mount", point, at, call);
   }
 
-  #tell(event: "mount" | "unmount", point: Point, path: string, { user }: Call): void {
+  #tell(event: "mount" | "unmount", point: Point, path: string, { user }: RequestContext): void {
     const change: ChangeEvent = { event, path, user: user.name };
     const dir = point.parent?.node ?? point.node;
     this.#positions.mountsChanged();
@@ -407,7 +412,7 @@ export class Namespace {
   }
 
   /** The file at a path before anything is mounted on it, if there is one. */
-  async #underlying(names: readonly string[], call: Call): Promise<Backing | undefined> {
+  async #underlying(names: readonly string[], call: RequestContext): Promise<Backing | undefined> {
     try {
       return this.#tree.backings(await this.walkPath("/" + names.join("/"), call))[0];
     } catch {

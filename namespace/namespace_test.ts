@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
-import { type Call, type FileServer, NineError, O, S, type User } from "../9p/mod.ts";
+import { type FileServer, NineError, O, type RequestContext, S, type User } from "../9p/mod.ts";
 import { mem } from "../servers/mem/mod.ts";
 import { type ChangeEvent, Namespace } from "./mod.ts";
 
 const OWNER: User = { name: "owner", groups: new Set(["owner"]), standing: "owner" };
-const call = (user: User = OWNER): Call => ({ user, signal: new AbortController().signal });
-const claimed = (name: string, ...groups: string[]): Call =>
+const call = (user: User = OWNER): RequestContext => ({ user, signal: new AbortController().signal });
+const claimed = (name: string, ...groups: string[]): RequestContext =>
   call({ name, groups: new Set(groups), standing: "claimed" });
 
 type Server = FileServer<object>;
 const tree = (): Server => mem({ mode: 0o777 }) as Server;
 
-async function touch(ns: Namespace, path: string, text = "", by: Call = call()): Promise<void> {
+async function touch(ns: Namespace, path: string, text = "", by: RequestContext = call()): Promise<void> {
   const at = path.lastIndexOf("/");
   const dir = await ns.walkPath(path.slice(0, at) || "/", by);
   const what = { mode: S.IFREG | 0o644, uid: by.user.name };
@@ -20,13 +20,13 @@ async function touch(ns: Namespace, path: string, text = "", by: Call = call()):
   await ns.server.close!(node, handle, by);
 }
 
-async function mkdir(ns: Namespace, path: string, mode = 0o755, by: Call = call()): Promise<void> {
+async function mkdir(ns: Namespace, path: string, mode = 0o755, by: RequestContext = call()): Promise<void> {
   const at = path.lastIndexOf("/");
   const dir = await ns.walkPath(path.slice(0, at) || "/", by);
   await ns.server.make!(dir, path.slice(at + 1), { mode: S.IFDIR | mode, uid: by.user.name }, by);
 }
 
-async function names(ns: Namespace, path: string, by: Call = call()): Promise<string[]> {
+async function names(ns: Namespace, path: string, by: RequestContext = call()): Promise<string[]> {
   const dir = await ns.walkPath(path, call());
   const handle = await ns.server.open!(dir, O.RDONLY, by);
   const found: string[] = [];
@@ -135,7 +135,7 @@ Deno.test("Namespace: permission bits hold for a claimed user, in every class", 
   await ns.mount(tree(), "/d", call(), { label: "d" });
   await touch(ns, "/d/file", "secret", claimed("alice", "staff"));
   const node = await ns.walkPath("/d/file", call());
-  const open = (by: Call, flags: number) => async () => await ns.server.open!(node, flags, by);
+  const open = (by: RequestContext, flags: number) => async () => await ns.server.open!(node, flags, by);
   const chmod = async (mode: number) =>
     await ns.server.setattr!(node, { mode }, undefined, claimed("alice", "staff"));
   await chmod(0o640);

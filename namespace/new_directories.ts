@@ -1,5 +1,5 @@
 import { NEW_DIRECTORY_MS } from "../9p/client_only.ts";
-import { type Call, type FileServer, type MaybePromise, then, type U64 } from "../9p/mod.ts";
+import { type FileServer, type MaybePromise, type RequestContext, then, type U64 } from "../9p/mod.ts";
 import { pause } from "../lib/async/pause.ts";
 import type { Events } from "./events.ts";
 import type { Node } from "./node.ts";
@@ -15,7 +15,7 @@ export function withNewDirectories(server: Server, events: Events): Server {
   /** By qid.path, the oldest first. */
   const recent = new Map<U64, { readonly maker: object; readonly untilMs: number }>();
 
-  function remember(node: Node, { session }: Call): Node {
+  function remember(node: Node, { session }: RequestContext): Node {
     if (!session || !events.isCaching(session)) return node;
     const now = performance.now();
     for (const [path, { untilMs }] of recent) {
@@ -26,7 +26,7 @@ export function withNewDirectories(server: Server, events: Events): Server {
     return node;
   }
 
-  function addingTo<T>(dir: Node, call: Call, added: MaybePromise<T>): MaybePromise<T> {
+  function addingTo<T>(dir: Node, call: RequestContext, added: MaybePromise<T>): MaybePromise<T> {
     if (recent.size === 0) return added;
     const { path } = server.qid(dir);
     const made = recent.get(path);

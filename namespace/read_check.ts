@@ -1,12 +1,12 @@
 import {
   type Attr,
-  type Call,
   Errno,
   errnoOf,
   type MaybePromise,
   NineError,
   O,
   Qt,
+  type RequestContext,
   then,
 } from "../9p/mod.ts";
 import { isWithin } from "../os/mod.ts";
@@ -29,7 +29,7 @@ export class ReadCheck {
     readonly guard: Guard,
     readonly getattr: (node: Node) => MaybePromise<Attr>,
     readonly top: string,
-    readonly call: Call,
+    readonly call: RequestContext,
   ) {}
 
   /** Throws if the user cannot walk to `top`. */

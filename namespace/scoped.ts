@@ -1,11 +1,11 @@
 import {
-  type Call,
   canWrite,
   type FileServer,
   IDENTITY_XATTR,
   NineError,
   O,
   Qt,
+  type RequestContext,
   type Scope,
   then,
 } from "../9p/mod.ts";
@@ -69,7 +69,7 @@ export function scoped(
     return ALWAYS_READ.test(path) ? Access.READ : ALWAYS_PASS.test(path) ? Access.PASS : Access.NONE;
   }
 
-  function need(wanted: number, node: Node, { user }: Call, name?: string): void {
+  function need(wanted: number, node: Node, { user }: RequestContext, name?: string): void {
     const { scopes } = user;
     if (!scopes || accessTo(scopes, node, name) >= wanted || commonAccess(node, name) >= wanted) return;
     const verb = wanted === Access.WRITE ? "change" : "read";
@@ -80,7 +80,7 @@ export function scoped(
   }
 
   /** Removing a name changes its directory, so the top of a scope stays. */
-  function needRemove(node: Node, call: Call): void {
+  function needRemove(node: Node, call: RequestContext): void {
     if (call.user.scopes) need(Access.WRITE, tree.parent(node), call);
   }
 

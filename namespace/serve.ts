@@ -1,4 +1,4 @@
-import { type Call, type FileServer, type MaybePromise, NineError } from "../9p/mod.ts";
+import { type FileServer, type MaybePromise, NineError, type RequestContext } from "../9p/mod.ts";
 import type { BorrowGate } from "./borrow_gate.ts";
 import type { Events } from "./events.ts";
 import type { Guard } from "./guard.ts";
@@ -28,7 +28,7 @@ export function serve(
   const reports = new ChangeReports(tree, sight, events);
 
   /** An aname is a path, and each step of it needs what a walk needs (rule R11). */
-  async function attach(aname: string, call: Call): Promise<Node> {
+  async function attach(aname: string, call: RequestContext): Promise<Node> {
     if (!aname.startsWith("/")) {
       throw new NineError(
         "ENOENT",
@@ -46,7 +46,7 @@ export function serve(
     return node;
   }
 
-  function walk(dir: Node, name: string, call: Call): MaybePromise<Node> {
+  function walk(dir: Node, name: string, call: RequestContext): MaybePromise<Node> {
     return tree.walk(dir, name, call, (member) => guard.walk(member, call));
   }
 

@@ -1,6 +1,6 @@
 /** A server that fails to answer has not answered "no". */
 import assert from "node:assert/strict";
-import { type Call, type FileServer, NineError, S } from "../9p/mod.ts";
+import { type FileServer, NineError, type RequestContext, S } from "../9p/mod.ts";
 import type { ErrnoName } from "../os/mod.ts";
 import { mem } from "../servers/mem/mod.ts";
 import { BorrowGate } from "./borrow_gate.ts";
@@ -9,7 +9,7 @@ import { Namespace } from "./mod.ts";
 import type { Backing } from "./node.ts";
 import { storeDraft } from "./operations/held_drafts.ts";
 
-const CALL: Call = {
+const CALL: RequestContext = {
   user: { name: "owner", groups: new Set(), standing: "owner" },
   signal: new AbortController().signal,
 };

@@ -1,4 +1,4 @@
-import { type Attr, type Call, type FileServer, NineError, O, type User } from "../9p/mod.ts";
+import { type Attr, type FileServer, NineError, O, type RequestContext, type User } from "../9p/mod.ts";
 import { Guard } from "./guard.ts";
 import { passing } from "./members.ts";
 import type { Node } from "./node.ts";
@@ -53,7 +53,7 @@ export class Sight {
   }
 
   #decide(dir: Node, user: User): boolean {
-    const call: Call = { user, signal: NEVER };
+    const call: RequestContext = { user, signal: NEVER };
     try {
       // These calls are synchronous: `#attr` throws instead of returning a promise.
       passing(this.tree.members(dir), (member) => this.#guard.open(member, O.RDONLY, call));

@@ -1,6 +1,5 @@
 import {
   type Attr,
-  type Call,
   Errno,
   errnoOf,
   formatIdentity,
@@ -10,6 +9,7 @@ import {
   plainAttr,
   type Principal,
   type Qid,
+  type RequestContext,
   S,
   then,
 } from "../9p/mod.ts";
@@ -37,7 +37,7 @@ export class Tree {
   constructor(readonly owner: Owner) {}
 
   /** The node at an absolute path. */
-  async walkPath(path: string, call: Call): Promise<Node> {
+  async walkPath(path: string, call: RequestContext): Promise<Node> {
     let node = this.root.node;
     for (const name of namesOf(path)) {
       if (name === "..") node = this.parent(node);
@@ -116,7 +116,13 @@ export class Tree {
   }
 
   /** The first member before `member` in which a walk finds the name, and which so hides that name in `member`. */
-  memberHiding(dir: Node, member: Node, name: string, call: Call, ask: Ask): MaybePromise<Node | undefined> {
+  memberHiding(
+    dir: Node,
+    member: Node,
+    name: string,
+    call: RequestContext,
+    ask: Ask,
+  ): MaybePromise<Node | undefined> {
     const members = this.members(dir);
     const index = members.findIndex(({ mount }) => mount === member.mount);
     if (index <= 0) return undefined;
@@ -166,7 +172,7 @@ export class Tree {
    * The child of that name, or ENOENT. `ask` checks each member before the lookup. A refused member is
    * skipped, and its error is thrown only if no other member has the name.
    */
-  walk(dir: Node, name: string, call: Call, ask: Ask = NO_CHECK): MaybePromise<Node> {
+  walk(dir: Node, name: string, call: RequestContext, ask: Ask = NO_CHECK): MaybePromise<Node> {
     if (!dir.point) return this.#walkMember(dir, name, call, ask);
     const child = dir.point.children.get(name);
     const members = this.members(dir);
@@ -188,7 +194,7 @@ export class Tree {
     dir: Node,
     name: string,
     members: readonly Node[],
-    call: Call,
+    call: RequestContext,
     ask: Ask,
     from: number,
     refusal?: unknown,
@@ -204,7 +210,7 @@ export class Tree {
     });
   }
 
-  #walkMember(dir: Node, name: string, call: Call, ask: Ask): MaybePromise<Node> {
+  #walkMember(dir: Node, name: string, call: RequestContext, ask: Ask): MaybePromise<Node> {
     return then(ask(dir), () => {
       const { mount, inner } = dir;
       if (!mount) throw this.#missing(dir, name);
@@ -238,7 +244,7 @@ export class Tree {
   }
 
   /** Attributes with the qid of this tree. */
-  getattr(node: Node, handle: Handle | undefined, call: Call): MaybePromise<Attr> {
+  getattr(node: Node, handle: Handle | undefined, call: RequestContext): MaybePromise<Attr> {
     const backing = this.backing(node, handle);
     if (!backing) return pointAttr(node.point!, this.owner);
     const { mount, inner } = backing;
@@ -252,7 +258,7 @@ export class Tree {
   }
 
   /** Which file a node is, as `formatIdentity` writes it. A server that does not know that its files are shown elsewhere has its own. */
-  identity(node: Node, call: Call): MaybePromise<Uint8Array> {
+  identity(node: Node, call: RequestContext): MaybePromise<Uint8Array> {
     const backing = this.backing(node, undefined);
     const { path } = this.qid(node);
     const own = () => utf8.encode(formatIdentity({ store: this.#store, file: `${path}`, isRelayed: false }));

@@ -1,5 +1,4 @@
 import {
-  type Call,
   type Entry,
   Errno,
   errnoOf,
@@ -8,6 +7,7 @@ import {
   pathOfText,
   type Qid,
   Qt,
+  type RequestContext,
   S,
   then,
   type U64,
@@ -53,7 +53,7 @@ export class UnionListing {
     this.#numbers = Array.from({ length: 1 + parts.length }, () => new Map());
   }
 
-  list(cookie: U64, max: number, withAttr: boolean, call: Call): MaybePromise<Entry[]> {
+  list(cookie: U64, max: number, withAttr: boolean, call: RequestContext): MaybePromise<Entry[]> {
     if (cookie === 0) {
       this.#shownBy.clear();
       this.#broken = undefined;
@@ -62,7 +62,7 @@ export class UnionListing {
     return from ? this.#listFrom(from, max, withAttr, call) : [];
   }
 
-  #listFrom(from: Position, max: number, withAttr: boolean, call: Call): MaybePromise<Entry[]> {
+  #listFrom(from: Position, max: number, withAttr: boolean, call: RequestContext): MaybePromise<Entry[]> {
     if (from.part === MOUNTED) {
       // Children are in the order of their serials.
       const children = [...this.point.children.values()].filter((child) =>
@@ -111,7 +111,7 @@ export class UnionListing {
     cookie: U64,
     max: number,
     withAttr: boolean,
-    call: Call,
+    call: RequestContext,
   ): MaybePromise<Entry[]> {
     const { mount, inner } = backing;
     const broken = (thrown: unknown): Entry[] => {

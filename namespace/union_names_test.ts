@@ -1,14 +1,28 @@
 import assert from "node:assert/strict";
-import { type Call, type CopySide, Errno, type FileServer, moveTree, S, serverSide } from "../9p/mod.ts";
+import {
+  type CopySide,
+  Errno,
+  type FileServer,
+  moveTree,
+  type RequestContext,
+  S,
+  serverSide,
+} from "../9p/mod.ts";
 import { mem } from "../servers/mem/mod.ts";
 import { Namespace } from "./mod.ts";
 
 const { signal } = new AbortController();
-const OWNER: Call = { user: { name: "owner", groups: new Set(["owner"]), standing: "owner" }, signal };
-const ALICE: Call = { user: { name: "alice", groups: new Set(["alice"]), standing: "claimed" }, signal };
+const OWNER: RequestContext = {
+  user: { name: "owner", groups: new Set(["owner"]), standing: "owner" },
+  signal,
+};
+const ALICE: RequestContext = {
+  user: { name: "alice", groups: new Set(["alice"]), standing: "claimed" },
+  signal,
+};
 
 /** /u of /a/first with the file `old`, and then `second`, which takes new names and has the file `new`. */
-async function union(second: string, by: Call = OWNER, firstMode = 0o755): Promise<CopySide> {
+async function union(second: string, by: RequestContext = OWNER, firstMode = 0o755): Promise<CopySide> {
   const ns = new Namespace({ uid: "owner", gid: "owner" });
   const side = serverSide(ns.server as FileServer<object>, OWNER);
   for (const label of ["/a", "/b"]) {

@@ -1,9 +1,9 @@
 import {
-  type Call,
   type ErrorReport,
   type FileServer,
   type MaybePromise,
   NineError,
+  type RequestContext,
   then,
 } from "../9p/mod.ts";
 import { Namespace } from "../namespace/mod.ts";
@@ -42,7 +42,7 @@ export async function buildTree(options: TreeOptions): Promise<Tree> {
   const users = new ChangingUsers(options.users);
   const { owner } = users;
   const owned = { uid: owner.name, gid: [...owner.groups][0] ?? owner.name };
-  const call: Call = { user: owner, signal: new AbortController().signal };
+  const call: RequestContext = { user: owner, signal: new AbortController().signal };
   const servers = new FileServers(users);
   const audit = new AuditLog(auditFolder(options.home), options.config.audit);
   const namespace = new Namespace(
@@ -116,7 +116,7 @@ export async function buildTree(options: TreeOptions): Promise<Tree> {
  * The node's own requests never find it, so that mounts are planned as if it were not there.
  */
 function givingWay(top: Server, { declared, namespace, call: own }: ServiceContext): Server {
-  async function walkIfFree(dir: object, name: string, call: Call): Promise<object> {
+  async function walkIfFree(dir: object, name: string, call: RequestContext): Promise<object> {
     const isHidden = call === own || await namespace.walkPath(`/${name}`, own).then(() => true, () => false);
     if (isHidden) throw new NineError("ENOENT", `No ${name} in /`);
     return await top.walk(dir, name, call);
@@ -134,7 +134,7 @@ function control(services: RunningServices, { policies, audit }: ServiceContext)
     mode: 0o600,
     text: () => "",
     splitLines,
-    command(line: string, by: Call): MaybePromise<void> {
+    command(line: string, by: RequestContext): MaybePromise<void> {
       const words = splitWords(line);
       const rule = policies.checkControl(words, by.user);
       const command = services.all.flatMap(({ commands }) => Object.entries(commands ?? {})).find(([word]) =>

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Call, Qt } from "../9p/mod.ts";
+import { Qt, type RequestContext } from "../9p/mod.ts";
 import { VolumeStore } from "../state/volume/mod.ts";
 import { parseConfig } from "../node/config/mod.ts";
 import { buildTree } from "./tree.ts";
@@ -18,7 +18,7 @@ Deno.test("a volume that does not open is told of, and all else is served", asyn
     const config = parseConfig("mounts:\n  - { at: /listed, volume: listed }\n", "lux9.yaml", SERVICE_KEYS);
     const tree = await buildTree({ home, config, users });
     try {
-      const call: Call = { user: users.owner, signal: new AbortController().signal };
+      const call: RequestContext = { user: users.owner, signal: new AbortController().signal };
       const { server } = tree;
       const root = await server.attach("", call);
       const walk = async (...path: string[]) => {
@@ -54,7 +54,7 @@ Deno.test("everything in a node's tree has a time", async () => {
       SERVICE_KEYS,
     );
     const tree = await buildTree({ home, config, users });
-    const call: Call = { user: users.owner, signal: new AbortController().signal };
+    const call: RequestContext = { user: users.owner, signal: new AbortController().signal };
     const { server } = tree;
     const seen: string[] = [];
     const look = async (node: object, path: string): Promise<void> => {

@@ -4,7 +4,7 @@ import { Qt, type U64 } from "../qid.ts";
 import { Accounts } from "./accounts.ts";
 import { Budget } from "./budget.ts";
 import type { Fid, FidStream, OpenUse } from "./fid.ts";
-import { type Call, type FileServer, type MaybePromise, then, type User } from "./file_server.ts";
+import { type FileServer, type MaybePromise, type RequestContext, then, type User } from "./file_server.ts";
 import { LockQueue } from "./locks/lock_queue.ts";
 import type { Request } from "./request.ts";
 import { Turn } from "./turn.ts";
@@ -30,7 +30,7 @@ export interface EngineOptions {
   /** Where use is counted, and who decides when requests start. */
   readonly accounts?: Accounts;
   /** Opens the stream of BULK_XATTR on a directory. Without it, that is an ordinary attribute. */
-  readonly openBulk?: (dir: object, call: Call) => Promise<FidStream>;
+  readonly openBulk?: (dir: object, call: RequestContext) => Promise<FidStream>;
   readonly onError?: (report: ErrorReport) => void;
 }
 
@@ -183,7 +183,7 @@ export class Engine {
     const remove = () => use.removeOnClose ? this.server.remove?.(fid.node, request) : undefined;
     let closed: MaybePromise<void> | undefined;
     try {
-      const call: Call = fid.isDiscarded
+      const call: RequestContext = fid.isDiscarded
         ? { user: request.user, signal: request.signal, session: request.session, dropped: true }
         : request;
       closed = this.server.close?.(fid.node, use.handle, call);

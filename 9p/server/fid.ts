@@ -1,7 +1,7 @@
 import { canRead, canWrite, Qt, type U64 } from "../qid.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Account } from "./accounts.ts";
-import type { Call, User } from "./file_server.ts";
+import type { RequestContext, User } from "./file_server.ts";
 import type { Request } from "./request.ts";
 import type { KernelInode } from "./kernel_inode.ts";
 import type { LateRead } from "./late_read.ts";
@@ -29,7 +29,7 @@ export type Use =
 /** Bytes in both directions, without offsets. `data` is a view that dies when `write` returns its promise. */
 export interface FidStream {
   read(count: number): Promise<Uint8Array>;
-  write(data: Uint8Array, call: Call): Promise<number>;
+  write(data: Uint8Array, call: RequestContext): Promise<number>;
   close(): Promise<void>;
 }
 

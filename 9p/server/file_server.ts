@@ -55,7 +55,7 @@ export interface User {
 }
 
 /** Who asks, and whether the answer is still wanted. It dies with the request. */
-export interface Call {
+export interface RequestContext {
   readonly user: User;
   readonly signal: AbortSignal;
   /** The same object for all requests of one connection. */
@@ -181,9 +181,9 @@ export interface LockRequest {
 /** The locks of an open file that is kept elsewhere, where others lock it too. They end with its handle. */
 export interface FileLocks {
   /** False while another owner's is in the way. */
-  lock(lock: LockRequest, call: Call): Promise<boolean>;
+  lock(lock: LockRequest, call: RequestContext): Promise<boolean>;
   /** The lock that is in the way of this one, if there is one; `unlock` asks about any. */
-  getlock(lock: LockRequest, call: Call): Promise<LockRequest | undefined>;
+  getlock(lock: LockRequest, call: RequestContext): Promise<LockRequest | undefined>;
 }
 
 /**
@@ -192,7 +192,7 @@ export interface FileLocks {
  */
 export interface FileServer<N = unknown, H = unknown> {
   /** The root of the tree `aname` (`""` and `"/"` are the default one). Throw ENOENT for one that is not exported. */
-  attach(aname: string, call: Call): MaybePromise<N>;
+  attach(aname: string, call: RequestContext): MaybePromise<N>;
 
   /**
    * Whether no file of another server has the same qid.path, but where it is the same file: so two servers can show one
@@ -211,53 +211,72 @@ export interface FileServer<N = unknown, H = unknown> {
   holderOfNew?(dir: N): N;
 
   /** The child of that name, or ENOENT. `dir` is a directory; `name` is valid and neither `.` nor `..`. Allowed. */
-  walk(dir: N, name: string, call: Call): MaybePromise<N>;
+  walk(dir: N, name: string, call: RequestContext): MaybePromise<N>;
 
   /** One more fid (or other long-lived reference) binds to the node. */
   hold?(node: N): void;
   /** One fewer. After the last one, nothing but the interning of the server itself refers to the node. */
   drop?(node: N): void;
 
-  getattr(node: N, handle: H | undefined, call: Call): MaybePromise<Attr>;
+  getattr(node: N, handle: H | undefined, call: RequestContext): MaybePromise<Attr>;
   /** Allowed; `size` only for regular files. An empty change is nothing to do. */
-  setattr?(node: N, change: Change, handle: H | undefined, call: Call): MaybePromise<void>;
+  setattr?(node: N, change: Change, handle: H | undefined, call: RequestContext): MaybePromise<void>;
 
   /**
    * `flags` are `O` flags, of which ACCMODE, TRUNC, APPEND, NONBLOCK, SYNC and DSYNC matter here. Allowed. Truncation
    * and O_APPEND are the server's to do. Absent: every open succeeds with an undefined handle.
    */
-  open?(node: N, flags: number, call: Call): MaybePromise<H>;
+  open?(node: N, flags: number, call: RequestContext): MaybePromise<H>;
   /** Makes a regular file and opens it. EEXIST if the name is there. Allowed; `name` is valid. */
-  create?(dir: N, name: string, what: Creation, flags: number, call: Call): MaybePromise<Created<N, H>>;
+  create?(
+    dir: N,
+    name: string,
+    what: Creation,
+    flags: number,
+    call: RequestContext,
+  ): MaybePromise<Created<N, H>>;
   /** Makes a directory, symlink, device, fifo or socket. EEXIST if the name is there. Allowed; `name` is valid. */
-  make?(dir: N, name: string, what: Creation, call: Call): MaybePromise<N>;
+  make?(dir: N, name: string, what: Creation, call: RequestContext): MaybePromise<N>;
   /** The fid of an open file has gone. Errors are reported to the client, yet the handle is closed all the same. */
-  close?(node: N, handle: H, call: Call): MaybePromise<void>;
+  close?(node: N, handle: H, call: RequestContext): MaybePromise<void>;
 
   /**
    * Reads up to `into.length` bytes, at least one unless at the end. At once: fill `into` from its start and return how
    * many. Later: bytes of your own, at most `into.length` (take the length before you wait: `into` is valid only until
    * this function returns).
    */
-  read?(node: N, handle: H, offset: number, into: Uint8Array, call: Call): number | Promise<Uint8Array>;
+  read?(
+    node: N,
+    handle: H,
+    offset: number,
+    into: Uint8Array,
+    call: RequestContext,
+  ): number | Promise<Uint8Array>;
   /**
    * Returns the memory that holds the bytes `read` would return, for sending without a copy; undefined to
    * fall back to `read`. The bytes must stay in place until this turn of the event loop ends. Only the kernel
    * reads them.
    */
-  lend?(node: N, handle: H, offset: number, length: number, call: Call): Lent | undefined;
+  lend?(node: N, handle: H, offset: number, length: number, call: RequestContext): Lent | undefined;
   /** Writes all of `data`, or says how much it took. `data` is a view that dies when this function returns. */
-  write?(node: N, handle: H, offset: number, data: Uint8Array, call: Call): MaybePromise<number>;
+  write?(node: N, handle: H, offset: number, data: Uint8Array, call: RequestContext): MaybePromise<number>;
   /**
    * The entries after `cookie` (0: from the start), without `.` and `..`, about `max` of them; none means the end.
    * `withAttr` asks to fill `attr` where that is cheap.
    */
-  list?(dir: N, handle: H, cookie: U64, max: number, withAttr: boolean, call: Call): MaybePromise<Entry[]>;
+  list?(
+    dir: N,
+    handle: H,
+    cookie: U64,
+    max: number,
+    withAttr: boolean,
+    call: RequestContext,
+  ): MaybePromise<Entry[]>;
   /**
    * Answered when what was written is durable, never before (rule R43); of a directory that is not open: when all that was
    * written below it is. Absent: there is nothing to make durable.
    */
-  fsync?(node: N, handle: H | undefined, dataOnly: boolean, call: Call): MaybePromise<void>;
+  fsync?(node: N, handle: H | undefined, dataOnly: boolean, call: RequestContext): MaybePromise<void>;
 
   /**
    * At once: who keeps the locks of an open file. Absent or undefined: the engine does, by the file's qid. It is asked before each
@@ -266,27 +285,33 @@ export interface FileServer<N = unknown, H = unknown> {
   locks?(node: N, handle: H, isLocked?: () => boolean): FileLocks | undefined;
 
   /** Removes the place: a name of a file, or an empty directory (ENOTEMPTY). Allowed. */
-  remove?(node: N, call: Call): MaybePromise<void>;
+  remove?(node: N, call: RequestContext): MaybePromise<void>;
   /** Throws where `remove` would not be allowed. For wrappers that decide; a server of files has no need of it. */
-  removable?(node: N, call: Call): MaybePromise<void>;
+  removable?(node: N, call: RequestContext): MaybePromise<void>;
   /**
    * Moves the place, replacing what is there as rename(2) does; `noReplace` makes that EEXIST. Both are in this server.
    * Allowed; a directory never goes below itself (EINVAL).
    */
-  rename?(node: N, dir: N, name: string, noReplace: boolean, call: Call): MaybePromise<void>;
+  rename?(node: N, dir: N, name: string, noReplace: boolean, call: RequestContext): MaybePromise<void>;
   /** Another name for the file. EEXIST if the name is there. Allowed. */
-  link?(node: N, dir: N, name: string, call: Call): MaybePromise<void>;
-  readlink?(node: N, call: Call): MaybePromise<string>;
-  statfs?(node: N, call: Call): MaybePromise<StatFs>;
+  link?(node: N, dir: N, name: string, call: RequestContext): MaybePromise<void>;
+  readlink?(node: N, call: RequestContext): MaybePromise<string>;
+  statfs?(node: N, call: RequestContext): MaybePromise<StatFs>;
 
   /**
    * ENODATA where there is none of that name. A server that shows files which others show as well answers
    * `IDENTITY_XATTR` for each (`formatIdentity`); for all others the namespace does.
    */
-  getxattr?(node: N, name: string, call: Call): MaybePromise<Uint8Array>;
-  listxattr?(node: N, call: Call): MaybePromise<string[]>;
+  getxattr?(node: N, name: string, call: RequestContext): MaybePromise<Uint8Array>;
+  listxattr?(node: N, call: RequestContext): MaybePromise<string[]>;
   /** `value` is null to remove. `flags`: 1 XATTR_CREATE (EEXIST), 2 XATTR_REPLACE (ENODATA). `value` is yours. */
-  setxattr?(node: N, name: string, value: Uint8Array | null, flags: number, call: Call): MaybePromise<void>;
+  setxattr?(
+    node: N,
+    name: string,
+    value: Uint8Array | null,
+    flags: number,
+    call: RequestContext,
+  ): MaybePromise<void>;
 }
 
 export interface Created<N, H> {

@@ -1,9 +1,9 @@
 import { give, type Page } from "../../lib/pages/page.ts";
 import { sparePage } from "../../lib/pages/spare_page.ts";
-import type { Call } from "./file_server.ts";
+import type { RequestContext } from "./file_server.ts";
 
 /** The call of a read whose bytes go to a client as they are. */
-export interface ForwardingCall extends Call {
+export interface ForwardingContext extends RequestContext {
   readonly forwarding?: Forwarding | undefined;
 }
 

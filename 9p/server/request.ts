@@ -2,7 +2,7 @@ import type { Body, RName } from "../wire/messages.ts";
 import type { FileServer, User } from "./file_server.ts";
 import type { Job } from "./accounts.ts";
 import type { Fid } from "./fid.ts";
-import type { Forwarding, ForwardingCall } from "./forwarding.ts";
+import type { Forwarding, ForwardingContext } from "./forwarding.ts";
 import type { Session } from "./session.ts";
 import type { LateRead } from "./late_read.ts";
 
@@ -12,7 +12,7 @@ const NOBODY: User = { name: "none", groups: new Set(), standing: "none" };
  * One request of a client, from its arrival to its reply. It is also the Call that servers see. Most are answered before
  * the next one is looked at and are never registered anywhere.
  */
-export class Request implements ForwardingCall {
+export class Request implements ForwardingContext {
   user: User = NOBODY;
   /** Set when no reply may go out any more: it has had one, it was flushed, or its session has ended. */
   dropped = false;

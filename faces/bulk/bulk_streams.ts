@@ -1,4 +1,4 @@
-import type { Call, DirectSession, Duplex, FidStream } from "../../9p/mod.ts";
+import type { DirectSession, Duplex, FidStream, RequestContext } from "../../9p/mod.ts";
 import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { NineError } from "../../os/mod.ts";
 import { serveBulk } from "./serve_bulk.ts";
@@ -9,7 +9,7 @@ const PIECE_BYTES_MAX = 512 * 1024;
 
 export interface BulkStreamsOptions {
   /** Makes a stream's calls, so that they are scheduled, counted and logged like its client's other requests. */
-  sessionFor(call: Call): DirectSession;
+  sessionFor(call: RequestContext): DirectSession;
   /** Called when a stream has ended by an error, such as a malformed request. */
   onError(thrown: unknown): void;
 }
@@ -21,7 +21,7 @@ export class BulkStreams {
   constructor(readonly options: BulkStreamsOptions) {}
 
   /** The directory must stay held until the stream is closed. */
-  open(dir: object, call: Call): FidStream {
+  open(dir: object, call: RequestContext): FidStream {
     const { user } = call;
     if (user.exports || user.scopes || user.isDelegated) {
       throw new NineError("EOPNOTSUPP", "Peers and tokens get no bulk stream: use ordinary requests");
@@ -66,7 +66,7 @@ class ServedStream implements FidStream {
     return into.subarray(0, read ?? 0);
   }
 
-  async write(data: Uint8Array, { signal }: Call): Promise<number> {
+  async write(data: Uint8Array, { signal }: RequestContext): Promise<number> {
     if (this.#isWriting) throw busy("write");
     this.#isWriting = true;
     // Nothing sensible can follow a part of a frame.

@@ -1,5 +1,5 @@
 import { copiedMode, O, Qt, S } from "../../9p/client_only.ts";
-import type { Attr, Call, Change, Entry, FileServer, MaybePromise } from "../../9p/mod.ts";
+import type { Attr, Change, Entry, FileServer, MaybePromise, RequestContext } from "../../9p/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { type Attributes, type BulkEntry, CONTENT_BYTES_MAX, type NewEntry } from "./bulk.ts";
 import { join, split } from "./paths.ts";
@@ -18,7 +18,7 @@ export class HeldFiles {
   #slab = new Uint8Array();
   #skips = 0;
 
-  constructor(readonly server: FileServer<object>, readonly root: object, readonly call: Call) {}
+  constructor(readonly server: FileServer<object>, readonly root: object, readonly call: RequestContext) {}
 
   /** Call before other clients get a turn, who may move the directory. */
   forget(): void {

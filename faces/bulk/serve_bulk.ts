@@ -1,5 +1,5 @@
 import { phraseOf, type Reader, Writer } from "../../9p/client_only.ts";
-import type { Call, Duplex, FileServer } from "../../9p/mod.ts";
+import type { Duplex, FileServer, RequestContext } from "../../9p/mod.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Bulk, Listed } from "./bulk.ts";
 import { serverBulk } from "./server_bulk.ts";
@@ -26,7 +26,7 @@ export async function serveBulk(
   stream: Duplex,
   server: FileServer<object>,
   root: object,
-  call: Call,
+  call: RequestContext,
 ): Promise<void> {
   await using bulk = serverBulk(server, root, call);
   const answers = new Answers(bulk, call);
@@ -51,7 +51,7 @@ class Answers {
   readonly out = new Writer();
   #pages: AsyncIterator<readonly Listed[]> | undefined;
 
-  constructor(readonly bulk: Bulk, readonly call: Call) {}
+  constructor(readonly bulk: Bulk, readonly call: RequestContext) {}
 
   /** Answers the next requests. Only small answers are gathered, so that a frame stays within its limit. */
   async toSome(from: Reader): Promise<void> {

@@ -1,4 +1,4 @@
-import type { Call, FileServer, MaybePromise } from "../../9p/mod.ts";
+import type { FileServer, MaybePromise, RequestContext } from "../../9p/mod.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { Slice } from "../../lib/async/turns.ts";
 import { NineError } from "../../os/mod.ts";
@@ -16,7 +16,12 @@ const SLICE_MS = 8;
  * A `Bulk` on a directory of a file server, which must stay held. Every step is an ordinary call as `call.user`, so a
  * server with a guard checks each entry. It takes turns with other work of the isolate, until `call.signal` aborts.
  */
-export function serverBulk(server: FileServer<object>, root: object, call: Call, sliceMs = SLICE_MS): Bulk {
+export function serverBulk(
+  server: FileServer<object>,
+  root: object,
+  call: RequestContext,
+  sliceMs = SLICE_MS,
+): Bulk {
   const files = new HeldFiles(server, root, call);
   const serial = new Serial();
   const slice = new Slice(sliceMs);

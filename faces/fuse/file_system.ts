@@ -1,12 +1,12 @@
 import {
   type Attr,
-  type Call,
   Errno,
   errnoOf,
   type FileServer,
   type MaybePromise,
   type MountedServer,
   NineError,
+  type RequestContext,
   S,
 } from "../../9p/mod.ts";
 import { isMadeUp, KernelCache } from "./kernel_cache.ts";
@@ -211,7 +211,7 @@ export class FileSystem {
     throw stale();
   }
 
-  getattr(inode: Inode, file: OpenFile | undefined, call: Call): Promise<Attr> {
+  getattr(inode: Inode, file: OpenFile | undefined, call: RequestContext): Promise<Attr> {
     return this.through(inode, file, async (node, handle) => {
       const attr = await this.server.getattr(node, handle, call);
       if (isSameFile(inode.attr, attr)) return attr;

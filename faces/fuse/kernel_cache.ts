@@ -1,9 +1,9 @@
 import { looksComputed, STORED_PATH_MIN } from "../../9p/client_only.ts";
 import {
   type Attr,
-  type Call,
   type FileServer,
   type Invalidation,
+  type RequestContext,
   S,
   VIEW_CTIME_NSEC,
   WATCHED_XATTR,
@@ -45,11 +45,11 @@ export class KernelCache {
   ) {}
 
   /** Asks the node whether it reports changes in a directory, unless that is known. Never throws. */
-  learn(dir: Inode, call: Call): Promise<void> | undefined {
+  learn(dir: Inode, call: RequestContext): Promise<void> | undefined {
     return this.#watched?.has(dir) === false ? this.#ask(this.#watched, dir, call) : undefined;
   }
 
-  async #ask(watched: WeakMap<Inode, number>, dir: Inode, call: Call): Promise<void> {
+  async #ask(watched: WeakMap<Inode, number>, dir: Inode, call: RequestContext): Promise<void> {
     watched.set(dir, 0);
     try {
       const value = await this.server.getxattr!(dir.node, WATCHED_XATTR, call);

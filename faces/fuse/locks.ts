@@ -1,11 +1,11 @@
 import {
-  type Call,
   type FileServer,
   type Lock,
   type LockRequest,
   LockTable,
   LockType,
   NineError,
+  type RequestContext,
 } from "../../9p/mod.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { within } from "../../lib/async/pause.ts";
@@ -53,7 +53,7 @@ export class Locks {
   constructor(readonly server: FileServer<object>) {}
 
   /** False where another owner's lock is in the way. */
-  take(file: OpenFile, wanted: Wanted, { signal }: Call): Promise<boolean> {
+  take(file: OpenFile, wanted: Wanted, { signal }: RequestContext): Promise<boolean> {
     const { inode } = file;
     const taking = this.#inTurn(inode, async () => {
       const lock = this.#lockOf(file, wanted);
@@ -70,7 +70,7 @@ export class Locks {
   }
 
   /** Resolves when the lock is taken. Throws EDEADLK where programs of this mount would wait for each other. */
-  async wait(file: OpenFile, wanted: Wanted, call: Call): Promise<void> {
+  async wait(file: OpenFile, wanted: Wanted, call: RequestContext): Promise<void> {
     while (!await this.take(file, wanted, call)) {
       const { promise, resolve } = Promise.withResolvers<void>();
       const waiter = { inode: file.inode, lock: this.#lockOf(file, wanted), wake: resolve };
@@ -81,7 +81,11 @@ export class Locks {
   }
 
   /** The lock that is in the way. Its `pid` is 0 where another client holds it. */
-  async conflict(file: OpenFile, wanted: Wanted, call: Call): Promise<Omit<Wanted, "owner"> | undefined> {
+  async conflict(
+    file: OpenFile,
+    wanted: Wanted,
+    call: RequestContext,
+  ): Promise<Omit<Wanted, "owner"> | undefined> {
     const lock = this.#lockOf(file, wanted);
     const here = this.#table.conflict(file.inode.id, lock);
     if (here) return here as Held;

@@ -1,4 +1,4 @@
-import { type Attr, type Call, type FileServer, O } from "../../9p/mod.ts";
+import { type Attr, type FileServer, O, type RequestContext } from "../../9p/mod.ts";
 import type { Inode } from "./inodes.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
 import type { ReadAhead } from "./read_ahead.ts";
@@ -50,7 +50,7 @@ export class OpenFile {
   }
 
   /** The bytes may be a part of `into`. */
-  async read(offset: number, into: Uint8Array, call: Call): Promise<Uint8Array> {
+  async read(offset: number, into: Uint8Array, call: RequestContext): Promise<Uint8Array> {
     const known = this.created?.bytes;
     if (known) return known.subarray(offset, offset + into.length);
     const read = this.server.read!(this.node, this.handle, offset, into, call);
@@ -58,7 +58,7 @@ export class OpenFile {
   }
 
   /** A second handle with O_APPEND the other way. 9P fixes it at open, but fcntl(2) changes it, and mapped pages never append. */
-  twin(call: Call): Promise<unknown> {
+  twin(call: RequestContext): Promise<unknown> {
     const flags = (this.flags ^ O.APPEND) & ~O.TRUNC;
     return this.#twin ??= Promise.resolve(this.server.open?.(this.node, flags, call)).catch(
       (thrown) => {

@@ -1,4 +1,4 @@
-import type { Call } from "../../9p/mod.ts";
+import type { RequestContext } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import type { Inode } from "./inodes.ts";
 
@@ -53,7 +53,7 @@ export class ReadAhead {
   async take(
     offset: number,
     count: number,
-    { signal }: Pick<Call, "signal">,
+    { signal }: Pick<RequestContext, "signal">,
   ): Promise<Uint8Array | undefined> {
     const index = Math.floor(offset / BLOCK_BYTES);
     this.#check(index);

@@ -1,4 +1,4 @@
-import type { Call } from "../../9p/mod.ts";
+import type { RequestContext } from "../../9p/mod.ts";
 import { Subscribers } from "../../os/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
@@ -19,7 +19,7 @@ export class WaitingReads {
 
   /** Without `readsAhead`, bytes that no program has asked for stay at the server, for the file's next reader. */
   constructor(
-    readonly read: (offset: number, into: Uint8Array, call: Call) => Promise<Uint8Array>,
+    readonly read: (offset: number, into: Uint8Array, call: RequestContext) => Promise<Uint8Array>,
     readonly readsAhead: boolean,
   ) {
     if (readsAhead) this.ask();
@@ -35,7 +35,7 @@ export class WaitingReads {
     return this.#came !== undefined;
   }
 
-  async take(count: number, { signal }: Pick<Call, "signal">): Promise<Uint8Array> {
+  async take(count: number, { signal }: Pick<RequestContext, "signal">): Promise<Uint8Array> {
     while (!this.#came) {
       this.ask(count);
       await orAborted(this.#reading!, signal);

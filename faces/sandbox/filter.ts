@@ -4,8 +4,8 @@ import {
   ACTION,
   ARGUMENT,
   AUDIT_ARCH,
-  type Call,
   numberOf,
+  type SyscallName,
 } from "../../lib/supervisor/confine/for_sandbox.ts";
 
 export const CLONE_NEWUSER = 0x10000000;
@@ -15,7 +15,7 @@ const AF_VSOCK = 40;
 const X32_BIT = 0x40000000;
 /** The user's keyrings, the kernel's log, and the interfaces in which holes are found most often. */
 // deno-fmt-ignore
-const REFUSED: readonly Call[] = [
+const REFUSED: readonly SyscallName[] = [
   "add_key", "request_key", "keyctl", "syslog", "bpf", "perf_event_open", "userfaultfd", "io_uring_setup",
 ];
 
@@ -30,11 +30,11 @@ const REFUSE: Instruction = [RETURN, 0, 0, ACTION.ERRNO | Errno.EPERM];
 const UNKNOWN: Instruction = [RETURN, 0, 0, ACTION.ERRNO | Errno.ENOSYS];
 
 export function sandboxFilter(): Uint8Array<ArrayBuffer> {
-  const rule = (call: Call, ...verdict: Instruction[]): Instruction[] => [
+  const rule = (call: SyscallName, ...verdict: Instruction[]): Instruction[] => [
     [IF_EQUAL, 0, verdict.length, numberOf(call)!],
     ...verdict,
   ];
-  const refuseIf = (call: Call, argument: number, test: number, ...values: number[]) =>
+  const refuseIf = (call: SyscallName, argument: number, test: number, ...values: number[]) =>
     rule(
       call,
       [LOAD, 0, 0, 16 + 8 * argument],

@@ -1,4 +1,4 @@
-import { type Call, NineError } from "../../9p/mod.ts";
+import { NineError, type RequestContext } from "../../9p/mod.ts";
 import type { RunningMesh } from "../runtime/mod.ts";
 import type { MeshVolumes } from "../replication/shares/mod.ts";
 import type { ControlLine } from "./control_line.ts";
@@ -11,7 +11,7 @@ export async function runCommand(
   line: ControlLine,
   mesh: RunningMesh,
   volumes: MeshVolumes,
-  by: Call,
+  by: RequestContext,
 ): Promise<void> {
   const name = line.at(0);
   switch (line.verb) {

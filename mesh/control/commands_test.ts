@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Call } from "../../9p/mod.ts";
+import type { RequestContext } from "../../9p/mod.ts";
 import { twoMembers } from "../runtime/testing/members.ts";
 import type { RunningMesh } from "../runtime/mod.ts";
 import type { MeshVolumes } from "../replication/shares/mod.ts";
@@ -11,7 +11,7 @@ Deno.test("runCommand: an invitation with a wrong option does not remove the mem
   const volumes = { countsOf: () => [] } as unknown as MeshVolumes;
   const invite = (uses: string) => {
     const line = new ControlLine(`invite ${"ab".repeat(32)} expires=4000000000 uses=${uses} replaces=beta`);
-    return runCommand(line, { kept } as RunningMesh, volumes, {} as Call);
+    return runCommand(line, { kept } as RunningMesh, volumes, {} as RequestContext);
   };
   await assert.rejects(invite("many"), /uses is "many"/);
   assert.deepEqual(kept.members.map(({ name }) => name), ["alpha", "beta"]);

@@ -1,4 +1,4 @@
-import type { Call, MaybePromise } from "../../9p/mod.ts";
+import type { MaybePromise, RequestContext } from "../../9p/mod.ts";
 import { type CtlFile, type CtlTree, quoteWord } from "../../servers/ctl/mod.ts";
 import { escapeJson, escapeText } from "../../lib/text/escape.ts";
 import type { Feed } from "../../servers/log/mod.ts";
@@ -14,13 +14,13 @@ export interface MeshFilesOptions {
   /** The status of a member's replicas, by the volume's name. */
   copiesWith(node: string): MaybePromise<Readonly<Record<string, CopyStatus>>>;
   /** Measures the round-trip time to a member, ms. */
-  ping(node: string, call: Call): Promise<number>;
+  ping(node: string, call: RequestContext): Promise<number>;
   voters(): Promise<object>;
   /** The grants of each other node. */
   allowed(): readonly object[];
   dag(): readonly object[];
   netcheck(): Promise<object>;
-  command(line: string, call: Call): MaybePromise<void>;
+  command(line: string, call: RequestContext): MaybePromise<void>;
   /** Answers a line of `attest`. */
   attest(line: string): Promise<string>;
   readonly events: Feed;

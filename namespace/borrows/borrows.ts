@@ -1,5 +1,5 @@
 import type { BorrowStatus, MountAnswer } from "../../9p/client_only.ts";
-import { type Call, type MaybePromise, NineError, Qt, then } from "../../9p/mod.ts";
+import { type MaybePromise, NineError, Qt, type RequestContext, then } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { locationOf } from "../aliases.ts";
 import type { HeldBorrows, Use, Wait } from "../borrow_gate.ts";
@@ -53,7 +53,7 @@ export interface Loan extends BorrowRequest, Borrow {
 
 export interface BorrowsOptions {
   /** A request of the node's owner. */
-  readonly call: Call;
+  readonly call: RequestContext;
   /** Whether a name at the top of the tree controls the node. */
   isControl(top: string): boolean;
   /** Resolves when changes to a store have ended that do not go through the namespace and are under way. */
@@ -63,7 +63,7 @@ export interface BorrowsOptions {
 interface Turn extends Waiter<Loan> {
   untilMs: number;
   /** Of a request for files. */
-  readonly call?: Call;
+  readonly call?: RequestContext;
   go(): void;
   refuse(error: NineError): void;
 }
@@ -86,7 +86,7 @@ export class Borrows implements HeldBorrows {
   }
 
   /** Asks for a borrow, whose fate the watcher learns. Throws if the path does not exist, or the user may not borrow it. */
-  async request(request: BorrowRequest, watcher: BorrowWatcher, call: Call): Promise<Loan> {
+  async request(request: BorrowRequest, watcher: BorrowWatcher, call: RequestContext): Promise<Loan> {
     const namespace = this.#namespace;
     const { user } = call;
     const node = await namespace.server.attach(request.path, call);
@@ -153,13 +153,13 @@ export class Borrows implements HeldBorrows {
   }
 
   /** The borrows that a user may see and end: the owner all, others their own. */
-  loansOf({ user }: Call): Loan[] {
+  loansOf({ user }: RequestContext): Loan[] {
     return [...this.#loans.keys()].filter((loan) =>
       !user.scopes && (user.standing === "owner" || loan.user === user.name)
     );
   }
 
-  status(call: Call): BorrowStatus[] {
+  status(call: RequestContext): BorrowStatus[] {
     const waiting = Map.groupBy(this.#table.queue, (turn) => this.#table.obstacle(turn));
     return this.loansOf(call).map((loan) => {
       const { id, kind, path, user, note, state, since } = loan;
@@ -177,7 +177,7 @@ export class Borrows implements HeldBorrows {
   }
 
   /** Takes a mount's answer about its request, which may be waiting already. */
-  answer(call: Call, answer: MountAnswer): void {
+  answer(call: RequestContext, answer: MountAnswer): void {
     this.callers.answer(call, answer);
     if (answer.waits) return;
     for (const turn of this.#table.queue) {
@@ -191,11 +191,11 @@ export class Borrows implements HeldBorrows {
     return loan && describe(loan);
   }
 
-  opened(handle: object, call: Call): void {
+  opened(handle: object, call: RequestContext): void {
     this.callers.opened(handle, call);
   }
 
-  wait(use: Use, call: Call): Wait | undefined {
+  wait(use: Use, call: RequestContext): Wait | undefined {
     // A device has many readers, and is borrowed for writing.
     if (use.kind === "read" && use.file && isDevice(use.file.mount)) return undefined;
     const access = this.#accessOf(use, call);
@@ -220,11 +220,17 @@ export class Borrows implements HeldBorrows {
     };
   }
 
-  #obstacles(access: Access, { handle }: Use, call: Call): Loan[] {
+  #obstacles(access: Access, { handle }: Use, call: RequestContext): Loan[] {
     return this.#table.obstacles(access, this.callers.keysOf(call, handle));
   }
 
-  #inTurn<T>(use: Use, call: Call, mayWait: boolean, access: Access, act: () => MaybePromise<T>): Promise<T> {
+  #inTurn<T>(
+    use: Use,
+    call: RequestContext,
+    mayWait: boolean,
+    access: Access,
+    act: () => MaybePromise<T>,
+  ): Promise<T> {
     const { signal } = call;
     signal.throwIfAborted();
     const waitsMs = this.#obstacles(access, use, call).map(({ othersWaitMs }) => othersWaitMs);
@@ -261,7 +267,7 @@ export class Borrows implements HeldBorrows {
   }
 
   /** Finds out whether the file has further names, and then whether a borrow covers one, only if the answer matters. */
-  #accessOf(use: Use, call: Call): MaybePromise<Access> {
+  #accessOf(use: Use, call: RequestContext): MaybePromise<Access> {
     const { kind, file } = use;
     const plain = { kind, locations: locationsOf(use) };
     if (!file) return plain;
@@ -296,7 +302,7 @@ export class Borrows implements HeldBorrows {
     return loan.search = search;
   }
 
-  #checkRoom({ key }: BorrowRequest, call: Call): void {
+  #checkRoom({ key }: BorrowRequest, call: RequestContext): void {
     const all = [...this.#loans.keys()];
     if (all.some((loan) => loan.key === key)) throw new NineError("EEXIST", "Another borrow has that key");
     const isOwner = call.user.standing === "owner";

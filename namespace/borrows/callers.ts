@@ -1,5 +1,5 @@
 import { BORROW_KEYS_MAX, type MountAnswer, type MountQuestion } from "../../9p/client_only.ts";
-import { type Call, NineError } from "../../9p/mod.ts";
+import { NineError, type RequestContext } from "../../9p/mod.ts";
 import type { Events } from "../events.ts";
 
 /** How long a mount has to say whose request it is. One of an earlier release never does. */
@@ -29,7 +29,7 @@ export class Callers {
   constructor(readonly events: Events) {}
 
   /** From now on the caller's session acts for the holders of these keys. */
-  join({ session }: Call, keys: readonly string[]): void {
+  join({ session }: RequestContext, keys: readonly string[]): void {
     if (!session || keys.length > BORROW_KEYS_MAX) {
       throw new NineError("EINVAL", `${keys.length} keys; a session may show up to ${BORROW_KEYS_MAX}`);
     }
@@ -39,21 +39,21 @@ export class Callers {
     this.#keys.set(session, keys);
   }
 
-  keysOf(call: Call, handle?: object): readonly string[] {
+  keysOf(call: RequestContext, handle?: object): readonly string[] {
     return [call.session, call, handle].flatMap((one) => one && this.#keys.get(one) || []);
   }
 
-  opened(handle: object, call: Call): void {
+  opened(handle: object, call: RequestContext): void {
     const keys = this.keysOf(call);
     if (keys.length > 0) this.#keys.set(handle, keys);
   }
 
-  isOfMount({ session, tag }: Call): boolean {
+  isOfMount({ session, tag }: RequestContext): boolean {
     return session !== undefined && tag !== undefined && this.events.isCaching(session);
   }
 
   /** Asks a mount about its request. Afterwards `keysOf` knows the keys. Returns whether the request may wait. */
-  async ask(call: Call, isExclusive: boolean): Promise<boolean> {
+  async ask(call: RequestContext, isExclusive: boolean): Promise<boolean> {
     const session = call.session!;
     const { promise, resolve } = Promise.withResolvers<Omit<MountAnswer, "tag">>();
     const asked = { question: { tag: call.tag!, isExclusive }, answer: resolve };
@@ -74,7 +74,7 @@ export class Callers {
   }
 
   /** Gives a mount the questions about its requests. Returns the unsubscribe function. */
-  listen({ session }: Call, listener: MountListener): () => void {
+  listen({ session }: RequestContext, listener: MountListener): () => void {
     if (!session || !this.events.isCaching(session)) {
       throw new NineError(
         "EINVAL",
@@ -88,7 +88,7 @@ export class Callers {
     return () => void (this.#listeners.get(session) === listener && this.#listeners.delete(session));
   }
 
-  answer({ session }: Call, answer: MountAnswer): void {
+  answer({ session }: RequestContext, answer: MountAnswer): void {
     for (const asked of this.#asked.get(session!) ?? []) {
       if (asked.question.tag === answer.tag) asked.answer(answer);
     }

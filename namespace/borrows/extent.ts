@@ -1,5 +1,5 @@
 /** Which files a borrowed path stands for. */
-import { type Call, type Entry, O, Qt, REACHED_BY_XATTR } from "../../9p/mod.ts";
+import { type Entry, O, Qt, REACHED_BY_XATTR, type RequestContext } from "../../9p/mod.ts";
 import { Slice } from "../../lib/async/turns.ts";
 import { type Location, locationOf } from "../aliases.ts";
 import type { Mount } from "../mount.ts";
@@ -25,7 +25,7 @@ export function rootsOf(node: Node, isControl: (top: string) => boolean): Backin
 }
 
 /** The places through which a server says that a file can be read or changed too. */
-export async function otherWaysTo({ mount, inner }: Backing, call: Call): Promise<Location[]> {
+export async function otherWaysTo({ mount, inner }: Backing, call: RequestContext): Promise<Location[]> {
   const { server, source } = mount;
   // In a store of plain files, users set the attributes.
   if (source.origin || server.qid(inner).version !== 0 || server.parent(inner) === inner) return [];
@@ -50,7 +50,10 @@ function isStored(mount: Mount, isControl: (top: string) => boolean): boolean {
 }
 
 /** The qid.paths of all files at and below the roots; undefined if there are too many. */
-export async function filesIn(roots: readonly Backing[], call: Call): Promise<Set<number> | undefined> {
+export async function filesIn(
+  roots: readonly Backing[],
+  call: RequestContext,
+): Promise<Set<number> | undefined> {
   const files = new Set<number>();
   const slice = new Slice();
 

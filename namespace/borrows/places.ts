@@ -1,5 +1,5 @@
 /** Where the files of a request are. */
-import { type Call, NineError } from "../../9p/mod.ts";
+import { NineError, type RequestContext } from "../../9p/mod.ts";
 import { type Location, locationOf } from "../aliases.ts";
 import type { Use } from "../borrow_gate.ts";
 import { attempt } from "../../lib/async/maybe_promise.ts";
@@ -14,7 +14,11 @@ export function locationsOf({ file, places = [] }: Use): Location[] {
  * A request that has waited was meant for a path, where the holder may have put another file. A write to the old one would be
  * lost. Throws ESTALE, upon which a kernel looks the path up again.
  */
-export function checkUnmoved(use: Use, before: readonly Location[], call: Call): Promise<void> | void {
+export function checkUnmoved(
+  use: Use,
+  before: readonly Location[],
+  call: RequestContext,
+): Promise<void> | void {
   const stale = (): never => {
     throw new NineError(
       "ESTALE",

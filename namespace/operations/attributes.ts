@@ -1,11 +1,11 @@
 import {
-  type Call,
   type FileServer,
   IDENTITY_XATTR,
   type MaybePromise,
   MESSAGES_XATTR,
   NineError,
   plainStatfs,
+  type RequestContext,
   then,
   WATCHED_XATTR,
 } from "../../9p/mod.ts";
@@ -30,7 +30,7 @@ export function attributeOperations(
   function changeFile<T>(
     file: Backing,
     handle: Handle | undefined,
-    call: Call,
+    call: RequestContext,
     act: () => MaybePromise<T>,
   ): MaybePromise<T> {
     return gate.change({ kind: "write", file, handle }, call, act);

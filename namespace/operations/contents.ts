@@ -1,9 +1,9 @@
 import {
-  type Call,
   type Entry,
   type FileServer,
   type MaybePromise,
   NineError,
+  type RequestContext,
   then,
   type U64,
 } from "../../9p/mod.ts";
@@ -33,7 +33,7 @@ export function contentOperations(
     handle: Handle,
     offset: number,
     data: Uint8Array,
-    call: Call,
+    call: RequestContext,
   ): MaybePromise<number> {
     const written = file.mount.server.write!(file.inner, innerHandle(handle), offset, data, call);
     if (written instanceof Promise) gate.begun({ kind: "write", file }, written);
@@ -47,7 +47,7 @@ export function contentOperations(
     cookie: U64,
     max: number,
     withAttr: boolean,
-    call: Call,
+    call: RequestContext,
   ): MaybePromise<Entry[]> {
     const { mount, inner } = dir;
     if (handle.union) return handle.union.list(cookie, max, withAttr, call);

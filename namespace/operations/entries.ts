@@ -1,10 +1,10 @@
 import {
-  type Call,
   type Created,
   type Creation,
   type FileServer,
   type MaybePromise,
   NineError,
+  type RequestContext,
   then,
 } from "../../9p/mod.ts";
 import type { BorrowGate } from "../borrow_gate.ts";
@@ -59,7 +59,7 @@ export function entryOperations(
   function addName<T>(
     { mount, inner }: Backing,
     name: string,
-    call: Call,
+    call: RequestContext,
     act: () => MaybePromise<T>,
   ): MaybePromise<T> {
     return gate.change({ kind: "write", places: [{ mount, inner, name }] }, call, act);
@@ -71,7 +71,7 @@ export function entryOperations(
     target: Node | undefined,
     name: string,
     noReplace: boolean,
-    call: Call,
+    call: RequestContext,
   ): MaybePromise<void> {
     const { mount, inner } = notPoint(node, "rename");
     if (!target) {
@@ -95,7 +95,12 @@ export function entryOperations(
   }
 
   /** A rename must replace the file that a union shows, or the new one would lie hidden behind it. */
-  function memberForRename(node: Node, dir: Node, name: string, call: Call): MaybePromise<Node | undefined> {
+  function memberForRename(
+    node: Node,
+    dir: Node,
+    name: string,
+    call: RequestContext,
+  ): MaybePromise<Node | undefined> {
     const member = tree.memberFor(node, dir);
     return then(memberHiding(dir, member, name, call), (hiding) => {
       if (!hiding || hiding.mount!.source === node.mount!.source) return hiding ?? member;
@@ -110,7 +115,7 @@ export function entryOperations(
     dir: Node,
     member: Node | undefined,
     name: string,
-    call: Call,
+    call: RequestContext,
   ): MaybePromise<Node | undefined> {
     return dir.point && member && tree.memberHiding(dir, member, name, call, (one) => guard.walk(one, call));
   }
@@ -121,7 +126,7 @@ export function entryOperations(
     member: Node,
     name: string,
     wanted: Creation,
-    call: Call,
+    call: RequestContext,
   ): MaybePromise<Creation> {
     return then(
       guard.create(member, name, wanted, call),
@@ -130,7 +135,12 @@ export function entryOperations(
   }
 
   /** A name that is mounted or in an earlier member is there, whatever `member` says. */
-  function checkFree(dir: Node, member: Node | undefined, name: string, call: Call): MaybePromise<void> {
+  function checkFree(
+    dir: Node,
+    member: Node | undefined,
+    name: string,
+    call: RequestContext,
+  ): MaybePromise<void> {
     if (dir.point?.children.has(name)) {
       throw new NineError("EEXIST", `Something is mounted at ${name} in ${tree.path(dir)}`);
     }

@@ -1,5 +1,5 @@
 /** A server such as kv stores writes at fsync or close. A borrow that began after the writes has to hold these calls back. */
-import { type Call, DURABLE_XATTR, type MaybePromise, NineError, reasonOf } from "../../9p/mod.ts";
+import { DURABLE_XATTR, type MaybePromise, NineError, reasonOf, type RequestContext } from "../../9p/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { BorrowGate, Use } from "../borrow_gate.ts";
 import type { Backing } from "../node.ts";
@@ -12,7 +12,7 @@ export function storeDraft(
   gate: BorrowGate,
   file: Backing,
   handle: object,
-  call: Call,
+  call: RequestContext,
   store: () => MaybePromise<void>,
 ): MaybePromise<void> {
   const { mount: { server }, inner } = file;
@@ -30,13 +30,13 @@ export function closeDraft(
   gate: BorrowGate,
   file: Backing,
   handle: object,
-  call: Call,
-  close: (call: Call) => MaybePromise<void>,
+  call: RequestContext,
+  close: (call: RequestContext) => MaybePromise<void>,
 ): MaybePromise<void> {
   if (!gate.borrows) return storeDraft(gate, file, handle, call, () => close(call));
   const { mount: { server }, inner } = file;
   let isClosed = false;
-  const attempt = async (call: Call) =>
+  const attempt = async (call: RequestContext) =>
     await storeDraft(gate, file, handle, call, () => (isClosed = true, close(call)));
   async function closeLater(): Promise<void> {
     const later = { user: call.user, dropped: call.dropped, signal: new AbortController().signal };

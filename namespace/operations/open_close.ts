@@ -1,4 +1,4 @@
-import { type Call, canWrite, type FileServer, type MaybePromise, O, then } from "../../9p/mod.ts";
+import { canWrite, type FileServer, type MaybePromise, O, type RequestContext, then } from "../../9p/mod.ts";
 import type { BorrowGate, Use } from "../borrow_gate.ts";
 import type { Events } from "../events.ts";
 import type { Guard } from "../guard.ts";
@@ -21,7 +21,12 @@ export function openCloseOperations(
   reports: ChangeReports,
 ): Pick<FileServer<Node, Handle>, "open" | "close"> {
   /** Opens members of a point, one after the other: all of them or none. Open members survive an unmount. */
-  function openAll(point: Point, members: readonly Node[], flags: number, call: Call): MaybePromise<Handle> {
+  function openAll(
+    point: Point,
+    members: readonly Node[],
+    flags: number,
+    call: RequestContext,
+  ): MaybePromise<Handle> {
     const parts: Part[] = [];
     const from = (i: number): MaybePromise<Handle> => {
       if (i === members.length) return newHandle(gate, parts, flags, call, new UnionListing(point, parts));
@@ -38,7 +43,7 @@ export function openCloseOperations(
     return from(0);
   }
 
-  function closeAll(parts: readonly Part[], areHeld: boolean, call: Call): MaybePromise<void> {
+  function closeAll(parts: readonly Part[], areHeld: boolean, call: RequestContext): MaybePromise<void> {
     let later: Promise<void> | undefined;
     for (const { backing: { mount, inner }, handle } of parts) {
       const closed = mount.server.close?.(inner, handle, call);
@@ -48,7 +53,7 @@ export function openCloseOperations(
     return later;
   }
 
-  function open(file: Backing, flags: number, call: Call): MaybePromise<unknown> {
+  function open(file: Backing, flags: number, call: RequestContext): MaybePromise<unknown> {
     const { mount, inner } = file;
     if (!gate.borrows && !(flags & O.TRUNC)) return mount.server.open?.(inner, flags, call);
     const kind = canWrite(flags) || flags & O.TRUNC ? "write" : "read";
@@ -85,7 +90,7 @@ export function openCloseOperations(
 
     close: (node, handle, call) => {
       if (handle.dirtySince !== undefined) reports.tell("write", node, undefined, call);
-      const close = (call: Call) => closeAll(handle.parts, handle.union !== undefined, call);
+      const close = (call: RequestContext) => closeAll(handle.parts, handle.union !== undefined, call);
       const file = handle.writes && handle.parts[0]?.backing;
       return file ? closeDraft(gate, file, handle, call, close) : close(call);
     },
@@ -97,7 +102,7 @@ export function newHandle(
   gate: BorrowGate,
   parts: readonly Part[],
   flags: number,
-  call: Call,
+  call: RequestContext,
   union?: UnionListing,
 ): Handle {
   const handle = { parts, writes: canWrite(flags), union, dirtySince: undefined };

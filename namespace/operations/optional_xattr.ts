@@ -1,4 +1,4 @@
-import type { Call, FileServer } from "../../9p/mod.ts";
+import type { FileServer, RequestContext } from "../../9p/mod.ts";
 import { type ErrnoName, unless } from "../../os/mod.ts";
 
 /** The ways in which servers, also foreign ones, answer that they have no such attribute to give. */
@@ -17,7 +17,7 @@ export function optionalXattr(
   server: FileServer<object>,
   node: object,
   name: string,
-  call: Call,
+  call: RequestContext,
 ): Promise<Uint8Array | undefined> {
   return unless(NO_ATTRIBUTE, Promise.try(() => server.getxattr?.(node, name, call)));
 }

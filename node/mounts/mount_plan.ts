@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import type { Call, FileServer } from "../../9p/mod.ts";
+import type { FileServer, RequestContext } from "../../9p/mod.ts";
 import { type MountOptions, namesOf, type Namespace } from "../../namespace/mod.ts";
 import { Errno, errnoOf, isPresent, reasonOf } from "../../os/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
@@ -43,7 +43,7 @@ export interface VolumeMounts {
 interface Surroundings {
   readonly home: string;
   readonly owned: { readonly uid: string; readonly gid: string };
-  readonly call: Call;
+  readonly call: RequestContext;
   readonly namespace: Namespace;
   readonly servers: FileServers;
   readonly paths: TopPaths;
@@ -408,7 +408,7 @@ export async function mountDefault(
   namespace: Namespace,
   name: string,
   server: FileServer<object>,
-  call: Call,
+  call: RequestContext,
 ): Promise<boolean> {
   if (await namespace.walkPath(`/${name}`, call).then(() => true, () => false)) return false;
   await namespace.mount(server, `/${name}`, call, { label: name });

@@ -1,4 +1,4 @@
-import { type Call, type FileServer, plainAttr, type Principal, S } from "../../9p/mod.ts";
+import { type FileServer, plainAttr, type Principal, type RequestContext, S } from "../../9p/mod.ts";
 import type { MountOptions, Namespace } from "../../namespace/mod.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
 import { type Config, isolatedMounts, type MountConfig, type PartServers } from "../config/mod.ts";
@@ -17,7 +17,7 @@ export class ServerMounts {
   /** `running` knows the servers of the configuration in force. */
   constructor(
     readonly owned: Owned,
-    readonly call: Call,
+    readonly call: RequestContext,
     readonly running: (name: string) => Server | undefined,
     readonly parts: PartServers,
   ) {

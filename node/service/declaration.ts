@@ -1,11 +1,11 @@
 import type {
-  Call,
   Duplex,
   ErrorReport,
   FileServer,
   Listener,
   MaybePromise,
   Principal,
+  RequestContext,
 } from "../../9p/mod.ts";
 import type { Namespace } from "../../namespace/mod.ts";
 import type { CtlFile } from "../../servers/ctl/mod.ts";
@@ -82,7 +82,7 @@ export interface Service<Keys = ConfigKeys> {
   /** Files at the top of the tree, such as `status`. */
   readonly files?: Readonly<Record<string, CtlFile>>;
   /** Lines that `/ctl` takes, by their first word. Throws EINVAL for a line that is wrong. */
-  readonly commands?: Readonly<Record<string, (line: string, by: Call) => MaybePromise<void>>>;
+  readonly commands?: Readonly<Record<string, (line: string, by: RequestContext) => MaybePromise<void>>>;
   /** The syntax of these lines, for error messages. */
   readonly usage?: string;
   /** A file server around the namespace, which clients see instead. */
@@ -163,7 +163,7 @@ export interface ServiceContext<Keys = ConfigKeys> {
   /** Who owns the files that a node makes itself. */
   readonly owned: { readonly uid: Principal; readonly gid: Principal };
   /** A request of the node's owner. */
-  readonly call: Call;
+  readonly call: RequestContext;
   /** Where file servers are mounted. */
   readonly namespace: Namespace;
   /** Host folders and other nodes as file servers, closed when nothing mounts them any more. */

@@ -1,5 +1,5 @@
 /** The forms of "only the owner", from the widest to the narrowest. No policy widens them. */
-import type { Call, User } from "../../9p/mod.ts";
+import type { RequestContext, User } from "../../9p/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import type { CtlFile } from "../../servers/ctl/mod.ts";
 
@@ -20,13 +20,13 @@ export function isDirectOwner(user: User): boolean {
 
 /** `action` ends the sentence "Only the node's owner may". */
 export function requireUnscopedOwner(
-  { user }: Call,
+  { user }: RequestContext,
   action = "use this file, and not by a token with scopes",
 ): void {
   if (!isUnscopedOwner(user)) throw refusal(action);
 }
 
-export function requireDirectOwner({ user }: Call, action: string): void {
+export function requireDirectOwner({ user }: RequestContext, action: string): void {
   if (!isDirectOwner(user)) throw refusal(action);
 }
 

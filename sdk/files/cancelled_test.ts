@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { orAborted } from "../../lib/async/or_aborted.ts";
-import { type Call, connect, document, files, folder, O } from "../mod.ts";
+import { connect, document, files, folder, O, type RequestContext } from "../mod.ts";
 
 /** Rejects when the flush of this call has arrived. */
-const flushOf = ({ signal }: Call) => orAborted(new Promise(() => {}), signal);
+const flushOf = ({ signal }: RequestContext) => orAborted(new Promise(() => {}), signal);
 
 Deno.test("files: a read that has run is returned despite a time-out", async () => {
   const timeout = new AbortController();
@@ -27,7 +27,7 @@ Deno.test("files: a write that is cancelled while it runs has an unknown outcome
 Deno.test("files: so has a cancelled save or removal, and the close does not save again", async () => {
   let timeout = new AbortController();
   let calls = 0;
-  const change = (_: string, call: Call) => (calls++, timeout.abort(), flushOf(call));
+  const change = (_: string, call: RequestContext) => (calls++, timeout.abort(), flushOf(call));
   await using tree = await connect(files(folder({ note: document({ write: change }) }, { remove: change })));
   const file = await tree.open("/note", O.WRONLY | O.TRUNC);
   await assert.rejects(file.fsync(false, timeout.signal), { code: "EIO" });

@@ -1,4 +1,4 @@
-import { type Call, checkNewName, type MaybePromise, NineError } from "../../9p/mod.ts";
+import { checkNewName, type MaybePromise, NineError, type RequestContext } from "../../9p/mod.ts";
 
 /** Text is served as UTF-8. */
 export type Contents = string | Uint8Array;
@@ -6,13 +6,13 @@ export type Contents = string | Uint8Array;
 /** A file as functions. Leave out those that it lacks: its permission bits follow from that. */
 export interface FileFunctions {
   /** The whole contents. It is called once for each open file, at its first read. */
-  read?(call: Call): MaybePromise<Contents>;
+  read?(call: RequestContext): MaybePromise<Contents>;
   /** In place of `read`, for an endless file: each reader waits for the next piece. `call.signal` is aborted at its close. */
-  stream?(call: Call): AsyncIterable<Contents>;
+  stream?(call: RequestContext): AsyncIterable<Contents>;
   /** Takes one write of at most 32 KiB as a message. If it throws, the write fails. For a value, use `document`. */
-  write?(text: string, call: Call): MaybePromise<unknown>;
+  write?(text: string, call: RequestContext): MaybePromise<unknown>;
   /** In place of `write`, for binary data or any size. It learns of no truncation or close. `data` may be kept. */
-  writeBytes?(data: Uint8Array, offset: number, call: Call): MaybePromise<unknown>;
+  writeBytes?(data: Uint8Array, offset: number, call: RequestContext): MaybePromise<unknown>;
   /** The stream or `read` has an end, as an export has. A swap then never starts it again: its reader gets the rest, or EIO. */
   readonly isFinite?: boolean;
   /** Permission bits. Default: everybody may read, and the node's owner may write. */
@@ -44,11 +44,11 @@ export class FixedFile implements FileFunctions {
 /** The functions of a `document`. It needs one of `write` and `writeBytes`. */
 export interface DocumentFunctions extends Pick<FileFunctions, "mode" | "isListed"> {
   /** The whole contents. It is also called to learn the file's size, so it must change nothing. */
-  read?(call: Call): MaybePromise<Contents>;
+  read?(call: RequestContext): MaybePromise<Contents>;
   /** Takes the whole new text, of at most 16 MiB. If it throws, the writer's close or fsync fails. */
-  write?(text: string, call: Call): MaybePromise<unknown>;
+  write?(text: string, call: RequestContext): MaybePromise<unknown>;
   /** In place of `write`, for binary contents. `data` may be kept. */
-  writeBytes?(data: Uint8Array, call: Call): MaybePromise<unknown>;
+  writeBytes?(data: Uint8Array, call: RequestContext): MaybePromise<unknown>;
 }
 
 export class Document {
@@ -83,19 +83,19 @@ export function document(functions: DocumentFunctions): Document {
 /** The optional functions of a `folder`. Each may throw a `NineError` to refuse. */
 export interface FolderFunctions {
   /** Looks up one name without a call of `list`. It may also know names that are not listed. */
-  find?(name: string, call: Call): MaybePromise<Item | undefined>;
+  find?(name: string, call: RequestContext): MaybePromise<Item | undefined>;
   /**
    * Returns the document for a new name, or undefined to refuse the name. It may be called several times, and should store
    * nothing: the document's `write` gets the first contents.
    */
-  create?(name: string, call: Call): MaybePromise<Document | undefined>;
-  remove?(name: string, call: Call): MaybePromise<unknown>;
+  create?(name: string, call: RequestContext): MaybePromise<Document | undefined>;
+  remove?(name: string, call: RequestContext): MaybePromise<unknown>;
   /** Renames within this folder, and replaces any item named `to`. Default: writes the document `to`, and removes `from`. */
-  rename?(from: string, to: string, call: Call): MaybePromise<unknown>;
+  rename?(from: string, to: string, call: RequestContext): MaybePromise<unknown>;
 }
 
 export class Folder {
-  readonly list: (call: Call) => MaybePromise<Items>;
+  readonly list: (call: RequestContext) => MaybePromise<Items>;
   readonly find: FolderFunctions["find"];
   /** Set if listing needs no call of the server's code. */
   readonly fixedItems: Items | undefined;

@@ -1,4 +1,4 @@
-import { type Call, canRead, canWrite, type MaybePromise, NineError, O } from "../../9p/mod.ts";
+import { canRead, canWrite, type MaybePromise, NineError, O, type RequestContext } from "../../9p/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import type { ChangeTimes } from "./change_times.ts";
 import { bytesOf, Document } from "./description.ts";
@@ -39,7 +39,7 @@ export class Documents {
     return [...this.#writers].filter((file) => !file.isRemoved && file.node.slot === slot);
   }
 
-  async open(node: Node, item: Document, flags: number, call: Call): Promise<OpenDocument> {
+  async open(node: Node, item: Document, flags: number, call: RequestContext): Promise<OpenDocument> {
     checkUser(item, node.path, call);
     if (canRead(flags) && !item.functions.read) throw new NineError("EACCES", `${node.path} is write-only`);
     const isCut = canWrite(flags) && (flags & O.TRUNC) !== 0;
@@ -67,7 +67,7 @@ export class Documents {
    * For O_TRUNC, 9pfuse and v9fs open a file and then truncate it by name. That goes into the opener's draft, so the server does
    * not see an empty document first. Several may be opening the file at once, and none of them keeps the old tail.
    */
-  truncate(node: Node, file: OpenDocument | undefined, size: number, call: Call): Promise<void> {
+  truncate(node: Node, file: OpenDocument | undefined, size: number, call: RequestContext): Promise<void> {
     return this.inTurn([node.slot], async () => {
       if (file && canWrite(file.flags)) return file.truncate(size, this.#roomBytes);
       const openers = this.writersOf(node).filter((one) =>
@@ -87,12 +87,12 @@ export class Documents {
     });
   }
 
-  sync(file: OpenDocument, call: Call): Promise<void> {
+  sync(file: OpenDocument, call: RequestContext): Promise<void> {
     return this.inTurn([file.node.slot], () => this.save(file, call));
   }
 
   /** A draft whose connection has ended may be incomplete, and is discarded. */
-  async close(file: OpenDocument, call: Call): Promise<void> {
+  async close(file: OpenDocument, call: RequestContext): Promise<void> {
     if (!canWrite(file.flags)) return;
     const { node } = file;
     await this.inTurn([node.slot], async () => {
@@ -111,7 +111,7 @@ export class Documents {
   }
 
   /** Saves a draft that has changed. The caller has the file's turn. */
-  async save(file: OpenDocument, call: Call): Promise<void> {
+  async save(file: OpenDocument, call: RequestContext): Promise<void> {
     const { node, draft } = file;
     file.checkNotBroken();
     if (draft.state === "saved" || file.isRemoved) return;
@@ -133,7 +133,7 @@ export class Documents {
   }
 
   /** Gives a document its whole new contents. */
-  async store(item: Document, { path, slot }: Node, bytes: Uint8Array, call: Call): Promise<void> {
+  async store(item: Document, { path, slot }: Node, bytes: Uint8Array, call: RequestContext): Promise<void> {
     const { functions } = item;
     checkUser(item, path, call);
     if (item instanceof TemporaryFile) this.nodes.temporaryStore?.put(slot, { ...item.unsaved, bytes });
@@ -145,7 +145,7 @@ export class Documents {
     }
   }
 
-  async #present(node: Node, call: Call): Promise<Document> {
+  async #present(node: Node, call: RequestContext): Promise<Document> {
     const item = await this.nodes.present(node, "use", call);
     if (item instanceof Document) return item;
     throw new NineError("ESTALE", `${node.path} is no longer a document, so it was not saved`);
@@ -160,13 +160,13 @@ export class Documents {
 }
 
 /** A copy of a document's contents. */
-export async function contentsOf(item: Document, path: string, call: Call): Promise<Uint8Array> {
+export async function contentsOf(item: Document, path: string, call: RequestContext): Promise<Uint8Array> {
   if (item instanceof NewDocument || !item.functions.read) return new Uint8Array();
   return bytesOf(await item.functions.read(call), path);
 }
 
 /** A temporary file may hold the text of a document that only its maker can read. */
-export function checkUser(item: unknown, path: string, { user }: Call): void {
+export function checkUser(item: unknown, path: string, { user }: RequestContext): void {
   if (item instanceof TemporaryFile && item.unsaved.user !== user.name) {
     throw new NineError("EACCES", `${path} is a temporary file of another user`);
   }

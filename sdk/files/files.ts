@@ -1,7 +1,6 @@
 import { Buffer } from "node:buffer";
 import {
   type Attr,
-  type Call,
   type Change,
   DURABLE_XATTR,
   type Entry,
@@ -11,6 +10,7 @@ import {
   NineError,
   plainAttr,
   READS_XATTR,
+  type RequestContext,
   S,
   then,
 } from "../../9p/mod.ts";
@@ -91,7 +91,7 @@ export function files(items: Items | Folder): FileServer {
   }
 
   /** 9pfuse appends at the length that it was told, so a document needs its true length. */
-  async function measure(node: Node, call: Call): Promise<Attr> {
+  async function measure(node: Node, call: RequestContext): Promise<Attr> {
     try {
       const item = await nodes.present(node, "stat", call);
       return attrOf(node, item instanceof Document ? await contentsOf(item, node.path, call) : undefined);
@@ -102,7 +102,11 @@ export function files(items: Items | Folder): FileServer {
   }
 
   /** Editors and `cp -p` set the mode and owner of the file that they write, and would fail if that were refused. */
-  function isPartOfSave(node: Node, { mode, uid = OWNER, gid = OWNER }: Change, { user }: Call): boolean {
+  function isPartOfSave(
+    node: Node,
+    { mode, uid = OWNER, gid = OWNER }: Change,
+    { user }: RequestContext,
+  ): boolean {
     if (!(node.item instanceof Document)) return false;
     if (node.item instanceof TemporaryFile || documents.writersOf(node).length > 0) return true;
     const keepsOwner = (uid === OWNER || uid === user.name) && (gid === OWNER || user.groups.has(gid));

@@ -1,4 +1,4 @@
-import { type Call, canWrite, type Created, NineError, O } from "../../9p/mod.ts";
+import { canWrite, type Created, NineError, O, type RequestContext } from "../../9p/mod.ts";
 import { Document, Folder } from "./description.ts";
 import { checkUser, contentsOf, type Documents } from "./documents.ts";
 import { newDocument, type Node, type Nodes, slotOf } from "./nodes.ts";
@@ -24,7 +24,7 @@ export class FolderChanges {
     name: string,
     mode: number,
     flags: number,
-    call: Call,
+    call: RequestContext,
   ): Promise<Created<Node, OpenDocument>> {
     const { nodes, documents } = this;
     return this.#change(dir, [name], call, async (folder) => {
@@ -45,7 +45,7 @@ export class FolderChanges {
     });
   }
 
-  remove(node: Node, call: Call): Promise<void> {
+  remove(node: Node, call: RequestContext): Promise<void> {
     const { nodes, documents } = this;
     return this.#change(parentOf(node), [node.name], call, async ({ functions }) => {
       const item = await nodes.present(node, "use", call);
@@ -59,7 +59,7 @@ export class FolderChanges {
     });
   }
 
-  rename(node: Node, dir: Node, name: string, noReplace: boolean, call: Call): Promise<void> {
+  rename(node: Node, dir: Node, name: string, noReplace: boolean, call: RequestContext): Promise<void> {
     const { nodes, documents } = this;
     return this.#change(parentOf(node), [node.name, name], call, async (folder) => {
       if (dir.id !== node.parent!.id) {
@@ -108,7 +108,7 @@ export class FolderChanges {
     { item, name, path }: Node,
     { functions }: Folder,
     target: Node,
-    call: Call,
+    call: RequestContext,
   ): Promise<void> {
     const into = target.item;
     if (!(into instanceof Document)) {
@@ -125,12 +125,17 @@ export class FolderChanges {
     if (!isTemporary) await functions.remove!(name, call);
   }
 
-  async #checkEmpty(dir: Node, call: Call): Promise<void> {
+  async #checkEmpty(dir: Node, call: RequestContext): Promise<void> {
     const items = await (dir.item as Folder).list(call);
     if (Object.keys(items).length > 0) throw new NineError("ENOTEMPTY", `${dir.path} is not empty`);
   }
 
-  #change<T>(dir: Node, names: string[], call: Call, change: (folder: Folder) => Promise<T>): Promise<T> {
+  #change<T>(
+    dir: Node,
+    names: string[],
+    call: RequestContext,
+    change: (folder: Folder) => Promise<T>,
+  ): Promise<T> {
     const { nodes, documents } = this;
     return documents.inTurn(names.map((name) => slotOf(dir, name)), async () => {
       const folder = await nodes.present(dir, "use", call) as Folder;
@@ -149,7 +154,7 @@ async function newFile(
   folder: Folder,
   name: string,
   mode: number,
-  call: Call,
+  call: RequestContext,
 ): Promise<Document> {
   const isTemporary = looksTemporary(name, mode) ||
     await isNamedAfterDocument(nodes, dir, folder, name, call);
@@ -173,7 +178,7 @@ async function isNamedAfterDocument(
   dir: Node,
   folder: Folder,
   name: string,
-  call: Call,
+  call: RequestContext,
 ): Promise<boolean> {
   const target = withoutSuffix(name);
   if (target === name || /^\.*$/.test(target)) return false;

@@ -1,5 +1,4 @@
 import {
-  type Call,
   checkNewName,
   type MaybePromise,
   NineError,
@@ -7,6 +6,7 @@ import {
   type Qid,
   Qt,
   reasonOf,
+  type RequestContext,
   then,
 } from "../../9p/mod.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
@@ -92,7 +92,7 @@ export class Nodes {
     return item instanceof Folder && (item.isEditable || this.#withDocuments.has(id));
   }
 
-  child(dir: Node, name: string, purpose: Purpose, call: Call): MaybePromise<Node | undefined> {
+  child(dir: Node, name: string, purpose: Purpose, call: RequestContext): MaybePromise<Node | undefined> {
     return then(
       this.#find(dir, name, purpose, call),
       (item) => item === undefined ? undefined : this.intern(dir, name, item),
@@ -107,7 +107,7 @@ export class Nodes {
   }
 
   /** Looks the node up again: a client may hold it for long, as a shell holds its working directory. */
-  present(node: Node, purpose: Purpose, call: Call): MaybePromise<FullItem> {
+  present(node: Node, purpose: Purpose, call: RequestContext): MaybePromise<FullItem> {
     const { parent, name, path } = node;
     if (!parent) return node.item;
     return then(this.#find(parent, name, purpose, call), (given) => {
@@ -118,7 +118,7 @@ export class Nodes {
   }
 
   /** All nodes in a folder. An item that cannot be a file is left out, and reported in the server's log. */
-  children(dir: Node, call: Call): MaybePromise<Node[]> {
+  children(dir: Node, call: RequestContext): MaybePromise<Node[]> {
     const listed = then(
       this.present(dir, "list", call),
       (item) => this.listings.list(dir.id, item as Folder, call),
@@ -151,7 +151,7 @@ export class Nodes {
     this.movedIds.set(node.slot, node.id);
   }
 
-  #find(dir: Node, name: string, purpose: Purpose, call: Call): MaybePromise<Item | undefined> {
+  #find(dir: Node, name: string, purpose: Purpose, call: RequestContext): MaybePromise<Item | undefined> {
     if (name === STORE_NAME) return undefined;
     return then(this.present(dir, purpose, call), (item) => {
       const folder = item as Folder;
@@ -188,7 +188,7 @@ export class Nodes {
 export async function newDocument(
   folder: Folder,
   name: string,
-  call: Call,
+  call: RequestContext,
 ): Promise<NewDocument | undefined> {
   const made = await folder.functions.create?.(name, call);
   if (made === undefined) return undefined;

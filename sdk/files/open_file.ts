@@ -1,4 +1,4 @@
-import { type Call, canRead, canWrite, type MaybePromise, NineError, then } from "../../9p/mod.ts";
+import { canRead, canWrite, type MaybePromise, NineError, type RequestContext, then } from "../../9p/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { bytesOf, type Contents, type FileFunctions } from "./description.ts";
 import { type SavedStream, StreamReader } from "./stream_reader.ts";
@@ -15,12 +15,17 @@ export class OpenFile {
   stream: StreamReader | undefined;
   /** The call of `read`. It outlives a cancelled request. */
   #filling: Promise<void> | undefined;
-  readonly #opener: Pick<Call, "user" | "session">;
+  readonly #opener: Pick<RequestContext, "user" | "session">;
   readonly #closed = new AbortController();
   /** A character may be split between two writes. */
   readonly #decoder = new TextDecoder("utf-8", { fatal: true });
 
-  constructor(readonly file: FileFunctions, readonly path: string, flags: number, { user, session }: Call) {
+  constructor(
+    readonly file: FileFunctions,
+    readonly path: string,
+    flags: number,
+    { user, session }: RequestContext,
+  ) {
     this.#opener = { user, session };
     if (canRead(flags) && !file.read && !file.stream) throw new NineError("EACCES", `${path} is write-only`);
     if (canWrite(flags) && !file.write && !file.writeBytes) {
@@ -28,7 +33,7 @@ export class OpenFile {
     }
   }
 
-  read(offset: number, into: Uint8Array, call: Call): number | Promise<Uint8Array> {
+  read(offset: number, into: Uint8Array, call: RequestContext): number | Promise<Uint8Array> {
     if (!this.#isReady && this.#fill()) {
       return this.#readLater(offset, into.byteLength, call);
     }
@@ -37,7 +42,7 @@ export class OpenFile {
     return part.byteLength;
   }
 
-  write(offset: number, data: Uint8Array, call: Call): MaybePromise<number> {
+  write(offset: number, data: Uint8Array, call: RequestContext): MaybePromise<number> {
     const { file } = this;
     const count = data.byteLength;
     const done = file.write
@@ -63,7 +68,7 @@ export class OpenFile {
     return this.stream?.isReady ?? this.bytes !== undefined;
   }
 
-  get #call(): Call {
+  get #call(): RequestContext {
     return { ...this.#opener, signal: this.#closed.signal };
   }
 
@@ -71,7 +76,7 @@ export class OpenFile {
     return this.stream ??= new StreamReader(this.file, this.path, this.#call);
   }
 
-  async #readLater(offset: number, max: number, call: Call): Promise<Uint8Array> {
+  async #readLater(offset: number, max: number, call: RequestContext): Promise<Uint8Array> {
     // Another read of the same stream may have taken the piece.
     while (!this.#isReady) {
       // A stream keeps its piece for the next read. A `read` that has begun may have an effect, so it is answered.

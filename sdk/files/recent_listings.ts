@@ -1,4 +1,4 @@
-import { type Call, type MaybePromise, then } from "../../9p/mod.ts";
+import { type MaybePromise, type RequestContext, then } from "../../9p/mod.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
 import type { Folder, Item, Items } from "./description.ts";
 
@@ -30,7 +30,7 @@ export class RecentListings {
   readonly invalidate = (): void => void this.#changes++;
 
   /** Calls the folder's `list`, and begins a scan. `id` identifies the folder. */
-  list(id: string, folder: Folder, call: Call): MaybePromise<Items> {
+  list(id: string, folder: Folder, call: RequestContext): MaybePromise<Items> {
     if (folder.fixedItems) return folder.fixedItems;
     if (folder.find) return folder.list(call);
     const scan = { usedAtMs: performance.now(), reachedNames: new Set<string>() };
@@ -44,7 +44,7 @@ export class RecentListings {
     folder: Folder,
     name: string,
     purpose: Purpose,
-    call: Call,
+    call: RequestContext,
   ): MaybePromise<Item | undefined> {
     if (folder.find) return folder.find(name, call);
     const pick = (items: Items) => Object.hasOwn(items, name) ? items[name] : undefined;
@@ -69,7 +69,7 @@ export class RecentListings {
     return reused ?? then(this.#refresh(scan, folder, call), pick);
   }
 
-  #refresh(scan: Scan, folder: Folder, call: Call): MaybePromise<Items> {
+  #refresh(scan: Scan, folder: Folder, call: RequestContext): MaybePromise<Items> {
     const changes = this.#changes;
     return then(folder.list(call), (items) => {
       scan.usedAtMs = performance.now();
@@ -80,6 +80,6 @@ export class RecentListings {
 }
 
 /** `list` may show each user other items. */
-function keyOf(id: string, { user }: Call): string {
+function keyOf(id: string, { user }: RequestContext): string {
   return `${user.standing}\0${user.name}\0${id}`;
 }

@@ -1,4 +1,4 @@
-import { type Call, NineError } from "../../9p/mod.ts";
+import { NineError, type RequestContext } from "../../9p/mod.ts";
 import { within } from "../../lib/async/pause.ts";
 import { bytesOf, type Contents, type FileFunctions } from "./description.ts";
 
@@ -25,7 +25,7 @@ export class StreamReader {
   #wasQuiet = false;
   #end: "done" | { readonly thrown: unknown } | undefined;
 
-  constructor(readonly file: FileFunctions, readonly path: string, readonly call: Call) {}
+  constructor(readonly file: FileFunctions, readonly path: string, readonly call: RequestContext) {}
 
   get isReady(): boolean {
     return this.#pieces.length > 0 || this.#end !== undefined;

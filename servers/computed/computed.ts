@@ -1,4 +1,4 @@
-import type { Attr, Call, Entry, MaybePromise, Principal, Qid } from "../../9p/mod.ts";
+import type { Attr, Entry, MaybePromise, Principal, Qid, RequestContext } from "../../9p/mod.ts";
 import { pathOfText, plainAttr, Qt, S, VIEW_CTIME_NSEC } from "../../9p/mod.ts";
 
 /** A computed file's attributes. */
@@ -17,7 +17,7 @@ export interface Look {
 export interface Opened {
   look(): Look;
   /** At once where the bytes are there. 0 at the end. */
-  read(offset: number, into: Uint8Array, call: Call): number | Promise<Uint8Array>;
+  read(offset: number, into: Uint8Array, call: RequestContext): number | Promise<Uint8Array>;
   close(): void;
 }
 
@@ -30,8 +30,8 @@ export interface Pipe extends Opened {
 export interface Edited extends Omit<Opened, "close"> {
   write(offset: number, data: Uint8Array): MaybePromise<number>;
   truncate(size: number): MaybePromise<void>;
-  sync(call: Call): Promise<void>;
-  close(call: Call): Promise<void>;
+  sync(call: RequestContext): Promise<void>;
+  close(call: RequestContext): Promise<void>;
 }
 
 export const STDIN_NAME = "@stdin";
@@ -51,29 +51,32 @@ export type Members = (
 /** The output of a pipeline. Its modules and its recipe may change, so each walk asks what it is now. */
 export interface Resolvable {
   /** A file, or the top directory of a tree. */
-  resolve(call: Call): MaybePromise<Computed>;
+  resolve(call: RequestContext): MaybePromise<Computed>;
 }
 
 /** A file that is computed when it is read or, from a tree translator, a directory or a link. */
 export interface Computed {
   readonly type: ComputedType;
   /** Of a directory. */
-  walk?(name: string, call: Call): MaybePromise<Computed>;
+  walk?(name: string, call: RequestContext): MaybePromise<Computed>;
   /** Of a directory. They stay as they are now. */
-  members?(call: Call): MaybePromise<Members>;
+  members?(call: RequestContext): MaybePromise<Members>;
   /** Of a link. */
-  readlink?(call: Call): MaybePromise<string>;
+  readlink?(call: RequestContext): MaybePromise<string>;
   /** Fails only for a member whose tree cannot be listed, or no longer has it. */
-  look(call: Call): MaybePromise<Look>;
-  open(call: Call): MaybePromise<Opened>;
+  look(call: RequestContext): MaybePromise<Look>;
+  open(call: RequestContext): MaybePromise<Opened>;
   /** How its contents come about, for people. */
-  explain(call: Call): Promise<unknown>;
+  explain(call: RequestContext): Promise<unknown>;
   /** Computes it on any willing node, and says how that went. A directory tells what is cached, from the entry `from` on. */
-  make?(call: Call, options?: { from: number; withContents: boolean; jobs?: number }): Promise<unknown>;
+  make?(
+    call: RequestContext,
+    options?: { from: number; withContents: boolean; jobs?: number },
+  ): Promise<unknown>;
   /** Its direct sources. */
-  sources?(call: Call): Promise<unknown>;
+  sources?(call: RequestContext): Promise<unknown>;
   /** Warnings about its contents, a line each. */
-  notes?(call: Call): Promise<readonly string[]>;
+  notes?(call: RequestContext): Promise<readonly string[]>;
 }
 
 const QID_TYPES = { file: Qt.FILE, directory: Qt.DIR, symlink: Qt.SYMLINK } as const;

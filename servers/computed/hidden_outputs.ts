@@ -1,4 +1,4 @@
-import { type Call, type FileServer, namesOf } from "../../9p/mod.ts";
+import { type FileServer, namesOf, type RequestContext } from "../../9p/mod.ts";
 import { attempt } from "../../lib/async/maybe_promise.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
 import { outputName } from "./recipe_name.ts";
@@ -19,7 +19,7 @@ export class HiddenOutputs {
   /** `stored` is the tree without outputs. */
   constructor(
     readonly stored: FileServer<object, unknown>,
-    readonly hasRecipe: (dir: object, name: string, call: Call) => Promise<boolean>,
+    readonly hasRecipe: (dir: object, name: string, call: RequestContext) => Promise<boolean>,
   ) {}
 
   get hasSuspects(): boolean {
@@ -44,7 +44,7 @@ export class HiddenOutputs {
   }
 
   /** The path of the stored file, or of a folder above it, that hides an output. */
-  async above(node: object, call: Call): Promise<string | undefined> {
+  async above(node: object, call: RequestContext): Promise<string | undefined> {
     const dir = this.stored.parent(node);
     if (dir === node) return undefined;
     const name = this.stored.name(node);
@@ -54,7 +54,7 @@ export class HiddenOutputs {
   }
 
   /** The reported paths at which an output is hidden now. */
-  async list(root: object, call: Call): Promise<string[]> {
+  async list(root: object, call: RequestContext): Promise<string[]> {
     const paths: string[] = [];
     for (const [path, sinceMs] of [...this.#suspects]) {
       // Snapshots cannot be mended, `/x` only mirrors other files, and other nodes report their own.
@@ -66,7 +66,7 @@ export class HiddenOutputs {
     return paths;
   }
 
-  async #hides(root: object, path: string, call: Call): Promise<boolean> {
+  async #hides(root: object, path: string, call: RequestContext): Promise<boolean> {
     let node = root;
     for (const name of namesOf(path)) node = await this.stored.walk(node, name, call);
     return await this.hasRecipe(this.stored.parent(node), this.stored.name(node), call);

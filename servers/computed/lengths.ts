@@ -1,12 +1,12 @@
 import {
   type Attr,
-  type Call,
   Errno,
   errnoOf,
   type FileServer,
   NineError,
   O,
   READS_XATTR,
+  type RequestContext,
   S,
   then,
 } from "../../9p/mod.ts";
@@ -25,7 +25,7 @@ const BEYOND_THE_END = 2 ** 50;
  */
 export function withLengths(inner: Server, mode: () => StatMode): Server {
   /** Control files and streams have no length either, and reading one may do something. */
-  async function isComputed(node: object, call: Call): Promise<boolean> {
+  async function isComputed(node: object, call: RequestContext): Promise<boolean> {
     const isFinite = await attempt(
       () => inner.getxattr!(node, READS_XATTR, call),
       (value) => new TextDecoder().decode(value) === "finite",
@@ -39,7 +39,7 @@ export function withLengths(inner: Server, mode: () => StatMode): Server {
     );
   }
 
-  async function measured(node: object, unknown: Attr, call: Call): Promise<Attr> {
+  async function measured(node: object, unknown: Attr, call: RequestContext): Promise<Attr> {
     if (!await isComputed(node, call)) return unknown;
     try {
       const handle = await inner.open!(node, O.RDONLY, call);
@@ -56,7 +56,7 @@ export function withLengths(inner: Server, mode: () => StatMode): Server {
     }
   }
 
-  async function statMode(node: object, call: Call): Promise<Uint8Array> {
+  async function statMode(node: object, call: RequestContext): Promise<Uint8Array> {
     if (await isComputed(node, call)) return new TextEncoder().encode(mode());
     throw new NineError("ENODATA", "The file is not computed");
   }

@@ -1,12 +1,12 @@
 import {
   type Attr,
-  type Call,
   type Entry,
   Errno,
   errnoOf,
   type FileServer,
   type MaybePromise,
   type Qid,
+  type RequestContext,
   SplicedListing,
   then,
   type U64,
@@ -28,8 +28,8 @@ const KNOWN_MAX = 1000;
 
 export interface ListedOutputs<N extends object> {
   /** Whether the node is a recipe whose output is there. */
-  makes(node: object, call: Call): MaybePromise<boolean>;
-  output(recipe: object, call: Call): MaybePromise<N>;
+  makes(node: object, call: RequestContext): MaybePromise<boolean>;
+  output(recipe: object, call: RequestContext): MaybePromise<N>;
   qid(output: N): Qid;
   isUnion(dir: object): boolean;
   /** A stored file has the name of an output. */
@@ -70,7 +70,7 @@ export class OutputListing<N extends object = object> {
     readonly listed: ListedOutputs<N>,
   ) {}
 
-  list(cookie: U64, max: number, withAttr: boolean, call: Call): MaybePromise<Entry[]> {
+  list(cookie: U64, max: number, withAttr: boolean, call: RequestContext): MaybePromise<Entry[]> {
     if (cookie !== 0) {
       return this.#spliced ? this.#spliced.list(cookie, max) : this.#inner(cookie, max, withAttr, call);
     }
@@ -86,7 +86,7 @@ export class OutputListing<N extends object = object> {
     });
   }
 
-  #inner(cookie: U64, max: number, withAttr: boolean, call: Call): MaybePromise<Entry[]> {
+  #inner(cookie: U64, max: number, withAttr: boolean, call: RequestContext): MaybePromise<Entry[]> {
     const ask = () => {
       scans.delete(this);
       return this.server.list?.(this.dir, this.inner, cookie, max, withAttr, call) ?? [];
@@ -107,7 +107,7 @@ export class OutputListing<N extends object = object> {
    * Names that look like recipes, cached while the directory is unchanged. A union is always scanned: its
    * attributes cover only one member.
    */
-  #recipes(call: Call): MaybePromise<readonly string[]> {
+  #recipes(call: RequestContext): MaybePromise<readonly string[]> {
     if (this.listed.isUnion(this.dir)) return this.#scan(call);
     return then(this.server.getattr(this.dir, this.inner, call), (attr) => {
       const stamp = stampOf(attr);
@@ -128,7 +128,7 @@ export class OutputListing<N extends object = object> {
   }
 
   /** At once where that is quick. */
-  #scan(call: Call, scanned: Entry[] = []): MaybePromise<string[]> {
+  #scan(call: RequestContext, scanned: Entry[] = []): MaybePromise<string[]> {
     const recipes: string[] = [];
     const slice = new Slice();
     const from = (cookie: U64): MaybePromise<string[]> =>
@@ -146,7 +146,7 @@ export class OutputListing<N extends object = object> {
   }
 
   /** A listing error is left for the client's own read. The entries before it still count. */
-  #page(cookie: U64, call: Call): MaybePromise<Entry[]> {
+  #page(cookie: U64, call: RequestContext): MaybePromise<Entry[]> {
     const broken = (thrown: unknown): Entry[] => {
       if (errnoOf(thrown) === Errno.EINTR) throw thrown;
       return [];
@@ -155,7 +155,7 @@ export class OutputListing<N extends object = object> {
   }
 
   /** The outputs that show: of those recipes that are stored files, and whose output no stored file hides. */
-  async #entries(recipes: readonly string[], call: Call): Promise<Entry[]> {
+  async #entries(recipes: readonly string[], call: RequestContext): Promise<Entry[]> {
     const entries: Entry[] = [];
     const slice = new Slice();
     for (const recipeName of recipes) {
@@ -176,7 +176,7 @@ export class OutputListing<N extends object = object> {
     return entries;
   }
 
-  async #walk(name: string, call: Call): Promise<object | undefined> {
+  async #walk(name: string, call: RequestContext): Promise<object | undefined> {
     try {
       const found = this.server.walk(this.dir, name, call);
       return found instanceof Promise ? await found : found;

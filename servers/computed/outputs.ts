@@ -1,6 +1,5 @@
 import {
   type Attr,
-  type Call,
   canWrite,
   type Created,
   type Entry,
@@ -14,6 +13,7 @@ import {
   O,
   Qt,
   READS_XATTR,
+  type RequestContext,
   then,
   type U64,
   WATCHED_XATTR,
@@ -60,9 +60,9 @@ export interface OutputsOptions {
   /** Whether a directory is made of several, so that its attributes do not tell of all changes in it. */
   readonly isUnion: (dir: object) => boolean;
   /** Throws EACCES where a rule denies this for a path below the recipe's folder. The guard never sees members. */
-  readonly checkMember?: (recipe: object, path: string, action: MemberAction, call: Call) => void;
+  readonly checkMember?: (recipe: object, path: string, action: MemberAction, call: RequestContext) => void;
   /** Whether a recipe makes this call. It also sees the briefly hidden outputs, or its inputs would be incomplete. */
-  readonly isEvaluating?: (call: Call) => boolean;
+  readonly isEvaluating?: (call: RequestContext) => boolean;
   /** A mount has come upon this computed directory, which a program may watch from now on. */
   readonly onWatch?: (directory: Computed) => void;
 }
@@ -90,7 +90,7 @@ export interface WithOutputs {
   /** The computed file that a node is, if it is one. */
   outputOf(node: object): Computed | undefined;
   /** Throws EACCES where the node is a member of a tree, and a rule denies the action for its path. */
-  checkMember(node: object, action: MemberAction, call: Call): void;
+  checkMember(node: object, action: MemberAction, call: RequestContext): void;
 }
 
 /**
@@ -110,7 +110,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     return recipe !== undefined && await texts.isRecipe(recipe, call);
   });
 
-  function outputNode(recipe: object, call: Call): MaybePromise<OutputNode> {
+  function outputNode(recipe: object, call: RequestContext): MaybePromise<OutputNode> {
     const known = nodes.getOrInsertComputed(recipe, () => ({ output: options.make(recipe) }));
     return then(
       known.output.resolve(call),
@@ -119,7 +119,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     );
   }
 
-  function member(dir: OutputNode, name: string, call: Call): MaybePromise<OutputNode> {
+  function member(dir: OutputNode, name: string, call: RequestContext): MaybePromise<OutputNode> {
     if (dir.computed.type !== "directory") {
       throw new NineError("ENOTDIR", `${nameOf(dir)} is a computed file`);
     }
@@ -136,7 +136,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     });
   }
 
-  function checkMember(node: object, action: MemberAction, call: Call): void {
+  function checkMember(node: object, action: MemberAction, call: RequestContext): void {
     if (!(node instanceof OutputNode) || call.user.standing === "owner") return;
     if (node.place || node.computed.type === "directory") {
       options.checkMember?.(node.recipe, pathOf(node), action, call);
@@ -144,7 +144,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   }
 
   /** The recipe beside a name; undefined where there is none. */
-  function recipeOf(dir: object, name: string, call: Call): MaybePromise<object | undefined> {
+  function recipeOf(dir: object, name: string, call: RequestContext): MaybePromise<object | undefined> {
     const wanted = recipeName(name);
     if (wanted === undefined) return undefined;
     const found = (node: object) => mayBeRecipe(node) ? node : undefined;
@@ -152,7 +152,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   }
 
   /** The output of that name; undefined where no recipe makes it. */
-  function find(dir: object, name: string, call: Call): MaybePromise<OutputNode | undefined> {
+  function find(dir: object, name: string, call: RequestContext): MaybePromise<OutputNode | undefined> {
     return then(
       recipeOf(dir, name, call),
       (recipe) =>
@@ -161,7 +161,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   }
 
   /** Removes or renames a stored file. An output that it hid stays hidden briefly, so the name can be reused. */
-  function takeAway(node: object, call: Call, act: () => MaybePromise<void>): MaybePromise<void> {
+  function takeAway(node: object, call: RequestContext, act: () => MaybePromise<void>): MaybePromise<void> {
     if (inner.qid(node).type & Qt.DIR) return act();
     // Not one after the other: on another node, each takes a round trip.
     const looking = recipeOf(inner.parent(node), inner.name(node), call);
@@ -178,25 +178,25 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   }
 
   /** Whether the node is a recipe whose output is there. */
-  function makes(node: object, call: Call): MaybePromise<boolean> {
+  function makes(node: object, call: RequestContext): MaybePromise<boolean> {
     const qid = inner.qid(node);
     const isHidden = (removed.has(qid) || arriving.has(qid.path)) && !options.isEvaluating?.(call);
     return mayBeRecipe(node) && !isHidden && texts.isRecipe(node, call);
   }
 
-  function created(node: object, dir: object, name: string, { user }: Call): void {
+  function created(node: object, dir: object, name: string, { user }: RequestContext): void {
     if (outputName(name) === undefined) arriving.made(user.name);
     else arriving.madeRecipe(inner.qid(node).path, inner.qid(dir).path, user.name);
     hidden.onStored(dir, name);
   }
 
-  async function hiding(node: object, call: Call): Promise<Uint8Array> {
+  async function hiding(node: object, call: RequestContext): Promise<Uint8Array> {
     const path = await hidden.above(node, call);
     // Empty rather than an error: `lux9 cat` asks for every file, and errors are logged and explained.
     return utf8.encode(path ?? "");
   }
 
-  function walk(dir: object, name: string, call: Call): MaybePromise<object> {
+  function walk(dir: object, name: string, call: RequestContext): MaybePromise<object> {
     if (dir instanceof OutputNode) return member(dir, name, call);
     const orOutput = (thrown: unknown): MaybePromise<object> => {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
@@ -221,7 +221,8 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     node.place?.qidPath ?? computedPath(inner.qid(node.recipe).path, "output");
   const qidOf = (node: OutputNode) => computedQid(qidPathOf(node), node.looked, node.computed.type);
   const memberQid = (path: U64) => ({ type: Qt.FILE, version: 0, path });
-  const isRemoved = (path: U64, call: Call) => removed.has(memberQid(path)) && !options.isEvaluating?.(call);
+  const isRemoved = (path: U64, call: RequestContext) =>
+    removed.has(memberQid(path)) && !options.isEvaluating?.(call);
   const passed = (handle: unknown): unknown => handle instanceof OutputListing ? handle.inner : handle;
   const readOnly = (node: OutputNode): never => {
     throw new NineError(
@@ -230,7 +231,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     );
   };
 
-  function getattr(node: OutputNode, handle: unknown, call: Call): MaybePromise<Attr> {
+  function getattr(node: OutputNode, handle: unknown, call: RequestContext): MaybePromise<Attr> {
     const opened = handle instanceof OpenDirectory ? undefined : handle as Opened | undefined;
     return then(opened?.look() ?? node.computed.look(call), (look) => {
       node.looked = look;
@@ -241,7 +242,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     });
   }
 
-  function open(node: OutputNode, flags: number, call: Call): MaybePromise<Opened | OpenDirectory> {
+  function open(node: OutputNode, flags: number, call: RequestContext): MaybePromise<Opened | OpenDirectory> {
     if (canWrite(flags) || flags & O.TRUNC) readOnly(node);
     checkMember(node, "read", call);
     if (node.computed.type === "symlink") throw new NineError("ELOOP", `${nameOf(node)} is a symbolic link`);
@@ -410,7 +411,7 @@ export async function explained(
   computed: Computed,
   attribute: string,
   { name, qidPath }: { readonly name: string; readonly qidPath: U64 },
-  call: Call,
+  call: RequestContext,
 ): Promise<Uint8Array> {
   if (attribute === IDENTITY_XATTR) {
     return utf8.encode(formatIdentity({ store: STORE, file: `${qidPath}`, isRelayed: true }));

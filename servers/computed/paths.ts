@@ -1,6 +1,5 @@
 import {
   type Attr,
-  type Call,
   canWrite,
   type Change,
   DURABLE_XATTR,
@@ -12,6 +11,7 @@ import {
   type Principal,
   type Qid,
   Qt,
+  type RequestContext,
   S,
   then,
 } from "../../9p/mod.ts";
@@ -55,13 +55,13 @@ export interface PathsOptions {
   /** Without it, views cannot be saved by a rename. */
   readonly drafts?: () => Promise<Drafts>;
   /** Opens it for writing; EROFS with the reason where it cannot be saved. */
-  readonly edit: (place: ViewPlace, flags: number, call: Call) => Promise<Edited>;
+  readonly edit: (place: ViewPlace, flags: number, call: RequestContext) => Promise<Edited>;
   /** The directory with the texts of refused saves. */
   readonly refused: () => Promise<Computed>;
   /** Opens a pipeline whose input the client writes, or `JOB_NAME`. */
-  readonly pipe: (pipeline: string, call: Call) => Promise<Pipe>;
+  readonly pipe: (pipeline: string, call: RequestContext) => Promise<Pipe>;
   /** Takes the paths of `COPIES_XATTR`. */
-  readonly addCopies?: (paths: readonly string[], call: Call) => Promise<void>;
+  readonly addCopies?: (paths: readonly string[], call: RequestContext) => Promise<void>;
   /** Whether a place of the tree is one that compute paths do not reach. */
   readonly isBeyond: (target: object) => boolean;
 }
@@ -177,7 +177,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     name: string,
     pipeline: string,
     target: object,
-    call: Call,
+    call: RequestContext,
   ): MaybePromise<Node> {
     const children = parent.children ??= new Children();
     const known = (isWritable: boolean) => {
@@ -215,7 +215,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
   const topOf = (at: Node): Node => at.parent!.computed ? topOf(at.parent!) : at;
 
   /** Lets a writable view show the file that has its source's name now, for clients that walked to it before. */
-  function follow(at: Node, call: Call): MaybePromise<void> {
+  function follow(at: Node, call: RequestContext): MaybePromise<void> {
     if (!at.target?.isWritable) return;
     const { parent, name } = topOf(at);
     try {
@@ -232,7 +232,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
       children.set(REFUSED_NAME, node(root, REFUSED_NAME, REFUSED_NAME, place, computed));
   }
 
-  function member(dir: Node, name: string, call: Call): MaybePromise<Node> {
+  function member(dir: Node, name: string, call: RequestContext): MaybePromise<Node> {
     return then(then(follow(dir, call), () => dir.computed!.walk!(name, call)), (computed) => {
       const children = dir.children ??= new Children();
       const before = children.get(name);
@@ -254,7 +254,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     return target !== undefined && (computed ? target.isWritable : options.isWritable(pipeline, target.node));
   }
 
-  function getattr(at: Node, opened: Handle, call: Call): MaybePromise<Attr> {
+  function getattr(at: Node, opened: Handle, call: RequestContext): MaybePromise<Attr> {
     return then(files.getattr(at.target!.node, undefined, call), (from): MaybePromise<Attr> => {
       if (!at.computed) {
         // A kernel lets nobody create a temporary file in a read-only directory.
@@ -283,7 +283,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     });
   }
 
-  async function edit(at: Node, flags: number, call: Call): Promise<Edited> {
+  async function edit(at: Node, flags: number, call: RequestContext): Promise<Edited> {
     if (at.computed?.type !== "file" || at.pipeline === REFUSED_NAME) readOnly();
     const { parent, name } = topOf(at);
     const place = {
@@ -300,7 +300,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
 
   const editOf = (at: Node, handle: Handle) => at.edits?.has(handle as Edited) ? handle as Edited : undefined;
 
-  async function closeEdit(at: Node, edited: Edited, call: Call): Promise<void> {
+  async function closeEdit(at: Node, edited: Edited, call: RequestContext): Promise<void> {
     at.edits!.delete(edited);
     const saving = edited.close(call).then(() => follow(at, call));
     const closing = at.closing = { session: call.session, ended: saving.catch(() => {}) };
@@ -308,7 +308,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
   }
 
   /** Editors set the old mode and owner again, and kernels send times with a new size. The times are the source's. */
-  async function setattr(at: Node, change: Change, handle: Handle, call: Call): Promise<void> {
+  async function setattr(at: Node, change: Change, handle: Handle, call: RequestContext): Promise<void> {
     const from = viewAttr(qid(at), await files.getattr(at.target!.node, undefined, call), UNKNOWN);
     const { size, flags, mode = from.mode, uid = from.uid, gid = from.gid } = change;
     if (flags || (mode ^ from.mode) & 0o666 || uid !== from.uid || gid !== from.gid) {
@@ -329,7 +329,7 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
     }
   }
 
-  function open(at: Node, computed: Computed, call: Call): MaybePromise<Handle> {
+  function open(at: Node, computed: Computed, call: RequestContext): MaybePromise<Handle> {
     if (computed.type === "symlink") throw new NineError("ELOOP", `${at.name} is a symbolic link`);
     if (computed.type === "directory") {
       return then(

@@ -1,11 +1,11 @@
 import {
   type Attr,
-  type Call,
   Errno,
   errnoOf,
   type FileServer,
   type MaybePromise,
   O,
+  type RequestContext,
   then,
 } from "../../9p/mod.ts";
 import { racyMs } from "../../lib/time/racy_times.ts";
@@ -40,7 +40,7 @@ export class RecipeTexts {
   constructor(readonly server: FileServer<object, unknown>) {}
 
   /** A file that the caller cannot read now counts as a recipe: opening its output gives the reason. */
-  isRecipe(node: object, call: Call): MaybePromise<boolean> {
+  isRecipe(node: object, call: RequestContext): MaybePromise<boolean> {
     const failed = (thrown: unknown) => errnoOf(thrown) !== Errno.ENOENT && errnoOf(thrown) !== Errno.ESTALE;
     return recover(() =>
       then(this.server.getattr(node, undefined, call), (attr) => {
@@ -51,7 +51,7 @@ export class RecipeTexts {
       }), failed);
   }
 
-  async #read(node: object, attr: Attr, { user, session, signal }: Call): Promise<boolean> {
+  async #read(node: object, attr: Attr, { user, session, signal }: RequestContext): Promise<boolean> {
     const { server } = this;
     const call = { user, session, signal: AbortSignal.any([signal, AbortSignal.timeout(READ_MS_MAX)]) };
     const head = new Uint8Array(Math.min(attr.size, RECIPE_HEAD_BYTES));

@@ -1,5 +1,4 @@
 import {
-  type Call,
   type FileServer,
   type MaybePromise,
   NineError,
@@ -8,6 +7,7 @@ import {
   type Principal,
   type Qid,
   Qt,
+  type RequestContext,
   S,
 } from "../../9p/mod.ts";
 import { attempt } from "../../lib/async/maybe_promise.ts";
@@ -32,7 +32,7 @@ interface Options<N> {
   /** Whether the files of a directory are views, or the members of one. */
   readonly contentsOf: (dir: N) => MaybePromise<"views" | "members" | undefined>;
   /** When the source of a view last changed, in milliseconds since 1970. */
-  readonly changedMs: (view: N, call: Call) => Promise<number>;
+  readonly changedMs: (view: N, call: RequestContext) => Promise<number>;
   readonly newNode: (dir: N, name: string) => N;
 }
 
@@ -70,16 +70,16 @@ export function withTemporaryFiles<N extends { renamedTo?: N }>(
 ): FileServer<N, unknown> {
   const named = new Map<string, N>();
   const temporaries = new WeakMap<N, Temporary>();
-  const keyOf = (dir: N, name: string, call: Call): string =>
+  const keyOf = (dir: N, name: string, call: RequestContext): string =>
     `${inner.qid(dir).path}/${name}/${call.user.name}`;
   const shown = (node: N): N => node.renamedTo ?? node;
   const unsaved = (node: N): Temporary | undefined => temporaries.get(shown(node));
   const isOwn = (handle: unknown): boolean => handle === WRITING || handle === APPENDING;
   const handleFor = (flags: number): object => flags & O.APPEND ? APPENDING : WRITING;
-  const exists = (dir: N, name: string, call: Call): MaybePromise<boolean> =>
+  const exists = (dir: N, name: string, call: RequestContext): MaybePromise<boolean> =>
     attempt(() => inner.walk(dir, name, call), () => true, () => false);
 
-  async function admits(dir: N, name: string, call: Call): Promise<boolean> {
+  async function admits(dir: N, name: string, call: RequestContext): Promise<boolean> {
     const held = await options.contentsOf(dir);
     if (!held || IN_PLACE_NAME.test(name)) return false;
     if (TEMPORARY_NAME.test(name)) return true;
@@ -113,7 +113,7 @@ export function withTemporaryFiles<N extends { renamedTo?: N }>(
     file.isBroken = false;
   }
 
-  async function save({ text, begunMs }: Temporary, view: N, call: Call): Promise<void> {
+  async function save({ text, begunMs }: Temporary, view: N, call: RequestContext): Promise<void> {
     const handle = await inner.open!(view, O.WRONLY | O.TRUNC, call);
     try {
       for (let offset = 0; offset < text.size; offset += PIECE_BYTES) {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Call, type FileServer, NineError, O } from "../../9p/mod.ts";
+import { type FileServer, NineError, O, type RequestContext } from "../../9p/mod.ts";
 import { withTemporaryFiles } from "./temporary_files.ts";
 
 Deno.test("a temporary file with a failed write replaces no view until it is emptied", async () => {
@@ -26,7 +26,7 @@ Deno.test("a temporary file with a failed write replaces no view until it is emp
     changedMs: () => Promise.resolve(0),
     newNode: () => ({}),
   });
-  const call = { user: { name: "ann" } } as Call;
+  const call = { user: { name: "ann" } } as RequestContext;
   const what = { mode: 0o600, uid: "ann", gid: "ann" };
   const { node, handle } = await server.create!({}, "view.tmp", what, O.WRONLY, call);
   const rename = async () => await server.rename!(node, {}, "view", false, call);

@@ -1,10 +1,10 @@
 import {
-  type Call,
   type MaybePromise,
   MESSAGES_XATTR,
   NineError,
   O,
   READS_XATTR,
+  type RequestContext,
   S,
   then,
 } from "../../9p/mod.ts";
@@ -12,13 +12,13 @@ import {
 /** A control file's operations. Leave out those it lacks: its permission bits follow from that. */
 export interface CtlFile {
   /** The whole text as it is at open. */
-  text?(call: Call): MaybePromise<string>;
+  text?(call: RequestContext): MaybePromise<string>;
   /** Takes one line that was written, without its newline; throw NineError("EINVAL", …) for one that is wrong. */
-  command?(line: string, call: Call): MaybePromise<void>;
+  command?(line: string, call: RequestContext): MaybePromise<void>;
   /** Takes a line as a question, in place of `command`. The reads of that open file get the answer, whatever their offsets. */
-  answer?(line: string, call: Call): MaybePromise<string>;
+  answer?(line: string, call: RequestContext): MaybePromise<string>;
   /** Opens one reader of an endless file. */
-  stream?(call: Call): Stream;
+  stream?(call: RequestContext): Stream;
   /** The lines that are written go to the `command` of that open file's stream. */
   readonly isDialogue?: boolean;
   /** The most that one write may have; absent: 8 KiB. */
@@ -38,7 +38,7 @@ export interface Stream {
   /** The next bytes, at most `max`; later where there are none yet. Must end soon after the signal is aborted. */
   read(max: number, signal: AbortSignal): MaybePromise<Uint8Array>;
   /** Takes a line, in a file with `isDialogue`. */
-  command?(line: string, call: Call): MaybePromise<void>;
+  command?(line: string, call: RequestContext): MaybePromise<void>;
   close(): void;
 }
 
@@ -67,7 +67,12 @@ export function ctlXattr(file: CtlFile, name: string): Uint8Array | undefined {
   return utf8.encode(!file.stream ? "finite" : file.isDialogue || file.command ? "stream" : "waiting");
 }
 
-export function openCtl(file: CtlFile, name: string, flags: number, call: Call): MaybePromise<CtlHandle> {
+export function openCtl(
+  file: CtlFile,
+  name: string,
+  flags: number,
+  call: RequestContext,
+): MaybePromise<CtlHandle> {
   if (file.answer) return { bytes: new Uint8Array(), stream: undefined, isAnswer: true };
   if (file.isDialogue) return { bytes: new Uint8Array(), stream: file.stream!(call) };
   const access = flags & O.ACCMODE;
@@ -84,7 +89,7 @@ export function readCtl(
   handle: CtlHandle,
   offset: number,
   into: Uint8Array,
-  call: Call,
+  call: RequestContext,
 ): number | Promise<Uint8Array> {
   const { bytes, stream, isAnswer } = handle;
   if (stream) {
@@ -104,7 +109,7 @@ export function writeCtl(
   name: string,
   handle: CtlHandle,
   data: Uint8Array,
-  call: Call,
+  call: RequestContext,
 ): MaybePromise<number> {
   const { lineBytesMax = LINE_BYTES_MAX } = file;
   if (data.byteLength > lineBytesMax) {

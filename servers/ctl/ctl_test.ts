@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { type Call, NineError, O } from "../../9p/mod.ts";
+import { NineError, O, type RequestContext } from "../../9p/mod.ts";
 import { ctl, quoteWord, splitWords } from "./mod.ts";
 
-const call: Call = {
+const call: RequestContext = {
   user: { name: "owner", groups: new Set(), standing: "owner" },
   signal: new AbortController().signal,
 };

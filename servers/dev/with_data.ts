@@ -1,4 +1,12 @@
-import { type Call, files, type FileServer, type Items, type MaybePromise, READS_XATTR, then } from "lux9";
+import {
+  files,
+  type FileServer,
+  type Items,
+  type MaybePromise,
+  READS_XATTR,
+  type RequestContext,
+  then,
+} from "lux9";
 
 /** The file `data` of a driver. Unlike those of `files`, it has a handle for each open. */
 export interface DataFile<H> {
@@ -6,10 +14,10 @@ export interface DataFile<H> {
   readonly reads: "stream" | "finite";
   readonly mode: number;
   size?(): number;
-  open(flags: number, call: Call): MaybePromise<H>;
+  open(flags: number, call: RequestContext): MaybePromise<H>;
   close(handle: H): MaybePromise<void>;
-  read(handle: H, offset: number, into: Uint8Array, call: Call): number | Promise<Uint8Array>;
-  write(handle: H, offset: number, data: Uint8Array, call: Call): MaybePromise<number>;
+  read(handle: H, offset: number, into: Uint8Array, call: RequestContext): number | Promise<Uint8Array>;
+  write(handle: H, offset: number, data: Uint8Array, call: RequestContext): MaybePromise<number>;
   fsync?(handle: H): MaybePromise<void>;
 }
 

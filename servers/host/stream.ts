@@ -1,4 +1,4 @@
-import type { Call } from "../../9p/mod.ts";
+import type { RequestContext } from "../../9p/mod.ts";
 import { c, errno, POLLHUP } from "../../os/libc/mod.ts";
 import { backOffMs, Errno, NineError } from "../../os/mod.ts";
 import type { Handle } from "./handle.ts";
@@ -25,7 +25,7 @@ export class WaitQueue {
   }
 
   /** Calls `attempt`, once those before have ended, until it gives something else than undefined. */
-  wait<T>(attempt: () => T | undefined, { signal }: Call): Promise<T> {
+  wait<T>(attempt: () => T | undefined, { signal }: RequestContext): Promise<T> {
     return new Promise((resolve, reject) => {
       if (signal.aborted) return reject(new NineError("EINTR", "The request was cancelled"));
       const end = () => {

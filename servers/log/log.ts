@@ -1,6 +1,5 @@
 import {
   type Attr,
-  type Call,
   type FileServer,
   type Invalidation,
   type MaybePromise,
@@ -10,6 +9,7 @@ import {
   type Principal,
   Qt,
   READS_XATTR,
+  type RequestContext,
   S,
   type User,
 } from "../../9p/mod.ts";
@@ -135,7 +135,7 @@ export function log(options: LogOptions): Log {
     return { user, reader };
   }
 
-  function watchForCache({ user, session }: Call): Handle {
+  function watchForCache({ user, session }: RequestContext): Handle {
     if (user.standing !== "owner" || user.exports !== undefined || user.scopes || !options.invalidations) {
       throw new NineError("EACCES", "Only the node's owner may read invalidations: read events");
     }

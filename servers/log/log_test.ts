@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Call, NineError, O, type User } from "../../9p/mod.ts";
+import { NineError, O, type RequestContext, type User } from "../../9p/mod.ts";
 import { Events } from "../../namespace/mod.ts";
 import { type Log, log } from "./mod.ts";
 
@@ -12,7 +12,7 @@ const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 const event = (path: string, by = "alice") => ({ event: "create", path, user: by });
 
 async function reader(logs: Log, who: User, aborter = new AbortController(), file = "events") {
-  const call: Call = { user: who, signal: aborter.signal, session: aborter };
+  const call: RequestContext = { user: who, signal: aborter.signal, session: aborter };
   const node = await logs.server.walk(await logs.server.attach("", call), file, call);
   const handle = await logs.server.open!(node, O.RDONLY, call);
   return {
@@ -44,7 +44,7 @@ Deno.test("log: a read of events waits for the next change, and an aborted one l
 
 Deno.test("log: events can be walked to, but what goes through a tree does not come across a file that waits", async () => {
   const { server } = log({ uid: "o", gid: "o" });
-  const call: Call = { user: user("owner", "owner"), signal: new AbortController().signal };
+  const call: RequestContext = { user: user("owner", "owner"), signal: new AbortController().signal };
   const root = await server.attach("", call);
   const listed = await server.list!(root, undefined as never, 0, 100, false, call);
   assert.deepEqual(listed.map(({ name }) => name), ["errors"]);

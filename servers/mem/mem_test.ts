@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { type Call, type Creation, NineError, O, S, type User } from "../../9p/mod.ts";
+import { type Creation, NineError, O, type RequestContext, S, type User } from "../../9p/mod.ts";
 import { mem, type MemOptions } from "./mod.ts";
 
 const owner: User = { name: "me", groups: new Set(["us"]), standing: "owner" };
-const call: Call = { user: owner, signal: new AbortController().signal };
+const call: RequestContext = { user: owner, signal: new AbortController().signal };
 const file: Creation = { mode: S.IFREG | 0o644, uid: "me" };
 
 const MIB = 1024 * 1024;

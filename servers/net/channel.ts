@@ -1,4 +1,4 @@
-import { type Call, type MaybePromise, NineError } from "lux9";
+import { type MaybePromise, NineError, type RequestContext } from "lux9";
 import type { Endpoint } from "./address.ts";
 import { Line } from "./line.ts";
 
@@ -11,10 +11,10 @@ export interface Channel {
   /** Why it broke, if it did. */
   readonly failure?: NineError;
   /** With `position`, see `sequenced` in docs/how-to/net.md. */
-  read?(max: number, call: Call, position?: number): MaybePromise<Uint8Array>;
+  read?(max: number, call: RequestContext, position?: number): MaybePromise<Uint8Array>;
   /** Keeps `data`. */
-  write?(data: Uint8Array, call: Call, position?: number): MaybePromise<number>;
-  accept?(call: Call): MaybePromise<Channel>;
+  write?(data: Uint8Array, call: RequestContext, position?: number): MaybePromise<number>;
+  accept?(call: RequestContext): MaybePromise<Channel>;
   /** Replaces an announced UDP port. */
   withHeaders?(check: (to: Endpoint) => Promise<unknown>): Channel;
   /** The descriptor of a socket that has not been read or written. This process then only closes it. */
@@ -46,7 +46,7 @@ export class Backlog {
     this.#listeners.advance();
   }
 
-  take(call: Call): MaybePromise<Channel> {
+  take(call: RequestContext): MaybePromise<Channel> {
     return this.#listeners.join(() => this.#calls.shift(), call);
   }
 

@@ -1,4 +1,4 @@
-import { type Call, type MaybePromise, NineError, reasonOf } from "lux9";
+import { type MaybePromise, NineError, reasonOf, type RequestContext } from "lux9";
 import { parseDurationIn } from "../../lib/amounts.ts";
 import { type Endpoint, formatEndpoint, parseEndpoint } from "./address.ts";
 import { type Channel, CLOSED } from "./channel.ts";
@@ -60,7 +60,7 @@ export class Conversation {
   }
 
   /** Runs a line of `ctl`. */
-  async command(line: string, { signal }: Call): Promise<void> {
+  async command(line: string, { signal }: RequestContext): Promise<void> {
     const [verb, word, ...more] = line.trim().split(/\s+/);
     const takesWord = verb === "connect" || verb === "announce" || verb === "keepalive" && word !== undefined;
     switch (more.length === 0 && takesWord === (word !== undefined) && `${this.protocol} ${verb}`) {
@@ -100,14 +100,14 @@ export class Conversation {
     throw new NineError("EINVAL", `${JSON.stringify(line.slice(0, 100))}: write ${USAGE[this.protocol]}`);
   }
 
-  read(offset: number, max: number, call: Call): MaybePromise<Uint8Array> {
+  read(offset: number, max: number, call: RequestContext): MaybePromise<Uint8Array> {
     const counted = (bytes: Uint8Array) => (this.#bytesIn += bytes.length, bytes);
     const read = this.#able("read").read(max, call, this.#isSequenced ? offset : undefined);
     return read instanceof Promise ? read.then(counted) : counted(read);
   }
 
   /** Keeps `data`. */
-  write(offset: number, data: Uint8Array, call: Call): MaybePromise<number> {
+  write(offset: number, data: Uint8Array, call: RequestContext): MaybePromise<number> {
     const counted = (count: number) => (this.#bytesOut += count, count);
     const written = this.#able("write").write(data, call, this.#isSequenced ? offset : undefined);
     return written instanceof Promise ? written.then(counted) : counted(written);
@@ -127,7 +127,7 @@ export class Conversation {
   }
 
   /** Waits for a call to the announced port, and gives it to a new conversation. */
-  async accept(call: Call, create: () => Conversation): Promise<Conversation> {
+  async accept(call: RequestContext, create: () => Conversation): Promise<Conversation> {
     const channel = await this.#able("accept").accept(call);
     try {
       const conversation = create();

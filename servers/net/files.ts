@@ -1,5 +1,4 @@
 import {
-  type Call,
   canWrite,
   type Context,
   type FileServer,
@@ -11,6 +10,7 @@ import {
   type Qid,
   Qt,
   READS_XATTR,
+  type RequestContext,
   S,
   then,
 } from "lux9";
@@ -76,12 +76,12 @@ const utf8 = new TextEncoder();
 
 /** Plan 9's ip(3) and ndb(8). A user sees only its own conversations, and the owner all. */
 export function netFiles(conversations: Conversations, owner: Context["owner"]): FileServer<Node, Handle> {
-  const sees = ({ user }: Call, { rights }: Conversation) =>
+  const sees = ({ user }: RequestContext, { rights }: Conversation) =>
     user.standing === "owner" || user.name === rights.user;
-  const seenIn = ({ protocol }: Node, call: Call) =>
+  const seenIn = ({ protocol }: Node, call: RequestContext) =>
     [...conversations.all.values()].filter((one) => one.protocol === protocol && sees(call, one));
 
-  function child(dir: Node, name: string, call: Call): Node | undefined {
+  function child(dir: Node, name: string, call: RequestContext): Node | undefined {
     const kinds = [...LISTED[dir.kind]!, ...dir.conversation ? UNLISTED : []];
     const kind = kinds.find((kind) => kind === name);
     if (kind) return fixedNode(dir, kind);
@@ -90,7 +90,7 @@ export function netFiles(conversations: Conversations, owner: Context["owner"]):
     return isHere && sees(call, conversation) ? conversationNode(dir, conversation) : undefined;
   }
 
-  function checkAlive({ conversation }: Node, call: Call): void {
+  function checkAlive({ conversation }: Node, call: RequestContext): void {
     if (!conversation || conversations.all.has(conversation.number) && sees(call, conversation)) return;
     throw new NineError("ENOENT", `The conversation ${conversation.number} has ended`);
   }
@@ -100,7 +100,7 @@ export function netFiles(conversations: Conversations, owner: Context["owner"]):
     return { conversation, text: utf8.encode(`${conversation.number}`) };
   }
 
-  function textOf(node: Node, call: Call): string {
+  function textOf(node: Node, call: RequestContext): string {
     const { kind, conversation } = node;
     if (!conversation) {
       const rows = seenIn(node, call).map(({ number, status }) => ({ number, ...status }));
@@ -115,7 +115,7 @@ export function netFiles(conversations: Conversations, owner: Context["owner"]):
     return kind === "status" ? statusLine(status) : `${JSON.stringify(status)}\n`;
   }
 
-  async function command({ kind }: Node, handle: Handle, text: string, call: Call): Promise<void> {
+  async function command({ kind }: Node, handle: Handle, text: string, call: RequestContext): Promise<void> {
     if (handle.conversation) {
       for (const line of text.split("\n")) if (line.trim()) await handle.conversation.command(line, call);
       return;
@@ -128,7 +128,12 @@ export function netFiles(conversations: Conversations, owner: Context["owner"]):
     handle.answers = answers.map((answer) => utf8.encode(answer));
   }
 
-  function bytesOf(handle: Handle, offset: number, max: number, call: Call): MaybePromise<Uint8Array> {
+  function bytesOf(
+    handle: Handle,
+    offset: number,
+    max: number,
+    call: RequestContext,
+  ): MaybePromise<Uint8Array> {
     const { text, answers, conversation } = handle;
     if (text) return text.subarray(offset, offset + max);
     if (!answers) {

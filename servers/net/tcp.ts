@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { once } from "node:events";
 import { type AddressInfo, createServer, Socket } from "node:net";
-import { type Call, type MaybePromise, NineError } from "lux9";
+import { type MaybePromise, NineError, type RequestContext } from "lux9";
 import { descriptorOf, stopWatching } from "../../os/libc/mod.ts";
 import { type Endpoint, formatEndpoint, plainAddress, socketError } from "./address.ts";
 import { Backlog, type Channel, CLOSED } from "./channel.ts";
@@ -114,14 +114,14 @@ class TcpStream implements Channel {
     return isShut ? "Finwait2" : this.#isAtEnd ? "Close_wait" : "Established";
   }
 
-  read(max: number, call: Call, position?: number): MaybePromise<Uint8Array> {
+  read(max: number, call: RequestContext, position?: number): MaybePromise<Uint8Array> {
     this.#isUsed = true;
     const read = this.#readers.join(() => this.#take(max), call, position);
     if (position !== undefined && this.#readers.length > 1) this.#watchSurplus();
     return read;
   }
 
-  write(data: Uint8Array, call: Call, position?: number): MaybePromise<number> {
+  write(data: Uint8Array, call: RequestContext, position?: number): MaybePromise<number> {
     this.#isUsed = true;
     return this.#writers.join(() => this.#send(data), call, position, data.length);
   }

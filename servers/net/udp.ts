@@ -1,7 +1,7 @@
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { isIPv4 } from "node:net";
-import { type Call, type MaybePromise, NineError } from "lux9";
+import { type MaybePromise, NineError, type RequestContext } from "lux9";
 import {
   addressOfBytes,
   bytesOfAddress,
@@ -172,7 +172,7 @@ class Inbox {
   }
 
   /** As with recv(2), the rest of a longer datagram is lost. */
-  take(max: number, call: Call): MaybePromise<Uint8Array> {
+  take(max: number, call: RequestContext): MaybePromise<Uint8Array> {
     return this.#readers.join(() => {
       const datagram = this.#datagrams.shift();
       if (datagram) this.#bytes -= datagram.length + OVERHEAD_BYTES;

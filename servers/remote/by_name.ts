@@ -1,10 +1,15 @@
 /** Some servers of 9P2000.L, such as unpfs, have only Tunlinkat and Trenameat, which Linux tries before Tremove and Trename. */
-import { type Call, Errno, errnoOf, Qt } from "../../9p/mod.ts";
+import { Errno, errnoOf, Qt, type RequestContext } from "../../9p/mod.ts";
 import type { Place } from "./place.ts";
 import type { Name, Reach } from "./reach.ts";
 
 /** After a Tremove that failed with `thrown`: removes by name if the server lacks that request, and otherwise throws. */
-export function removeByName(thrown: unknown, reach: Reach, place: Place, call: Call): Promise<void> {
+export function removeByName(
+  thrown: unknown,
+  reach: Reach,
+  place: Place,
+  call: RequestContext,
+): Promise<void> {
   if (!isLacking(thrown, reach, place)) throw thrown;
   const isDirectory = (place.qid.type & Qt.DIR) !== 0;
   return reach.once(place.parent!, call, ({ file }) => file.unlink(place.name, isDirectory, call.signal));
@@ -16,7 +21,7 @@ export async function renameByName(
   reach: Reach,
   place: Place,
   { dir, name }: Name,
-  call: Call,
+  call: RequestContext,
 ): Promise<void> {
   if (!isLacking(thrown, reach, place)) throw thrown;
   await reach.onceWithBoth(

@@ -2,7 +2,7 @@
  * Requests that go out behind another one, without waiting for its reply: a mount then needs one round trip for each call.
  * A node begins requests in the order in which they come. Other servers need not, and are asked one thing after the other.
  */
-import type { Attr, CachingCall, RemoteFile } from "../../9p/mod.ts";
+import type { Attr, CachingContext, RemoteFile } from "../../9p/mod.ts";
 import type { Place } from "./place.ts";
 import { discardDraft } from "../../9p/outcomes/mod.ts";
 
@@ -53,7 +53,7 @@ export async function afterChange(
   change: Promise<unknown>,
   dir: { readonly place: Place; readonly file: RemoteFile },
   name: string | undefined,
-  { seen, signal }: CachingCall,
+  { seen, signal }: CachingContext,
 ): Promise<Walked | undefined> {
   const { client } = dir.file;
   // In the other dialects a change can take several requests, so nothing can be sent behind it.

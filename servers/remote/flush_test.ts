@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { type Served, served } from "../../9p/client/testing/served.ts";
 import {
-  type Call,
   Client,
   dial,
   type Duplex,
@@ -12,6 +11,7 @@ import {
   type FileServer,
   O,
   type RemoteFile,
+  type RequestContext,
   Tree,
 } from "../../9p/mod.ts";
 import { mem } from "../mem/mod.ts";
@@ -149,7 +149,7 @@ Deno.test("remote keeps the fid of a hanging open until the other side has ended
   const hung: (() => void)[] = [];
   const slow = {
     ...server,
-    open(place: never, flags: number, call: Call) {
+    open(place: never, flags: number, call: RequestContext) {
       if (flags & O.TRUNC) {
         return new Promise<void>((go) => hung.push(go)).then(() => server.open!(place, flags, call));
       }
@@ -215,7 +215,7 @@ Deno.test("remote tells of a file that was made before the flush came (rule R32)
   let aborter = new AbortController();
   const quick = {
     ...server,
-    async create(dir: never, name: string, what: never, flags: number, call: Call) {
+    async create(dir: never, name: string, what: never, flags: number, call: RequestContext) {
       const made = await server.create!(dir, name, what, flags, call);
       // The flush meets the reply on its way.
       aborter.abort();

@@ -1,5 +1,5 @@
 import {
-  type CachingCall,
+  type CachingContext,
   canWrite,
   ConnectionLost,
   type Entry,
@@ -7,7 +7,7 @@ import {
   errnoOf,
   FAREWELL,
   type FileLocks,
-  type ForwardingCall,
+  type ForwardingContext,
   isLost,
   type LockRequest,
   NineError,
@@ -104,7 +104,7 @@ export class OpenFiles {
     handle: Handle,
     offset: number,
     into: Uint8Array,
-    { user, signal, keepsData, forwarding }: CachingCall & ForwardingCall,
+    { user, signal, keepsData, forwarding }: CachingContext & ForwardingContext,
   ): Promise<Uint8Array> {
     const most = into.byteLength;
     if (handle.lateRead) {
@@ -147,7 +147,7 @@ export class OpenFiles {
     handle: Handle,
     offset: number,
     data: Uint8Array,
-    { signal, keepsData }: CachingCall,
+    { signal, keepsData }: CachingContext,
   ): Promise<number> {
     if (keepsData) return this.#write(handle, offset, data, signal);
     // To be sent again if the answer is lost, and the bytes die with this call.

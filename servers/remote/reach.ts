@@ -1,8 +1,8 @@
 import {
-  type Call,
   ConnectionLost,
   type Found,
   type RemoteFile,
+  type RequestContext,
   type U64,
   type Unanswered,
   untilAnswered,
@@ -18,7 +18,7 @@ export interface Name {
 }
 
 /** Without a user, the request is made as the link's own. */
-type Asking = Pick<Call, "signal"> & Partial<Pick<Call, "user">>;
+type Asking = Pick<RequestContext, "signal"> & Partial<Pick<RequestContext, "user">>;
 
 export const SAME: Unanswered = { does: "same" };
 /** For requests whose outcome cannot be seen from a name. */
@@ -69,7 +69,7 @@ export class Reach {
   /** Like `once` for an idempotent request, which is resent until it is answered. */
   async by<T>(
     place: Place,
-    call: Call,
+    call: RequestContext,
     action: (bound: Bound) => Promise<T>,
     waitMs?: number,
   ): Promise<T> {
@@ -84,7 +84,7 @@ export class Reach {
   async change<T>(
     request: Unanswered,
     names: { readonly old?: Name; readonly new?: Name },
-    call: Call,
+    call: RequestContext,
     send: () => Promise<T>,
   ): Promise<T | undefined> {
     return await untilAnswered(request, {
@@ -97,7 +97,7 @@ export class Reach {
     });
   }
 
-  #fileAt({ dir, name }: Name, call: Call): Promise<U64 | undefined> {
+  #fileAt({ dir, name }: Name, call: RequestContext): Promise<U64 | undefined> {
     const found = this.once(dir, call, async ({ file: from }) => {
       const file = await from.walk([name], call.signal);
       file.letGo();

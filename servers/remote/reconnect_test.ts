@@ -1,6 +1,6 @@
 /** What becomes of files and requests when the connection to the other side is lost. */
 import assert from "node:assert/strict";
-import { type Call, NineError, O, S, Tree } from "../../9p/mod.ts";
+import { NineError, O, type RequestContext, S, Tree } from "../../9p/mod.ts";
 import { assertTook, eventually, until } from "../../tests/support/slowness.ts";
 import { chain } from "./testing/chain.ts";
 import { remote } from "./mod.ts";
@@ -8,7 +8,7 @@ import { errno } from "../../tests/support/errno.ts";
 import { text } from "../../tests/support/read_tree.ts";
 import { nextSecond } from "../../tests/support/clock_ticks.ts";
 
-const CALL: Call = {
+const CALL: RequestContext = {
   user: { name: "owner", groups: new Set(["owner"]), standing: "owner" },
   signal: new AbortController().signal,
 };

@@ -1,8 +1,7 @@
 import {
   type Address,
   type Attr,
-  type CachingCall,
-  type Call,
+  type CachingContext,
   type Client,
   ConnectionLost,
   type Created,
@@ -21,6 +20,7 @@ import {
   type Principal,
   Qt,
   type RemoteFile,
+  type RequestContext,
   S,
   type Unanswered,
   untilAnswered,
@@ -92,7 +92,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   function through<T>(
     place: Place,
     handle: Handle | undefined,
-    call: Call,
+    call: RequestContext,
     action: (file: RemoteFile) => Promise<T>,
   ): Promise<T> {
     return handle
@@ -101,7 +101,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   }
 
   /** The child of that name, asked for on the other side every time: others change things there too. */
-  async function child(dir: Place, name: string, call: CachingCall): Promise<Place> {
+  async function child(dir: Place, name: string, call: CachingContext): Promise<Place> {
     const before = dir.children.get(name);
     try {
       return await reach.by(dir, call, async (from) => {
@@ -119,14 +119,25 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     }
   }
 
-  function arrived(dir: Place, name: string, { file, attr }: Walked, from: Bound, call: CachingCall): Place {
+  function arrived(
+    dir: Place,
+    name: string,
+    { file, attr }: Walked,
+    from: Bound,
+    call: CachingContext,
+  ): Place {
     const place = known!.arrived(dir, name, file, from);
     if (attr) call.seen?.set(place, attr);
     return place;
   }
 
   /** Creates a name by `send`, exactly once. Returns the connection used, and the new place if it came with the reply. */
-  async function makeName(dir: Place, name: string, call: Call, send: (dir: RemoteFile) => Promise<unknown>) {
+  async function makeName(
+    dir: Place,
+    name: string,
+    call: RequestContext,
+    send: (dir: RemoteFile) => Promise<unknown>,
+  ) {
     const done = await reach.change(
       { does: "make" },
       { new: { dir, name } },
@@ -146,7 +157,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   }
 
   /** Of the root at once where the other side is away, so that a listing of the directory above never waits. */
-  async function getattr(place: Place, handle: Handle | undefined, call: Call): Promise<Attr> {
+  async function getattr(place: Place, handle: Handle | undefined, call: RequestContext): Promise<Attr> {
     const isRoot = place === known!.root;
     if (isRoot && ownRoot) {
       const seenSec = Math.floor(link.sinceMs / 1000);
@@ -221,7 +232,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       return files.opened({ ...opened, place, flags, user: call.user });
     },
 
-    async create(dir, name, what, flags, call: CachingCall): Promise<Created<Place, Handle>> {
+    async create(dir, name, what, flags, call: CachingContext): Promise<Created<Place, Handle>> {
       // An import has to check the permissions of a file that is there. A mount of a node leaves that to the node.
       const all = flags | O.CREAT | (what.mayExist && call.seen ? 0 : O.EXCL);
       const create = (clone: RemoteFile) => clone.create(name, newFile(what, clone.client), all, call.signal);
@@ -373,7 +384,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   };
 
   /** The place of the file just created. ESTALE if another file has taken the name since. */
-  async function made(dir: Place, name: string, call: Call, file?: RemoteFile): Promise<Place> {
+  async function made(dir: Place, name: string, call: RequestContext, file?: RemoteFile): Promise<Place> {
     const place = await reprieved(call, (later) => child(dir, name, later));
     if (file && place.qid.path !== file.qid.path) {
       throw new NineError(
@@ -385,7 +396,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   }
 
   /** 9P has no rename that replaces nothing: somebody on the other side may still be faster. */
-  async function missing(dir: Place, name: string, call: Call): Promise<void> {
+  async function missing(dir: Place, name: string, call: RequestContext): Promise<void> {
     if (!await unless(["ENOENT"], child(dir, name, call))) return;
     throw new NineError("EEXIST", `${JSON.stringify(name)} already exists`);
   }

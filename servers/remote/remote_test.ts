@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { served } from "../../9p/client/testing/served.ts";
-import { type Call, dial, type FileServer, O, S, Tree } from "../../9p/mod.ts";
+import { dial, type FileServer, O, type RequestContext, S, Tree } from "../../9p/mod.ts";
 import { type Dialect, DIALECTS } from "../../9p/wire/field.ts";
 import { mem } from "../mem/mod.ts";
 import { remote } from "./mod.ts";
@@ -8,7 +8,7 @@ import { errno } from "../../tests/support/errno.ts";
 import { names, text } from "../../tests/support/read_tree.ts";
 import { eventually } from "../../tests/support/slowness.ts";
 
-const CALL: Call = {
+const CALL: RequestContext = {
   user: { name: "owner", groups: new Set(["owner"]), standing: "owner" },
   signal: new AbortController().signal,
 };
@@ -228,7 +228,7 @@ function slow(waits: number, hides: (place: unknown) => boolean = () => false) {
     server: {
       ...server,
       qid: (place: unknown) => hides(place) ? { ...server.qid(place), version: 0 } : server.qid(place),
-      read(place: unknown, handle: unknown, offset: number, into: Uint8Array, call: Call) {
+      read(place: unknown, handle: unknown, offset: number, into: Uint8Array, call: RequestContext) {
         if (waits-- <= 0) return server.read!(place, handle, offset, into, call);
         waiting.resolve();
         return new Promise<Uint8Array>((_, reject) =>
@@ -269,7 +269,7 @@ Deno.test("remote passes a flush on: the read on the other side ends", async () 
   const ended = Promise.withResolvers<void>();
   const slow = {
     ...server,
-    read(_place: unknown, _handle: unknown, _offset: number, _into: Uint8Array, { signal }: Call) {
+    read(_place: unknown, _handle: unknown, _offset: number, _into: Uint8Array, { signal }: RequestContext) {
       waiting.resolve();
       return new Promise<Uint8Array>((_, reject) =>
         signal.addEventListener("abort", () => {
@@ -317,7 +317,7 @@ Deno.test("with claimOf, the server sees each request as the user who asks", asy
     uname: "owner",
     claimOf: ({ name }) => name === "owner" ? undefined : { uname: name, nUname: 0xffffffff },
   });
-  const as = (name: string): Call => ({ ...CALL, user: { ...CALL.user, name } });
+  const as = (name: string): RequestContext => ({ ...CALL, user: { ...CALL.user, name } });
   const root = await through.server.attach("", CALL);
   await through.server.make!(root, "d", { mode: S.IFDIR | 0o777, uid: "owner" }, CALL);
   const dir = await through.server.walk(root, "d", as("ann"));

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { type Call, Errno, errnoOf, O } from "../../9p/mod.ts";
+import { Errno, errnoOf, O, type RequestContext } from "../../9p/mod.ts";
 import { exchangeServer } from "./mod.ts";
 
-const call = { signal: new AbortController().signal } as Call;
+const call = { signal: new AbortController().signal } as RequestContext;
 
 Deno.test("a file of exchanges that is opened for reading alone is empty, so that grep -r and tar of a whole mount end well", async () => {
   const server = exchangeServer({

@@ -1,4 +1,4 @@
-import type { Call, MaybePromise } from "../../9p/mod.ts";
+import type { MaybePromise, RequestContext } from "../../9p/mod.ts";
 import type { Contents } from "./contents.ts";
 import type { VolumeStore } from "./store.ts";
 
@@ -28,7 +28,7 @@ export function readAfterFetch(
   store: VolumeStore,
   failed: FailedRead,
   thrown: unknown,
-  call: Call,
+  call: RequestContext,
 ): Promise<Uint8Array> {
   const content = store.thin?.isOn && failed.content();
   // A small or newly written file can share chunks with a file of a thin folder.
@@ -38,7 +38,7 @@ export function readAfterFetch(
   return read(store, failed, thrown, call.signal);
 }
 
-function readAgain(store: VolumeStore, failed: FailedRead, call: Call): MaybePromise<Uint8Array> {
+function readAgain(store: VolumeStore, failed: FailedRead, call: RequestContext): MaybePromise<Uint8Array> {
   const into = new Uint8Array(failed.count);
   try {
     return into.subarray(0, failed.read(into));
@@ -80,7 +80,7 @@ export function fetchAround(
   store: VolumeStore,
   contents: Contents,
   [start, end]: readonly [number, number],
-  call: Call,
+  call: RequestContext,
 ): Promise<void> | undefined {
   // Most volumes have no absent chunks, and most files are new.
   if (!store.hasAbsent && !store.thin?.isOn) return undefined;
@@ -101,7 +101,7 @@ export function readyToWrite(
   store: VolumeStore,
   contents: Contents,
   range: readonly [number, number],
-  writer: { readonly call: Call; hasFetched: boolean },
+  writer: { readonly call: RequestContext; hasFetched: boolean },
 ): Promise<void> | undefined {
   const isSmall = Math.max(contents.size, range[1]) <= SMALL_FILE_BYTES;
   const waits = store.behind() ??

@@ -1,4 +1,4 @@
-import { type Call, NineError } from "../../9p/mod.ts";
+import { NineError, type RequestContext } from "../../9p/mod.ts";
 import { type Chunks, spansOf } from "../../state/ingest/mod.ts";
 import { readyToWrite } from "./absent_contents.ts";
 import type { VolumeStore } from "./store.ts";
@@ -13,7 +13,7 @@ export async function appendChunks(
   store: VolumeStore,
   place: Place,
   { isMore, ...chunks }: Chunks & { readonly offset: number; readonly isMore: boolean },
-  call: Call,
+  call: RequestContext,
 ): Promise<void> {
   const tree = trees.get(store)!;
   const { inode } = place;

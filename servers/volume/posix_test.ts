@@ -1,10 +1,10 @@
 /** Corner cases of Unix file systems, which `host` gets from the kernel and a volume must imitate. */
 import assert from "node:assert/strict";
-import { type Call, O, S } from "../../9p/mod.ts";
+import { O, type RequestContext, S } from "../../9p/mod.ts";
 import { call, mkdir, now, type Place, put, type Server, walk, withVolume } from "./testing/fixture.ts";
 import { nextMillisecond } from "../../tests/support/clock_ticks.ts";
 
-const other: Call = {
+const other: RequestContext = {
   user: { name: "you", groups: new Set(["us"]), standing: "claimed" },
   signal: call.signal,
 };

@@ -1,4 +1,4 @@
-import { type Call, NineError } from "../../9p/mod.ts";
+import { NineError, type RequestContext } from "../../9p/mod.ts";
 import { STORED_BYTES_MAX } from "../../state/store/thin_rows.ts";
 import type { Contents } from "./contents.ts";
 import type { VolumeStore } from "./store.ts";
@@ -12,7 +12,7 @@ export function readThin(
   content: Uint8Array | null,
   size: number,
   [offset, count]: readonly [number, number],
-  call: Call,
+  call: RequestContext,
 ): Promise<Uint8Array> | undefined {
   if (size <= STORED_BYTES_MAX || content === null || !thin?.isOn) return undefined;
   return thin.reads.read(content, offset, count, call.signal);

@@ -1,5 +1,4 @@
 import {
-  type Call,
   canWrite,
   type Change,
   type Created,
@@ -13,6 +12,7 @@ import {
   plainStatfs,
   primaryGroup,
   Qt,
+  type RequestContext,
   S,
   type Timestamp,
   withoutStack,
@@ -67,7 +67,7 @@ export function volume(
 ): VolumeServer {
   const tree = new Tree(store, options);
 
-  function make(dir: Place, name: string, what: Creation, call: Call): Place {
+  function make(dir: Place, name: string, what: Creation, call: RequestContext): Place {
     tree.checkFree(dir, name);
     tree.open.checkJournal(dir, name);
     const type = what.mode & S.IFMT;
@@ -123,7 +123,13 @@ export function volume(
     return store.sync(inode.ino);
   }
 
-  function writeThrough(place: Place, handle: Handle, offset: number, data: Uint8Array, call: Call) {
+  function writeThrough(
+    place: Place,
+    handle: Handle,
+    offset: number,
+    data: Uint8Array,
+    call: RequestContext,
+  ) {
     const count = write(tree, place, handle, offset, data, call);
     return handle.syncs ? fsync(place).then(() => count) : count;
   }
@@ -302,7 +308,7 @@ function read(
   place: Place,
   offset: number,
   into: Uint8Array,
-  call: Call,
+  call: RequestContext,
 ): number | Promise<Uint8Array> {
   const contents = place.inode.contents!;
   if (store.thin?.isOn && contents.isInThinFolder) {
@@ -357,7 +363,7 @@ function checkedTarget(target = ""): string {
   return target;
 }
 
-function remove(tree: Tree, place: Place, call: Call): void {
+function remove(tree: Tree, place: Place, call: RequestContext): void {
   checkNamed(place, "removed");
   const { inode, parent, name } = place;
   if (inode.isDirectory && inode.size > 0) {
@@ -371,7 +377,14 @@ function remove(tree: Tree, place: Place, call: Call): void {
   end(tree, place, logged, by, now);
 }
 
-function rename(tree: Tree, place: Place, dir: Place, name: string, noReplace: boolean, call: Call): void {
+function rename(
+  tree: Tree,
+  place: Place,
+  dir: Place,
+  name: string,
+  noReplace: boolean,
+  call: RequestContext,
+): void {
   checkNamed(place, "renamed");
   if (isWithin(dir, place)) throw new NineError("EINVAL", `${place.path} cannot move below itself`);
   const onto = tree.child(dir, name);
@@ -400,7 +413,7 @@ function rename(tree: Tree, place: Place, dir: Place, name: string, noReplace: b
   place.inode.ctime = now;
 }
 
-function link(tree: Tree, place: Place, dir: Place, name: string, { user }: Call): void {
+function link(tree: Tree, place: Place, dir: Place, name: string, { user }: RequestContext): void {
   const { inode } = place;
   if (inode.isDirectory) throw new NineError("EPERM", `${place.path} is a directory, which has one name`);
   if (inode.nlink === 0) throw new NineError("ENOENT", `${place.path} was removed, and cannot be linked to`);
@@ -440,7 +453,7 @@ function checkReplaceable(from: Place, onto: Place): void {
   }
 }
 
-function setattr(tree: Tree, place: Place, change: Change, call: Call): void {
+function setattr(tree: Tree, place: Place, change: Change, call: RequestContext): void {
   const { inode } = place;
   if (Object.values(change).every((value) => value === undefined)) return;
   if (change.size !== undefined && !inode.contents) {
@@ -478,7 +491,7 @@ function checkTime(place: Place, time: Change["mtime"]): void {
 }
 
 /** Truncates or extends the file, and applies the rest of `change`. */
-function cut(tree: Tree, place: Place, size: number, change: Change, call: Call): void {
+function cut(tree: Tree, place: Place, size: number, change: Change, call: RequestContext): void {
   tree.open.beforeWriting(place, call.user.name);
   dropCapability(tree, place, call);
   const now = tree.now();
@@ -490,7 +503,13 @@ function cut(tree: Tree, place: Place, size: number, change: Change, call: Call)
   inode.muid = call.user.name;
 }
 
-function setAttributes(tree: Tree, place: Place, change: Change, size: number | undefined, call: Call) {
+function setAttributes(
+  tree: Tree,
+  place: Place,
+  change: Change,
+  size: number | undefined,
+  call: RequestContext,
+) {
   const { inode } = place;
   const now = tree.now();
   const at = (time: Change["atime"], before: typeof now) => time === "now" ? now : within(time) ?? before;
@@ -524,7 +543,7 @@ function write(
   handle: Handle,
   offset: number,
   bytes: Uint8Array,
-  call: Call,
+  call: RequestContext,
 ): number {
   if (bytes.byteLength === 0) return 0;
   const { inode } = place;

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { assertBytes } from "../../tests/support/assert_bytes.ts";
-import { type Call, type Creation, O, S, type User } from "../../9p/mod.ts";
+import { type Creation, O, type RequestContext, S, type User } from "../../9p/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
 import { type FileVersion, type FileVersions, HISTORY_XATTR, snapshots, volume } from "./mod.ts";
 import { nextSecond } from "../../tests/support/clock_ticks.ts";
 
 const owner: User = { name: "me", groups: new Set(["us"]), standing: "owner" };
-const call: Call = { user: owner, signal: new AbortController().signal };
+const call: RequestContext = { user: owner, signal: new AbortController().signal };
 const file: Creation = { mode: S.IFREG | 0o644, uid: "me" };
 
 const NOTHING = { everything: 0, hourly: 0, daily: 0 };
@@ -315,7 +315,7 @@ Deno.test("volume: a file's history has every version, even those superseded at 
     const top = now(past.attach("", call));
     const bytes = versions.map(({ at }: FileVersion) => get(past, now(past.walk(top, at, call)))[0]);
     assert.deepEqual(bytes, [3, 2, 1]);
-    const guest: Call = { ...call, user: { ...owner, name: "guest", standing: "claimed" } };
+    const guest: RequestContext = { ...call, user: { ...owner, name: "guest", standing: "claimed" } };
     assert.throws(() => server.getxattr(node, HISTORY_XATTR, guest), { code: "EACCES" });
     assert.throws(() => past.walk(top, versions[0].at, guest), { code: "EACCES" });
   });
@@ -410,7 +410,7 @@ Deno.test("volume: history covers every file that had a path, even if the path i
       await assert.rejects(history(root, path), { code: "ENODATA" }, path);
     }
     assert.throws(() => server.getxattr(root, HISTORY_XATTR, call), { code: "ENODATA" });
-    const guest: Call = { ...call, user: { ...owner, name: "me", standing: "claimed" } };
+    const guest: RequestContext = { ...call, user: { ...owner, name: "me", standing: "claimed" } };
     await assert.rejects(async () => await server.getxattr(root, `${HISTORY_XATTR}/dir/file`, guest), {
       code: "EACCES",
     });

@@ -1,7 +1,6 @@
 import {
   ABSENT_XATTR,
   answerSeek,
-  type Call,
   checkListable,
   CONTENT_XATTR,
   DISK_FREE_XATTR,
@@ -9,6 +8,7 @@ import {
   type MaybePromise,
   NineError,
   OTHERS_CHANGE_XATTR,
+  type RequestContext,
   UPTIME_XATTR,
   withoutStack,
 } from "../../9p/mod.ts";
@@ -32,7 +32,12 @@ const NAME_BYTES_MAX = 255;
 const VALUE_BYTES_MAX = 64 * 1024;
 const XATTRS_BYTES_MAX = 256 * 1024;
 
-export function getxattr(tree: Tree, place: Place, name: string, call: Call): MaybePromise<Uint8Array> {
+export function getxattr(
+  tree: Tree,
+  place: Place,
+  name: string,
+  call: RequestContext,
+): MaybePromise<Uint8Array> {
   if (name === MOMENTS_XATTR) return momentsOf(tree, place, call);
   if (name === UPTIME_XATTR) return new TextEncoder().encode(`${Deno.osUptime()}`);
   if (name === DISK_FREE_XATTR) return new TextEncoder().encode(`${tree.store.space().free}`);
@@ -72,12 +77,12 @@ export function getxattr(tree: Tree, place: Place, name: string, call: Call): Ma
   return value;
 }
 
-export function listxattr(tree: Tree, inode: Inode, call: Call): string[] {
+export function listxattr(tree: Tree, inode: Inode, call: RequestContext): string[] {
   return namesOf(tree, inode).filter((name) => isShown(name, call));
 }
 
 /** `trusted.` attributes are for privileged processes, which here means the node's owner. */
-function isShown(name: string, { user }: Call): boolean {
+function isShown(name: string, { user }: RequestContext): boolean {
   return user.standing === "owner" || !name.startsWith("trusted.");
 }
 
@@ -96,7 +101,7 @@ export function setxattr(
   name: string,
   value: Uint8Array | null,
   flags: number,
-  { user }: Call,
+  { user }: RequestContext,
 ): void {
   const { inode } = place;
   const nameBytes = new TextEncoder().encode(name).byteLength;
@@ -136,7 +141,7 @@ export function setxattr(
 }
 
 /** Removes a file's capabilities before its contents or its owner change, as Linux does. */
-export function dropCapability(tree: Tree, place: Place, call: Call): void {
+export function dropCapability(tree: Tree, place: Place, call: RequestContext): void {
   const { inode } = place;
   inode.isCapable ??= find(tree, inode, CAPABILITY) !== undefined;
   if (inode.isCapable) setxattr(tree, place, CAPABILITY, null, 0, call);

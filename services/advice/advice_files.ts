@@ -1,4 +1,4 @@
-import { type Call, NineError } from "../../9p/mod.ts";
+import { NineError, type RequestContext } from "../../9p/mod.ts";
 import type { Advice } from "../../faces/client/advice/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { splitWords } from "../../lib/text/words.ts";
@@ -11,21 +11,21 @@ import { requireUnscopedOwner } from "../../node/users/mod.ts";
 
 /** The contents and commands of `/advice`, `/advice.json`, `/advice.count` and `/health.json`. */
 export interface AdviceFiles {
-  health(call: Call): Promise<Health>;
-  advice(call: Call): Promise<Advice>;
+  health(call: RequestContext): Promise<Health>;
+  advice(call: RequestContext): Promise<Advice>;
   /** The number of findings by the facts that are at hand: it opens no volume, and waits for nothing. */
-  count(call: Call): Promise<number>;
+  count(call: RequestContext): Promise<number>;
   /** For monitoring, which runs unasked and so must dial nobody. The caller checks the access. */
   passive(): Promise<{ health: Health; advice: Advice }>;
-  text(call: Call): Promise<string>;
-  command(line: string, call: Call): Promise<void>;
+  text(call: RequestContext): Promise<string>;
+  command(line: string, call: RequestContext): Promise<void>;
 }
 
 export function adviceFiles(node: Gauged & Parameters<typeof asObserver>[0]): AdviceFiles {
   const measure = healthGauge(node);
   const mutes = new Mutes(node.home);
 
-  async function advice(call: Call): Promise<Advice> {
+  async function advice(call: RequestContext): Promise<Advice> {
     checkAccess(call);
     const muted = await mutes.read();
     return await asObserver(node, (tree) => observe(tree, muted));
@@ -87,6 +87,6 @@ function unmute(muted: Set<string>, id: string): void {
 }
 
 /** Findings quote the names of anybody's files. */
-function checkAccess(call: Call): void {
+function checkAccess(call: RequestContext): void {
   requireUnscopedOwner(call, "read its advice, and not by a token with scopes");
 }

@@ -1,4 +1,4 @@
-import { type Call, NineError, plainAttr, Qt, reasonOf, S, type User } from "../../9p/mod.ts";
+import { NineError, plainAttr, Qt, reasonOf, type RequestContext, S, type User } from "../../9p/mod.ts";
 import { namesOf } from "../../namespace/mod.ts";
 import type { Deed, NodeAgreed } from "../../mesh/consensus/agreed/mod.ts";
 import { agreedJournal, isJournalUsed } from "../../mesh/home/mod.ts";
@@ -139,7 +139,7 @@ function lazyServer(load: () => Promise<Server>, { owned, call }: ServiceContext
     qid: (node) => node === root ? rootQid : real!.qid(node),
     name: (node) => node === root ? "/" : real!.name(node),
     parent: (node) => node === root || real!.parent(node) === realRoot ? root : real!.parent(node),
-    getattr: (node, handle, by: Call) =>
+    getattr: (node, handle, by: RequestContext) =>
       node === root
         ? plainAttr(rootQid, S.IFDIR | 0o755, owned.uid, owned.gid)
         : real!.getattr(node, handle, by),

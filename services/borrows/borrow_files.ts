@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { BORROW_KEYS_MAX, type BorrowStatus, isBorrowKey } from "../../9p/client_only.ts";
-import { type Call, type FileServer, NineError, serverSide } from "../../9p/mod.ts";
+import { type FileServer, NineError, type RequestContext, serverSide } from "../../9p/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { type Borrows, loadBorrows, type Loan } from "../../namespace/mod.ts";
 import { Errno, errnoName, errnoOf } from "../../os/mod.ts";
@@ -54,7 +54,7 @@ function borrowDialogue(borrows: Borrows, { namespace, audit }: ServiceContext):
   let loan: Loan | undefined;
   let isUsed = false;
 
-  async function borrow(kind: Loan["kind"], words: readonly string[], call: Call): Promise<void> {
+  async function borrow(kind: Loan["kind"], words: readonly string[], call: RequestContext): Promise<void> {
     const request = parseBorrow(kind, words);
     if (isUsed) throw new NineError("EINVAL", "Each open of this file takes one borrow: open it again");
     isUsed = true;
@@ -87,7 +87,7 @@ function borrowDialogue(borrows: Borrows, { namespace, audit }: ServiceContext):
     throw new NineError("EINVAL", `This open file has no borrow: first write ${BORROW_USAGE}`);
   }
 
-  function end(id: string, call: Call): void {
+  function end(id: string, call: RequestContext): void {
     const found = borrows.loansOf(call).find((one) => `${one.id}` === id);
     if (!found) throw new NineError("ENOENT", `${call.user.name} has no borrow ${JSON.stringify(id)} to end`);
     borrows.end(found, `${call.user.name} has ended it`);
@@ -111,7 +111,7 @@ function borrowDialogue(borrows: Borrows, { namespace, audit }: ServiceContext):
   };
 }
 
-function mountDialogue(borrows: Borrows, call: Call): Stream {
+function mountDialogue(borrows: Borrows, call: RequestContext): Stream {
   const lines = new Lines();
   return {
     read: (max, signal) => lines.read(max, signal),

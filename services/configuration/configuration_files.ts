@@ -1,4 +1,4 @@
-import { type Call, type FileServer, NineError, reasonOf } from "../../9p/mod.ts";
+import { type FileServer, NineError, reasonOf, type RequestContext } from "../../9p/mod.ts";
 import { ctl, type CtlFile, splitWords } from "../../servers/ctl/mod.ts";
 import { yamlText } from "../../lib/yaml/mod.ts";
 import { fixedTree } from "../../node/mounts/fixed_tree.ts";
@@ -61,7 +61,7 @@ export function configurationFiles(
   const pending = new WeakMap<object, Pending>();
 
   /** Returns the answer once the request is complete. */
-  async function take(handle: object, data: Uint8Array, call: Call): Promise<string> {
+  async function take(handle: object, data: Uint8Array, call: RequestContext): Promise<string> {
     let now = pending.get(handle);
     pending.delete(handle);
     if (now === undefined) {

@@ -1,4 +1,4 @@
-import { type Call, type FileServer, NineError } from "../../9p/mod.ts";
+import { type FileServer, NineError, type RequestContext } from "../../9p/mod.ts";
 import type { TreeAccess, VolumeAccess } from "./sync/mod.ts";
 import { namesOf, type Namespace } from "../../namespace/mod.ts";
 import { Place } from "../../servers/volume/mod.ts";
@@ -20,7 +20,7 @@ type Node = Awaited<ReturnType<Namespace["walkPath"]>>;
 
 export interface FolderHost {
   readonly namespace: Namespace;
-  readonly call: Call;
+  readonly call: RequestContext;
   readonly volumes: Volumes;
   /** `merge` of lux9.yaml. */
   mergeGlobs(): readonly string[] | undefined;

@@ -1,5 +1,5 @@
 import { hash } from "node:crypto";
-import { type Call, NineError, Qt } from "../../9p/mod.ts";
+import { NineError, Qt, type RequestContext } from "../../9p/mod.ts";
 import {
   type Coverage,
   FolderRunner,
@@ -320,7 +320,7 @@ export class NodeFolders {
   }
 
   /** Carries out a line of `/folders.ctl`. */
-  async command(line: string, call: Call): Promise<void> {
+  async command(line: string, call: RequestContext): Promise<void> {
     const [verb, folder, ...rest] = splitWords(line);
     if (verb === "add" && rest.length >= 1 && rest.length <= 3 && MODES.includes(rest[2])) {
       return await this.#add(folder, rest[0], rest[1], rest[2]);

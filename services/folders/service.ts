@@ -1,4 +1,4 @@
-import type { Call } from "../../9p/mod.ts";
+import type { RequestContext } from "../../9p/mod.ts";
 import type { FolderSpec, RightsCursor, RunningFolder } from "./sync/mod.ts";
 import type { NodeFoldersOptions } from "./node_folders.ts";
 import { exists } from "../../os/mod.ts";
@@ -71,9 +71,9 @@ export const folders = declareService({
     }
 
     /** The files name the machine's folders, and a line makes the node write to one. */
-    const checkAccess = (by: Call) => requireDirectOwner(by, "see and change its plain folders");
+    const checkAccess = (by: RequestContext) => requireDirectOwner(by, "see and change its plain folders");
 
-    async function rows(by: Call) {
+    async function rows(by: RequestContext) {
       checkAccess(by);
       await starting;
       return await all.value?.rows() ?? [];

@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { z } from "zod";
-import { type Call, NineError } from "../../9p/mod.ts";
+import { NineError, type RequestContext } from "../../9p/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { SERVER_ENTRY, SERVER_NAME, serverRemovedIn } from "../../node/config/mod.ts";
 import { VOLUME_NAME } from "../../node/home/mod.ts";
@@ -19,7 +19,11 @@ const USAGE =
   "ls, log NAME, add NAME JSON, swap NAME [JSON], rollback NAME [JSON], set NAME JSON, export NAME ID, import NAME ID, rm NAME [purge], start NAME, stop NAME, restart NAME, secret NAME JSON, dev-ls, dev-add NAME JSON or dev-rm NAME; check-swap, check-rollback, check-set, check-export, check-import, check-rm and check-secret change nothing";
 
 /** Answers a line of `/servers.ctl` with JSON. A server's entry or a secret follows its name as JSON, as it is or quoted as one word. */
-export async function answerControl(servers: HostedServers, line: string, { user }: Call): Promise<string> {
+export async function answerControl(
+  servers: HostedServers,
+  line: string,
+  { user }: RequestContext,
+): Promise<string> {
   const [, verb, name = "", rest = ""] = /^\s*(\S*)(?:\s+(\S+))?(?:\s+(.*?))?\s*$/s.exec(line)!;
   const answer = await obey(servers, verb, name, rest.startsWith("'") ? splitWords(rest)[0] : rest);
   if (!["ls", "log", "dev-ls"].includes(verb) && !verb.startsWith("check-")) {

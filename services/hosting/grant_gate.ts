@@ -1,12 +1,12 @@
 import {
   type Attr,
-  type CachingCall,
-  type Call,
+  type CachingContext,
   canWrite,
-  type ForwardingCall,
+  type ForwardingContext,
   NineError,
   O,
   plainAttr,
+  type RequestContext,
   S,
   then,
   type User,
@@ -56,13 +56,13 @@ export class GrantGate {
   #guarded(inner: Required<Server>): Server {
     /** The call is the last argument of each of these functions. */
     const checked = <A extends unknown[], R>(writes: boolean, act: (...args: A) => R) => (...args: A) => {
-      this.#check((args.at(-1) as Call).user, writes, args[1]);
+      this.#check((args.at(-1) as RequestContext).user, writes, args[1]);
       return act(...args);
     };
     /** The guard judges local users by permission bits, so they get the owner's. */
-    const shown = (attr: Attr, { user }: Call) =>
+    const shown = (attr: Attr, { user }: RequestContext) =>
       user.standing === "owner" || user.exports ? attr : { ...attr, uid: user.name };
-    const opened = (node: object, handle: unknown, writes: boolean, { user }: Call) => {
+    const opened = (node: object, handle: unknown, writes: boolean, { user }: RequestContext) => {
       if (isDirectOwner(user)) return;
       const end = () => {
         this.#open.delete(handle);
@@ -121,12 +121,12 @@ export class GrantGate {
   }
 
   /** Runs a request that may wait without end, under a signal that a withdrawal aborts too. */
-  #wait<R>(call: Call, writes: boolean, handle: unknown, request: (call: Call) => R): R {
+  #wait<R>(call: RequestContext, writes: boolean, handle: unknown, request: (call: RequestContext) => R): R {
     const { user, signal } = call;
     if (isDirectOwner(user)) return request(call);
     this.#check(user, writes, handle);
     const aborter = new AbortController();
-    const result = request(new CallUnder(aborter.signal, call) as Call);
+    const result = request(new CallUnder(aborter.signal, call) as RequestContext);
     if (!(result instanceof Promise)) return result;
     const use = { user, writes, end: () => aborter.abort() };
     this.#waiting.add(use);
@@ -187,33 +187,33 @@ export class GrantGate {
 
 /** A call with another signal. `Object.create(call)` would leave a hidden class in V8's old generation for each request. */
 class CallUnder {
-  constructor(readonly signal: AbortSignal, readonly of: CachingCall & ForwardingCall) {}
+  constructor(readonly signal: AbortSignal, readonly of: CachingContext & ForwardingContext) {}
 
   get user(): User {
     return this.of.user;
   }
 
-  get session(): Call["session"] {
+  get session(): RequestContext["session"] {
     return this.of.session;
   }
 
-  get tag(): Call["tag"] {
+  get tag(): RequestContext["tag"] {
     return this.of.tag;
   }
 
-  get dropped(): Call["dropped"] {
+  get dropped(): RequestContext["dropped"] {
     return this.of.dropped;
   }
 
-  get seen(): CachingCall["seen"] {
+  get seen(): CachingContext["seen"] {
     return this.of.seen;
   }
 
-  get keepsData(): CachingCall["keepsData"] {
+  get keepsData(): CachingContext["keepsData"] {
     return this.of.keepsData;
   }
 
-  get forwarding(): ForwardingCall["forwarding"] {
+  get forwarding(): ForwardingContext["forwarding"] {
     return this.of.forwarding;
   }
 }

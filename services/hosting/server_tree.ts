@@ -1,12 +1,12 @@
 import {
   type Attr,
-  type Call,
   type MaybePromise,
   NineError,
   pathOfText,
   plainAttr,
   type Qid,
   Qt,
+  type RequestContext,
   S,
 } from "../../9p/mod.ts";
 import type { WantedServer } from "../../node/config/mod.ts";
@@ -143,7 +143,7 @@ export class ServerTree {
   }
 
   /** Runs a request once the server serves; at once if it does. `lookup` names a request that must not take long. */
-  async #on<T>(call: Call, request: () => MaybePromise<T>, lookup?: string): Promise<T> {
+  async #on<T>(call: RequestContext, request: () => MaybePromise<T>, lookup?: string): Promise<T> {
     this.#uses++;
     let unwatch: (() => void) | undefined;
     try {
@@ -162,7 +162,7 @@ export class ServerTree {
   }
 
   /** The reason of a failed start may quote an exception, which only the owner may see. */
-  async #untilServing({ signal, user }: Call): Promise<void> {
+  async #untilServing({ signal, user }: RequestContext): Promise<void> {
     try {
       await this.#options.whenServing(signal);
     } catch (thrown) {
@@ -211,7 +211,7 @@ export class ServerTree {
   }
 
   /** The last known attributes, if the server rests or is slow. Only the owner gets by without any: the guard judges others by them. */
-  async #getRootAttr(call: Call): Promise<Attr> {
+  async #getRootAttr(call: RequestContext): Promise<Attr> {
     const { isServing, isStarting, owned } = this.#options;
     const mustAsk = this.#rootAttr === undefined && call.user.standing !== "owner";
     if (mustAsk || isServing() || isStarting()) {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Call, Errno, S } from "../../9p/mod.ts";
+import { Errno, type RequestContext, S } from "../../9p/mod.ts";
 import { LISTED_MAX, untrusted } from "./untrusted.ts";
 import type { Server } from "../../node/service/declaration.ts";
 
@@ -8,7 +8,7 @@ Deno.test("an endless listing ends with an error, and large qids are folded", as
   const page = new Array(LISTED_MAX / 100).fill(entry);
   const server = untrusted({ list: () => page } as unknown as Server, () => ({ module: "m" }));
   const handle = {};
-  const call = {} as Call;
+  const call = {} as RequestContext;
   const list = async (cookie: number) => await server.list!({}, handle, cookie, 10, false, call);
   assert.equal(typeof (await list(0))[0].qid.path, "number");
   for (let i = 1; i < 100; i++) await list(i);

@@ -1,5 +1,5 @@
 import { exists } from "../../os/mod.ts";
-import type { Call } from "../../9p/mod.ts";
+import type { RequestContext } from "../../9p/mod.ts";
 import type { Links } from "./mod.ts";
 import { LINKS } from "./settings.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
@@ -39,8 +39,8 @@ export const links = declareService({
       if (running || links.length > 0 || exists(`${node.home}/links.d`)) await (await loaded()).apply(links);
     }
     /** A link reads and writes files with the rights of the node's process. */
-    const checkAccess = (call: Call) => requireDirectOwner(call, "see and change links");
-    function statuses(call: Call) {
+    const checkAccess = (call: RequestContext) => requireDirectOwner(call, "see and change links");
+    function statuses(call: RequestContext) {
       checkAccess(call);
       return Promise.all((running?.all ?? []).map((link) => link.status()));
     }

@@ -1,4 +1,4 @@
-import { type Call, Errno, errnoOf, type FileServer, O, S } from "../../9p/mod.ts";
+import { Errno, errnoOf, type FileServer, O, type RequestContext, S } from "../../9p/mod.ts";
 
 /** A small real example for `/data`: things to list, read, search and sort. */
 const FILES: Record<string, string> = {
@@ -44,7 +44,7 @@ pipe: md2html:title=Plan
 };
 
 /** Writes the files that are not there yet below `/data`, and says how many these were. `tree` is a direct session's. */
-export async function fillDemo(tree: FileServer<object>, call: Call): Promise<number> {
+export async function fillDemo(tree: FileServer<object>, call: RequestContext): Promise<number> {
   const server = tree as Required<typeof tree>;
   const held = (node: object) => {
     server.hold(node);

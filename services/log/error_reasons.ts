@@ -1,4 +1,4 @@
-import { type Call, type ErrorReport, NineError, type Principal } from "../../9p/mod.ts";
+import { type ErrorReport, NineError, type Principal, type RequestContext } from "../../9p/mod.ts";
 
 /** `user.lux9.reason.N` of `/log/errors` is the reason behind the Nth error reply of the session that asks. */
 const REASON_XATTR = /^user\.lux9\.reason\.(\d{1,15})$/;
@@ -28,7 +28,7 @@ export class ErrorReasons {
   }
 
   /** Undefined for any other attribute. ENODATA where the reason is not kept. */
-  attribute(name: string, { session, user }: Call): Uint8Array | undefined {
+  attribute(name: string, { session, user }: RequestContext): Uint8Array | undefined {
     const [, number] = REASON_XATTR.exec(name) ?? [];
     if (number === undefined) return undefined;
     const found = session && this.#kept.get(`${this.#sessions.get(session)} ${number}`);

@@ -1,4 +1,4 @@
-import type { Call } from "../../9p/mod.ts";
+import type { RequestContext } from "../../9p/mod.ts";
 import type { Operation } from "../../mesh/membership/mod.ts";
 import type { MeshPart, RunningMesh } from "../../mesh/runtime/mod.ts";
 import type { MeshVolumes } from "../../mesh/replication/shares/mod.ts";
@@ -10,7 +10,7 @@ import type { MeshVolumes } from "../../mesh/replication/shares/mod.ts";
 export function lostOperations(
   mesh: RunningMesh,
   volumes: MeshVolumes,
-  call: Call,
+  call: RequestContext,
   onFailure: (thrown: unknown) => void,
 ): MeshPart {
   const { kept } = mesh;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Call } from "../../9p/mod.ts";
+import type { RequestContext } from "../../9p/mod.ts";
 import { twoMembers } from "../../mesh/runtime/testing/members.ts";
 import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import type { MeshVolumes } from "../../mesh/replication/shares/mod.ts";
@@ -31,7 +31,7 @@ for (const { name, holdings, hasTwin, isNoted, ended } of CASES) {
     } as unknown as RunningMesh;
     const unsubscribed: string[] = [];
     const volumes = { unsubscribe: (name: string) => unsubscribed.push(name) } as unknown as MeshVolumes;
-    lostOperations(mesh, volumes, {} as Call, assert.ifError);
+    lostOperations(mesh, volumes, {} as RequestContext, assert.ifError);
 
     for (const isHeld of holdings) kept.write({ kind: "copy", share, isHeld });
     assert.equal(mesh.settings.rolledBackMs, undefined);

@@ -1,4 +1,11 @@
-import { type Call, errnoName, errnoOf, type FileServer, NineError, reasonOf } from "../../9p/mod.ts";
+import {
+  errnoName,
+  errnoOf,
+  type FileServer,
+  NineError,
+  reasonOf,
+  type RequestContext,
+} from "../../9p/mod.ts";
 import type { NodeAgreed } from "../../mesh/consensus/agreed/mod.ts";
 import {
   ControlLine,
@@ -118,7 +125,7 @@ export class NodeMesh {
   }
 
   /** Runs a line of `/mesh/ctl`, or the rest of a line of `/ctl` that starts with `mesh`. */
-  async command(text: string, by: Call): Promise<void> {
+  async command(text: string, by: RequestContext): Promise<void> {
     const line = new ControlLine(text);
     if (line.verb === "init") return await this.#found(line);
     if (line.verb === "join") return await this.#join(line);

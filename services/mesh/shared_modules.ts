@@ -4,7 +4,7 @@
  */
 import { dirname, join } from "node:path";
 import { z } from "zod";
-import { type Call, type FileServer, NineError, O, Qt } from "../../9p/mod.ts";
+import { type FileServer, NineError, O, Qt, type RequestContext } from "../../9p/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { accessTo, type Key, type Member } from "../../mesh/membership/mod.ts";
 import { FrameStream, type MeshPart, type RunningMesh } from "../../mesh/runtime/mod.ts";
@@ -42,7 +42,7 @@ const answer = z.object({
 
 export interface ModuleHost {
   /** A request of the node's owner. */
-  readonly call: Call;
+  readonly call: RequestContext;
   /** By the volume's local name. */
   volume(name: string): Promise<FileServer<object, unknown>>;
   placesOf(volume: string): string[];

@@ -1,4 +1,4 @@
-import type { Call } from "../../9p/mod.ts";
+import type { RequestContext } from "../../9p/mod.ts";
 import type { VolumeHost } from "../../mesh/replication/shares/mod.ts";
 import {
   type Config,
@@ -18,7 +18,7 @@ export interface MountedVolumes extends Pick<VolumeHost, "placesOf" | "drop"> {
   readonly volumes: Volumes;
   mount(name: string, at: string): Promise<void>;
   showPast(name: string): Promise<void>;
-  makeRoom(name: string, to: string | undefined, by: Call): Promise<string[]>;
+  makeRoom(name: string, to: string | undefined, by: RequestContext): Promise<string[]>;
 }
 
 /** The default mount point of the volume `data`, which needs no line in lux9.yaml. */
@@ -26,7 +26,13 @@ const DATA = "/data";
 
 /** The node's volumes, mounts and policies, as the mesh uses them. */
 export function volumeHost(
-  node: { home: string; call: Call; policies: NodePolicies; config: Config; configuration: Configuration },
+  node: {
+    home: string;
+    call: RequestContext;
+    policies: NodePolicies;
+    config: Config;
+    configuration: Configuration;
+  },
   service: MountedVolumes,
 ): VolumeHost {
   const { home, call, policies } = node;

@@ -1,4 +1,4 @@
-import { type Call, NineError } from "../../9p/mod.ts";
+import { NineError, type RequestContext } from "../../9p/mod.ts";
 import type { Namespace, Order } from "../../namespace/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { quoteWord, splitWords } from "../../servers/ctl/mod.ts";
@@ -17,7 +17,7 @@ export const namespaceControl = declareService({
       return kind && { kind, openTo };
     }
 
-    async function change(line: string, by: Call): Promise<void> {
+    async function change(line: string, by: RequestContext): Promise<void> {
       const [command, ...words] = splitWords(line);
       const flags = words.filter((word) => /^-[abc]+$/.test(word)).join("");
       const names = words.filter((word) => !/^-[abc]+$/.test(word));

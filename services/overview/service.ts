@@ -1,4 +1,4 @@
-import type { Call } from "../../9p/mod.ts";
+import type { RequestContext } from "../../9p/mod.ts";
 import { AtFirstUse } from "../../node/service/at_first_use.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { jsonText } from "../../node/service/status_text.ts";
@@ -40,12 +40,12 @@ export const overview = declareService({
         }),
       })
     );
-    function forOwner(call: Call): ReturnType<typeof loaded.get> {
+    function forOwner(call: RequestContext): ReturnType<typeof loaded.get> {
       requireUnscopedOwner(call);
       return loaded.get();
     }
     /** These files name folders and problems of the whole node, so a wide scope such as `/:read` is not enough. */
-    function forMonitor(call: Call, path: string): ReturnType<typeof loaded.get> {
+    function forMonitor(call: RequestContext, path: string): ReturnType<typeof loaded.get> {
       const { standing, scopes } = call.user;
       const isNamed = standing === "owner" && scopes?.some((scope) => scope.path === path);
       if (!isNamed) {

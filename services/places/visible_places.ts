@@ -1,4 +1,4 @@
-import { type Call, namesOf, pathOf } from "../../9p/mod.ts";
+import { namesOf, pathOf, type RequestContext } from "../../9p/mod.ts";
 import type { Place } from "../../faces/client/places/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { volumeStore } from "../../node/policies/origins.ts";
@@ -16,7 +16,11 @@ interface Facts {
 const CHECK_MS_MAX = 3000;
 
 /** The synced folders, the mounts with users' files and the caller's scopes, as far as the caller may list them. */
-export async function visiblePlaces(node: ServiceContext, facts: Facts, call: Call): Promise<Place[]> {
+export async function visiblePlaces(
+  node: ServiceContext,
+  facts: Facts,
+  call: RequestContext,
+): Promise<Place[]> {
   const { scopes, standing } = call.user;
   const isOwner = standing === "owner" && !scopes;
   const mounted = mountedPlaces(node, facts);

@@ -1,6 +1,5 @@
 import {
   type Attr,
-  type Call,
   canWrite,
   type Created,
   type Entry,
@@ -8,6 +7,7 @@ import {
   NineError,
   O,
   reasonOf,
+  type RequestContext,
   S,
 } from "../../9p/mod.ts";
 import { isPolicyName, POLICY_BYTES_MAX } from "../../policies/text/mod.ts";
@@ -29,7 +29,7 @@ const FOLDER_BYTES_MAX = 32 * 1024 * 1024;
  */
 export function policyFolder(
   stored: StoredPolicies,
-  { owned, call, audit }: { owned: { uid: string; gid: string }; call: Call; audit: Auditor },
+  { owned, call, audit }: { owned: { uid: string; gid: string }; call: RequestContext; audit: Auditor },
   warn: (path: string, reason: string) => void,
 ): FileServer<object> {
   // A tree in memory answers at once.
@@ -63,7 +63,12 @@ export function policyFolder(
   }
 
   /** The audit log has the open already. This tells whether the text took effect. */
-  async function enforce(name: string, text: Uint8Array, { user }: Call, from?: string): Promise<void> {
+  async function enforce(
+    name: string,
+    text: Uint8Array,
+    { user }: RequestContext,
+    from?: string,
+  ): Promise<void> {
     const entry = { user: user.name, action: "enforce", path: `/policies/${name}` };
     try {
       await stored.write(name, text, from);
@@ -74,7 +79,7 @@ export function policyFolder(
     audit.record({ ...entry, effect: "allow", rule: "the policy is valid" });
   }
 
-  function commit(node: object, by: Call, spoilt?: unknown): Promise<void> {
+  function commit(node: object, by: RequestContext, spoilt?: unknown): Promise<void> {
     const text = textOf(node);
     return changing.run(async () => {
       const name = files.name(node);
@@ -113,7 +118,7 @@ export function policyFolder(
     if (attrOf(node).nlink === 0) throw new NineError("ENOENT", `${files.name(node)} was removed`);
   }
 
-  async function rename(node: object, name: string, noReplace: boolean, by: Call): Promise<void> {
+  async function rename(node: object, name: string, noReplace: boolean, by: RequestContext): Promise<void> {
     checkNamed(node);
     const from = files.name(node);
     if (name === from) return;

@@ -1,4 +1,4 @@
-import { type Call, type FileServer, NineError } from "../../9p/mod.ts";
+import { type FileServer, NineError, type RequestContext } from "../../9p/mod.ts";
 import { ctl, type CtlTree } from "../../servers/ctl/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { fencesText } from "../../lib/supervisor/confine/mod.ts";
@@ -73,7 +73,7 @@ export function procFiles(
 }
 
 /** The statuses of all, as a JSON array. */
-export async function procJson({ services }: ServiceContext, call: Call): Promise<string> {
+export async function procJson({ services }: ServiceContext, call: RequestContext): Promise<string> {
   requireUnscopedOwner(call);
   return jsonText(await Promise.all(procNames(services).map((name) => procStatus(services, name))));
 }

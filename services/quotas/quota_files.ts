@@ -1,4 +1,4 @@
-import { type Call, type FileServer, type MaybePromise, NineError, then } from "../../9p/mod.ts";
+import { type FileServer, type MaybePromise, NineError, type RequestContext, then } from "../../9p/mod.ts";
 import { ctl, type CtlFile, type CtlTree } from "../../servers/ctl/mod.ts";
 import { fixedTree } from "../../node/mounts/fixed_tree.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
@@ -47,7 +47,7 @@ export function quotaFiles(quotas: Quotas, node: ServiceContext): FileServer<obj
 
     /** A file and its `.json` twin. */
     function twins<T extends object>(file: string, state: () => MaybePromise<T>, text: (state: T) => string) {
-      function read({ user }: Call): MaybePromise<T> {
+      function read({ user }: RequestContext): MaybePromise<T> {
         if (
           kind === "volumes" || user.name === name || isOwnerByName(user, owned.uid)
         ) {
@@ -60,10 +60,13 @@ export function quotaFiles(quotas: Quotas, node: ServiceContext): FileServer<obj
         text: (call) => then(read(call), text),
         ...setting && { command: (line, call) => set(setting, line, call) },
       };
-      return { [file]: plain, [`${file}.json`]: { text: (call: Call) => then(read(call), jsonText) } };
+      return {
+        [file]: plain,
+        [`${file}.json`]: { text: (call: RequestContext) => then(read(call), jsonText) },
+      };
     }
 
-    async function set(setting: Setting, line: string, { user }: Call): Promise<void> {
+    async function set(setting: Setting, line: string, { user }: RequestContext): Promise<void> {
       const value = parseSetting(line, setting);
       const [verb, written] = setting === "priority"
         ? [setting, value ?? "normal"]

@@ -2,13 +2,13 @@ import { statSync } from "node:fs";
 import { z } from "zod";
 import {
   type Attr,
-  type Call,
   Errno,
   errnoOf,
   type FileServer,
   namesOf,
   NineError,
   pathOf,
+  type RequestContext,
 } from "../../9p/mod.ts";
 import { type Hits, HITS_MAX, type Query, WORDS_LENGTH_MAX } from "../../faces/client/search/mod.ts";
 import { infoOf } from "../../faces/files/mod.ts";
@@ -87,8 +87,8 @@ export class Search {
 
   /** The files of `/search`. Tokens reach them whatever their scopes are. */
   files(): FileServer<object> {
-    const json = async (call: Call) => `${JSON.stringify(await this.#status(call), null, 2)}\n`;
-    const text = async (call: Call) =>
+    const json = async (call: RequestContext) => `${JSON.stringify(await this.#status(call), null, 2)}\n`;
+    const text = async (call: RequestContext) =>
       Object.entries(await this.#status(call)).map((pair) => `${pair.join(" ")}\n`).join("");
     return ctl({
       query: {
@@ -102,7 +102,7 @@ export class Search {
     }, this.options.owned) as FileServer<object>;
   }
 
-  async search(query: Required<Query>, call: Call): Promise<Hits> {
+  async search(query: Required<Query>, call: RequestContext): Promise<Hits> {
     const { name } = call.user;
     const count = this.#underWay.get(name) ?? 0;
     if (count >= SEARCHES_MAX) {
@@ -125,7 +125,7 @@ export class Search {
     await this.#worker.close();
   }
 
-  async #search({ words, path, limit }: Required<Query>, call: Call): Promise<Hits> {
+  async #search({ words, path, limit }: Required<Query>, call: RequestContext): Promise<Hits> {
     const terms = parseTerms(words);
     await this.#checkFolder(path, call);
     this.#follow();
@@ -158,7 +158,7 @@ export class Search {
   }
 
   /** Other users learn only of files that they may read. */
-  async #count(which: "absent" | "cut", top: string, call: Call): Promise<number> {
+  async #count(which: "absent" | "cut", top: string, call: RequestContext): Promise<number> {
     const { count, rows } = await this.#worker.call(which, foldersFor(top, call), ABSENT_CHECKED_MAX);
     if (count === 0 || isUnscopedOwner(call.user)) return count;
     const check = this.options.namespace.readCheck(top, call);
@@ -167,7 +167,7 @@ export class Search {
     return readable;
   }
 
-  async #checkFolder(path: string, call: Call): Promise<void> {
+  async #checkFolder(path: string, call: RequestContext): Promise<void> {
     const { namespace } = this.options;
     const places = namespace.places();
     if (isStored(places, path) || namesToStored(places, path).length > 0 || path === "/") {
@@ -181,7 +181,12 @@ export class Search {
   }
 
   /** The first candidates that the user may read. */
-  async #readable(terms: readonly Term[], top: string, count: number, call: Call): Promise<Readable> {
+  async #readable(
+    terms: readonly Term[],
+    top: string,
+    count: number,
+    call: RequestContext,
+  ): Promise<Readable> {
     const folders = foldersFor(top, call);
     const check = this.options.namespace.readCheck(top, call);
     const endMs = performance.now() + SEARCH_MS_MAX;
@@ -254,7 +259,7 @@ export class Search {
     this.#resting = setTimeout(() => this.#restIfIdle(), this.options.restMs ?? 60_000);
   }
 
-  async #command(line: string, call: Call): Promise<void> {
+  async #command(line: string, call: RequestContext): Promise<void> {
     refuseScopes(call);
     if (line.trim() !== "forget") throw new NineError("EINVAL", "/search/ctl takes only: forget");
     await this.forget();
@@ -266,7 +271,7 @@ export class Search {
     await this.#worker.forget();
   }
 
-  async #status(call: Call): Promise<Record<string, unknown>> {
+  async #status(call: RequestContext): Promise<Record<string, unknown>> {
     refuseScopes(call);
     const sizes = ["index.db", "index.db-wal"].map((name) =>
       statSync(`${this.options.folder}/${name}`, { throwIfNoEntry: false })?.size ?? 0
@@ -284,14 +289,14 @@ export class Search {
 }
 
 /** The folders at or below `top` in which a token's scopes may have files. */
-function foldersFor(top: string, call: Call): string[] {
+function foldersFor(top: string, call: RequestContext): string[] {
   const { scopes } = call.user;
   return scopes?.flatMap(({ path }) =>
     isWithin(top, path) ? [top] : isWithin(path, top) ? [path.slice(0, path.lastIndexOf("/")) || "/"] : []
   ) ?? [top];
 }
 
-function refuseScopes({ user }: Call): void {
+function refuseScopes({ user }: RequestContext): void {
   if (user.scopes) throw new NineError("EACCES", "A token with scopes can only search");
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { type Call, Tree } from "../../9p/mod.ts";
+import { type RequestContext, Tree } from "../../9p/mod.ts";
 import { parseScope } from "../../faces/access/mod.ts";
 import { type Hits, search } from "../../faces/client/search/mod.ts";
 import { children } from "../../lib/supervisor/mod.ts";
@@ -176,7 +176,7 @@ Deno.test("search", async (t) => {
 
   await t.step("an idle Worker exits, and the next one catches up", async () => {
     const resting = new Search({ ...options, restMs: 200 });
-    const call: Call = {
+    const call: RequestContext = {
       user: { name: "owner", groups: new Set(), standing: "owner" },
       signal: new AbortController().signal,
     };

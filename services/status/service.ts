@@ -3,7 +3,7 @@ import { DISK_FULL, roomAt } from "../../state/disk/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import { declareService, DESCRIPTION } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
-import type { Call } from "../../9p/mod.ts";
+import type { RequestContext } from "../../9p/mod.ts";
 import { isUnscopedOwner } from "../../node/users/mod.ts";
 
 const FOR_OWNER = "only the node's owner sees the reason";
@@ -14,7 +14,7 @@ export const status = declareService({
   needs: { volumes },
   paths: { status: DESCRIPTION, "status.json": DESCRIPTION },
   start(node, { volumes: { volumes } }) {
-    function now({ user }: Call): Record<string, unknown> {
+    function now({ user }: RequestContext): Record<string, unknown> {
       const isFull = volumes.isAnyFull || existsSync(node.home) && roomAt(node.home).free === 0;
       const troubled = volumes.withCacheTrouble();
       const cache = `full or incomplete in ${troubled.join(", ")}: see lux9 volume cache ${troubled[0]}`;

@@ -1,4 +1,4 @@
-import { type Call, type FileServer, NineError, then } from "../../9p/mod.ts";
+import { type FileServer, NineError, type RequestContext, then } from "../../9p/mod.ts";
 import {
   JOB_NAME,
   memberNames,
@@ -44,7 +44,7 @@ export interface ComputedFilesOptions {
   readonly statMode: () => StatMode;
   readonly checkRules: CheckRules;
   /** Throws EACCES where the caller is another node, and the exports do not let it compute with the file. */
-  readonly checkExported: (node: object, call: Call) => void;
+  readonly checkExported: (node: object, call: RequestContext) => void;
   /** The node of `paths` behind a node of the tree, if it is below `/x` or a bind of that. */
   readonly inPaths: (node: object) => object | undefined;
   /** Whether a file belongs to a server that translators may not read. */
@@ -146,7 +146,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
   }
 
   /** The rules for a recipe's own output are checked when the recipe is opened. */
-  function checkInput(node: object, call: Call): void {
+  function checkInput(node: object, call: RequestContext): void {
     const check = options.inPaths(node) ? checkRules : withRecipes.checkMember;
     if (check === checkRules) options.checkExported(node, call);
     check(node, "read", call);
@@ -183,7 +183,10 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
     return Object.fromEntries(
       BESIDE.map((file) => [
         file,
-        { text: async (call: Call) => await (await computing()).text(name, file, call), goesAlong: true },
+        {
+          text: async (call: RequestContext) => await (await computing()).text(name, file, call),
+          goesAlong: true,
+        },
       ]),
     );
   }

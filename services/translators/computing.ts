@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type Call, type FileServer, type MaybePromise, NineError } from "../../9p/mod.ts";
+import { type FileServer, type MaybePromise, NineError, type RequestContext } from "../../9p/mod.ts";
 import { outputName, REFUSED_NAME } from "../../servers/computed/mod.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
 import { FileStamp } from "../../servers/host/mod.ts";
@@ -31,7 +31,7 @@ type Server = FileServer<object, unknown>;
 /** The tree whose mounts hear of changed outputs, and the node's own call. */
 export interface Mounted {
   readonly namespace: Namespace;
-  readonly call: Call;
+  readonly call: RequestContext;
 }
 
 export interface ComputingOptions {
@@ -52,7 +52,7 @@ export interface ComputingOptions {
   /** The directory that has a stored file's name: in a union, one of the members. */
   readonly holderOf: (node: object) => object;
   /** Throws EACCES where the caller may not use a computed file as an input. */
-  readonly checkInput: (node: object, call: Call) => void;
+  readonly checkInput: (node: object, call: RequestContext) => void;
   /** Where a recipe at a path is to look for an absolute path. */
   readonly inputPath: (recipe: string, path: string) => string;
   readonly findOffers: FindOffers;
@@ -140,7 +140,7 @@ export class Computing {
   async text(
     name: string,
     file: "status" | "status.json" | "stats" | "stats.json" | "log",
-    { user }: Call,
+    { user }: RequestContext,
   ): Promise<string> {
     const health = this.#library.health(name);
     switch (file) {
@@ -176,7 +176,7 @@ export class Computing {
   }
 
   /** `allow NAME [HASH]`, `revoke NAME`: what the module requests, all of it or nothing. `fetch NAME HASH`: from another node. */
-  async command(line: string, { user, signal }: Call): Promise<void> {
+  async command(line: string, { user, signal }: RequestContext): Promise<void> {
     if (user.standing !== "owner") {
       throw new NineError("EPERM", "Only the node's owner may grant permissions to modules, or fetch them");
     }
@@ -209,7 +209,7 @@ export class Computing {
   }
 }
 
-async function walk(server: Server, root: object, path: string, call: Call): Promise<object> {
+async function walk(server: Server, root: object, path: string, call: RequestContext): Promise<object> {
   let node = root;
   for (const name of path.split("/").filter((name) => name !== "")) {
     node = await server.walk(node, name, call);

@@ -1,4 +1,4 @@
-import { type Call, type U64, WATCHED_XATTR } from "../../9p/mod.ts";
+import { type RequestContext, type U64, WATCHED_XATTR } from "../../9p/mod.ts";
 import type { Namespace } from "../../namespace/mod.ts";
 
 /** Each costs a descriptor and an inotify watch. */
@@ -14,7 +14,11 @@ export class InputWatches implements Disposable {
   readonly #paths = new Map<U64, string>();
   readonly #unlisten: () => void;
 
-  constructor(readonly namespace: Namespace, readonly call: Call, onChange: (path: string) => void) {
+  constructor(
+    readonly namespace: Namespace,
+    readonly call: RequestContext,
+    onChange: (path: string) => void,
+  ) {
     this.#unlisten = namespace.events.listenForCache(({ dir, name }) => {
       const folder = dir === undefined ? undefined : this.#paths.get(dir);
       if (folder === undefined || name === undefined) return;

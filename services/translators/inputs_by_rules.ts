@@ -1,11 +1,11 @@
-import { type Call, type FileServer, NineError, Qt } from "../../9p/mod.ts";
+import { type FileServer, NineError, Qt, type RequestContext } from "../../9p/mod.ts";
 import type { Action } from "../../policies/mod.ts";
 import { outputName } from "../../servers/computed/mod.ts";
 
 type Server = FileServer<object, unknown>;
 
 /** Throws EACCES where a rule denies the action on a stored file or, with `sibling`, on that name beside it. */
-export type CheckRules = (node: object, action: Action, call: Call, sibling?: string) => void;
+export type CheckRules = (node: object, action: Action, call: RequestContext, sibling?: string) => void;
 
 /**
  * The tree as translators read it: each input needs `compute`. The guard never sees the output of a recipe, but every

@@ -1,12 +1,12 @@
 import {
   ABSENT_XATTR,
   type Attr,
-  type Call,
   CONTENT_XATTR,
   Errno,
   errnoOf,
   NineError,
   O,
+  type RequestContext,
 } from "../../9p/mod.ts";
 import { volumeStore } from "../../node/policies/origins.ts";
 import { namesIn, type Namespace } from "../../namespace/mod.ts";
@@ -36,7 +36,7 @@ export class MeshPeers implements Peers {
   /** `call` is the owner's. */
   constructor(
     readonly namespace: Namespace,
-    readonly call: Call,
+    readonly call: RequestContext,
     readonly mesh: () => ComputeMesh | undefined,
   ) {}
 

@@ -1,5 +1,5 @@
 import { basename, dirname, join } from "node:path";
-import { type Call, namesOf, Qt } from "../../9p/mod.ts";
+import { namesOf, Qt, type RequestContext } from "../../9p/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { Slice } from "../../lib/async/turns.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
@@ -26,7 +26,7 @@ export class OutputEvents implements Disposable {
   readonly #listings = new Map<string, Promise<Set<string>>>();
   #isReporting = false;
 
-  constructor(readonly outputs: Outputs, readonly namespace: Namespace, readonly call: Call) {
+  constructor(readonly outputs: Outputs, readonly namespace: Namespace, readonly call: RequestContext) {
     const watches = this.#held.use(new InputWatches(namespace, call, (path) => this.#changed(path)));
     for (const input of outputs.dependents.inputs) watches.add(input);
     this.#held.defer(outputs.dependents.added.subscribe((input) => watches.add(input)));

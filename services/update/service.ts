@@ -1,4 +1,4 @@
-import { type Call, Tree } from "../../9p/mod.ts";
+import { type RequestContext, Tree } from "../../9p/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { UPDATE } from "./settings.ts";
 import { jsonText } from "../../node/service/status_text.ts";
@@ -55,7 +55,7 @@ export const update = declareService({
       });
     }
 
-    function load(call: Call = node.call): Promise<Updater> {
+    function load(call: RequestContext = node.call): Promise<Updater> {
       requireUnscopedOwner(call, "use updates, and not by a token with scopes");
       return loaded.get();
     }
@@ -71,7 +71,7 @@ export const update = declareService({
       get isListed() {
         return node.config.update !== undefined;
       },
-      text: async (call: Call) => text(await load(call)),
+      text: async (call: RequestContext) => text(await load(call)),
     });
 
     volumes.thinChanged.subscribe(() => loaded.value?.renewWayBack().catch(onTrouble));

@@ -1,4 +1,4 @@
-import { type Call, NineError } from "../../9p/mod.ts";
+import { NineError, type RequestContext } from "../../9p/mod.ts";
 import { Errno, errnoOf, exists, isPresent, reasonOf } from "../../os/mod.ts";
 import { unlistedServers } from "../../namespace/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
@@ -62,7 +62,7 @@ export const vaults = declareService({
     const load = (): Promise<NodeVaults> =>
       isStopped ? Promise.reject(new NineError("EINTR", "The node stops")) : loaded.get();
 
-    function forOwner(call: Call): Promise<NodeVaults> {
+    function forOwner(call: RequestContext): Promise<NodeVaults> {
       // Commands name folders of the machine, and restore whole volumes.
       requireDirectOwner(call, "use vaults");
       return load();
@@ -150,7 +150,7 @@ export const vaults = declareService({
       get isListed() {
         return (loaded.value?.rows().length ?? 0) > 0;
       },
-      text: async (call: Call) => text(await forOwner(call)),
+      text: async (call: RequestContext) => text(await forOwner(call)),
     });
     return {
       /** Empty while nothing of vaults is loaded. */

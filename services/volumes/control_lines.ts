@@ -1,4 +1,4 @@
-import { type Call, type MaybePromise, NineError } from "../../9p/mod.ts";
+import { type MaybePromise, NineError, type RequestContext } from "../../9p/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import type { RetentionConfig } from "../../node/config/mod.ts";
 import type { Volumes } from "./volumes.ts";
@@ -20,11 +20,11 @@ export interface VolumeLinesOptions {
   /** Whether it is mounted, or bound to somewhere else. */
   isServed(name: string): Promise<boolean>;
   /** Makes a volume and mounts it. */
-  show(name: string, by: Call): Promise<void>;
+  show(name: string, by: RequestContext): Promise<void>;
   /** Mounts a volume that is new in the home, unless it has a place already. */
-  serve(name: string, by: Call): Promise<void>;
+  serve(name: string, by: RequestContext): Promise<void>;
   /** Unmounts the snapshots of a volume that is mounted nowhere. */
-  hide(name: string, by: Call): void;
+  hide(name: string, by: RequestContext): void;
   /** Takes a volume that is gone out of `lux9.yaml`. */
   removed(name: string): Promise<void>;
   /** Changes the globs of a volume's local folders, also in `lux9.yaml`. */
@@ -32,16 +32,18 @@ export interface VolumeLinesOptions {
   /** Changes the bounds that a volume's history has of its own, also in `lux9.yaml`. */
   changeRetention(name: string, change: (before: RetentionConfig) => RetentionConfig): Promise<void>;
   /** Changes a volume's files past the namespace, when no borrow is in the way. */
-  change(name: string, by: Call, act: () => Promise<void>): MaybePromise<void>;
+  change(name: string, by: RequestContext, act: () => Promise<void>): MaybePromise<void>;
   /** Reports that the files at a path were restored. */
-  restored(path: string, by: Call): Promise<void>;
+  restored(path: string, by: RequestContext): Promise<void>;
 }
 
 /** Handles the lines of `/ctl` that begin with `volume` and `snapshot`. */
-export function volumeLines(options: VolumeLinesOptions): (line: string, by: Call) => Promise<void> {
+export function volumeLines(
+  options: VolumeLinesOptions,
+): (line: string, by: RequestContext) => Promise<void> {
   const { volumes } = options;
 
-  async function restore(words: string[], by: Call): Promise<void> {
+  async function restore(words: string[], by: RequestContext): Promise<void> {
     const [volume, name, before, path = "", former = path] = words;
     checkSnapshotName(before);
     const names = namesIn(path);
@@ -52,7 +54,7 @@ export function volumeLines(options: VolumeLinesOptions): (line: string, by: Cal
     }
   }
 
-  async function remove(name: string, by: Call): Promise<void> {
+  async function remove(name: string, by: RequestContext): Promise<void> {
     if (volumes.served().includes(name) && await options.isServed(name)) {
       const at = options.placesOf(name).map((path) => `at ${path}`).join(" and ") || "at another path";
       throw new NineError("EBUSY", `The volume ${name} is busy, mounted ${at}: unmount it first`);

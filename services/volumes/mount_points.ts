@@ -1,4 +1,4 @@
-import { type Call, Errno, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
+import { Errno, errnoName, errnoOf, NineError, reasonOf, type RequestContext } from "../../9p/mod.ts";
 import type { MountOptions, Namespace, Origin } from "../../namespace/mod.ts";
 import { volumeOrigin, volumeStore } from "../../node/policies/origins.ts";
 import type { Volumes } from "./volumes.ts";
@@ -8,7 +8,7 @@ export interface MountPointsOptions {
   readonly volumes: Volumes;
   readonly namespace: Namespace;
   /** The node's own call, for mounts that no client has asked for. */
-  readonly call: Call;
+  readonly call: RequestContext;
   onError(volume: string, code: string, reason: string): void;
 }
 
@@ -62,34 +62,34 @@ export class MountPoints {
   }
 
   /** Unmounts the snapshots of a volume. */
-  hidePast(name: string, by: Call): void {
+  hidePast(name: string, by: RequestContext): void {
     this.#options.namespace.unmount(`/snap/${name}`, by, pastLabel(name));
   }
 
   /** Makes a volume, and mounts it under /vol. */
-  async create(name: string, by: Call): Promise<void> {
+  async create(name: string, by: RequestContext): Promise<void> {
     await this.#mountAtVol(name, await this.#options.volumes.create(name), by);
   }
 
   /** Mounts an existing volume under /vol, unless it is mounted somewhere. */
-  async serve(name: string, by: Call): Promise<void> {
+  async serve(name: string, by: RequestContext): Promise<void> {
     const { volumes } = this.#options;
     if (!volumes.names().includes(name)) throw new NineError("ENOENT", `The home has no volume ${name}`);
     // A deferred volume is mounted from the start.
     if (this.placesOf(name).length === 0) await this.#mountAtVol(name, await volumes.server(name), by);
   }
 
-  async #mountAtVol(name: string, server: Server, by: Call): Promise<void> {
+  async #mountAtVol(name: string, server: Server, by: RequestContext): Promise<void> {
     await this.#options.namespace.mount(server, `/vol/${name}`, by, mountOptions(name));
     await this.showPast(name);
   }
 
-  async drop(name: string, by: Call): Promise<void> {
+  async drop(name: string, by: RequestContext): Promise<void> {
     this.#unmount(name, by);
     await this.#options.volumes.remove(name, () => {});
   }
 
-  async makeRoom(name: string, to: string | undefined, by: Call): Promise<string[]> {
+  async makeRoom(name: string, to: string | undefined, by: RequestContext): Promise<string[]> {
     const { volumes } = this.#options;
     const places = this.placesOf(name);
     if (!volumes.names().includes(name)) {
@@ -113,7 +113,7 @@ export class MountPoints {
     return places;
   }
 
-  #unmount(name: string, by: Call): void {
+  #unmount(name: string, by: RequestContext): void {
     const { namespace } = this.#options;
     for (const at of this.placesOf(name)) namespace.unmount(at, by, volumeLabel(name));
     if (placesOfLabel(pastLabel(name), namespace).length > 0) {

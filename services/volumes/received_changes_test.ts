@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Call, O } from "../../9p/mod.ts";
+import { O, type RequestContext } from "../../9p/mod.ts";
 import { carry } from "../../state/testing/carry_exchange.ts";
 import { copyFolder } from "../../state/testing/folder_exchange.ts";
 import { Volume } from "../../state/testing/volume_client.ts";
@@ -30,7 +30,7 @@ Deno.test("/log/events tells what another copy changed like a change made here, 
       await other.chmod("folder/mode", 0o600);
       await other.mkdir("new");
       await other.put("new/file", "new");
-      const call: Call = { user: users.owner, signal: new AbortController().signal };
+      const call: RequestContext = { user: users.owner, signal: new AbortController().signal };
       const { server } = tree;
       const open = async (flags: number, ...path: string[]) => {
         let node = await server.attach("", call);

@@ -1,4 +1,4 @@
-import { type Call, reasonOf } from "../../9p/mod.ts";
+import { reasonOf, type RequestContext } from "../../9p/mod.ts";
 import { KEYS, type RetentionConfig, retentionOf } from "../../node/config/mod.ts";
 import type { VolumeMounts } from "../../node/mounts/mod.ts";
 import { volumeStore } from "../../node/policies/origins.ts";
@@ -20,12 +20,12 @@ export interface VolumeService extends Service, VolumeMounts {
   /** Resolves when the changes that other copies have sent so far are events of the tree. */
   announced(): Promise<void>;
   /** Removes a volume with its history, wherever it is mounted. */
-  drop(name: string, by: Call): Promise<void>;
+  drop(name: string, by: RequestContext): Promise<void>;
   /**
    * Makes room for another volume of that name: removes one that was never written to, and gives any other
    * one the name `to`, under /vol. Returns where it was mounted. EEXIST, with nothing changed, without `to`.
    */
-  makeRoom(name: string, to: string | undefined, by: Call): Promise<string[]>;
+  makeRoom(name: string, to: string | undefined, by: RequestContext): Promise<string[]>;
 }
 
 /** `/vol`: the home's volumes that have no other place, `/volumes`, and the lines of `/ctl` that make and remove them. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Call, O, S } from "../../9p/mod.ts";
+import { O, type RequestContext, S } from "../../9p/mod.ts";
 import { join } from "node:path";
 import { lockFolder } from "../../state/volume/mod.ts";
 import { removeVolume } from "../../node/home/mod.ts";
@@ -28,7 +28,7 @@ Deno.test("Volumes.server: those that are to be durable at clunk close a new fil
   const volumes = new Volumes({ home, owned, isDurableAtClunk, onTrouble: assert.fail });
   try {
     const user = { name: "me", groups: new Set(["us"]), standing: "owner" as const };
-    const call: Call = { user, signal: new AbortController().signal };
+    const call: RequestContext = { user, signal: new AbortController().signal };
     for (const name of ["safe", "fast"]) {
       const server = await volumes.server(name);
       const root = await server.attach("", call);

@@ -1,4 +1,4 @@
-import { type Call, type FileServer, type MaybePromise, NineError } from "../../9p/mod.ts";
+import { type FileServer, type MaybePromise, NineError, type RequestContext } from "../../9p/mod.ts";
 
 /** One call in so many waits for a turn of the event loop, the others for some microtasks. */
 const TURN_EVERY = 40;
@@ -10,7 +10,7 @@ const TURN_EVERY = 40;
 export function later(server: FileServer<object, unknown>): FileServer<object, unknown> {
   let calls = 0;
 
-  async function wait({ signal }: Call): Promise<void> {
+  async function wait({ signal }: RequestContext): Promise<void> {
     const turn = ++calls % TURN_EVERY === 0;
     if (turn) await new Promise((wake) => setTimeout(wake, 0));
     else for (let i = calls % 5; i >= 0; i--) await undefined;
@@ -19,11 +19,11 @@ export function later(server: FileServer<object, unknown>): FileServer<object, u
 
   /** The function, its call being its last argument. */
   function delayed<A extends readonly unknown[], R>(
-    action: ((...args: [...A, Call]) => MaybePromise<R>) | undefined,
-  ): ((...args: [...A, Call]) => Promise<R>) | undefined {
+    action: ((...args: [...A, RequestContext]) => MaybePromise<R>) | undefined,
+  ): ((...args: [...A, RequestContext]) => Promise<R>) | undefined {
     if (!action) return undefined;
     return async (...args) => {
-      await wait(args[args.length - 1] as Call);
+      await wait(args[args.length - 1] as RequestContext);
       return await action(...args);
     };
   }

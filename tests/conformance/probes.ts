@@ -1,4 +1,4 @@
-import { type Attr, type Call, type FileServer, NineError, type Qid, Qt, S } from "../../9p/mod.ts";
+import { type Attr, type FileServer, NineError, type Qid, Qt, type RequestContext, S } from "../../9p/mod.ts";
 
 /** The names in the root at which the probes can be walked to; no listing shows them. */
 export const PROBES = {
@@ -85,7 +85,7 @@ function readProbe(
   probe: Probe,
   offset: number,
   into: Uint8Array,
-  { signal }: Call,
+  { signal }: RequestContext,
 ): number | Promise<Uint8Array> {
   if (probe.kind === "deaf") return new Promise(() => {});
   if (probe.kind !== "blocks") {

@@ -1,4 +1,4 @@
-import type { Call, FileServer, User } from "../../9p/mod.ts";
+import type { FileServer, RequestContext, User } from "../../9p/mod.ts";
 import { Namespace } from "../../namespace/mod.ts";
 import { ctl, splitWords } from "../../servers/ctl/mod.ts";
 import { snapshots, volume } from "../../servers/volume/mod.ts";
@@ -29,7 +29,7 @@ export async function startVolumeNode(folder: string, options: VolumeStoreOption
     ...options,
     onTrouble: (message) => troubles.push(message),
   });
-  const call: Call = { user: root, signal: new AbortController().signal };
+  const call: RequestContext = { user: root, signal: new AbortController().signal };
   const namespace = new Namespace(OWNED);
   const mount = (server: unknown, at: string, order: "replace" | "after") =>
     namespace.mount(server as FileServer<object>, at, call, { order, label: at });

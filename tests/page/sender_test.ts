@@ -1,7 +1,7 @@
 /** The page's uploads against a real node, over a network that the test breaks. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { type Call, Sender } from "../../faces/page/app/upload/sender.ts";
+import { Sender, type UploadRequest } from "../../faces/page/app/upload/sender.ts";
 import { expect, FILES, get, names, parts, put } from "../http/requests.ts";
 import { HttpRig } from "../http/rig.ts";
 import { until } from "../support/slowness.ts";
@@ -10,8 +10,8 @@ type Answer = Response | undefined;
 
 Deno.test("uploads of the page", async (t) => {
   await using rig = await HttpRig.start();
-  const sizeOf = ({ body }: Call) => body?.byteLength ?? 0;
-  const pass = async ({ route, method, headers, body }: Call): Promise<Response> => {
+  const sizeOf = ({ body }: UploadRequest) => body?.byteLength ?? 0;
+  const pass = async ({ route, method, headers, body }: UploadRequest): Promise<Response> => {
     const answer = await rig.fetch(`/api/v1/${route}`, { method, headers, body });
     const bytes = await answer.arrayBuffer();
     return new Response(bytes.byteLength > 0 ? bytes : null, answer);
@@ -25,7 +25,7 @@ Deno.test("uploads of the page", async (t) => {
   /** Uploads into a new folder, and checks that exactly this file is there. */
   async function upload(
     size: number,
-    send: (call: Call) => Answer | Promise<Answer>,
+    send: (call: UploadRequest) => Answer | Promise<Answer>,
     { isOutage = false, signal = new AbortController().signal } = {},
   ): Promise<void> {
     count++;

@@ -1,6 +1,6 @@
 /** Clients that stop: what they hold is bounded, and after the stall time they are closed. */
 import assert from "node:assert/strict";
-import type { Call, FileServer } from "../../9p/mod.ts";
+import type { FileServer, RequestContext } from "../../9p/mod.ts";
 import { NOTAG } from "../../9p/wire/codec.ts";
 import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { Subscribers } from "../../os/mod.ts";
@@ -164,7 +164,7 @@ Deno.test("replies that come late do not pile up for a client that never reads",
   // As an import does: each read answers by a Promise.
   const later = (tree: FileServer): FileServer => ({
     ...tree,
-    async read(node: unknown, handle: unknown, offset: number, into: Uint8Array, call: Call) {
+    async read(node: unknown, handle: unknown, offset: number, into: Uint8Array, call: RequestContext) {
       const own = new Uint8Array(into.byteLength);
       await sleep(5);
       return own.subarray(0, await tree.read!(node, handle, offset, own, call) as number);

@@ -1,6 +1,6 @@
 /** Many clients that read much at once: the event loop goes round between them, so that small requests are served. */
 import assert from "node:assert/strict";
-import type { Call, FileServer } from "../../9p/mod.ts";
+import type { FileServer, RequestContext } from "../../9p/mod.ts";
 import { serveHere } from "../support/in_process.ts";
 import { connect } from "../support/connect.ts";
 import { MIB, sleep } from "../support/process.ts";
@@ -17,7 +17,7 @@ Deno.test("40 clients read 8 MiB at once: one turn of the event loop copies a pa
   let most = 0;
   const counting = (tree: FileServer): FileServer => ({
     ...tree,
-    read(node: unknown, handle: unknown, offset: number, into: Uint8Array, call: Call) {
+    read(node: unknown, handle: unknown, offset: number, into: Uint8Array, call: RequestContext) {
       if (inTurn === 0) setImmediate(() => inTurn = 0);
       const read = tree.read!(node, handle, offset, into, call);
       if (typeof read === "number") inTurn += read;

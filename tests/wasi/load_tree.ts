@@ -1,4 +1,4 @@
-import { type Call, type FileServer, NineError, O, S } from "../../9p/mod.ts";
+import { type FileServer, NineError, O, type RequestContext, S } from "../../9p/mod.ts";
 
 function now<T>(answer: T | Promise<T>): T {
   if (answer instanceof Promise) throw new NineError("EINVAL", "The server answers later");
@@ -6,7 +6,7 @@ function now<T>(answer: T | Promise<T>): T {
 }
 
 /** Copies what is in a folder of this machine below a node of a server that answers at once. */
-export function loadTree(server: FileServer, node: unknown, folder: string, call: Call): void {
+export function loadTree(server: FileServer, node: unknown, folder: string, call: RequestContext): void {
   for (const { name, isDirectory } of Deno.readDirSync(folder)) {
     const path = `${folder}/${name}`;
     const uid = call.user.name;

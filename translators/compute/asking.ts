@@ -1,4 +1,4 @@
-import type { Call } from "../../9p/mod.ts";
+import type { RequestContext } from "../../9p/mod.ts";
 import type { Evaluation } from "./evaluation.ts";
 import { Slice } from "../../lib/async/turns.ts";
 import { NineError } from "../../os/mod.ts";
@@ -70,7 +70,7 @@ export class Asking {
   }
 
   /** The evaluation that makes this call, if any. A recipe's walk into a tree stays within its bounds, and in its chain. */
-  static of({ signal }: Call): Outer | undefined {
+  static of({ signal }: RequestContext): Outer | undefined {
     return outers.get(signal);
   }
 

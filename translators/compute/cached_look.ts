@@ -1,4 +1,4 @@
-import { type Call, type MaybePromise, Qt, then } from "../../9p/mod.ts";
+import { type MaybePromise, Qt, type RequestContext, then } from "../../9p/mod.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import { versionOf } from "./key.ts";
 import type { Look } from "./output.ts";
@@ -10,7 +10,7 @@ import type { InputName } from "./inputs/input.ts";
 export function knownInput(
   { known, options: { files, outputOf, peers } }: Outputs,
   node: object,
-  call: Call,
+  call: RequestContext,
 ): MaybePromise<InputName & { readonly mtimeSec: number } | undefined> {
   if (!readsEverything(call) || outputOf(node) || files.qid(node).type & (Qt.DIR | Qt.SYMLINK)) {
     return undefined;
@@ -30,7 +30,7 @@ export function cachedLook(
   outputs: Outputs,
   steps: readonly Step[],
   node: object,
-  call: Call,
+  call: RequestContext,
 ): MaybePromise<Look | undefined> {
   return then(knownInput(outputs, node, call), (input) => {
     const about = input && outputs.options.compute.peek(steps, [input]);
@@ -39,6 +39,6 @@ export function cachedLook(
 }
 
 /** For other users, only opening an input shows whether they may read it. */
-export function readsEverything({ user }: Call): boolean {
+export function readsEverything({ user }: RequestContext): boolean {
   return user.standing === "owner" && !user.scopes;
 }

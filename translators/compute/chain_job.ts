@@ -1,5 +1,5 @@
 /** Recipes over other outputs, whose stored inputs are on another node. They run there as a whole, so that only the last result travels. */
-import { type Call, NineError, O } from "../../9p/mod.ts";
+import { NineError, O, type RequestContext } from "../../9p/mod.ts";
 import { attempt } from "../../lib/async/maybe_promise.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import type { Evaluation } from "./evaluation.ts";
@@ -84,7 +84,7 @@ export class ChainJob {
     return all;
   }
 
-  async #stored(node: object, call: Call): Promise<Named | undefined> {
+  async #stored(node: object, call: RequestContext): Promise<Named | undefined> {
     const { known, options: { files, peers } } = this.outputs;
     const attr = await files.getattr(node, undefined, call);
     const origin = peers!.originOf(node, attr);

@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
 import {
-  type Call,
   errnoOf,
   type FileServer,
   type MaybePromise,
   NineError,
   reasonOf,
+  type RequestContext,
   then,
   type User,
 } from "../../9p/mod.ts";
@@ -44,7 +44,7 @@ export interface ComputeOptions {
    */
   readonly granted: FileServer<object, unknown>;
   /** That tree's place of an absolute path, as the user sees it. */
-  readonly walk: (path: string, call: Call) => Promise<object>;
+  readonly walk: (path: string, call: RequestContext) => Promise<object>;
 }
 
 interface Work {
@@ -52,7 +52,7 @@ interface Work {
   readonly key: string;
   readonly sources: readonly Input[];
   /** The run's own call, as the first user who asked. */
-  readonly call: Call;
+  readonly call: RequestContext;
   /** The users whose queue turn the run takes and who are charged for its failure. */
   readonly askers: Askers;
   /** Where the output goes if it is long. */
@@ -107,7 +107,7 @@ export class Compute {
     path: string,
     stages: readonly RunStage[],
     inputs: Inputs,
-    call: Call,
+    call: RequestContext,
     start = true,
   ): MaybePromise<Evaluation | undefined> {
     return then(
@@ -121,7 +121,7 @@ export class Compute {
     path: string,
     steps: readonly Step[],
     inputs: Inputs,
-    { user }: Call,
+    { user }: RequestContext,
     start: boolean,
   ): MaybePromise<Evaluation | undefined> {
     const { cache, remote } = this.#known;
@@ -290,7 +290,7 @@ export class Compute {
     sources.hold();
     const run = new SharedRun(spool, async (signal, askers, onProgress) => {
       try {
-        const call: Call = { user, signal };
+        const call: RequestContext = { user, signal };
         const work: Work = {
           step,
           key,
@@ -415,7 +415,7 @@ export class Compute {
   }
 
   /** Adds the folders that the module was granted, opened as the user who asks; each is held. */
-  async #preopen({ grants }: Module, preopens: Preopen[], call: Call): Promise<void> {
+  async #preopen({ grants }: Module, preopens: Preopen[], call: RequestContext): Promise<void> {
     const { granted: server, walk } = this.#known;
     for (const { read } of grants) {
       const root = await walk(read, call);

@@ -1,4 +1,12 @@
-import { type Call, errnoName, errnoOf, type MaybePromise, NineError, reasonOf, then } from "../../9p/mod.ts";
+import {
+  errnoName,
+  errnoOf,
+  type MaybePromise,
+  NineError,
+  reasonOf,
+  type RequestContext,
+  then,
+} from "../../9p/mod.ts";
 import { Asking } from "./asking.ts";
 import { Inputs, resultInput, UNWANTED } from "./inputs/input.ts";
 import { always, recover } from "../../lib/async/maybe_promise.ts";
@@ -33,7 +41,7 @@ export const NOT_LISTED = new NineError("EAGAIN", "The tree has not been listed 
 /** An open computed file: its inputs are pinned. */
 export interface Opened {
   look(): Look;
-  read(offset: number, into: Uint8Array, call: Call): number | Promise<Uint8Array>;
+  read(offset: number, into: Uint8Array, call: RequestContext): number | Promise<Uint8Array>;
   close(): void;
 }
 
@@ -100,7 +108,7 @@ const CONTENTS_BYTES_MAX = 64 * 1024;
 export interface Request {
   /** Collects the opened inputs. */
   readonly inputs: Inputs;
-  readonly call: Call;
+  readonly call: RequestContext;
   readonly asking: Asking;
   /** False: only a cached result is wanted. */
   readonly start: boolean;
@@ -125,7 +133,7 @@ export abstract class Output {
   }
 
   /** The file that a walk finds at its place: itself, or the top directory of its tree. */
-  resolve(_call: Call): MaybePromise<Output> {
+  resolve(_call: RequestContext): MaybePromise<Output> {
     return this;
   }
 
@@ -133,7 +141,7 @@ export abstract class Output {
   protected abstract begin(request: Request): MaybePromise<Evaluation | undefined>;
 
   /** The evaluation for the inputs as they are now; with `start` false, undefined unless the result is there already. */
-  evaluate(call: Call, start = true): MaybePromise<Evaluation | undefined> {
+  evaluate(call: RequestContext, start = true): MaybePromise<Evaluation | undefined> {
     return this.ask((asking) => this.evaluateFor(asking, call, start));
   }
 
@@ -144,7 +152,7 @@ export abstract class Output {
   }
 
   /** Like `evaluate`, as part of another evaluation. */
-  evaluateFor(asking: Asking, call: Call, start: boolean): MaybePromise<Evaluation | undefined> {
+  evaluateFor(asking: Asking, call: RequestContext, start: boolean): MaybePromise<Evaluation | undefined> {
     const request = this.requestFor(asking, call, start);
     const begun = always(() => this.begin(request), () => request.inputs.release());
     return start || !(begun instanceof Promise) ? begun : begun.catch((thrown) => {
@@ -154,7 +162,7 @@ export abstract class Output {
   }
 
   /** The caller releases its inputs. ELOOP where this output is made from itself. */
-  requestFor(asking: Asking, { user, session, tag, signal }: Call, start: boolean): Request {
+  requestFor(asking: Asking, { user, session, tag, signal }: RequestContext, start: boolean): Request {
     const further = asking.further({ id: this.id, path: this.path });
     const inputs = new Inputs(signal);
     inputs.isSpread = asking.shared.isSpread;
@@ -185,7 +193,7 @@ export abstract class Output {
   }
 
   /** The attributes for a listing: cached, or computed within a small time budget. Never fails. */
-  look(call: Call): MaybePromise<Look> {
+  look(call: RequestContext): MaybePromise<Look> {
     // An evaluation that passes by has no use for the size, and might be this one's own.
     if (Asking.of(call)) return lookOf(undefined);
     const quick = recover(() => this.quickLook(call), () => undefined);
@@ -201,11 +209,11 @@ export abstract class Output {
   }
 
   /** The attributes of a cached result, where they can be found without an evaluation. */
-  protected quickLook(_call: Call): MaybePromise<Look | undefined> {
+  protected quickLook(_call: RequestContext): MaybePromise<Look | undefined> {
     return undefined;
   }
 
-  async #look(call: Call): Promise<Look> {
+  async #look(call: RequestContext): Promise<Look> {
     const { patience, attempts } = this.outputs;
     let evaluation: Evaluation | undefined;
     try {
@@ -231,11 +239,11 @@ export abstract class Output {
   }
 
   /** Throws if evaluation cannot start. A failed run shows as an error on the reads. */
-  open(call: Call): MaybePromise<Opened> {
+  open(call: RequestContext): MaybePromise<Opened> {
     return then(this.evaluate(call), (evaluation) => this.opened(evaluation!, call));
   }
 
-  protected opened(evaluation: Evaluation, call: Call): MaybePromise<Opened> {
+  protected opened(evaluation: Evaluation, call: RequestContext): MaybePromise<Opened> {
     if (call.signal.aborted) {
       evaluation.release();
       throw UNWANTED;
@@ -260,7 +268,7 @@ export abstract class Output {
   }
 
   /** Its translators' notes, if the result is in the cache. Nothing runs for this. */
-  async notes(call: Call): Promise<readonly string[]> {
+  async notes(call: RequestContext): Promise<readonly string[]> {
     const evaluation = await this.evaluate(call, false);
     if (evaluation) this.outputs.unseenNotes.record(evaluation, true);
     evaluation?.release();
@@ -268,10 +276,10 @@ export abstract class Output {
   }
 
   /** Its direct sources. */
-  abstract sources(call: Call): Promise<Sources>;
+  abstract sources(call: RequestContext): Promise<Sources>;
 
   /** How its result comes about. It is evaluated for that. */
-  async explain(call: Call, making?: Making): Promise<Explanation> {
+  async explain(call: RequestContext, making?: Making): Promise<Explanation> {
     const evaluation = (await this.ask((asking) => {
       asking.shared.isSpread = making !== undefined;
       making?.askings.push(asking);
@@ -294,7 +302,7 @@ export abstract class Output {
   }
 
   /** Computes it on the least busy node that can. */
-  async make(call: Call, { withContents }: MakeOptions = {}): Promise<Made> {
+  async make(call: RequestContext, { withContents }: MakeOptions = {}): Promise<Made> {
     const making: Making = { askings: [] };
     const explained: Partial<Explanation> = await this.explain(call, making).catch((thrown) =>
       failureOf(thrown, call)
@@ -327,7 +335,10 @@ export abstract class Output {
   }
 }
 
-function failureOf(thrown: unknown, { signal }: Call): Pick<Explanation, "failure" | "code" | "isBlocked"> {
+function failureOf(
+  thrown: unknown,
+  { signal }: RequestContext,
+): Pick<Explanation, "failure" | "code" | "isBlocked"> {
   if (signal.aborted) throw thrown;
   const code = errnoName(errnoOf(thrown));
   if (thrown instanceof Blocked) return { failure: thrown.fault ?? thrown.message, code, isBlocked: true };

@@ -1,11 +1,11 @@
 import {
-  type Call,
   Errno,
   errnoOf,
   type FileServer,
   type MaybePromise,
   NineError,
   reasonOf,
+  type RequestContext,
   then,
 } from "../../9p/mod.ts";
 import { parsePipeline, type Stage } from "../pipeline/mod.ts";
@@ -51,7 +51,7 @@ export interface OutputsOptions {
   /** The file or folder that a node stands for, if it is below `/x`. */
   readonly targetOf?: (node: object) => object | undefined;
   /** Throws EACCES where the caller may not use a computed file as an input. `files` never sees it opened. */
-  readonly checkInput?: (node: object, call: Call) => void;
+  readonly checkInput?: (node: object, call: RequestContext) => void;
   /** The name of what a recipe of that name makes. */
   readonly outputName: (recipe: string) => string | undefined;
   /** Maps an absolute path in a recipe: a recipe in a snapshot reads its inputs from that snapshot. */
@@ -89,7 +89,7 @@ export class Outputs {
   }
 
   /** Whether a call is part of an evaluation, such as a recipe's search for its inputs. */
-  isEvaluating(call: Call): boolean {
+  isEvaluating(call: RequestContext): boolean {
     return Asking.of(call) !== undefined;
   }
 

@@ -2,7 +2,7 @@
 import { deepStrictEqual, match, ok, rejects, strictEqual } from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type Call, type FileServer, type NineError, O, S } from "../../9p/mod.ts";
+import { type FileServer, type NineError, O, type RequestContext, S } from "../../9p/mod.ts";
 import { outputName, withOutputs } from "../../servers/computed/mod.ts";
 import { FileStamp } from "../../servers/host/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
@@ -114,7 +114,7 @@ class Computing {
     return this.#tree.attach("", this.call()) as object;
   }
 
-  call(signal = never, name = "owner"): Call {
+  call(signal = never, name = "owner"): RequestContext {
     return { user: { name, groups: new Set(), standing: "owner" }, signal };
   }
 
@@ -220,9 +220,9 @@ test("An open and an explanation that are given up end at once", {}, async (comp
   const chain = await computing.output("c");
   for (
     const ask of [
-      (call: Call) => output.explain(call),
-      (call: Call) => chain.explain(call),
-      (call: Call) => chain.open(call),
+      (call: RequestContext) => output.explain(call),
+      (call: RequestContext) => chain.explain(call),
+      (call: RequestContext) => chain.open(call),
     ]
   ) {
     const aborter = new AbortController();

@@ -1,4 +1,4 @@
-import { type Call, type MaybePromise, then } from "../../9p/mod.ts";
+import { type MaybePromise, type RequestContext, then } from "../../9p/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import type { Evaluation } from "./evaluation.ts";
 import type { Input, Labels } from "./inputs/input.ts";
@@ -30,9 +30,9 @@ export abstract class PipelineOutput extends Output {
   abstract plan(request: Request): MaybePromise<Plan>;
 
   /** The stages alone. It is asked at each walk. */
-  protected abstract stagesFor(call: Call): MaybePromise<readonly Stage[]>;
+  protected abstract stagesFor(call: RequestContext): MaybePromise<readonly Stage[]>;
 
-  override resolve(call: Call): MaybePromise<Output> {
+  override resolve(call: RequestContext): MaybePromise<Output> {
     return then(this.stagesFor(call), (stages) => this.resolveBy(stages));
   }
 
@@ -144,7 +144,7 @@ export class PipedOutput extends GivenOutput {
     return this.member.origin;
   }
 
-  sources(call: Call): Promise<Sources> {
+  sources(call: RequestContext): Promise<Sources> {
     return this.member.sources(call);
   }
 

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { closeSync, mkdirSync, openSync, readSync, unlinkSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { type Call, NineError } from "../../9p/mod.ts";
+import { NineError, type RequestContext } from "../../9p/mod.ts";
 import type { Input } from "./inputs/input.ts";
 import { versionOf } from "./key.ts";
 import type { Opened } from "./output.ts";
@@ -25,7 +25,10 @@ export class Pipes {
   ) {}
 
   /** EMFILE, and EFBIG from a write, where the user has too much under way. */
-  open(pipeline: string, { user }: Call): Opened & { write(offset: number, data: Uint8Array): number } {
+  open(
+    pipeline: string,
+    { user }: RequestContext,
+  ): Opened & { write(offset: number, data: Uint8Array): number } {
     const stages = this.outputs.pipeline(pipeline);
     this.#checkRoom(user.name, "pipelines", 1);
     const spool = new Spool(this.folder, user.name, this.#spools);

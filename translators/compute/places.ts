@@ -1,4 +1,4 @@
-import { type Call, type Entry, Errno, type FileServer, NineError, Qt } from "../../9p/mod.ts";
+import { type Entry, Errno, type FileServer, NineError, Qt, type RequestContext } from "../../9p/mod.ts";
 import { errnoOf, unless } from "../../os/mod.ts";
 import { ANY_DEPTH, FILES_MAX, fits, isGlob, literal, readings } from "../recipe/mod.ts";
 import type { Exclusion } from "../recipe/exclusion.ts";
@@ -41,7 +41,7 @@ export interface Search {
   readonly dotFiles?: DotFiles;
   /** The paths of `PublishedCopies`. */
   readonly copies?: ReadonlySet<string>;
-  readonly call: Call;
+  readonly call: RequestContext;
   /** Yields between walks, and throws if the result is no longer wanted. */
   breathe(): Promise<void>;
   /** Called with the answer's other dependencies: listed folders (ending in `/`), links and missing names. */

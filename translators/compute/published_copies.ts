@@ -1,4 +1,4 @@
-import { type Call, NineError } from "../../9p/mod.ts";
+import { NineError, type RequestContext } from "../../9p/mod.ts";
 import { readsEverything } from "./cached_look.ts";
 
 const CHARS_MAX = 32 * 1024 * 1024;
@@ -10,7 +10,7 @@ const CHARS_MAX = 32 * 1024 * 1024;
 export class PublishedCopies {
   readonly #bySession = new WeakMap<object, { readonly paths: Set<string>; chars: number }>();
 
-  add(paths: readonly string[], call: Call): void {
+  add(paths: readonly string[], call: RequestContext): void {
     if (!call.session || !readsEverything(call)) {
       throw new NineError("EACCES", "Only the node's owner may name copies");
     }
@@ -24,7 +24,7 @@ export class PublishedCopies {
     }
   }
 
-  of({ session }: Call): ReadonlySet<string> | undefined {
+  of({ session }: RequestContext): ReadonlySet<string> | undefined {
     return session && this.#bySession.get(session)?.paths;
   }
 }

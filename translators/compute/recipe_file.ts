@@ -1,4 +1,4 @@
-import { type Call, Errno, errnoOf, type MaybePromise, NineError, then } from "../../9p/mod.ts";
+import { Errno, errnoOf, type MaybePromise, NineError, type RequestContext, then } from "../../9p/mod.ts";
 import { always, recover } from "../../lib/async/maybe_promise.ts";
 import { unless } from "../../os/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
@@ -40,7 +40,7 @@ export class RecipeFile {
   }
 
   /** For a walk. Undefined if it cannot be read: its output is then a file, and opening that gives the reason. */
-  peek(call: Call): MaybePromise<Recipe | undefined> {
+  peek(call: RequestContext): MaybePromise<Recipe | undefined> {
     return then(this.outputs.options.files.getattr(this.node, undefined, call), (attr) => {
       const known = this.outputs.parsedAs(identityOf(attr));
       if (known) return known;
@@ -50,12 +50,12 @@ export class RecipeFile {
     });
   }
 
-  stages(call: Call): MaybePromise<readonly Stage[]> {
+  stages(call: RequestContext): MaybePromise<readonly Stage[]> {
     return then(this.peek(call), (recipe) => recipe?.stages ?? []);
   }
 
   /** Like `read`, from a stat alone. Undefined if it is new, or if only an open shows whether the user may read it. */
-  known(call: Call): MaybePromise<ReadRecipe | undefined> {
+  known(call: RequestContext): MaybePromise<ReadRecipe | undefined> {
     if (!readsEverything(call)) return undefined;
     const { files } = this.outputs.options;
     return then(files.getattr(this.node, undefined, call), (attr) => {
@@ -65,7 +65,7 @@ export class RecipeFile {
   }
 
   /** Opens it as the user who asks. */
-  async read(call: Call, request?: Request): Promise<ReadRecipe> {
+  async read(call: RequestContext, request?: Request): Promise<ReadRecipe> {
     const path = pathOf(this.outputs.options.files, this.node);
     const bytesMax = RECIPE_BYTES_MAX;
     const options = { node: this.node, path, call, start: true, pins: { bytesLeft: bytesMax }, bytesMax };

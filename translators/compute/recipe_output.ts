@@ -1,4 +1,4 @@
-import { type Call, type MaybePromise, namesOf, NineError, Qt, then } from "../../9p/mod.ts";
+import { type MaybePromise, namesOf, NineError, Qt, type RequestContext, then } from "../../9p/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import { FILES_MAX } from "../recipe/mod.ts";
 import { noMatchText, partsOf } from "../recipe/glob.ts";
@@ -35,7 +35,7 @@ export class RecipeOutput extends PipelineOutput {
     return this.file.outputPath;
   }
 
-  override resolve(call: Call): MaybePromise<Output> {
+  override resolve(call: RequestContext): MaybePromise<Output> {
     return then(
       this.file.peek(call),
       (recipe) =>
@@ -45,11 +45,11 @@ export class RecipeOutput extends PipelineOutput {
     );
   }
 
-  protected stagesFor(call: Call): MaybePromise<readonly Stage[]> {
+  protected stagesFor(call: RequestContext): MaybePromise<readonly Stage[]> {
     return this.file.stages(call);
   }
 
-  protected override quickLook(call: Call): MaybePromise<Look | undefined> {
+  protected override quickLook(call: RequestContext): MaybePromise<Look | undefined> {
     if (!readsEverything(call)) return undefined;
     const { outputs, file } = this;
     const { files, root, compute, outputOf, isBeyond } = outputs.options;
@@ -109,7 +109,7 @@ export class RecipeOutput extends PipelineOutput {
     return { stages, mtimeSec, labels, nodes, open };
   }
 
-  sources(call: Call): Promise<Sources> {
+  sources(call: RequestContext): Promise<Sources> {
     return Promise.resolve(this.ask(async (asking) => {
       const request = this.requestFor(asking, call, true);
       try {

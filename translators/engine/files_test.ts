@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { type Call, type FileServer, O, S, type User } from "../../9p/mod.ts";
+import { type FileServer, O, type RequestContext, S, type User } from "../../9p/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import { engineTest, LIMITS, testEngine, wat } from "./testing/fixture.ts";
 import type { Preopen } from "./run.ts";
 
 const OWNER: User = { name: "owner", groups: new Set(["owner"]), standing: "owner" };
-const CALL: Call = { user: OWNER, signal: new AbortController().signal };
+const CALL: RequestContext = { user: OWNER, signal: new AbortController().signal };
 const TEXT = "The quick brown fox\n".repeat(50_000);
 
 // deno-lint-ignore no-explicit-any

@@ -1,4 +1,4 @@
-import type { Call, FileServer } from "../../9p/mod.ts";
+import type { FileServer, RequestContext } from "../../9p/mod.ts";
 import type { Priority } from "../../lib/async/precedence.ts";
 import type { NineError } from "../../os/mod.ts";
 import type { Subscribers } from "../../os/mod.ts";
@@ -87,7 +87,7 @@ export interface Preopen {
   /** The directory's node, which the caller holds. */
   readonly root: unknown;
   readonly writable: boolean;
-  readonly call: Call;
+  readonly call: RequestContext;
 }
 
 export interface OutputPlan {

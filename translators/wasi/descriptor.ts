@@ -1,5 +1,5 @@
 /** The object behind a descriptor number: a stream, a file or a directory. */
-import { type Attr, type Call, type Change, type FileServer, O, Qt, S } from "../../9p/mod.ts";
+import { type Attr, type Change, type FileServer, O, Qt, type RequestContext, S } from "../../9p/mod.ts";
 import { Fdflag, Filetype } from "./abi.ts";
 import { type ErrnoName, WasiError } from "./errno.ts";
 import { now } from "./now.ts";
@@ -20,7 +20,7 @@ export interface Mount {
   readonly server: FileServer;
   readonly root: unknown;
   readonly writable: boolean;
-  readonly call: Call;
+  readonly call: RequestContext;
   /** Trees of one server have one number, so that (device, inode) is one file. */
   readonly device: bigint;
 }

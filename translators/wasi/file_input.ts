@@ -1,4 +1,4 @@
-import { type Call, type FileServer, plainAttr, Qt, S } from "../../9p/mod.ts";
+import { type FileServer, plainAttr, Qt, type RequestContext, S } from "../../9p/mod.ts";
 import { OpenFile } from "./descriptor.ts";
 import { INPUT_RIGHTS, Right } from "./rights.ts";
 
@@ -20,6 +20,12 @@ const SERVER: Pick<FileServer<FileInput>, "getattr" | "read"> = {
 
 /** The descriptor of a read-only regular file. */
 export function openFileInput(input: FileInput): OpenFile {
-  const mount = { server: SERVER as FileServer, root: input, writable: false, call: {} as Call, device: 0n };
+  const mount = {
+    server: SERVER as FileServer,
+    root: input,
+    writable: false,
+    call: {} as RequestContext,
+    device: 0n,
+  };
   return new OpenFile(mount, input, undefined, RIGHTS, 0, 0);
 }

@@ -1,4 +1,4 @@
-import { type Call, type FileServer, NineError } from "../../9p/mod.ts";
+import { type FileServer, NineError, type RequestContext } from "../../9p/mod.ts";
 import type { Clock } from "./clock.ts";
 import {
   type Input,
@@ -23,7 +23,7 @@ export interface Preopen {
   readonly root: unknown;
   readonly writable: boolean;
   /** As whom files are opened; the host sees to `signal`. */
-  readonly call: Call;
+  readonly call: RequestContext;
 }
 
 export interface Randomness {

@@ -1,7 +1,13 @@
 import { IDENTITY_XATTR, parseIdentity } from "../../identity.ts";
 import { Errno, errnoOf, NineError, unless } from "../../../os/mod.ts";
 import { O, Qt, S, type U64 } from "../../qid.ts";
-import type { Call, Created, Creation, FileServer, MaybePromise } from "../../server/file_server.ts";
+import type {
+  Created,
+  Creation,
+  FileServer,
+  MaybePromise,
+  RequestContext,
+} from "../../server/file_server.ts";
 import { ioBuffer } from "../../../lib/io/io_buffer.ts";
 import { namesOf, splitPath } from "../path.ts";
 import { HOLE_BYTES, isZero, type Source } from "../writing.ts";
@@ -21,7 +27,7 @@ const LINKS_MAX = 40;
 const UNCACHED_WALKS = 32;
 
 /** A file server of this process as one end of a copy, without messages in between. */
-export function serverSide(server: Server, call: Call): CopySide {
+export function serverSide(server: Server, call: RequestContext): CopySide {
   const spare: Uint8Array[] = [];
 
   /** The directory that was walked to last, until this turn ends: the files of a copy come directory by directory. */
@@ -129,7 +135,7 @@ export function serverSide(server: Server, call: Call): CopySide {
   });
 }
 
-function serverFolder(server: Server, dir: object, call: Call): Folder {
+function serverFolder(server: Server, dir: object, call: RequestContext): Folder {
   server.hold?.(dir);
   return {
     async read(name, into) {
@@ -188,7 +194,7 @@ class ServerFile implements CopySink, Source {
     readonly server: Server,
     readonly node: object,
     public opened: { readonly handle: unknown } | undefined,
-    readonly call: Call,
+    readonly call: RequestContext,
     readonly spare: Uint8Array[],
   ) {
     server.hold?.(node);

@@ -7,7 +7,14 @@ import type { Message } from "../../wire/messages.ts";
 import { Dm, DONT_TOUCH_LENGTH, type Stat } from "../../wire/stat.ts";
 import { becomeFile, openedAsMade, openFid, openNode } from "./common.ts";
 import { type Fid, isDirectory } from "../fid.ts";
-import { type Attr, type Call, type Change, type Creation, type MaybePromise, then } from "../file_server.ts";
+import {
+  type Attr,
+  type Change,
+  type Creation,
+  type MaybePromise,
+  type RequestContext,
+  then,
+} from "../file_server.ts";
 import type { Handlers } from "./handlers.ts";
 import { createLink } from "./hard_link.ts";
 import { MAJOR_MAX, makedev, MINOR_MAX, Open, openFlags, permissionsOfDm, statOf } from "../modes.ts";
@@ -83,7 +90,10 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       return then(session.server.make(fid.node, message.name, what, request), (node) => {
         if (type === S.IFDIR) {
           // As with a new file, its creator may open it whatever its mode says.
-          const maker: Call = { user: { ...request.user, standing: "owner" }, signal: request.signal };
+          const maker: RequestContext = {
+            user: { ...request.user, standing: "owner" },
+            signal: request.signal,
+          };
           const enter = () =>
             then(session.server.open?.(node, flags, maker), (handle) => became({ node, handle }));
           return attempt(enter, () => node, (thrown) => {

@@ -17,7 +17,7 @@ import { readDirectory } from "./classic_directory.ts";
 import { type Engine, MSIZE_MIN } from "../engine.ts";
 import type { Fid } from "../fid.ts";
 import { isDirectory, listing, type OpenUse } from "../fid.ts";
-import { type Call, type FileServer, type MaybePromise, then } from "../file_server.ts";
+import { type FileServer, type MaybePromise, type RequestContext, then } from "../file_server.ts";
 import { Forwarding } from "../forwarding.ts";
 import type { Handlers } from "./handlers.ts";
 import { checkName } from "./names.ts";
@@ -361,7 +361,7 @@ function readLate(
   fid: Fid,
   offset: number,
   count: number,
-  call: Call,
+  call: RequestContext,
 ): Promise<Uint8Array> {
   return readAfterLate(
     fid,
@@ -502,7 +502,12 @@ export function openFid(
 }
 
 /** Opens a file as its type allows. An exclusive-use file is claimed first, as opening it may truncate it. */
-export function openNode(engine: Engine, node: unknown, flags: number, call: Call): MaybePromise<Opened> {
+export function openNode(
+  engine: Engine,
+  node: unknown,
+  flags: number,
+  call: RequestContext,
+): MaybePromise<Opened> {
   const { server } = engine;
   const qid = server.qid(node);
   if (qid.type & Qt.SYMLINK) {

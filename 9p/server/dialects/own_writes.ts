@@ -5,7 +5,7 @@
 import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { canWrite, type U64 } from "../../qid.ts";
 import type { Fid } from "../fid.ts";
-import type { Attr, Call, MaybePromise } from "../file_server.ts";
+import type { Attr, MaybePromise, RequestContext } from "../file_server.ts";
 import type { Session } from "../session.ts";
 
 const FILES_MAX = 1024;
@@ -18,7 +18,7 @@ export function noteWriter(session: Session, node: unknown, number: number): voi
   numbers.set(session.server.qid(node).path, number);
 }
 
-export function statAsWritten(session: Session, fid: Fid, call: Call): MaybePromise<Attr> {
+export function statAsWritten(session: Session, fid: Fid, call: RequestContext): MaybePromise<Attr> {
   const { server } = session;
   const plain = () => server.getattr(fid.node, fid.handle, call);
   const number = fid.isOpen ? undefined : writers.get(session)?.get(server.qid(fid.node).path);

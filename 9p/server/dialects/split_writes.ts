@@ -3,14 +3,19 @@ import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { IOHDRSZ } from "../../wire/codec.ts";
 import { mayTakeMessages, MESSAGE_BYTES_MAX, MESSAGES_XATTR } from "../../xattrs.ts";
 import type { Fid } from "../fid.ts";
-import type { Call } from "../file_server.ts";
+import type { RequestContext } from "../file_server.ts";
 import type { Session } from "../session.ts";
 
 /** With this msize, 9pfuse has the kernel cut writes into pages. */
 const NINEPFUSE = { msize: 8192, writeBytes: 4096 };
 
 /** Undefined if the write may go on at once. Later writes of the fid wait for the same answer, so they stay in order. */
-export function checkWhole(session: Session, fid: Fid, bytes: number, call: Call): Promise<void> | undefined {
+export function checkWhole(
+  session: Session,
+  fid: Fid,
+  bytes: number,
+  call: RequestContext,
+): Promise<void> | undefined {
   const { msize, server } = session;
   if (fid.wholeCheck) return fid.wholeCheck === "passed" ? undefined : fid.wholeCheck;
   const isFull = bytes >= msize - IOHDRSZ ||

@@ -1,7 +1,7 @@
 import type { Account, Gate, GateQueue, Job } from "../accounts.ts";
 import type { Engine } from "../engine.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
-import { type Call, type MaybePromise, then, type User } from "../file_server.ts";
+import { type MaybePromise, type RequestContext, then, type User } from "../file_server.ts";
 import { pathOf } from "../request.ts";
 import { isHarmless } from "../session.ts";
 import { FLUSHED_READ_MS } from "../late_read.ts";
@@ -23,7 +23,7 @@ export interface Subject {
   readonly onLate?: ((outcome: Promise<unknown>) => void) | undefined;
 }
 
-class SessionCall implements Call {
+class SessionCall implements RequestContext {
   dropped = false;
   #aborter: AbortController | undefined;
 
@@ -65,7 +65,11 @@ export class Calls {
   }
 
   /** Does `act` as the session's user, until `by` is aborted. A failure is always a rejected Promise, as from a remote tree. */
-  run<T>(subject: Subject, by: Pick<Call, "signal">, act: (call: Call) => MaybePromise<T>): MaybePromise<T> {
+  run<T>(
+    subject: Subject,
+    by: Pick<RequestContext, "signal">,
+    act: (call: RequestContext) => MaybePromise<T>,
+  ): MaybePromise<T> {
     if (this.#hasEnded) return Promise.reject(new NineError("ENOTCONN", "The session has ended"));
     const call = new SessionCall(this.user, this.#session, ++this.#lastTag);
     try {
@@ -91,13 +95,17 @@ export class Calls {
   }
 
   /** Takes no more calls, and interrupts all. Gives the call with which what is left is closed. */
-  async end(): Promise<Call> {
+  async end(): Promise<RequestContext> {
     this.#hasEnded = true;
     await interrupted([...this.#pending]);
     return Object.assign(new SessionCall(this.user, this.#session), { dropped: true });
   }
 
-  #counted<T>({ bytes }: Subject, call: Call, act: (call: Call) => MaybePromise<T>): MaybePromise<T> {
+  #counted<T>(
+    { bytes }: Subject,
+    call: RequestContext,
+    act: (call: RequestContext) => MaybePromise<T>,
+  ): MaybePromise<T> {
     this.account.requests++;
     if (bytes === undefined) return act(call);
     return then(act(call), (result) => {
@@ -111,7 +119,7 @@ export class Calls {
     gate: Gate,
     subject: Subject,
     call: SessionCall,
-    act: (call: Call) => MaybePromise<T>,
+    act: (call: RequestContext) => MaybePromise<T>,
   ): MaybePromise<T> {
     const queue = this.#queue ??= gate.queue({ deliver: () => undefined });
     const { request: name, bytes = 0 } = subject;

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { mem } from "../../../servers/mem/mod.ts";
 import {
-  type Call,
   directSession,
   Engine,
   type ErrorReport,
@@ -10,12 +9,13 @@ import {
   O,
   Principals,
   Qt,
+  type RequestContext,
   S,
   type User,
 } from "../../mod.ts";
 
 const user: User = { name: "me", groups: new Set(["us"]), standing: "owner" };
-const call: Call = { user: { ...user, name: "ignored" }, signal: new AbortController().signal };
+const call: RequestContext = { user: { ...user, name: "ignored" }, signal: new AbortController().signal };
 const WRITE: LockRequest = { type: "write", start: 0, length: 0, procId: 0, clientId: "" };
 
 /** Two sessions on a tree in memory with the file `f`. `holds` is how many nodes the tree is asked to hold. */

@@ -9,11 +9,11 @@ import type { MountedServer } from "../../invalidation.ts";
 import { checkNewName } from "../dialects/names.ts";
 import type { Engine } from "../engine.ts";
 import {
-  type Call,
   type Creation,
   type Entry,
   type FileServer,
   plainStatfs,
+  type RequestContext,
   then,
   type User,
 } from "../file_server.ts";
@@ -54,7 +54,7 @@ export function directSession(engine: Engine, user: User, session?: object): Dir
     return { ...what, mode: type | what.mode, uid: user.name, rdev, flags: undefined };
   }
 
-  function create(dir: object, name: string, what: Creation, flags: number, call: Call) {
+  function create(dir: object, name: string, what: Creation, flags: number, call: RequestContext) {
     return tree.create?.(dir, name, creation(name, what), flags & ~O.TRUNC, call) ??
       lacks("EROFS", "make files");
   }

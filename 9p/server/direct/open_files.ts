@@ -1,7 +1,13 @@
 import type { U64 } from "../../qid.ts";
 import { openNode } from "../dialects/common.ts";
 import type { Engine } from "../engine.ts";
-import { type Call, type FileLocks, type LockRequest, type MaybePromise, then } from "../file_server.ts";
+import {
+  type FileLocks,
+  type LockRequest,
+  type MaybePromise,
+  type RequestContext,
+  then,
+} from "../file_server.ts";
 import { type Lock, LockType } from "../locks/lock_table.ts";
 import type { Calls } from "./calls.ts";
 import { always } from "../../../lib/async/maybe_promise.ts";
@@ -27,7 +33,7 @@ export class OpenFiles {
 
   constructor(readonly engine: Engine, readonly calls: Calls) {}
 
-  open(node: object, flags: number, call: Call): MaybePromise<OpenFile> {
+  open(node: object, flags: number, call: RequestContext): MaybePromise<OpenFile> {
     return then(
       openNode(this.engine, node, flags, call),
       ({ handle, exclusive }) => this.#add(node, handle, exclusive),
@@ -40,7 +46,7 @@ export class OpenFiles {
   }
 
   /** After the calls on it have ended. */
-  close(open: OpenFile, call: Call): MaybePromise<void> {
+  close(open: OpenFile, call: RequestContext): MaybePromise<void> {
     if (!this.#all.delete(open)) return;
     const { engine } = this;
     const drop = () => engine.server.drop?.(open.node);
@@ -52,7 +58,7 @@ export class OpenFiles {
   }
 
   /** Never throws. */
-  async closeAll(call: Call): Promise<void> {
+  async closeAll(call: RequestContext): Promise<void> {
     await Promise.all([...this.#all].map(async (open) => {
       try {
         await this.close(open, call);
@@ -71,8 +77,11 @@ export class OpenFiles {
       waits: false,
       clientId: `${this.#name}:${lock.clientId}`,
     });
-    const run = async <T>(request: string, by: Call, act: (call: Call) => MaybePromise<T>) =>
-      await this.calls.run({ request, node: open.node, open }, by, act);
+    const run = async <T>(
+      request: string,
+      by: RequestContext,
+      act: (call: RequestContext) => MaybePromise<T>,
+    ) => await this.calls.run({ request, node: open.node, open }, by, act);
     return {
       lock: (wanted, by) =>
         run("Tlock", by, (call) => {

@@ -1,9 +1,9 @@
 import {
   type Attr,
-  type CachingCall,
-  type Call,
+  type CachingContext,
   nameOfBytes,
   NineError,
+  type RequestContext,
   type User,
 } from "../../../9p/mod.ts";
 import { abi } from "./abi.ts";
@@ -16,10 +16,10 @@ export type Reply = (out: Packet) => unknown;
 const USER: User = { name: "none", groups: new Set(), standing: "none" };
 
 /** For work that no program waits for, or that must not be left half done. */
-export const UNINTERRUPTED: Call = { user: USER, signal: new AbortController().signal };
+export const UNINTERRUPTED: RequestContext = { user: USER, signal: new AbortController().signal };
 
 /** One request of the kernel. Its arguments are taken in order, before the first `await`: the next request overwrites them. */
-export class Request implements CachingCall {
+export class Request implements CachingContext {
   readonly user = USER;
   readonly keepsData = true;
   seen: Map<object, Attr> | undefined;

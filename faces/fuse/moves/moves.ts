@@ -2,11 +2,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import {
   type Attr,
   bytesOfPath,
-  type Call,
   type Entry,
   type Invalidation,
   O,
   Qt,
+  type RequestContext,
   type U64,
 } from "../../../9p/mod.ts";
 import { type FileSystem, isGone } from "../file_system.ts";
@@ -50,7 +50,7 @@ export class Moves {
   constructor(readonly fs: FileSystem) {}
 
   /** The directory that the kernel knows under a name that it no longer has, and that is at `dentry` now. */
-  async recognise(dentry: Dentry, attr: Attr, call: Call): Promise<Inode | undefined> {
+  async recognise(dentry: Dentry, attr: Attr, call: RequestContext): Promise<Inode | undefined> {
     const { inodes } = this.fs;
     for (const inode of inodes.withQid(attr.qid.path)) {
       // Without a time of birth, the number may have been given to a new directory.
@@ -81,7 +81,7 @@ export class Moves {
    * Searches for a directory that the server no longer finds, as it or an ancestor was moved. Returns whether
    * it was found. Never throws.
    */
-  async find(dir: Inode, call: Call): Promise<boolean> {
+  async find(dir: Inode, call: RequestContext): Promise<boolean> {
     let isFound = false;
     try {
       for (const inode of lineOf(dir).reverse()) {
@@ -100,7 +100,7 @@ export class Moves {
   }
 
   /** The server's node for that name, if the directory has it. */
-  async #nodeAt(inode: Inode, { dir, name }: Dentry, call: Call): Promise<object | undefined> {
+  async #nodeAt(inode: Inode, { dir, name }: Dentry, call: RequestContext): Promise<object | undefined> {
     const { server, inodes } = this.fs;
     try {
       const node = inodes.has(dir) ? await server.walk(dir.node, name, call) : undefined;
@@ -186,7 +186,7 @@ export class Moves {
     });
   }
 
-  async *#directoriesIn(node: object, call: Call): AsyncGenerator<Entry> {
+  async *#directoriesIn(node: object, call: RequestContext): AsyncGenerator<Entry> {
     const { server } = this.fs;
     const handle = await server.open(node, O.RDONLY, call);
     try {

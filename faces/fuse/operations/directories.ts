@@ -1,4 +1,13 @@
-import { bytesOfName, type Call, type Entry, Errno, errnoOf, NineError, O, S } from "../../../9p/mod.ts";
+import {
+  bytesOfName,
+  type Entry,
+  Errno,
+  errnoOf,
+  NineError,
+  O,
+  type RequestContext,
+  S,
+} from "../../../9p/mod.ts";
 import { type FileSystem, Handles, type Operations } from "../file_system.ts";
 import { Slots } from "../../../lib/async/slots.ts";
 import type { Inode } from "../inodes.ts";
@@ -34,7 +43,7 @@ export function directoryOperations(fs: FileSystem): Operations {
 
   function whileOpen<T>(
     dir: Inode,
-    call: Call,
+    call: RequestContext,
     action: (node: object, handle: unknown) => Promise<T>,
   ): Promise<T> {
     return fs.through(dir, undefined, async (node) => {
@@ -49,7 +58,7 @@ export function directoryOperations(fs: FileSystem): Operations {
     });
   }
 
-  function list(dir: Inode, call: Call, retries = RETRIES_MAX): Promise<Listed[]> {
+  function list(dir: Inode, call: RequestContext, retries = RETRIES_MAX): Promise<Listed[]> {
     return whileOpen(dir, call, async (node, handle) => {
       const above = dir.dentries[0]?.dir ?? dir;
       const entries = [listed({ ...dir.attr, name: "." }), listed({ ...above.attr, name: ".." })];
@@ -72,7 +81,7 @@ export function directoryOperations(fs: FileSystem): Operations {
    * The kernel keeps the listing of a watched directory for as long as each open finds the directory unchanged. One handle at a
    * time uses it: `fuse_readdir_cached` may take an offset that another handle's newer listing lacks for the end.
    */
-  async function cacheFlags(dir: Inode, call: Call): Promise<number> {
+  async function cacheFlags(dir: Inode, call: RequestContext): Promise<number> {
     const seconds = fs.cache.watchedSec(dir);
     if (seconds === 0) return 0;
     const attr = await fs.getattr(dir, undefined, call);

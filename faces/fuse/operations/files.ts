@@ -1,6 +1,6 @@
 import {
   type Attr,
-  type CachingCall,
+  type CachingContext,
   canRead,
   canWrite,
   DURABLE_XATTR,
@@ -43,7 +43,7 @@ const POLL_READABLE = POLL_READY & ~POLL_WRITABLE;
  */
 const STREAM_FLAGS = Fopen.STREAM | Fopen.NOFLUSH;
 const VOLATILE = { ms: 500, bytesMax: 128 * 1024 };
-const AHEAD: CachingCall = { ...UNINTERRUPTED, keepsData: true };
+const AHEAD: CachingContext = { ...UNINTERRUPTED, keepsData: true };
 
 /** Opening, reading, writing and closing regular files. */
 export function fileOperations(fs: FileSystem, log: (message: string) => void, mayLag = false): Operations {

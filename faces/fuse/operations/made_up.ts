@@ -2,7 +2,15 @@
  * Computed files and control files that are opened for reading. Their length is 0 until somebody has read them, and sendfile(2),
  * splice(2) and mmap(2) go by the length without asking. So an open finds it out, and keeps it for this inode.
  */
-import { type Attr, type Call, Errno, errnoOf, NineError, O, READS_XATTR } from "../../../9p/mod.ts";
+import {
+  type Attr,
+  Errno,
+  errnoOf,
+  NineError,
+  O,
+  READS_XATTR,
+  type RequestContext,
+} from "../../../9p/mod.ts";
 import { type FileSystem, stale } from "../file_system.ts";
 import type { Inode } from "../inodes.ts";
 import { programOf } from "../kernel/caller.ts";
@@ -45,7 +53,12 @@ async function isWorthMeasuring(fs: FileSystem, inode: Inode, request: Request):
 }
 
 /** Sets `file.fixed`, `file.waiting` and `file.stream`, as the node describes the file. `attr` is from after the open. */
-export async function prepareMadeUp(fs: FileSystem, file: OpenFile, attr: Attr, call: Call): Promise<void> {
+export async function prepareMadeUp(
+  fs: FileSystem,
+  file: OpenFile,
+  attr: Attr,
+  call: RequestContext,
+): Promise<void> {
   const reads = attr.qid.version === 0 ? await readsOf(fs, file, call) : "finite";
   const isOnlyRead = file.flags === O.RDONLY;
   if (reads === "stream") file.stream = { written: 0 };
@@ -76,7 +89,7 @@ export function needsPageCache({ kernel }: FileSystem, { fixed }: OpenFile): boo
 }
 
 /** After a read. On a new connection an output is opened again, and is another one if its inputs have changed. */
-export async function checkSameResult(fs: FileSystem, file: OpenFile, call: Call): Promise<void> {
+export async function checkSameResult(fs: FileSystem, file: OpenFile, call: RequestContext): Promise<void> {
   const { fixed } = file;
   const { connections } = fs;
   if (!fixed || fixed.connections === connections) return;
@@ -87,11 +100,16 @@ export async function checkSameResult(fs: FileSystem, file: OpenFile, call: Call
 }
 
 /** Whether each open of a file that has a length sees contents of its own, which the page cache would mix. */
-export async function isSnapshot(fs: FileSystem, file: OpenFile, attr: Attr, call: Call): Promise<boolean> {
+export async function isSnapshot(
+  fs: FileSystem,
+  file: OpenFile,
+  attr: Attr,
+  call: RequestContext,
+): Promise<boolean> {
   return fs.isNode && attr.qid.version === 0 && await readsOf(fs, file, call) === "finite";
 }
 
-function readsOf(fs: FileSystem, file: OpenFile | Inode, call: Call): Promise<string | undefined> {
+function readsOf(fs: FileSystem, file: OpenFile | Inode, call: RequestContext): Promise<string | undefined> {
   return attributeOf(fs, file, READS_XATTR, call);
 }
 
@@ -99,7 +117,7 @@ async function attributeOf(
   { server }: FileSystem,
   { node }: OpenFile | Inode,
   name: string,
-  call: Call,
+  call: RequestContext,
 ): Promise<string | undefined> {
   try {
     return new TextDecoder().decode(await server.getxattr(node, name, call));
@@ -109,7 +127,7 @@ async function attributeOf(
 }
 
 /** An output tells its length once it is complete. The text of a control file has to be counted. */
-async function measured(fs: FileSystem, file: OpenFile, call: Call): Promise<Attr> {
+async function measured(fs: FileSystem, file: OpenFile, call: RequestContext): Promise<Attr> {
   await file.read(BEYOND_THE_END, new Uint8Array(1), call);
   const attr = await fs.getattr(file.inode, file, call);
   if (attr.qid.version !== 0) return attr;

@@ -3,7 +3,7 @@
  * file of messages such pieces are joined again. Calls that a program makes on a descriptor of its own stay as they are.
  */
 import { mayTakeMessages, MESSAGE_BYTES_MAX } from "../../../9p/client_only.ts";
-import { type Call, MESSAGES_XATTR, NineError } from "../../../9p/mod.ts";
+import { MESSAGES_XATTR, NineError, type RequestContext } from "../../../9p/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { isOutputOf, programOf } from "../kernel/caller.ts";
 import type { Request } from "../kernel/request.ts";
@@ -43,7 +43,7 @@ export async function joinPiece(file: OpenFile, data: Uint8Array, request: Reque
 }
 
 /** Ends a thread's message. A text of whole buffers ends only at close or fsync. */
-export async function sendPieces(file: OpenFile, pid: number, call: Call): Promise<void> {
+export async function sendPieces(file: OpenFile, pid: number, call: RequestContext): Promise<void> {
   const message = file.pieces?.get(pid);
   file.pieces?.delete(pid);
   if (message instanceof Uint8Array) await file.server.write!(file.node, file.handle, 0, message, call);

@@ -8,4 +8,4 @@ export { RLIMIT, threadsOfOthersMax } from "./limiter.ts";
 export { hasOpenat2, hasPidfd } from "./probes.ts";
 export type { Limits } from "./schema.ts";
 export { ACTION, ARGUMENT, AUDIT_ARCH } from "./seccomp.ts";
-export { type Call, numberOf } from "./syscalls.ts";
+export { numberOf, type SyscallName } from "./syscalls.ts";

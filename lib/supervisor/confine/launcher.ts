@@ -8,7 +8,7 @@
 import { Buffer } from "node:buffer";
 import { ELF_MACHINES } from "../../elf.ts";
 import { NineError } from "../../../os/mod.ts";
-import { type Architecture, type Call, numberOf } from "./syscalls.ts";
+import { type Architecture, numberOf, type SyscallName } from "./syscalls.ts";
 
 /** The launcher's socket to the node. The descriptors of the program are below it. */
 export const CHANNEL = 16;
@@ -129,12 +129,12 @@ export class Steps {
   }
 
   /** `purpose` begins the error if the call fails. Texts and bytes are passed by their address. */
-  add(purpose: string, call: Call, ...args: (number | string | Uint8Array)[]): void {
+  add(purpose: string, call: SyscallName, ...args: (number | string | Uint8Array)[]): void {
     this.#add(purpose, numberOf(call, this.#architecture)!, args);
   }
 
   /** The launcher goes on if this call fails. */
-  attempt(call: Call, ...args: (number | string | Uint8Array)[]): void {
+  attempt(call: SyscallName, ...args: (number | string | Uint8Array)[]): void {
     this.#add(call, numberOf(call, this.#architecture)! + MAY_FAIL, args);
   }
 

@@ -4,11 +4,11 @@ import { Errno } from "../../../os/mod.ts";
 import { SINCE } from "./landlock.ts";
 import {
   type Architecture,
-  type Call,
   GETXATTRAT,
   harmlessNumbers,
   LAST_KNOWN,
   numberOf,
+  type SyscallName,
 } from "./syscalls.ts";
 
 export interface FilterOptions {
@@ -32,7 +32,7 @@ export const BROKERED = [
   "chmod", "fchmod", "fchmodat", "chown", "lchown", "fchown", "fchownat", "utimensat", "truncate",
   "setxattr", "lsetxattr", "fsetxattr", "removexattr", "lremovexattr", "fremovexattr",
   "connect", "bind",
-] as const satisfies readonly Call[];
+] as const satisfies readonly SyscallName[];
 
 /** SECCOMP_RET_*. */
 export const ACTION = { KILL_PROCESS: 0x80000000, ERRNO: 0x50000, USER_NOTIF: 0x7fc00000, ALLOW: 0x7fff0000 };
@@ -110,7 +110,7 @@ export function seccompFilter(
 function compile(options: FilterOptions, architecture: Architecture): Uint32Array {
   const verdicts = new Map<number | undefined, Verdict>(harmlessNumbers(architecture).map((n) => [n, ALLOW]));
   for (const [call, verdict] of Object.entries(rules(options))) {
-    verdicts.set(numberOf(call as Call, architecture), verdict);
+    verdicts.set(numberOf(call as SyscallName, architecture), verdict);
   }
   verdicts.delete(undefined);
   verdicts.set(GETXATTRAT, options.hasFolders ? ALLOW : UNKNOWN);
@@ -132,7 +132,7 @@ function compile(options: FilterOptions, architecture: Architecture): Uint32Arra
   return Uint32Array.from(program.flatMap(([code, yes, no, k]) => [code | yes << 16 | no << 24, k]));
 }
 
-function rules(options: FilterOptions): Partial<Record<Call, Verdict>> {
+function rules(options: FilterOptions): Partial<Record<SyscallName, Verdict>> {
   const { pid, landlockAbi, hasFolders, writesFolders, hasDevices, hasAddresses, hasBroker } = options;
   const K = ARGUMENT;
   const itself = when(0, [pid], ALLOW, REFUSE);

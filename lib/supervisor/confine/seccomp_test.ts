@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Errno } from "../../../os/mod.ts";
 import { ACTION, ARGUMENT, AUDIT_ARCH, seccompFilter } from "./seccomp.ts";
-import { type Call, numberOf } from "./syscalls.ts";
+import { numberOf, type SyscallName } from "./syscalls.ts";
 
 const PID = 4321;
 const NOTHING = { hasFolders: false, writesFolders: false, hasDevices: false, hasAddresses: false };
@@ -32,7 +32,7 @@ for (const architecture of ["x86_64", "aarch64"] as const) {
     const arch = AUDIT_ARCH[architecture];
     const options = { pid: PID, landlockAbi: 6, hasBroker: true, ...NOTHING };
     const filter = seccompFilter(options, architecture);
-    const of = (filter: Uint8Array) => (call: Call, ...args: number[]) =>
+    const of = (filter: Uint8Array) => (call: SyscallName, ...args: number[]) =>
       judge(filter, arch, numberOf(call, architecture)!, ...args);
     const plain = of(filter);
     assert.equal(judge(filter, 0x40000003, 3), ACTION.KILL_PROCESS, "i386");

@@ -131,14 +131,17 @@ export const NAMED = {
   landlock_restrict_self: [446, 446],
 } as const;
 
-export type Call = keyof typeof NAMED;
+export type SyscallName = keyof typeof NAMED;
 
 /** The last call that the tables were written for: set_mempolicy_home_node, of Linux 5.17. */
 export const LAST_KNOWN = 450;
 export const GETXATTRAT = 464;
 
 /** Undefined where the architecture lacks the call. */
-export function numberOf(call: Call, architecture: Architecture = Deno.build.arch): number | undefined {
+export function numberOf(
+  call: SyscallName,
+  architecture: Architecture = Deno.build.arch,
+): number | undefined {
   return NAMED[call][architecture === "x86_64" ? 0 : 1];
 }
 

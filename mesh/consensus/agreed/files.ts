@@ -1,6 +1,5 @@
 import { Buffer } from "node:buffer";
 import {
-  type Call,
   canWrite,
   type Change,
   DURABLE_XATTR,
@@ -12,6 +11,7 @@ import {
   type Principal,
   type Qid,
   Qt,
+  type RequestContext,
   S,
   then,
 } from "../../../9p/mod.ts";
@@ -74,7 +74,7 @@ export function agreedFiles(
     if (childOf(dir, name)) throw new NineError("EEXIST", `${JSON.stringify(name)} exists`);
   }
 
-  async function fsync(place: Place, handle: Handle | undefined, { signal }: Call): Promise<void> {
+  async function fsync(place: Place, handle: Handle | undefined, { signal }: RequestContext): Promise<void> {
     await folder.agreement.room(signal);
     await folder.saveDraft(place, handle?.draft);
     await folder.sync(place, signal);
@@ -84,7 +84,7 @@ export function agreedFiles(
     place: Place,
     change: Change,
     handle: Handle | undefined,
-    call: Call,
+    call: RequestContext,
   ): Promise<void> {
     const { mode, mtime, size } = change;
     const isFixed = place === rpc || place === places.root;

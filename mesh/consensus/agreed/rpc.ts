@@ -1,7 +1,15 @@
 /** `/agreed/.rpc`: write a line of JSON, then read a line with the final answer. It has what 9P has no words for. */
 import { Buffer } from "node:buffer";
 import { z } from "zod";
-import { type Call, Errno, errnoName, errnoOf, NineError, reasonOf, type User } from "../../../9p/mod.ts";
+import {
+  Errno,
+  errnoName,
+  errnoOf,
+  NineError,
+  reasonOf,
+  type RequestContext,
+  type User,
+} from "../../../9p/mod.ts";
 import type { Agreement } from "./agreement.ts";
 import { awaitLease, dropLease, leasesNamed, type LeaseStatus, leaseStatus, takeLease } from "./leases.ts";
 
@@ -80,7 +88,7 @@ export class Rpc {
     return data.length;
   }
 
-  async read(max: number, call: Call): Promise<Uint8Array> {
+  async read(max: number, call: RequestContext): Promise<Uint8Array> {
     if (this.#request.length > 0) {
       const line = this.#request.toString();
       this.#request = Buffer.alloc(0);
@@ -95,7 +103,7 @@ export class Rpc {
     return part;
   }
 
-  async #carryOut(line: string, { signal, user }: Call): Promise<Answer> {
+  async #carryOut(line: string, { signal, user }: RequestContext): Promise<Answer> {
     const request = parse(line);
     const report = (deed: Deed | undefined) => deed && this.onDeed(deed, user);
     const outcome = await answer(this.agreement, request, signal).catch((thrown) => {

@@ -4,7 +4,7 @@ import { NineError } from "../../../os/mod.ts";
 import { onAbort } from "../../../lib/async/or_aborted.ts";
 import type { Key } from "./types.ts";
 
-interface Call {
+interface PendingCallBack {
   readonly key: Key;
   readonly answered: PromiseWithResolvers<MemberStream>;
 }
@@ -14,7 +14,7 @@ interface Call {
  * back.
  */
 export class CallBacks {
-  readonly #calls = new Map<string, Call>();
+  readonly #calls = new Map<string, PendingCallBack>();
 
   /** `call` sends the request. Throws EHOSTUNREACH if the member declines, and the reason of `signal`. */
   async ask(key: Key, call: (id: string) => void, signal: AbortSignal): Promise<MemberStream> {

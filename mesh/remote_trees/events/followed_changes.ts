@@ -1,4 +1,4 @@
-import { type Call, Errno, errnoOf, type FileServer, O, type Principal } from "../../../9p/mod.ts";
+import { Errno, errnoOf, type FileServer, O, type Principal, type RequestContext } from "../../../9p/mod.ts";
 import type { ChangeEvent, Namespace } from "../../../namespace/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { changesIn } from "./changes_in.ts";
@@ -18,7 +18,7 @@ export class FollowedChanges {
   readonly #following = new Map<Server, AbortController>();
   readonly #own: OwnChanges;
 
-  constructor(readonly namespace: Namespace, readonly by: Principal, readonly call: Call) {
+  constructor(readonly namespace: Namespace, readonly by: Principal, readonly call: RequestContext) {
     this.#own = new OwnChanges(namespace.events);
   }
 
@@ -43,7 +43,7 @@ export class FollowedChanges {
     this.#following.clear();
   }
 
-  async #follow(server: Server, via: string, call: Call): Promise<void> {
+  async #follow(server: Server, via: string, call: RequestContext): Promise<void> {
     for (let isFirst = true; !call.signal.aborted; isFirst = false) {
       try {
         await this.#read(server, via, call, isFirst);
@@ -54,7 +54,7 @@ export class FollowedChanges {
     }
   }
 
-  async #read(server: Server, via: string, call: Call, isFirst: boolean): Promise<void> {
+  async #read(server: Server, via: string, call: RequestContext, isFirst: boolean): Promise<void> {
     const log = await server.walk(await server.attach("", call), "log", call);
     const events = await server.walk(log, "events", call);
     server.hold?.(events);

@@ -1,6 +1,5 @@
 import {
   type Attr,
-  type Call,
   type Change,
   type Creation,
   type ErrnoName,
@@ -8,6 +7,7 @@ import {
   NineError,
   primaryGroup,
   type Principals,
+  type RequestContext,
   S,
   type User,
 } from "../../../9p/mod.ts";
@@ -19,7 +19,7 @@ import {
 export class AsOwner {
   constructor(readonly owner: User, readonly principals: Principals) {}
 
-  show(attr: Attr, { user }: Call): Attr {
+  show(attr: Attr, { user }: RequestContext): Attr {
     if (attr.uid === this.owner.name) attr.uid = user.name;
     if (this.owner.groups.has(attr.gid)) attr.gid = user.name;
     return attr;
@@ -31,7 +31,7 @@ export class AsOwner {
   }
 
   /** Drops a uid or gid that changes nothing, and refuses any other. */
-  change({ uid, gid, ...rest }: Change, isDirectory: boolean, { user }: Call): Change {
+  change({ uid, gid, ...rest }: Change, isDirectory: boolean, { user }: RequestContext): Change {
     const { principals } = this;
     const isOwn = (uid === undefined || principals.uid(uid) === principals.uid(user.name)) &&
       (gid === undefined || principals.gid(gid) === principals.gid(user.name));
@@ -41,7 +41,7 @@ export class AsOwner {
   }
 
   /** Attributes outside `user.` have meaning for the machine, such as the capabilities of programs. */
-  checkAttribute(name: string, errno: ErrnoName, { user }: Call): void {
+  checkAttribute(name: string, errno: ErrnoName, { user }: RequestContext): void {
     if (name.startsWith("user.") || name === IDENTITY_XATTR) return;
     throw new NineError(
       errno,

@@ -1,5 +1,4 @@
 import {
-  type Call,
   type Created,
   type Entry,
   type FileServer,
@@ -7,6 +6,7 @@ import {
   NineError,
   type Principals,
   Qt,
+  type RequestContext,
   then,
   type User,
 } from "../../../9p/mod.ts";
@@ -24,7 +24,7 @@ export interface ExportedTreeOptions {
   /** The absolute path of a node that is not computed. */
   readonly path: (node: object) => string;
   /** Throws EACCES if the policies deny the action, for a node that is not computed. */
-  readonly check: (node: object, action: Action, call: Call) => void;
+  readonly check: (node: object, action: Action, call: RequestContext) => void;
   /** Whether a name in a directory may lead into another mount. */
   readonly maySwitch: (dir: object, name: string) => boolean;
   /** The owner of the files. */
@@ -40,12 +40,12 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
   const { stored, isComputed, path, maySwitch } = options;
   const asOwner = new AsOwner(options.owner, options.principals);
 
-  function check(node: object, action: Action, call: Call): void {
+  function check(node: object, action: Action, call: RequestContext): void {
     if (isComputed(node)) check(tree.parent(node), "compute", call);
     else options.check(node, action, call);
   }
 
-  function allows(node: object, action: Action, call: Call): boolean {
+  function allows(node: object, action: Action, call: RequestContext): boolean {
     try {
       check(node, action, call);
       return true;
@@ -56,12 +56,13 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
   }
 
   /** Outputs of recipes are hidden from a node that may not compute in that directory. */
-  const seen = (dir: object, call: Call) => isComputed(dir) || mayCompute(dir, call) ? tree : stored;
+  const seen = (dir: object, call: RequestContext) =>
+    isComputed(dir) || mayCompute(dir, call) ? tree : stored;
   // Most nodes may compute nowhere, and an exception for each name of a walk costs 10 µs.
-  const mayCompute = (dir: object, call: Call) =>
+  const mayCompute = (dir: object, call: RequestContext) =>
     call.user.exports!.some(({ compute }) => compute) && allows(dir, "compute", call);
 
-  function walk(dir: object, name: string, call: Call): MaybePromise<object> {
+  function walk(dir: object, name: string, call: RequestContext): MaybePromise<object> {
     return then(seen(dir, call).walk(dir, name, call), (node) => {
       if (allows(node, "walk", call)) return node;
       throw new NineError(
@@ -77,7 +78,7 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
     cookie: Entry["cookie"],
     max: number,
     withAttr: boolean,
-    call: Call,
+    call: RequestContext,
   ): MaybePromise<Entry[]> {
     const listed = seen(dir, call).list!(dir, handle, cookie, max, withAttr, call);
     return then(listed, (entries): MaybePromise<Entry[]> => {
@@ -90,7 +91,7 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
     });
   }
 
-  async function exported(dir: object, entries: readonly Entry[], call: Call): Promise<Entry[]> {
+  async function exported(dir: object, entries: readonly Entry[], call: RequestContext): Promise<Entry[]> {
     const shown: Entry[] = [];
     for (const entry of entries) {
       if (maySwitch(dir, entry.name)) {
@@ -103,12 +104,12 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
   }
 
   /** Undefined if the name is missing or hidden. Other failures reject, or the other node would see a deletion. */
-  function find(dir: object, name: string, call: Call): Promise<object | undefined> {
+  function find(dir: object, name: string, call: RequestContext): Promise<object | undefined> {
     return unless(["ENOENT", "ENOTDIR", "EACCES", "EPERM"], Promise.try(() => walk(dir, name, call)));
   }
 
   /** For a directory that is not exported itself but leads to exports: the listing of those names. */
-  function wayListing(node: object, { user }: Call): WayListing | undefined {
+  function wayListing(node: object, { user }: RequestContext): WayListing | undefined {
     if (isComputed(node) || !(tree.qid(node).type & Qt.DIR)) return undefined;
     const dir = path(node);
     return isOnTheWay(user.exports!, dir) ? new WayListing(dir) : undefined;

@@ -1,5 +1,4 @@
 import {
-  type Call,
   type Duplex,
   type FileServer,
   type Listener,
@@ -7,6 +6,7 @@ import {
   NOBODY,
   type Principal,
   Principals,
+  type RequestContext,
   type User,
 } from "../../../9p/mod.ts";
 import type { Namespace } from "../../../namespace/mod.ts";
@@ -21,7 +21,7 @@ export interface PeerHost {
   readonly users: { readonly owner: User };
   readonly owned: { readonly uid: Principal; readonly gid: Principal };
   /** A request of the node's owner. */
-  readonly call: Call;
+  readonly call: RequestContext;
   /** The clock of the caches, for tests. */
   readonly clock?: Clock;
   /** Serves this node's tree over a stream. */

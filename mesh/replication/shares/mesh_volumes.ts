@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Call, NineError, reasonOf } from "../../../9p/mod.ts";
+import { NineError, reasonOf, type RequestContext } from "../../../9p/mod.ts";
 import {
   accessTo,
   type AttestationLevel,
@@ -160,7 +160,7 @@ export class MeshVolumes implements MeshPart {
   /** Starts the first copy, and does not wait for it. `merge` is the new name of a local volume that is in the way. */
   async subscribe(
     subscription: Subscription & { merge?: string; namesFirst?: boolean; isThin?: boolean },
-    by?: Call,
+    by?: RequestContext,
   ): Promise<void> {
     const shared = this.#named(subscription.volume);
     const own = this.#mesh.settings.copies[shared.id];
@@ -251,7 +251,11 @@ export class MeshVolumes implements MeshPart {
   }
 
   /** `drop` deletes the replica. With `ifKept` as well, throws EBUSY unless another node has all its changes and contents. */
-  async unsubscribe(name: string, how: { drop: boolean; ifKept: boolean }, by: Call): Promise<void> {
+  async unsubscribe(
+    name: string,
+    how: { drop: boolean; ifKept: boolean },
+    by: RequestContext,
+  ): Promise<void> {
     const { id } = this.#named(name);
     const own = this.#mesh.settings.copies[id];
     if (own === undefined) throw new NineError("ENOENT", `This node has no copy of ${name}`);

@@ -1,4 +1,4 @@
-import type { Call } from "../../../9p/mod.ts";
+import type { RequestContext } from "../../../9p/mod.ts";
 import type { FolderFacts } from "../../../lib/stages/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import type { Key, OperationId, Role } from "../../membership/mod.ts";
@@ -25,11 +25,11 @@ export interface VolumeHost {
    * Frees a name: removes a volume that was never written to, and renames any other to `to`. Returns its mount points.
    * Throws EEXIST if it would need `to`.
    */
-  makeRoom(name: string, to?: string, by?: Call): Promise<string[]>;
+  makeRoom(name: string, to?: string, by?: RequestContext): Promise<string[]>;
   /** Mounts the volume and its snapshots, unless they are mounted. */
   mount(name: string, at: string | undefined): Promise<void>;
   /** Deletes the volume, its history and its mounts. */
-  drop(name: string, by: Call): Promise<void>;
+  drop(name: string, by: RequestContext): Promise<void>;
   /** If lux9.yaml declares a subscription to that shared volume, changes these settings in it, or removes it for undefined. */
   redeclare(volume: string, settings: SubscriptionSettings | undefined): Promise<void>;
   /** Makes the first copy from a vault, if one that has it is there. Returns the member that stored that state. */

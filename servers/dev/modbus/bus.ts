@@ -1,4 +1,4 @@
-import { type Call, Errno, errnoOf, NineError, reasonOf } from "lux9";
+import { Errno, errnoOf, NineError, reasonOf, type RequestContext } from "lux9";
 import { type Fields, stateOf } from "../status_files.ts";
 import { dataIn, isRead, type Line, placeOf, readRequest, writeRequest } from "./pdu.ts";
 import { dataOf, type Register, textOf } from "./register.ts";
@@ -28,11 +28,11 @@ export class Bus {
     return this.line.trouble ?? (first && first + more);
   }
 
-  async read(register: Register, call: Call): Promise<string> {
+  async read(register: Register, call: RequestContext): Promise<string> {
     return `${textOf(register, await this.#ask(register, readRequest(register), call))}\n`;
   }
 
-  async write(register: Register, text: string, call: Call): Promise<void> {
+  async write(register: Register, text: string, call: RequestContext): Promise<void> {
     await this.#ask(register, writeRequest(register, dataOf(register, text)), call);
   }
 
@@ -40,7 +40,7 @@ export class Bus {
     return { ...stateOf(this.trouble), ...this.#counts, waiting: this.#turns.waiting };
   }
 
-  #ask(register: Register, request: Uint8Array, { user, signal }: Call): Promise<Uint8Array> {
+  #ask(register: Register, request: Uint8Array, { user, signal }: RequestContext): Promise<Uint8Array> {
     const { id = this.id } = register;
     const attempt = () => this.#exchange(id, request);
     return this.#turns.run(user.name, signal, async () => {

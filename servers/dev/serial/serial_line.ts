@@ -1,4 +1,4 @@
-import { type Call, canRead, canWrite, NineError } from "lux9";
+import { canRead, canWrite, NineError, type RequestContext } from "lux9";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { within } from "../../../lib/async/pause.ts";
 import { Serial } from "../../../lib/async/serial.ts";
@@ -55,7 +55,7 @@ export class SerialLine implements DataFile<Handle> {
     });
   }
 
-  async open(flags: number, { user, signal }: Call): Promise<Handle> {
+  async open(flags: number, { user, signal }: RequestContext): Promise<Handle> {
     const untilMs = performance.now() + WRITER_WAIT_MS;
     while (canWrite(flags) && this.#writer) {
       const leftMs = untilMs - performance.now();
@@ -80,11 +80,21 @@ export class SerialLine implements DataFile<Handle> {
     this.#release(writer);
   }
 
-  read({ reader }: Handle, _offset: number, into: Uint8Array, { signal }: Call): Promise<Uint8Array> {
+  read(
+    { reader }: Handle,
+    _offset: number,
+    into: Uint8Array,
+    { signal }: RequestContext,
+  ): Promise<Uint8Array> {
     return reader!.read(into.length, signal);
   }
 
-  async write({ tty, writer }: Handle, _offset: number, data: Uint8Array, { signal }: Call): Promise<number> {
+  async write(
+    { tty, writer }: Handle,
+    _offset: number,
+    data: Uint8Array,
+    { signal }: RequestContext,
+  ): Promise<number> {
     const bytes = data.slice();
     await orAborted(writer!.writes.run(() => tty.write(bytes, signal)), signal);
     this.#counts.sentBytes += bytes.length;
@@ -92,7 +102,7 @@ export class SerialLine implements DataFile<Handle> {
   }
 
   /** Carries out a line of `ctl`. */
-  command(text: string, { user, signal }: Call): Promise<void> {
+  command(text: string, { user, signal }: RequestContext): Promise<void> {
     if (this.#writer && this.#writer.user !== user.name) throw borrowed(this.#writer);
     // These two free a line that is stuck, and with it the commands that wait for it to drain.
     if (/^\s*(f|m0)\s*$/.test(text)) return runCommands(this.port, text, signal);

@@ -1,5 +1,14 @@
 /** The server's files. docs/reference/documents.md describes them. */
-import { type Call, document, type Folder, folder, type Item, type Items, NineError, splitWords } from "lux9";
+import {
+  document,
+  type Folder,
+  folder,
+  type Item,
+  type Items,
+  NineError,
+  type RequestContext,
+  splitWords,
+} from "lux9";
 import { SYNC_FILE } from "../../../lib/io/sync_frames.ts";
 import { format } from "../json/mod.ts";
 import { idInName, type Watcher } from "../store/mod.ts";
@@ -51,10 +60,10 @@ export function documentTree(editor: Editor, watcher: Watcher, sync: SyncServer)
 
   const draft = (name: string): Item => ({
     mode: 0o400,
-    read: ({ user }: Call) => refused.read(user.name, name),
+    read: ({ user }: RequestContext) => refused.read(user.name, name),
   });
 
-  async function control(line: string, { user }: Call): Promise<void> {
+  async function control(line: string, { user }: RequestContext): Promise<void> {
     const [verb, name, ...rest] = splitWords(line.trim());
     if (verb === "restore" && rest.length === 1) {
       const id = await storedId(name);

@@ -1,5 +1,5 @@
 import { Errno, NineError, S } from "../../../9p/interface/mod.ts";
-import type { Call, Created, Creation } from "../../../9p/mod.ts";
+import type { Created, Creation, RequestContext } from "../../../9p/mod.ts";
 import { AT, c, errno, failure, OPEN, SYS } from "../../../os/libc/mod.ts";
 import { openErrno } from "../descriptors.ts";
 import { writeFlags } from "../inodes/flags.ts";
@@ -17,7 +17,7 @@ export function create(
   name: string,
   what: Creation,
   flags: number,
-  call: Call,
+  call: RequestContext,
 ): Created<Place, Handle> {
   const dirfd = tree.directory(dir);
   const gid = groupOf(tree, what, call);
@@ -38,7 +38,7 @@ export function create(
 }
 
 /** Makes a directory, symlink, device, fifo or socket. */
-export function make(tree: Tree, dir: Place, name: string, what: Creation, call: Call): Place {
+export function make(tree: Tree, dir: Place, name: string, what: Creation, call: RequestContext): Place {
   const dirfd = tree.directory(dir);
   const type = what.mode & S.IFMT;
   const path = tree.pathOf(dir, name);
@@ -93,7 +93,13 @@ interface Made {
  * Gives the new file its owner, its mode (whatever the process's umask took, and after chown(2), which clears setuid
  * and setgid) and its flags. `stat` then shows it.
  */
-function endow(tree: Tree, made: Made, what: Creation, wantedGid: number | undefined, call: Call): void {
+function endow(
+  tree: Tree,
+  made: Made,
+  what: Creation,
+  wantedGid: number | undefined,
+  call: RequestContext,
+): void {
   const { fd } = made;
   const path = () => tree.pathOf(made.dir, made.name);
   if (!statFd(fd)) throw failure(errno(), `Look at ${path()}`);
@@ -130,7 +136,7 @@ function givesGroup(dirfd: number): boolean {
 }
 
 /** The group that the maker wants for a new file, or undefined for what the kernel gives it. */
-function groupOf(tree: Tree, what: Creation, call: Call): number | undefined {
+function groupOf(tree: Tree, what: Creation, call: RequestContext): number | undefined {
   if (what.gid !== undefined) return tree.principals.gid(what.gid);
   if (call.user.standing === "owner") return undefined;
   for (const group of call.user.groups) return tree.principals.gid(group);

@@ -1,5 +1,5 @@
 import { Errno, NineError, O, S } from "../../../9p/interface/mod.ts";
-import type { Call, MaybePromise } from "../../../9p/mod.ts";
+import type { MaybePromise, RequestContext } from "../../../9p/mod.ts";
 import { c, errno, F_DUPFD_CLOEXEC, failure, OPEN } from "../../../os/libc/mod.ts";
 import type { Handle } from "../handle.ts";
 import { stat, statFd } from "../libc/statx.ts";
@@ -14,7 +14,7 @@ export function read(
   handle: Handle,
   offset: number,
   into: Uint8Array,
-  call: Call,
+  call: RequestContext,
 ): number | Promise<Uint8Array> {
   if (handle.kind === "directory") {
     throw new NineError("EISDIR", `${tree.pathOf(place)} is a directory; list it`);
@@ -48,7 +48,7 @@ export function write(
   handle: Handle,
   offset: number,
   data: Uint8Array,
-  call: Call,
+  call: RequestContext,
 ): MaybePromise<number> {
   if (data.length === 0) return 0;
   if (handle.clearSetid) clearSetid(tree, place, handle);

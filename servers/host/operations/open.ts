@@ -1,5 +1,5 @@
 import { canWrite, Errno, NineError, O, Qt, S } from "../../../9p/interface/mod.ts";
-import type { Call, MaybePromise } from "../../../9p/mod.ts";
+import type { MaybePromise, RequestContext } from "../../../9p/mod.ts";
 import { c, errno, failure, interrupted, OPEN } from "../../../os/libc/mod.ts";
 import { openErrno, stale } from "../descriptors.ts";
 import { Handle } from "../handle.ts";
@@ -11,7 +11,7 @@ import { WaitQueue } from "../stream.ts";
 import type { Tree } from "../tree.ts";
 
 /** Opens the place's file for a client. A fifo for writing waits for its reader, unless `flags` has NONBLOCK. */
-export function open(tree: Tree, place: Place, flags: number, call: Call): MaybePromise<Handle> {
+export function open(tree: Tree, place: Place, flags: number, call: RequestContext): MaybePromise<Handle> {
   const { inode } = place;
   if (inode.isDir) return openDirectory(tree, place, flags, call);
   if (inode.isSymlink) {
@@ -43,7 +43,7 @@ export function closeHandle(tree: Tree, place: Place, handle: Handle): void {
   if (c.close(fd) < 0 && errno() !== Errno.EINTR) throw failure(errno(), `Close ${tree.pathOf(place)}`);
 }
 
-function openDirectory(tree: Tree, place: Place, flags: number, call: Call): Handle {
+function openDirectory(tree: Tree, place: Place, flags: number, call: RequestContext): Handle {
   if (canWrite(flags) || (flags & O.TRUNC) !== 0) {
     throw new NineError("EISDIR", `${tree.pathOf(place)} is a directory; it can only be opened for reading`);
   }
@@ -54,7 +54,7 @@ function openDirectory(tree: Tree, place: Place, flags: number, call: Call): Han
 }
 
 /** One attempt to open; undefined if it is worth another one later. */
-function attempt(tree: Tree, place: Place, flags: number, call: Call): Handle | undefined {
+function attempt(tree: Tree, place: Place, flags: number, call: RequestContext): Handle | undefined {
   const { inode } = place;
   const wanted = systemFlags(flags, inode.flags);
   // With a descriptor at hand, opening it anew takes 1.0 µs, by name and with the check 1.2; getting one first, 1.8.
@@ -87,7 +87,7 @@ function attempt(tree: Tree, place: Place, flags: number, call: Call): Handle | 
 }
 
 /** Renumbers a client's descriptor below the reserve. Closes it and throws if no number is free. */
-function lowered(tree: Tree, fd: number, { user }: Call): number {
+function lowered(tree: Tree, fd: number, { user }: RequestContext): number {
   try {
     return tree.descriptors.lower(fd, user);
   } catch (error) {

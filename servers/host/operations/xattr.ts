@@ -12,7 +12,7 @@ import {
   O,
   UPTIME_XATTR,
 } from "../../../9p/interface/mod.ts";
-import type { Call, MaybePromise, Whence } from "../../../9p/mod.ts";
+import type { MaybePromise, RequestContext, Whence } from "../../../9p/mod.ts";
 import { c, errno, failure, XATTR_LIST_MAX, XATTR_SIZE_MAX } from "../../../os/libc/mod.ts";
 import { FLAGS_XATTR } from "../inodes/flags.ts";
 import { attribute, procfd } from "../libc/cstring.ts";
@@ -28,7 +28,12 @@ const OWN = [FLAGS_XATTR, IDENTITY_XATTR];
 const buffer = new Uint8Array(new ArrayBuffer(Math.max(XATTR_SIZE_MAX, XATTR_LIST_MAX)));
 
 /** The value of an extended attribute, at most 64 KiB. */
-export function getxattr(tree: Tree, place: Place, name: string, call: Call): MaybePromise<Uint8Array> {
+export function getxattr(
+  tree: Tree,
+  place: Place,
+  name: string,
+  call: RequestContext,
+): MaybePromise<Uint8Array> {
   if (name === IDENTITY_XATTR) return identity(tree, place, call);
   if (name === UPTIME_XATTR) return new TextEncoder().encode(`${Deno.osUptime()}`);
   const sought = place.inode.isRegular &&
@@ -46,7 +51,7 @@ function seek(tree: Tree, place: Place, whence: Whence, offset: number): number 
 }
 
 /** A file on a mount of another node has the identity that this other node gives it. */
-function identity(tree: Tree, place: Place, call: Call): MaybePromise<Uint8Array> {
+function identity(tree: Tree, place: Place, call: RequestContext): MaybePromise<Uint8Array> {
   const { magic } = place.inode.device;
   if (isRelayedFileSystem(magic)) {
     try {
@@ -61,7 +66,7 @@ function identity(tree: Tree, place: Place, call: Call): MaybePromise<Uint8Array
   );
 }
 
-function stored(tree: Tree, place: Place, name: string, call: Call): Uint8Array {
+function stored(tree: Tree, place: Place, name: string, call: RequestContext): Uint8Array {
   const what = `Read attribute ${name} of ${tree.pathOf(place)}`;
   if (name === FLAGS_XATTR) throw new NineError("ENODATA", `${what}: it is reserved for the server`);
   if (!isReadable(name, call)) throw new NineError("ENODATA", `${what}: hidden from ${call.user.name}`);
@@ -71,7 +76,7 @@ function stored(tree: Tree, place: Place, name: string, call: Call): Uint8Array 
 }
 
 /** The names of the extended attributes; none where the filesystem has no attributes. */
-export function listxattr(tree: Tree, place: Place, call: Call): string[] {
+export function listxattr(tree: Tree, place: Place, call: RequestContext): string[] {
   const size = c.listxattr(procfd(tree.descriptors.of(place)), buffer, XATTR_LIST_MAX);
   if (size < 0) {
     const number = errno();
@@ -103,7 +108,7 @@ export function setxattr(
   name: string,
   value: Uint8Array | null,
   flags: number,
-  call: Call,
+  call: RequestContext,
 ): void {
   const what = `${value === null ? "Remove" : "Set"} attribute ${name} of ${tree.pathOf(place)}`;
   if (OWN.includes(name)) throw new NineError("EPERM", `${what}: it is reserved for the server`);
@@ -123,7 +128,7 @@ export function setxattr(
 }
 
 /** trusted. attributes are for privileged processes: the node's may be one, its clients are not. */
-function isReadable(name: string, call: Call): boolean {
+function isReadable(name: string, call: RequestContext): boolean {
   if (call.user.standing === "owner") return true;
   // As the kernel sees it: the start of a long name may not be readable.
   return String.fromCharCode(...bytesOfName(name).subarray(0, TRUSTED.length)) !== TRUSTED;

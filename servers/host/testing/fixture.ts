@@ -1,10 +1,10 @@
 import {
-  type Call,
   type Creation,
   Errno,
   type ErrnoName,
   NineError,
   Principals,
+  type RequestContext,
   S,
   type User,
 } from "../../../9p/mod.ts";
@@ -97,11 +97,11 @@ export function callOf(
   name: string,
   groups: string[] = [],
   signal = new AbortController().signal,
-): Call {
+): RequestContext {
   return { user: { name, groups: new Set(groups), standing }, signal };
 }
 
-export const owner: Call = callOf("owner", "glenda");
+export const owner: RequestContext = callOf("owner", "glenda");
 
 /** The call fails with that errno, by a NineError whose message says more. */
 export function fails(errno: ErrnoName, call: () => unknown): void {

@@ -1,6 +1,5 @@
 import {
-  type CachingCall,
-  type Call,
+  type CachingContext,
   canRead,
   canWrite,
   type Entry,
@@ -9,6 +8,7 @@ import {
   NineError,
   O,
   Qt,
+  type RequestContext,
   type U64,
 } from "../../../9p/mod.ts";
 import { Found, LOOK_BYTES_MAX, LOOK_ENTRIES_MAX, looksStored, Step } from "../../../9p/leases/mod.ts";
@@ -94,7 +94,7 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
     return page;
   }
 
-  async function open(node: Place, flags: number, call: Call): Promise<Handle> {
+  async function open(node: Place, flags: number, call: RequestContext): Promise<Handle> {
     const bytes = canWrite(flags) ? 0 : LOOK_BYTES_MAX;
     const count = node.qid.type & Qt.DIR ? LOOK_ENTRIES_MAX : bytes;
     const looked = await lookups.open(node, { steps: Step.OPEN, flags, count }, call);
@@ -108,7 +108,7 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
     return handle;
   }
 
-  async function openVerified(place: Place, flags: number, call: Call): Promise<Handle> {
+  async function openVerified(place: Place, flags: number, call: RequestContext): Promise<Handle> {
     const directories = lookups.remembered.leadingTo(place).filter(isDirectory);
     const canLook = lookups.canLookAt(place);
     const isReader = !canWrite(flags);
@@ -132,7 +132,12 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
     }
   }
 
-  async function listWithAttributes(handle: Handle, cookie: U64, max: number, call: Call): Promise<Entry[]> {
+  async function listWithAttributes(
+    handle: Handle,
+    cookie: U64,
+    max: number,
+    call: RequestContext,
+  ): Promise<Entry[]> {
     const entries = await files.use(handle, call.signal, async ({ fid }) => {
       const leases = lookups.leasesOf(handle.life);
       // A cookie means nothing on another connection.
@@ -190,8 +195,8 @@ function changes(lookups: Lookups): Partial<Server> {
 
   function change<T>(
     place: Place,
-    call: Call,
-    act: (chained: CachingCall) => MaybePromise<T>,
+    call: RequestContext,
+    act: (chained: CachingContext) => MaybePromise<T>,
   ): MaybePromise<T> {
     const leases = looksStored(place.qid) ? lookups.leasesOf() : undefined;
     if (!leases) return act(call);
@@ -200,7 +205,7 @@ function changes(lookups: Lookups): Partial<Server> {
   }
 
   /** A change that destroys data is worth a round trip for "asking". A new name follows a walk, which has brought the news. */
-  function verify(place: Place, by: "asking" | "leases", call: Call): Promise<unknown> {
+  function verify(place: Place, by: "asking" | "leases", call: RequestContext): Promise<unknown> {
     return Promise.all([
       lookups.verify(place, call),
       lookups.verifyNames(lookups.uncheckedNames(place, call), by, call),

@@ -1,4 +1,4 @@
-import type { Call, Entry, Message, U64 } from "../../../9p/mod.ts";
+import type { Entry, Message, RequestContext, U64 } from "../../../9p/mod.ts";
 import { type Description, Found } from "../../../9p/leases/mod.ts";
 import { isRecent, type Leases, TRUST_MS } from "./leases.ts";
 
@@ -9,7 +9,7 @@ export class ListingPage {
   readonly #revision: number;
   readonly #arrivedMs: number;
   /** The request that began the listing. It reads the start twice, first to look for recipes. Any other request rewinds. */
-  #firstReader: Call | undefined;
+  #firstReader: RequestContext | undefined;
 
   /** The entries of `reply` follow the one with the cookie `start`. */
   constructor(readonly leases: Leases, reply: Message<"Rlook">, readonly start: U64) {
@@ -20,7 +20,7 @@ export class ListingPage {
   }
 
   /** Up to `max` entries after the cookie. Undefined if the other node has to be asked. */
-  read(cookie: U64, max: number, call: Call): Entry[] | undefined {
+  read(cookie: U64, max: number, call: RequestContext): Entry[] | undefined {
     const { leases } = this;
     const at = cookie === this.start ? 0 : this.#entries.findIndex((entry) => entry.cookie === cookie) + 1;
     if (at === 0 && cookie !== this.start) return undefined;

@@ -1,6 +1,5 @@
 import {
   type Attr,
-  type Call,
   canWrite,
   Errno,
   errnoOf,
@@ -9,6 +8,7 @@ import {
   NineError,
   phraseOf,
   Qt,
+  type RequestContext,
   type U64,
   withoutStack,
 } from "../../../9p/mod.ts";
@@ -56,7 +56,7 @@ export class Lookups {
   /** The opens under way. A mount sends a walk and a stat along with its open, and needs them to be as fresh as that. */
   readonly #opening = new Map<Place | undefined, number>();
   /** The recipe that was reported missing together with a name. It is good for the next walk of the same request only. */
-  readonly #missingRecipe = new WeakMap<Call, { readonly dir: Place; readonly name: string }>();
+  readonly #missingRecipe = new WeakMap<RequestContext, { readonly dir: Place; readonly name: string }>();
 
   constructor(
     readonly plain: Remote["server"],
@@ -85,7 +85,7 @@ export class Lookups {
   }
 
   /** The description of a place, if the cache may answer for it. */
-  cached(place: Place, call: Call): Description | undefined {
+  cached(place: Place, call: RequestContext): Description | undefined {
     const file = place.parent && !place.isDetached
       ? this.#cachedChild(place.parent, place.name, call)
       : undefined;
@@ -93,7 +93,7 @@ export class Lookups {
   }
 
   /** Other users' rights depend on permission bits, which the guard reads through this server. So they always get fresh ones. */
-  #cachedChild(dir: Place, name: string, { user }: Call): Description | undefined {
+  #cachedChild(dir: Place, name: string, { user }: RequestContext): Description | undefined {
     if (user.standing !== "owner" || !this.leasesOf()?.isTrusted()) return undefined;
     if (this.#isUnsteady(dir) || this.#opening.has(dir.children.get(name))) return undefined;
     this.reach.link.watch();
@@ -112,7 +112,7 @@ export class Lookups {
     return parent !== undefined && this.#leasedChild(parent, name)?.qid.path === qid.path;
   }
 
-  walk(dir: Place, name: string, call: Call): MaybePromise<Place> {
+  walk(dir: Place, name: string, call: RequestContext): MaybePromise<Place> {
     const recipe = this.#missingRecipe.get(call);
     this.#missingRecipe.delete(call);
     if (recipe?.dir === dir && recipe.name === name) throw missing();
@@ -127,7 +127,7 @@ export class Lookups {
   }
 
   /** A name that is missing in a moved directory may exist under the path that the client means, so that gives ESTALE. */
-  async #walkVerified(dir: Place, name: string, call: Call): Promise<Place> {
+  async #walkVerified(dir: Place, name: string, call: RequestContext): Promise<Place> {
     const directories = this.uncheckedNames(dir, call);
     // A name that was there before is seldom missing, so its check can wait.
     const early = dir.children.has(name) ? undefined : this.beginCheck(directories, call);
@@ -145,7 +145,7 @@ export class Lookups {
    * `verifyNames` without a round trip of its own: call it before a request, and call its result afterwards. With leases, that
    * request brings the news. Without them, the question travels beside it.
    */
-  beginCheck(places: readonly Place[], call: Call): () => Promise<void> {
+  beginCheck(places: readonly Place[], call: RequestContext): () => Promise<void> {
     if (places.every((place) => this.remembered.wasLeased(place))) {
       return () => this.verifyNames(places, "leases", call);
     }
@@ -155,7 +155,7 @@ export class Lookups {
     return () => orAborted(asking, call.signal);
   }
 
-  async #walkThere(dir: Place, name: string, call: Call): Promise<Place> {
+  async #walkThere(dir: Place, name: string, call: RequestContext): Promise<Place> {
     const places = this.reach.places();
     const before = dir.children.get(name);
     const mayLook = !dir.parent || looksStored(dir.qid);
@@ -177,7 +177,7 @@ export class Lookups {
   }
 
   /** Asks for the attributes of a place that the cache has no answer for. */
-  async getattr(place: Place, call: Call): Promise<Attr> {
+  async getattr(place: Place, call: RequestContext): Promise<Attr> {
     const { from, wname } = this.#routeTo(place);
     const attr = wname.length > LOOK_NAMES_MAX ? undefined : await unless(
       ["ENOTDIR"],
@@ -199,7 +199,7 @@ export class Lookups {
   async open(
     place: Place,
     fields: Partial<Body<"Tlook">>,
-    call: Call,
+    call: RequestContext,
   ): Promise<Looked & { place: Place; file: RemoteFile } | undefined> {
     const route = this.#freshRouteTo(place, call);
     this.bind(place, call);
@@ -234,7 +234,7 @@ export class Lookups {
    * Before a change: throws ESTALE if the cache has led to a file that no longer has this path. Otherwise `rm new/log` just after
    * `mv new old` on the other node would remove `old/log`.
    */
-  async verify(place: Place, call: Call): Promise<void> {
+  async verify(place: Place, call: RequestContext): Promise<void> {
     const route = this.#freshRouteTo(place, call);
     const looked = route.wname.length > 0 ? await this.#look(route, {}, call) : undefined;
     if (!looked) return;
@@ -251,7 +251,7 @@ export class Lookups {
    * Throws ESTALE if a kernel may have reached one of the places by a name that it no longer has. The kernel then resolves
    * the path again. With "leases", the other node is asked only if a lease is gone, which misses news that are on their way.
    */
-  async verifyNames(places: readonly Place[], by: "asking" | "leases", call: Call): Promise<void> {
+  async verifyNames(places: readonly Place[], by: "asking" | "leases", call: RequestContext): Promise<void> {
     const detached = places.find((place) => place.isDetached);
     if (detached) throw moved(detached);
     const needsAsking = (place: Place) =>
@@ -270,21 +270,21 @@ export class Lookups {
     if (!found || !this.reach.places().identify(deepest, { ...found.qid })) throw moved(deepest);
   }
 
-  async #fileAt(route: Route, call: Call): Promise<RemoteFile | undefined> {
+  async #fileAt(route: Route, call: RequestContext): Promise<RemoteFile | undefined> {
     const looked = await this.#look(route, {}, call);
     if (looked) return looked.file;
     return await this.reach.by(route.from, call, ({ file }) => file.walk(route.wname, call.signal));
   }
 
   /** The remembered places on the way to a place, without those that `open` and `verify` walk again themselves. */
-  uncheckedNames(place: Place, { user }: Call): Place[] {
+  uncheckedNames(place: Place, { user }: RequestContext): Place[] {
     const places = this.remembered.leadingTo(place);
     if (user.standing !== "owner" || !this.canLookAt(place) || !place.path()) return places;
     return places.slice(places.findLastIndex((each) => this.#walks.isDoubtful(each)) + 1);
   }
 
   /** Gets a fid for a place, so that it follows its file from now on. If that fails, the next request on the place says why. */
-  async bind(place: Place, { user }: Call): Promise<void> {
+  async bind(place: Place, { user }: RequestContext): Promise<void> {
     if (this.#hasFid(place) || place.requests > 0) return;
     const call = { user, signal: this.reach.link.closing };
     await Promise.allSettled([this.reach.once(place, call, () => Promise.resolve())]);
@@ -293,7 +293,7 @@ export class Lookups {
   async #look(
     { from, wname }: Route,
     fields: Partial<Body<"Tlook">>,
-    call: Call,
+    call: RequestContext,
   ): Promise<Looked | undefined> {
     if (wname.length > LOOK_NAMES_MAX) return undefined;
     return await this.reach.by(from, call, async ({ life, file: { fid } }) => {
@@ -317,7 +317,7 @@ export class Lookups {
   }
 
   /** Starts above the highest name that was just answered from the cache, so that the other node checks those names. */
-  #freshRouteTo(place: Place, { user }: Call): Route {
+  #freshRouteTo(place: Place, { user }: RequestContext): Route {
     let route: Route = { from: place, wname: [] };
     if (user.standing !== "owner") return route;
     if (!this.#hasFid(place) && this.#isLeased(place)) route = this.#routeTo(place);

@@ -1,4 +1,4 @@
-import type { Call, Message } from "../../../9p/mod.ts";
+import type { Message, RequestContext } from "../../../9p/mod.ts";
 import { Found } from "../../../9p/leases/mod.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
@@ -64,7 +64,12 @@ export class ReadAhead {
   }
 
   /** `current` has the leases of the handle's present connection. */
-  read(offset: number, into: Uint8Array, call: Call, current: Leases | undefined): Promise<Uint8Array> {
+  read(
+    offset: number,
+    into: Uint8Array,
+    call: RequestContext,
+    current: Leases | undefined,
+  ): Promise<Uint8Array> {
     const isLeased = this.#leases.files.has(this.#lease);
     if (offset !== this.#position || !isLeased) this.clear();
     if (offset !== this.#position) this.#sequenceBytes = 0;
@@ -111,7 +116,12 @@ export class ReadAhead {
     this.#abort = undefined;
   }
 
-  async #deliver(blocks: readonly Block[], offset: number, wanted: number, call: Call): Promise<Uint8Array> {
+  async #deliver(
+    blocks: readonly Block[],
+    offset: number,
+    wanted: number,
+    call: RequestContext,
+  ): Promise<Uint8Array> {
     const leases = this.#leases;
     const lease = this.#lease;
     const pieces = await orAborted(Promise.all(blocks.map(({ bytes }) => bytes)), call.signal);

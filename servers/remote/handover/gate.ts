@@ -1,4 +1,4 @@
-import { type CachingCall, type MountedServer, RECALLED } from "../../../9p/mod.ts";
+import { type CachingContext, type MountedServer, RECALLED } from "../../../9p/mod.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { withCopy } from "../../../lib/pages/spare_page.ts";
 import type { Handle } from "../handle.ts";
@@ -81,14 +81,14 @@ export function gated(inner: Server, gate: Gate): Server {
     const request = inner[name] as (...args: unknown[]) => unknown;
     return [
       name,
-      (...args: unknown[]) => gate.pass((args.at(-1) as CachingCall).signal, () => request(...args)),
+      (...args: unknown[]) => gate.pass((args.at(-1) as CachingContext).signal, () => request(...args)),
     ];
   });
   return {
     ...inner,
     ...Object.fromEntries(plain) as Partial<Server>,
-    write(place, handle, offset, data, { user, signal, keepsData }: CachingCall) {
-      const call: CachingCall = { user, signal, keepsData: true };
+    write(place, handle, offset, data, { user, signal, keepsData }: CachingContext) {
+      const call: CachingContext = { user, signal, keepsData: true };
       const write = (bytes: Uint8Array) =>
         gate.pass(signal, () => inner.write!(place, handle, offset, bytes, call));
       return keepsData ? write(data) : withCopy(data, write);

@@ -1,4 +1,4 @@
-import { type Call, type MaybePromise, NineError, S, type User } from "../../../9p/mod.ts";
+import { type MaybePromise, NineError, type RequestContext, S, type User } from "../../../9p/mod.ts";
 import {
   type IndexReader,
   isPartName,
@@ -74,7 +74,12 @@ export function parseHistoryXattr(name: string): { before: number; path: string 
  * The kept versions of a file, newest first. History covers every file that had this path, up to when it left
  * the path. Only the node's owner and the file's owner may read it.
  */
-export function historyOf(tree: Tree, place: Place, before: number, call: Call): MaybePromise<Uint8Array> {
+export function historyOf(
+  tree: Tree,
+  place: Place,
+  before: number,
+  call: RequestContext,
+): MaybePromise<Uint8Array> {
   const { user } = call;
   const { inode } = place;
   if (user.standing !== "owner" && user.name !== inode.uid) {
@@ -86,7 +91,12 @@ export function historyOf(tree: Tree, place: Place, before: number, call: Call):
   return shownHistory(tree, place, before, call);
 }
 
-function shownHistory(tree: Tree, place: Place, before: number, { user }: Call): MaybePromise<Uint8Array> {
+function shownHistory(
+  tree: Tree,
+  place: Place,
+  before: number,
+  { user }: RequestContext,
+): MaybePromise<Uint8Array> {
   const { inode } = place;
   const files = place.removed ? new Map() : filesFor(tree.store.index, namesTo(place), user);
   // Include all versions of this file, whatever names it had.
@@ -108,7 +118,7 @@ export async function historyBelow(
   place: Place,
   path: string,
   before: number,
-  { user }: Call,
+  { user }: RequestContext,
 ): Promise<Uint8Array> {
   if (user.standing !== "owner") {
     throw new NineError("EACCES", "Only the owner may read the versions of removed files");

@@ -1,4 +1,4 @@
-import { type Call, NineError, type User } from "../../../9p/mod.ts";
+import { NineError, type RequestContext, type User } from "../../../9p/mod.ts";
 import { isDirectory, ROOT_INO } from "../../../state/store/mod.ts";
 import { Slice } from "../../../lib/async/turns.ts";
 import { filesAt, followsRenames, namesTo } from "./history.ts";
@@ -36,7 +36,7 @@ interface Moment {
 }
 
 /** EACCES for all but the node's owner and the file's, as with versions. */
-export async function momentsOf(tree: Tree, place: Place, { user }: Call): Promise<Uint8Array> {
+export async function momentsOf(tree: Tree, place: Place, { user }: RequestContext): Promise<Uint8Array> {
   const { uid, isDirectory } = place.inode;
   if (!mayRead(user, uid)) throw new NineError("EACCES", `Only ${uid} may read the history of ${place.path}`);
   await tree.store.lag();

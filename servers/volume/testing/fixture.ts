@@ -2,13 +2,13 @@
  * Test helpers: a volume, and operations on it. The file is named as a fixture so that it may open a store.
  */
 import assert from "node:assert/strict";
-import { type Call, type Creation, O, S, type User } from "../../../9p/mod.ts";
+import { type Creation, O, type RequestContext, S, type User } from "../../../9p/mod.ts";
 import { VolumeStore, type VolumeStoreOptions } from "../../../state/volume/mod.ts";
 import { verify } from "../../../state/worker/mod.ts";
 import { volume } from "../mod.ts";
 
 const owner: User = { name: "me", groups: new Set(["us"]), standing: "owner" };
-export const call: Call = { user: owner, signal: new AbortController().signal };
+export const call: RequestContext = { user: owner, signal: new AbortController().signal };
 export const file: Creation = { mode: S.IFREG | 0o644, uid: "me" };
 
 export type Server = ReturnType<typeof volume>;

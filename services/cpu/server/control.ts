@@ -1,4 +1,4 @@
-import { type Call, NineError } from "lux9";
+import { NineError, type RequestContext } from "lux9";
 import { concatenate } from "../../../lib/concatenate.ts";
 import type { Job } from "./job.ts";
 import type { Jobs } from "./jobs.ts";
@@ -20,7 +20,7 @@ export class Control {
     if (isClient) this.#turn = job.turn;
   }
 
-  async write(data: Uint8Array, call: Call): Promise<number> {
+  async write(data: Uint8Array, call: RequestContext): Promise<number> {
     const count = data.length;
     const before = this.#unfinished;
     this.#unfinished = new Uint8Array();
@@ -42,7 +42,7 @@ export class Control {
     else this.jobs.remove(this.job, "its caller has gone");
   }
 
-  async #obey(line: string, { user, signal }: Call): Promise<void> {
+  async #obey(line: string, { user, signal }: RequestContext): Promise<void> {
     const { job } = this;
     const [verb] = line.split(" ", 1);
     const rest = line.slice(verb.length).trim();

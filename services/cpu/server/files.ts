@@ -1,6 +1,5 @@
 import {
   type Attr,
-  type Call,
   canRead,
   canWrite,
   type Context,
@@ -11,6 +10,7 @@ import {
   Qt,
   quoteWord,
   READS_XATTR,
+  type RequestContext,
   S,
 } from "lux9";
 import { checkRootAname } from "../../../lib/aname.ts";
@@ -62,7 +62,7 @@ export function cpuFiles(jobs: Jobs, owner: Context["owner"]): FileServer<Node, 
     nodes.getOrInsertComputed(job ?? root, () => new Map()).getOrInsertComputed(file, () => ({ job, file }));
   const attrOf = (node: Node): Attr => plainAttr(qidOf(node), modeOf(node), owner.name, owner.group);
 
-  function open({ job, file }: Node, flags: number, { user }: Call): Handle {
+  function open({ job, file }: Node, flags: number, { user }: RequestContext): Handle {
     if (file === undefined) return {};
     if (canRead(flags) && !(MODES[file] & 0o400) || canWrite(flags) && !(MODES[file] & 0o200)) {
       throw new NineError("EACCES", `${file} is ${file === "stdin" ? "write" : "read"}-only`);

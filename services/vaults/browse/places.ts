@@ -1,6 +1,6 @@
 /** The nodes of the tree of points. */
 import { STORED_PATH_MIN } from "../../../9p/client_only.ts";
-import { type Call, NineError, pathOfText, type Qid, qidType, Qt } from "../../../9p/mod.ts";
+import { NineError, pathOfText, type Qid, qidType, Qt, type RequestContext } from "../../../9p/mod.ts";
 import { Children } from "../../../lib/children.ts";
 import { isFolder } from "../archive/entry.ts";
 import { LATEST } from "../points/point_names.ts";
@@ -30,10 +30,10 @@ export abstract class Place {
     return this.#children ??= new Children();
   }
 
-  abstract child(name: string, call: Call): Promise<Place | undefined>;
+  abstract child(name: string, call: RequestContext): Promise<Place | undefined>;
 
   /** A page of the names that sort after `after`. */
-  abstract children(after: string, call: Call): Promise<Place[]>;
+  abstract children(after: string, call: RequestContext): Promise<Place[]>;
 }
 
 /** A directory of vaults or of volumes. */
@@ -65,14 +65,14 @@ export class Group extends Place {
 abstract class InVault extends Place {
   abstract readonly volume: Volume;
 
-  protected abstract location(call: Call): Promise<Location>;
+  protected abstract location(call: RequestContext): Promise<Location>;
 
-  async child(name: string, call: Call): Promise<Place | undefined> {
+  async child(name: string, call: RequestContext): Promise<Place | undefined> {
     const item = await this.volume.points.child(await this.location(call), name, call.signal);
     return item && this.placeOf(item);
   }
 
-  async children(after: string, call: Call): Promise<Place[]> {
+  async children(after: string, call: RequestContext): Promise<Place[]> {
     const items = await this.volume.points.children(await this.location(call), after, call.signal);
     return items.map((item) => this.placeOf(item));
   }
@@ -95,14 +95,14 @@ class Volume extends InVault {
     super(parent, name);
   }
 
-  override async child(name: string, call: Call): Promise<Place | undefined> {
+  override async child(name: string, call: RequestContext): Promise<Place | undefined> {
     if (name !== LATEST) return await super.child(name, call);
     const top = await this.latest(call);
     return top && this.placeOf(top);
   }
 
   /** The top of the point that `latest` means for this client. */
-  async latest(call: Call): Promise<Item | undefined> {
+  async latest(call: RequestContext): Promise<Item | undefined> {
     const hold = this.holdOf(call);
     const held = hold.held(performance.now());
     if (held) return held;
@@ -113,7 +113,7 @@ class Volume extends InVault {
     return renewed ?? top;
   }
 
-  holdOf({ session }: Call): LatestHold {
+  holdOf({ session }: RequestContext): LatestHold {
     return this.#holds.getOrInsertComputed(session ?? this, () => new LatestHold());
   }
 
@@ -143,13 +143,13 @@ export class Stored extends InVault {
     };
   }
 
-  override async children(after: string, call: Call): Promise<Place[]> {
+  override async children(after: string, call: RequestContext): Promise<Place[]> {
     const page = await super.children(after, call);
     this.#progress(after, call);
     return page;
   }
 
-  async read(offset: number, lengthMax: number, call: Call): Promise<Uint8Array> {
+  async read(offset: number, lengthMax: number, call: RequestContext): Promise<Uint8Array> {
     const { content, size } = this.item.entry;
     const length = Math.min(lengthMax, size - offset);
     if (length <= 0) return new Uint8Array();
@@ -159,12 +159,12 @@ export class Stored extends InVault {
     return bytes;
   }
 
-  protected async location(call: Call): Promise<Location> {
+  protected async location(call: RequestContext): Promise<Location> {
     const { point } = this.#isInLatest && await this.volume.latest(call) || this.item;
     return { point, path: this.item.path };
   }
 
-  #progress(position: string | number, call: Call): void {
+  #progress(position: string | number, call: RequestContext): void {
     if (this.#isInLatest) this.volume.holdOf(call).progress(`${this.path}\0${position}`, performance.now());
   }
 }

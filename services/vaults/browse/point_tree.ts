@@ -1,6 +1,5 @@
 import {
   type Attr,
-  type Call,
   canWrite,
   CONTENT_XATTR,
   type FileServer,
@@ -8,6 +7,7 @@ import {
   O,
   plainAttr,
   type Principal,
+  type RequestContext,
   S,
 } from "../../../9p/mod.ts";
 import { Serial } from "../../../lib/async/serial.ts";
@@ -20,7 +20,7 @@ export interface PointTreeOptions {
   /** Who owns the directories above the points. */
   readonly owned: { readonly uid: Principal; readonly gid: Principal };
   /** The caller's `Access` to a path of this tree. Every request asks, since a bind can start anywhere in the tree. */
-  accessTo?(path: string, call: Call): number;
+  accessTo?(path: string, call: RequestContext): number;
 }
 
 /** The entries that an open directory has fetched. A cookie counts them. */
@@ -45,7 +45,7 @@ export function pointTree(
   const toSee = (place: Place) =>
     place instanceof Stored && !isFolder(place.item.entry) ? Access.READ : Access.PASS;
 
-  function need(wanted: number, path: string, call: Call): void {
+  function need(wanted: number, path: string, call: RequestContext): void {
     if (accessTo(path, call) >= wanted) return;
     throw new NineError(
       "EACCES",
@@ -53,7 +53,7 @@ export function pointTree(
     );
   }
 
-  function entryOf(place: Place, call: Call) {
+  function entryOf(place: Place, call: RequestContext) {
     if (place !== root) need(Access.READ, place.path, call);
     return place instanceof Stored ? place.item.entry : undefined;
   }

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync } from "node:fs";
 import { readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
-import { type Call, type Entry, O, type Principals, type U64 } from "../../../9p/mod.ts";
+import { type Entry, O, type Principals, type RequestContext, type U64 } from "../../../9p/mod.ts";
 import { type Handle, host, type HostServer, type Place as HostPlace } from "../../../servers/host/mod.ts";
 import type { Place, VolumeServer } from "../../../servers/volume/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
@@ -59,7 +59,7 @@ export class Annexes implements Disposable {
   }
 
   /** The annex of a directory, if it has one. */
-  of(dir: Place, call: Call): HostPlace | undefined {
+  of(dir: Place, call: RequestContext): HostPlace | undefined {
     const { ino } = dir.inode;
     if (this.isEmpty || dir.removed || !this.#names.has(String(ino))) return undefined;
     let annex = this.#open.get(ino);
@@ -80,7 +80,7 @@ export class Annexes implements Disposable {
   }
 
   /** The annex of a directory that was not removed; a new one if it has none. */
-  ensure(dir: Place, call: Call): HostPlace {
+  ensure(dir: Place, call: RequestContext): HostPlace {
     const name = String(dir.inode.ino);
     if (!this.#names.has(name)) mkdirSync(join(this.#folder, name), { recursive: true, mode: 0o700 });
     this.#names.add(name);
@@ -92,7 +92,7 @@ export class Annexes implements Disposable {
     return this.#directories.get(place);
   }
 
-  entries(annex: HostPlace, withAttr: boolean, call: Call): Entry[] {
+  entries(annex: HostPlace, withAttr: boolean, call: RequestContext): Entry[] {
     const { server } = this;
     const handle = server.open(annex, O.RDONLY, call) as Handle;
     try {
@@ -108,7 +108,7 @@ export class Annexes implements Disposable {
   }
 
   /** Removes the annex of a directory, if it has one. ENOTEMPTY while there are local entries. */
-  remove(dir: Place, call: Call): void {
+  remove(dir: Place, call: RequestContext): void {
     const annex = this.of(dir, call);
     if (annex === undefined) return;
     this.server.remove(annex, call);

@@ -1,12 +1,12 @@
 import {
   type Attr,
-  type Call,
   type Entry,
   Errno,
   errnoOf,
   type FileServer,
   type MaybePromise,
   NineError,
+  type RequestContext,
   S,
   SplicedListing,
   then,
@@ -40,14 +40,15 @@ type Server = Required<
 export function withAnnexes(annexes: Annexes, rule: () => LocalRule | undefined): Server {
   const volume = annexes.volume as unknown as Server;
   const of = (node: Node) => node instanceof Place ? volume : annexes.server as unknown as Server;
-  const annexOf = (node: Node, call: Call) => node instanceof Place ? annexes.of(node, call) : undefined;
+  const annexOf = (node: Node, call: RequestContext) =>
+    node instanceof Place ? annexes.of(node, call) : undefined;
   /** Local files are on the volume's disk, and leave its reserve alone. */
   const admit = (node: Node, bytes: number) => node instanceof Place || annexes.store.admitBeside(bytes);
   /** By the handle of the open directory. */
   const listings = new WeakMap<object, SplicedListing>();
 
   /** Both servers walk at once. */
-  function find(dir: Node | undefined, name: string, call: Call): Node | undefined {
+  function find(dir: Node | undefined, name: string, call: RequestContext): Node | undefined {
     try {
       return dir && of(dir).walk(dir, name, call) as Node;
     } catch (thrown) {
@@ -61,7 +62,7 @@ export function withAnnexes(annexes: Annexes, rule: () => LocalRule | undefined)
   }
 
   /** The directory that gets a new name: `dir` or its annex. EEXIST where the other one has the name. */
-  function holderOf(dir: Node, name: string, isDirectory: boolean, call: Call): Node {
+  function holderOf(dir: Node, name: string, isDirectory: boolean, call: RequestContext): Node {
     if (!(dir instanceof Place)) return dir;
     const local = isLocal(dir, name, isDirectory);
     if (find(local ? dir : annexes.of(dir, call), name, call)) throw exists(dir, name);
@@ -73,7 +74,7 @@ export function withAnnexes(annexes: Annexes, rule: () => LocalRule | undefined)
     dir: Node,
     name: string,
     noReplace: boolean,
-    call: Call,
+    call: RequestContext,
   ): MaybePromise<void> {
     if (!(dir instanceof Place)) throw crossing(node);
     if (find(annexes.of(dir, call), name, call)) throw noReplace ? exists(dir, name) : crossing(node);
@@ -91,7 +92,7 @@ export function withAnnexes(annexes: Annexes, rule: () => LocalRule | undefined)
     dir: Node,
     name: string,
     noReplace: boolean,
-    call: Call,
+    call: RequestContext,
   ): MaybePromise<void> {
     if (!(dir instanceof Place)) return of(node).rename(node, dir, name, noReplace, call);
     const hidden = find(dir, name, call) as Place | undefined;
@@ -106,7 +107,7 @@ export function withAnnexes(annexes: Annexes, rule: () => LocalRule | undefined)
     annex: HostPlace,
     handle: object,
     withAttr: boolean,
-    call: Call,
+    call: RequestContext,
   ): SplicedListing {
     const local = annexes.entries(annex, withAttr, call);
     const names = new Set(local.map(({ name }) => name));

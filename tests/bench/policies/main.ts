@@ -5,7 +5,7 @@
  */
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { type Call, type FileServer, NONUNAME, O, S } from "../../../9p/mod.ts";
+import { type FileServer, NONUNAME, O, type RequestContext, S } from "../../../9p/mod.ts";
 import { parseConfig } from "../../../node/config/mod.ts";
 import { Exports } from "../../../mesh/remote_trees/exports/exports.ts";
 import { buildTree } from "../../../services/mod.ts";
@@ -19,7 +19,7 @@ const MOUNTS = volume ? "" : "mounts: [{ at: /data, mem: {} }]\n";
 const DIR = ["data", "team", "p7", "src"];
 const users = loadUsers({ users: { ann: { uid: 7001, groups: ["staff"] } }, groups: {} });
 const { signal } = new AbortController();
-const CALLS: Record<string, Call> = {
+const CALLS: Record<string, RequestContext> = {
   owner: { user: users.owner, signal },
   user: { user: users.identify("trust", "ann", NONUNAME), signal },
   peer: { user: new Exports([{ path: "/data", to: ["b"], write: true, compute: false }]).user("b"), signal },
@@ -42,7 +42,10 @@ type Server = Required<FileServer<object>>;
 const data = new Uint8Array(100);
 
 /** Each does something to the file of that name, and says how many 9P requests that would be. */
-const WORK: Record<string, (server: Server, root: object, name: string, call: Call) => Promise<number>> = {
+const WORK: Record<
+  string,
+  (server: Server, root: object, name: string, call: RequestContext) => Promise<number>
+> = {
   async "walk, create, write, clunk"(server, root, name, call) {
     const what = { mode: S.IFREG | 0o666, uid: call.user.name };
     const { node, handle } = await server.create(
@@ -69,7 +72,12 @@ const WORK: Record<string, (server: Server, root: object, name: string, call: Ca
   },
 };
 
-async function walk(server: Server, node: object, names: readonly string[], call: Call): Promise<object> {
+async function walk(
+  server: Server,
+  node: object,
+  names: readonly string[],
+  call: RequestContext,
+): Promise<object> {
   for (const name of names) node = await server.walk(node, name, call);
   return node;
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Call, dial, type FileServer, parseAddress, Principals } from "../../../9p/mod.ts";
+import { dial, type FileServer, parseAddress, Principals, type RequestContext } from "../../../9p/mod.ts";
 import { Namespace } from "../../../namespace/mod.ts";
 import { cachedRemote } from "../../../servers/remote/cache/mod.ts";
 import { serve, USERS } from "../in_process.ts";
@@ -10,7 +10,7 @@ import { startExported } from "./exported.ts";
 export async function startCached(): Promise<Started> {
   const far = await startExported();
   const owner = { name: "nobody", groups: new Set(["nobody"]), standing: "owner" } as const;
-  const call: Call = { user: owner, signal: new AbortController().signal };
+  const call: RequestContext = { user: owner, signal: new AbortController().signal };
   const owned = { uid: "nobody", gid: "nobody" };
   const peer = cachedRemote((signal) => dial(parseAddress(far.subject.address), signal), {
     ownRoot: owned,

@@ -1,4 +1,4 @@
-import { type Call, type FileServer, Principals } from "../../../9p/mod.ts";
+import { type FileServer, Principals, type RequestContext } from "../../../9p/mod.ts";
 import { Namespace } from "../../../namespace/mod.ts";
 import { exportedTree } from "../../../mesh/remote_trees/exports/exported_tree.ts";
 import { Exports } from "../../../mesh/remote_trees/exports/exports.ts";
@@ -15,7 +15,7 @@ type Node = Parameters<Namespace["path"]>[0];
 /** A tree in memory at /files, as the node beta sees it that may write there. */
 export async function startExported(): Promise<Started> {
   const owner = { name: "root", groups: new Set(["root"]), standing: "owner" } as const;
-  const call: Call = { user: owner, signal: new AbortController().signal };
+  const call: RequestContext = { user: owner, signal: new AbortController().signal };
   const owned = { uid: "root", gid: "root" };
   const namespace = new Namespace(owned);
   const files = withProbes(mem(owned) as unknown as Server);

@@ -1,4 +1,4 @@
-import { type Call, type FileServer, Principals } from "../../../9p/mod.ts";
+import { type FileServer, Principals, type RequestContext } from "../../../9p/mod.ts";
 import { host } from "../../../servers/host/mod.ts";
 import { serve, USERS } from "../in_process.ts";
 import { ALL } from "../rule.ts";
@@ -63,7 +63,7 @@ export async function serveFolder(): Promise<Folder> {
 
 async function xattrsWork(server: FileServer<object, unknown>): Promise<boolean> {
   const user = { name: "root", groups: new Set(["root"]), standing: "owner" } as const;
-  const call: Call = { user, signal: new AbortController().signal };
+  const call: RequestContext = { user, signal: new AbortController().signal };
   try {
     const root = await server.attach("", call);
     await server.setxattr!(root, "user.lux9.probe", new Uint8Array(1), 0, call);

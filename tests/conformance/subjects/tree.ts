@@ -1,4 +1,4 @@
-import type { Call, FileServer } from "../../../9p/mod.ts";
+import type { FileServer, RequestContext } from "../../../9p/mod.ts";
 import { Namespace } from "../../../namespace/mod.ts";
 import { mem } from "../../../servers/mem/mod.ts";
 import { serve } from "../in_process.ts";
@@ -11,7 +11,7 @@ import { serveFolder } from "./host.ts";
 async function startTree(part: "host" | "mem"): Promise<Started> {
   const owned = { uid: "root", gid: "root" };
   const user = { name: "root", groups: new Set(["root"]), standing: "owner" } as const;
-  const call: Call = { user, signal: new AbortController().signal };
+  const call: RequestContext = { user, signal: new AbortController().signal };
   const folder = await serveFolder();
   const namespace = new Namespace(owned);
   await namespace.mount(folder.server, "/", call, { label: "folder" });

@@ -1,5 +1,5 @@
 /** A directory that is made and cannot be opened, which is one request in 9P2000: it is not there either. */
-import type { Call, FileServer } from "../../../9p/mod.ts";
+import type { FileServer, RequestContext } from "../../../9p/mod.ts";
 import { NineError } from "../../../9p/mod.ts";
 import { Dm } from "../../../9p/wire/stat.ts";
 import assert from "node:assert/strict";
@@ -11,7 +11,7 @@ for (const later of [false, true]) {
     let isFull = false;
     const full = (tree: FileServer): FileServer => ({
       ...tree,
-      open(node: unknown, flags: number, call: Call) {
+      open(node: unknown, flags: number, call: RequestContext) {
         if (!isFull) return tree.open!(node, flags, call);
         const error = new NineError("ENFILE", "No more files can be opened: the test says so");
         if (later) return Promise.reject(error);

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type Call, type MaybePromise, NineError, then } from "../../../9p/mod.ts";
+import { type MaybePromise, NineError, type RequestContext, then } from "../../../9p/mod.ts";
 import type { Result } from "../../cache/mod.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { Slice } from "../../../lib/async/turns.ts";
@@ -35,7 +35,7 @@ export interface Input {
   /** Throws ESTALE if the bytes that were read do not match `hash`. */
   verify(): MaybePromise<void>;
   /** Whether a stored file is surely still as it was opened. It may be asked after `close`, and never fails. */
-  isCurrent?(call: Call): MaybePromise<boolean>;
+  isCurrent?(call: RequestContext): MaybePromise<boolean>;
   close(): void;
 }
 

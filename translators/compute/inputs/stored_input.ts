@@ -1,12 +1,12 @@
 import { createHash, type Hash } from "node:crypto";
 import {
   type Attr,
-  type Call,
   type FileServer,
   type MaybePromise,
   NineError,
   O,
   Qt,
+  type RequestContext,
   S,
   then,
 } from "../../../9p/mod.ts";
@@ -58,7 +58,7 @@ export interface StoredOptions {
   readonly known: HashCache;
   readonly jobs: HashJobs;
   /** Who reads; its signal ends slow reads. It must live as long as the input. */
-  readonly call: Call;
+  readonly call: RequestContext;
   /** Whether a long file may be read in order to hash it. */
   readonly start: boolean;
   /** The memory budget, which several inputs may share. */
@@ -271,7 +271,7 @@ class StoredInput implements Input {
     });
   }
 
-  isCurrent(call: Call): MaybePromise<boolean> {
+  isCurrent(call: RequestContext): MaybePromise<boolean> {
     const { server, node } = this.#options;
     const isSame = (now: Attr) => !this.#isRacy && now.nlink > 0 && identityOf(now) === this.#identity;
     return attempt(() => server.getattr(node, undefined, call), isSame, () => false);

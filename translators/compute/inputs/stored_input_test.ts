@@ -1,6 +1,6 @@
 import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { type Call, type FileServer, O, S } from "../../../9p/mod.ts";
+import { type FileServer, O, type RequestContext, S } from "../../../9p/mod.ts";
 import { mem } from "../../../servers/mem/mod.ts";
 import { HashCache } from "./hash_cache.ts";
 import { HashJobs } from "./hash_jobs.ts";
@@ -12,7 +12,7 @@ const MIB = 1024 * 1024;
 const LONG = 3 * MIB;
 
 const never = new AbortController().signal;
-const call = (signal = never): Call => ({
+const call = (signal = never): RequestContext => ({
   user: { name: "owner", groups: new Set(), standing: "owner" },
   signal,
 });

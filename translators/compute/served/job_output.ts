@@ -1,4 +1,4 @@
-import { type Call, namesOf, NineError, Qt } from "../../../9p/mod.ts";
+import { namesOf, NineError, Qt, type RequestContext } from "../../../9p/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { settleMs } from "../../../lib/time/racy_times.ts";
 import { formatPipeline } from "../../pipeline/mod.ts";
@@ -31,7 +31,7 @@ export class JobOutput extends Output {
   }
 
   /** Throws EACCES if a right has been taken back since the inputs were opened. */
-  checkRights(call: Call): void {
+  checkRights(call: RequestContext): void {
     for (const view of this.#views) this.outputs.options.checkInput?.(view, call);
   }
 
@@ -84,7 +84,7 @@ export class JobOutput extends Output {
   }
 
   /** The file, at a place where the asker could also read it through `/x`. */
-  async #find({ volume, names }: Address, call: Call): Promise<object> {
+  async #find({ volume, names }: Address, call: RequestContext): Promise<object> {
     const { peers, checkInput } = this.outputs.options;
     for (const place of volume === undefined ? ["/"] : peers?.placesOf(volume) ?? []) {
       const path = [...namesOf(place), ...names];
@@ -101,7 +101,7 @@ export class JobOutput extends Output {
     throw new NineError("EACCES", `It lacks ${names.join("/")}, or does not allow --compute for it`);
   }
 
-  async #walk(names: readonly string[], call: Call): Promise<object> {
+  async #walk(names: readonly string[], call: RequestContext): Promise<object> {
     const { files, root, outputOf } = this.outputs.options;
     let node = root();
     for (const name of names) {

@@ -1,4 +1,4 @@
-import { type Call, NineError, reasonOf } from "../../../9p/mod.ts";
+import { NineError, reasonOf, type RequestContext } from "../../../9p/mod.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { readBytes } from "../../../lib/io/read_bytes.ts";
@@ -21,7 +21,7 @@ export class ServedJobs {
 
   constructor(readonly outputs: Outputs) {}
 
-  open({ user }: Call): Opened & { write(offset: number, data: Uint8Array): number } {
+  open({ user }: RequestContext): Opened & { write(offset: number, data: Uint8Array): number } {
     const closed = new AbortController();
     const pieces: Uint8Array[] = [];
     let length = 0;

@@ -1,6 +1,6 @@
 /** Computes many outputs of one directory in one request. The recipe, its modules and its further inputs are checked once. */
 import { Buffer } from "node:buffer";
-import { type Call, type MaybePromise, then } from "../../../9p/mod.ts";
+import { type MaybePromise, type RequestContext, then } from "../../../9p/mod.ts";
 import { BATCH_BYTES_MAX } from "../../../9p/client_only.ts";
 import { readBytes } from "../../../lib/io/read_bytes.ts";
 import type { Evaluation } from "../evaluation.ts";
@@ -31,7 +31,7 @@ export async function makeBatch(
   names: readonly string[],
   inputs: EachInputs,
   { from, jobs, withContents }: { from: number; jobs: number; withContents?: boolean },
-  call: Call,
+  call: RequestContext,
 ): Promise<Made> {
   const common = await commonOf(file, inputs);
   const entries = [...await inputs.list(names)];

@@ -1,4 +1,4 @@
-import { type Call, NineError } from "../../../9p/mod.ts";
+import { NineError, type RequestContext } from "../../../9p/mod.ts";
 import { Asking } from "../asking.ts";
 import { type Look, type Made, type MakeOptions, type Members, Output } from "../output.ts";
 import type { RecipeFile } from "../recipe_file.ts";
@@ -38,7 +38,7 @@ export class EachDirectory extends Output {
     return { size: 0, version: 0, mtimeSec: undefined };
   }
 
-  walk(name: string, call: Call): Promise<Output> {
+  walk(name: string, call: RequestContext): Promise<Output> {
     const names = [...this.names, name];
     return this.#use(call, async (inputs) => {
       if (await inputs.typeOf(names) === "directory") return new EachDirectory(this.file, names);
@@ -46,7 +46,7 @@ export class EachDirectory extends Output {
     });
   }
 
-  members(call: Call): Promise<Members> {
+  members(call: RequestContext): Promise<Members> {
     return this.#use(call, async (inputs): Promise<Members> => {
       const found = await this.#list(inputs);
       const areTrees = await this.outputs.trees.makesTree(inputs.recipe.stages);
@@ -79,7 +79,7 @@ export class EachDirectory extends Output {
    * One answer for many files, from the entry `from` on, so that a client asks only for the missing outputs. Outputs
    * with notes are left out, as the client has to ask for those notes.
    */
-  override make(call: Call, { from = 0, jobs, withContents }: MakeOptions = {}): Promise<Made> {
+  override make(call: RequestContext, { from = 0, jobs, withContents }: MakeOptions = {}): Promise<Made> {
     const { outputs } = this;
     const { compute } = outputs.options;
     return this.#use(call, async (inputs) => {
@@ -127,7 +127,7 @@ export class EachDirectory extends Output {
     });
   }
 
-  sources(call: Call): Promise<Sources> {
+  sources(call: RequestContext): Promise<Sources> {
     return this.#use(call, async (inputs) => {
       const { recipe, search, bases } = inputs;
       const mirrored = await inputs.mirroredBy(this.names);
@@ -138,7 +138,7 @@ export class EachDirectory extends Output {
     });
   }
 
-  override async notes(call: Call): Promise<readonly string[]> {
+  override async notes(call: RequestContext): Promise<readonly string[]> {
     return this.names.length > 0 ? [] : await this.#use(call, (inputs) => inputs.notes());
   }
 
@@ -147,7 +147,7 @@ export class EachDirectory extends Output {
   }
 
   /** One operation, which may be a step of another recipe's search for its inputs. */
-  async #use<T>(call: Call, act: (inputs: EachInputs) => Promise<T>): Promise<T> {
+  async #use<T>(call: RequestContext, act: (inputs: EachInputs) => Promise<T>): Promise<T> {
     const outer = Asking.of(call);
     const within = async (asking: Asking) => {
       const request = this.requestFor(asking, call, outer?.start ?? true);

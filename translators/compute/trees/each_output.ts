@@ -1,4 +1,4 @@
-import type { Call, MaybePromise } from "../../../9p/mod.ts";
+import type { MaybePromise, RequestContext } from "../../../9p/mod.ts";
 import type { Stage } from "../../pipeline/mod.ts";
 import type { Evaluation } from "../evaluation.ts";
 import type { Request } from "../output.ts";
@@ -21,7 +21,7 @@ export class EachOutput extends PipelineOutput {
     return [this.file.outputPath, ...this.names].join("/");
   }
 
-  protected stagesFor(call: Call): MaybePromise<readonly Stage[]> {
+  protected stagesFor(call: RequestContext): MaybePromise<readonly Stage[]> {
     return this.file.stages(call);
   }
 
@@ -62,7 +62,7 @@ export class EachOutput extends PipelineOutput {
     return this.file.withModuleHint(request, () => super.begin(request));
   }
 
-  async sources(call: Call): Promise<Sources> {
+  async sources(call: RequestContext): Promise<Sources> {
     return await this.ask(async (asking) => {
       const request = this.requestFor(asking, call, true);
       try {

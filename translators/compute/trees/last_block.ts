@@ -1,4 +1,4 @@
-import { type Call, type MaybePromise, then } from "../../../9p/mod.ts";
+import { type MaybePromise, type RequestContext, then } from "../../../9p/mod.ts";
 import type { Result } from "../../cache/mod.ts";
 import type { Module } from "../../library/mod.ts";
 import { PathOutput } from "../pipeline_output.ts";
@@ -30,7 +30,7 @@ export class LastBlock {
   }
 
   /** Undefined if the archive or the module has changed. The archive is opened as the user who asks. */
-  get(call: Call): MaybePromise<Block | undefined> {
+  get(call: RequestContext): MaybePromise<Block | undefined> {
     const kept = this.#kept?.deref();
     if (!kept) return undefined;
     const { outputs, target, origin: path } = this.source as PathOutput;

@@ -1,4 +1,4 @@
-import { type Call, type MaybePromise, NineError, reasonOf, then } from "../../../9p/mod.ts";
+import { type MaybePromise, NineError, reasonOf, type RequestContext, then } from "../../../9p/mod.ts";
 import { type Member, readEnvironment } from "../../listing/mod.ts";
 import type { Asking } from "../asking.ts";
 import type { Evaluation } from "../evaluation.ts";
@@ -42,7 +42,7 @@ export class MemberOutput extends Output {
   }
 
   /** The top directory shows without a listing, so that a bad archive does not fail `ls -l` of its folder. */
-  override look(call: Call): MaybePromise<Look> {
+  override look(call: RequestContext): MaybePromise<Look> {
     if (this.names.length === 0) return { size: 0, version: 0, mtimeSec: undefined };
     return then(this.tree.listed(call), (listed) => {
       const member = this.#memberOf(listed);
@@ -50,7 +50,7 @@ export class MemberOutput extends Output {
     });
   }
 
-  walk(name: string, call: Call): MaybePromise<Output> {
+  walk(name: string, call: RequestContext): MaybePromise<Output> {
     return then(this.tree.listed(call), ({ listing, rest }) => {
       const names = [...this.names, name];
       const number = listing.find(names);
@@ -64,7 +64,7 @@ export class MemberOutput extends Output {
   }
 
   /** They stay as they are now, whatever becomes of the input. */
-  members(call: Call): Promise<Members> {
+  members(call: RequestContext): Promise<Members> {
     return this.tree.use(call, (listed) => {
       const { listing, rest, isRestTree } = listed;
       const directory = this.#numberIn(listed);
@@ -88,15 +88,15 @@ export class MemberOutput extends Output {
   }
 
   /** Its line of the listing. */
-  member(call: Call): MaybePromise<Member> {
+  member(call: RequestContext): MaybePromise<Member> {
     return then(this.tree.listed(call), (listed) => this.#memberOf(listed));
   }
 
-  readlink(call: Call): MaybePromise<string> {
+  readlink(call: RequestContext): MaybePromise<string> {
     return then(this.tree.listed(call), (listed) => this.#memberOf(listed).target ?? "");
   }
 
-  override open(call: Call): MaybePromise<Opened> {
+  override open(call: RequestContext): MaybePromise<Opened> {
     return then(this.tree.lastBlock.get(call), (block) =>
       (block && this.#openIn(block)) ??
         this.#open(call).catch(async (thrown) => await (await this.#alone(thrown, call)).open(call)));
@@ -111,12 +111,12 @@ export class MemberOutput extends Output {
   }
 
   /** One bad member fails its whole block. Members that have a key are then read one by one. */
-  async #alone(thrown: unknown, call: Call): Promise<MemberOutput> {
+  async #alone(thrown: unknown, call: RequestContext): Promise<MemberOutput> {
     if (!(thrown instanceof ModuleFailure) || !isSeparable(await this.member(call))) throw thrown;
     return new MemberOutput(this.tree, this.names, this.type, true);
   }
 
-  #open(call: Call): Promise<Opened> {
+  #open(call: RequestContext): Promise<Opened> {
     return this.tree.use(call, async (open, asking) => {
       const member = this.#memberOf(open);
       const look = lookOf(member, open);
@@ -155,12 +155,12 @@ export class MemberOutput extends Output {
     }
   }
 
-  sources(call: Call): Promise<Sources> {
+  sources(call: RequestContext): Promise<Sources> {
     return this.tree.source.sources(call);
   }
 
   /** The top directory has the notes of the listing. */
-  override async notes(call: Call): Promise<readonly string[]> {
+  override async notes(call: RequestContext): Promise<readonly string[]> {
     if (this.names.length > 0) return this.type === "file" ? await super.notes(call) : [];
     return await this.tree.use(call, ({ evaluations, listing, stage }) => [
       ...evaluations.flatMap(({ notes }) => notes),
@@ -168,7 +168,7 @@ export class MemberOutput extends Output {
     ]);
   }
 
-  override async explain(call: Call, making?: Making): Promise<Explanation> {
+  override async explain(call: RequestContext, making?: Making): Promise<Explanation> {
     const { path } = this;
     let open: OpenTree;
     try {
@@ -219,7 +219,12 @@ export class MemberOutput extends Output {
     );
   }
 
-  async #range(open: OpenTree, asking: Asking, call: Call, start: boolean): Promise<Input | undefined> {
+  async #range(
+    open: OpenTree,
+    asking: Asking,
+    call: RequestContext,
+    start: boolean,
+  ): Promise<Input | undefined> {
     const member = this.#memberOf(open);
     const about = { path: this.path, version: open.version, mtimeSec: open.mtimeSec };
     if (member.block === undefined) {

@@ -1,9 +1,9 @@
 import {
-  type Call,
   errnoOf,
   type MaybePromise,
   NineError,
   reasonOf,
+  type RequestContext,
   then,
   type User,
 } from "../../../9p/mod.ts";
@@ -70,19 +70,19 @@ export class Tree {
   }
 
   /** As the inputs are now. At once, if this user has just asked. */
-  listed(call: Call): MaybePromise<Listed> {
+  listed(call: RequestContext): MaybePromise<Listed> {
     const recent = this.#recent;
     const listed = recent?.user === call.user && performance.now() < recent.untilMs && recent.listed.deref();
     if (!listed) return this.#list(call);
     return then(areCurrent(recent.stored, call), (areSame) => areSame ? listed : this.#list(call));
   }
 
-  #list(call: Call): Promise<Listed> {
+  #list(call: RequestContext): Promise<Listed> {
     return this.use(call, (open) => open);
   }
 
   /** Opens the tree for one operation, which may be a step of a recipe's search for its inputs. */
-  async use<T>(call: Call, act: (open: OpenTree, asking: Asking) => MaybePromise<T>): Promise<T> {
+  async use<T>(call: RequestContext, act: (open: OpenTree, asking: Asking) => MaybePromise<T>): Promise<T> {
     const outer = Asking.of(call);
     if (outer) {
       const open = await this.open(outer.asking, call, outer.start).catch((thrown) => {
@@ -106,7 +106,7 @@ export class Tree {
   }
 
   /** It stays open until `asking` ends. With `start` false, undefined unless the listing is in the cache. */
-  async open(asking: Asking, call: Call, start: boolean): Promise<OpenTree | undefined> {
+  async open(asking: Asking, call: RequestContext, start: boolean): Promise<OpenTree | undefined> {
     const { source } = this;
     const known = asking.shared.trees.get(source.id);
     if (known) return known;
@@ -120,7 +120,7 @@ export class Tree {
     }
   }
 
-  async #open(request: Request, call: Call): Promise<OpenTree | undefined> {
+  async #open(request: Request, call: RequestContext): Promise<OpenTree | undefined> {
     const { source } = this;
     const { trees } = source.outputs;
     const { stages, open, labels, mtimeSec = 0 } = await source.plan(request);
@@ -185,7 +185,7 @@ export class Tree {
   }
 }
 
-function areCurrent(inputs: readonly Input[], call: Call, index = 0): MaybePromise<boolean> {
+function areCurrent(inputs: readonly Input[], call: RequestContext, index = 0): MaybePromise<boolean> {
   if (index === inputs.length) return true;
   return then(
     inputs[index].isCurrent?.(call) ?? false,

@@ -1,4 +1,4 @@
-import { type Call, errnoOf, NineError, reasonOf } from "../../../9p/mod.ts";
+import { errnoOf, NineError, reasonOf, type RequestContext } from "../../../9p/mod.ts";
 import { type Environment, INVERSE, readEnvironment } from "../../listing/mod.ts";
 import type { Stage } from "../../pipeline/mod.ts";
 import { type Input, Inputs, resultInput } from "../inputs/input.ts";
@@ -22,7 +22,7 @@ export class Lens implements Disposable {
     readonly stages: readonly Stage[],
     readonly names: readonly string[],
     readonly path: string,
-    readonly call: Call,
+    readonly call: RequestContext,
   ) {}
 
   /** Takes over an input, and closes it at the end. */

@@ -1,4 +1,4 @@
-import { type Call, errnoOf, type MaybePromise, NineError, reasonOf } from "../../../9p/mod.ts";
+import { errnoOf, type MaybePromise, NineError, reasonOf, type RequestContext } from "../../../9p/mod.ts";
 import { Serial } from "../../../lib/async/serial.ts";
 import type { Input } from "../inputs/input.ts";
 import type { Look } from "../output.ts";
@@ -8,7 +8,7 @@ import type { Draft } from "./draft.ts";
 export interface Saving {
   readonly path: string;
   /** Writes the source, or throws why not. With `isAppend`, the draft has only grown at its end since the open. */
-  save(edited: Input, isAppend: boolean, call: Call): Promise<void>;
+  save(edited: Input, isAppend: boolean, call: RequestContext): Promise<void>;
   /** Keeps a refused text, and returns its path. */
   keep(draft: Draft): Promise<string>;
   /** Frees the draft. */
@@ -64,13 +64,13 @@ export class OpenView {
   }
 
   /** Saves. It repeats a refusal until the draft changes. */
-  async sync(call: Call): Promise<void> {
+  async sync(call: RequestContext): Promise<void> {
     await this.#queueSave(call, false);
     if (this.#refusal) throw this.#refusal;
   }
 
   /** Saves changes that no fsync has answered for. */
-  async close(call: Call): Promise<void> {
+  async close(call: RequestContext): Promise<void> {
     try {
       if (await this.#queueSave(call, true) && this.#refusal) throw this.#refusal;
     } finally {
@@ -91,7 +91,7 @@ export class OpenView {
   }
 
   /** False if there was nothing to save. */
-  async #queueSave(call: Call, isLast: boolean): Promise<boolean> {
+  async #queueSave(call: RequestContext, isLast: boolean): Promise<boolean> {
     this.#savesWaiting++;
     try {
       return await this.#serial.run(() => this.#save(call, isLast));
@@ -101,7 +101,7 @@ export class OpenView {
     }
   }
 
-  async #save(call: Call, isLast: boolean): Promise<boolean> {
+  async #save(call: RequestContext, isLast: boolean): Promise<boolean> {
     const { draft, saving } = this;
     const changes = this.#changes;
     if (changes === this.#savedChanges) return false;

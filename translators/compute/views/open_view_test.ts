@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
-import { type Call, NineError } from "../../../9p/mod.ts";
+import { NineError, type RequestContext } from "../../../9p/mod.ts";
 import { Draft } from "./draft.ts";
 import { OpenView } from "./open_view.ts";
 
@@ -27,6 +27,6 @@ for (
     );
     await view.write(0, new Uint8Array(written));
     assert.throws(() => view.write(written, new Uint8Array(8)), /full/);
-    await assert.rejects(view.close({ signal: new AbortController().signal } as Call), message);
+    await assert.rejects(view.close({ signal: new AbortController().signal } as RequestContext), message);
   });
 }

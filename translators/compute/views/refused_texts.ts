@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { mkdir, open, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { type Call, NineError } from "../../../9p/mod.ts";
+import { NineError, type RequestContext } from "../../../9p/mod.ts";
 import { unless } from "../../../os/mod.ts";
 import { piecesOf, type Readable } from "../inputs/input.ts";
 import { type Look, type Members, type Opened, Output } from "../output.ts";
@@ -59,7 +59,7 @@ export class RefusedTexts extends Kept {
     return { size: 0, version: 0, mtimeSec: undefined };
   }
 
-  async walk(name: string, { user }: Call): Promise<Output> {
+  async walk(name: string, { user }: RequestContext): Promise<Output> {
     const file = join(this.#folderOf(user.name), name);
     if (!await unless(["ENOENT"], stat(file))) {
       throw new NineError("ENOENT", `${user.name} has no refused text ${JSON.stringify(name)}`);
@@ -67,7 +67,7 @@ export class RefusedTexts extends Kept {
     return new RefusedText(this.outputs, `${this.path}/${name}`, file);
   }
 
-  async members({ user }: Call): Promise<Members> {
+  async members({ user }: RequestContext): Promise<Members> {
     const names = user.scopes ? [] : await namesIn(this.#folderOf(user.name));
     const entries = names.map((name, i) => ({ name, type: "file" as const, cookie: i + 1 }));
     return (cookie, max) => entries.slice(cookie, cookie + max);

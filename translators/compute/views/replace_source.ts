@@ -1,4 +1,13 @@
-import { type Attr, type Call, type FileServer, NineError, O, Qt, S, then } from "../../../9p/mod.ts";
+import {
+  type Attr,
+  type FileServer,
+  NineError,
+  O,
+  Qt,
+  type RequestContext,
+  S,
+  then,
+} from "../../../9p/mod.ts";
 import { withoutSetid } from "../../../lib/without_setid.ts";
 import { unless } from "../../../os/mod.ts";
 import { piecesOf, type Readable } from "../inputs/input.ts";
@@ -23,7 +32,12 @@ export interface Found {
 }
 
 /** Throws unless the caller may write the file, and a rename can replace it. Returns its attributes. */
-export async function checkWritable(files: Server, node: object, path: string, call: Call): Promise<Attr> {
+export async function checkWritable(
+  files: Server,
+  node: object,
+  path: string,
+  call: RequestContext,
+): Promise<Attr> {
   const handle = await files.open?.(node, O.WRONLY, call);
   await files.close?.(node, handle, call);
   const attr = await files.getattr(node, undefined, call);
@@ -57,10 +71,10 @@ export async function replaceSource(
   source: Source,
   { attr: before, holder }: Found,
   contents: Readable,
-  { user: { name: user, groups, standing }, session, tag, signal }: Call,
+  { user: { name: user, groups, standing }, session, tag, signal }: RequestContext,
 ): Promise<void> {
   const { dir, name } = source;
-  const call: Call = { user: { name: user, groups, standing: "owner" }, session, tag, signal };
+  const call: RequestContext = { user: { name: user, groups, standing: "owner" }, session, tag, signal };
   const uninterrupted = { ...call, signal: new AbortController().signal };
   // A volume keeps no history of an abandoned file with such a name.
   const temporary = `.lux9-part-${crypto.getRandomValues(new Uint8Array(12)).toHex()}`;
@@ -98,7 +112,7 @@ async function fill(
   node: object,
   handle: unknown,
   contents: Readable,
-  call: Call,
+  call: RequestContext,
 ): Promise<void> {
   let offset = 0;
   for await (const piece of piecesOf(contents)) {
@@ -119,7 +133,7 @@ async function copyAttributes(
   from: object,
   attr: Attr,
   to: object,
-  call: Call,
+  call: RequestContext,
 ): Promise<void> {
   const { uid, gid, mode } = attr;
   const made = await files.getattr(to, undefined, call);
@@ -137,7 +151,7 @@ async function copyAttributes(
 }
 
 /** The source is replaced by now, so a server that cannot sync a directory must not make the save look refused. */
-async function syncDirectory(files: Server, dir: object, call: Call): Promise<void> {
+async function syncDirectory(files: Server, dir: object, call: RequestContext): Promise<void> {
   try {
     const handle = await files.open?.(dir, O.RDONLY, call);
     try {

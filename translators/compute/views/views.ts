@@ -1,4 +1,12 @@
-import { type Call, Errno, errnoOf, type MaybePromise, NineError, O, then } from "../../../9p/mod.ts";
+import {
+  Errno,
+  errnoOf,
+  type MaybePromise,
+  NineError,
+  O,
+  type RequestContext,
+  then,
+} from "../../../9p/mod.ts";
 import { Serial } from "../../../lib/async/serial.ts";
 import { type Input, type Readable, SHORT_BYTES } from "../inputs/input.ts";
 import type { Outputs } from "../outputs.ts";
@@ -63,7 +71,7 @@ export class Views {
   }
 
   /** EROFS unless `isWritable`; EACCES unless the caller may read, compute with and write the source. */
-  async open(place: ViewPlace, flags: number, call: Call): Promise<OpenView> {
+  async open(place: ViewPlace, flags: number, call: RequestContext): Promise<OpenView> {
     const { files } = this.outputs.options;
     const { dir, name, names, path } = place;
     const stages = this.outputs.pipeline(place.pipeline);
@@ -72,7 +80,7 @@ export class Views {
       throw new NineError("EROFS", `${path} is read-only, as ${obstacle}: change its source instead`);
     }
     const source: Source = { dir, name, path: `${pathOf(files, dir).replace(/\/$/, "")}/${name}` };
-    const lensFor = (call: Call) => new Lens(this.outputs, stages, names, path, call);
+    const lensFor = (call: RequestContext) => new Lens(this.outputs, stages, names, path, call);
     const user = call.user.name;
     const draft = this.#newDraft(user);
     const turns = this.#join(source.path);
@@ -95,7 +103,7 @@ export class Views {
       closed();
       throw thrown;
     }
-    const save = (edited: Input, isAppend: boolean, call: Call) =>
+    const save = (edited: Input, isAppend: boolean, call: RequestContext) =>
       turns.serial.run(async () => {
         if (!isAppend && turns.outdated.has(edited.hash)) throw changedMeanwhile(source);
         using lens = lensFor(call);
@@ -141,7 +149,13 @@ export class Views {
   }
 
   /** Returns the hash of the source as it is afterwards. */
-  async #save(source: Source, now: OpenSource, edited: Input, lens: Lens, call: Call): Promise<string> {
+  async #save(
+    source: Source,
+    now: OpenSource,
+    edited: Input,
+    lens: Lens,
+    call: RequestContext,
+  ): Promise<string> {
     const made = await lens.put(now.input, edited);
     if (made.hash !== now.input.hash) {
       await replaceSource(this.outputs.options.files, source, now, made, call);
@@ -163,7 +177,7 @@ export class Views {
   }
 
   /** The attributes are from before the contents were read, so any later change shows in them. */
-  async #openSource({ dir, name, path }: Source, lens: Lens, call: Call): Promise<OpenSource> {
+  async #openSource({ dir, name, path }: Source, lens: Lens, call: RequestContext): Promise<OpenSource> {
     const { files, outputOf } = this.outputs.options;
     const node = await files.walk(dir, name, call);
     if (outputOf(node)) {

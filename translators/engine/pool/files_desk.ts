@@ -1,12 +1,12 @@
 /** The main isolate's side of remote_files.ts: the trees that one run was given, and what it holds in them. */
 import {
-  type Call,
   canWrite,
   checkNewName,
   type FileServer,
   type MaybePromise,
   NineError,
   O,
+  type RequestContext,
   then,
 } from "../../../9p/mod.ts";
 import { always, recover } from "../../../lib/async/maybe_promise.ts";
@@ -29,7 +29,7 @@ interface KnownNode {
 interface Tree {
   // deno-lint-ignore no-explicit-any -- a file server's nodes and handles are its own.
   readonly server: FileServer<any, any>;
-  readonly call: Call;
+  readonly call: RequestContext;
   readonly writable: boolean;
   readonly ids: Map<unknown, KnownNode>;
 }

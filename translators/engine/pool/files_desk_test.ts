@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { type Call, Errno, NineError, O, S, type User } from "../../../9p/mod.ts";
+import { Errno, NineError, O, type RequestContext, S, type User } from "../../../9p/mod.ts";
 import { mem } from "../../../servers/mem/mod.ts";
 import { FilesDesk } from "./files_desk.ts";
 import type { FileOp, NodeCard } from "../protocol/remote_files.ts";
 
 const OWNER: User = { name: "owner", groups: new Set(["owner"]), standing: "owner" };
-const CALL: Call = { user: OWNER, signal: new AbortController().signal };
+const CALL: RequestContext = { user: OWNER, signal: new AbortController().signal };
 
 function desk(writable: boolean) {
   const server = mem();

@@ -4,7 +4,6 @@
  */
 import {
   type Attr,
-  type Call,
   type Change,
   type Created,
   type Creation,
@@ -12,6 +11,7 @@ import {
   type FileServer,
   NineError,
   type Qid,
+  type RequestContext,
   type StatFs,
   type U64,
 } from "../../../9p/mod.ts";
@@ -192,7 +192,7 @@ export class RemoteFiles implements FileServer<NodeCard, number> {
 const NODES_MAX = 8192;
 
 /** A guest's request is aborted only by ending its run. */
-export const GUEST_CALL: Call = {
+export const GUEST_CALL: RequestContext = {
   user: { name: "none", groups: new Set(), standing: "none" },
   signal: new AbortController().signal,
 };

@@ -1,5 +1,5 @@
 /** For tests: a guest without an engine (a piece of memory and calls by name), and modules run by V8's own WebAssembly. */
-import { type Call, type FileServer, NineError, type User } from "../../../9p/mod.ts";
+import { type FileServer, NineError, type RequestContext, type User } from "../../../9p/mod.ts";
 import { Oflag } from "../abi.ts";
 import { RunClock } from "../clock.ts";
 import { Errno, type ErrnoName } from "../errno.ts";
@@ -11,7 +11,7 @@ import { DIRECTORY_RIGHTS, FILE_RIGHTS, TREE_RIGHTS } from "../rights.ts";
 import { WasiExit } from "../stop.ts";
 
 const owner: User = { name: "me", groups: new Set(["us"]), standing: "owner" };
-export const call: Call = { user: owner, signal: new AbortController().signal };
+export const call: RequestContext = { user: owner, signal: new AbortController().signal };
 
 /** A server's root as a directory that a guest is given. */
 export function preopen(server: FileServer, options: Partial<Preopen> = {}): Preopen {

@@ -2,11 +2,11 @@ import { Namespace } from "../../../../namespace/mod.ts";
 import { host } from "../../../../servers/host/mod.ts";
 import { mem } from "../../../../servers/mem/mod.ts";
 import { Principals } from "../../../principal.ts";
-import type { Call, FileServer } from "../../../server/file_server.ts";
+import type { FileServer, RequestContext } from "../../../server/file_server.ts";
 import { serverSide } from "../server_side.ts";
 import type { CopySide } from "../side.ts";
 
-const owner: Call = {
+const owner: RequestContext = {
   user: { name: "uid:0", groups: new Set(["gid:0"]), standing: "owner" },
   signal: new AbortController().signal,
 };

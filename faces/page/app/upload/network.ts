@@ -1,5 +1,5 @@
 import { apiUrl, hasStatus, requestNode } from "../base/api.ts";
-import type { Call, Network } from "./sender.ts";
+import type { Network, UploadRequest } from "./sender.ts";
 
 /** A connection can die without a sign, as when a phone leaves its Wi-Fi. */
 const STALL_MS = 60_000;
@@ -9,7 +9,9 @@ const PAUSE_MS = 1000;
 export const network: Network = { send, awaitNode };
 
 /** `fetch` reports no progress of an upload. */
-function send({ method, route, headers = {}, body, signal, onSent }: Call): Promise<Response | undefined> {
+function send(
+  { method, route, headers = {}, body, signal, onSent }: UploadRequest,
+): Promise<Response | undefined> {
   const url = new URL(apiUrl(route), location.origin).href;
   if (!body) {
     const either = AbortSignal.any([AbortSignal.timeout(STALL_MS), ...signal ? [signal] : []]);

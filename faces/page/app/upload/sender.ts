@@ -6,7 +6,7 @@
 import { encodePath } from "../base/paths.ts";
 import { sizeText } from "../base/words.ts";
 
-export interface Call {
+export interface UploadRequest {
   readonly method: string;
   /** Below /api/v1/. */
   readonly route: string;
@@ -18,7 +18,7 @@ export interface Call {
 
 export interface Network {
   /** The whole answer, or undefined if the connection was lost. */
-  send(call: Call): Promise<Response | undefined>;
+  send(call: UploadRequest): Promise<Response | undefined>;
   /** Pauses, and waits until the node answers. Returns whether it was out of reach. */
   awaitNode(failures: number, signal: AbortSignal): Promise<boolean>;
 }
@@ -175,7 +175,7 @@ export class Sender {
   }
 
   /** Makes one request, and adapts the size of parts to its outcome. */
-  async #call(upload: Upload, call: Call): Promise<Response> {
+  async #call(upload: Upload, call: UploadRequest): Promise<Response> {
     const { signal } = upload;
     const bytes = call.body?.byteLength ?? 0;
     const startedMs = performance.now();

@@ -1,4 +1,4 @@
-import type { Attr, Call, FileServer, Invalidation, U64 } from "../../../../9p/mod.ts";
+import type { Attr, FileServer, Invalidation, RequestContext, U64 } from "../../../../9p/mod.ts";
 import { LEASES_MAX, type News } from "../../../../9p/leases/mod.ts";
 import { Slice } from "../../../../lib/async/turns.ts";
 import { evictOldest } from "../../../../lib/evict_oldest.ts";
@@ -141,13 +141,13 @@ export class LeaseTable {
   }
 
   /** Finds the changes that inotify misses, such as stores through mmap and new hard links, unless that was just done. */
-  recheck(owner: Call): Promise<void> | undefined {
+  recheck(owner: RequestContext): Promise<void> | undefined {
     if (this.#rechecking || performance.now() - this.#recheckedAtMs < RECHECK_MS) return this.#rechecking;
     this.#recheckedAtMs = performance.now();
     return this.#rechecking = this.#recheckAll(owner).finally(() => this.#rechecking = undefined);
   }
 
-  async #recheckAll(owner: Call): Promise<void> {
+  async #recheckAll(owner: RequestContext): Promise<void> {
     const slice = new Slice();
     const oldestMs = performance.now() - RECHECKED.ageMsMax;
     for (const [path, grantedMs] of [...this.#rechecked]) {
@@ -159,7 +159,7 @@ export class LeaseTable {
     }
   }
 
-  async #isUnchanged({ node, stamp }: Lease, owner: Call): Promise<boolean> {
+  async #isUnchanged({ node, stamp }: Lease, owner: RequestContext): Promise<boolean> {
     try {
       return stampOf(await this.server.getattr(node, undefined, owner)) === stamp;
     } catch {

@@ -1,6 +1,5 @@
 import {
   type Attr,
-  type Call,
   type Entry,
   type FileServer,
   type Invalidation,
@@ -9,6 +8,7 @@ import {
   type Principals,
   type Qid,
   Qt,
+  type RequestContext,
   S,
   WATCHED_XATTR,
 } from "../../../../9p/mod.ts";
@@ -34,7 +34,7 @@ type Node = Parameters<Namespace["path"]>[0];
 export interface LeaseHost {
   readonly namespace: Namespace;
   /** A request of the node's owner, who alone may have directories watched. */
-  readonly call: Call;
+  readonly call: RequestContext;
 }
 
 /** A description that gets a lease, unless its file changes before the reply is sent. */
@@ -70,7 +70,7 @@ export class Survey {
     readonly table: LeaseTable,
     readonly host: LeaseHost,
     readonly principals: Principals,
-    readonly call: Call,
+    readonly call: RequestContext,
   ) {
     this.#server = table.server;
   }

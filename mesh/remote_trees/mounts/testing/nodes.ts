@@ -1,6 +1,6 @@
 /** Two nodes for tests: one that exports files, and one that shows the trees of others. */
 import { type Served, served } from "../../../../9p/client/testing/served.ts";
-import { type Call, type FileServer, Tree, type User } from "../../../../9p/mod.ts";
+import { type FileServer, type RequestContext, Tree, type User } from "../../../../9p/mod.ts";
 import { Namespace } from "../../../../namespace/mod.ts";
 import { parseConfig } from "../../../../node/config/mod.ts";
 import { Exports } from "../../exports/exports.ts";
@@ -11,7 +11,7 @@ import { type PeerTree, type PeerTrees, peerTrees } from "../peer_trees.ts";
 
 export const users = testUsers({ users: {}, groups: {} });
 export const owned = { uid: users.owner.name, gid: [...users.owner.groups][0] };
-export const call: Call = { user: users.owner, signal: new AbortController().signal };
+export const call: RequestContext = { user: users.owner, signal: new AbortController().signal };
 export const presence = (): ReturnType<PeerTree["presence"]> => ({ isThere: true, sinceMs: 0 });
 const ann: User = { name: "ann", groups: new Set(["ann"]), standing: "claimed" };
 

@@ -1,4 +1,4 @@
-import type { Call, FileServer } from "../../../../9p/mod.ts";
+import type { FileServer, RequestContext } from "../../../../9p/mod.ts";
 import type { Chunks, LentSpools } from "../../../../state/ingest/mod.ts";
 import type { Piece } from "../block_hashes.ts";
 import type { Author } from "../../../../state/entries/mod.ts";
@@ -7,7 +7,7 @@ import type { VolumeStore } from "../../../../state/volume/mod.ts";
 /** The node's tree, as one folder needs it. */
 export interface TreeAccess {
   readonly server: FileServer<object, unknown>;
-  readonly call: Call;
+  readonly call: RequestContext;
   /** The volume that holds a directory. Throws ENOENT if it is in none. */
   volumeOf(directory: object): Promise<VolumeAccess>;
   /** Reports changes of the absolute paths that begin with `path`. `isDeep`: everything below may have changed. Returns the function that ends it. */

@@ -1,5 +1,5 @@
 import { Errno, errnoOf, NineError, O, Qt, S, then } from "../../../../9p/interface/mod.ts";
-import type { Attr, Call, FileServer, MaybePromise } from "../../../../9p/mod.ts";
+import type { Attr, FileServer, MaybePromise, RequestContext } from "../../../../9p/mod.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import { BLOCK_BYTES, changedMeanwhile, copiedBits, kindOf, split } from "../entry.ts";
 import type { Entry, FolderSpec, Xattrs } from "../types.ts";
@@ -20,7 +20,7 @@ export interface Found {
 /** Finds and reads the files below a folder's path in the tree. It never follows a symlink. */
 export class TreeFiles {
   readonly server: FileServer<object, unknown>;
-  readonly call: Call;
+  readonly call: RequestContext;
   #root: (Held & { readonly volume: VolumeAccess }) | undefined;
 
   constructor(readonly spec: FolderSpec, readonly access: TreeAccess) {
