@@ -2,7 +2,7 @@ import { namesOf, pathOf, Qt, type Tree } from "../9p/client_only.ts";
 import type { RemoteEntry } from "../9p/mod.ts";
 import type { Bulk } from "../faces/bulk/mod.ts";
 import { mapConcurrently } from "../lib/async/slots.ts";
-import { Errno, errnoOf, unless } from "../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno } from "../os/mod.ts";
 
 /** Files of one directory that are removed at a time. */
 const REMOVED_MAX = 64;
@@ -11,7 +11,7 @@ type OnError = (path: string, thrown: unknown) => void;
 
 /** Whether there is a directory, following links. */
 export async function isDirectory(tree: Tree, path: string): Promise<boolean> {
-  const attr = await unless(["ENOENT"], tree.stat(path, { follow: true }));
+  const attr = await ignoreErrno(["ENOENT"], tree.stat(path, { follow: true }));
   return attr !== undefined && (attr.qid.type & Qt.DIR) !== 0;
 }
 

@@ -53,7 +53,7 @@ export function reasonOf(thrown: unknown): string {
 }
 
 /** The promise's value, or undefined if it fails with one of these errors. */
-export function unless<T>(codes: readonly ErrnoName[], promise: Promise<T>): Promise<T | undefined> {
+export function ignoreErrno<T>(codes: readonly ErrnoName[], promise: Promise<T>): Promise<T | undefined> {
   return promise.catch((thrown) => {
     if (codes.some((code) => Errno[code] === errnoOf(thrown))) return undefined;
     throw thrown;
@@ -61,7 +61,7 @@ export function unless<T>(codes: readonly ErrnoName[], promise: Promise<T>): Pro
 }
 
 /** The function's value, or undefined if it throws one of these errors. */
-export function unlessSync<T>(codes: readonly ErrnoName[], act: () => T): T | undefined {
+export function ignoreErrnoSync<T>(codes: readonly ErrnoName[], act: () => T): T | undefined {
   try {
     return act();
   } catch (thrown) {

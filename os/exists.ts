@@ -1,8 +1,8 @@
-import { unlessSync } from "./error.ts";
+import { ignoreErrnoSync } from "./error.ts";
 
 /** Whether a path leads to a file. Throws if that is unknown, so use it wherever "no" would change or leave out data. */
 export function isPresent(path: string): boolean {
-  return unlessSync(["ENOENT", "ENOTDIR"], () => Deno.statSync(path)) !== undefined;
+  return ignoreErrnoSync(["ENOENT", "ENOTDIR"], () => Deno.statSync(path)) !== undefined;
 }
 
 /** Follows links. Undefined if that fails, for whatever reason. */

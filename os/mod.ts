@@ -8,7 +8,16 @@ export { ABANDONED, surviveAbandonedPromises } from "./abandoned_promises.ts";
 export { type BackOff, backOffMs } from "./back_off.ts";
 export { denoPath } from "./deno_path.ts";
 export { Errno, type ErrnoName, errnoName } from "./errno.ts";
-export { errnoOf, Exit, EXITS, NineError, reasonOf, unless, unlessSync, withoutStack } from "./error.ts";
+export {
+  errnoOf,
+  Exit,
+  EXITS,
+  ignoreErrno,
+  ignoreErrnoSync,
+  NineError,
+  reasonOf,
+  withoutStack,
+} from "./error.ts";
 export { exists, isPresent, statIfThere } from "./exists.ts";
 export { isWithin, joinPath, resolvePath } from "./path.ts";
 export { removeQuietly } from "./remove_quietly.ts";

@@ -1,5 +1,5 @@
 import { type Identity, IDENTITY_XATTR, parseIdentity } from "../identity.ts";
-import { NineError, unless } from "../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../os/mod.ts";
 import { O, type Qid, Qt } from "../qid.ts";
 import type { Change, LockRequest, StatFs } from "../server/file_server.ts";
 import type { Forwarding } from "../server/forwarding.ts";
@@ -78,7 +78,7 @@ export class RemoteFile implements AsyncDisposable {
   /** open(5) has Tcreate fail for an existing name, but Plan 9's exportfs empties that file instead. */
   async #checkMissing(name: string, signal?: AbortSignal): Promise<void> {
     // A server may report a missing name in words that we do not know, which read as EIO.
-    const found = await unless(["ENOENT", "EIO"], this.walk([name], signal));
+    const found = await ignoreErrno(["ENOENT", "EIO"], this.walk([name], signal));
     if (!found) return;
     await found.close(signal);
     throw new NineError("EEXIST", "File exists");
@@ -168,7 +168,7 @@ export class RemoteFile implements AsyncDisposable {
 
   /** Which file it is, on whatever server it is looked at; undefined where the server does not say. */
   async identity(signal?: AbortSignal): Promise<Identity | undefined> {
-    const bytes = await unless(["ENODATA", "EOPNOTSUPP"], this.getxattr(IDENTITY_XATTR, signal));
+    const bytes = await ignoreErrno(["ENODATA", "EOPNOTSUPP"], this.getxattr(IDENTITY_XATTR, signal));
     const found = bytes && parseIdentity(new TextDecoder().decode(bytes));
     return found && { ...found, qidPath: this.qid.path };
   }

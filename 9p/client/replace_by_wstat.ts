@@ -1,4 +1,4 @@
-import { NineError, reasonOf, unless } from "../../os/mod.ts";
+import { ignoreErrno, NineError, reasonOf } from "../../os/mod.ts";
 import { verbsOf } from "./dialects/verbs_of.ts";
 import type { RemoteFile } from "./remote_file.ts";
 
@@ -48,5 +48,8 @@ export async function replaceByWstat(
     throw thrown;
   }
   // The rename has succeeded, even if the server does not let the old file go.
-  await unless(["ENOENT", "EACCES", "EPERM", "EBUSY", "EIO"], old.remove(AbortSignal.timeout(STEP_MS_MAX)));
+  await ignoreErrno(
+    ["ENOENT", "EACCES", "EPERM", "EBUSY", "EIO"],
+    old.remove(AbortSignal.timeout(STEP_MS_MAX)),
+  );
 }

@@ -1,5 +1,5 @@
 import { ask } from "../../faces/client/control/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import type { TestResult } from "../../services/notify/settings.ts";
 import type { Command } from "../command_line/command.ts";
 import { subcommand } from "../command_line/subcommands.ts";
@@ -22,7 +22,7 @@ Examples:
 
 async function test({ json, ...where }: WhereAndJson): Promise<void> {
   await using tree = await reach(where);
-  if (!await unless(["ENOENT"], tree.stat("/notify.ctl"))) {
+  if (!await ignoreErrno(["ENOENT"], tree.stat("/notify.ctl"))) {
     throw new Exit("failed", "The node runs a version without notifications: upgrade and restart it");
   }
   const results: TestResult[] = JSON.parse(await ask(tree, ["test"], "/notify.ctl"));

@@ -1,6 +1,6 @@
 /** A lock does not wait for volumes, so its new holder is told when it may not see the last holder's changes. */
 import type { MeshStatus } from "../../services/mesh/mod.ts";
-import { reasonOf, unless } from "../../os/mod.ts";
+import { ignoreErrno, reasonOf } from "../../os/mod.ts";
 import { visible, warn } from "../output.ts";
 import { reach, type Where } from "../reach.ts";
 
@@ -9,7 +9,7 @@ export async function warnOfStaleVolumes(where: Where, lastHolder: string | unde
   try {
     await using tree = await reach(where);
     // A node without a mesh has no such file, and other users than the owner may not read it.
-    const text = await unless(["ENOENT", "EACCES"], tree.readText("/mesh/status.json"));
+    const text = await ignoreErrno(["ENOENT", "EACCES"], tree.readText("/mesh/status.json"));
     for (const stale of text === undefined ? [] : staleVolumes(JSON.parse(text), lastHolder)) {
       warn(
         visible(

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { Tree } from "../../9p/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
-import { joinPath, NineError, replaceFile, unless } from "../../os/mod.ts";
+import { ignoreErrno, joinPath, NineError, replaceFile } from "../../os/mod.ts";
 
 const Run = z.object({
   /** Also the name of the snapshots before it. Later runs have greater ones. */
@@ -41,7 +41,7 @@ export class Journal {
   }
 
   async all(): Promise<Run[]> {
-    const entries = await unless(["ENOENT"], Array.fromAsync(Deno.readDir(this.#folder))) ?? [];
+    const entries = await ignoreErrno(["ENOENT"], Array.fromAsync(Deno.readDir(this.#folder))) ?? [];
     const names = entries.map(({ name }) => name).filter((name) => /^ask-.*\.json$/.test(name)).sort()
       .reverse();
     return await Promise.all(names.map(async (name) => {
@@ -63,7 +63,7 @@ export class Journal {
   async remove(run: Run, tree: Tree | undefined): Promise<void> {
     if (run.places.length > 0 && tree === undefined) return;
     await removeSnapshots(run, tree, (name) => isOwn(run, name) || name.startsWith(`before-${run.id}-`));
-    await unless(["ENOENT"], Deno.remove(joinPath(this.#folder, `${run.id}.json`)));
+    await ignoreErrno(["ENOENT"], Deno.remove(joinPath(this.#folder, `${run.id}.json`)));
   }
 
   /** Each restore has saved the state before it. Those snapshots stay, since they take an undo back. */
@@ -91,9 +91,9 @@ async function removeSnapshots(
   isMeant: (name: string) => boolean,
 ): Promise<void> {
   for (const volume of volumesIn(run)) {
-    const snapshots = await unless(["ENOENT"], Array.fromAsync(tree!.list(`/snap/${volume}`))) ?? [];
+    const snapshots = await ignoreErrno(["ENOENT"], Array.fromAsync(tree!.list(`/snap/${volume}`))) ?? [];
     for (const { name } of snapshots.filter(({ name }) => isMeant(name))) {
-      await unless(["ENOENT"], order(tree!, ["snapshot", "rm", volume, name], "/ctl"));
+      await ignoreErrno(["ENOENT"], order(tree!, ["snapshot", "rm", volume, name], "/ctl"));
     }
   }
 }

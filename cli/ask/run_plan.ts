@@ -1,7 +1,7 @@
 import type { Tree } from "../../9p/mod.ts";
 import type { Place, Plan, Safeguard } from "../../faces/ask/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
-import { exists, joinPath, LAUNCHER, unless } from "../../os/mod.ts";
+import { exists, ignoreErrno, joinPath, LAUNCHER } from "../../os/mod.ts";
 import { splitCompanion } from "../../state/store/sqlite_files.ts";
 import { runAttached } from "../command_line/attached.ts";
 import { note } from "../output.ts";
@@ -73,7 +73,7 @@ export async function runPlan(plan: Plan, home: string): Promise<number> {
 /** False on a full disk, which stops neither a plan without a way back, such as `volume gc`, nor one that withdraws a right. */
 async function record(journal: Journal, run: Run, { intent }: Plan): Promise<boolean> {
   const goesOn = run.steps.length === 0 || intent.startsWith("mesh deny");
-  return await unless(goesOn ? ["ENOSPC", "EDQUOT"] : [], journal.write(run).then(() => true)) ?? false;
+  return await ignoreErrno(goesOn ? ["ENOSPC", "EDQUOT"] : [], journal.write(run).then(() => true)) ?? false;
 }
 
 /** The paths at or below a run's places that differ between two states of their volumes. */
@@ -119,7 +119,7 @@ async function wayBack(
   id: string,
 ): Promise<Pick<Run, "steps" | "places">> {
   const wasThere = async ({ volume, inside }: Place) =>
-    await unless(["ENOENT", "ENOTDIR"], tree.stat(`/snap/${volume}/${id}${inside}`)) !== undefined;
+    await ignoreErrno(["ENOENT", "ENOTDIR"], tree.stat(`/snap/${volume}/${id}${inside}`)) !== undefined;
   const restored: Place[] = [];
   const removed: Place[] = [];
   for (let place of places) {

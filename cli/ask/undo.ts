@@ -3,7 +3,7 @@ import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
-import { LAUNCHER, unless } from "../../os/mod.ts";
+import { ignoreErrno, LAUNCHER } from "../../os/mod.ts";
 import { afterOf, Journal, type Run } from "./journal.ts";
 import { changesIn, generationOf } from "./run_plan.ts";
 import { runAttached } from "../command_line/attached.ts";
@@ -136,7 +136,8 @@ async function refuseIfChanged(run: Run, tree: Tree | undefined): Promise<void> 
 async function differsFrom(tree: Tree, generation: number): Promise<boolean> {
   const current = await generationOf(tree);
   if (current === generation) return false;
-  const textOf = (number: number) => unless(["ENOENT"], tree.readText(`/configuration/texts/${number}.yaml`));
+  const textOf = (number: number) =>
+    ignoreErrno(["ENOENT"], tree.readText(`/configuration/texts/${number}.yaml`));
   return await textOf(current) !== await textOf(generation);
 }
 

@@ -2,7 +2,7 @@ import { dirname, join, relative, resolve } from "node:path";
 import type { BuildOptions, Plugin } from "esbuild";
 import { sha256 } from "../../node/releases/manifest/mod.ts";
 import { DIST, ownInstallation, SOURCE_HASHES } from "../../node/releases/program/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { finishChunks } from "./chunks.ts";
 import { MAIN, outputFolder } from "./layout.ts";
 import { packagesPlugin } from "./packages.ts";
@@ -34,7 +34,7 @@ const OPTIONS = {
  * same bytes on every machine, which attestation relies on. The npm packages are those of the running program.
  */
 export async function bundleModules(folder: string): Promise<void> {
-  await unless(["ENOENT"], Deno.remove(join(folder, DIST), { recursive: true }));
+  await ignoreErrno(["ENOENT"], Deno.remove(join(folder, DIST), { recursive: true }));
   await using stack = new AsyncDisposableStack();
   const work = await Deno.realPath(await Deno.makeTempDir({ prefix: "lux9-modules-" }));
   stack.defer(() => Deno.remove(work, { recursive: true }));

@@ -1,13 +1,13 @@
 /** The messages of `lux9 cpu` for a refusal. Only an errno crosses `/n`, so they are made from the mesh's status. */
 import { Errno, errnoOf, NineError, reasonOf, type Tree } from "../../9p/mod.ts";
 import { reasonOnPath } from "../../faces/client/control/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { whyUnconnected } from "../mesh/why_unconnected.ts";
 import { visible } from "../output.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 
 export async function meshStatusOf(tree: Tree): Promise<MeshStatus> {
-  const text = await unless(["ENOENT"], tree.readText("/mesh/status.json"));
+  const text = await ignoreErrno(["ENOENT"], tree.readText("/mesh/status.json"));
   if (text !== undefined) return JSON.parse(text);
   throw new NineError("ENOENT", "This node is in no mesh: lux9 mesh init NAME founds one");
 }

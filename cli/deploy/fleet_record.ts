@@ -3,7 +3,7 @@ import { z } from "zod";
 import { Serial } from "../../lib/async/serial.ts";
 import { MeshFolder, StoredMembership } from "../../mesh/runtime/mod.ts";
 import { parseJson } from "../../node/releases/manifest/mod.ts";
-import { replaceFile, unless } from "../../os/mod.ts";
+import { ignoreErrno, replaceFile } from "../../os/mod.ts";
 import type { Host } from "./fleet.ts";
 
 const RECORD = z.array(z.object({ mesh: z.string(), name: z.string(), role: z.string().optional() }));
@@ -23,7 +23,7 @@ export class FleetRecord {
   static async open(home: string, mesh: string): Promise<FleetRecord> {
     const folder = MeshFolder.of(home);
     const record = new FleetRecord(join(folder.path, "deployed.json"), mesh);
-    const text = await unless(["ENOENT"], Deno.readTextFile(record.file));
+    const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(record.file));
     if (text !== undefined) record.#hosts = parseJson(RECORD, text, `${record.file} (remove it to go on)`);
     const kept = folder.exists ? new StoredMembership(folder) : undefined;
     // With --addr, this home may be in another mesh.

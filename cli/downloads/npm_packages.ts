@@ -1,7 +1,7 @@
 import { globSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { npmSettings } from "../../lib/registries/mod.ts";
-import { PROGRAM_ROOT, unless } from "../../os/mod.ts";
+import { ignoreErrno, PROGRAM_ROOT } from "../../os/mod.ts";
 import { runDeno } from "./run_deno.ts";
 
 /** Installs the packages of a project's deno.lock, and returns the registry below whose name Deno keeps them. */
@@ -38,7 +38,7 @@ export async function downloadPackage(name: string, version: string, target: str
     await installPackages(project, project, project);
     const [installed] = globSync(`npm/**/${name}/${version}`, { cwd: project });
     // Another process may have been faster.
-    await unless(["ENOTEMPTY", "EEXIST"], Deno.rename(join(project, installed), target));
+    await ignoreErrno(["ENOTEMPTY", "EEXIST"], Deno.rename(join(project, installed), target));
   } finally {
     await Deno.remove(project, { recursive: true });
   }

@@ -1,6 +1,6 @@
 import type { Command } from "../command_line/command.ts";
 import { statusOf } from "../../faces/client/modules/mod.ts";
-import { exists, joinPath, unless } from "../../os/mod.ts";
+import { exists, ignoreErrno, joinPath } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { homeOf, USUAL_HOME } from "../home.ts";
 import { checkForInstall, install } from "../translators/modules/installed.ts";
@@ -101,7 +101,7 @@ async function provideTranslators({ folder, settings }: Workspace, home: string)
         visible(`The workspace needs the translator ${name} with the hash ${hash}, but ${reason}`),
       );
     };
-    const found = (await unless(["ENOENT"], statusOf(tree, name)))?.hash;
+    const found = (await ignoreErrno(["ENOENT"], statusOf(tree, name)))?.hash;
     if (found === hash) continue;
     if (found !== undefined) refuse(`this node's has ${found}: install the right one`);
     const own = joinPath(folder, "translators", name);

@@ -1,7 +1,7 @@
 import type { Tree } from "../../9p/mod.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { folderGap, type Gap, gapText } from "../../lib/stages/mod.ts";
-import { isWithin, reasonOf, unless } from "../../os/mod.ts";
+import { ignoreErrno, isWithin, reasonOf } from "../../os/mod.ts";
 import { visible, warn } from "../output.ts";
 import { type FolderRow, foldersOf, orderFolder } from "../../services/jobs/folders/folder_files.ts";
 
@@ -10,7 +10,7 @@ import { type FolderRow, foldersOf, orderFolder } from "../../services/jobs/fold
  * missing. Returns false if an error is the cause, and not a state such as a pause.
  */
 export async function flushFolders(tree: Tree, volume: string): Promise<boolean> {
-  const sending = (await unless(["EACCES"], foldersOf(tree)) ?? []).filter(({ direction }) =>
+  const sending = (await ignoreErrno(["EACCES"], foldersOf(tree)) ?? []).filter(({ direction }) =>
     direction !== "receive-only"
   );
   if (sending.length === 0) return true;

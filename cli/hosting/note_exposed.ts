@@ -1,6 +1,6 @@
 import { reasonOf, type Tree } from "../../9p/mod.ts";
 import type { ServerRow } from "../../faces/client/control/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { serverWarnings } from "../mesh/subcommands/owner_only_files.ts";
 import { note, visible } from "../output.ts";
 
@@ -8,7 +8,7 @@ import { note, visible } from "../output.ts";
 export async function noteExposed(tree: Tree, row: ServerRow): Promise<void> {
   try {
     const allowed = JSON.parse(
-      await unless(["ENOENT", "EACCES"], tree.readText("/mesh/allowed.json")) ?? "[]",
+      await ignoreErrno(["ENOENT", "EACCES"], tree.readText("/mesh/allowed.json")) ?? "[]",
     );
     if (allowed.length === 0) return;
     for (const line of await serverWarnings(tree, row, allowed)) note(visible(line));

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import type { Tree } from "../../9p/mod.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
-import { Errno, errnoOf, NineError, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError } from "../../os/mod.ts";
 import type { Command } from "../command_line/command.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 import { Exit } from "../exit.ts";
@@ -52,11 +52,11 @@ Examples:
 }
 
 async function exportState(name: string, file: string, options: Options): Promise<void> {
-  const old = await unless(["ENOENT"], Deno.lstat(file));
+  const old = await ignoreErrno(["ENOENT"], Deno.lstat(file));
   if (file === "-" || old && !old.isFile) {
     throw new Exit("usage", visible(`${file} is not a regular file: name the archive, as in ${name}.tar`));
   }
-  if (!await unless(["ENOENT"], Deno.stat(dirname(file)))) {
+  if (!await ignoreErrno(["ENOENT"], Deno.stat(dirname(file)))) {
     throw new NineError("ENOENT", `There is no folder ${dirname(file)}`);
   }
   await using tree = await reach(options);
@@ -103,7 +103,7 @@ async function importState(name: string, file: string, options: Options): Promis
 
 async function foldersOf(tree: Tree, name: string): Promise<Folders> {
   const folders = await askServers<Folders>(tree, ["check-export", name]);
-  const home = await unless(["ENOENT", "EACCES"], Deno.stat(folders.home));
+  const home = await ignoreErrno(["ENOENT", "EACCES"], Deno.stat(folders.home));
   // The command empties this folder, so it accepts no other path from the node.
   if (home?.uid === Deno.uid() && folders.transfer.endsWith(`/servers/${name}/transfer`)) return folders;
   throw new NineError(

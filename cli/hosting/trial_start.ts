@@ -5,7 +5,7 @@ import { landlockAbi } from "../../lib/supervisor/confine/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
 import { prepareHome, socketOf } from "../../node/home/mod.ts";
 import { loadUsers } from "../../node/users/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { SERVICE_KEYS } from "../../services/declared.ts";
 import { foldersOf } from "../../services/hosting/mod.ts";
 import { buildTree } from "../../services/tree.ts";
@@ -31,7 +31,7 @@ export async function trialStart(
   await using stack = new AsyncDisposableStack();
   const homeIn = (dir: string) => Deno.makeTempDir({ dir, prefix: "lux9-" });
   // After su, TMPDIR may still be the other user's.
-  const home = await unless(["EACCES"], homeIn(temporaryFolder())) ?? await homeIn("/tmp");
+  const home = await ignoreErrno(["EACCES"], homeIn(temporaryFolder())) ?? await homeIn("/tmp");
   stack.defer(() => Deno.remove(home, { recursive: true }));
   prepareHome(home);
   const folders = foldersOf(home, NAME);

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { yamlText } from "../../lib/yaml/mod.ts";
 import { keepWithdrawals, parseConfig } from "../../node/config/mod.ts";
-import { replaceFile, unless } from "../../os/mod.ts";
+import { ignoreErrno, replaceFile } from "../../os/mod.ts";
 import { SERVICE_KEYS } from "../../services/mod.ts";
 
 /** The text that was declared last, with the entries that were withheld from it. */
@@ -51,7 +51,7 @@ export async function recordDeclared(files: HomeFiles, text: string): Promise<vo
 export function homeFiles(home: string): HomeFiles {
   return {
     read: async (path) =>
-      yamlText(await unless(["ENOENT"], Deno.readFile(join(home, path))) ?? new Uint8Array()),
+      yamlText(await ignoreErrno(["ENOENT"], Deno.readFile(join(home, path))) ?? new Uint8Array()),
     write: (path, text) => replaceFile(join(home, path), text),
   };
 }

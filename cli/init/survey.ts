@@ -7,7 +7,7 @@ import type { Standing } from "../../mesh/runtime/mod.ts";
 import { standingIn } from "../mesh/joining.ts";
 import { SERVICE_KEYS } from "../../services/mod.ts";
 import { userFolder, withUserFolder } from "../../node/users/mod.ts";
-import { exists, statIfThere, unless } from "../../os/mod.ts";
+import { exists, ignoreErrno, statIfThere } from "../../os/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { Exit } from "../exit.ts";
 import { absolute } from "../machine_paths.ts";
@@ -78,7 +78,7 @@ export async function survey(home: string, next?: string): Promise<Survey> {
     takenPaths: [...config.mounts.map(({ at }) => at), ...synced.map(({ path }) => path)],
     listeners: (config.http ?? []).map(parseHttpListen),
     // Without netlink the address is unknown, as on a machine that has no network.
-    address: await unless(["EOPNOTSUPP"], Promise.try(localAddress, isPermitted)),
+    address: await ignoreErrno(["EOPNOTSUPP"], Promise.try(localAddress, isPermitted)),
     needsLinger: unit !== undefined && !unit.isSystem && !await lingers(),
   };
 }

@@ -6,7 +6,7 @@ import { ask, order, volumesOf } from "../../faces/client/control/mod.ts";
 import type { LinkStatus, Review } from "../../services/links/mod.ts";
 import { DOTFILES } from "../../services/links/settings.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
-import { isWithin, NineError, resolvePath, unless } from "../../os/mod.ts";
+import { ignoreErrno, isWithin, NineError, resolvePath } from "../../os/mod.ts";
 import { addSubcommands, subcommand } from "../command_line/subcommands.ts";
 import { Exit } from "../exit.ts";
 import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
@@ -106,10 +106,12 @@ async function provideVolume(
   { share, addr, json }: Options,
 ): Promise<void> {
   if ((await volumesOf(tree)).some(({ name }) => name === DOTFILES)) return;
-  const mesh = await unless(["ENOENT"], tree.stat("/mesh")) && await meshStatusOf(tree);
+  const mesh = await ignoreErrno(["ENOENT"], tree.stat("/mesh")) && await meshStatusOf(tree);
   if (mesh?.volumes.some(({ name }) => name === DOTFILES)) return;
   for (const path of addr === undefined ? paths : []) {
-    if (!await unless(["ENOENT"], Deno.lstat(path))) throw new NineError("ENOENT", `${path} does not exist`);
+    if (!await ignoreErrno(["ENOENT"], Deno.lstat(path))) {
+      throw new NineError("ENOENT", `${path} does not exist`);
+    }
   }
   await order(tree, ["volume", "create", DOTFILES], "/ctl");
   await tree.setattr(`/vol/${DOTFILES}`, { mode: 0o700 });
@@ -227,7 +229,7 @@ function pathOf(file: string, { addr }: Options): string {
 }
 
 async function statusesOf(tree: Tree): Promise<LinkStatus[]> {
-  const text = await unless(["ENOENT"], tree.readText("/links.json"));
+  const text = await ignoreErrno(["ENOENT"], tree.readText("/links.json"));
   if (text === undefined) {
     throw new Exit("failed", "This tree has no /links.json: the node is of an older version");
   }

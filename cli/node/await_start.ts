@@ -3,7 +3,7 @@ import { processClaim } from "../../node/users/mod.ts";
 import { SERVICE_KEYS } from "../../services/declared.ts";
 import { isInMesh, socketOf, versionsFolder } from "../../node/home/mod.ts";
 import { loadMesh } from "../../services/mod.ts";
-import { exists, reasonOf, unless } from "../../os/mod.ts";
+import { exists, ignoreErrno, reasonOf } from "../../os/mod.ts";
 import { KeeperLink, Starts, VersionsFolder } from "../../node/releases/versions/mod.ts";
 import { HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
@@ -52,7 +52,7 @@ async function workingParts(home: string): Promise<string[]> {
 
 /** Compiles the Worker of a version on trial, and shows that its storage works before it gets real data. */
 async function makeScratchVolume(folder: string): Promise<void> {
-  const remove = () => unless(["ENOENT"], Deno.remove(folder, { recursive: true }));
+  const remove = () => ignoreErrno(["ENOENT"], Deno.remove(folder, { recursive: true }));
   await remove();
   try {
     await (await VolumeStore.open(folder, {})).close();

@@ -1,7 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { type Kind, parseSetting, type Setting, SETTINGS } from "../../services/quotas/settings.ts";
-import { Errno, errnoOf, NineError, reasonOf, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
 import { print, printJson, table, visible } from "../output.ts";
@@ -90,7 +90,7 @@ function checkedSettings(name: string | undefined, kind: Kind, options: Options)
 /** Throws unless the node knows the name and all the settings. */
 async function checkNode(tree: Tree, kind: Kind, name: string, settings: readonly Setting[]): Promise<void> {
   const folder = `/quota/${kind}/${name}`;
-  const files = await onPath(folder, () => unless(["ENOENT"], Array.fromAsync(tree.list(folder))));
+  const files = await onPath(folder, () => ignoreErrno(["ENOENT"], Array.fromAsync(tree.list(folder))));
   if (files) {
     const missing = settings.find((setting) => !files.some((file) => file.name === setting));
     if (missing) {

@@ -12,7 +12,7 @@ import {
   type Source,
 } from "../../faces/restore/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
 import { note, plural, printedWord, visible, warn } from "../output.ts";
 import type { Where } from "../reach.ts";
@@ -106,13 +106,13 @@ async function explainFile(files: Files, past: Past, chosen: FileInfo, where: Wh
 
 /** Only the owner reads versions by their number, so others get none. */
 async function latestVersions(files: Files, past: Past): Promise<{ number: string; info: FileInfo }[]> {
-  const history = await unless(
+  const history = await ignoreErrno(
     ["ENOENT", "ENODATA", "EACCES", "EOPNOTSUPP", "ELOOP"],
     versionsOf(files.tree, past.path),
   );
   const found = await Promise.all(
     (history?.versions ?? []).slice(0, VERSIONS_MAX).map(async ({ version, at }) => {
-      const info = await unless(["EACCES"], files.find(`/snap/${past.volume}/${at}`));
+      const info = await ignoreErrno(["EACCES"], files.find(`/snap/${past.volume}/${at}`));
       return info ? [{ number: `@${version}`, info }] : [];
     }),
   );
@@ -122,7 +122,7 @@ async function latestVersions(files: Files, past: Past): Promise<{ number: strin
 /** Old contents may be out of reach, which must not stop the restore of another version. */
 async function hasSameContents(files: Files, present: FileInfo, version: FileInfo): Promise<boolean> {
   if (present.size === 0) return false;
-  return await unless(["EIO"], isEqual(files, present, { ...version, mode: present.mode })) ?? false;
+  return await ignoreErrno(["EIO"], isEqual(files, present, { ...version, mode: present.mode })) ?? false;
 }
 
 async function explainFolder(files: Files, past: Past, moment: Moment, where: Where): Promise<void> {
@@ -151,7 +151,7 @@ async function explainFolder(files: Files, past: Past, moment: Moment, where: Wh
 }
 
 async function noteSizeLimit({ tree }: Files, { volume }: Past): Promise<void> {
-  const bytesMax = (await unless(["EACCES"], volumeOf(tree, volume)))?.retention?.bytesMax;
+  const bytesMax = (await ignoreErrno(["EACCES"], volumeOf(tree, volume)))?.retention?.bytesMax;
   if (typeof bytesMax !== "number") return;
   note(visible(
     `The history of ${volume} is limited to ${

@@ -2,7 +2,7 @@ import { volumesOf } from "../../faces/client/control/mod.ts";
 import { historyOf } from "../../faces/client/history/mod.ts";
 import type { Files } from "../../faces/files/mod.ts";
 import { PACKABLE, SCRATCH, splitGitPath, STATE } from "../../lib/git_layout.ts";
-import { joinPath, unless } from "../../os/mod.ts";
+import { ignoreErrno, joinPath } from "../../os/mod.ts";
 import { foldersOf } from "../../services/jobs/folders/folder_files.ts";
 import { note, print, printJson, printTable, shellWord, visible } from "../output.ts";
 import { momentText } from "../text/field_text.ts";
@@ -20,7 +20,9 @@ interface Loss {
 export async function listRecent(files: Files, json: boolean | undefined): Promise<void> {
   const all: Loss[] = [];
   for (const { at: [root] } of await volumesOf(files.tree)) {
-    if (root !== undefined) all.push(...await unless(["ENODATA", "EOPNOTSUPP"], lossesIn(files, root)) ?? []);
+    if (root !== undefined) {
+      all.push(...await ignoreErrno(["ENODATA", "EOPNOTSUPP"], lossesIn(files, root)) ?? []);
+    }
   }
   const losses = all.sort((a, b) => b.time.localeCompare(a.time)).slice(0, SHOWN_MAX);
   if (json) printJson(losses);
@@ -75,6 +77,6 @@ function isGitsOwn(path: string): boolean {
 /** A new file changes too: it is empty at first, and a large one is written in parts. */
 async function isNew(files: Files, path: string): Promise<boolean> {
   if ((await files.find(path, { follow: false }))?.type !== "file") return false;
-  const history = await unless(["ENOENT", "EOPNOTSUPP"], historyOf(files.tree, path));
+  const history = await ignoreErrno(["ENOENT", "EOPNOTSUPP"], historyOf(files.tree, path));
   return history?.versions.slice(1).every(({ size }) => size === 0) ?? false;
 }

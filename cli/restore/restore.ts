@@ -1,6 +1,6 @@
 import { namesOf, remoteSide } from "../../9p/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
-import { resolvePath, unless } from "../../os/mod.ts";
+import { ignoreErrno, resolvePath } from "../../os/mod.ts";
 import type { Command } from "../command_line/command.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
 import { machineSide } from "../copy/machine_side.ts";
@@ -99,7 +99,9 @@ async function run(given: string | undefined, when: string | undefined, typed: O
 
   let path = cleanPath(located);
   const versioned = when === undefined && /^(.*[^/])(@\d+)$/s.exec(path);
-  if (versioned && !await unless(["ENOENT", "EOPNOTSUPP"], historyOf(tree, path))) [, path, when] = versioned;
+  if (versioned && !await ignoreErrno(["ENOENT", "EOPNOTSUPP"], historyOf(tree, path))) {
+    [, path, when] = versioned;
+  }
   const argumentsText = (words: readonly string[]) => words.map(printedWord).join(" ") + whereWords(options);
   const job = new RestoreJob({
     files,
@@ -112,7 +114,7 @@ async function run(given: string | undefined, when: string | undefined, typed: O
   await job.begin(path).catch((thrown) => {
     if (to === undefined) throw thrown;
   });
-  const past = await unless(["EOPNOTSUPP"], pastOf(files, path));
+  const past = await ignoreErrno(["EOPNOTSUPP"], pastOf(files, path));
   if (past === undefined) {
     throw new Exit(
       "failed",

@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
-import { isWithin, replaceFile, resolvePath, unless } from "../../os/mod.ts";
+import { ignoreErrno, isWithin, replaceFile, resolvePath } from "../../os/mod.ts";
 import { parseJson, SHA256 } from "../../node/releases/manifest/mod.ts";
 import {
   folderStore,
@@ -118,7 +118,7 @@ export async function placeOf(kind: RepositoryKind, given: PublishOptions): Prom
     throw new Exit("usage", "A web server cannot be written to: publish to a folder, and copy that there");
   }
   const file = `${keyFolderOf(kind, given)}/place.json`;
-  const text = await unless(["ENOENT"], Deno.readTextFile(file));
+  const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(file));
   const kept = text === undefined ? {} : parseJson(PLACE, text, file);
   return { ...kept, ...given.repository !== undefined && { folder: resolvePath(given.repository) } };
 }
@@ -135,7 +135,7 @@ export function requireOutside(key: string, repository: string): void {
 
 /** Undefined where the node is in no mesh. */
 export async function isShared(tree: Tree, { volume }: RepositoryKind): Promise<boolean | undefined> {
-  if (!await unless(["ENOENT"], tree.stat("/mesh/status.json"))) return undefined;
+  if (!await ignoreErrno(["ENOENT"], tree.stat("/mesh/status.json"))) return undefined;
   return (await meshStatusOf(tree)).volumes.some(({ here }) => here?.name === volume);
 }
 

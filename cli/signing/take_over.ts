@@ -1,6 +1,6 @@
 /** Passes the volume of a repository to this node, so that it can publish in the place of another one. */
 import type { Tree } from "../../9p/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import type { RepositoryKind } from "./publishing.ts";
@@ -13,7 +13,7 @@ export interface Takeover {
 
 /** Undefined if this node may write the volume already. Throws with the missing step if it cannot take the volume over. */
 export async function planTakeover(tree: Tree, { volume }: RepositoryKind): Promise<Takeover | undefined> {
-  if (!await unless(["ENOENT"], tree.stat("/mesh/status.json"))) return undefined;
+  if (!await ignoreErrno(["ENOENT"], tree.stat("/mesh/status.json"))) return undefined;
   const { volumes, node, role } = await meshStatusOf(tree);
   const shared = volumes.find(({ here }) => here?.name === volume) ??
     volumes.find(({ name }) => name === volume);

@@ -1,6 +1,6 @@
 import type { Place, Tree } from "../../9p/mod.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
-import { unless, unlessSync } from "../../os/mod.ts";
+import { ignoreErrno, ignoreErrnoSync } from "../../os/mod.ts";
 import { localHomeOf, shortageFor } from "../../services/space/copy_space.ts";
 import { diskAt } from "../../services/space/disk_space.ts";
 import { needOn } from "../../services/space/shortage.ts";
@@ -22,8 +22,8 @@ interface TightTransfer {
 export async function checkTightTransfer(tree: Tree, transfer: TightTransfer): Promise<void> {
   const { source, target, files, bytes, freeBytes } = transfer;
   if ("bulk" in target.side) return await checkOnMachine(transfer);
-  const volumes = await unless(["ENOENT", "EACCES"], volumesOf(tree)) ?? [];
-  const placeOf = ({ path }: Place) => unlessSync(["EINVAL"], () => inVolume(volumes, path));
+  const volumes = await ignoreErrno(["ENOENT", "EACCES"], volumesOf(tree)) ?? [];
+  const placeOf = ({ path }: Place) => ignoreErrnoSync(["EINVAL"], () => inVolume(volumes, path));
   const place = placeOf(target);
   if (place && files === undefined && await localHomeOf(tree) !== undefined) {
     const plan = {
@@ -49,7 +49,7 @@ async function checkOnMachine({ source, target, files = [] }: TightTransfer): Pr
   let bytes = 0;
   let bytesMin = 0;
   for (const { path, size, nlink, isSparse } of files) {
-    const old = await unless(
+    const old = await ignoreErrno(
       ["ENOTDIR", "EACCES"],
       target.side.stat(target.path + path.slice(source.path.length), false),
     );

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { O, Qt, type Tree } from "../../9p/client_only.ts";
-import { Errno, errnoOf, NineError, reasonOf, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, reasonOf } from "../../os/mod.ts";
 import {
   EXPLAIN_XATTR,
   looksLikeRecipe,
@@ -70,7 +70,7 @@ export async function explanationOf(tree: Tree, path: string): Promise<Found> {
       return { computed: false, what };
     }
     // A stored file lists the attribute if a user has set it. A computed file has it unlisted.
-    const isComputed = !(await unless(["EOPNOTSUPP"], file.listxattr()))?.includes(EXPLAIN_XATTR);
+    const isComputed = !(await ignoreErrno(["EOPNOTSUPP"], file.listxattr()))?.includes(EXPLAIN_XATTR);
     const bytes = isComputed ? await file.getxattr(EXPLAIN_XATTR) : undefined;
     if (bytes) return { computed: true, explanation: parse(bytes, path) };
   } catch (thrown) {

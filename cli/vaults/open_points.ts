@@ -2,7 +2,7 @@
 import { basename } from "node:path";
 import { ask } from "../../faces/client/control/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
-import { Errno, errnoOf, exists, NineError, reasonOf, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, exists, ignoreErrno, NineError, reasonOf } from "../../os/mod.ts";
 import { Buckets } from "../../services/vaults/buckets.ts";
 import { RestorePoints } from "../../services/vaults/points/mod.ts";
 import {
@@ -126,7 +126,7 @@ export async function openVolumes(
   const open = async () => stack.adopt(await connect(), (store) => store.close());
   const onOutage = outageNotes();
   const top = await open();
-  const folders = await unless(["ENOENT"], outlastOutage(() => top.folders(), signal, onOutage)) ?? [];
+  const folders = await ignoreErrno(["ENOENT"], outlastOutage(() => top.folders(), signal, onOutage)) ?? [];
   if (folders.length === 0) {
     const advice = FOLDER.test(basename(name))
       ? "name the folder above it"

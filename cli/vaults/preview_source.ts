@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from "node:fs";
 import { parse } from "yaml";
-import { unlessSync } from "../../os/mod.ts";
+import { ignoreErrnoSync } from "../../os/mod.ts";
 import { refuse, would } from "../command_line/dry_run.ts";
 import { Exit } from "../exit.ts";
 import { amountOf } from "../../services/jobs/folders/sync_folder.ts";
@@ -60,7 +60,7 @@ async function knownAt(where: Where): Promise<Known> {
   } catch (thrown) {
     if (!(thrown instanceof Exit) || where.addr !== undefined) throw thrown;
     const home = homeOf(where.home);
-    const text = unlessSync(["ENOENT"], () => Deno.readTextFileSync(`${home}/lux9.yaml`));
+    const text = ignoreErrnoSync(["ENOENT"], () => Deno.readTextFileSync(`${home}/lux9.yaml`));
     if (parse(text ?? "")?.folders?.length > 0) throw thrown;
     return { home: existsSync(home) ? realpathSync(home) : home, folders: [], volumes: [] };
   }

@@ -1,7 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import { collect } from "../command_line/arguments.ts";
 import { gapText, vaultGap } from "../../lib/stages/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { plural, print, printJson, shellWord, visible, warn } from "../output.ts";
@@ -118,7 +118,7 @@ async function restore(
   };
   const { rows, meshVolumes } = await withNode(where, async (tree) => {
     const rows = await askVaults<RestoreRow[]>(TERMINAL, tree, command);
-    const status = await unless(["ENOENT", "EACCES"], tree.readText("/mesh/status.json"));
+    const status = await ignoreErrno(["ENOENT", "EACCES"], tree.readText("/mesh/status.json"));
     const meshVolumes: { name: string }[] = JSON.parse(status ?? "{}").volumes ?? [];
     return { rows, meshVolumes };
   });

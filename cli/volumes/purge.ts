@@ -11,7 +11,7 @@ import { inVolume } from "../../services/jobs/volume_path.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
-import { isWithin, joinPath, reasonOf, unless } from "../../os/mod.ts";
+import { ignoreErrno, isWithin, joinPath, reasonOf } from "../../os/mod.ts";
 import { pastOf } from "../../faces/restore/mod.ts";
 import { vaultsOf } from "../../services/jobs/vaults/client.ts";
 import type { VaultRow } from "../../services/vaults/mod.ts";
@@ -83,7 +83,7 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
         "If an earlier purge left bytes of it, they are erased now",
     );
   }
-  const folders = await unless(["EACCES"], foldersOf(tree)) ?? [];
+  const folders = await ignoreErrno(["EACCES"], foldersOf(tree)) ?? [];
   const synced = folders.find((one) => isWithin(path, one.path) || isWithin(one.path, path));
   const unreached = unreachedBy(report, await volumeOf(tree, volume.name), path, whereWords(where), synced);
   for (const outer of folders) {
@@ -130,7 +130,7 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
 /** The paths in the volume that this one was renamed from. History shows their versions, but a purge goes by one path. */
 async function formerPathsOf(tree: Tree, path: string): Promise<string[]> {
   // Whatever keeps history from being listed must not prevent the purge.
-  const past = await unless(["ENOENT", "ENOTDIR", "EOPNOTSUPP"], pastOf(new Files(tree), path)).catch(
+  const past = await ignoreErrno(["ENOENT", "ENOTDIR", "EOPNOTSUPP"], pastOf(new Files(tree), path)).catch(
     (thrown) => {
       warn(visible(`Versions under earlier names of ${path} may remain: ${reasonOf(thrown)}`));
       return undefined;
@@ -140,7 +140,7 @@ async function formerPathsOf(tree: Tree, path: string): Promise<string[]> {
 }
 
 async function vaultsWithPoints(tree: Tree, volume: string): Promise<VaultRow[]> {
-  const { vaults = [] } = await unless(["ENOENT", "EACCES"], vaultsOf(tree)) ?? {};
+  const { vaults = [] } = await ignoreErrno(["ENOENT", "EACCES"], vaultsOf(tree)) ?? {};
   return vaults.filter((row) => row.volume === volume && row.retention);
 }
 

@@ -16,7 +16,7 @@ import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { hasBound } from "./has_bound.ts";
 import { announceLosses } from "../../services/jobs/announce_losses.ts";
-import { reasonOf, unless } from "../../os/mod.ts";
+import { ignoreErrno, reasonOf } from "../../os/mod.ts";
 import { KEPT_DIRECTORY } from "../../state/store/thin_rows.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
@@ -65,13 +65,13 @@ async function announce(volume: string, where: Where): Promise<void> {
   await using tree = await reach(where).catch(() => undefined);
   // The removal itself reports a missing right.
   const open = tree &&
-    (await unless(["ENOENT", "EACCES"], volumesOf(tree)))?.find(({ name }) => name === volume);
+    (await ignoreErrno(["ENOENT", "EACCES"], volumesOf(tree)))?.find(({ name }) => name === volume);
   if (open?.folderBytes !== undefined) {
     note(
       `The thin folder of ${volume} keeps its files. If it has a directory ${KEPT_DIRECTORY} with old versions, delete that afterwards`,
     );
   }
-  if (tree && await unless(["ENOENT", "EACCES"], tree.stat("/mesh"))) {
+  if (tree && await ignoreErrno(["ENOENT", "EACCES"], tree.stat("/mesh"))) {
     await announceLosses(TERMINAL, tree, { kind: "remove-volume", volume });
   }
   if (tree || where.addr !== undefined || !isInMesh(homeOf(where.home))) return;

@@ -1,5 +1,5 @@
 /** Records which device made an invitation to the mesh, so that revoking the device cancels it. */
-import { NineError, reasonOf, unless } from "../../os/mod.ts";
+import { ignoreErrno, NineError, reasonOf } from "../../os/mod.ts";
 import { isLive, lineageOf, type Token, Tokens } from "./tokens.ts";
 
 /** `id` is the invitation's id in the mesh. Hand out the invitation only after this has succeeded. */
@@ -33,8 +33,13 @@ export async function cancelRevokedInvitations(
   for (const record of records.list().filter((one) => !records.works(one))) {
     const id = record.name!;
     try {
-      if (isLive(record, Date.now())) await unless(["ENOENT"], cancel(id).then(() => cancelled.push(id)));
-      await unless(["ENOENT"], records.revoke(record.id));
+      if (isLive(record, Date.now())) {
+        await ignoreErrno(
+          ["ENOENT"],
+          cancel(id).then(() => cancelled.push(id)),
+        );
+      }
+      await ignoreErrno(["ENOENT"], records.revoke(record.id));
     } catch (thrown) {
       failures.push(`${id} (${reasonOf(thrown)})`);
     }

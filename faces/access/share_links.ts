@@ -1,5 +1,5 @@
 import { namesOf, NineError, O, S, type Tree } from "../../9p/mod.ts";
-import { isWithin, unless } from "../../os/mod.ts";
+import { ignoreErrno, isWithin } from "../../os/mod.ts";
 import { AUTOMERGE_SUFFIX, lineageOf, type LinkedDocuments, type Token, Tokens } from "./tokens.ts";
 import { within } from "../../lib/async/pause.ts";
 
@@ -127,7 +127,7 @@ export async function markMissing(tree: Tree, links: readonly ShareLink[]): Prom
     CHECK_MS,
     Promise.allSettled(links.map(async (link, i) => {
       // A link to a document follows it through a rename.
-      if (!link.document && !await unless(["ENOENT", "ENOTDIR"], tree.stat(link.path))) {
+      if (!link.document && !await ignoreErrno(["ENOENT", "ENOTDIR"], tree.stat(link.path))) {
         marked[i] = { ...link, isMissing: true };
       }
     })),
@@ -150,9 +150,9 @@ async function checkShareable(tree: Tree, path: string): Promise<void> {
   if (top === undefined || top === "x") {
     throw new NineError("EINVAL", `A link cannot lead to ${path}: choose a stored file or folder`);
   }
-  const found = await unless(["ENOENT"], tree.stat(path));
+  const found = await ignoreErrno(["ENOENT"], tree.stat(path));
   if (!found) throw new NineError("ENOENT", `${path} does not exist in the tree`);
-  await using plain = await unless(["ENOTDIR", "ENOENT"], tree.root.walk(namesOf(path)));
+  await using plain = await ignoreErrno(["ENOTDIR", "ENOENT"], tree.root.walk(namesOf(path)));
   if (!plain || !isFileOrFolder(found.mode)) {
     throw new NineError("EINVAL", `${path} is a special file, or passes a symbolic link: give the real path`);
   }

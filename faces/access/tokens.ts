@@ -1,5 +1,5 @@
 import { NineError, type Scope } from "../../9p/mod.ts";
-import { exists, syncFile, unlessSync } from "../../os/mod.ts";
+import { exists, ignoreErrnoSync, syncFile } from "../../os/mod.ts";
 import { listDirectory } from "../../os/libc/mod.ts";
 
 /** Who a token stands for. */
@@ -150,7 +150,7 @@ export class Tokens {
 
   /** All that are kept, oldest first. */
   list(): Token[] {
-    const ids = unlessSync(["ENOENT"], () => listDirectory(this.#folder)) ?? [];
+    const ids = ignoreErrnoSync(["ENOENT"], () => listDirectory(this.#folder)) ?? [];
     return ids.flatMap((id) => this.get(id) ?? []).sort((a, b) => a.created < b.created ? -1 : 1);
   }
 
@@ -178,7 +178,7 @@ export class Tokens {
 
   /** When a token was made or last renewed. */
   writtenMs(id: string): number {
-    return unlessSync(["ENOENT"], () => Deno.statSync(this.#file(id)))?.mtime?.getTime() ?? 0;
+    return ignoreErrnoSync(["ENOENT"], () => Deno.statSync(this.#file(id)))?.mtime?.getTime() ?? 0;
   }
 
   /** Ends a token and all that it has made, durably. ENOENT if there is none with that id. */
@@ -195,7 +195,7 @@ export class Tokens {
       // This record stays until the mesh has cancelled the invitation.
       if (dependent.kind === "invitation") continue;
       for (const shelf of SHELVES) {
-        unlessSync(["ENOENT"], () => {
+        ignoreErrnoSync(["ENOENT"], () => {
           Deno.removeSync(`${this.httpFolder}/${shelf}/${dependent.id}`);
           changed.add(`${this.httpFolder}/${shelf}`);
         });

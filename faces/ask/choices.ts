@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { joinPath, NineError, replaceFile, unless } from "../../os/mod.ts";
+import { ignoreErrno, joinPath, NineError, replaceFile } from "../../os/mod.ts";
 
 const Choice = z.object({
   time: z.string(),
@@ -17,7 +17,7 @@ const CHOICES_MAX = 500;
 
 /** The remembered choices of a home's owner, oldest first. */
 export async function readChoices(home: string): Promise<Choice[]> {
-  const text = await unless(["ENOENT"], Deno.readTextFile(fileIn(home)));
+  const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(fileIn(home)));
   try {
     return Choice.array().max(CHOICES_MAX).parse(JSON.parse(text ?? "[]"));
   } catch {
@@ -32,7 +32,7 @@ export async function rememberChoice(home: string, choice: Choice): Promise<void
 }
 
 export async function forgetChoices(home: string): Promise<void> {
-  await unless(["ENOENT"], Deno.remove(fileIn(home)));
+  await ignoreErrno(["ENOENT"], Deno.remove(fileIn(home)));
 }
 
 function fileIn(home: string): string {

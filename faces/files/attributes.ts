@@ -1,5 +1,5 @@
 import type { RemoteFile, Timestamp, Tree } from "../../9p/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 
 /** The extended attributes that belong to users, not to the system or to Lux9. */
 export function isUserAttribute(name: string): boolean {
@@ -11,8 +11,8 @@ export async function readAttributes(
   isWanted: (name: string) => boolean,
 ): Promise<Map<string, Uint8Array>> {
   const attributes = new Map<string, Uint8Array>();
-  for (const name of await unless(["EOPNOTSUPP"], file.listxattr()) ?? []) {
-    const value = isWanted(name) && await unless(["ENODATA"], file.getxattr(name));
+  for (const name of await ignoreErrno(["EOPNOTSUPP"], file.listxattr()) ?? []) {
+    const value = isWanted(name) && await ignoreErrno(["ENODATA"], file.getxattr(name));
     if (value) attributes.set(name, value);
   }
   return attributes;
@@ -22,11 +22,11 @@ export async function readAttributes(
 export async function copyAttributes(tree: Tree, from: string, to: string): Promise<void> {
   await using source = await tree.walk(from);
   const isWanted = (name: string) => isUserAttribute(name) || name === "system.posix_acl_access";
-  const attributes = await unless(["EACCES"], readAttributes(source, isWanted));
+  const attributes = await ignoreErrno(["EACCES"], readAttributes(source, isWanted));
   if (!attributes?.size) return;
   await using target = await tree.walk(to);
   for (const [name, value] of attributes) {
-    await unless(["EOPNOTSUPP", "EPERM", "EACCES"], target.setxattr(name, value));
+    await ignoreErrno(["EOPNOTSUPP", "EPERM", "EACCES"], target.setxattr(name, value));
   }
 }
 

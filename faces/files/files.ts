@@ -1,5 +1,5 @@
 import { namesOf, NineError, pathOf, type Tree } from "../../9p/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { isUserAttribute, readAttributes, timestampOf } from "./attributes.ts";
 import { checkCondition, type Condition, inTurn } from "./condition.ts";
 import { type FileInfo, find, stat } from "./info.ts";
@@ -74,7 +74,7 @@ export class Files {
     const found = parents && await this.find(path);
     if (found && found.type === "directory") return found;
     if (parents) await this.mkdir(pathOf(namesOf(path).slice(0, -1)), { parents });
-    await unless(parents && !found ? ["EEXIST"] : [], this.tree.mkdir(path, DIRECTORY_MODE));
+    await ignoreErrno(parents && !found ? ["EEXIST"] : [], this.tree.mkdir(path, DIRECTORY_MODE));
     return await this.stat(path);
   }
 
@@ -110,7 +110,10 @@ export class Files {
     }
     await using file = await this.tree.walk(path, { follow: true });
     for (const [name, text] of Object.entries(attributes)) {
-      await unless(["ENODATA"], file.setxattr(name, text === null ? null : new TextEncoder().encode(text)));
+      await ignoreErrno(
+        ["ENODATA"],
+        file.setxattr(name, text === null ? null : new TextEncoder().encode(text)),
+      );
     }
     if (modified) await file.setattr({ mtime: timestampOf(modified) });
     if (mode !== undefined) await file.setattr({ mode: mode & 0o777 });

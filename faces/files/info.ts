@@ -1,5 +1,5 @@
 import { type Attr, type RemoteFile, S, type Tree } from "../../9p/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { looksComputed } from "../../9p/client_only.ts";
 import { coarseRacyMs, isCoarse } from "../../lib/time/racy_times.ts";
 
@@ -71,7 +71,9 @@ export function isSameTag(one: string, other: string | undefined): boolean {
 export async function describe(path: string, file: RemoteFile): Promise<FileInfo> {
   try {
     const info = infoOf(path, await file.getattr());
-    return info.type === "symlink" ? { ...info, target: await unless(["EACCES"], file.readlink()) } : info;
+    return info.type === "symlink"
+      ? { ...info, target: await ignoreErrno(["EACCES"], file.readlink()) }
+      : info;
   } finally {
     file.letGo();
   }
@@ -82,7 +84,7 @@ export async function stat(tree: Tree, path: string, follow: boolean): Promise<F
 }
 
 export function find(tree: Tree, path: string, follow: boolean): Promise<FileInfo | undefined> {
-  return unless(["ENOENT", "ENOTDIR"], stat(tree, path, follow));
+  return ignoreErrno(["ENOENT", "ENOTDIR"], stat(tree, path, follow));
 }
 
 export function childPath(dir: string, name: string): string {

@@ -8,7 +8,7 @@ import {
   type Tree,
   type U64,
 } from "../../9p/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { childPath, describe, type FileInfo, stat } from "./info.ts";
 import { mapConcurrently } from "../../lib/async/slots.ts";
 import { isPartName } from "./part.ts";
@@ -88,7 +88,7 @@ async function describeEntry(
 ): Promise<FileInfo | undefined> {
   const path = childPath(above, name);
   try {
-    return await unless(["ENOENT"], dir.walk([name]).then((file) => describe(path, file)));
+    return await ignoreErrno(["ENOENT"], dir.walk([name]).then((file) => describe(path, file)));
   } catch (thrown) {
     if (dir.client.end) throw thrown;
     const type = qid.type & Qt.DIR ? "directory" : "file";
@@ -132,13 +132,13 @@ export async function search(
       if (qid.type & Qt.DIR) dirs.push(path);
       if (!matches(name)) continue;
       if (entries.length === limit) return false;
-      const info = await unless(["ENOENT", "EACCES"], stat(tree, path, false));
+      const info = await ignoreErrno(["ENOENT", "EACCES"], stat(tree, path, false));
       if (info) entries.push(info);
     }
     return performance.now() <= deadline;
   }
   for (const dir of dirs) {
-    const goesOn = await unless(dir === top ? [] : ["EACCES", "ENOENT", "ENOTDIR"], scan(dir));
+    const goesOn = await ignoreErrno(dir === top ? [] : ["EACCES", "ENOENT", "ENOTDIR"], scan(dir));
     if (goesOn === false) return { entries, complete: false };
   }
   return { entries, complete: true };

@@ -1,5 +1,5 @@
 import { O, type RemoteFile, splitPath, type Tree } from "../../9p/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { childPath } from "./info.ts";
 
 /** Notes unfinished files, so that those which a crash leaves can be removed. */
@@ -52,7 +52,7 @@ export class Part implements AsyncDisposable {
 
 /** It goes by fids, since somebody may have moved the directory while the part grew. */
 export async function removePart(dir: RemoteFile, name: string): Promise<void> {
-  await using file = await unless(["ENOENT"], dir.walk([name]));
+  await using file = await ignoreErrno(["ENOENT"], dir.walk([name]));
   if (!file) return;
   if (file.isDirectory) {
     // The copy of a read-only directory is read-only.

@@ -1,5 +1,5 @@
 import { Qt, type Tree } from "../../9p/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { childPath } from "./info.ts";
 import { mapConcurrently } from "../../lib/async/slots.ts";
 
@@ -7,8 +7,8 @@ const FILES_AT_ONCE = 8;
 
 /** Removes a file, or a directory with all in it. A mount point is EBUSY, and keeps what is in it. */
 export async function removeAll(tree: Tree, path: string): Promise<void> {
-  if (await unless(["ENOTEMPTY"], tree.remove(path).then(() => true))) return;
-  await eachChild(tree, path, (name) => unless(["ENOENT"], removeAll(tree, childPath(path, name))));
+  if (await ignoreErrno(["ENOTEMPTY"], tree.remove(path).then(() => true))) return;
+  await eachChild(tree, path, (name) => ignoreErrno(["ENOENT"], removeAll(tree, childPath(path, name))));
   await tree.remove(path);
 }
 

@@ -11,7 +11,7 @@ import {
   type Tree,
   writeAll,
 } from "../../9p/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { copyAttributes, timestampOf } from "./attributes.ts";
 import { checkCondition, type Condition, inTurn } from "./condition.ts";
 import { childPath, type FileInfo, find, stat } from "./info.ts";
@@ -40,7 +40,7 @@ export function move(
     const source = await stat(tree, from, false);
     const old = await checkTransfer(tree, source, to, options);
     const renamed = replacing(tree, source, old, () => tree.rename(from, to)).then(() => true);
-    if (!await unless(["EXDEV"], renamed)) await moveAcross(tree, journal, source, to, options);
+    if (!await ignoreErrno(["EXDEV"], renamed)) await moveAcross(tree, journal, source, to, options);
     return { info: await stat(tree, to, false), created: !old };
   });
 }
@@ -127,7 +127,7 @@ async function checkTransfer(
   if (old && !options.overwrite) throw new NineError("EEXIST", `${to} exists already`);
   // A link that replaced its own target would destroy it.
   const linked = old &&
-    await unless(["ENOENT", "ENOTDIR", "ELOOP", "EACCES"], tree.stat(from, { follow: true }));
+    await ignoreErrno(["ENOENT", "ENOTDIR", "ELOOP", "EACCES"], tree.stat(from, { follow: true }));
   const isSame = from === to || linked && linked.qid.path === (await tree.stat(to)).qid.path;
   if (isSame || await holds(tree, source, to) || old && await holds(tree, old, from)) {
     throw new NineError("EINVAL", `${from} and ${to} are the same, or one is inside the other`);
@@ -139,7 +139,7 @@ async function checkTransfer(
 async function holds(tree: Tree, dir: FileInfo, path: string): Promise<boolean> {
   if (dir.type !== "directory") return false;
   const wanted = (await tree.stat(dir.path, { follow: true })).qid.path;
-  if ((await unless(["ENOENT"], tree.stat(path)))?.qid.path === wanted) return true;
+  if ((await ignoreErrno(["ENOENT"], tree.stat(path)))?.qid.path === wanted) return true;
   await using fids = new AsyncDisposableStack();
   let at = fids.use(await tree.walk(splitPath(path).dir, { follow: true }));
   while (at.qid.path !== wanted && at.qid.path !== tree.root.qid.path) at = fids.use(await at.walk([".."]));
@@ -186,7 +186,10 @@ async function copyEntry(tree: Tree, source: FileInfo, to: string, shallow = fal
     }
   }
   await copyAttributes(tree, source.path, to);
-  await unless(["EACCES", "EOPNOTSUPP"], tree.setattr(to, { mtime: timestampOf(new Date(source.modified)) }));
+  await ignoreErrno(
+    ["EACCES", "EOPNOTSUPP"],
+    tree.setattr(to, { mtime: timestampOf(new Date(source.modified)) }),
+  );
 }
 
 function copyChildren(tree: Tree, from: string, to: string): Promise<void> {

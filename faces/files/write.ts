@@ -13,7 +13,7 @@ import {
   VIEW_CTIME_NSEC,
   writeAll,
 } from "../../9p/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { copyAttributes, timestampOf } from "./attributes.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { checkCondition, type Condition, ConditionFailed, inTurn } from "./condition.ts";
@@ -66,7 +66,7 @@ export async function write(
   const { draft, old } = await Draft.plan(tree, path, options);
   using _noted = journal?.note(draft.part);
   const isStored = !WHOLE_AT_CLOSE.test(draft.path) && (!old || old.etag !== undefined);
-  const file = isStored && await unless(REFUSALS, draft.create(old, options.mode));
+  const file = isStored && await ignoreErrno(REFUSALS, draft.create(old, options.mode));
   if (!file) {
     const bytes = await gather(tree, contents, path);
     return await inTurn(draft.path, () => writeInPlace(tree, draft.path, bytes, options)).catch(
@@ -164,10 +164,10 @@ export class Draft {
       // Another group must not get this one's rights.
       const groupMatters = (old.mode >> 3 & 7) !== (old.mode & 7);
       if (gid !== old.group) {
-        await unless(groupMatters ? [] : REFUSALS, tree.setattr(part, { gid: old.group }));
+        await ignoreErrno(groupMatters ? [] : REFUSALS, tree.setattr(part, { gid: old.group }));
       }
       await tree.setattr(part, { mode: old.mode & 0o777 });
-      if (uid !== old.owner) await unless(REFUSALS, tree.setattr(part, { uid: old.owner }));
+      if (uid !== old.owner) await ignoreErrno(REFUSALS, tree.setattr(part, { uid: old.owner }));
     }
     if (old?.created && old.size > 0 && Date.now() - Date.parse(old.created) < UNINDEXED_MS) {
       await awaitHistory(tree, path);
@@ -195,7 +195,7 @@ export class Draft {
   async discard(dir?: RemoteFile): Promise<void> {
     const removing = dir ? removePart(dir, splitPath(this.part).name) : this.tree.remove(this.part);
     // Where a policy forbids removing, the part is at least emptied.
-    await unless(["ENOENT"], removing).catch(() => this.tree.setattr(this.part, { size: 0 }));
+    await ignoreErrno(["ENOENT"], removing).catch(() => this.tree.setattr(this.part, { size: 0 }));
   }
 }
 
@@ -286,7 +286,7 @@ async function writeInPlace(
   }
   // Only a file's owner may set its time.
   if (modified && !WHOLE_AT_CLOSE.test(path)) {
-    await unless(REFUSALS, tree.setattr(path, { mtime: timestampOf(modified) }));
+    await ignoreErrno(REFUSALS, tree.setattr(path, { mtime: timestampOf(modified) }));
   }
   // A control file may vanish with its command, as a transaction's ctl does at the commit.
   return { info: old ? await find(tree, path, false) ?? old : await stat(tree, path, false), created: !old };

@@ -1,6 +1,6 @@
 /** The tools that find earlier versions and bring them back. */
 import { z } from "zod";
-import { NineError, unless } from "../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../os/mod.ts";
 import { actionsOf, fullHistoryOf } from "../client/history/mod.ts";
 import { restoreItems } from "../restore/mod.ts";
 import { changeable, journaled } from "./change.ts";
@@ -17,7 +17,7 @@ export const HISTORY_TOOL: Tool = tool(
     const { type, versions, more, dropped } = await fullHistoryOf(tree, path);
     // An older node does not list actions.
     const page = type === "directory"
-      ? await unless(["ENOENT", "EACCES"], actionsOf(tree, path, { deleted: true }))
+      ? await ignoreErrno(["ENOENT", "EACCES"], actionsOf(tree, path, { deleted: true }))
       : undefined;
     const deleted = page?.actions.flatMap(({ time, items }) => items.map((item) => ({ time, ...item })));
     return [json({

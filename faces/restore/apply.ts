@@ -1,4 +1,4 @@
-import { Errno, errnoOf, joinPath, reasonOf, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, joinPath, reasonOf } from "../../os/mod.ts";
 import { COMPANIONS } from "../../state/store/sqlite_files.ts";
 import type { Files } from "../files/mod.ts";
 import { restoreAtomically } from "./atomic_restore.ts";
@@ -83,7 +83,10 @@ export async function applyByCopying(
 export async function journalSuffixes(files: Files, path: string): Promise<string[]> {
   const suffixes: string[] = [];
   for (const suffix of COMPANIONS) {
-    const journal = await unless(["ENAMETOOLONG", "EINVAL", "EACCES", "ELOOP"], files.find(path + suffix));
+    const journal = await ignoreErrno(
+      ["ENAMETOOLONG", "EINVAL", "EACCES", "ELOOP"],
+      files.find(path + suffix),
+    );
     if (journal && await databaseOf(files, "", journal.path)) suffixes.push(suffix);
   }
   return suffixes;

@@ -1,5 +1,5 @@
 import { namesOf, type Tree } from "../../9p/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { order } from "../client/control/mod.ts";
 import { checkSnapshotContents } from "../client/history/mod.ts";
 import type { Files } from "../files/mod.ts";
@@ -70,7 +70,7 @@ async function planAtomicRestore(
 ): Promise<AtomicRestore & { present: string } | undefined> {
   const [, volume, name] = namesOf(source);
   if (!WHOLE_TREE.test(name)) return undefined;
-  const past = await unless(["EOPNOTSUPP", "ENODATA"], pastOf(files, path));
+  const past = await ignoreErrno(["EOPNOTSUPP", "ENODATA"], pastOf(files, path));
   if (past?.volume !== volume) return undefined;
   const [moment] = await resolveMoments(files.tree, past, [{ name, time: "" }]);
   if (pathAt(past, moment) !== source) return undefined;

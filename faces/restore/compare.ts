@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { isWithin, NineError, unless } from "../../os/mod.ts";
+import { ignoreErrno, isWithin, NineError } from "../../os/mod.ts";
 import type { FileInfo, Files } from "../files/mod.ts";
 import { RESTORE_POINTS } from "../client/history/mod.ts";
 import { CONTENT_XATTR } from "../../9p/mod.ts";
@@ -90,14 +90,14 @@ export async function isEqual(
   if (a.size !== b.size || a.mode !== b.mode && !(isBackup && a.modified === b.modified)) return false;
   if (isBackup ? await hasSameDescriptor(tree, a, b) : isSameVersion(a, b)) return true;
   // A version whose contents are lost differs. The restore then names it, and the rest of a folder can still be compared.
-  return await unless(["EIO"], hasSameBytes(tree, a, b, signal)) ?? false;
+  return await ignoreErrno(["EIO"], hasSameBytes(tree, a, b, signal)) ?? false;
 }
 
 /** Saves downloading the whole backup. Files with different descriptors may still have the same bytes. */
 async function hasSameDescriptor(tree: Files["tree"], a: FileInfo, b: FileInfo): Promise<boolean> {
   const [one, other] = await Promise.all([a, b].map(async ({ path }) => {
     await using file = await tree.walk(path);
-    return (await unless(["ENODATA", "EOPNOTSUPP"], file.getxattr(CONTENT_XATTR)))?.toHex();
+    return (await ignoreErrno(["ENODATA", "EOPNOTSUPP"], file.getxattr(CONTENT_XATTR)))?.toHex();
   }));
   return Boolean(one) && one === other;
 }

@@ -1,7 +1,7 @@
 import { volumeOf } from "../client/control/mod.ts";
 import { differencesOf } from "../client/history/mod.ts";
 import type { Files } from "../files/mod.ts";
-import { isWithin, unless } from "../../os/mod.ts";
+import { ignoreErrno, isWithin } from "../../os/mod.ts";
 import { STORED_BYTES_MAX } from "../../state/store/thin_rows.ts";
 
 export const LOST_REASON = "The folder is thin, and no connected node or vault has this file";
@@ -20,7 +20,7 @@ export async function removeLostFiles(
     const info = await files.find(path, { follow: false });
     if (info?.type !== "file" || info.size <= STORED_BYTES_MAX) continue;
     await using file = await tree.open(path);
-    if (await unless(["EIO"], file.read(0, new Uint8Array(1))) !== undefined) continue;
+    if (await ignoreErrno(["EIO"], file.read(0, new Uint8Array(1))) !== undefined) continue;
     await files.remove(path, { ifMatch: info.etag === undefined ? undefined : [info.etag] });
     lost.add(path);
   }

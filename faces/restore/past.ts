@@ -1,7 +1,7 @@
 import { namesOf, pathOf, type Tree } from "../../9p/mod.ts";
 import { differencesOf, historyOf } from "../client/history/mod.ts";
 import { type Files, isPartName } from "../files/mod.ts";
-import { isWithin, NineError, unless } from "../../os/mod.ts";
+import { ignoreErrno, isWithin, NineError } from "../../os/mod.ts";
 import type { Difference } from "../../state/store/mod.ts";
 import { ask } from "../client/control/mod.ts";
 import type { Moments } from "../../servers/volume/mod.ts";
@@ -91,7 +91,7 @@ export async function resolveMoments(
 
 /** Undefined for a node of 0.2.0 or older, and for any user but the owner. Renames are not followed then. */
 async function query<Answer>(tree: Tree, words: readonly string[]): Promise<Answer | undefined> {
-  const text = await unless(["EINVAL", "ENOENT", "EACCES"], ask(tree, words, "/volumes.query"));
+  const text = await ignoreErrno(["EINVAL", "ENOENT", "EACCES"], ask(tree, words, "/volumes.query"));
   return text === undefined ? undefined : JSON.parse(text);
 }
 

@@ -1,7 +1,7 @@
 import { historyOf } from "../client/history/mod.ts";
 import type { FileInfo, Files } from "../files/mod.ts";
 import { ESSENTIAL, SCRATCH, splitGitPath, STATE } from "../../lib/git_layout.ts";
-import { Errno, errnoOf, isWithin, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, isWithin } from "../../os/mod.ts";
 import {
   COMPANIONS,
   HEAD_BYTES,
@@ -49,7 +49,7 @@ export async function defaultSource(files: Files, past: Past, notices: Notices):
   if (last && (await lstat(files, pathAt(past, last)))?.type !== "file") {
     return sourceAt(past, await beforeRemoval(files, past, last));
   }
-  const versions = (await unless(["ENOENT"], historyOf(tree, path)))?.versions ?? [];
+  const versions = (await ignoreErrno(["ENOENT"], historyOf(tree, path)))?.versions ?? [];
   const { saved = [], truncated = [] } = Object.groupBy(
     versions,
     ({ size, time }, i) =>
@@ -199,7 +199,7 @@ async function journalsDiffer(files: Files, source: Source, base: string): Promi
     // The name may be too long, and a version without a moment has no neighbours.
     const [then, now] = await Promise.all(
       [source.path, base].map((path) =>
-        unless(["ENAMETOOLONG", "EINVAL", "EACCES"], lstat(files, path + suffix))
+        ignoreErrno(["ENAMETOOLONG", "EINVAL", "EACCES"], lstat(files, path + suffix))
       ),
     );
     const journal = now ?? then;
@@ -261,7 +261,7 @@ async function withoutOldGitState(
         git.dir,
         () => lastWholeMoment(files, pastBelow(past, git.dir.slice(past.path.length))),
       );
-      if (moment && !await unless(["ENOTDIR"], lstat(files, `${pathAt(past, moment)}/${git.rest}`))) {
+      if (moment && !await ignoreErrno(["ENOTDIR"], lstat(files, `${pathAt(past, moment)}/${git.rest}`))) {
         skipped.add(git.dir);
         continue;
       }
@@ -278,7 +278,9 @@ async function withoutOldGitState(
 async function lastWholeMoment(files: Files, repository: Past): Promise<Moment | undefined> {
   for (const [i, moment] of repository.moments.entries()) {
     const found = await Promise.all(
-      ESSENTIAL.map((part) => unless(["ENOTDIR"], lstat(files, `${pathAt(repository, moment)}/${part}`))),
+      ESSENTIAL.map((part) =>
+        ignoreErrno(["ENOTDIR"], lstat(files, `${pathAt(repository, moment)}/${part}`))
+      ),
     );
     if (found.every(Boolean)) return i === 0 ? moment : await beforeRemoval(files, repository, moment);
   }
@@ -290,7 +292,7 @@ async function warnIfNameIsTaken(
   earlier: string,
   notices: Notices,
 ): Promise<void> {
-  const now = await unless(["ENOTDIR"], lstat(files, path));
+  const now = await ignoreErrno(["ENOTDIR"], lstat(files, path));
   const then = now && await lstat(files, earlier);
   if (!now || !then || now.type === then.type) return;
   notices.warn(

@@ -2,7 +2,7 @@ import { askedFolders } from "../client/history/mod.ts";
 import { restoreAsOwner } from "./atomic_restore.ts";
 import type { RestoreContext } from "./context.ts";
 import { type Restore, restore, type Restored } from "./restore.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 
 /** The exact restore of `POST /restore`. Scripts rely on it while a folder is paused, so a folder's obstacle is reported and stops nothing. */
 export async function restoreVersion(
@@ -11,7 +11,8 @@ export async function restoreVersion(
 ): Promise<Restored> {
   const { path } = request;
   // The restore has its own refusals for a wrong path or user.
-  const settle = () => unless(["EACCES", "EOPNOTSUPP", "ENODATA"], askedFolders(files.tree).settle(path, {}));
+  const settle = () =>
+    ignoreErrno(["EACCES", "EOPNOTSUPP", "ENODATA"], askedFolders(files.tree).settle(path, {}));
   await settle();
   const restored = await (isOwner ? restoreAsOwner(files, request) : restore(files, request));
   const obstacle = await settle();

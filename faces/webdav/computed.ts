@@ -1,5 +1,5 @@
 import type { FileInfo, Files } from "../files/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { STAT_XATTR } from "../../servers/computed/xattrs.ts";
 
 /** How long one request waits for computed files. davfs2 gives up after 30 s. */
@@ -44,6 +44,6 @@ export async function withLength(
 /** The node's setting `computed.stat`. Undefined for a file that is not computed. */
 async function statModeOf({ tree }: Files, path: string): Promise<string | undefined> {
   await using file = await tree.walk(path, { follow: true });
-  const mode = await unless(["ENODATA", "EOPNOTSUPP", "EACCES"], file.getxattr(STAT_XATTR));
+  const mode = await ignoreErrno(["ENODATA", "EOPNOTSUPP", "EACCES"], file.getxattr(STAT_XATTR));
   return mode && new TextDecoder().decode(mode);
 }

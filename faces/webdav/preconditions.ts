@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { NineError, O } from "../../9p/mod.ts";
 import { type Caller, conditionOf, HttpError, withoutBase } from "../http/mod.ts";
 import { checkCondition, type Condition, isSameTag } from "../files/mod.ts";
-import { isWithin, unless } from "../../os/mod.ts";
+import { ignoreErrno, isWithin } from "../../os/mod.ts";
 import { locked } from "./answers.ts";
 import { lockHolder } from "./file_lock.ts";
 import { listHolds, submittedTokens } from "./if_header.ts";
@@ -95,5 +95,5 @@ export async function checkWritable(
 ): Promise<void> {
   if (info?.type === "file") return await (await tree.open(path, O.WRONLY)).close();
   await using folder = await tree.walk(info ? path : posix.dirname(path), { follow: true });
-  await unless(["ENODATA", "EOPNOTSUPP"], folder.setxattr("user.webdav.absent", null));
+  await ignoreErrno(["ENODATA", "EOPNOTSUPP"], folder.setxattr("user.webdav.absent", null));
 }

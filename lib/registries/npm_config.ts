@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { type Environment, readSettingsFile } from "./settings_file.ts";
 
 /** npm's settings, in the order of npmrc(5): the environment wins over the project's, user's, global and built-in files. */
@@ -19,7 +19,10 @@ export async function readNpmConfig(env: Environment, project?: string): Promise
 /** The file behind a program on PATH. */
 export async function realProgram(name: string, env: Environment): Promise<string | undefined> {
   for (const folder of env.PATH?.split(":").filter(Boolean) ?? []) {
-    const path = await unless(["ENOENT", "ENOTDIR", "EACCES", "ELOOP"], Deno.realPath(join(folder, name)));
+    const path = await ignoreErrno(
+      ["ENOENT", "ENOTDIR", "EACCES", "ELOOP"],
+      Deno.realPath(join(folder, name)),
+    );
     if (path !== undefined) return path;
   }
   return undefined;

@@ -1,4 +1,4 @@
-import { NineError, unless } from "../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../os/mod.ts";
 
 /** A bundle of certificates is the largest such file, with some 200 kB. */
 const BYTES_MAX = 8 * 1024 * 1024;
@@ -9,7 +9,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 export async function readSettingsFile(path: string | undefined, env: Environment): Promise<string> {
   if (!path) return "";
   const file = expandHome(path, env);
-  const info = await unless(["ENOENT", "ENOTDIR", "EACCES"], Deno.stat(file));
+  const info = await ignoreErrno(["ENOENT", "ENOTDIR", "EACCES"], Deno.stat(file));
   if (!info?.isFile) return "";
   if (info.size > BYTES_MAX) {
     throw new NineError(
@@ -17,7 +17,7 @@ export async function readSettingsFile(path: string | undefined, env: Environmen
       `${file} has ${info.size} bytes, and settings may have ${BYTES_MAX}: check that file`,
     );
   }
-  return await unless(["EACCES"], Deno.readTextFile(file)) ?? "";
+  return await ignoreErrno(["EACCES"], Deno.readTextFile(file)) ?? "";
 }
 
 export function expandHome(path: string, env: Environment): string {

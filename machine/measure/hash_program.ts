@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { ProgramEvent } from "../../mesh/attestation/tpm/mod.ts";
 import { hashFile, listFiles, releaseFacts, sha256 } from "../../node/releases/manifest/mod.ts";
 import { isProgramFile, programOf } from "../../node/releases/program/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 
 const PATH = z.string().startsWith("/");
 
@@ -34,7 +34,7 @@ export async function hashProgram(program: Program): Promise<ProgramEvent> {
 }
 
 async function hashesOf(path: string): Promise<string[]> {
-  const real = await unless(["ENOENT"], Deno.realPath(path));
+  const real = await ignoreErrno(["ENOENT"], Deno.realPath(path));
   if (real === undefined) return [];
   const file = await hashFile(real);
   return file ? [file.sha256] : (await listFiles(real)).map(({ path, sha256 }) => `${sha256} ${path}`);

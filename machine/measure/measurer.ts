@@ -7,7 +7,7 @@ import {
   type ProgramEvent,
   PROGRAMS_MAX,
 } from "../../mesh/attestation/tpm/mod.ts";
-import { NineError, reasonOf, unless } from "../../os/mod.ts";
+import { ignoreErrno, NineError, reasonOf } from "../../os/mod.ts";
 import { MEASURED_FILES } from "../layout.ts";
 import { hashProgram, type Program, PROGRAM_REQUEST } from "./hash_program.ts";
 
@@ -97,7 +97,7 @@ async function readRequest(connection: Deno.Conn): Promise<Program> {
 
 /** Deno would run the compiled code of an earlier boot in place of the measured source. */
 async function emptyCache(denoDir: string): Promise<void> {
-  for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(denoDir))) ?? []) {
+  for (const { name } of await ignoreErrno(["ENOENT"], Array.fromAsync(Deno.readDir(denoDir))) ?? []) {
     if (name !== "npm") await Deno.remove(`${denoDir}/${name}`, { recursive: true });
   }
 }

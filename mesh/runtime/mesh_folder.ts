@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { z } from "zod";
 import { type NameBindings, newSecretKey, type Operation } from "../membership/mod.ts";
 import { RightsReserve } from "../../lib/rights_reserve.ts";
-import { errnoOf, isPresent, NineError, reasonOf, unlessSync } from "../../os/mod.ts";
+import { errnoOf, ignoreErrnoSync, isPresent, NineError, reasonOf } from "../../os/mod.ts";
 import { type Disk, realDisk } from "../../state/disk/mod.ts";
 import { fileIdentity, hasIdentity } from "../../state/guard/mod.ts";
 import { type LocalSettings, NO_SETTINGS, parseSettings } from "./local_settings.ts";
@@ -239,7 +239,7 @@ export class MeshFolder {
 /** machine-id(5) asks that the id itself is not passed on. Empty if the machine has none. */
 function machineHash(): string {
   // A passing failure must throw, or the node would take itself for a clone.
-  const id = unlessSync(
+  const id = ignoreErrnoSync(
     ["ENOENT", "EISDIR", "EACCES", "EPERM"],
     () => readFileSync("/etc/machine-id", "utf8").trim(),
   );

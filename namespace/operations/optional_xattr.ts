@@ -1,5 +1,5 @@
 import type { FileServer, RequestContext } from "../../9p/mod.ts";
-import { type ErrnoName, unless } from "../../os/mod.ts";
+import { type ErrnoName, ignoreErrno } from "../../os/mod.ts";
 
 /** The ways in which servers, also foreign ones, answer that they have no such attribute to give. */
 const NO_ATTRIBUTE: readonly ErrnoName[] = [
@@ -19,5 +19,5 @@ export function optionalXattr(
   name: string,
   call: RequestContext,
 ): Promise<Uint8Array | undefined> {
-  return unless(NO_ATTRIBUTE, Promise.try(() => server.getxattr?.(node, name, call)));
+  return ignoreErrno(NO_ATTRIBUTE, Promise.try(() => server.getxattr?.(node, name, call)));
 }

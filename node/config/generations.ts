@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { z } from "zod";
-import { isPresent, NineError, replaceFile, unlessSync } from "../../os/mod.ts";
+import { ignoreErrnoSync, isPresent, NineError, replaceFile } from "../../os/mod.ts";
 import { readConfigFile } from "./schema/config_file.ts";
 import { listDirectory } from "../../os/libc/mod.ts";
 
@@ -38,7 +38,7 @@ export class Generations {
     this.#folder = join(home, "generations");
     // An index that is intact but unreadable must not be replaced: it may hold the way back of a trial.
     const file = join(this.#folder, "index.json");
-    const text = unlessSync(["ENOENT", "ENOTDIR", "EIO"], () => Deno.readTextFileSync(file));
+    const text = ignoreErrnoSync(["ENOENT", "ENOTDIR", "EIO"], () => Deno.readTextFileSync(file));
     try {
       this.index = index.parse(JSON.parse(text ?? ""));
     } catch {

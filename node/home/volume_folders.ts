@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { Errno, errnoOf, NineError, unlessSync } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrnoSync, NineError } from "../../os/mod.ts";
 import { listDirectory } from "../../os/libc/mod.ts";
 
 export const VOLUME_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
@@ -11,8 +11,8 @@ export const VOLUME_NAME_PROBLEM =
 export function volumesIn(home: string): string[] {
   const folder = join(home, "volumes");
   const isDirectory = (name: string) =>
-    unlessSync(["ENOENT"], () => Deno.lstatSync(join(folder, name)).isDirectory);
-  const names = unlessSync(["ENOENT"], () => listDirectory(folder)) ?? [];
+    ignoreErrnoSync(["ENOENT"], () => Deno.lstatSync(join(folder, name)).isDirectory);
+  const names = ignoreErrnoSync(["ENOENT"], () => listDirectory(folder)) ?? [];
   // Other names, such as the remains of a removed volume, are no volumes.
   return names.filter((name) => VOLUME_NAME.test(name) && isDirectory(name)).sort();
 }

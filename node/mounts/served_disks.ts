@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { isPresent, replaceFile, unless } from "../../os/mod.ts";
+import { ignoreErrno, isPresent, replaceFile } from "../../os/mod.ts";
 import { dirname } from "node:path";
 import { unmountedDisk } from "../../servers/host/mounts/mount_table.ts";
 
@@ -11,7 +11,10 @@ export async function noteServedDisk(home: string, folder: string): Promise<void
   const mark = markOf(home, folder);
   const isDisk = await isMountPoint(folder);
   if (isDisk === isPresent(mark)) return;
-  await unless(["ENOSPC", "EDQUOT", "EROFS"], isDisk ? replaceFile(mark, `${folder}\n`) : Deno.remove(mark));
+  await ignoreErrno(
+    ["ENOSPC", "EDQUOT", "EROFS"],
+    isDisk ? replaceFile(mark, `${folder}\n`) : Deno.remove(mark),
+  );
 }
 
 /**
@@ -26,7 +29,7 @@ export async function checkDiskIsMounted(home: string, folder: string): Promise<
 
 async function isMountPoint(folder: string): Promise<boolean> {
   // Deno cannot reach a path that is not UTF-8, although the node serves it.
-  const path = await unless(["ENOENT", "EACCES"], Deno.realPath(folder));
+  const path = await ignoreErrno(["ENOENT", "EACCES"], Deno.realPath(folder));
   return path !== undefined && (await Deno.stat(path)).dev !== (await Deno.stat(dirname(path))).dev;
 }
 

@@ -1,6 +1,6 @@
 import { NONUNAME, Principals } from "../../9p/client_only.ts";
 import type { Principal, User } from "../../9p/mod.ts";
-import { NineError, unlessSync } from "../../os/mod.ts";
+import { ignoreErrnoSync, NineError } from "../../os/mod.ts";
 
 /** Which names of users a listener believes: "Who is asking" in docs/design/security.md. */
 export type Believes = "owner" | "none" | "trust";
@@ -105,7 +105,7 @@ function machineFiles(): Files {
 
 /** A container or sandbox may have no tables. Other failures throw, or users would escape the rules for their groups. */
 function readIfThere(path: string): string {
-  return unlessSync(["ENOENT", "EACCES", "EPERM"], () => Deno.readTextFileSync(path)) ?? "";
+  return ignoreErrnoSync(["ENOENT", "EACCES", "EPERM"], () => Deno.readTextFileSync(path)) ?? "";
 }
 
 /** The lines of passwd(5) and group(5). */

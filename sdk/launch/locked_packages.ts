@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { basename, dirname, join, relative } from "node:path";
 import { mapConcurrently } from "../../lib/async/slots.ts";
-import { exists, unless } from "../../os/mod.ts";
+import { exists, ignoreErrno } from "../../os/mod.ts";
 import { LOCK_FILE } from "./lock.ts";
 import { makeCache } from "./make_cache.ts";
 import type { NpmPackage } from "./resolve_code.ts";
@@ -32,7 +32,7 @@ const FILES_AT_ONCE = 16;
 /** The folders for a version's lock file, below `locked`. Undefined if the version has none. */
 export async function lockedFolders(version: string, locked: string): Promise<LockedFolders | undefined> {
   const lockFile = join(version, LOCK_FILE);
-  const lock = await unless(["ENOENT"], Deno.readFile(lockFile));
+  const lock = await ignoreErrno(["ENOENT"], Deno.readFile(lockFile));
   if (lock === undefined) return undefined;
   const top = join(locked, createHash("sha256").update(lock).digest("hex").slice(0, 32));
   return { top, lockFile, cache: join(top, "cache"), packages: join(top, "packages") };
@@ -66,8 +66,8 @@ export async function linkPackages({ cache, packages }: DenoFolders): Promise<vo
   // Relative, so that the home can be moved.
   const text = relative(cache, join(packages, "npm"));
   if (await Deno.readLink(link).catch(() => undefined) === text) return;
-  await unless(["ENOENT"], Deno.remove(link, { recursive: true }));
-  await unless(["EEXIST"], Deno.symlink(text, link));
+  await ignoreErrno(["ENOENT"], Deno.remove(link, { recursive: true }));
+  await ignoreErrno(["EEXIST"], Deno.symlink(text, link));
 }
 
 /** Makes a folder unless it exists. It appears only when it is full. */
@@ -77,7 +77,7 @@ async function makeWhole(folder: string, fill: (draft: string) => Promise<void>)
   const draft = await Deno.makeTempDir({ dir: dirname(folder), prefix: "draft-" });
   try {
     await fill(draft);
-    await unless(["ENOTEMPTY", "EEXIST"], Deno.rename(draft, folder));
+    await ignoreErrno(["ENOTEMPTY", "EEXIST"], Deno.rename(draft, folder));
   } finally {
     await rm(draft, { recursive: true, force: true });
   }

@@ -1,6 +1,6 @@
 import type { z } from "zod";
 import { checkedJson } from "../../lib/json.ts";
-import { NineError, unless } from "../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../os/mod.ts";
 
 const JSON_BYTES_MAX = 8 * 1024 * 1024;
 
@@ -10,7 +10,7 @@ export async function readJson<T>(
   file: string,
   toJson = (text: string): string => text,
 ): Promise<T | undefined> {
-  const info = await unless(["ENOENT"], Deno.stat(file));
+  const info = await ignoreErrno(["ENOENT"], Deno.stat(file));
   if (info === undefined) return undefined;
   if (!info.isFile || info.size > JSON_BYTES_MAX) {
     throw new NineError("EFBIG", `${file} must be a file of at most ${JSON_BYTES_MAX} bytes`);

@@ -11,7 +11,7 @@ import {
   then,
   type U64,
 } from "../../9p/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { Slice } from "../../lib/async/turns.ts";
 import { racyMs } from "../../lib/time/racy_times.ts";
 import { modeType } from "./computed.ts";
@@ -168,7 +168,10 @@ export class OutputListing<N extends object = object> {
       }
       const recipe = await this.#walk(recipeName, call);
       if (!recipe || !await this.listed.makes(recipe, call)) continue;
-      const output = await unless(["ENOENT", "ESTALE"], Promise.try(() => this.listed.output(recipe, call)));
+      const output = await ignoreErrno(
+        ["ENOENT", "ESTALE"],
+        Promise.try(() => this.listed.output(recipe, call)),
+      );
       if (!output) continue;
       const qid = this.listed.qid(output);
       entries.push({ name, qid, cookie: entries.length + 1, mode: modeType(qid) });

@@ -9,7 +9,7 @@ import {
 } from "../../9p/mod.ts";
 import type { Link } from "./link.ts";
 import type { Bound, Place, Places } from "./place.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 
 /** A name in a directory. */
 export interface Name {
@@ -104,6 +104,6 @@ export class Reach {
       return file.qid.path;
     });
     // A directory that is gone has no names.
-    return unless(["ENOENT", "ESTALE"], found);
+    return ignoreErrno(["ENOENT", "ESTALE"], found);
   }
 }

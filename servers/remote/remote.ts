@@ -25,7 +25,7 @@ import {
   type Unanswered,
   untilAnswered,
 } from "../../9p/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { removeByName, renameByName } from "./by_name.ts";
 import { afterChange, cloneFor, type Walked, walkWithAttr } from "./chained.ts";
 import { newFile } from "./creation.ts";
@@ -153,7 +153,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   }
 
   async function identity(file: RemoteFile, signal: AbortSignal): Promise<Uint8Array | undefined> {
-    return await unless(["ENODATA", "EOPNOTSUPP"], file.getxattr(IDENTITY_XATTR, signal));
+    return await ignoreErrno(["ENODATA", "EOPNOTSUPP"], file.getxattr(IDENTITY_XATTR, signal));
   }
 
   /** Of the root at once where the other side is away, so that a listing of the directory above never waits. */
@@ -191,7 +191,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       const { root } = await link.first(signal);
       known ??= new Places(link, root.qid);
       // An older node refuses this to a session with scopes, which may only pass the root.
-      reportsIdentities ??= await unless(["EACCES"], identity(root, signal)) !== undefined;
+      reportsIdentities ??= await ignoreErrno(["EACCES"], identity(root, signal)) !== undefined;
       rootAttr ??= await root.getattr(signal);
       return known.root;
     },
@@ -397,7 +397,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
 
   /** 9P has no rename that replaces nothing: somebody on the other side may still be faster. */
   async function missing(dir: Place, name: string, call: RequestContext): Promise<void> {
-    if (!await unless(["ENOENT"], child(dir, name, call))) return;
+    if (!await ignoreErrno(["ENOENT"], child(dir, name, call))) return;
     throw new NineError("EEXIST", `${JSON.stringify(name)} already exists`);
   }
 }

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { Serial } from "../../lib/async/serial.ts";
-import { NineError, replaceFile, unless } from "../../os/mod.ts";
+import { ignoreErrno, NineError, replaceFile } from "../../os/mod.ts";
 
 const MUTED_MAX = 1000;
 
@@ -14,7 +14,7 @@ export class Mutes {
   }
 
   async read(): Promise<Set<string>> {
-    const text = await unless(["ENOENT"], Deno.readTextFile(this.#path)) ?? "";
+    const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(this.#path)) ?? "";
     return new Set(text.split("\n").filter((line) => line !== ""));
   }
 

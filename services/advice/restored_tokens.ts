@@ -1,6 +1,6 @@
 import { isLive, Tokens } from "../../faces/access/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 
 /** Writing a new token's file takes less than this, also on a busy machine. */
 const WRITE_MS_MAX = 60_000;
@@ -14,8 +14,9 @@ export async function tokensRestoredMs(home: string): Promise<number> {
   let restoredMs = 0;
   for (const shelf of ["tokens", "links"] as const) {
     for (const token of new Tokens(folder, shelf).list().filter((one) => isLive(one, Date.now()))) {
-      const { birthtime, mtime } = await unless(["ENOENT"], Deno.stat(`${folder}/${shelf}/${token.id}`)) ??
-        {};
+      const { birthtime, mtime } =
+        await ignoreErrno(["ENOENT"], Deno.stat(`${folder}/${shelf}/${token.id}`)) ??
+          {};
       if (!birthtime || !mtime) continue;
       const isCopy = birthtime > mtime || birthtime.getTime() > Date.parse(token.created) + WRITE_MS_MAX;
       if (isCopy) restoredMs = Math.max(restoredMs, birthtime.getTime());

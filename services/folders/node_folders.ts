@@ -12,7 +12,7 @@ import {
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { splitWords } from "../../lib/text/words.ts";
-import { isWithin, reasonOf, statIfThere, unless } from "../../os/mod.ts";
+import { ignoreErrno, isWithin, reasonOf, statIfThere } from "../../os/mod.ts";
 import { readMounts } from "../../servers/host/mounts/mount_table.ts";
 import { type FolderFacts, type Gap, gapText } from "../../lib/stages/mod.ts";
 import type { Configuration } from "../../node/config/mod.ts";
@@ -205,7 +205,9 @@ export class NodeFolders {
 
   async #storeAt(path: string): Promise<VolumeStore | undefined> {
     const volume = await volumeAt(this.#options, path);
-    return volume === undefined ? undefined : await unless(["ENOENT"], this.#options.volumes.store(volume));
+    return volume === undefined
+      ? undefined
+      : await ignoreErrno(["ENOENT"], this.#options.volumes.store(volume));
   }
 
   /** Starts, stops and restarts the folders of lux9.yaml that differ. */
@@ -384,7 +386,7 @@ export class NodeFolders {
   async #checkRefetchFits({ volume, store, root }: ThinSource): Promise<void> {
     const hasSource = this.#options.copyOf(volume) || this.#options.vaults.hasVault?.(volume);
     if (!hasSource || store.index.meta("contents") === "on-demand") return;
-    if (await unless(["ENOSPC"], store.thin.run("checkDetach", [root]).then(() => true))) return;
+    if (await ignoreErrno(["ENOSPC"], store.thin.run("checkDetach", [root]).then(() => true))) return;
     throw new NineError(
       "ENOSPC",
       `The volume ${volume} would fetch the folder's files from peers or vaults, and its disk has no room for them. ` +
@@ -477,12 +479,12 @@ export class NodeFolders {
   async #checkPath(path: string): Promise<void> {
     const { namespace, call } = this.#options;
     for (let at = path;; at = at.slice(0, Math.max(at.lastIndexOf("/"), 1))) {
-      const node = await unless(at.length > 1 ? ["ENOENT"] : [], namespace.walkPath(at, call));
+      const node = await ignoreErrno(at.length > 1 ? ["ENOENT"] : [], namespace.walkPath(at, call));
       if (node === undefined) continue;
       if (!(namespace.server.qid(node).type & Qt.DIR)) {
         throw new NineError("ENOTDIR", `${at} is not a directory`);
       }
-      if (await unless(["ENOENT"], this.#access.volumeOf(node))) return;
+      if (await ignoreErrno(["ENOENT"], this.#access.volumeOf(node))) return;
       throw new NineError(
         "EINVAL",
         `${path} is not in a volume: choose a path below /data, or make one with lux9 volume create`,

@@ -1,7 +1,7 @@
 /** Ends a volume's dependence on a thin folder, before that folder stops being synced. */
 import { stat } from "node:fs/promises";
 import { shellWord } from "../../lib/text/shell_word.ts";
-import { errnoOf, NineError, reasonOf, unless } from "../../os/mod.ts";
+import { errnoOf, ignoreErrno, NineError, reasonOf } from "../../os/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { Volumes } from "../volumes/volumes.ts";
 
@@ -32,7 +32,7 @@ export async function findThinSource(
 /** Throws if the volume cannot get its own copy of the folder's files. */
 export async function checkTakeBack({ folder, store, root }: ThinSource): Promise<void> {
   if (store.index.thin.filesBelow(root, "", 1).length === 0) return;
-  if (!await unless(["ENOENT", "ENOTDIR"], stat(folder))) {
+  if (!await ignoreErrno(["ENOENT", "ENOTDIR"], stat(folder))) {
     throw new NineError("ENOENT", "The folder is not there. Plug in its disk");
   }
   await store.thin.run("checkDetach", [root]);

@@ -1,6 +1,6 @@
 import { namesOf, S, type Tree } from "../../9p/mod.ts";
 import { splitGitPath } from "../../lib/git_layout.ts";
-import { isWithin, joinPath, unless } from "../../os/mod.ts";
+import { ignoreErrno, isWithin, joinPath } from "../../os/mod.ts";
 import { IGNORE_FILE, IgnoreRules, splitCompanion } from "../folders/sync/mod.ts";
 import { attempt, Disk } from "../folders/sync/disk/disk.ts";
 import { CACHE_TAG, Exclusions } from "../folders/sync/ignore/exclusions.ts";
@@ -69,7 +69,7 @@ async function isIgnored(
   for (const name of namesOf(path.slice(row.path.length))) {
     const inside = dir === "" ? name : `${dir}/${name}`;
     if (!known.has(dir)) {
-      const text = await unless(["ENOENT", "EISDIR"], readRules(dir));
+      const text = await ignoreErrno(["ENOENT", "EISDIR"], readRules(dir));
       known.set(dir, new IgnoreRules(text ?? "", dir, rules));
     }
     rules = known.get(dir)!;

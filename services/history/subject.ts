@@ -1,6 +1,6 @@
 import { namesOf, pathOf, type Tree, type User } from "../../9p/mod.ts";
 import { momentsOf } from "../../faces/client/history/mod.ts";
-import { isWithin, joinPath, NineError, unless } from "../../os/mod.ts";
+import { ignoreErrno, isWithin, joinPath, NineError } from "../../os/mod.ts";
 import { Access, accessAt } from "../../policies/mod.ts";
 import { mayRead } from "../../servers/volume/history/moments.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
@@ -35,7 +35,7 @@ export async function subjectOf(
   if (isWithin(path, "/n")) throw new NineError("EOPNOTSUPP", `${path} has its history on another node`);
   const existing = namesOf(path);
   const below: string[] = [];
-  while (!await unless(["ENOENT", "ENOTDIR"], tree.stat(pathOf(existing), { follow: true }))) {
+  while (!await ignoreErrno(["ENOENT", "ENOTDIR"], tree.stat(pathOf(existing), { follow: true }))) {
     below.unshift(existing.pop()!);
   }
   const { versions: [latest] } = await momentsOf(tree, pathOf(existing));
@@ -47,7 +47,7 @@ export async function subjectOf(
     (!scopes ||
       volumes.placesOf(volume).some((place) => accessAt(scopes, joinPath(place, ...names)) >= Access.READ));
   const reaches = async (source: string) =>
-    await unless(["EACCES", "EPERM", "ENOENT"], tree.stat(source)) !== undefined;
+    await ignoreErrno(["EACCES", "EPERM", "ENOENT"], tree.stat(source)) !== undefined;
   if (!seesAll && !await reaches(latest.source)) {
     throw new NineError("EACCES", `${user.name} may not read the history of ${path}`);
   }

@@ -1,6 +1,6 @@
 import type { Tree } from "../../9p/mod.ts";
 import { folderGap } from "../../lib/stages/mod.ts";
-import { isWithin, joinPath, unless } from "../../os/mod.ts";
+import { ignoreErrno, isWithin, joinPath } from "../../os/mod.ts";
 import { ask } from "../../faces/client/control/mod.ts";
 import type { Settling, SyncedFolders } from "../../faces/client/history/mod.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
@@ -19,7 +19,7 @@ export function syncedFolders(tree: Tree, asker: Asker): SyncedFolders {
 }
 
 async function rowsOf(tree: Tree): Promise<FolderRow[]> {
-  return await unless(["EACCES"], foldersOf(tree)) ?? [];
+  return await ignoreErrno(["EACCES"], foldersOf(tree)) ?? [];
 }
 
 async function settle(
@@ -45,12 +45,12 @@ async function settle(
 /** Whether the folder has stopped over a deletion in the volume, so that bringing the files back is the cure. */
 async function awaitsDeletedFiles(tree: Tree, { state, deletions, path }: FolderRow): Promise<boolean> {
   if (state === "held") return deletions.tree === 0;
-  return state === "missing" && !await unless(["ENOENT"], tree.stat(path));
+  return state === "missing" && !await ignoreErrno(["ENOENT"], tree.stat(path));
 }
 
 async function scanLinks(tree: Tree, path: string): Promise<string[]> {
   const links: LinkStatus[] = JSON.parse(
-    await unless(["ENOENT", "EACCES"], tree.readText("/links.json")) ?? "[]",
+    await ignoreErrno(["ENOENT", "EACCES"], tree.readText("/links.json")) ?? "[]",
   );
   const waiting: string[] = [];
   for (const { file } of links.filter(({ source }) => overlap(source, path))) {

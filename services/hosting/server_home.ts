@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { Errno, errnoOf, NineError, replaceFile, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, replaceFile } from "../../os/mod.ts";
 
 /** The folders that a home has for one server. */
 export function foldersOf(
@@ -46,5 +46,5 @@ export async function writeSecret(home: string, name: string, value: string | nu
 }
 
 export async function hasSecret(home: string, name: string): Promise<boolean> {
-  return await unless(["ENOENT"], Deno.stat(join(secretsFolder(home), name))) !== undefined;
+  return await ignoreErrno(["ENOENT"], Deno.stat(join(secretsFolder(home), name))) !== undefined;
 }

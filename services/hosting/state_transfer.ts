@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import { Errno, errnoOf, NineError, reasonOf, replaceFile, syncFile, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, reasonOf, replaceFile, syncFile } from "../../os/mod.ts";
 import { DATA_BYTES_MAX, SAVED_BYTES_MAX } from "../../sdk/control/mod.ts";
 import type { HostedServers } from "./hosted_servers.ts";
 import type { HostedServer } from "./server.ts";
@@ -212,7 +212,7 @@ async function readExport(server: HostedServer, folder: string): Promise<Saved |
 }
 
 async function readBounded(path: string, bytesMax: number): Promise<Uint8Array | undefined> {
-  const info = await unless(["ENOENT"], Deno.lstat(path));
+  const info = await ignoreErrno(["ENOENT"], Deno.lstat(path));
   if (!info) return undefined;
   if (info.isFile && info.size <= bytesMax) return await Deno.readFile(path);
   throw new NineError("EINVAL", `${path} must be a file of at most ${bytesMax} bytes`);

@@ -5,7 +5,16 @@
 import { createHash } from "node:crypto";
 import { readdir, rm } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
-import { Errno, errnoOf, exists, isWithin, NineError, reasonOf, replaceFile, unless } from "../../os/mod.ts";
+import {
+  Errno,
+  errnoOf,
+  exists,
+  ignoreErrno,
+  isWithin,
+  NineError,
+  reasonOf,
+  replaceFile,
+} from "../../os/mod.ts";
 import { copyCode, lockedFolders } from "../../sdk/launch/mod.ts";
 import { readMounts } from "../../servers/host/mod.ts";
 import { codeIndex, Generations, type WantedServer } from "../../node/config/mod.ts";
@@ -226,7 +235,7 @@ async function prune(home: string, name: string): Promise<void> {
 async function prunePackages(versions: string, locked: string): Promise<void> {
   const unused = new Set((await readdir(locked)).map((name) => join(locked, name)));
   for (const name of await readdir(versions)) {
-    const folders = await unless(["ENOTDIR"], lockedFolders(join(versions, name), locked));
+    const folders = await ignoreErrno(["ENOTDIR"], lockedFolders(join(versions, name), locked));
     if (folders) unused.delete(folders.top);
   }
   for (const folder of unused) await rm(folder, { recursive: true, force: true });

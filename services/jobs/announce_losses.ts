@@ -1,7 +1,7 @@
 import type { Tree } from "../../9p/mod.ts";
 import { ask } from "../../faces/client/control/mod.ts";
 import type { HolderChange, Loss } from "../vaults/mod.ts";
-import { Exit, reasonOf, unless } from "../../os/mod.ts";
+import { Exit, ignoreErrno, reasonOf } from "../../os/mod.ts";
 import { visible } from "../../lib/text/escape.ts";
 import type { FrontEnd } from "./front_end.ts";
 
@@ -14,7 +14,7 @@ export async function announceLosses(ui: FrontEnd, tree: Tree, change: HolderCha
   try {
     const preview = ask(tree, [JSON.stringify({ do: "losses", change })], "/vaults.ctl");
     // An older node has no preview, and only the owner may ask for one.
-    answer = await unless(["ENOENT", "EINVAL", "EACCES", "EPERM", "EROFS"], preview) ?? answer;
+    answer = await ignoreErrno(["ENOENT", "EINVAL", "EACCES", "EPERM", "EROFS"], preview) ?? answer;
   } catch (thrown) {
     // The node checks the change itself in any case.
     ui.warn(visible(`It is unknown whether this makes data unreachable: ${reasonOf(thrown)}`));

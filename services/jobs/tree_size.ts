@@ -1,5 +1,5 @@
 import { S } from "../../9p/client_only.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 
 interface Place {
   readonly path: string;
@@ -12,7 +12,7 @@ interface Place {
 /** This machine's files. Unlike a host server, it holds no descriptor that a job's Worker would leave open in the node. */
 export const LOCAL_FILES: Place["side"] = {
   entries: (dir) => Deno.readDir(dir),
-  stat: (path) => unless(["ENOENT"], Deno.lstat(path)),
+  stat: (path) => ignoreErrno(["ENOENT"], Deno.lstat(path)),
 };
 
 /** A shorter copy shows no time left, and is not slowed by a second walk. */

@@ -2,7 +2,7 @@
 import { dirname } from "node:path";
 import { O, type Tree } from "../../9p/mod.ts";
 import { COMPANIONS, IGNORE_FILE, IgnoreRules, splitCompanion } from "../folders/sync/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { digestOf, MACHINE, makeParents, treeSide } from "./sides.ts";
 
 const IGNORE_BYTES_MAX = 1024 * 1024;
@@ -36,7 +36,7 @@ export function filesInTheWay(tree: Tree, file: string, source: string): Promise
   async function hasJournal(below: string): Promise<boolean> {
     const { database } = splitCompanion(file + below);
     const found = await Promise.all(
-      COMPANIONS.map((suffix) => unless(["ENAMETOOLONG"], MACHINE.find(database + suffix))),
+      COMPANIONS.map((suffix) => ignoreErrno(["ENAMETOOLONG"], MACHINE.find(database + suffix))),
     );
     return found.some(Boolean);
   }
@@ -66,7 +66,7 @@ export async function moveIntoHistory(tree: Tree, path: string, kept: string): P
     await tree.rename(kept, `${kept}.${Date.now()}`);
   }
   if (found.kind === "directory") {
-    await unless(["EEXIST"], tree.mkdir(kept, 0o700));
+    await ignoreErrno(["EEXIST"], tree.mkdir(kept, 0o700));
     for (const name of await MACHINE.list(path)) {
       await moveIntoHistory(tree, `${path}/${name}`, `${kept}/${name}`);
     }
@@ -74,7 +74,7 @@ export async function moveIntoHistory(tree: Tree, path: string, kept: string): P
   }
   const store = async (from: string) => {
     if (found.kind === "file") return await storeFile(tree, from, kept, found.mode);
-    await unless(["ENOENT"], tree.remove(kept));
+    await ignoreErrno(["ENOENT"], tree.remove(kept));
     await tree.symlink(await Deno.readLink(from), kept);
     await using parent = await tree.open(dirname(kept));
     await parent.fsync();

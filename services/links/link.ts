@@ -3,7 +3,7 @@ import { basename, dirname, join } from "node:path";
 import type { Tree } from "../../9p/mod.ts";
 import type { FolderSpec, FolderStatus, IncomingChange, RunningFolder } from "../folders/sync/mod.ts";
 import { Serial } from "../../lib/async/serial.ts";
-import { backOffMs, isPresent, NineError, reasonOf, replaceFile, unless } from "../../os/mod.ts";
+import { backOffMs, ignoreErrno, isPresent, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
 import { describeChange } from "./describe_change.ts";
 import { filesInTheWay, moveIntoHistory } from "./in_the_way.ts";
 import { type LinkPaths, pathsOf } from "./link_paths.ts";
@@ -182,11 +182,12 @@ export class Link {
   /** The losing side of a conflict lies beside the link, on the machine or in the volume, so it is not synced. */
   async #conflict(): Promise<string | undefined> {
     const { file, stored } = this.paths;
-    const entries = await unless(["ENOENT", "ENOTDIR"], Array.fromAsync(Deno.readDir(dirname(file)))) ?? [];
+    const entries = await ignoreErrno(["ENOENT", "ENOTDIR"], Array.fromAsync(Deno.readDir(dirname(file)))) ??
+      [];
     const aside = entries.find(({ name }) => name.startsWith(`${basename(file)}.conflict-`));
     if (aside) return `your edit was set aside as ${aside.name}: take what you need from it, and remove it`;
     const side = treeSide(await this.#host.tree());
-    const names = await unless(["ENOENT", "ENOTDIR"], side.list(dirname(stored))) ?? [];
+    const names = await ignoreErrno(["ENOENT", "ENOTDIR"], side.list(dirname(stored))) ?? [];
     const lost = names.find((name) => name.startsWith(`${basename(stored)}.conflict-`));
     return lost && `an edit was set aside as ${join(dirname(stored), lost)}: see lux9 conflicts`;
   }

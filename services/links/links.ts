@@ -1,6 +1,6 @@
 import { type Client, Tree } from "../../9p/mod.ts";
 import type { Events } from "../../namespace/mod.ts";
-import { isWithin, NineError, unless } from "../../os/mod.ts";
+import { ignoreErrno, isWithin, NineError } from "../../os/mod.ts";
 import { type Change, type Config, refusal } from "../../node/config/mod.ts";
 import { filesInTheWay } from "./in_the_way.ts";
 import { Link, type LinkHost } from "./link.ts";
@@ -128,12 +128,12 @@ export class Links {
   /** Also for links that were removed while the node was down: with an old index, a missing file would be a deletion. */
   async #forgetAllBut(wanted: ReadonlyMap<string, unknown>): Promise<void> {
     const { markers } = this.#forLink;
-    for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(markers))) ?? []) {
+    for (const { name } of await ignoreErrno(["ENOENT"], Array.fromAsync(Deno.readDir(markers))) ?? []) {
       if (wanted.has(name)) continue;
       await this.#host.folders.forget(name);
       await Deno.remove(`${markers}/${name}`);
     }
-    if (wanted.size === 0) await unless(["ENOENT"], Deno.remove(markers));
+    if (wanted.size === 0) await ignoreErrno(["ENOENT"], Deno.remove(markers));
   }
 
   /** The end of a plan's sentence. */

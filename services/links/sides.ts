@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { dirname } from "node:path";
 import { pieces, S, type Tree } from "../../9p/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 
 export interface Found {
   readonly kind: "file" | "directory" | "symlink" | "special";
@@ -20,7 +20,7 @@ export interface Side {
 
 export const MACHINE: Side = {
   async find(path) {
-    const info = await unless(["ENOENT", "ENOTDIR"], Deno.lstat(path));
+    const info = await ignoreErrno(["ENOENT", "ENOTDIR"], Deno.lstat(path));
     return info && foundOf(info.mode!, info.size);
   },
   list: (path) => Array.fromAsync(Deno.readDir(path), ({ name }) => name),
@@ -33,7 +33,7 @@ export const MACHINE: Side = {
 export function treeSide(tree: Tree): Side {
   return {
     async find(path) {
-      const attr = await unless(["ENOENT", "ENOTDIR"], tree.stat(path, { follow: false }));
+      const attr = await ignoreErrno(["ENOENT", "ENOTDIR"], tree.stat(path, { follow: false }));
       return attr && foundOf(attr.mode, Number(attr.size));
     },
     list: (path) => Array.fromAsync(tree.list(path), ({ name }) => name),
@@ -56,9 +56,9 @@ export async function digestOf(side: Side, path: string, { kind }: Found): Promi
 /** Makes the missing parents of a path, for the owner alone. */
 export async function makeParents(tree: Tree, path: string): Promise<void> {
   const parent = dirname(path);
-  if (await unless(["ENOENT"], tree.stat(parent))) return;
+  if (await ignoreErrno(["ENOENT"], tree.stat(parent))) return;
   await makeParents(tree, parent);
-  await unless(["EEXIST"], tree.mkdir(parent, 0o700));
+  await ignoreErrno(["EEXIST"], tree.mkdir(parent, 0o700));
 }
 
 function foundOf(mode: number, size: number): Found {

@@ -9,7 +9,7 @@ import { concatenate } from "../../lib/concatenate.ts";
 import { accessTo, type Key, type Member } from "../../mesh/membership/mod.ts";
 import { FrameStream, type MeshPart, type RunningMesh } from "../../mesh/runtime/mod.ts";
 import type { PeerStream } from "../../mesh/network/connections/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { recipeName } from "../../servers/computed/mod.ts";
 import { type Module, MODULE_BYTES_MAX, portableManifest } from "../../translators/library/mod.ts";
 import { NAME } from "../../translators/manifest/mod.ts";
@@ -133,7 +133,7 @@ export class SharedModules implements MeshPart {
     const { stages } = parseRecipe(await this.#readRecipe(local, recipe), "the recipe");
     if (!stages.some((stage) => stage.name === name)) return;
     const { hash, size, path } = await host.module(name);
-    const manifest = await unless(["ENOENT"], Deno.readTextFile(join(dirname(path), "manifest.yaml")));
+    const manifest = await ignoreErrno(["ENOENT"], Deno.readTextFile(join(dirname(path), "manifest.yaml")));
     await stream.send(
       FRAME.offer,
       jsonBytes({ hash, size, manifest: manifest && portableManifest(manifest) }),

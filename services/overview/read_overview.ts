@@ -1,12 +1,12 @@
 import type { Tree } from "../../9p/mod.ts";
-import { Errno, errnoOf, NineError, reasonOf, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, reasonOf } from "../../os/mod.ts";
 import type { Line, Overview } from "./line.ts";
 import type { Facts } from "./facts.ts";
 import { overviewOf } from "./overview_of.ts";
 
 /** The node's overview. The reports of an older node are judged here, by the same rules. */
 export async function readOverview(tree: Tree): Promise<Overview> {
-  const text = await unless(["ENOENT"], tree.readText("/overview.json")).catch((thrown) => {
+  const text = await ignoreErrno(["ENOENT"], tree.readText("/overview.json")).catch((thrown) => {
     if (errnoOf(thrown) !== Errno.EACCES) throw thrown;
     throw new NineError("EACCES", "Only the node's owner may ask whether all is in sync and backed up");
   });
@@ -36,7 +36,7 @@ export function reportReader(tree: Tree): ReportReader {
     failures,
     async read(path, get) {
       try {
-        return get ? await get() : await unless(["ENOENT"], tree.readText(path).then(JSON.parse));
+        return get ? await get() : await ignoreErrno(["ENOENT"], tree.readText(path).then(JSON.parse));
       } catch (thrown) {
         const text = `cannot be read: ${reasonOf(thrown)}`;
         failures.push({ kind: "check", name: path, level: "attention", text, command: "lux9 doctor" });

@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import type { Tree } from "../../9p/mod.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
-import { NineError, unless } from "../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../os/mod.ts";
 import { foldersOf, orderFolder } from "../jobs/folders/folder_files.ts";
 
 /** Fills a deleted folder from its volume. It refuses a directory with files, since a token could then read them. */
@@ -10,7 +10,7 @@ export async function refill(tree: Tree, folder: string): Promise<void> {
   if (!(await rowOf())?.canRefill) {
     throw new NineError("EINVAL", `${folder} is no missing folder that can be refilled: look at it again`);
   }
-  if (!await unless(["ENOENT"], Deno.stat(dirname(folder)))) {
+  if (!await ignoreErrno(["ENOENT"], Deno.stat(dirname(folder)))) {
     throw new NineError("EINVAL", `${dirname(folder)} is missing too: plug in its disk, or create it first`);
   }
   if (!await isVacant(folder)) {
@@ -29,7 +29,7 @@ export async function refill(tree: Tree, folder: string): Promise<void> {
 }
 
 async function isVacant(path: string): Promise<boolean> {
-  const info = await unless(["ENOENT"], Deno.lstat(path));
+  const info = await ignoreErrno(["ENOENT"], Deno.lstat(path));
   if (info === undefined) return true;
   if (!info.isDirectory) return false;
   for await (const _entry of Deno.readDir(path)) return false;

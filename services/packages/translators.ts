@@ -1,6 +1,6 @@
 /** Keeps the translators that lux9.yaml pins installed. */
 import { readdir, rm } from "node:fs/promises";
-import { exists, NineError, reasonOf, replaceFile, unless } from "../../os/mod.ts";
+import { exists, ignoreErrno, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
 import { differences, FILE_LIST, sha256 } from "../../node/releases/manifest/mod.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
 import { PIN_FILE, pinIn } from "../../node/config/schema/package_pins.ts";
@@ -10,7 +10,7 @@ const FILES = ["manifest.yaml", "module.wasm"];
 
 /** Throws unless the package is in the home with its hash, and would replace no translator of the owner's. */
 export async function checkTranslator(home: string, name: string, folder: string): Promise<void> {
-  const bytes = await unless(["ENOENT"], Deno.readFile(`${home}/${folder}/lux9-package.json`));
+  const bytes = await ignoreErrno(["ENOENT"], Deno.readFile(`${home}/${folder}/lux9-package.json`));
   const files = bytes && sha256(bytes) === pinIn(folder)!.hash &&
     FILE_LIST.parse(JSON.parse(new TextDecoder().decode(bytes)).files);
   const isWhole = files && FILES.every((file) => files.some(({ path }) => path === file)) &&
@@ -59,7 +59,7 @@ export async function applyTranslators(
 }
 
 async function put(path: string, bytes: Uint8Array): Promise<void> {
-  const present = await unless(["ENOENT"], Deno.readFile(path));
+  const present = await ignoreErrno(["ENOENT"], Deno.readFile(path));
   if (present && sha256(present) === sha256(bytes)) return;
   await replaceFile(path, bytes);
   await Deno.chmod(path, 0o644);

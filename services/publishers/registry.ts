@@ -11,7 +11,7 @@ import {
   type Verified,
   verifyRepository,
 } from "../../node/releases/repository/mod.ts";
-import { exists, NineError, replaceFile, unless } from "../../os/mod.ts";
+import { exists, ignoreErrno, NineError, replaceFile } from "../../os/mod.ts";
 import { type Module, portableManifest } from "../../translators/library/mod.ts";
 import { type Package, publishPackage } from "../packages/registry/mod.ts";
 import { NAMES_MAX } from "./wire.ts";
@@ -23,7 +23,7 @@ export { fetchPackage, packagesIn } from "../packages/registry/mod.ts";
  * list is current, so no root is pinned and no clock is asked.
  */
 export async function openRegistry(source: RepositorySource): Promise<Verified | undefined> {
-  if (!await unless(["ENOENT"], hasFile(source, "metadata/timestamp.json"))) return undefined;
+  if (!await ignoreErrno(["ENOENT"], hasFile(source, "metadata/timestamp.json"))) return undefined;
   return await verifyRepository({ source, nowMs: 0 });
 }
 
@@ -48,7 +48,7 @@ export async function publish(folder: string, node: string, { name, path, manife
   }
   const stage = `${folder}/outgoing`;
   await Deno.mkdir(stage, { recursive: true });
-  const text = await unless(["ENOENT"], Deno.readTextFile(`${dirname(path)}/manifest.yaml`));
+  const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${dirname(path)}/manifest.yaml`));
   await Deno.writeTextFile(`${stage}/manifest.yaml`, portableManifest(text ?? `name: "${name}"\n`));
   await Deno.copyFile(path, `${stage}/module.wasm`);
   await publishPackage(publisher, stage, {

@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { Member } from "../../mesh/membership/mod.ts";
 import { withSection } from "../../node/config/mod.ts";
 import { parseJson } from "../../node/releases/manifest/mod.ts";
-import { replaceFile, unless } from "../../os/mod.ts";
+import { ignoreErrno, replaceFile } from "../../os/mod.ts";
 import type { Host } from "./host.ts";
 
 const KEYS = z.array(z.tuple([z.string(), z.string()]));
@@ -40,7 +40,7 @@ export class Trust {
   /** Follows lux9.yaml and the membership. */
   async renew(): Promise<void> {
     if (this.#saved === undefined) {
-      const text = await unless(["ENOENT"], Deno.readTextFile(this.#file)) ?? "[]";
+      const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(this.#file)) ?? "[]";
       this.#keys = new Map(parseJson(KEYS, text, `${this.#file} (remove it to trust the nodes anew)`));
       this.#saved = text;
     }
@@ -58,7 +58,9 @@ export class Trust {
     const text = JSON.stringify([...this.#keys]);
     if (text === this.#saved) return;
     await Deno.mkdir(this.host.folder, { recursive: true, mode: 0o700 });
-    await (this.#keys.size > 0 ? replaceFile(this.#file, text) : unless(["ENOENT"], Deno.remove(this.#file)));
+    await (this.#keys.size > 0
+      ? replaceFile(this.#file, text)
+      : ignoreErrno(["ENOENT"], Deno.remove(this.#file)));
     this.#saved = text;
   }
 

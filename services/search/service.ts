@@ -4,7 +4,7 @@ import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { mounts } from "../mounts/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 
@@ -25,7 +25,7 @@ export const search = declareService({
     });
     // The index keeps traces of deleted texts, so only deleting all of it removes a secret.
     volumes.purged.subscribe(() =>
-      running ? running.forget() : unless(["ENOENT"], Deno.remove(options.folder, { recursive: true }))
+      running ? running.forget() : ignoreErrno(["ENOENT"], Deno.remove(options.folder, { recursive: true }))
     );
     namespace.openToScopes.add(node.paths.defaults.get("search")!);
     return {

@@ -4,7 +4,7 @@
  */
 import type { SetupRights } from "../../faces/access/mod.ts";
 import { within } from "../../lib/async/pause.ts";
-import { joinPath, unlessSync } from "../../os/mod.ts";
+import { ignoreErrnoSync, joinPath } from "../../os/mod.ts";
 
 const HASH = /^[0-9a-f]{64}$/;
 const ANSWER_MS = 10_000;
@@ -17,7 +17,7 @@ function socketIn(home: string): Deno.UnixConnectOptions {
 /** Serves the socket until `stop` aborts. */
 export async function serveGrants(home: string, rights: SetupRights, stop: AbortSignal): Promise<void> {
   const socket = socketIn(home);
-  unlessSync(["ENOENT"], () => Deno.removeSync(socket.path));
+  ignoreErrnoSync(["ENOENT"], () => Deno.removeSync(socket.path));
   const listener = Deno.listen(socket);
   Deno.chmodSync(socket.path, 0o600);
   stop.addEventListener("abort", () => listener.close());

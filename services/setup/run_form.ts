@@ -5,7 +5,7 @@ import { visible } from "../../lib/text/escape.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { listDirectory } from "../../os/libc/mod.ts";
-import { exists, Exit, unlessSync } from "../../os/mod.ts";
+import { exists, Exit, ignoreErrnoSync } from "../../os/mod.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { foldersOf } from "../jobs/folders/folder_files.ts";
 import { setUpInNewVolume } from "../jobs/folders/set_up_folder.ts";
@@ -112,7 +112,7 @@ async function confirmNewTerms(ui: WebFrontEnd, tree: Tree, source: string): Pro
 async function accept(ui: WebFrontEnd, tree: Tree, form: Form<"accept">): Promise<void> {
   const folder = realFolder(withUserFolder(form.folder));
   // In a picker it is easy to choose the parent of the folder that was meant.
-  if (unlessSync(["ENOENT"], () => listDirectory(folder))?.length) {
+  if (ignoreErrnoSync(["ENOENT"], () => listDirectory(folder))?.length) {
     const effect = form.receiveOnly
       ? `The files of ${form.volume} will be put among them`
       : `They will be merged with ${form.volume}, and sent to the other nodes if this node may change it`;

@@ -2,7 +2,7 @@ import { existsSync, realpathSync } from "node:fs";
 import { basename } from "node:path";
 import type { Tree } from "../../9p/mod.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { cloningFolder } from "../../state/volume/copies/cloning_folder.ts";
 import { IGNORE_FILE } from "../folders/sync/ignore/ignore_rules.ts";
 import type { BackupSettings } from "../folders/sync/types.ts";
@@ -48,7 +48,7 @@ interface ShortageOptions {
 
 /** The node's home, if the node runs on this machine. Otherwise its disks cannot be looked at. */
 export async function localHomeOf(tree: Tree): Promise<string | undefined> {
-  const text = await unless(["ENOENT", "EACCES"], tree.readText("/status.json"));
+  const text = await ignoreErrno(["ENOENT", "EACCES"], tree.readText("/status.json"));
   // Any other 9P server may have a file of that name.
   const { home, pid } = await Promise.try(() => JSON.parse(text ?? "{}") ?? {}).catch(() => ({}));
   return typeof home === "string" && existsSync(home) && existsSync(`/proc/${pid}`)

@@ -1,7 +1,7 @@
 import { closeSync, constants, openSync, readSync } from "node:fs";
 import { crc32, deflateRawSync } from "node:zlib";
 import { Slice } from "../../lib/async/turns.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { Cutter, gearTable } from "../../state/chunks/mod.ts";
 import type { DiskSpace } from "./disk_space.ts";
 import type { LocalFile } from "./local_files.ts";
@@ -38,7 +38,7 @@ export async function distinctBytes(files: readonly LocalFile[], options: Distin
   let leftBytes = files.reduce((sum, { size }) => sum + size, 0);
   for (const file of files) {
     if (count.isOver || count.bytes + leftBytes <= options.enoughBytes) break;
-    await unless(["ENOENT", "EACCES", "EPERM", "EIO", "EISDIR"], count.add(file));
+    await ignoreErrno(["ENOENT", "EACCES", "EPERM", "EIO", "EISDIR"], count.add(file));
     leftBytes -= file.size;
   }
   return count.bytes;

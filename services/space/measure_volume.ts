@@ -1,7 +1,7 @@
 import { namesOf, S } from "../../9p/mod.ts";
 import { within } from "../../lib/async/pause.ts";
 import { Slice } from "../../lib/async/turns.ts";
-import { unlessSync } from "../../os/mod.ts";
+import { ignoreErrnoSync } from "../../os/mod.ts";
 import { inoAt } from "../../state/store/ino_at.ts";
 import type { NodeRow } from "../../state/store/mod.ts";
 import type { UsageReport, VolumeStore } from "../../state/volume/mod.ts";
@@ -96,7 +96,7 @@ function rulesOf(store: VolumeStore, { ino, path, rules }: Directory): IgnoreRul
   const edge = store.index.edge(ino, IGNORE_FILE);
   const { content, size = 0 } = edge && store.index.node(edge.ino) || {};
   if (!content) return rules;
-  const text = size > RULES_BYTES_MAX ? undefined : unlessSync(["EIO"], () => {
+  const text = size > RULES_BYTES_MAX ? undefined : ignoreErrnoSync(["EIO"], () => {
     const bytes = new Uint8Array(size);
     store.openContent(content).read(0, bytes);
     return textOf(bytes)?.text;
@@ -106,5 +106,5 @@ function rulesOf(store: VolumeStore, { ino, path, rules }: Directory): IgnoreRul
 
 function bytesBeforeHole(store: VolumeStore, { content, size }: NodeRow): number {
   if (content === null || size > SEARCHED_BYTES_MAX) return 0;
-  return unlessSync(["EIO"], () => store.openContent(content).seek("hole", 0)) ?? 0;
+  return ignoreErrnoSync(["EIO"], () => store.openContent(content).seek("hole", 0)) ?? 0;
 }

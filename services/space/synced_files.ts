@@ -3,12 +3,12 @@ import type { IgnoreRules } from "../folders/sync/ignore/ignore_rules.ts";
 import { rulesIn, syncthingRulesIn } from "../folders/sync/ignore/rule_files.ts";
 import { Exclusions } from "../folders/sync/ignore/exclusions.ts";
 import type { BackupSettings } from "../folders/sync/types.ts";
-import { unlessSync } from "../../os/mod.ts";
+import { ignoreErrnoSync } from "../../os/mod.ts";
 import { type LocalFile, localFiles, type NameFilter } from "./local_files.ts";
 
 /** The files that a synced folder would send: none that is ignored, on another file system, or in the node's home. */
 export function* syncedFiles(folder: string, home: string, backup?: BackupSettings): Generator<LocalFile> {
-  using disk = unlessSync(["ENOENT", "ENOTDIR", "EACCES"], () => new Disk(folder));
+  using disk = ignoreErrnoSync(["ENOENT", "ENOTDIR", "EACCES"], () => new Disk(folder));
   if (disk === undefined) return;
   const { dev } = Deno.statSync(folder);
   const homes = [home, home.replace(/(\.encrypted)\/open\/home$/, "$1")].map((path) => Deno.statSync(path));

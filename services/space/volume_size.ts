@@ -2,7 +2,7 @@
 import { crc32 } from "node:zlib";
 import type { Tree } from "../../9p/mod.ts";
 import { ask } from "../../faces/client/control/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { isInGit, STORED_BYTES_MAX } from "../../state/store/thin_rows.ts";
 
 export interface VolumeSize {
@@ -56,7 +56,7 @@ export async function askSize(
   { of, volume, path, isExact }: SizeQuestion,
 ): Promise<VolumeSize | undefined> {
   const words = [of, volume, path, isExact ? "exact" : "quick"];
-  const text = await unless(["ENOENT", "EACCES"], ask(tree, words, "/volumes.size"));
+  const text = await ignoreErrno(["ENOENT", "EACCES"], ask(tree, words, "/volumes.size"));
   return JSON.parse(text ?? "null") ?? undefined;
 }
 

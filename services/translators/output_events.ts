@@ -4,7 +4,7 @@ import { pause } from "../../lib/async/pause.ts";
 import { Slice } from "../../lib/async/turns.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
 import type { Namespace } from "../../namespace/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { type Computed, outputName } from "../../servers/computed/mod.ts";
 import { EachDirectory, type Outputs } from "../../translators/compute/mod.ts";
 import { InputWatches } from "./input_watches.ts";
@@ -78,7 +78,7 @@ export class OutputEvents implements Disposable {
     let folder = root();
     for (const name of namesOf(dirname(path))) folder = await files.walk(folder, name, this.call);
     const place = { dir: files.qid(folder).path, name: basename(path) };
-    const node = await unless(["ENOENT"], Promise.try(() => files.walk(folder, place.name, this.call)));
+    const node = await ignoreErrno(["ENOENT"], Promise.try(() => files.walk(folder, place.name, this.call)));
     if (!node) {
       // In a followed directory, the comparison of its names reports the removal.
       if (this.outputs.dependents.has(path) && !this.#listings.has(dirname(path))) events.invalidate(place);

@@ -7,7 +7,7 @@ import { parseDocument, stringify } from "yaml";
 import { type ConfigKeys, Generations, parseConfig } from "../../node/config/mod.ts";
 import { compareVersions } from "../../node/releases/manifest/mod.ts";
 import type { VersionsFolder, VersionsState } from "../../node/releases/versions/mod.ts";
-import { exists, replaceFile, unless } from "../../os/mod.ts";
+import { exists, ignoreErrno, replaceFile } from "../../os/mod.ts";
 
 type Settings = Record<string, unknown>;
 
@@ -21,7 +21,7 @@ export async function keepLaterSettings(
   const { configFile, replacedFile, unreadFile } = versions;
   const [written, saved, replaced] = await Promise.all(
     [configFile, versions.savedFile(version), replacedFile].map(async (file) =>
-      await unless(["ENOENT"], Deno.readTextFile(file)) ?? ""
+      await ignoreErrno(["ENOENT"], Deno.readTextFile(file)) ?? ""
     ),
   );
   const generations = new Generations(versions.home);

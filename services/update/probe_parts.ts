@@ -4,7 +4,7 @@ import { askServers, order } from "../../faces/client/control/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { within } from "../../lib/async/pause.ts";
 import { parseListen } from "../../node/config/mod.ts";
-import { Errno, errnoOf, reasonOf, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, reasonOf } from "../../os/mod.ts";
 
 /** The servers, folders and listeners of a node by name, each with its trouble if it does not work. */
 export type Parts = Map<string, string | undefined>;
@@ -39,7 +39,7 @@ export async function probeParts(tree: Tree): Promise<Parts> {
     else parts.set(`the server ${name}`, trouble);
   }
   // Not by the schema: before a rollback, the text belongs to a later version.
-  const config = parse(await unless(["ENOENT"], tree.readText("/configuration/running.yaml")) ?? "");
+  const config = parse(await ignoreErrno(["ENOENT"], tree.readText("/configuration/running.yaml")) ?? "");
   for (const { at, host } of config?.mounts ?? []) if (host) probe(`the folder at ${at}`, list(at));
 
   const { listen, http = [], httpTrouble }: { listen: string[]; http?: string[]; httpTrouble?: string } =
@@ -49,7 +49,7 @@ export async function probeParts(tree: Tree): Promise<Parts> {
   // By number, since port 0 gives each version another URL.
   for (const [i, url] of http.entries()) probe(`HTTP listener ${i + 1}`, request(new URL(url), signal));
   parts.set("the HTTP certificates", httpTrouble);
-  parts.set("the mesh's listener", (await unless(["ENOENT"], read("/mesh/status.json")))?.listenTrouble);
+  parts.set("the mesh's listener", (await ignoreErrno(["ENOENT"], read("/mesh/status.json")))?.listenTrouble);
 
   const syncRows = async (): Promise<
     SyncRow[]

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import type { z } from "zod";
 import type { NodeAgreed } from "../../mesh/consensus/agreed/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { NO_ORDER, NO_TURN, ORDER, REPORT, type Report, type Shared, TURN } from "./roll/mod.ts";
 
 const FOLDER = "lux9-update";
@@ -52,7 +52,7 @@ export class RollFiles implements Shared {
     const time = Date.now();
     for (const folder of [FOLDER, REPORTS]) {
       if (this.#ledger.get("files", folder)) continue;
-      await unless(
+      await ignoreErrno(
         ["EEXIST"],
         this.#agreed.decide({ kind: "mkdir", path: folder, mode: 0o755, time }, signal),
       );
@@ -64,7 +64,7 @@ export class RollFiles implements Shared {
         : { kind: "write", path, data, mode: 0o644, time, ifVersion: old?.version ?? 0 },
       signal,
     );
-    return await unless(["ESTALE", "EEXIST"], decided.then(() => true)) ?? false;
+    return await ignoreErrno(["ESTALE", "EEXIST"], decided.then(() => true)) ?? false;
   }
 
   #read<T>(path: string, schema: z.ZodType<T>, mayWrite: (member: string) => boolean): T | undefined {

@@ -7,7 +7,7 @@ import {
   type VersionsState,
   wayBack,
 } from "../../node/releases/versions/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import type { UpdateHost } from "./host.ts";
 import type { RollFiles } from "./roll_files.ts";
 
@@ -19,7 +19,7 @@ export async function catchUpWithVaults(host: UpdateHost): Promise<void> {
   await using owner = await host.connect();
   const syncing = ask(owner.tree, [JSON.stringify({ do: "sync", onlyLists: true })], "/vaults.ctl");
   // ENOENT: this node has no vault.
-  await within(WAIT_MS, unless(["ENOENT"], syncing).catch(host.onTrouble));
+  await within(WAIT_MS, ignoreErrno(["ENOENT"], syncing).catch(host.onTrouble));
 }
 
 /** For this node's report, so that the admin is warned on whichever node the rollback is ordered. */

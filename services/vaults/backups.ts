@@ -1,5 +1,5 @@
 import { Serial } from "../../lib/async/serial.ts";
-import { Errno, errnoOf, NineError, replaceFile, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, replaceFile } from "../../os/mod.ts";
 import { newSecret, pemOf, secretInPem } from "../../lib/signing/mod.ts";
 import { Backup } from "./backup/backup.ts";
 import { type BackupFile, backupName, readBackup } from "./backup_file.ts";
@@ -22,7 +22,7 @@ export class Backups {
   /** Starts the backups that the home has. */
   async load(): Promise<void> {
     const links = `${this.host.folder}/links`;
-    for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(links))) ?? []) {
+    for (const { name } of await ignoreErrno(["ENOENT"], Array.fromAsync(Deno.readDir(links))) ?? []) {
       this.#unread.add(name);
     }
     for (const failure of await this.loadUnread()) this.host.onTrouble(failure);
@@ -33,7 +33,10 @@ export class Backups {
     const failures: unknown[] = [];
     for (const name of this.#unread) {
       try {
-        const file = await unless(["ENOENT", "ENOTDIR"], readBackup(`${this.host.folder}/links/${name}`));
+        const file = await ignoreErrno(
+          ["ENOENT", "ENOTDIR"],
+          readBackup(`${this.host.folder}/links/${name}`),
+        );
         if (this.#unread.delete(name) && file && !this.get(file)) this.enter(file);
       } catch (thrown) {
         // Reading damaged settings again would not help.
@@ -98,12 +101,12 @@ export class Backups {
   async forget(backup: Backup): Promise<void> {
     await backup.stop(false);
     this.#backups.delete(backupName(backup.file));
-    await unless(["ENOENT"], Deno.remove(backup.work, { recursive: true }));
+    await ignoreErrno(["ENOENT"], Deno.remove(backup.work, { recursive: true }));
   }
 
   #homeSecret(): Promise<Uint8Array> {
     const path = `${this.host.folder}/key`;
-    return this.#secret ??= unless(["ENOENT"], Deno.readTextFile(path)).then(async (pem) => {
+    return this.#secret ??= ignoreErrno(["ENOENT"], Deno.readTextFile(path)).then(async (pem) => {
       if (pem === undefined) await replaceFile(path, pem = pemOf(newSecret()));
       return secretInPem(pem);
     }).catch((thrown) => (this.#secret = undefined, Promise.reject(thrown)));

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { Serial } from "../../lib/async/serial.ts";
 import { proxyAdvice } from "../../lib/io/http_client.ts";
-import { Errno, errnoOf, NineError, reasonOf, replaceFile, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
 import type { BandwidthSettings, S3, UploadLimit } from "./bucket/mod.ts";
 import { BUCKET, type BucketSettings, type VaultStore } from "./store/mod.ts";
 
@@ -158,7 +158,7 @@ export class Buckets {
   }
 
   async #read(): Promise<BucketSettings[]> {
-    const text = await unless(["ENOENT"], Deno.readTextFile(this.file)) ?? "[]";
+    const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(this.file)) ?? "[]";
     try {
       return z.array(BUCKET).parse(JSON.parse(text));
     } catch {
@@ -198,7 +198,7 @@ async function checkMoved(
   let hasMoved = isSame === undefined;
   const store = new BucketStore(next, signal, () => {});
   for (const { folder, headName = "" } of volumes) {
-    const heads = await unless(["ENOENT"], store.heads(folder)) ?? [];
+    const heads = await ignoreErrno(["ENOENT"], store.heads(folder)) ?? [];
     hasMoved &&= heads.some((name) => name >= headName);
   }
   if (hasMoved) return;

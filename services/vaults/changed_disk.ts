@@ -1,5 +1,5 @@
 import { shellWord } from "../../lib/text/shell_word.ts";
-import { NineError, unless } from "../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../os/mod.ts";
 import type { BackupFile } from "./backup_file.ts";
 import type { Memory } from "./head/mod.ts";
 import { FolderStore } from "./store/mod.ts";
@@ -49,7 +49,7 @@ async function hasCatalog(path: string, { folder, memory }: BackupFile): Promise
   if (name === undefined) return true;
   const store = new FolderStore(path);
   try {
-    const objects = await unless(["ENOENT"], store.lock(folder, "peek").then(() => store.list(name[0])));
+    const objects = await ignoreErrno(["ENOENT"], store.lock(folder, "peek").then(() => store.list(name[0])));
     return objects?.includes(name) ?? false;
   } finally {
     store.close();

@@ -1,9 +1,9 @@
 /** The paper key that a home uses for new vaults. It stores only the recipient. `folder` is the home's folder `vaults`. */
-import { replaceFile, unless } from "../../os/mod.ts";
+import { ignoreErrno, replaceFile } from "../../os/mod.ts";
 import type { KnownPapers } from "./head/mod.ts";
 
 export async function homePaper(folder: string): Promise<string | undefined> {
-  return (await unless(["ENOENT"], Deno.readTextFile(`${folder}/paper`)))?.trim();
+  return (await ignoreErrno(["ENOENT"], Deno.readTextFile(`${folder}/paper`)))?.trim();
 }
 
 export function setHomePaper(folder: string, recipient: string): Promise<void> {
@@ -11,13 +11,13 @@ export function setHomePaper(folder: string, recipient: string): Promise<void> {
 }
 
 export async function knownPapers(folder: string): Promise<KnownPapers> {
-  const retired = await unless(["ENOENT"], Deno.stat(`${folder}/retired-papers`));
+  const retired = await ignoreErrno(["ENOENT"], Deno.stat(`${folder}/retired-papers`));
   return { own: await homePaper(folder), hasRetired: retired !== undefined };
 }
 
 /** Whether this home has seen the key replaced in any vault. */
 export async function isRetiredPaper(folder: string, recipient: string): Promise<boolean> {
-  const retired = await unless(["ENOENT"], Deno.readTextFile(`${folder}/retired-papers`));
+  const retired = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${folder}/retired-papers`));
   return retired?.includes(recipient) ?? false;
 }
 
@@ -27,5 +27,5 @@ export async function isRetiredPaper(folder: string, recipient: string): Promise
  */
 export async function retirePaper(folder: string, recipient: string): Promise<void> {
   await Deno.writeTextFile(`${folder}/retired-papers`, `${recipient}\n`, { append: true, mode: 0o600 });
-  if (await homePaper(folder) === recipient) await unless(["ENOENT"], Deno.remove(`${folder}/paper`));
+  if (await homePaper(folder) === recipient) await ignoreErrno(["ENOENT"], Deno.remove(`${folder}/paper`));
 }

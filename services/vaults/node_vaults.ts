@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import type { Duplex } from "../../9p/mod.ts";
 import { within } from "../../lib/async/pause.ts";
 import type { Key } from "../../mesh/membership/mod.ts";
-import { NineError, unless } from "../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../os/mod.ts";
 import { type FolderFacts, folderGap } from "../../lib/stages/mod.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
 import { shareOf, storedFolder } from "./places.ts";
@@ -126,9 +126,10 @@ export class NodeVaults implements VaultParts {
         this.host.foldersOf(backup.file.volume),
         within(
           LOOK_MS,
-          backup.look().then(() => isPassive ? undefined : unless(["EINTR"], this.aliases.survey())).catch(
-            this.host.onTrouble,
-          ),
+          backup.look().then(() => isPassive ? undefined : ignoreErrno(["EINTR"], this.aliases.survey()))
+            .catch(
+              this.host.onTrouble,
+            ),
         ),
       ]);
       const sending = folders.filter(({ direction }) => direction !== "receive-only");

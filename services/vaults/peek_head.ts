@@ -3,7 +3,7 @@ import type { Head } from "./head/mod.ts";
 import { connect, type Place } from "./places.ts";
 import { HEADS } from "./store/mod.ts";
 import type { VaultsHost } from "./vaults_host.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 
 /** The newest head of a folder, without waiting for its lock. Undefined if it cannot be read with this paper key. */
 export async function peekHead(
@@ -37,7 +37,7 @@ export async function peekSignedHead(
   }
   try {
     // The folder may belong to another user, or to a later release.
-    return await orAborted(unless(["EACCES", "ENOENT", "EPROTO", "ECONNRESET"], read()), signal);
+    return await orAborted(ignoreErrno(["EACCES", "ENOENT", "EPROTO", "ECONNRESET"], read()), signal);
   } finally {
     store.close();
   }

@@ -2,7 +2,7 @@ import { basename, dirname } from "node:path";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { accessTo, type Key } from "../../mesh/membership/mod.ts";
-import { Errno, errnoOf, NineError, reasonOf, syncFile, unless } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, reasonOf, syncFile } from "../../os/mod.ts";
 import { secretInPem } from "../../lib/signing/mod.ts";
 import type { Backup } from "./backup/backup.ts";
 import { longestRetention, refsOf, type RetentionDays } from "./head/mod.ts";
@@ -94,7 +94,7 @@ export class Restores {
     const { place, volume, own, paperKey, signal } = request;
     const vault = nameOf(this.host, place);
     const folders =
-      await this.#with(place, undefined, signal, (store) => unless(["ENOENT"], store.folders())) ?? [];
+      await this.#with(place, undefined, signal, (store) => ignoreErrno(["ENOENT"], store.folders())) ?? [];
     if (own !== undefined) {
       if (!folders.includes(own)) {
         throw new NineError("ENOENT", `${vault} has no copy of this node's ${volume}: see lux9 vault ls`);
@@ -347,8 +347,10 @@ export class Restores {
   }
 
   async #removeAbandoned(): Promise<void> {
-    for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(this.#scratch))) ?? []) {
-      const progress = await unless(
+    for (
+      const { name } of await ignoreErrno(["ENOENT"], Array.fromAsync(Deno.readDir(this.#scratch))) ?? []
+    ) {
+      const progress = await ignoreErrno(
         ["ENOENT", "ENOTDIR"],
         Deno.stat(`${this.#scratch}/${name}/volume.progress`),
       );
@@ -357,8 +359,8 @@ export class Restores {
   }
 
   async #removeWork(folder: string): Promise<void> {
-    await unless(["ENOENT"], Deno.remove(`${this.#scratch}/${folder}`, { recursive: true }));
-    await unless(["ENOENT", "ENOTEMPTY"], Deno.remove(this.#scratch));
+    await ignoreErrno(["ENOENT"], Deno.remove(`${this.#scratch}/${folder}`, { recursive: true }));
+    await ignoreErrno(["ENOENT", "ENOTEMPTY"], Deno.remove(this.#scratch));
   }
 
   /** Acts on a vault, with the folder locked for reading if one is given. */

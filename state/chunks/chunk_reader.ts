@@ -1,5 +1,5 @@
 import { VerifiedChunks } from "./verified_chunks.ts";
-import { Errno, errnoOf, NineError, reasonOf, unlessSync } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrnoSync, NineError, reasonOf } from "../../os/mod.ts";
 import { chunkIds, chunkSum, type IdOf, isSameId } from "./chunk_id.ts";
 import { type ChunkIndex, type ChunkPlace, isExternal } from "./chunk_index.ts";
 import { CHUNK_MAX } from "./cut.ts";
@@ -110,7 +110,7 @@ export class ChunkReader {
     } catch {
       // The read may have failed only once. Only the bytes can prove that there are no entries to keep alive.
       const bytes = this.chunk(id);
-      return unlessSync(["EIO"], () => new List(bytes, size));
+      return ignoreErrnoSync(["EIO"], () => new List(bytes, size));
     }
   }
 

@@ -1,6 +1,6 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { killPoint } from "../../lib/supervisor/mod.ts";
-import { unlessSync } from "../../os/mod.ts";
+import { ignoreErrnoSync } from "../../os/mod.ts";
 import { type ChunkReader, decodeDescriptor, type Descriptor } from "../chunks/mod.ts";
 import { type IndexWriter, statementsOf, transaction, unpackNode } from "../store/mod.ts";
 
@@ -143,7 +143,7 @@ export function leavesOf(
   function* below({ id, depth, size }: Descriptor, offset: number): Generator<Leaf> {
     if (id === undefined || offset >= end || offset + size <= start) return;
     const isKnownList = depth > 0 && !reader.isAbsent(id);
-    const list = isKnownList && unlessSync(["EIO", "ENOENT"], () => reader.list(id, size).list);
+    const list = isKnownList && ignoreErrnoSync(["EIO", "ENOENT"], () => reader.list(id, size).list);
     if (!list) return yield { id, depth, size, offset };
     if (entered.has(id.toHex())) return;
     if (offset >= start) entered.add(id.toHex());

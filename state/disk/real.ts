@@ -12,7 +12,7 @@ import {
   PROT_READ,
   SEEK_END,
 } from "../../os/libc/mod.ts";
-import { errnoOf, NineError, reasonOf, unlessSync } from "../../os/mod.ts";
+import { errnoOf, ignoreErrnoSync, NineError, reasonOf } from "../../os/mod.ts";
 import { fileClosed, fileOpened, killPoint } from "../../lib/supervisor/mod.ts";
 import type { Disk, DiskFile, DiskMapping, DiskStat, OpenOptions } from "./disk.ts";
 import { type Room, roomAt } from "./room.ts";
@@ -51,7 +51,7 @@ class RealDisk implements Disk {
   }
 
   list(folder: string): string[] {
-    return unlessSync(["ENOENT"], () => listDirectory(this.path(folder)).sort()) ?? [];
+    return ignoreErrnoSync(["ENOENT"], () => listDirectory(this.path(folder)).sort()) ?? [];
   }
 
   rename(from: string, to: string): void {

@@ -1,5 +1,5 @@
 import { DatabaseSync } from "node:sqlite";
-import { NineError, unlessSync } from "../../os/mod.ts";
+import { ignoreErrnoSync, NineError } from "../../os/mod.ts";
 import { isExternal } from "../chunks/chunk_index.ts";
 import { chunkIds, type ChunkPlace, type IdOf } from "../chunks/mod.ts";
 import { DATABASE } from "../guard/mod.ts";
@@ -68,7 +68,7 @@ export class ExternalReaderOfVolume implements Disposable {
   read(id: Uint8Array, into: Uint8Array): boolean {
     const place = this.#chunks.find(id);
     if (place === undefined || !isExternal(place)) return false;
-    return unlessSync(["EIO"], () => (this.#reader.read(id, place, into), true)) ?? false;
+    return ignoreErrnoSync(["EIO"], () => (this.#reader.read(id, place, into), true)) ?? false;
   }
 
   [Symbol.dispose](): void {

@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { c, errno, failure, OPEN } from "../../os/libc/mod.ts";
-import { unlessSync } from "../../os/mod.ts";
+import { ignoreErrnoSync } from "../../os/mod.ts";
 
 const FS_IOC_GETVERSION = 0x8008_7601;
 /** Added to a generation number, so that it cannot be taken for a device number. */
@@ -65,7 +65,7 @@ function belowGocryptfs(dev: bigint): string | undefined {
   // FUSE has the major number 0. The minor is split as in makedev(3).
   if (dev & 0xfff00n) return undefined;
   const minor = dev & 0xffn | dev >> 12n & ~0xffn;
-  return unlessSync(["ENOENT", "ENOTDIR", "EACCES"], () => {
+  return ignoreErrnoSync(["ENOENT", "ENOTDIR", "EACCES"], () => {
     const line = new RegExp(`^\\d+ \\d+ 0:${minor} .* - fuse\\.gocryptfs (/\\S*) `, "m");
     const source = line.exec(readFileSync("/proc/self/mountinfo", "utf8"))?.[1]
       .replace(/\\(\d{3})/g, (_, octal) => String.fromCharCode(parseInt(octal, 8)));

@@ -1,7 +1,7 @@
 import { rowsOf, transaction } from "../store/mod.ts";
 import { KEPT_DIRECTORY, OWN_ROOT } from "../store/thin_rows.ts";
 import type { ExternalSweep } from "../collect/mod.ts";
-import { statIfThere, unlessSync } from "../../os/mod.ts";
+import { ignoreErrnoSync, statIfThere } from "../../os/mod.ts";
 import { releaseKept } from "./keep.ts";
 import { bytesIn, type ThinParts } from "./parts.ts";
 import { renewPins } from "./pins.ts";
@@ -56,7 +56,7 @@ function removeExpired(parts: ThinParts, isErasing: boolean): boolean {
         // The rest of a file that is needed only in part may be purged contents.
         const size = isErasing && file.covered === 0 && statIfThere(external.pathOf(file))?.size;
         if (!size || size <= bytesIn(needed)) continue;
-        unlessSync(["ENOSPC"], () => storeChunks(parts, needed).toArray());
+        ignoreErrnoSync(["ENOSPC"], () => storeChunks(parts, needed).toArray());
       }
       if (!isReleased()) isErased = false;
     }

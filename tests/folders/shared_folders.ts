@@ -4,7 +4,7 @@ import { Tree } from "../../9p/mod.ts";
 import { foldersOf, orderFolder } from "../../services/jobs/folders/folder_files.ts";
 import { usageOf } from "../../faces/client/control/mod.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";
-import { statIfThere, unless } from "../../os/mod.ts";
+import { ignoreErrno, statIfThere } from "../../os/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { Random } from "../fuzz/random.ts";
 import type { LabNode } from "../mesh/lab.ts";
@@ -48,17 +48,17 @@ export class SharedFolders {
   /** Kills the Worker that syncs a running node's folder. */
   async killWorker(node: LabNode): Promise<void> {
     await using tree = await Tree.dial(node.node.socket);
-    await unless(["ENOENT", "EINVAL"], tree.writeFile("/proc/folders/ctl", "kill"));
+    await ignoreErrno(["ENOENT", "EINVAL"], tree.writeFile("/proc/folders/ctl", "kill"));
   }
 
   /** `synced` is a promise: from then on the user may destroy the folder's contents, and they must still be found. */
   async rest(node: LabNode): Promise<boolean> {
     const user = this.users[this.nodes.indexOf(node)];
     await using tree = await Tree.dial(node.node.socket);
-    await unless(["EIO", "EBADF"], orderFolder(tree, ["wait", user.folder]));
+    await ignoreErrno(["EIO", "EBADF"], orderFolder(tree, ["wait", user.folder]));
     const { state } = (await foldersOf(tree)).find(({ folder }) => folder === user.folder)!;
     // The users delete directories that are a large part of so small a folder.
-    if (state === "held") await unless(["EIO", "EBADF"], orderFolder(tree, ["confirm", user.folder]));
+    if (state === "held") await ignoreErrno(["EIO", "EBADF"], orderFolder(tree, ["confirm", user.folder]));
     // On a full disk, a write may wait in the log without a version (docs/reference/volumes.md).
     if (state === "synced" && roomAt(node.home).free > 0) user.rested();
     return state === "synced";
@@ -129,10 +129,10 @@ export async function removeKept(
     if (isFolder) await removeKept(missing, tree, volume, at, `${dir}/${name}`);
     else {
       const { versions = [] } =
-        await unless(["ENOENT", "ENODATA"], versionsOf(tree, `${at}${dir}/${name}`)) ?? {};
+        await ignoreErrno(["ENOENT", "ENODATA"], versionsOf(tree, `${at}${dir}/${name}`)) ?? {};
       for (const version of versions) {
         // A version that another copy replaced before its contents came has none here.
-        const bytes = await unless(["EIO"], tree.readFile(`/snap/${volume}/${version.at}`));
+        const bytes = await ignoreErrno(["EIO"], tree.readFile(`/snap/${volume}/${version.at}`));
         if (bytes) missing.delete(digestOf(bytes));
       }
     }

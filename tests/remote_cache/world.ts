@@ -20,7 +20,7 @@ import type { Clock } from "../../servers/remote/cache/mod.ts";
 import { exported } from "../../services/exported/service.ts";
 import { listeners } from "../../services/listeners/service.ts";
 import { buildTree, type Tree as NodeTree } from "../../services/tree.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 
 export const ROUND_TRIP_MS = 50;
 
@@ -182,7 +182,7 @@ export class World implements Clock, AsyncDisposable {
 
   /** The pause between attempts to connect runs on real time, and requests fail meanwhile. */
   async reconnected(tree: Tree): Promise<void> {
-    while (!await unless(["ENOTCONN"], this.run(tree.statfs("/n/far")))) await this.pass(25);
+    while (!await ignoreErrno(["ENOTCONN"], this.run(tree.statfs("/n/far")))) await this.pass(25);
   }
 
   async roundTrips(work: () => Promise<unknown>): Promise<number> {

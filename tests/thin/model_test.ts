@@ -4,7 +4,7 @@ import { hash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { foldersOf, orderFolder } from "../../services/jobs/folders/folder_files.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { Random } from "../fuzz/random.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
@@ -170,9 +170,9 @@ class Run extends AsyncDisposableStack {
   /** A version may be lost or out of reach, but never wrong. */
   async #readVersions(node: LabNode, path: string): Promise<void> {
     await using tree = await node.tree();
-    const found = await unless(["ENOENT", "ENODATA"], versionsOf(tree, `/vol/photos/${path}`));
+    const found = await ignoreErrno(["ENOENT", "ENODATA"], versionsOf(tree, `/vol/photos/${path}`));
     for (const { at } of found?.versions.slice(0, 3) ?? []) {
-      const bytes = await unless(["EIO"], tree.readFile(`/snap/photos/${at}`));
+      const bytes = await ignoreErrno(["EIO"], tree.readFile(`/snap/photos/${at}`));
       if (bytes === undefined) continue;
       this.#model.assertWritten(hash("sha256", bytes), `${at} on ${node.name}`);
       this.reads++;
@@ -216,9 +216,9 @@ class Run extends AsyncDisposableStack {
 
 async function rest({ node, folder }: Machine) {
   await using tree = await node.tree();
-  await unless(["EIO", "EBADF"], orderFolder(tree, ["wait", folder]));
+  await ignoreErrno(["EIO", "EBADF"], orderFolder(tree, ["wait", folder]));
   const [row] = await foldersOf(tree);
   // A few deletions are a large part of so small a folder.
-  if (row.state === "held") await unless(["EIO", "EBADF"], orderFolder(tree, ["confirm", folder]));
+  if (row.state === "held") await ignoreErrno(["EIO", "EBADF"], orderFolder(tree, ["confirm", folder]));
   return row;
 }

@@ -5,7 +5,7 @@ import { TestNode } from "../support/node.ts";
 import { computingNode, names, whyNot } from "./computing_node.ts";
 import { text } from "../support/read_tree.ts";
 import { eventually } from "../support/slowness.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 
 const CSV = "a,b\n1,2\n3,4\n";
 const JSON_TEXT = '[\n{"a":"1","b":"2"},\n{"a":"3","b":"4"}\n]\n';
@@ -50,7 +50,7 @@ test("a regular file that has the output's name wins", ["csv2json"], async ({ tr
   strictEqual(await text(tree, "/data/t.json"), "stored anew");
   await tree.rename("/data/t.json", "/data/elsewhere");
   await rejects(tree.stat("/data/t.json"), { code: "ENOENT" });
-  await eventually(async () => await unless(["ENOENT"], tree.stat("/data/t.json")) !== undefined);
+  await eventually(async () => await ignoreErrno(["ENOENT"], tree.stat("/data/t.json")) !== undefined);
   strictEqual(await text(tree, "/data/t.json"), JSON_TEXT);
 });
 
@@ -92,7 +92,7 @@ test(
     await tree.remove("/data/t.json");
     deepStrictEqual((await names(tree, "/data")).sort(), ["t.csv", "t.json.fn"]);
     await rejects(tree.stat("/data/t.json"), { code: "ENOENT" });
-    await eventually(async () => await unless(["ENOENT"], tree.stat("/data/t.json")) !== undefined);
+    await eventually(async () => await ignoreErrno(["ENOENT"], tree.stat("/data/t.json")) !== undefined);
     strictEqual(await text(tree, "/data/t.json"), JSON_TEXT);
     // What tar and git do where they find a file in the way.
     await tree.remove("/data/t.json");
@@ -126,7 +126,7 @@ test(
     await tree.writeFile("/data/u.fn", "text: computed\npipe: sort\n");
     await tree.setattr("/data/u.fn", { mtime: { sec: 1_000_000, nsec: 0 } });
     await rejects(tree.stat("/data/u"), { code: "ENOENT" });
-    await eventually(async () => await unless(["ENOENT"], tree.stat("/data/u")) !== undefined);
+    await eventually(async () => await ignoreErrno(["ENOENT"], tree.stat("/data/u")) !== undefined);
     strictEqual(await text(tree, "/data/u"), "computed\n");
     // One that comes alone, as the pause before it tells.
     await new Promise((done) => setTimeout(done, 2100));

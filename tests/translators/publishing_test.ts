@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { INVALIDATIONS_PATH, Tree, WATCHED_XATTR } from "../../9p/mod.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { startLux9 } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { lux9, ok } from "../support/lux9_command.ts";
@@ -33,7 +33,7 @@ interopTest("outputs, as other programs get them", whyNot(), async (t) => {
   await t.step("a mount hears of an output whose input another program changes on the disk", async () => {
     await using mount = await Tree.dial(node.socket);
     const lines = await mount.open(INVALIDATIONS_PATH);
-    await unless(["ENODATA"], (await mount.walk("/data/site/out")).getxattr(WATCHED_XATTR));
+    await ignoreErrno(["ENODATA"], (await mount.walk("/data/site/out")).getxattr(WATCHED_XATTR));
     let heard = "";
     const listen = async () => {
       for (;;) heard += new TextDecoder().decode(await lines.readBytes(heard.length, 8192));
@@ -123,7 +123,7 @@ interopTest("outputs, as other programs get them", whyNot(), async (t) => {
       }
       await ok(...home, ...remedy);
       await eventually(
-        async () => await unless(["ENOENT"], tree.readText("/data/site/sum")) === "again\n",
+        async () => await ignoreErrno(["ENOENT"], tree.readText("/data/site/sum")) === "again\n",
         "the output returns",
       );
     },

@@ -1,6 +1,6 @@
 /** A mesh outlives all of its first machines, and its first release root. */
 import assert from "node:assert/strict";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { testShort } from "../mesh/mesh_case.ts";
 import { until } from "../support/slowness.ts";
@@ -119,7 +119,7 @@ async function write(node: LabNode, path: string, text: string): Promise<void> {
 
 async function read(node: LabNode, path: string): Promise<string | undefined> {
   await using tree = await node.tree();
-  return await unless(["ENOENT"], tree.readText(path));
+  return await ignoreErrno(["ENOENT"], tree.readText(path));
 }
 
 async function hasText(node: LabNode, path: string, text: string): Promise<void> {

@@ -4,7 +4,7 @@
  */
 import { O, type RemoteFile, S, splitPath, Tree } from "../../9p/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import type { Way } from "./ways.ts";
 
 const PIECE_BYTES = 4096;
@@ -29,7 +29,7 @@ export async function replayed9pfuse(address: string): Promise<Way & AsyncDispos
 
   /** Returns the length that the kernel has afterwards. It truncates after the open, by the name's fid. */
   async function write(path: string, text: string, goesOn = false): Promise<number> {
-    await using named = await unless(["ENOENT"], tree.walk(path));
+    await using named = await ignoreErrno(["ENOENT"], tree.walk(path));
     const { dir, name } = splitPath(path);
     const opened = named
       ? await (await named.clone()).open(O.WRONLY)

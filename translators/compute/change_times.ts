@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { Serial } from "../../lib/async/serial.ts";
 import { Slice } from "../../lib/async/turns.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 
 /** As many as the cache has results. */
 const OUTPUTS_MAX = 100_000;
@@ -47,7 +47,7 @@ export class ChangeTimes {
 
   async load(): Promise<void> {
     this.#loadedMs = this.now();
-    const text = this.file && await unless(["ENOENT", "EACCES", "EIO"], Deno.readTextFile(this.file));
+    const text = this.file && await ignoreErrno(["ENOENT", "EACCES", "EIO"], Deno.readTextFile(this.file));
     const slice = new Slice();
     for (const [, key, version, timeMs] of text?.matchAll(LINE) ?? []) {
       this.#set(key, { version: Number(version), timeMs: Number(timeMs) });

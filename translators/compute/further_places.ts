@@ -1,7 +1,7 @@
 import { NineError, Qt } from "../../9p/mod.ts";
 import { isGlob, literal, partsOf } from "../recipe/glob.ts";
 import { findPlaces, type Place, type Search } from "./places.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 
 /** One file of a recipe's `using`. */
 export interface FurtherPlace extends Place {
@@ -21,7 +21,7 @@ export async function furtherPlaces(
   const findBelow = () => findPlaces(search, dir, `${text.replace(/\/$/, "")}/**`);
   // A glob's last name matches only files, and a folder such as `theme [old]` looks like a glob.
   const mayBeFolder = isGlob(parts.at(-1) ?? "") && (text.endsWith("/") || !/[*?]/.test(text));
-  const matches = await unless(mayBeFolder ? ["ENOENT"] : [], findPlaces(search, dir, text));
+  const matches = await ignoreErrno(mayBeFolder ? ["ENOENT"] : [], findPlaces(search, dir, text));
   const named = matches ?? await findBelow();
   // Brackets may have matched themselves, as in `Report [final].csv`.
   const firstMatch = partsOf(named[0].name);

@@ -1,5 +1,5 @@
 import { type Entry, Errno, type FileServer, NineError, Qt, type RequestContext } from "../../9p/mod.ts";
-import { errnoOf, unless } from "../../os/mod.ts";
+import { errnoOf, ignoreErrno } from "../../os/mod.ts";
 import { ANY_DEPTH, FILES_MAX, fits, isGlob, literal, readings } from "../recipe/mod.ts";
 import type { Exclusion } from "../recipe/exclusion.ts";
 import { matcherOf, noMatchText, partsOf } from "../recipe/glob.ts";
@@ -272,7 +272,7 @@ export async function* entriesIn(
   });
   for await (const entry of listing(search, listed)) {
     if (!isWanted(entry.name) || isCopy(search, dir, entry.name)) continue;
-    const found = listed === dir ? entry : await unless(["ENOENT"], walked(entry));
+    const found = listed === dir ? entry : await ignoreErrno(["ENOENT"], walked(entry));
     if (found) yield found;
   }
 }
@@ -332,7 +332,7 @@ async function addFolders(search: Search, folder: Named, found: Named[]): Promis
     if (found.length > FILES_MAX) return;
     const spelled = nameIn(folder.name, name);
     if (search.exclusion?.covers(spelled)) continue;
-    const below = await unless(["ENOENT"], subfolder(search, dir, name));
+    const below = await ignoreErrno(["ENOENT"], subfolder(search, dir, name));
     if (below) await addFolders(search, { node: below, name: spelled }, found);
   }
 }

@@ -1,6 +1,6 @@
 import { Errno, errnoOf, type MaybePromise, NineError, type RequestContext, then } from "../../9p/mod.ts";
 import { always, recover } from "../../lib/async/maybe_promise.ts";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
 import { Exclusion } from "../recipe/exclusion.ts";
 import { type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
@@ -145,7 +145,7 @@ export class RecipeFile {
       if (errnoOf(thrown) !== Errno.ENOENT || !start || !whoHas) throw thrown;
       for (const { name } of await this.stages(call)) {
         const find = async () => await library.get(name);
-        if (!await unless(["ENOENT"], find())) throw await whoHas(this.outputPath, name) ?? thrown;
+        if (!await ignoreErrno(["ENOENT"], find())) throw await whoHas(this.outputPath, name) ?? thrown;
       }
       throw thrown;
     });

@@ -1,5 +1,5 @@
 import { dirname, join } from "node:path";
-import { unless } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { requirementFiles } from "./python/requirements.ts";
 import { pythonSources } from "./python/sources.ts";
 
@@ -12,7 +12,7 @@ export async function scriptSources(script: string): Promise<string[]> {
   }
   const paths = new Set([script, join(dirname(script), "package.json")]);
   for (const path of paths) {
-    const text = await unless(["ENOENT", "EISDIR"], Deno.readTextFile(path)) ?? "";
+    const text = await ignoreErrno(["ENOENT", "EISDIR"], Deno.readTextFile(path)) ?? "";
     for (const [, imported] of text.matchAll(RELATIVE_IMPORT)) paths.add(join(dirname(path), imported));
   }
   return [...paths];

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { pause } from "../../lib/async/pause.ts";
-import { NineError, statIfThere, unless } from "../../os/mod.ts";
+import { ignoreErrno, NineError, statIfThere } from "../../os/mod.ts";
 import { DECLARATIONS } from "./script/declarations.ts";
 import { racyMs } from "../../lib/time/racy_times.ts";
 
@@ -69,7 +69,7 @@ export async function stampsBelow(
 ): Promise<Map<string, string>> {
   for (
     const { name, isDirectory }
-      of await unless(["ENOENT", "EACCES"], Array.fromAsync(Deno.readDir(folder))) ?? []
+      of await ignoreErrno(["ENOENT", "EACCES"], Array.fromAsync(Deno.readDir(folder))) ?? []
   ) {
     if (MADE.has(name) || NO_SOURCE.test(name)) continue;
     const path = join(folder, name);

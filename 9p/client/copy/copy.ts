@@ -1,5 +1,5 @@
 import { isSameFile } from "../../identity.ts";
-import { Errno, errnoOf, isWithin, NineError, reasonOf, unless } from "../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, isWithin, NineError, reasonOf } from "../../../os/mod.ts";
 import { type Qid, S } from "../../qid.ts";
 import type { Change } from "../../server/file_server.ts";
 import { splitPath } from "../path.ts";
@@ -388,7 +388,7 @@ class Copy {
     const { onChanged, contentsOnly, signal } = this.options;
     if (!onChanged) return;
     const path = this.#from(below);
-    const now = await unless(
+    const now = await ignoreErrno(
       ["ENOTDIR", "ELOOP", "ESTALE"],
       this.source.side.stat(path, contentsOnly, signal),
     );

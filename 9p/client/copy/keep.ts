@@ -1,5 +1,5 @@
 import { S } from "../../qid.ts";
-import { reasonOf, unless } from "../../../os/mod.ts";
+import { ignoreErrno, reasonOf } from "../../../os/mod.ts";
 import type { Change } from "../../server/file_server.ts";
 import type { CopyAttr, CopyFile } from "./side.ts";
 
@@ -75,6 +75,6 @@ async function keepOwner(
 /** Removes access lists that the new file inherited from its directory. */
 export async function dropInherited(made: CopyFile, signal?: AbortSignal): Promise<void> {
   for (const name of ["system.posix_acl_access", "system.posix_acl_default"]) {
-    await unless(["ENODATA", "EOPNOTSUPP"], made.setXattr(name, null, signal));
+    await ignoreErrno(["ENODATA", "EOPNOTSUPP"], made.setXattr(name, null, signal));
   }
 }

@@ -1,7 +1,7 @@
 import type { BigIntStats } from "node:fs";
 import { dirname } from "node:path";
 import { type Identity, machineIdentity } from "../../identity.ts";
-import { NineError, syncFile, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError, syncFile } from "../../../os/mod.ts";
 import { S } from "../../qid.ts";
 import type { Change, Timestamp } from "../../server/file_server.ts";
 import type { Source } from "../writing.ts";
@@ -21,7 +21,7 @@ const realpath = async (path: string) => (await fs()).realpath(path);
  */
 export function localSide(): CopySide {
   return {
-    stat: (path, follow) => unless(["ENOENT"], stat(path, follow)),
+    stat: (path, follow) => ignoreErrno(["ENOENT"], stat(path, follow)),
     identity: async (path, follow) => await identity(follow ? await realpath(path) : path),
     async *identitiesAbove(path) {
       for (let dir = await realpath(path);; dir = dirname(dir)) {

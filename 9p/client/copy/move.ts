@@ -1,5 +1,5 @@
 import { S } from "../../qid.ts";
-import { NineError, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../../os/mod.ts";
 import { splitPath } from "../path.ts";
 import { type CopyOptions, copyTree } from "./copy.ts";
 import { isSamePlace, type Place } from "./same.ts";
@@ -132,7 +132,7 @@ async function checkTarget(source: Place, target: Place, signal?: AbortSignal): 
 
 async function sync({ side, path }: Place, signal?: AbortSignal): Promise<void> {
   await using file = await side.file(path, false, signal);
-  await unless(["EOPNOTSUPP"], file.sync(signal));
+  await ignoreErrno(["EOPNOTSUPP"], file.sync(signal));
 }
 
 /** Whether the source is still what was copied. Of several names of a file, the removal of one changes the version. */

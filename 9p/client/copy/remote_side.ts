@@ -1,7 +1,7 @@
 import { copiedMode } from "../../looks_computed.ts";
 import type { Attr } from "../../server/file_server.ts";
 import { O, Qt, S } from "../../qid.ts";
-import { Errno, errnoOf, unless } from "../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno } from "../../../os/mod.ts";
 import { DISK_FREE_XATTR, seekXattr } from "../../xattrs.ts";
 import type { RemoteFile } from "../remote_file.ts";
 import { pieces } from "../reading.ts";
@@ -27,7 +27,10 @@ export function remoteSide(tree: Tree): CopySide {
   return withFolders(open, {
     isRemote: true,
     stat: (path, follow, signal) =>
-      unless(["ENOENT"], tree.stat(path, { follow }, signal).then((attr) => sourceAttr(attr, tree.client))),
+      ignoreErrno(
+        ["ENOENT"],
+        tree.stat(path, { follow }, signal).then((attr) => sourceAttr(attr, tree.client)),
+      ),
     async identity(path, follow, signal) {
       await using file = await tree.walk(path, { follow }, signal);
       return await file.identity(signal);

@@ -1,5 +1,5 @@
 import { isSameFile } from "../../identity.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { S } from "../../qid.ts";
 import type { CopySide } from "./side.ts";
 
@@ -34,7 +34,7 @@ export async function isLinkTo(source: Place, target: Place, signal?: AbortSigna
   const link = await source.side.stat(source.path, false, signal);
   if (!link || (link.mode & S.IFMT) !== S.IFLNK) return false;
   const [linked, there] = await Promise.all([
-    unless(LEADS_NOWHERE, source.side.stat(source.path, true, signal)),
+    ignoreErrno(LEADS_NOWHERE, source.side.stat(source.path, true, signal)),
     target.side.stat(target.path, false, signal),
   ]);
   if (!linked || !there) return false;

@@ -1,5 +1,5 @@
 import { IDENTITY_XATTR, parseIdentity } from "../../identity.ts";
-import { Errno, errnoOf, NineError, unless } from "../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError } from "../../../os/mod.ts";
 import { O, Qt, S, type U64 } from "../../qid.ts";
 import type {
   Created,
@@ -75,7 +75,7 @@ export function serverSide(server: Server, call: RequestContext): CopySide {
   const creation = (mode: number): Creation => ({ mode, uid: call.user.name });
 
   return withFolders(async (path) => serverFolder(server, await walk(path, true), call), {
-    stat: (path, follow) => unless(["ENOENT"], attrOf(path, follow)),
+    stat: (path, follow) => ignoreErrno(["ENOENT"], attrOf(path, follow)),
     async identity(path, follow) {
       await using file = await held(path, follow);
       return await file.identity();

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { describeIntents, type Model } from "../../../faces/ask/mod.ts";
-import { joinPath, NineError, replaceFile, unless } from "../../../os/mod.ts";
+import { ignoreErrno, joinPath, NineError, replaceFile } from "../../../os/mod.ts";
 import type { Models } from "./runtime.ts";
 
 const DIMENSIONS = 384;
@@ -42,7 +42,10 @@ export async function embeddingModel(models: Models, embed: Embed = embedder(mod
 async function exampleVectors(models: Models, sentences: readonly string[]): Promise<Float32Array[]> {
   const hash = createHash("sha256").update(sentences.join("\n")).digest("hex").slice(0, 16);
   const path = joinPath(models.folderOf("embeddings"), `examples-${hash}`);
-  const kept = vectorsIn(await unless(["ENOENT"], Deno.readFile(path)) ?? new Uint8Array(), sentences.length);
+  const kept = vectorsIn(
+    await ignoreErrno(["ENOENT"], Deno.readFile(path)) ?? new Uint8Array(),
+    sentences.length,
+  );
   if (kept) return kept;
   const vectors = await embedder(models)(sentences);
   await replaceFile(path, new Uint8Array(vectors[0].buffer));

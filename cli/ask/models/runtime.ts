@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { denoEnvironment, npmSettings, withoutSecrets } from "../../../lib/registries/mod.ts";
-import { exists, joinPath, NineError, NO_INSPECTOR, unless } from "../../../os/mod.ts";
+import { exists, ignoreErrno, joinPath, NineError, NO_INSPECTOR } from "../../../os/mod.ts";
 import { type ModelName, PINS } from "./pins.ts";
 
 const RUN_MS_MAX = 300_000;
@@ -46,14 +46,17 @@ export class Models {
       if (!this.has(name)) await Deno.rename(part, this.folderOf(name));
     } finally {
       await Deno.remove(temporary, { recursive: true });
-      await unless(["ENOENT"], Deno.remove(part, { recursive: true }));
+      await ignoreErrno(["ENOENT"], Deno.remove(part, { recursive: true }));
     }
   }
 
   /** The packages go with the last model. */
   async uninstall(name: ModelName): Promise<void> {
     const isLast = (Object.keys(PINS) as ModelName[]).every((other) => other === name || !this.has(other));
-    await unless(["ENOENT"], Deno.remove(isLast ? this.folder : this.folderOf(name), { recursive: true }));
+    await ignoreErrno(
+      ["ENOENT"],
+      Deno.remove(isLast ? this.folder : this.folderOf(name), { recursive: true }),
+    );
   }
 
   /** Runs a model in a process of its own; process.ts says what goes in and out. */
@@ -89,7 +92,7 @@ export class Models {
     failure: string,
     { input, environment }: { input?: Uint8Array; environment?: Record<string, string> } = {},
   ): Promise<Uint8Array> {
-    const registry = await unless(["ENOENT"], Deno.readTextFile(this.#registryFile));
+    const registry = await ignoreErrno(["ENOENT"], Deno.readTextFile(this.#registryFile));
     const { NPM_CONFIG_REGISTRY: _, ...inherited } = Deno.env.toObject();
     const child = new Deno.Command(Deno.execPath(), {
       args: [verb, "--quiet", ...args],

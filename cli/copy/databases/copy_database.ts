@@ -1,6 +1,6 @@
 import { besidePath, copyTree } from "../../../9p/client/copy/mod.ts";
 import type { CopyOptions, Place, Tree } from "../../../9p/mod.ts";
-import { NineError, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../../os/mod.ts";
 import { splitCompanion } from "../../../state/store/sqlite_files.ts";
 import {
   checkClosed,
@@ -77,7 +77,7 @@ export async function moveDatabase(source: Place, target: Place, tree: Tree): Pr
 
   const companions = companionsOf(from);
   const suffixes = ["", ...companions];
-  if (await unless(["EXDEV"], renameOver(source.path, companions, to).then(() => true))) return suffixes;
+  if (await ignoreErrno(["EXDEV"], renameOver(source.path, companions, to).then(() => true))) return suffixes;
   let lost: string | undefined;
   const onLost = (_path: string, what: string) => void (lost = what);
   if (!await copyAtRest(from, target, { preserve: "all", durable: true, onLost }, tree)) {
@@ -115,7 +115,7 @@ async function copyAtRest(
   const quiet = { ...options, onError: undefined, onCopied: undefined, onChanged: undefined };
   await using cleanup = new AsyncDisposableStack();
   for (const suffix of ["", ...companions]) {
-    cleanup.defer(() => unless(["ENOENT"], side.remove(staged.path + suffix)));
+    cleanup.defer(() => ignoreErrno(["ENOENT"], side.remove(staged.path + suffix)));
     try {
       await copyTree(withSuffix(from.place, suffix), withSuffix(staged, suffix), quiet);
     } catch (thrown) {
@@ -134,7 +134,7 @@ async function copyAtRest(
     for (const suffix of ["", ...companions]) {
       await using file = await side.file(staged.path + suffix);
       if (options.preserve === "mode") await file.change({ mode: old.mode & 0o777 });
-      await unless(["EPERM", "EACCES", "EOPNOTSUPP"], file.change({ uid: old.uid, gid: old.gid }));
+      await ignoreErrno(["EPERM", "EACCES", "EOPNOTSUPP"], file.change({ uid: old.uid, gid: old.gid }));
     }
   }
   await renameOver(staged.path, companions, to);

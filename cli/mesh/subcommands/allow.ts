@@ -4,7 +4,7 @@ import type { Command } from "../../command_line/command.ts";
 import { whereWords } from "../../../services/jobs/where_words.ts";
 import type { Tree } from "../../../9p/mod.ts";
 import { rightsOf, withdrawnIn } from "../../../node/config/mod.ts";
-import { Errno, errnoOf, isWithin, NineError, unless } from "../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, isWithin, NineError } from "../../../os/mod.ts";
 import { Exit } from "../../exit.ts";
 import { requireOption, unattestedText } from "../attestation_lines.ts";
 import { meshStatusOf, orderMesh, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
@@ -165,7 +165,7 @@ async function deny(node: string, typed: string | undefined, options: Options): 
       noEntry = thrown;
     });
     if (path !== undefined) await noteShares(tree, node, path);
-    return JSON.parse(await unless(["ENOENT"], tree.readText("/mesh/allowed.json")) ?? "[]");
+    return JSON.parse(await ignoreErrno(["ENOENT"], tree.readText("/mesh/allowed.json")) ?? "[]");
   });
   const left = all.find((one) => one.node === node);
   const paths = path === undefined
@@ -260,7 +260,7 @@ export function defineAllowed(command: Command): void {
 /** An export gives nothing of a hosted server that is not open to peers. */
 async function noteClosedServers(tree: Tree, nodes: readonly AllowedNode[]): Promise<void> {
   const mounts: { path: string; members: { label: string }[] }[] = JSON.parse(
-    await unless(["ENOENT", "EACCES"], tree.readText("/ns.json")) ?? "[]",
+    await ignoreErrno(["ENOENT", "EACCES"], tree.readText("/ns.json")) ?? "[]",
   );
   for (const path of new Set(nodes.flatMap(({ paths }) => paths.map(({ path }) => path)))) {
     const [inner] = mounts.filter((one) => isWithin(path, one.path)).sort((a, b) =>
@@ -282,7 +282,7 @@ async function noteClosedServers(tree: Tree, nodes: readonly AllowedNode[]): Pro
 
 /** A node that was started before an upgrade would answer with its list of known lines. */
 async function requireGrants(tree: Tree): Promise<void> {
-  const has = async (path: string) => await unless(["ENOENT"], tree.stat(path)) !== undefined;
+  const has = async (path: string) => await ignoreErrno(["ENOENT"], tree.stat(path)) !== undefined;
   if (await has("/mesh/allowed.json") || !await has("/mesh/status.json")) return;
   throw new Exit(
     "failed",

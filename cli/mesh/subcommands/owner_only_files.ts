@@ -1,5 +1,5 @@
 import { S, type Tree } from "../../../9p/mod.ts";
-import { isWithin, unless } from "../../../os/mod.ts";
+import { ignoreErrno, isWithin } from "../../../os/mod.ts";
 import type { Explanation } from "../../../services/policies/mod.ts";
 import { askIn } from "../../policies/ask.ts";
 import type { AllowedNode } from "../../../services/mesh/mod.ts";
@@ -108,7 +108,7 @@ async function mayRead(tree: Tree, node: string, path: string): Promise<boolean>
 
 async function mountsOf(tree: Tree): Promise<{ path: string; isOpen: boolean }[]> {
   const mounts: { path: string; members: { label: string }[] }[] = JSON.parse(
-    await unless(["ENOENT", "EACCES"], tree.readText("/ns.json")) ?? "[]",
+    await ignoreErrno(["ENOENT", "EACCES"], tree.readText("/ns.json")) ?? "[]",
   );
   return mounts.map(({ path, members }) => ({ path, isOpen: members[0]?.label.endsWith("(open to peers)") }));
 }

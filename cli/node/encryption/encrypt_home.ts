@@ -7,7 +7,7 @@ import { randomBytes } from "node:crypto";
 import { dirname, resolve } from "node:path";
 import { isInMesh, keeperOf, prepareHome, takeHome } from "../../../node/home/mod.ts";
 import { AT, c, errno, failure, listDirectory, SYS } from "../../../os/libc/mod.ts";
-import { exists, isWithin, reasonOf, syncFile, unless } from "../../../os/mod.ts";
+import { exists, ignoreErrno, isWithin, reasonOf, syncFile } from "../../../os/mod.ts";
 import { readMounts } from "../../../servers/host/mounts/mount_table.ts";
 import { Exit } from "../../exit.ts";
 import { checkHome } from "../../home.ts";
@@ -86,7 +86,7 @@ export async function encryptHome(
 /** Overwrites and deletes the plain home of a conversion. Returns whether there was one. */
 export async function finishErasing({ container }: EncryptedHome): Promise<boolean> {
   const plain = `${container}/plain`;
-  if (!(await unless(["ENOENT"], Deno.lstat(plain)))?.isDirectory) return false;
+  if (!(await ignoreErrno(["ENOENT"], Deno.lstat(plain)))?.isDirectory) return false;
   progress.begin("erasing the plain files");
   // The exchange must be on the disk before the first byte is overwritten.
   await Promise.all([syncFile(container), syncFile(dirname(container))]);
@@ -106,7 +106,7 @@ function chooseMethod(folder: string, name: MethodName | undefined): Method {
 async function discardUnfinished(home: string, container: string): Promise<void> {
   if (!exists(container)) return;
   const isUnfinished = listDirectory(container).length === 0 ||
-    (await unless(["ENOENT"], Deno.lstat(`${container}/plain`)))?.isSymlink;
+    (await ignoreErrno(["ENOENT"], Deno.lstat(`${container}/plain`)))?.isSymlink;
   if (!isUnfinished) {
     throw new Exit(
       "failed",

@@ -1,5 +1,5 @@
 import { Qt, type Tree } from "../../../9p/client_only.ts";
-import { isWithin, reasonOf, unless } from "../../../os/mod.ts";
+import { ignoreErrno, isWithin, reasonOf } from "../../../os/mod.ts";
 import { outputName } from "../../../servers/computed/mod.ts";
 import { visible, warn } from "../../output.ts";
 import { addSources, type Computed, type Sources } from "./sources.ts";
@@ -17,7 +17,7 @@ export async function findRecipes(tree: Tree, top: string, first: string): Promi
     for (const { name, qid } of entries) {
       const output = qid.type & Qt.DIR ? undefined : outputName(name);
       if (output === undefined) continue;
-      await unless(["ENOENT"], addSources(tree, pathOf(output), computed)).catch(skip(pathOf(name)));
+      await ignoreErrno(["ENOENT"], addSources(tree, pathOf(output), computed)).catch(skip(pathOf(name)));
     }
     const rank = ({ name }: { name: string }) => isWithin(first, pathOf(name)) ? 0 : 1;
     for (const { name, qid } of entries.sort((a, b) => rank(a) - rank(b))) {

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { Tree } from "../../../9p/client_only.ts";
-import { NineError, reasonOf, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError, reasonOf } from "../../../os/mod.ts";
 import { SOURCES_XATTR } from "../../../servers/computed/mod.ts";
 import { visible } from "../../output.ts";
 
@@ -42,8 +42,8 @@ export async function addSources(tree: Tree, path: string, computed: Computed): 
 async function sourcesOf(tree: Tree, path: string): Promise<Sources | undefined> {
   await using file = await tree.walk(path, { follow: true });
   // A stored file lists the attribute if a user has set it. A computed file has it unlisted.
-  if ((await unless(["EOPNOTSUPP"], file.listxattr()))?.includes(SOURCES_XATTR)) return undefined;
-  const bytes = await unless(["ENODATA", "EOPNOTSUPP"], file.getxattr(SOURCES_XATTR));
+  if ((await ignoreErrno(["EOPNOTSUPP"], file.listxattr()))?.includes(SOURCES_XATTR)) return undefined;
+  const bytes = await ignoreErrno(["ENODATA", "EOPNOTSUPP"], file.getxattr(SOURCES_XATTR));
   try {
     return bytes && schema.parse(JSON.parse(new TextDecoder().decode(bytes)));
   } catch (thrown) {

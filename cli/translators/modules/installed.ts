@@ -14,7 +14,7 @@ import {
 import { readErrors } from "../../../faces/client/control/mod.ts";
 import { escapeLines } from "../../../lib/text/escape.ts";
 import { removeTree } from "../../tree_paths.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { MANIFEST, type ModuleFiles, WASM } from "./module_files.ts";
 import { wasmShape } from "./wasm_shape.ts";
 import { PIN_FILE, PUBLISHER_FILE } from "../../../node/config/schema/package_pins.ts";
@@ -81,7 +81,7 @@ export async function install(
     await put(tree, `${folder}/${MANIFEST}`, new TextEncoder().encode(portableManifest(manifest)));
   }
   await put(tree, `${folder}/${WASM}`, bytes);
-  if (manifest === undefined) await unless(["ENOENT"], tree.remove(`${folder}/${MANIFEST}`));
+  if (manifest === undefined) await ignoreErrno(["ENOENT"], tree.remove(`${folder}/${MANIFEST}`));
 }
 
 async function put(tree: Tree, path: string, bytes: Uint8Array): Promise<void> {

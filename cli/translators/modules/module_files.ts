@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { basename, dirname, join, resolve } from "node:path";
 import { MODULE_BYTES_MAX } from "../../../translators/library/mod.ts";
-import { NineError, statIfThere, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError, statIfThere } from "../../../os/mod.ts";
 import { defaultManifest, type Manifest, NAME, parseManifest } from "../../../translators/manifest/mod.ts";
 import { yamlText } from "../../../lib/yaml/mod.ts";
 
@@ -10,7 +10,7 @@ export const MANIFEST = "manifest.yaml";
 /** No manifest that `parseManifest` takes is longer. */
 const MANIFEST_BYTES_MAX = 256 * 1024;
 
-const statOf = (path: string) => unless(["ENOENT", "ENOTDIR"], Deno.stat(path));
+const statOf = (path: string) => ignoreErrno(["ENOENT", "ENOTDIR"], Deno.stat(path));
 
 /** A module as it stands on this machine: its folder, or a `.wasm` alone. */
 export interface ModuleFiles {

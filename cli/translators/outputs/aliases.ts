@@ -1,6 +1,6 @@
 import { join, relative } from "node:path";
 import type { Tree } from "../../../9p/client_only.ts";
-import { isWithin, unless } from "../../../os/mod.ts";
+import { ignoreErrno, isWithin } from "../../../os/mod.ts";
 
 type Mounts = readonly { path: string; members?: readonly { label: string }[] }[];
 
@@ -8,7 +8,9 @@ const ALIASES_MAX = 16;
 
 /** A path, and the other paths that mounts and binds give to the same place or to a folder inside it. */
 export async function aliasesOf(tree: Tree, path: string): Promise<{ path: string; below: string }[]> {
-  const mounts: Mounts = JSON.parse(await unless(["ENOENT", "EACCES"], tree.readText("/ns.json")) ?? "[]");
+  const mounts: Mounts = JSON.parse(
+    await ignoreErrno(["ENOENT", "EACCES"], tree.readText("/ns.json")) ?? "[]",
+  );
   // The label of a bind is its source. Two mounts of one volume have the same label.
   const pairs = mounts.flatMap(({ path, members = [] }) =>
     members.flatMap(({ label }) => [[path, label], [label, path]])

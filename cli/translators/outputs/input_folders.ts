@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { Tree } from "../../../9p/client_only.ts";
-import { isWithin, unless } from "../../../os/mod.ts";
+import { ignoreErrno, isWithin } from "../../../os/mod.ts";
 import { SOURCES_XATTR } from "../../../servers/computed/xattrs.ts";
 import { aliasesOf } from "./aliases.ts";
 import type { FoundOutputs } from "./find_outputs.ts";
@@ -27,7 +27,7 @@ export class InputFolders {
 
   static async of(tree: Tree, target?: TargetInTree): Promise<InputFolders> {
     const rows: { folder: string; path: string; direction?: string }[] = JSON.parse(
-      await unless(["ENOENT", "EACCES"], tree.readText("/folders.json")) ?? "[]",
+      await ignoreErrno(["ENOENT", "EACCES"], tree.readText("/folders.json")) ?? "[]",
     );
     const unscanned = new Map<string, string[]>();
     for (const { folder, path, direction } of rows) {

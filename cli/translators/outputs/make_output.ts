@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { Tree } from "../../../9p/client_only.ts";
 import { pause } from "../../../lib/async/pause.ts";
-import { errnoName, errnoOf, reasonOf, unless } from "../../../os/mod.ts";
+import { errnoName, errnoOf, ignoreErrno, reasonOf } from "../../../os/mod.ts";
 import { MAKE_XATTR, RESULT_XATTR } from "../../../servers/computed/xattrs.ts";
 import { explanationOf } from "../../text/explanation.ts";
 
@@ -42,7 +42,7 @@ export function isFinal({ isBlocked, code = "" }: Made): boolean {
 async function make(tree: Tree, path: string, withContents: boolean): Promise<Made> {
   try {
     await using file = await tree.walk(path, { follow: true });
-    const ask = (name: string) => unless(["ENODATA", "EOPNOTSUPP"], file.getxattr(name));
+    const ask = (name: string) => ignoreErrno(["ENODATA", "EOPNOTSUPP"], file.getxattr(name));
     const bytes = withContents && await ask(RESULT_XATTR) || await ask(MAKE_XATTR);
     if (bytes) return MADE.parse(JSON.parse(new TextDecoder().decode(bytes)));
     // An older node computes a file in order to explain it.

@@ -1,7 +1,15 @@
 import { createHash } from "node:crypto";
 import { closeSync, lstatSync, openSync, rmdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { Errno, errnoOf, exists, isWithin, NineError, removeQuietly, unlessSync } from "../../../os/mod.ts";
+import {
+  Errno,
+  errnoOf,
+  exists,
+  ignoreErrnoSync,
+  isWithin,
+  NineError,
+  removeQuietly,
+} from "../../../os/mod.ts";
 import {
   addToJournal,
   type Copy,
@@ -124,11 +132,12 @@ export class Mirror {
     const parent = dirname(resolve(this.folder));
     const names: string[] = [];
     for (
-      const { name, isDirectory } of unlessSync(["ENOENT", "EACCES"], () => [...Deno.readDirSync(parent)]) ??
-        []
+      const { name, isDirectory }
+        of ignoreErrnoSync(["ENOENT", "EACCES"], () => [...Deno.readDirSync(parent)]) ??
+          []
     ) {
       if (!isDirectory || name === basename(resolve(this.folder))) continue;
-      const copies = unlessSync(["EINVAL", "EACCES"], () => readRecord(join(parent, name)));
+      const copies = ignoreErrnoSync(["EINVAL", "EACCES"], () => readRecord(join(parent, name)));
       if (!copies?.values().some(({ source }) => source === this.#source)) continue;
       for (const copy of [RECORD_NAME, ...copies.keys()]) names.push(join("..", name, copy));
     }

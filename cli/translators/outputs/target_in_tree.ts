@@ -1,6 +1,6 @@
 import { join, relative } from "node:path";
 import { Qt, type Tree } from "../../../9p/client_only.ts";
-import { exists, isWithin, reasonOf, unless } from "../../../os/mod.ts";
+import { exists, ignoreErrno, isWithin, reasonOf } from "../../../os/mod.ts";
 import { COPIES_XATTR } from "../../../servers/computed/xattrs.ts";
 import { visible, warn } from "../../output.ts";
 import { nodeFolders } from "../../paths/in_folder.ts";
@@ -42,13 +42,14 @@ export class TargetInTree {
     const parent = join(synced.path, relative(root, real), "..");
     const deleted: string[] = [];
     for (
-      const { name: folder, qid } of await unless(["ENOENT"], Array.fromAsync(this.tree.list(parent))) ?? []
+      const { name: folder, qid } of await ignoreErrno(["ENOENT"], Array.fromAsync(this.tree.list(parent))) ??
+        []
     ) {
       const recordPath = join(parent, folder, RECORD_NAME);
-      const record = qid.type & Qt.DIR && await unless(["ENOENT"], this.tree.readText(recordPath));
+      const record = qid.type & Qt.DIR && await ignoreErrno(["ENOENT"], this.tree.readText(recordPath));
       for (const name of record ? [RECORD_NAME, ...parseRecord(record, recordPath).keys()] : []) {
         const onDisk = join(real, "..", folder, name);
-        if (!exists(onDisk) && await unless(["ENOENT"], this.tree.stat(join(parent, folder, name)))) {
+        if (!exists(onDisk) && await ignoreErrno(["ENOENT"], this.tree.stat(join(parent, folder, name)))) {
           deleted.push(relative(real, onDisk));
         }
       }

@@ -1,5 +1,5 @@
 import { NineError, reasonOf, type RemoteFile } from "../../../9p/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { would } from "../../command_line/dry_run.ts";
 import { Exit } from "../../exit.ts";
 import { plural, visible, warn } from "../../output.ts";
@@ -14,7 +14,7 @@ export async function previewImport(volume: string, reader: TarReader, root?: Re
     try {
       if ("refused" in entry) throw new NineError("EOPNOTSUPP", `Skipped: ${entry.refused}`);
       const names = namesOf(entry.path);
-      await using there = root && await unless(["ENOENT", "ENOTDIR"], root.walk(names));
+      await using there = root && await ignoreErrno(["ENOENT", "ENOTDIR"], root.walk(names));
       if (!there) added += Number(entry.kind !== "directory");
       else if (!there.isDirectory || entry.kind !== "directory") would([`replace ${names.join("/")}`]);
     } catch (thrown) {

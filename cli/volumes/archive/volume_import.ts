@@ -16,7 +16,7 @@ import {
   writeFrom,
 } from "../../../9p/mod.ts";
 import type { TarEntry, TarReader } from "../../tar/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { type Bulk, openBulk } from "../../../faces/bulk/mod.ts";
 
 export interface ImportOptions {
@@ -264,12 +264,12 @@ class Importing {
     const { signal } = this.#options;
     const name = names[names.length - 1];
     const above = names.slice(0, -1);
-    const there = await unless(["ENOENT"], this.#root.walk(above, signal));
+    const there = await ignoreErrno(["ENOENT"], this.#root.walk(above, signal));
     if (there) return { dir: there, name };
     let dir = await this.#root.clone(signal);
     for (const folder of above) {
       await using parent = dir;
-      await unless(["EEXIST"], parent.make(folder, { mode: S.IFDIR | 0o755 }, signal));
+      await ignoreErrno(["EEXIST"], parent.make(folder, { mode: S.IFDIR | 0o755 }, signal));
       dir = await parent.walk([folder], signal);
     }
     return { dir, name };

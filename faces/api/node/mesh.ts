@@ -4,7 +4,7 @@ import { NineError, type Tree } from "../../../9p/mod.ts";
 import { order } from "../../client/control/mod.ts";
 import type { Inviter } from "../../client/invitation/mod.ts";
 import { type Api, json, jsonBody } from "../schemas.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { load } from "./lazy.ts";
 import { Word } from "./word.ts";
 import type { FaceNode } from "../../http/mod.ts";
@@ -141,7 +141,7 @@ export function meshRoutes(api: Api, node: FaceNode): void {
 }
 
 async function statusOf(tree: Tree): Promise<z.infer<typeof Mesh> & Inviter> {
-  const text = await unless(["ENOENT"], tree.readText("/mesh/status.json"));
+  const text = await ignoreErrno(["ENOENT"], tree.readText("/mesh/status.json"));
   if (text !== undefined) return JSON.parse(text);
   throw new NineError("ENOENT", "This node is in no mesh: lux9 mesh init NAME founds one");
 }

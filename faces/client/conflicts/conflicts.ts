@@ -1,6 +1,6 @@
 import { NineError, type Tree } from "../../../9p/mod.ts";
 import type { Conflict } from "../../../state/worker/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { conflictsOf } from "./conflicts_of.ts";
 import { nodeEnd } from "./end.ts";
 import { volumesOf } from "../control/mod.ts";
@@ -27,7 +27,7 @@ export async function conflictsIn(tree: Tree, only?: string): Promise<ShownConfl
 
 /** Whether a path exists. The file that a conflict file lost against may have been moved or removed. */
 export async function isThere(tree: Tree, path: string): Promise<boolean> {
-  return await unless(["ENOENT"], tree.stat(path)) !== undefined;
+  return await ignoreErrno(["ENOENT"], tree.stat(path)) !== undefined;
 }
 
 /** ENOENT where the path is no conflict file. */

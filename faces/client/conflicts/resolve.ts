@@ -1,5 +1,5 @@
 import { NineError, O, S, type Tree } from "../../../9p/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { WRITING_XATTR } from "../../../state/store/file_use.ts";
 import { COMPANIONS, HEAD_BYTES, journalModeOf, splitCompanion } from "../../../state/store/mod.ts";
 import { isThere } from "./conflicts.ts";
@@ -25,7 +25,7 @@ export async function replaceWith(tree: Tree, path: string, to: string): Promise
 
 /** A program that has the file open would go on writing without an error, into a file that has no name. */
 export async function checkRemovable(tree: Tree, path: string): Promise<void> {
-  await using file = await unless(["ENOENT"], tree.walk(path));
+  await using file = await ignoreErrno(["ENOENT"], tree.walk(path));
   // Nodes before 0.2.0 do not know the attribute.
   if (await file?.getxattr(WRITING_XATTR).catch(() => undefined) === undefined) return;
   throw new NineError(
@@ -57,7 +57,7 @@ export async function companionsOf(tree: Tree, path: string): Promise<string[]> 
 }
 
 async function isDatabase(tree: Tree, path: string): Promise<boolean> {
-  const found = await unless(["ENOENT"], tree.stat(path, { follow: true }));
+  const found = await ignoreErrno(["ENOENT"], tree.stat(path, { follow: true }));
   if (found === undefined || (found.mode & S.IFMT) !== S.IFREG) return false;
   await using file = await tree.open(path, O.RDONLY);
   const head = new Uint8Array(HEAD_BYTES);

@@ -1,6 +1,6 @@
 import { errnoName, errnoOf, NineError, type Scope, type Tree } from "../../../9p/mod.ts";
 import { escapeLines } from "../../../lib/text/escape.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 
 /** A line of `/log/errors`. */
 export interface LoggedError {
@@ -16,7 +16,7 @@ export interface LoggedError {
 
 /** Our own errors that the node has kept, oldest first; the owner sees everybody's. */
 export async function readErrors(tree: Tree): Promise<LoggedError[]> {
-  const text = await unless(["ENOENT"], tree.readText("/log/errors"));
+  const text = await ignoreErrno(["ENOENT"], tree.readText("/log/errors"));
   if (text === undefined) {
     throw new NineError(
       "ENOENT",

@@ -1,7 +1,7 @@
 import { NineError, type Tree } from "../../../9p/mod.ts";
 import type { CopySeen } from "../../../state/store/mod.ts";
 import type { CacheStatus, PurgeReport, Retention, UsageReport } from "../../../state/volume/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { ask } from "./order.ts";
 
 const QUERY = "/volumes.query";
@@ -52,7 +52,7 @@ export async function volumeOf(tree: Tree, name: string): Promise<VolumeStatus> 
   const found = volumes.find((one) => one.name === name);
   if (found !== undefined) return found;
   // A volume that does not open is not listed. Others than the owner may not ask why.
-  await unless(["ENOENT", "EACCES"], usageOf(tree, name, "/"));
+  await ignoreErrno(["ENOENT", "EACCES"], usageOf(tree, name, "/"));
   const names = volumes.map(({ name }) => name).join(", ");
   throw new NineError("ENOENT", `The node has no volume ${JSON.stringify(name)}; it has ${names || "none"}`);
 }

@@ -4,7 +4,7 @@ import { O, S } from "../../../9p/client_only.ts";
 import type { CopyAttr, Place, Tree } from "../../../9p/mod.ts";
 import { isLockedAgainst, useOf } from "../../../os/libc/file_use.ts";
 import { c, errno, failure, OPEN } from "../../../os/libc/mod.ts";
-import { Errno, joinPath, NineError, unless } from "../../../os/mod.ts";
+import { Errno, ignoreErrno, joinPath, NineError } from "../../../os/mod.ts";
 import { WRITING_XATTR } from "../../../state/store/file_use.ts";
 import {
   COMPANIONS,
@@ -32,7 +32,7 @@ export async function databaseFiles(place: Place): Promise<DatabaseFiles> {
   let hasHeader = false;
   for (const suffix of ["", ...COMPANIONS]) {
     const file = withSuffix(place, suffix);
-    const attr = await unless(["ENAMETOOLONG", "EINVAL", "EACCES"], file.side.stat(file.path));
+    const attr = await ignoreErrno(["ENAMETOOLONG", "EINVAL", "EACCES"], file.side.stat(file.path));
     // Reading a stream or a control file would have effects.
     if (!attr || (attr.mode & S.IFMT) !== S.IFREG || attr.version === 0) continue;
     files.set(suffix, attr);

@@ -1,7 +1,7 @@
 /** A conflict or a past version may have half of a transaction without its journal. SQLite's own check finds most of these. */
 import { writeFile } from "node:fs/promises";
 import { pieces, remoteSide, type Tree } from "../../../9p/mod.ts";
-import { reasonOf, unless } from "../../../os/mod.ts";
+import { ignoreErrno, reasonOf } from "../../../os/mod.ts";
 import { hasDatabaseSize, isHot } from "../../../state/store/sqlite_files.ts";
 import { type DatabaseFiles, databaseFiles, isUnchanged } from "./database_files.ts";
 import { Refusal } from "../../../lib/refusal.ts";
@@ -31,7 +31,7 @@ export async function checkIntegrity(tree: Tree, { kept, name, other }: Choice, 
 
 /** `ok`, or the first damage. Undefined for a file that is no database, and with a warning, for one that cannot be checked. */
 async function verdictOn(tree: Tree, path: string, warn: Warn): Promise<string | undefined> {
-  const attr = await unless(["ENOENT", "ENOTDIR"], tree.stat(path));
+  const attr = await ignoreErrno(["ENOENT", "ENOTDIR"], tree.stat(path));
   if (!attr || !hasDatabaseSize(attr.size)) return undefined;
   try {
     const database = await databaseFiles({ side: remoteSide(tree), path });

@@ -1,5 +1,5 @@
 import type { Tree } from "../../../9p/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { cancelRevokedInvitations, type Dependent, type Devices } from "../../access/mod.ts";
 import { order } from "../control/mod.ts";
 
@@ -31,7 +31,7 @@ export async function revokeDevices(
 /** The invitations by which a node can still join the mesh. */
 export async function openInvitationIds(tree: Tree): Promise<string[]> {
   const { invitations = [] }: { invitations?: { id: string }[] } = JSON.parse(
-    await unless(["ENOENT"], tree.readText("/mesh/status.json")) ?? "{}",
+    await ignoreErrno(["ENOENT"], tree.readText("/mesh/status.json")) ?? "{}",
   );
   return invitations.map(({ id }) => id);
 }

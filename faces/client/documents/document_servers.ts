@@ -1,6 +1,6 @@
 import { NineError, O, type Tree } from "../../../9p/mod.ts";
 import { type Right, URL_XATTR } from "../../../lib/io/sync_frames.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import type { LinkedDocuments } from "../../access/mod.ts";
 import { askServers, type ServerRow } from "../control/mod.ts";
 
@@ -23,7 +23,7 @@ export async function documentsToLink(
   await using file = await tree.open(path);
   const [, folder = path, name] = !file.isDirectory && /^(.*?)(?:\/edit)?\/([^/]+)$/.exec(path) || [];
   const server = await documentServerAt(ownersTree, folder);
-  const url = name && server && await unless(["ENODATA"], file.getxattr(URL_XATTR));
+  const url = name && server && await ignoreErrno(["ENODATA"], file.getxattr(URL_XATTR));
   if (!server || name && !url) {
     throw new NineError(
       "EINVAL",
@@ -52,9 +52,9 @@ export async function rightOn(
 ): Promise<Right> {
   const editable = `${folder}/edit/${name}`;
   await using writer = write
-    ? await unless(DENIED, isNew ? tree.create(editable, 0o600, O.WRONLY) : tree.open(editable, O.RDWR))
+    ? await ignoreErrno(DENIED, isNew ? tree.create(editable, 0o600, O.WRONLY) : tree.open(editable, O.RDWR))
     : undefined;
   if (writer) return "write";
-  await using reader = await unless(DENIED, tree.open(`${folder}/${name}`));
+  await using reader = await ignoreErrno(DENIED, tree.open(`${folder}/${name}`));
   return reader ? "read" : "none";
 }

@@ -1,6 +1,6 @@
 import { NineError, Qt, type Tree } from "../../../9p/mod.ts";
 import { type Moments, MOMENTS_XATTR } from "../../../servers/volume/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { isRefusal, isWithout, versionsOf } from "./versions.ts";
 import { askHistory } from "./queries.ts";
 
@@ -26,10 +26,10 @@ export interface History {
 
 /** Like `historyOf`, but also with machines and dropped versions, and with removed files for users other than the owner. */
 export async function fullHistoryOf(tree: Tree, path: string): Promise<History> {
-  const known = await unless(["ENOENT", "ENOTDIR"], historyOf(tree, path));
+  const known = await ignoreErrno(["ENOENT", "ENOTDIR"], historyOf(tree, path));
   if (known?.type === "directory") return known;
   const question = { about: "versions", path, onlyDropped: known !== undefined && !known.more };
-  const asked = await unless(
+  const asked = await ignoreErrno(
     ["EOPNOTSUPP", "ENOENT", "EACCES"],
     askHistory<Pick<History, "versions" | "more" | "dropped"> & { ownName: string; isOnlyCopy: boolean }>(
       tree,
@@ -52,7 +52,7 @@ export async function fullHistoryOf(tree: Tree, path: string): Promise<History> 
 export async function historyOf(tree: Tree, path: string): Promise<History> {
   // Another node's numbers would name other files in this node's /snap.
   if (path.startsWith("/n/")) throw noHistory(path);
-  const attr = await unless(["ENOENT", "ENOTDIR"], tree.stat(path, { follow: true }));
+  const attr = await ignoreErrno(["ENOENT", "ENOTDIR"], tree.stat(path, { follow: true }));
   if (attr && attr.qid.type & Qt.DIR) return await momentsOf(tree, path);
   try {
     const { volume, versions: found, more } = await versionsOf(tree, path);

@@ -1,14 +1,14 @@
 /** History may list a version whose contents never arrived, and the node restores without reading. */
 import { S } from "../../../9p/client_only.ts";
 import type { Tree } from "../../../9p/mod.ts";
-import { Errno, errnoOf, isWithin, joinPath, NineError, reasonOf, unless } from "../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, isWithin, joinPath, NineError, reasonOf } from "../../../os/mod.ts";
 import { differencesOf } from "./differences.ts";
 
 const PIECE_BYTES = 1 << 20;
 
 /** Reads, and so fetches, `version` of the file `path`. */
 export async function checkReadable(tree: Tree, version: string, path: string, advice = ""): Promise<void> {
-  const attr = await unless(["ENOENT", "ENOTDIR"], tree.stat(version, { follow: false }));
+  const attr = await ignoreErrno(["ENOENT", "ENOTDIR"], tree.stat(version, { follow: false }));
   if (!attr || (attr.mode & S.IFMT) !== S.IFREG) return;
   try {
     await using file = await tree.open(version);

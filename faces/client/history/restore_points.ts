@@ -1,5 +1,5 @@
 import type { Tree } from "../../../9p/mod.ts";
-import { reasonOf, unless } from "../../../os/mod.ts";
+import { ignoreErrno, reasonOf } from "../../../os/mod.ts";
 import { reasonOnPath } from "../control/mod.ts";
 import { locationOf } from "./queries.ts";
 
@@ -50,7 +50,7 @@ export async function restorePointsOf(tree: Tree, path: string, cursor?: string)
   for (const key of keys.slice(0, PAGE)) {
     const [name, vault] = key.split("/");
     const top = `${RESTORE_POINTS}/${vault}/${volume}/${name}`;
-    await using entry = await unless(["ENOENT", "ENOTDIR", "ESTALE"], tree.walk(top + inside));
+    await using entry = await ignoreErrno(["ENOENT", "ENOTDIR", "ESTALE"], tree.walk(top + inside));
     if (!entry) continue;
     await using dir = await tree.walk(top);
     const facts: PointFacts = JSON.parse(new TextDecoder().decode(await dir.getxattr(POINT_XATTR)));

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { Errno, errnoOf, NineError, reasonOf, type Tree } from "../../../9p/mod.ts";
 import { NAME } from "../../../translators/manifest/mod.ts";
 import { reasonOnPath } from "../control/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 
 export const TRANSLATORS = "/translators";
 export const TRANSLATORS_CTL = `${TRANSLATORS}/ctl`;
@@ -89,7 +89,7 @@ export async function modulesOf(tree: Tree): Promise<Map<string, Origin>> {
 }
 
 async function namesIn(tree: Tree, folder: string): Promise<string[] | undefined> {
-  const entries = await unless(["ENOENT"], Array.fromAsync(tree.list(folder)));
+  const entries = await ignoreErrno(["ENOENT"], Array.fromAsync(tree.list(folder)));
   if (entries === undefined) return undefined;
   const names = entries.map(({ name }) => name).filter((name) => NAME.test(name));
   // `ctl` and whatever else stands beside the folders.
@@ -98,7 +98,7 @@ async function namesIn(tree: Tree, folder: string): Promise<string[] | undefined
 }
 
 export async function exists(tree: Tree, path: string): Promise<boolean> {
-  return await unless(["ENOENT", "ENOTDIR"], tree.stat(path)) !== undefined;
+  return await ignoreErrno(["ENOENT", "ENOTDIR"], tree.stat(path)) !== undefined;
 }
 
 export function checkName(name: string): void {

@@ -1,5 +1,5 @@
 import type { Tree } from "../../../9p/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 
 export const PLACE_KINDS = ["synced", "shared", "served", "volume", "other"] as const;
 
@@ -21,7 +21,7 @@ const BYTES_MAX = 4 * 1024 * 1024;
 
 /** Empty for an older node or another server, and where a user's own file has that name. */
 export async function readPlaces(tree: Tree): Promise<Place[]> {
-  const bytes = await unless(
+  const bytes = await ignoreErrno(
     ["ENOENT", "EACCES", "EISDIR", "EFBIG"],
     tree.readFile("/places.json", BYTES_MAX),
   );

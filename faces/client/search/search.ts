@@ -1,6 +1,6 @@
 import { O, pieces, READS_XATTR, type RemoteFile, type Tree } from "../../../9p/client_only.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
-import { errnoOf, NineError, unless } from "../../../os/mod.ts";
+import { errnoOf, ignoreErrno, NineError } from "../../../os/mod.ts";
 
 export interface Query {
   /** All must occur. `"two words"` is a phrase, and `word*` a prefix. */
@@ -63,7 +63,7 @@ export async function search(tree: Tree, { words, path, limit }: Query): Promise
 
 /** Only a control file has the attribute. A user's own file at that path must not be written to. */
 async function queryFile(tree: Tree): Promise<RemoteFile> {
-  const file = await unless(["ENOENT", "ENOTDIR"], tree.walk(QUERY_PATH));
+  const file = await ignoreErrno(["ENOENT", "ENOTDIR"], tree.walk(QUERY_PATH));
   if (await file?.getxattr(READS_XATTR).catch(() => undefined)) return file!;
   file?.letGo();
   throw new NineError(

@@ -5,7 +5,7 @@ import { basename, dirname } from "node:path";
 import { parseSize } from "../../amounts.ts";
 import { c } from "../../../os/libc/mod.ts";
 import type { Limits } from "./schema.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { pause } from "../../async/pause.ts";
 
 const ROOT = "/sys/fs/cgroup";
@@ -72,7 +72,7 @@ export class Cgroup {
   /** Linux before 5.14 has no cgroup.kill. A process may fork between the listing and the signal, so this takes several rounds. */
   async #killEach(): Promise<void> {
     for (let round = 0; round < KILL_ROUNDS_MAX; round++) {
-      const listed = await unless(["ENOENT"], Deno.readTextFile(`${this.#folder}/cgroup.procs`));
+      const listed = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${this.#folder}/cgroup.procs`));
       // A process of another pid namespace is listed as 0.
       const pids = listed?.match(/^[1-9]\d*$/gm);
       if (!pids) return;

@@ -12,7 +12,7 @@ import {
   OPEN,
   SOCK_SEQPACKET,
 } from "../../../os/libc/mod.ts";
-import { Errno, NineError, unless } from "../../../os/mod.ts";
+import { Errno, ignoreErrno, NineError } from "../../../os/mod.ts";
 import { checked, socketPair } from "./descriptors.ts";
 import { readable } from "../../io/readable.ts";
 import { CHANNEL, launcherFile, type Steps, words } from "./launcher.ts";
@@ -115,7 +115,7 @@ export class Launch implements Disposable {
     const folder = `/proc/${this.pid}/fdinfo`;
     for await (const { name } of Deno.readDir(folder)) {
       if (Number(name) <= CHANNEL) continue;
-      const info = await unless(["ENOENT"], Deno.readTextFile(`${folder}/${name}`));
+      const info = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${folder}/${name}`));
       const flags = info?.match(/^flags:\s+(\d+)/m)?.[1];
       if (flags !== undefined && !(parseInt(flags, 8) & OPEN.CLOEXEC)) steps.attempt("close", Number(name));
     }

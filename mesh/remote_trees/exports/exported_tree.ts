@@ -13,7 +13,7 @@ import {
 import { type Action, isLog, isOnTheWay } from "../../../policies/mod.ts";
 import { AsOwner } from "./as_owner.ts";
 import { WayListing } from "./way_listing.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -105,7 +105,7 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
 
   /** Undefined if the name is missing or hidden. Other failures reject, or the other node would see a deletion. */
   function find(dir: object, name: string, call: RequestContext): Promise<object | undefined> {
-    return unless(["ENOENT", "ENOTDIR", "EACCES", "EPERM"], Promise.try(() => walk(dir, name, call)));
+    return ignoreErrno(["ENOENT", "ENOTDIR", "EACCES", "EPERM"], Promise.try(() => walk(dir, name, call)));
   }
 
   /** For a directory that is not exported itself but leads to exports: the listing of those names. */

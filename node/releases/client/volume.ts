@@ -2,7 +2,7 @@
 import type { Tree } from "../../../9p/mod.ts";
 import { order, volumesOf } from "../../../faces/client/control/mod.ts";
 import type { MeshStatus } from "../../../mesh/control/mod.ts";
-import { exists, NineError, unless } from "../../../os/mod.ts";
+import { exists, ignoreErrno, NineError } from "../../../os/mod.ts";
 import { treeStore, type TrustOptions } from "../repository/mod.ts";
 import { Releases } from "./releases.ts";
 
@@ -49,7 +49,7 @@ export async function repositoryVolume(
   volume: string,
   { isPinned, subscribe }: VolumeOptions,
 ): Promise<string | undefined> {
-  const text = await unless(["ENOENT"], tree.readText("/mesh/status.json"));
+  const text = await ignoreErrno(["ENOENT"], tree.readText("/mesh/status.json"));
   const { volumes = [], members = [], node }: Partial<MeshStatus> = text === undefined
     ? {}
     : JSON.parse(text);

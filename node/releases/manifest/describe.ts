@@ -1,5 +1,5 @@
 import { elfArchitecture } from "../../../lib/elf.ts";
-import { NineError, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../../os/mod.ts";
 import { listFiles } from "./files.ts";
 import { type Arch, MANIFEST_FILE, parseManifest, type ReleaseManifest } from "./manifest.ts";
 
@@ -32,30 +32,33 @@ export async function releaseFacts(folder: string): Promise<{ version: string; s
 
 /** The highest rule set of membership that a release knows. Releases up to 0.2.0 name none. */
 export async function knownRuleSet(folder: string): Promise<number> {
-  const source = await unless(["ENOENT"], Deno.readTextFile(`${folder}/mesh/membership/rules/membership.ts`));
+  const source = await ignoreErrno(
+    ["ENOENT"],
+    Deno.readTextFile(`${folder}/mesh/membership/rules/membership.ts`),
+  );
   return Number(/^export const RULE_SET = (\d+);$/m.exec(source ?? "")?.[1] ?? 1);
 }
 
 /** The highest format of vaults that a release reads. */
 export async function knownVaultFormat(folder: string): Promise<number> {
-  const source = await unless(["ENOENT"], Deno.readTextFile(`${folder}/services/vaults/head/head.ts`));
+  const source = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${folder}/services/vaults/head/head.ts`));
   return Number(/^export const FORMAT = (\d+);$/m.exec(source ?? "")?.[1] ?? 1);
 }
 
 /** Whether a release opens volumes that have thin folders. */
 export async function knowsThinFolders(folder: string): Promise<boolean> {
-  const source = await unless(["ENOENT"], Deno.readTextFile(`${folder}/state/store/schema.ts`));
+  const source = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${folder}/state/store/schema.ts`));
   return /^export const THIN_FORMAT = \d+;$/m.test(source ?? "");
 }
 
 /** Whether a release reads the setting `backup` of a folder. */
 export async function knowsBackupFolders(folder: string): Promise<boolean> {
-  const source = await unless(["ENOENT"], Deno.readTextFile(`${folder}/services/folders/settings.ts`));
+  const source = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${folder}/services/folders/settings.ts`));
   return /^ +backup: /m.test(source ?? "");
 }
 
 async function constant(folder: string, path: string, pattern: RegExp): Promise<string> {
-  const info = await unless(["ENOENT", "ENOTDIR"], Deno.stat(`${folder}/${path}`));
+  const info = await ignoreErrno(["ENOENT", "ENOTDIR"], Deno.stat(`${folder}/${path}`));
   if (!info?.isFile || info.size > SOURCE_BYTES_MAX) throw notARelease(`it has no ${path}`);
   const value = pattern.exec(await Deno.readTextFile(`${folder}/${path}`))?.[1];
   if (value === undefined) throw notARelease(`${path} names no version`);

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
 import { mapConcurrently } from "../../../lib/async/slots.ts";
-import { NineError, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../../os/mod.ts";
 
 export const FILES_MAX = 50_000;
 export const BYTES_MAX = 4 * 1024 ** 3;
@@ -69,7 +69,7 @@ export async function listFiles(
 
 /** Reads in pieces, so other work goes on. Undefined unless the path is a regular file. */
 export async function hashFile(path: string): Promise<Omit<FileEntry, "path"> | undefined> {
-  const info = await unless(["ENOENT", "ENOTDIR"], Deno.lstat(path));
+  const info = await ignoreErrno(["ENOENT", "ENOTDIR"], Deno.lstat(path));
   if (!info?.isFile) return undefined;
   using file = await Deno.open(path);
   const hash = createHash("sha256");

@@ -1,5 +1,5 @@
 /** An installation's bundled modules. cli/bundler writes them, and the launcher decides whether they run. */
-import { PROGRAM_ROOT, unless } from "../../../os/mod.ts";
+import { ignoreErrno, PROGRAM_ROOT } from "../../../os/mod.ts";
 import type { FileEntry } from "../manifest/mod.ts";
 
 export const DIST = "dist";
@@ -19,7 +19,7 @@ export function runsBundled(): boolean {
 
 /** The source files that were changed or removed since the modules were built. `files` are those of the folder. */
 export async function editedSources(folder: string, files: readonly FileEntry[]): Promise<string[]> {
-  const hashes = await unless(["ENOENT"], Deno.readTextFile(`${folder}/${SOURCE_HASHES}`)) ?? "";
+  const hashes = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${folder}/${SOURCE_HASHES}`)) ?? "";
   const current = new Map(files.map(({ path, sha256 }) => [path, sha256]));
   return [...hashes.matchAll(/^(\w+) {2}(.+)$/gm)]
     .filter(([, hash, path]) => current.get(path) !== hash)

@@ -1,7 +1,7 @@
 import { Serial } from "../../../lib/async/serial.ts";
 import { mapConcurrently } from "../../../lib/async/slots.ts";
 import { COARSE_TICK_MS } from "../../../lib/time/racy_times.ts";
-import { exists, unless } from "../../../os/mod.ts";
+import { exists, ignoreErrno } from "../../../os/mod.ts";
 import { hashFile, MANIFEST_FILE, parseManifest, sha256 } from "../manifest/mod.ts";
 import { type Installation, PACKAGE_FOLDER, packedFiles, pathsBelow } from "./packed_files.ts";
 
@@ -52,7 +52,7 @@ export class ProgramFiles {
       [...await this.#sources()].filter(([path]) => isProgramFile(path)),
       FILES_AT_ONCE,
       async ([path, source]) => {
-        const info = await unless(["ENOENT", "ENOTDIR"], Deno.lstat(source));
+        const info = await ignoreErrno(["ENOENT", "ENOTDIR"], Deno.lstat(source));
         if (info === undefined) return [];
         // Not ctime: an update makes hard links to the files of the running release.
         const ageMs = Date.now() - Math.max(Number(info.mtime), Number(info.birthtime));
@@ -75,7 +75,7 @@ export class ProgramFiles {
   /** For each path of the release, the file that stands for it here. */
   async #sources(): Promise<Map<string, string>> {
     const { folder } = this.installation;
-    const manifest = await unless(["ENOENT"], Deno.readFile(`${folder}/${MANIFEST_FILE}`));
+    const manifest = await ignoreErrno(["ENOENT"], Deno.readFile(`${folder}/${MANIFEST_FILE}`));
     // The launcher fetches the parts of `.lux9` that an installed release does not bring.
     const sources = manifest
       ? new Map(parseManifest(manifest).files.map(({ path }) => [path, `${folder}/${path}`]))

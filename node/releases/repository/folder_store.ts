@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 import { writeAll } from "../../../lib/io/write_all.ts";
-import { NineError, removeQuietly, syncFile, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError, removeQuietly, syncFile } from "../../../os/mod.ts";
 import type { RepositoryStore } from "./source.ts";
 
 const PIECE_BYTES = 256 * 1024;
@@ -29,7 +29,7 @@ export function folderStore(folder: string): RepositoryStore {
       }
       await syncFile(dirname(`${folder}/${path}`));
     },
-    remove: (path) => unless(["ENOENT"], Deno.remove(`${folder}/${path}`)),
+    remove: (path) => ignoreErrno(["ENOENT"], Deno.remove(`${folder}/${path}`)),
   };
 }
 

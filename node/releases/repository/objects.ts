@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { dirname } from "node:path";
 import { mapConcurrently } from "../../../lib/async/slots.ts";
-import { Errno, errnoOf, NineError, syncFile, unless } from "../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, syncFile } from "../../../os/mod.ts";
 import { differences, type FileEntry, hashFile, sha256 } from "../manifest/mod.ts";
 import { filePieces, foldersAbove, writeDurably } from "./folder_store.ts";
 import type { RepositorySource, RepositoryStore } from "./source.ts";
@@ -82,7 +82,7 @@ export async function installFiles(
       return file.size;
     });
     await mapConcurrently([...folders], FILES_AT_ONCE, (path) => syncFile(`${partial}/${path}`));
-    await unless(["ENOENT"], Deno.rename(folder, replaced));
+    await ignoreErrno(["ENOENT"], Deno.rename(folder, replaced));
     await Deno.rename(partial, folder);
     await syncFile(dirname(folder));
     await removeFolder(replaced);
@@ -130,5 +130,5 @@ async function* verified(
 }
 
 async function removeFolder(folder: string): Promise<void> {
-  await unless(["ENOENT"], Deno.remove(folder, { recursive: true }));
+  await ignoreErrno(["ENOENT"], Deno.remove(folder, { recursive: true }));
 }

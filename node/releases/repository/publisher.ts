@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { exists, NineError, removeQuietly, replaceFile, unless } from "../../../os/mod.ts";
+import { exists, ignoreErrno, NineError, removeQuietly, replaceFile } from "../../../os/mod.ts";
 import { newSecret, pemOf, secretInPem, type SigningKey, signingKey } from "../../../lib/signing/mod.ts";
 import { parseJson, SHA256, sha256 } from "../manifest/mod.ts";
 import { lockFolder } from "./lock_folder.ts";
@@ -90,7 +90,7 @@ export class Publisher implements Disposable {
   /** Throws EEXIST as `create` would. */
   static async requireNew({ keyFolder, store, command = "lux9 release" }: PublisherOptions): Promise<void> {
     const hasKeys = exists(`${keyFolder}/signed.json`);
-    if (!hasKeys && !await unless(["ENOENT"], firstRoot(store))) return;
+    if (!hasKeys && !await ignoreErrno(["ENOENT"], firstRoot(store))) return;
     const found = hasKeys ? `${keyFolder} has keys` : `${store.label} is a repository`;
     throw new NineError("EEXIST", `${found} already: ${command} rekey makes a new signing key`);
   }
@@ -105,14 +105,14 @@ export class Publisher implements Disposable {
     return Publisher.#locked(options, async (record, lock) => {
       const { keyFolder, store, command = "lux9 release" } = options;
       if (!record) throw noKeys(keyFolder, command);
-      await unless(["ENOENT"], firstRoot(store, sha256(record.roots[0])));
+      await ignoreErrno(["ENOENT"], firstRoot(store, sha256(record.roots[0])));
       if ((await laterRoots(store, record.roots)).length > 0) {
         throw new NineError(
           "ESTALE",
           `This signing key was replaced: publish where ${command} rekey was run`,
         );
       }
-      const found = await unless(DAMAGED, verifyRepository({ source: store, nowMs: 0 }));
+      const found = await ignoreErrno(DAMAGED, verifyRepository({ source: store, nowMs: 0 }));
       const hasLastRoot =
         (await laterRoots(store, record.roots.slice(0, 1))).length === record.roots.length - 1;
       if (found && hasLastRoot && found.version > record.version) {
@@ -138,7 +138,7 @@ export class Publisher implements Disposable {
   ): Promise<{ publisher: Publisher; dropped: string[] }> {
     return Publisher.#locked(options, async (kept, lock) => {
       const { store } = options;
-      if (kept) await unless(["ENOENT"], firstRoot(store, sha256(kept.roots[0])));
+      if (kept) await ignoreErrno(["ENOENT"], firstRoot(store, sha256(kept.roots[0])));
       const known = kept?.roots ?? [(await firstRoot(store)).root];
       const roots = [...known, ...await laterRoots(store, known)];
       if (keyIdIn(roots.at(-1)!, "root") !== keyId(rootKey)) {
@@ -148,7 +148,7 @@ export class Publisher implements Disposable {
       }
       const reading = verifyRepository({ source: store, nowMs: 0 });
       let record = kept?.roots.length === roots.length ? kept : undefined;
-      const found = await (record ? unless(DAMAGED, reading) : reading);
+      const found = await (record ? ignoreErrno(DAMAGED, reading) : reading);
       if (!record) {
         const { targets, version } = found!;
         await adopt(targets);
@@ -172,7 +172,7 @@ export class Publisher implements Disposable {
     // Locking would make a missing folder.
     const lock = isDry && !exists(keyFolder) ? new DisposableStack() : await lockFolder(keyFolder);
     try {
-      const text = await unless(["ENOENT"], Deno.readTextFile(`${keyFolder}/signed.json`));
+      const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${keyFolder}/signed.json`));
       return await use(
         text === undefined ? undefined : parseJson(RECORD, text, `${keyFolder}/signed.json`),
         lock,
@@ -334,7 +334,10 @@ export class Publisher implements Disposable {
 /** The valid roots that the repository has after the known ones. */
 async function laterRoots(store: RepositoryStore, known: readonly string[]): Promise<string[]> {
   const later: string[] = [];
-  await unless(["EPERM", "ESTALE", "EFBIG"], followRoots(store, known.at(-1)!, (root) => later.push(root)));
+  await ignoreErrno(
+    ["EPERM", "ESTALE", "EFBIG"],
+    followRoots(store, known.at(-1)!, (root) => later.push(root)),
+  );
   return later;
 }
 

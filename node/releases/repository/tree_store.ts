@@ -1,5 +1,5 @@
 import { O, pieces, type Tree } from "../../../9p/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { foldersAbove } from "./folder_store.ts";
 import type { RepositoryStore } from "./source.ts";
 
@@ -8,7 +8,7 @@ export function treeStore(tree: Tree, folder: string): RepositoryStore {
   const made = new Set(["."]);
   async function write(path: string, contents: AsyncIterable<Uint8Array> | Uint8Array[]): Promise<void> {
     for (const above of foldersAbove(path)) {
-      if (!made.has(above)) await unless(["EEXIST"], tree.mkdir(`${folder}/${above}`, 0o755));
+      if (!made.has(above)) await ignoreErrno(["EEXIST"], tree.mkdir(`${folder}/${above}`, 0o755));
       made.add(above);
     }
     await using file = await tree.openOrCreate(`${folder}/${path}`, 0o644);
@@ -33,6 +33,6 @@ export function treeStore(tree: Tree, folder: string): RepositoryStore {
       await using file = await tree.open(`${folder}/${path}`, O.RDONLY);
       await file.fsync();
     },
-    remove: (path) => unless(["ENOENT"], tree.remove(`${folder}/${path}`)),
+    remove: (path) => ignoreErrno(["ENOENT"], tree.remove(`${folder}/${path}`)),
   };
 }

@@ -8,7 +8,7 @@ import { BadVersionError, EqualVersionError, ExpiredMetadataError } from "tuf-js
 import { TrustedMetadataStore } from "tuf-js/dist/store.js";
 import { z } from "zod";
 import { escapeText } from "../../../lib/text/escape.ts";
-import { Errno, errnoOf, NineError, reasonOf, replaceFile, unless } from "../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, reasonOf, replaceFile } from "../../../os/mod.ts";
 import { parseJson, SHA256, sha256 } from "../manifest/mod.ts";
 import { lockFolder } from "./lock_folder.ts";
 import { readWhole, type RepositorySource } from "./source.ts";
@@ -66,7 +66,7 @@ export async function verifyRepository(options: TrustOptions): Promise<Verified>
   const { source, stateFolder, root, signal } = options;
   using _lock = stateFolder === undefined ? undefined : await lockFolder(stateFolder);
   const file = stateFolder && `${stateFolder}/trusted.json`;
-  const before = file && await unless(["ENOENT"], Deno.readTextFile(file));
+  const before = file && await ignoreErrno(["ENOENT"], Deno.readTextFile(file));
   const label = `${file} (remove it to trust the repository anew)`;
   const kept = file && before !== undefined ? parseJson(TRUSTED, before, label) : undefined;
   const trusted = kept && (root ?? kept.fingerprint) === kept.fingerprint
@@ -125,7 +125,7 @@ export async function followRoots(
   const store = checked(source, "root", () => new TrustedMetadataStore(Buffer.from(first)));
   for (let count = 0; count < ROOTS_MAX; count++) {
     const path = `metadata/${store.root.signed.version + 1}.root.json`;
-    const bytes = await unless(["ENOENT"], readWhole(source, path, ROOT_BYTES_MAX, signal));
+    const bytes = await ignoreErrno(["ENOENT"], readWhole(source, path, ROOT_BYTES_MAX, signal));
     if (!bytes) break;
     checked(source, path, () => store.updateRoot(Buffer.from(bytes)));
     take(Buffer.from(bytes).toString());
@@ -139,7 +139,7 @@ export async function firstRoot(
   signal?: AbortSignal,
 ): Promise<Trusted> {
   const path = "metadata/1.root.json";
-  const bytes = await unless(["ENOENT", "ENOTDIR"], readWhole(source, path, ROOT_BYTES_MAX, signal));
+  const bytes = await ignoreErrno(["ENOENT", "ENOTDIR"], readWhole(source, path, ROOT_BYTES_MAX, signal));
   if (!bytes) throw new NineError("ENOENT", `${source.label} is no signed repository: it has no ${path}`);
   const fingerprint = sha256(bytes);
   if (pinned !== undefined && fingerprint !== pinned) {

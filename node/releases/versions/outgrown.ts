@@ -1,6 +1,6 @@
 /** Whether a home uses something that an older program cannot read. The keeper loads neither mesh nor vaults, so it reads their files. */
 import { z } from "zod";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { knownRuleSet, knownVaultFormat, knowsBackupFolders, knowsThinFolders } from "../manifest/mod.ts";
 import { thinVolumes } from "./thin_volumes.ts";
 
@@ -45,7 +45,7 @@ export async function convertibleVaults(home: string, previous: string, current:
 
 /** Going back drops an entry of `folders` that has an unknown setting. The vault would then look current, and get no more changes. */
 async function firstBackupFolder(home: string): Promise<string | undefined> {
-  const text = await unless(["ENOENT"], Deno.readTextFile(`${home}/lux9.yaml`));
+  const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${home}/lux9.yaml`));
   if (!text?.includes("backup")) return undefined;
   const { parseDocument } = await import("yaml");
   return CONFIG.safeParse(parseDocument(text).toJS()).data?.folders.find(({ backup }) => backup)?.folder;
@@ -54,7 +54,7 @@ async function firstBackupFolder(home: string): Promise<string | undefined> {
 async function activeLinks(home: string): Promise<z.infer<typeof LINK>[]> {
   const folder = `${home}/vaults/links`;
   const links: z.infer<typeof LINK>[] = [];
-  for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(folder))) ?? []) {
+  for (const { name } of await ignoreErrno(["ENOENT"], Array.fromAsync(Deno.readDir(folder))) ?? []) {
     const link = await readLink(`${folder}/${name}/link.json`);
     if (link && !link.isRemoved) links.push(link);
   }
@@ -63,14 +63,14 @@ async function activeLinks(home: string): Promise<z.infer<typeof LINK>[]> {
 
 /** Reads the first line of the mesh's operations, which `MeshFolder` writes. */
 async function usedRuleSet(home: string): Promise<number> {
-  using file = await unless(["ENOENT"], Deno.open(`${home}/mesh/operations`));
+  using file = await ignoreErrno(["ENOENT"], Deno.open(`${home}/mesh/operations`));
   const head = new Uint8Array(32);
   await file?.read(head);
   return Number(/^lux9 mesh operations (\d+)\n/.exec(new TextDecoder().decode(head))?.[1] ?? 1);
 }
 
 async function readLink(path: string): Promise<z.infer<typeof LINK> | undefined> {
-  const text = await unless(["ENOENT", "ENOTDIR"], Deno.readTextFile(path));
+  const text = await ignoreErrno(["ENOENT", "ENOTDIR"], Deno.readTextFile(path));
   try {
     return text === undefined ? undefined : LINK.parse(JSON.parse(text));
   } catch {

@@ -1,5 +1,5 @@
 import { pathToFileURL } from "node:url";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 
 /** As in state/store, which the keeper does not load. */
 const THIN_FORMAT = 9;
@@ -8,7 +8,7 @@ const THIN_FORMAT = 9;
 export async function thinVolumes(home: string): Promise<string[]> {
   const folder = `${home}/volumes`;
   const names: string[] = [];
-  for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(folder))) ?? []) {
+  for (const { name } of await ignoreErrno(["ENOENT"], Array.fromAsync(Deno.readDir(folder))) ?? []) {
     if (!name.startsWith(".") && await formatOf(`${folder}/${name}/index.sqlite`) === THIN_FORMAT) {
       names.push(name);
     }

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { exists, joinPath, reasonOf, removeQuietly, replaceFile, unless } from "../../../os/mod.ts";
+import { exists, ignoreErrno, joinPath, reasonOf, removeQuietly, replaceFile } from "../../../os/mod.ts";
 import { roomAt } from "../../../state/disk/mod.ts";
 import { VERSION_TEXT } from "../manifest/mod.ts";
 import { STATE, type VersionsState } from "./state.ts";
@@ -43,7 +43,7 @@ export class VersionsFolder {
 
   /** Throws for a damaged file. */
   async read(): Promise<VersionsState> {
-    const text = await unless(["ENOENT"], Deno.readTextFile(this.#stateFile));
+    const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(this.#stateFile));
     return text === undefined ? {} : STATE.parse(JSON.parse(text));
   }
 
@@ -98,7 +98,7 @@ export class VersionsFolder {
   }
 
   async #readWithdrawn(): Promise<Record<string, string>> {
-    const text = await unless(["ENOENT", "ENOTDIR", "EIO"], Deno.readTextFile(this.#withdrawnFile));
+    const text = await ignoreErrno(["ENOENT", "ENOTDIR", "EIO"], Deno.readTextFile(this.#withdrawnFile));
     try {
       return z.record(VERSION_TEXT, z.string()).parse(JSON.parse(text ?? "{}"));
     } catch {
@@ -141,10 +141,10 @@ export class VersionsFolder {
   /** The rename comes first, so that a power loss leaves no part of a release under its name. */
   async remove(version: string): Promise<void> {
     const removed = joinPath(this.path, "removed");
-    await unless(["ENOENT"], Deno.remove(removed, { recursive: true }));
-    await unless(["ENOENT"], Deno.rename(this.folderOf(version), removed));
+    await ignoreErrno(["ENOENT"], Deno.remove(removed, { recursive: true }));
+    await ignoreErrno(["ENOENT"], Deno.rename(this.folderOf(version), removed));
     removeQuietly(this.savedFile(version));
-    await unless(["ENOENT"], Deno.remove(removed, { recursive: true }));
+    await ignoreErrno(["ENOENT"], Deno.remove(removed, { recursive: true }));
   }
 
   get #stateFile(): string {
@@ -173,7 +173,7 @@ export class VersionsFolder {
 }
 
 function contentsOf(path: string): Promise<Uint8Array | undefined> {
-  return unless(["ENOENT"], Deno.readFile(path));
+  return ignoreErrno(["ENOENT"], Deno.readFile(path));
 }
 
 /** A missing `lux9.yaml` means the same as an empty one. */
@@ -187,7 +187,7 @@ async function runningCommandLines(): Promise<string> {
     if (!/^\d+$/.test(name)) continue;
     // The process may be hidden from this user, or have ended: `errnoOf` gives EIO for ESRCH.
     const reading = Deno.readTextFile(`/proc/${name}/cmdline`);
-    lines += await unless(["ENOENT", "EIO", "EACCES", "EPERM"], reading) ?? "";
+    lines += await ignoreErrno(["ENOENT", "EIO", "EACCES", "EPERM"], reading) ?? "";
   }
   return lines;
 }

@@ -1,5 +1,5 @@
 /** Leaving a confirmed version without its help: after a crash loop, or by `update rollback` with no node. */
-import { PROGRAM_ROOT, reasonOf, unless } from "../../../os/mod.ts";
+import { ignoreErrno, PROGRAM_ROOT, reasonOf } from "../../../os/mod.ts";
 import { releaseFacts } from "../manifest/mod.ts";
 import { whyOutgrown } from "./outgrown.ts";
 import { Starts } from "./starts.ts";
@@ -44,7 +44,7 @@ export async function recordWayBack(
 ): Promise<string | undefined> {
   const { refusal, isOutgrown } = await wayBack(versions, state);
   // On a full disk, the next look tries again.
-  await unless(
+  await ignoreErrno(
     ["ENOSPC", "EDQUOT"],
     versions.saveOutgrown(isOutgrown ? { [state.previous!.version]: refusal } : {}),
   );

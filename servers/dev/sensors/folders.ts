@@ -1,4 +1,4 @@
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 
 export type SensorClass = keyof typeof NAMES;
 
@@ -17,9 +17,9 @@ export interface SensorFolder {
 export async function sensorFolders(classes = "/sys/class"): Promise<SensorFolder[]> {
   const folders: SensorFolder[] = [];
   for (const kind of Object.keys(NAMES) as SensorClass[]) {
-    const entries = await unless(["ENOENT"], Array.fromAsync(Deno.readDir(`${classes}/${kind}`))) ?? [];
+    const entries = await ignoreErrno(["ENOENT"], Array.fromAsync(Deno.readDir(`${classes}/${kind}`))) ?? [];
     for (const name of entries.map(({ name }) => name).filter((name) => NAMES[kind].test(name)).sort()) {
-      const path = await unless(["ENOENT"], Deno.realPath(`${classes}/${kind}/${name}`));
+      const path = await ignoreErrno(["ENOENT"], Deno.realPath(`${classes}/${kind}/${name}`));
       if (path !== undefined) folders.push({ kind, name, path });
     }
   }

@@ -1,5 +1,5 @@
 import { errnoOf, NineError, reasonOf } from "lux9";
-import { unlessSync } from "../../../os/mod.ts";
+import { ignoreErrnoSync } from "../../../os/mod.ts";
 
 const FILES_MAX = 200;
 const BYTES_MAX = 64 << 20;
@@ -17,7 +17,7 @@ export class Drafts {
   }
 
   stat(user: string, name: string): Deno.FileInfo | undefined {
-    return unlessSync(["ENOENT", "ENAMETOOLONG"], () => Deno.statSync(this.#pathOf(user, name)));
+    return ignoreErrnoSync(["ENOENT", "ENAMETOOLONG"], () => Deno.statSync(this.#pathOf(user, name)));
   }
 
   read(user: string, name: string): Uint8Array {
@@ -52,7 +52,7 @@ export class Drafts {
   }
 
   remove(user: string, name: string): void {
-    unlessSync(["ENOENT", "ENAMETOOLONG"], () => Deno.removeSync(this.#pathOf(user, name)));
+    ignoreErrnoSync(["ENOENT", "ENAMETOOLONG"], () => Deno.removeSync(this.#pathOf(user, name)));
   }
 
   #pathOf(user: string, name: string): string {
@@ -61,5 +61,6 @@ export class Drafts {
 }
 
 function namesIn(folder: string): string[] {
-  return unlessSync(["ENOENT"], () => Array.from(Deno.readDirSync(folder), ({ name }) => name).sort()) ?? [];
+  return ignoreErrnoSync(["ENOENT"], () => Array.from(Deno.readDirSync(folder), ({ name }) => name).sort()) ??
+    [];
 }

@@ -1,6 +1,6 @@
 import { Database, reasonOf } from "lux9";
 import { sqlitePaths } from "../../../lib/sqlite_paths.ts";
-import { unlessSync } from "../../../os/mod.ts";
+import { ignoreErrnoSync } from "../../../os/mod.ts";
 
 /** All that a listing, a stat and the status need to know of a document. */
 export interface Summary {
@@ -152,7 +152,7 @@ export class Catalog implements Disposable {
   #inMemory(thrown: unknown): Database {
     console.error(`The index is kept in memory until the next start. ${reasonOf(thrown)}`);
     for (const path of sqlitePaths(this.path)) {
-      unlessSync(["ENOENT", "EROFS"], () => Deno.removeSync(path));
+      ignoreErrnoSync(["ENOENT", "EROFS"], () => Deno.removeSync(path));
     }
     return new Database(":memory:", [TABLES]);
   }

@@ -1,5 +1,5 @@
 import { errnoOf, NineError, O, reasonOf, type Tree } from "lux9";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { isId, randomHex, sha256 } from "../merge/mod.ts";
 
 export const CHUNK_BYTES_MAX = 16 << 20;
@@ -23,7 +23,7 @@ export class Store {
   constructor(readonly tree: Tree, readonly path: string) {}
 
   async prepare(): Promise<void> {
-    if (await unless(["ENOENT"], this.tree.stat(this.path))) return;
+    if (await ignoreErrno(["ENOENT"], this.tree.stat(this.path))) return;
     await this.tree.mkdir(this.path, 0o700).catch((thrown) => {
       throw new NineError(
         errnoOf(thrown),
@@ -72,7 +72,9 @@ export class Store {
     const folder = this.folderOf(id);
     const all = await Array.fromAsync(this.tree.list(folder), ({ name }) => name);
     const parts = all.filter((name) => Number(PART.exec(name)?.[1]) < Date.now() - PART_AGE_MS);
-    for (const name of [...names, ...parts]) await unless(["ENOENT"], this.tree.remove(`${folder}/${name}`));
+    for (const name of [...names, ...parts]) {
+      await ignoreErrno(["ENOENT"], this.tree.remove(`${folder}/${name}`));
+    }
   }
 
   markErased(id: string): Promise<void> {
@@ -81,7 +83,7 @@ export class Store {
 
   /** Undefined if there is no such name, or it holds no id. */
   async idOf(name: string): Promise<string | undefined> {
-    const bytes = await unless(["EFBIG", "EISDIR"], this.#read(`${this.path}/names/${name}`, 100));
+    const bytes = await ignoreErrno(["EFBIG", "EISDIR"], this.#read(`${this.path}/names/${name}`, 100));
     const id = new TextDecoder().decode(bytes).trim();
     return isId(id) ? id : undefined;
   }
@@ -91,17 +93,17 @@ export class Store {
   }
 
   async removeName(name: string): Promise<void> {
-    await this.#explained(unless(["ENOENT"], this.tree.remove(`${this.path}/names/${name}`)));
+    await this.#explained(ignoreErrno(["ENOENT"], this.tree.remove(`${this.path}/names/${name}`)));
   }
 
   #read(path: string, bytesMax: number): Promise<Uint8Array | undefined> {
     return this.#explained(
-      unless(["ENOENT"], this.tree.readFile(path, bytesMax, AbortSignal.timeout(READ_MS))),
+      ignoreErrno(["ENOENT"], this.tree.readFile(path, bytesMax, AbortSignal.timeout(READ_MS))),
     );
   }
 
   async *#list(folder: string): AsyncGenerator<string> {
-    await using open = await this.#explained(unless(["ENOENT", "ENOTDIR"], this.tree.open(folder)));
+    await using open = await this.#explained(ignoreErrno(["ENOENT", "ENOTDIR"], this.tree.open(folder)));
     // A store that is not mounted must not pass for an empty one.
     if (!open) await this.#explained(this.tree.stat(this.path));
     for await (const { name } of open?.isDirectory ? open.list() : []) if (!name.startsWith(".")) yield name;
@@ -116,8 +118,10 @@ export class Store {
       for (let at = 0; at < bytes.length;) at += await file.write(at, bytes.subarray(at));
     }
     try {
-      if (!await unless(["ENOENT"], writePart().then(() => true))) {
-        for (const path of [`${this.path}/chunks`, folder]) await unless(["EEXIST"], tree.mkdir(path, 0o700));
+      if (!await ignoreErrno(["ENOENT"], writePart().then(() => true))) {
+        for (const path of [`${this.path}/chunks`, folder]) {
+          await ignoreErrno(["EEXIST"], tree.mkdir(path, 0o700));
+        }
         await writePart();
       }
       await tree.rename(part, `${folder}/${name}`);

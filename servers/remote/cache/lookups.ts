@@ -21,7 +21,7 @@ import {
   RemoteFile,
 } from "../../../9p/leases/mod.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import type { Life } from "../link.ts";
 import type { Place } from "../place.ts";
 import type { Reach } from "../reach.ts";
@@ -179,7 +179,7 @@ export class Lookups {
   /** Asks for the attributes of a place that the cache has no answer for. */
   async getattr(place: Place, call: RequestContext): Promise<Attr> {
     const { from, wname } = this.#routeTo(place);
-    const attr = wname.length > LOOK_NAMES_MAX ? undefined : await unless(
+    const attr = wname.length > LOOK_NAMES_MAX ? undefined : await ignoreErrno(
       ["ENOTDIR"],
       this.reach.by(from, call, async ({ life, file: { fid } }) => {
         const leases = this.leasesOf(life);
@@ -262,7 +262,7 @@ export class Lookups {
     const below: string[] = [];
     for (let at = deepest; at !== above && at.parent; at = at.parent) below.unshift(at.name);
     const { from, wname } = this.#routeTo(above);
-    const found = await unless(
+    const found = await ignoreErrno(
       ["ENOENT", "ENOTDIR"],
       this.#fileAt({ from, wname: [...wname, ...below] }, call),
     );

@@ -1,7 +1,7 @@
 import { appendFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { within } from "../../../lib/async/pause.ts";
-import { NineError, reasonOf, Subscribers, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError, reasonOf, Subscribers } from "../../../os/mod.ts";
 import {
   type CallChannel,
   type CallMessage,
@@ -180,7 +180,7 @@ export class FolderRunner {
   async notePaused(name: string, { id, after }: VolumeAccess["opening"]): Promise<void> {
     const file = openingsFile(`${this.#indexFolder}/${name}.sqlite`);
     // Without the directory, the folder has never run.
-    await unless(["ENOENT"], appendFile(file, `${id} ${after}\n`, { flush: true }));
+    await ignoreErrno(["ENOENT"], appendFile(file, `${id} ${after}\n`, { flush: true }));
   }
 
   removeIndex(name: string): void {

@@ -1,5 +1,5 @@
 /** The files that a driver of `/dev` may open. A grant names an inode, so a device that is plugged in again needs a new process. */
-import { NineError, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../../os/mod.ts";
 import { sensorFolders } from "../../../servers/dev/mod.ts";
 import type { Grants } from "../../../lib/supervisor/confine/mod.ts";
 import { type DeviceEntry, pathOfDevice } from "./settings.ts";
@@ -59,7 +59,7 @@ async function sensorsLaunch(): Promise<DriverLaunch> {
 }
 
 function statOf(path: string): Promise<Deno.FileInfo | undefined> {
-  return unless(["ENOENT", "ENOTDIR"], Deno.stat(path));
+  return ignoreErrno(["ENOENT", "ENOTDIR"], Deno.stat(path));
 }
 
 function identityOf(info: Deno.FileInfo | undefined): string {

@@ -1,6 +1,6 @@
 /** Tells a program's code from its data, and from the software that is installed in its project. */
 import { basename, dirname, join } from "node:path";
-import { exists, isWithin, statIfThere, unless } from "../../../os/mod.ts";
+import { exists, ignoreErrno, isWithin, statIfThere } from "../../../os/mod.ts";
 
 const PYTHON = /\.(py|so)$/;
 /** The names of code files, by interpreter. */
@@ -55,10 +55,10 @@ export async function codeBelow(
       }
       // Each subfolder of a folder with code is judged by itself.
       const next = budget && budget.entries < Infinity ? budget : { entries: DATA_ENTRIES };
-      await unless(["EACCES", "ENOENT"], search(path, next));
+      await ignoreErrno(["EACCES", "ENOENT"], search(path, next));
     }
   }
-  await unless(["ENOENT", "ENOTDIR"], search(top));
+  await ignoreErrno(["ENOENT", "ENOTDIR"], search(top));
   return files;
 }
 

@@ -1,7 +1,7 @@
 import { dirname, join, relative } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { mapConcurrently } from "../../../lib/async/slots.ts";
-import { exists, isWithin, NineError, unless } from "../../../os/mod.ts";
+import { exists, ignoreErrno, isWithin, NineError } from "../../../os/mod.ts";
 import { overlaps } from "./code_files.ts";
 
 const LINKS_AT_ONCE = 16;
@@ -33,16 +33,17 @@ export async function linkData(
     const hidesModule = isDirectory && exists(join(copy, `${name}.py`)) && exists(join(path, "__init__.py"));
     return !hidesModule && overlaps(path, granted);
   }
-  const beside = await unless(["ENOENT", "ENOTDIR", "EACCES"], Array.fromAsync(Deno.readDir(original))) ?? [];
+  const beside =
+    await ignoreErrno(["ENOENT", "ENOTDIR", "EACCES"], Array.fromAsync(Deno.readDir(original))) ?? [];
   const missing = new Set(beside.filter(isData).map(({ name }) => name));
   for (const { name, isSymlink } of entries) {
-    if (!missing.delete(name) && isSymlink) await unless(["ENOENT"], Deno.remove(join(copy, name)));
+    if (!missing.delete(name) && isSymlink) await ignoreErrno(["ENOENT"], Deno.remove(join(copy, name)));
   }
   // A server also starts on a full disk.
   await mapConcurrently(
     [...missing],
     LINKS_AT_ONCE,
-    (name) => unless(["EEXIST", "ENOSPC"], Deno.symlink(join(original, name), join(copy, name))),
+    (name) => ignoreErrno(["EEXIST", "ENOSPC"], Deno.symlink(join(original, name), join(copy, name))),
   );
   return files;
 }

@@ -1,6 +1,6 @@
 /** Finds code that a rollback cannot take back, because the server loads it from a granted folder instead of its copy. */
 import { dirname, join, relative } from "node:path";
-import { isWithin, unless } from "../../../os/mod.ts";
+import { ignoreErrno, isWithin } from "../../../os/mod.ts";
 import { codeBelow, languageOf, SCRIPT_BYTES_MAX } from "./code_files.ts";
 import type { Program } from "./copy_program.ts";
 
@@ -34,7 +34,9 @@ export async function changedLiveCode(
   const changed = new Set<string>();
   for (const top of granted) {
     for (
-      const path of language.test(top) ? [top] : await unless(["EACCES"], codeBelow(top, language, [])) ?? []
+      const path of language.test(top)
+        ? [top]
+        : await ignoreErrno(["EACCES"], codeBelow(top, language, [])) ?? []
     ) {
       const real = await realPathOf(path);
       if (real === undefined || path === source || isWithin(path, folder)) continue;
@@ -51,7 +53,7 @@ export async function changedLiveCode(
 }
 
 function realPathOf(path: string): Promise<string | undefined> {
-  return unless(["ENOENT", "ENOTDIR", "EACCES", "ELOOP"], Deno.realPath(path));
+  return ignoreErrno(["ENOENT", "ENOTDIR", "EACCES", "ELOOP"], Deno.realPath(path));
 }
 
 async function scriptOf(path: string): Promise<string | undefined> {

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { duration } from "../../../lib/amount_schemas.ts";
-import { errnoOf, NineError, reasonOf, unless } from "../../../os/mod.ts";
+import { errnoOf, ignoreErrno, NineError, reasonOf } from "../../../os/mod.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { codeIndex } from "../../../node/config/mod.ts";
 import type { ServerLog } from "../server_log.ts";
@@ -74,7 +74,7 @@ export async function checkSwap(
   if (source === "previous") return await previousCode(name, swaps, home, config);
   const code = source ?? swaps.code;
   const file = sourceFile(home, code);
-  if (file === undefined || await unless(["ENOENT"], Deno.stat(file))) return code;
+  if (file === undefined || await ignoreErrno(["ENOENT"], Deno.stat(file))) return code;
   throw new NineError("ENOENT", `The server ${name} cannot be swapped: there is no file ${file}`);
 }
 

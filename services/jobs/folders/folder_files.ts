@@ -1,6 +1,6 @@
 import type { Tree } from "../../../9p/mod.ts";
 import type { FolderRow } from "../../folders/settings.ts";
-import { resolvePath, unless, unlessSync } from "../../../os/mod.ts";
+import { ignoreErrno, ignoreErrnoSync, resolvePath } from "../../../os/mod.ts";
 import { order, volumesOf, type VolumeStatus } from "../../../faces/client/control/mod.ts";
 import { THIN_SNAPSHOTS } from "../../../lib/text/thin_snapshots.ts";
 import { inVolume } from "../volume_path.ts";
@@ -13,7 +13,7 @@ export type { FolderRow };
 
 /** A node of an earlier release has none. */
 export async function foldersOf(tree: Tree): Promise<FolderRow[]> {
-  return JSON.parse(await unless(["ENOENT"], tree.readText("/folders.json")) ?? "[]");
+  return JSON.parse(await ignoreErrno(["ENOENT"], tree.readText("/folders.json")) ?? "[]");
 }
 
 export function orderFolder(tree: Tree, words: readonly string[]): Promise<void> {
@@ -55,7 +55,7 @@ export async function removeNewVolume(tree: Tree, name: string): Promise<void> {
 
 async function volumeAt(tree: Tree, path: string): Promise<VolumeStatus | undefined> {
   const volumes = await volumesOf(tree);
-  return unlessSync(["EINVAL"], () => inVolume(volumes, path).volume);
+  return ignoreErrnoSync(["EINVAL"], () => inVolume(volumes, path).volume);
 }
 
 /** The folder as the node has it. lux9.yaml may name it through a symlink. */

@@ -1,6 +1,6 @@
 import type { Tree } from "../../../9p/mod.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
-import { unless, unlessSync } from "../../../os/mod.ts";
+import { ignoreErrno, ignoreErrnoSync } from "../../../os/mod.ts";
 import type { MeshStatus } from "../../mesh/mod.ts";
 import { checkPlace } from "../../folders/check_place.ts";
 import { localHomeOf, type PlannedCopy } from "../../space/copy_space.ts";
@@ -42,12 +42,12 @@ export async function checkFolder(
 /** Undefined for a path outside the volumes, which the node refuses. */
 export async function planAt(tree: Tree, path: string): Promise<PlannedCopy | undefined> {
   const volumes = await volumesOf(tree);
-  const found = unlessSync(["EINVAL"], () => inVolume(volumes, path));
+  const found = ignoreErrnoSync(["EINVAL"], () => inVolume(volumes, path));
   if (found === undefined) return undefined;
   const { volume: { name, contents }, inside } = found;
   if (contents !== "on-demand") return { volume: name, inside };
   const mesh: Partial<MeshStatus> = JSON.parse(
-    await unless(["ENOENT"], tree.readText("/mesh/status.json")) ?? "{}",
+    await ignoreErrno(["ENOENT"], tree.readText("/mesh/status.json")) ?? "{}",
   );
   const shared = mesh.volumes?.find(({ here }) => here?.name === name)?.name ?? name;
   return { volume: name, inside, shared, isOnDemand: true };

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import type { Tree } from "../../../9p/mod.ts";
 import { order } from "../../../faces/client/control/mod.ts";
 import { visible } from "../../../lib/text/escape.ts";
-import { unless, unlessSync } from "../../../os/mod.ts";
+import { ignoreErrno, ignoreErrnoSync } from "../../../os/mod.ts";
 import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
 import type { FrontEnd } from "../front_end.ts";
 
@@ -24,7 +24,7 @@ export async function warnIfExposed(
 ): Promise<void> {
   if (!isClosedOnDisk(folder)) return;
   for (const dir of upwardsFrom(path)) {
-    const attr = await unless(["ENOENT", "ENOTDIR", "EACCES"], tree.stat(dir));
+    const attr = await ignoreErrno(["ENOENT", "ENOTDIR", "EACCES"], tree.stat(dir));
     if (attr && !(attr.mode & OTHERS_PASS)) return;
   }
   ui.warn(visible(
@@ -38,7 +38,10 @@ export async function warnIfExposed(
 function isClosedOnDisk(folder: string): boolean {
   return upwardsFrom(realFolder(folder)).some((dir, i) => {
     const needed = i === 0 ? OTHERS_PASS | OTHERS_LIST : OTHERS_PASS;
-    const info = unlessSync(["ENOENT", "ENOTDIR", "EACCES", "ENOTCONN", "EIO"], () => Deno.statSync(dir));
+    const info = ignoreErrnoSync(
+      ["ENOENT", "ENOTDIR", "EACCES", "ENOTCONN", "EIO"],
+      () => Deno.statSync(dir),
+    );
     return info?.isDirectory && (info.mode! & needed) !== needed;
   });
 }

@@ -1,6 +1,6 @@
 import type { Tree } from "../../../9p/mod.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
-import { exists, Exit, resolvePath, unless } from "../../../os/mod.ts";
+import { exists, Exit, ignoreErrno, resolvePath } from "../../../os/mod.ts";
 import { addFolder, folderOf, type FolderRow, foldersOf, removeNewVolume } from "./folder_files.ts";
 import { syncFolder } from "./sync_folder.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
@@ -42,7 +42,7 @@ export async function setUpFolder(
     warnOfMoves(ui, folder, synced);
     const mounts: { path: string }[] = JSON.parse(await tree.readText("/ns.json"));
     path = freePath(`/data/${basename(folder)}`, [...mounts, ...synced].map((one) => one.path));
-    const mesh = await unless(["ENOENT"], tree.readText("/mesh/status.json"));
+    const mesh = await ignoreErrno(["ENOENT"], tree.readText("/mesh/status.json"));
     const isInMesh = mesh !== undefined && JSON.parse(mesh).mesh;
     // A folder that only receives gives nothing away, and the command refuses --no-wait.
     if (isInMesh && (receiveOnly || !wait || await wantsSharing(ui, tree, folder, path))) {

@@ -2,7 +2,7 @@ import { relative, resolve } from "node:path";
 import type { Tree } from "../../../9p/mod.ts";
 import { volumesOf, type VolumeStatus } from "../../../faces/client/control/mod.ts";
 import { withUserFolder } from "../../../node/users/mod.ts";
-import { Exit, isWithin, statIfThere, unlessSync } from "../../../os/mod.ts";
+import { Exit, ignoreErrnoSync, isWithin, statIfThere } from "../../../os/mod.ts";
 import { checkPlace } from "../../folders/check_place.ts";
 import { FOLDER_ENTRY, type FolderEntry } from "../../folders/settings.ts";
 import { type Survey, surveyFolder } from "../../folders/survey_folder.ts";
@@ -51,7 +51,7 @@ export function findSource(
   options: SourceOptions,
   known: Known,
 ): Source {
-  const isDirectory = unlessSync(["EACCES"], () => statIfThere(what))?.isDirectory === true;
+  const isDirectory = ignoreErrnoSync(["EACCES"], () => statIfThere(what))?.isDirectory === true;
   const isVolume = what === "data" || known.volumes.some(({ name }) => name === what);
   if (!what.includes("/") && (isVolume || !isDirectory)) {
     return volumeSource(ui, what, isDirectory, options, known);
@@ -88,7 +88,7 @@ function volumeSource(
   known: Known,
 ): Source {
   const folders = known.folders.filter(({ path }) =>
-    unlessSync(["EINVAL"], () => inVolume(known.volumes, path).volume.name) === volume
+    ignoreErrnoSync(["EINVAL"], () => inVolume(known.volumes, path).volume.name) === volume
   );
   if (isDirectory && !folders.some(({ folder }) => isWithin(realFolder(volume), realFolder(folder)))) {
     ui.warn(
@@ -194,7 +194,7 @@ function patternIn(folder: string, pattern: string): string {
   // The path may reach the folder through a symlink, and its rest may have wildcards.
   for (let end = 2; end < names.length; end++) {
     const above = names.slice(0, end).join("/");
-    const real = unlessSync(["ENOENT", "ENOTDIR", "EACCES"], () => Deno.realPathSync(above));
+    const real = ignoreErrnoSync(["ENOENT", "ENOTDIR", "EACCES"], () => Deno.realPathSync(above));
     if (real === realFolder(folder)) return path.slice(above.length) + (pattern.endsWith("/") ? "/" : "");
   }
   if (pattern.startsWith("/")) return pattern;

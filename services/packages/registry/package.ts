@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { NineError, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../../os/mod.ts";
 import {
   FILE_LIST,
   FILE_PATH,
@@ -44,7 +44,7 @@ export interface Listed extends z.infer<typeof FACTS> {
 
 /** The manifest of a fetched package; undefined if the folder has none. */
 export async function readPackage(folder: string, hash: string): Promise<Package | undefined> {
-  const bytes = await unless(["ENOENT"], Deno.readFile(`${folder}/${PACKAGE_FILE}`));
+  const bytes = await ignoreErrno(["ENOENT"], Deno.readFile(`${folder}/${PACKAGE_FILE}`));
   if (!bytes) return undefined;
   if (sha256(bytes) !== hash) {
     throw new NineError("EPERM", `${folder} was altered: lux9 registry install repairs it`);

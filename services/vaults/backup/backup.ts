@@ -1,7 +1,7 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { pause, within } from "../../../lib/async/pause.ts";
 import { Serial } from "../../../lib/async/serial.ts";
-import { Errno, errnoOf, NineError, reasonOf, unless } from "../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Gap } from "../../../lib/stages/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { claimOf, LACKING_MAX, upgradeRefusal } from "../head/mod.ts";
@@ -363,7 +363,7 @@ export class Backup {
             ? LACKING_MS
             : AUDIT_MS);
       const found = request?.creates
-        ? await unless(["ENOENT"], orAborted(vault.heads(folder), signal)) ?? []
+        ? await ignoreErrno(["ENOENT"], orAborted(vault.heads(folder), signal)) ?? []
         : await heads();
       const isSame = !request?.creates && JSON.stringify([found, this.access.members()]) === this.#settled;
       if (!isSame) {

@@ -1,5 +1,5 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
-import { NineError, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../../os/mod.ts";
 import { secretInPem, signingKey } from "../../../lib/signing/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { type Claim, guestRefusal, type Head, mayAdminister } from "../head/mod.ts";
@@ -98,12 +98,12 @@ export class VaultAccess {
 
   async heads(vault: VaultStore): Promise<string[]> {
     const { volume, place, folder } = this.backup.file;
-    const heads = await unless(["ENOENT"], vault.heads(folder));
+    const heads = await ignoreErrno(["ENOENT"], vault.heads(folder));
     if (heads !== undefined) return heads;
     if ("path" in place) {
       const absent = await explainAbsence(this.backup.file, place.path);
       // The disk may have been mounted between the two looks.
-      return await unless(["ENOENT"], vault.heads(folder)) ?? Promise.reject(absent);
+      return await ignoreErrno(["ENOENT"], vault.heads(folder)) ?? Promise.reject(absent);
     }
     throw new NineError(
       "ENOENT",
@@ -136,7 +136,7 @@ export class VaultAccess {
   async otherClaims(store: VaultStore, signal: AbortSignal): Promise<Claim[]> {
     let found: Pick<Head, "claims"> | undefined;
     for (const secret of await this.secrets()) {
-      found ??= await unless(["EIO"], runJob("describe", { secret }, { store, signal }));
+      found ??= await ignoreErrno(["EIO"], runJob("describe", { secret }, { store, signal }));
     }
     return (found ?? this.backup.file.memory.head)?.claims?.filter(({ by }) =>
       by !== this.backup.file.incarnation

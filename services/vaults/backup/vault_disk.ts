@@ -1,6 +1,6 @@
 /** Remembers the file system of a vault that is a folder, to tell an unplugged disk from a deleted backup. */
 import { shellWord } from "../../../lib/text/shell_word.ts";
-import { isWithin, NineError, unless } from "../../../os/mod.ts";
+import { ignoreErrno, isWithin, NineError } from "../../../os/mod.ts";
 import type { BackupFile } from "../backup_file.ts";
 import type { VaultRow } from "../vault_row.ts";
 import type { VaultsHost } from "../vaults_host.ts";
@@ -49,7 +49,7 @@ export async function explainAbsence({ volume, disk }: BackupFile, path: string)
       `${lacks}: the disk at ${now.mount} is another one, or was formatted. Either mount its disk, or use this one with ${add}`,
     );
   }
-  if (await unless(["ENOENT"], Deno.stat(path))) {
+  if (await ignoreErrno(["ENOENT"], Deno.stat(path))) {
     return new VaultAbsent(
       "wiped",
       `${lacks}: the disk is there, but the backup was deleted. ${add} stores it again`,
@@ -89,7 +89,7 @@ export async function sighting(
 async function presentDisk(host: VaultsHost, file: BackupFile, path: string): Promise<BackupFile["disk"]> {
   const { mount, id, device } = await fileSystemAt(path);
   // The disk may have been unplugged since, and its empty mount point must not be taken for it.
-  if (!await unless(["ENOENT"], Deno.stat(`${path}/${file.folder}`))) return file.disk;
+  if (!await ignoreErrno(["ENOENT"], Deno.stat(`${path}/${file.folder}`))) return file.disk;
   const earlier = file.disk?.mount === mount ? file.disk.ids : [];
   const folders = (await host.foldersOf(file.volume)).map(({ folder }) => folder);
   const sources = folders.length > 0 ? folders : [await realPath(host.folder)];

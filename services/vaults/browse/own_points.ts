@@ -1,5 +1,5 @@
 import type { FileServer, User } from "../../../9p/mod.ts";
-import { joinPath, unless } from "../../../os/mod.ts";
+import { ignoreErrno, joinPath } from "../../../os/mod.ts";
 import type { Backup } from "../backup/backup.ts";
 import { backupName } from "../backup_file.ts";
 import type { Backups } from "../backups.ts";
@@ -37,7 +37,7 @@ export class OwnPoints {
   ): Promise<OwnPoints> {
     const points = new OwnPoints(backups, stopped, owned, placesOf);
     // A crash leaves indexes there.
-    await unless(["ENOENT"], Deno.remove(points.#scratch, { recursive: true }));
+    await ignoreErrno(["ENOENT"], Deno.remove(points.#scratch, { recursive: true }));
     return points;
   }
 

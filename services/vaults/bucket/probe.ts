@@ -1,4 +1,4 @@
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import type { Condition, S3 } from "./s3.ts";
 import { deleteVersions } from "./versions.ts";
 
@@ -22,7 +22,7 @@ async function obeysConditions(s3: S3, signal: AbortSignal): Promise<boolean> {
   const key = PROBE + crypto.randomUUID();
   /** Returns the ETag if the write took effect. Only reading tells, as a reply may be lost. */
   async function write(byte: number, condition?: Condition): Promise<string | undefined> {
-    await unless(["EOPNOTSUPP"], s3.put(key, Uint8Array.of(byte), signal, condition));
+    await ignoreErrno(["EOPNOTSUPP"], s3.put(key, Uint8Array.of(byte), signal, condition));
     const found = await s3.get(key, signal);
     return found?.bytes[0] === byte ? found.etag : undefined;
   }

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { dirname } from "node:path";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
-import { NineError, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../../os/mod.ts";
 import { folderName } from "../store/mod.ts";
 import type { Backup } from "../backup/backup.ts";
 import type { BackupFile } from "../backup_file.ts";
@@ -46,20 +46,20 @@ export async function planVault(
   const file = await fileFor(vaults, volume, vault);
   const { place, folder } = file;
   if ("path" in place) {
-    if (!await unless(["ENOENT"], Deno.stat(`${place.path}/${folder}`))) {
+    if (!await ignoreErrno(["ENOENT"], Deno.stat(`${place.path}/${folder}`))) {
       await checkMounted(place.path, vaults.backups.active.map(({ file }) => file));
     }
-    if (!await unless(["ENOENT"], Deno.stat(dirname(place.path)))) {
+    if (!await ignoreErrno(["ENOENT"], Deno.stat(dirname(place.path)))) {
       throw new NineError(
         "ENOENT",
         `There is no folder ${dirname(place.path)}: check its name, or mount its disk`,
       );
     }
-    await unless(["EEXIST"], Deno.mkdir(place.path, { mode: 0o700 }));
+    await ignoreErrno(["EEXIST"], Deno.mkdir(place.path, { mode: 0o700 }));
   }
   const store = await connect(vaults.host, place, signal);
   try {
-    const heads = await unless(["ENOENT"], orAborted(store.heads(folder), signal)) ?? [];
+    const heads = await ignoreErrno(["ENOENT"], orAborted(store.heads(folder), signal)) ?? [];
     if (heads.length === 0) checkMayCreate(vaults, volume);
     if (heads.length === 0 ? "node" in place : isNewKey) {
       await vaults.backups.accessTo(file).checkMayAdminister(signal);

@@ -2,7 +2,7 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { signingKey } from "../../../lib/signing/mod.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
-import { NineError, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../../os/mod.ts";
 import type { BackupFile } from "../backup_file.ts";
 import { peekSignedHead } from "../peek_head.ts";
 import type { VaultStore } from "../store/mod.ts";
@@ -44,7 +44,7 @@ export async function otherVolumesIn(
   signal: AbortSignal,
 ): Promise<OtherVolumes> {
   const { place } = file;
-  const folders = await unless(["ENOENT"], orAborted(store.folders(), signal)) ?? [];
+  const folders = await ignoreErrno(["ENOENT"], orAborted(store.folders(), signal)) ?? [];
   const others = folders.filter((folder) => {
     const backup = vaults.backups.get({ place, folder });
     return folder !== file.folder && (backup === undefined || backup.file.isRemoved);

@@ -1,4 +1,4 @@
-import { isPresent, NineError, unless } from "../../../os/mod.ts";
+import { ignoreErrno, isPresent, NineError } from "../../../os/mod.ts";
 import { restoreClone } from "../../../state/clone/mod.ts";
 import { type ContentsChoice, STATE } from "../../../state/copies/mod.ts";
 import { cloningFolder, DATABASE, PACKS, VolumeStore } from "../../../state/volume/mod.ts";
@@ -90,10 +90,10 @@ async function cloneCheckpoint(
 export async function removeReplica(folder: string): Promise<void> {
   // The Worker that checked a failed clone may keep its packs open, and so their room, after it was terminated.
   const packs = `${cloningFolder(folder)}/${PACKS}`;
-  for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(packs))) ?? []) {
+  for (const { name } of await ignoreErrno(["ENOENT"], Array.fromAsync(Deno.readDir(packs))) ?? []) {
     await Deno.truncate(`${packs}/${name}`);
   }
   for (const path of [folder, cloningFolder(folder)]) {
-    await unless(["ENOENT"], Deno.remove(path, { recursive: true }));
+    await ignoreErrno(["ENOENT"], Deno.remove(path, { recursive: true }));
   }
 }

@@ -1,5 +1,5 @@
 import { appendFileSync } from "node:fs";
-import { replaceFile, unless } from "../../../os/mod.ts";
+import { ignoreErrno, replaceFile } from "../../../os/mod.ts";
 import type { ContentsChoice } from "../../../state/copies/mod.ts";
 import { cloningFolder } from "../../../state/volume/mod.ts";
 import type { OpenVault } from "../objects/mod.ts";
@@ -16,7 +16,7 @@ export async function resumeRestore(
   choose: () => Promise<ContentsChoice>,
 ): Promise<{ contents: ContentsChoice; checked: Set<string> }> {
   const file = `${folder}.progress`;
-  const text = await unless(["ENOENT"], Deno.readTextFile(file)) ?? "";
+  const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(file)) ?? "";
   const [earlier, earlierState, earlierContents, ...names] = text.split("\n");
   const attempt = JSON.stringify([head.volume, kind]);
   const state = JSON.stringify([head.checkpoint?.rows[0]?.name, head.vector]);
@@ -33,5 +33,5 @@ export async function resumeRestore(
 
 /** The vault has changed meanwhile. A new clone keeps those of the received contents that it finds in the right place. */
 async function reopenAsClone(folder: string): Promise<void> {
-  await unless(["ENOENT", "ENOTEMPTY", "EEXIST"], Deno.rename(folder, cloningFolder(folder)));
+  await ignoreErrno(["ENOENT", "ENOTEMPTY", "EEXIST"], Deno.rename(folder, cloningFolder(folder)));
 }

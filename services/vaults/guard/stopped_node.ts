@@ -3,7 +3,7 @@ import { PeerChoices } from "../../../mesh/replication/anti_entropy/mod.ts";
 import { accessTo } from "../../../mesh/membership/mod.ts";
 import { MeshFolder, StoredMembership } from "../../../mesh/runtime/mod.ts";
 import { volumeFolder } from "../../../node/home/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { backupName, readBackup } from "../backup_file.ts";
 import { folderName } from "../store/mod.ts";
 import type { Loss } from "./changes.ts";
@@ -20,7 +20,7 @@ export async function removalLossesAtRest(home: string, volume: string): Promise
   const holders = members.filter((member) => share.holders.has(member.key) && accessTo(share, member));
   const vaults = members.filter(({ isVault }) => isVault).map(async ({ key }) => {
     const name = backupName({ place: { node: key }, folder: folderName(share.id) });
-    const file = await unless(["ENOENT"], readBackup(`${home}/vaults/links/${name}`));
+    const file = await ignoreErrno(["ENOENT"], readBackup(`${home}/vaults/links/${name}`));
     const head = file?.isRemoved ? undefined : file?.memory.head;
     return { isNode: true, isComplete: head?.checkpoint !== undefined && head.lacking.length === 0 };
   });

@@ -1,5 +1,5 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import type { BackupFile } from "../backup_file.ts";
 import { connect, isSamePlace, shareOf } from "../places.ts";
 import { folderName } from "../store/mod.ts";
@@ -22,7 +22,7 @@ export async function recognize(
   if (inUse) return { ...file, folder: inUse.folder };
   const store = await connect(host, place, signal);
   try {
-    const folders = await unless(["ENOENT"], orAborted(store.folders(), signal)) ?? [];
+    const folders = await ignoreErrno(["ENOENT"], orAborted(store.folders(), signal)) ?? [];
     const share = shareOf(host.mesh(), file.volume);
     const names = [
       file.folder,
@@ -37,7 +37,7 @@ export async function recognize(
       }
     }
     if (folder === undefined) return file;
-    const newest = (await unless(["ENOENT"], orAborted(store.heads(folder), signal)))?.sort().at(-1);
+    const newest = (await ignoreErrno(["ENOENT"], orAborted(store.heads(folder), signal)))?.sort().at(-1);
     const source = related.find(({ volume, memory: { headName } }) =>
       volume === file.volume && headName && newest?.startsWith(headName)
     );

@@ -1,4 +1,4 @@
-import { NineError, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError } from "../../../os/mod.ts";
 import { seal, unseal } from "../format/mod.ts";
 import { copiesOf, type Ref } from "../head/mod.ts";
 import type { VaultStore } from "../store/mod.ts";
@@ -64,7 +64,7 @@ export class Objects {
   }
 
   async readCached(ref: Ref): Promise<Uint8Array | undefined> {
-    const cached = this.cache && await unless(["ENOENT"], Deno.readFile(`${this.cache}/${ref.name}`));
+    const cached = this.cache && await ignoreErrno(["ENOENT"], Deno.readFile(`${this.cache}/${ref.name}`));
     const bytes = cached && unseal(ref, cached, cached);
     if (bytes) return bytes;
     const [first] = copiesOf(ref);
@@ -107,7 +107,7 @@ export class Objects {
   async keepCached(refs: readonly Ref[]): Promise<void> {
     if (this.cache === undefined) return;
     const kept = new Set(refs.map(({ name }) => name));
-    for (const { name } of await unless(["ENOENT"], Array.fromAsync(Deno.readDir(this.cache))) ?? []) {
+    for (const { name } of await ignoreErrno(["ENOENT"], Array.fromAsync(Deno.readDir(this.cache))) ?? []) {
       if (!kept.has(name)) await Deno.remove(`${this.cache}/${name}`);
     }
   }

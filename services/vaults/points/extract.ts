@@ -1,7 +1,7 @@
 import { dropInherited } from "../../../9p/client/copy/keep.ts";
 import type { CopyFile, CopySide } from "../../../9p/client/copy/side.ts";
 import { S } from "../../../9p/qid.ts";
-import { Errno, errnoOf, NineError, reasonOf, unless } from "../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, reasonOf } from "../../../os/mod.ts";
 import { type Entry, isFolder, unpackEntry } from "../archive/entry.ts";
 import { ContentsLost, contentsOf, descriptorOf } from "./file_contents.ts";
 import type { RestorePoints } from "./restore_points.ts";
@@ -112,7 +112,7 @@ class Extraction {
     for (const path of folders.sort().reverse().filter((path) => this.#folders.has(path))) {
       await this.#attempt(path, () => this.#setAttributesAt(this.options.folder + path, entryAt(path)));
     }
-    if (top) await unless(["EPERM"], this.#setAttributesAt(this.options.folder, top));
+    if (top) await ignoreErrno(["EPERM"], this.#setAttributesAt(this.options.folder, top));
   }
 
   #smallFileWriter(): SmallFileWriter | undefined {
@@ -152,7 +152,7 @@ class Extraction {
       const opening = this.#setMode(path, found.mode | 0o200).then(() =>
         this.#readOnly.set(path, found.mode)
       );
-      await unless(["EPERM", "EACCES"], opening);
+      await ignoreErrno(["EPERM", "EACCES"], opening);
     }
     this.#folders.set(path, found !== undefined);
     return found !== undefined;
@@ -224,7 +224,7 @@ class Extraction {
       });
       await this.#setAttributes(file, entry);
     } catch (thrown) {
-      if (thrown instanceof ContentsLost) await unless(["ENOENT"], side.remove(part));
+      if (thrown instanceof ContentsLost) await ignoreErrno(["ENOENT"], side.remove(part));
       throw thrown;
     }
     if (begunBytes !== undefined) await side.remove(earlier);

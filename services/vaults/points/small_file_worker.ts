@@ -1,7 +1,7 @@
 /** The Worker of a `SmallFileWriter`. */
 import { CallChannel, type CallMessage, invoke } from "../../../lib/supervisor/mod.ts";
 import { AT, c, OPEN, RENAME_NOREPLACE, SYS } from "../../../os/libc/mod.ts";
-import { unlessSync, type WorkerScope } from "../../../os/mod.ts";
+import { ignoreErrnoSync, type WorkerScope } from "../../../os/mod.ts";
 import { EMPTY, path } from "../../../servers/host/libc/mod.ts";
 import { partName } from "./part_name.ts";
 import type { Calls, SmallFile } from "./small_file_writer.ts";
@@ -12,7 +12,10 @@ const calls: Calls = {
   write(files, contents) {
     let at = 0;
     const failed = files.findIndex((file) =>
-      !unlessSync(["ENAMETOOLONG", "EINVAL"], () => writeFile(file, contents.subarray(at, at += file.size)))
+      !ignoreErrnoSync(
+        ["ENAMETOOLONG", "EINVAL"],
+        () => writeFile(file, contents.subarray(at, at += file.size)),
+      )
     );
     return { count: failed < 0 ? files.length : failed, contents };
   },

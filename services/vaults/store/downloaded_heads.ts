@@ -1,5 +1,5 @@
 /** A vault that was downloaded from a bucket has its head in the files `state` and `spare`, until the next head replaces them. */
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { unpackState } from "./state_object.ts";
 import { OBJECT_BYTES_MAX, UNREADABLE_HEAD } from "./vault_store.ts";
 
@@ -16,9 +16,9 @@ export async function downloadedHeads(folder: string): Promise<Map<string, Downl
   const files = [];
   for (const [file, extension] of [["state", "head"], ["spare", "spare"]]) {
     const path = `${folder}/${file}`;
-    const stat = await unless(["ENOENT"], Deno.lstat(path));
+    const stat = await ignoreErrno(["ENOENT"], Deno.lstat(path));
     if (!stat?.isFile || stat.size > OBJECT_BYTES_MAX) continue;
-    const bytes = await unless(["ENOENT"], Deno.readFile(path));
+    const bytes = await ignoreErrno(["ENOENT"], Deno.readFile(path));
     if (bytes) files.push({ path, extension, state: unpackState(bytes) });
   }
   // A damaged file is listed under the name of its twin, so that the damage is reported.

@@ -1,5 +1,5 @@
 import { statfs } from "node:fs/promises";
-import { NineError, syncFile, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError, syncFile } from "../../../os/mod.ts";
 import {
   FOLDER,
   GROUPS,
@@ -50,7 +50,7 @@ export class FolderStore implements VaultStore {
     }
     const file = mode === "read"
       // A copy on a disk that cannot be written may lack the file.
-      ? await unless(["ENOENT"], Deno.open(`${path}/lock`))
+      ? await ignoreErrno(["ENOENT"], Deno.open(`${path}/lock`))
       : await Deno.open(`${path}/lock`, { write: true, create: true, mode: 0o600 });
     try {
       const isTaken = await file?.tryLock(mode !== "read") ?? true;
@@ -69,21 +69,21 @@ export class FolderStore implements VaultStore {
     if (!GROUPS.includes(group)) {
       throw new NineError("EINVAL", `${JSON.stringify(group)} is no group of objects`);
     }
-    return await unless(["ENOENT"], namesIn(`${path}/${group}`, OBJECT)) ?? [];
+    return await ignoreErrno(["ENOENT"], namesIn(`${path}/${group}`, OBJECT)) ?? [];
   }
 
   async get(name: string): Promise<Uint8Array | undefined> {
     const path = `${this.#parentOf(name, "read")}/${name}`;
-    const stat = await unless(["ENOENT"], Deno.lstat(path));
+    const stat = await ignoreErrno(["ENOENT"], Deno.lstat(path));
     if (stat === undefined) {
       if (this.#downloaded?.has(name)) return this.#downloaded.get(name)!.sealed;
       // An unplugged disk has lost nothing.
-      if (await unless(["ENOENT"], Deno.stat(this.#folder("read")))) return undefined;
+      if (await ignoreErrno(["ENOENT"], Deno.stat(this.#folder("read")))) return undefined;
       throw new NineError("ENOENT", "The vault's folder is gone: mount its disk");
     }
     // Nothing else was ever written, and a fifo would block.
     return stat.isFile && stat.size <= OBJECT_BYTES_MAX
-      ? await unless(["ENOENT"], Deno.readFile(path))
+      ? await ignoreErrno(["ENOENT"], Deno.readFile(path))
       : new Uint8Array();
   }
 
@@ -96,12 +96,12 @@ export class FolderStore implements VaultStore {
       }
       if (parent !== folder) {
         await checkRoom(folder, bytes.length);
-        if (await unless(["EEXIST"], Deno.mkdir(parent, { mode: 0o700 }).then(() => true))) {
+        if (await ignoreErrno(["EEXIST"], Deno.mkdir(parent, { mode: 0o700 }).then(() => true))) {
           await syncFile(folder);
         }
       }
       const incoming = `${folder}/incoming`;
-      await unless(["ENOENT"], Deno.remove(incoming));
+      await ignoreErrno(["ENOENT"], Deno.remove(incoming));
       {
         using file = await Deno.open(incoming, { write: true, createNew: true, mode: 0o600 });
         for (let done = 0; done < bytes.length;) done += await file.write(bytes.subarray(done));
@@ -115,9 +115,9 @@ export class FolderStore implements VaultStore {
 
   remove(name: string): Promise<void> {
     return this.#change(async () => {
-      await unless(["ENOENT"], Deno.remove(`${this.#parentOf(name, "write")}/${name}`));
+      await ignoreErrno(["ENOENT"], Deno.remove(`${this.#parentOf(name, "write")}/${name}`));
       const downloaded = this.#downloaded?.get(name);
-      if (downloaded) await unless(["ENOENT"], Deno.remove(downloaded.path));
+      if (downloaded) await ignoreErrno(["ENOENT"], Deno.remove(downloaded.path));
     });
   }
 

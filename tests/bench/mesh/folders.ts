@@ -1,6 +1,6 @@
 /** Plain folders on two hosts, kept in step by Lux9 and by syncthing. Only the disk tells when a copy has arrived. */
 import { existsSync } from "node:fs";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { run } from "../../interop/command.ts";
 import { Lab, type LabNode } from "../../mesh/lab.ts";
 import { cpuMsOf } from "../../../tools/test/surroundings.ts";
@@ -284,7 +284,7 @@ async function firstCopy(
 
 /** syncthing removes the old file before it renames the new one. */
 async function holds(path: string, offset: number, bytes: Uint8Array): Promise<boolean> {
-  using file = await unless(["ENOENT"], Deno.open(path));
+  using file = await ignoreErrno(["ENOENT"], Deno.open(path));
   if (!file) return false;
   file.seekSync(offset, Deno.SeekMode.Start);
   const found = new Uint8Array(bytes.byteLength);

@@ -1,5 +1,5 @@
 import { NineError, Qt } from "../../../9p/mod.ts";
-import { isWithin, unless } from "../../../os/mod.ts";
+import { ignoreErrno, isWithin } from "../../../os/mod.ts";
 import { Naming } from "../../recipe/naming.ts";
 import { noMatchText } from "../../recipe/glob.ts";
 import type { Request } from "../output.ts";
@@ -108,7 +108,7 @@ export class EachInputs {
     const notes: string[] = [];
     for (const base of this.bases) {
       if (!await base.mayHaveInputs()) notes.push(`${this.recipe.path}: ${noMatchText(base.pattern.glob)}`);
-      notes.push(...await unless(["EACCES"], base.brokenLinks()) ?? []);
+      notes.push(...await ignoreErrno(["EACCES"], base.brokenLinks()) ?? []);
       await base.tryExclusion();
     }
     const hasOwnGlob = (path: string) => this.bases.some(({ spelled }) => isWithin(spelled, path));

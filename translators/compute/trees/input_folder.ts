@@ -1,5 +1,5 @@
 import { Qt } from "../../../9p/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import {
   brokenLinkNote,
   entriesIn,
@@ -42,7 +42,7 @@ export class InputFolder {
     if (name === undefined) return this;
     if (!this.#matches(name, true)) return undefined;
     const { search, pattern } = this;
-    const node = await unless(["ENOENT"], subfolder(search, this.node, name));
+    const node = await ignoreErrno(["ENOENT"], subfolder(search, this.node, name));
     return node &&
       new InputFolder(search, pattern, node, nameIn(this.spelled, name), [...this.names, name]).descend(rest);
   }
@@ -57,7 +57,7 @@ export class InputFolder {
         const folder = await this.descend([name]);
         if (folder) yield folder;
       } else if (type & Qt.SYMLINK) {
-        if (await unless(["ELOOP"], this.file(name))) yield name;
+        if (await ignoreErrno(["ELOOP"], this.file(name))) yield name;
       } else if (this.#matches(name, false)) yield name;
     }
   }
@@ -71,13 +71,13 @@ export class InputFolder {
 
   /** An unreadable folder counts, so that a recipe over its outputs fails instead of leaving it out. */
   async mayHaveInputs(): Promise<boolean> {
-    return await unless(["EACCES"], this.#hasInputs()) ?? true;
+    return await ignoreErrno(["EACCES"], this.#hasInputs()) ?? true;
   }
 
   /** Searches it until every glob of `exclude` has matched, so that the globs that stay unused match nothing here. */
   async tryExclusion(): Promise<void> {
     if (!this.search.exclusion?.unused.size) return;
-    for (const entry of await unless(["EACCES"], Array.fromAsync(this.entries())) ?? []) {
+    for (const entry of await ignoreErrno(["EACCES"], Array.fromAsync(this.entries())) ?? []) {
       if (entry instanceof InputFolder) await entry.tryExclusion();
     }
   }
@@ -93,9 +93,9 @@ export class InputFolder {
       if (type & Qt.DIR) {
         const below = this.descend([name]).then((folder) => folder?.brokenLinks());
         // The listing of the outputs reports a folder that cannot be searched.
-        notes.push(...await unless(["EACCES", "E2BIG", "ENOENT"], below) ?? []);
+        notes.push(...await ignoreErrno(["EACCES", "E2BIG", "ENOENT"], below) ?? []);
       } else if (type & Qt.SYMLINK && this.#matches(name, false)) {
-        const target = await unless(["ELOOP"], step(search, node, name, true));
+        const target = await ignoreErrno(["ELOOP"], step(search, node, name, true));
         if (!target) notes.push(brokenLinkNote(search, node, name));
       }
       if (notes.length >= BROKEN_LINKS_MAX) break;

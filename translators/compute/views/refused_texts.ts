@@ -3,7 +3,7 @@ import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { mkdir, open, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { NineError, type RequestContext } from "../../../9p/mod.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { piecesOf, type Readable } from "../inputs/input.ts";
 import { type Look, type Members, type Opened, Output } from "../output.ts";
 import type { Outputs } from "../outputs.ts";
@@ -61,7 +61,7 @@ export class RefusedTexts extends Kept {
 
   async walk(name: string, { user }: RequestContext): Promise<Output> {
     const file = join(this.#folderOf(user.name), name);
-    if (!await unless(["ENOENT"], stat(file))) {
+    if (!await ignoreErrno(["ENOENT"], stat(file))) {
       throw new NineError("ENOENT", `${user.name} has no refused text ${JSON.stringify(name)}`);
     }
     return new RefusedText(this.outputs, `${this.path}/${name}`, file);
@@ -107,13 +107,13 @@ class RefusedText extends Kept {
 
 /** Oldest first. */
 async function namesIn(folder: string): Promise<string[]> {
-  return (await unless(["ENOENT"], readdir(folder)) ?? []).sort();
+  return (await ignoreErrno(["ENOENT"], readdir(folder)) ?? []).sort();
 }
 
 async function dropOldest(folder: string): Promise<void> {
   let bytes = 0;
   for (const [i, name] of (await namesIn(folder)).reverse().entries()) {
-    bytes += (await unless(["ENOENT"], stat(join(folder, name))))?.size ?? 0;
+    bytes += (await ignoreErrno(["ENOENT"], stat(join(folder, name))))?.size ?? 0;
     if (i >= TEXTS_MAX || i > 0 && bytes > BYTES_MAX) await rm(join(folder, name), { force: true });
   }
 }

@@ -9,7 +9,7 @@ import {
   then,
 } from "../../../9p/mod.ts";
 import { withoutSetid } from "../../../lib/without_setid.ts";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { piecesOf, type Readable } from "../inputs/input.ts";
 import { identityOf } from "../inputs/stored_input.ts";
 
@@ -139,14 +139,14 @@ async function copyAttributes(
   const made = await files.getattr(to, undefined, call);
   if (made.uid !== uid || made.gid !== gid) await files.setattr!(to, { uid, gid }, undefined, call);
   const list = async (node: object) => {
-    const names = await unless(["EOPNOTSUPP"], (async () => await files.listxattr!(node, call))());
+    const names = await ignoreErrno(["EOPNOTSUPP"], (async () => await files.listxattr!(node, call))());
     return names?.filter((name) => !name.startsWith("security.")) ?? [];
   };
   // A new file inherits its directory's default access list, which may let in more users than the source did.
   if ((await list(to)).includes(ACCESS_LIST)) await files.setxattr!(to, ACCESS_LIST, null, 0, call);
   const copy = async (name: string) =>
     await files.setxattr!(to, name, await files.getxattr!(from, name, call), 0, call);
-  for (const name of await list(from)) await unless(["EOPNOTSUPP", "EPERM", "ENODATA"], copy(name));
+  for (const name of await list(from)) await ignoreErrno(["EOPNOTSUPP", "EPERM", "ENODATA"], copy(name));
   await files.setattr!(to, { mode }, undefined, call);
 }
 

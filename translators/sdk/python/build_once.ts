@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { replaceFile, unless } from "../../../os/mod.ts";
+import { ignoreErrno, replaceFile } from "../../../os/mod.ts";
 
 /** The result of `build`, which is kept in `cache` under a hash of `inputs`. `build` gets an empty folder to work in. */
 export async function buildOnce(
@@ -14,7 +14,7 @@ export async function buildOnce(
   // A second command waits here for the result of the first.
   using lock = await Deno.open(`${path}.lock`, { write: true, create: true });
   await lock.lock(true);
-  const kept = await unless(["ENOENT"], Deno.readFile(path));
+  const kept = await ignoreErrno(["ENOENT"], Deno.readFile(path));
   if (kept) return kept;
   const work = `${path}.work`;
   // An interrupted build leaves its folder.

@@ -1,6 +1,6 @@
 /** Finds the user's files that go into a Python translator. All others stay out, since it may be sent to other nodes. */
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { isWithin, statIfThere, unless } from "../../../os/mod.ts";
+import { ignoreErrno, isWithin, statIfThere } from "../../../os/mod.ts";
 import { statOf } from "../source_watch.ts";
 import { declaredPaths, filesBelow } from "./data_files.ts";
 
@@ -37,7 +37,7 @@ export async function pythonSources(script: string): Promise<PythonSources> {
 
   for (const path of paths) {
     if (!path.endsWith(".py")) continue;
-    const source = await unless(["ENOENT"], Deno.readTextFile(path)) ?? "";
+    const source = await ignoreErrno(["ENOENT"], Deno.readTextFile(path)) ?? "";
     for (const name of importedNames(source)) {
       if (modules.has(name)) continue;
       modules.add(name);

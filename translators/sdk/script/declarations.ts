@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { unless } from "../../../os/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 import { type Parameter, parseManifest } from "../../manifest/mod.ts";
 
 export const DECLARATIONS = "lux9.d.ts";
@@ -10,14 +10,14 @@ export async function writeDeclarations(folder: string): Promise<readonly Parame
   const fields = parameters.length === 0 ? "" : `\n${parameters.map(fieldOf).join("")}  `;
   const text = await declarationsWith(fields);
   const path = join(folder, DECLARATIONS);
-  if (await unless(["ENOENT"], Deno.readTextFile(path)) !== text) await Deno.writeTextFile(path, text);
+  if (await ignoreErrno(["ENOENT"], Deno.readTextFile(path)) !== text) await Deno.writeTextFile(path, text);
   return parameters;
 }
 
 /** The parameters in a folder's manifest. */
 export async function readParameters(folder: string): Promise<readonly Parameter[]> {
   const manifest = join(folder, "manifest.yaml");
-  const source = await unless(["ENOENT"], Deno.readFile(manifest));
+  const source = await ignoreErrno(["ENOENT"], Deno.readFile(manifest));
   return source === undefined ? [] : parseManifest(source, manifest).parameters;
 }
 

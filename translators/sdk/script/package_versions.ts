@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { z } from "zod";
-import { NineError, reasonOf, unless } from "../../../os/mod.ts";
+import { ignoreErrno, NineError, reasonOf } from "../../../os/mod.ts";
 
 const VERSIONS = z.record(z.string(), z.string()).optional();
 const PACKAGE = z.object({
@@ -24,7 +24,7 @@ export async function packageImports(folder: string): Promise<Record<string, str
 
 async function readPackage(folder: string): Promise<z.infer<typeof PACKAGE> | undefined> {
   const path = join(folder, "package.json");
-  const text = await unless(["ENOENT"], Deno.readTextFile(path));
+  const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(path));
   try {
     return text === undefined ? undefined : PACKAGE.parse(JSON.parse(text.trim()));
   } catch (thrown) {

@@ -1,7 +1,7 @@
 import { ApiError, type FileInfo } from "../base/api.ts";
 import { isWithin } from "../base/paths.ts";
 import { messageOf } from "../parts/controls.ts";
-import { download, getFromNode, unless } from "./node_calls.ts";
+import { download, getFromNode, ignoreStatus } from "./node_calls.ts";
 import {
   type Copy,
   type Edit,
@@ -42,7 +42,7 @@ export async function copyFolder(store: Store, top: string, translators: Pin["tr
     [await store.copy(top) ?? [], await store.copiesBelow(top)].flat().map((one) => [one.path, one]),
   );
   try {
-    const infos = await unless([403, 404], walk(top));
+    const infos = await ignoreStatus([403, 404], walk(top));
     const counts = { files: 0, bytes: 0, missing: 0 };
     for (const info of infos ?? []) {
       const old = known.get(info.path);
@@ -51,7 +51,7 @@ export async function copyFolder(store: Store, top: string, translators: Pin["tr
         counts.bytes + info.size <= BYTES_MAX;
       let copy: Copy | undefined = old;
       if (!old || old.etag !== info.etag || old.mode !== info.mode || isWanted !== (old.blob !== undefined)) {
-        copy = { ...info, ...isWanted && await unless([403, 404, 422, 500], download(info.path)) };
+        copy = { ...info, ...isWanted && await ignoreStatus([403, 404, 422, 500], download(info.path)) };
         if (!await replace(info.path, copy)) return;
       }
       if (info.type === "file") counts[copy!.blob ? "files" : "missing"]++;
@@ -77,7 +77,7 @@ async function walk(top: string): Promise<FileInfo[]> {
   for (const { path, type } of infos) {
     for (let cursor: string | undefined = type === "directory" ? "0" : undefined; cursor;) {
       const listed: Promise<{ entries: FileInfo[]; next?: string }> = getFromNode("list", { path, cursor });
-      const page = await unless(path === top ? [] : [403, 404], listed);
+      const page = await ignoreStatus(path === top ? [] : [403, 404], listed);
       if (infos.push(...page?.entries ?? []) > ENTRIES_MAX) {
         throw new Error(
           `It has more than ${ENTRIES_MAX.toLocaleString()} files and folders: pin a smaller one`,

@@ -23,7 +23,7 @@ export async function download(path: string): Promise<{ blob: Blob; etag: string
 }
 
 /** The promise's value, or undefined if the node answers with one of these statuses. */
-export function unless<T>(statuses: readonly number[], promise: Promise<T>): Promise<T | undefined> {
+export function ignoreStatus<T>(statuses: readonly number[], promise: Promise<T>): Promise<T | undefined> {
   return promise.catch((thrown) =>
     statuses.some((status) => hasStatus(thrown, status)) ? undefined : Promise.reject(thrown)
   );

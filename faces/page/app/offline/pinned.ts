@@ -7,7 +7,7 @@ import { plural } from "../base/words.ts";
 import { failureToast } from "../parts/controls.ts";
 import { setCount } from "../parts/navigation.ts";
 import { copyFolder } from "./copy_folder.ts";
-import { getFromNode, unless } from "./node_calls.ts";
+import { getFromNode, ignoreStatus } from "./node_calls.ts";
 import { sendEdits } from "./send_edits.ts";
 import { standInFor } from "./stand_in.ts";
 import { below, type Pin, resultOf, Store } from "./store.ts";
@@ -124,7 +124,7 @@ class Pinned extends EventTarget {
 /** An installed translator may have a built-in one's name. The browser must not run another program than the node would. */
 async function keepTranslators(): Promise<Pin["translators"]> {
   const names = await keepWorkerFiles();
-  const listed = await unless(
+  const listed = await ignoreStatus(
     [403, 404],
     getFromNode<{ translators: { name: string; origin: string }[] }>("translators"),
   );

@@ -6,7 +6,7 @@ import { ApiError, type FileInfo, fileUrl, requestNode } from "../base/api.ts";
 import { isWithin, nameOf, numbered, parentOf } from "../base/paths.ts";
 import { messageOf } from "../parts/controls.ts";
 import { conflictPath } from "./conflict_path.ts";
-import { download, getFromNode, postToNode, unless } from "./node_calls.ts";
+import { download, getFromNode, ignoreStatus, postToNode } from "./node_calls.ts";
 import { type Edit, type Notice, pathsOf, resultOf, type Store, touches } from "./store.ts";
 import { perform } from "./worker.ts";
 
@@ -77,7 +77,7 @@ async function send(edit: Edit): Promise<Result> {
  */
 async function write({ path, blob, modified, base, id }: Kind<"write">): Promise<Result> {
   const put = (path: string, body: Blob, etag: string | undefined, time = modified) =>
-    unless(
+    ignoreStatus(
       [412],
       requestNode(`${fileUrl(path)}?${new URLSearchParams({ parents: "true", modified: time })}`, {
         method: "PUT",
@@ -140,13 +140,13 @@ async function remove({ path, base }: Kind<"remove">): Promise<Result> {
   } else if (there.type !== base.type) return kept;
   const headers: HeadersInit = base.type === "file" && etag ? { "If-Match": etag } : {};
   // 409: a folder has new entries.
-  return await unless([409, 412], requestNode(fileUrl(path), { method: "DELETE", headers }))
+  return await ignoreStatus([409, 412], requestNode(fileUrl(path), { method: "DELETE", headers }))
     ? undefined
     : kept;
 }
 
 function find(path: string): Promise<FileInfo | undefined> {
-  return unless([404], getFromNode<FileInfo>("stat", { path }));
+  return ignoreStatus([404], getFromNode<FileInfo>("stat", { path }));
 }
 
 async function bytesOf(blob: Blob): Promise<Uint8Array<ArrayBuffer>> {

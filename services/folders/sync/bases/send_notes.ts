@@ -1,4 +1,4 @@
-import { removeQuietly, unlessSync } from "../../../../os/mod.ts";
+import { ignoreErrnoSync, removeQuietly } from "../../../../os/mod.ts";
 import { sendNotesFile } from "../index_files.ts";
 import type { Base, BaseIndex } from "./base_index.ts";
 
@@ -21,7 +21,7 @@ export function appendSendNotes(index: BaseIndex, notes: readonly SendNote[]): v
 }
 
 export function readSendNotes(index: BaseIndex): SendNote[] {
-  const text = unlessSync(["ENOENT"], () => Deno.readTextFileSync(sendNotesFile(index.file)));
+  const text = ignoreErrnoSync(["ENOENT"], () => Deno.readTextFileSync(sendNotesFile(index.file)));
   if (text === undefined) return [];
   const prefix = prefixOf(index);
   return text.split("\n").flatMap((line) => line.startsWith(prefix) ? parsed(line.slice(prefix.length)) : []);

@@ -1,5 +1,5 @@
 import { S } from "../../../../9p/qid.ts";
-import { Errno, errnoOf, NineError, unlessSync } from "../../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrnoSync, NineError } from "../../../../os/mod.ts";
 import {
   AT,
   c,
@@ -319,7 +319,7 @@ export class Disk implements Disposable {
       const results = await Promise.allSettled(
         rest.slice(0, FSYNCS_AT_ONCE).map(async (path) => {
           // A program has moved or removed it, or it is not readable.
-          using file = path === "" ? undefined : unlessSync([...GONE, "EACCES"], () => this.open(path));
+          using file = path === "" ? undefined : ignoreErrnoSync([...GONE, "EACCES"], () => this.open(path));
           const fd = file?.fd ?? root;
           if (await c.fsyncInThread(fd) === 0) return;
           if (file?.entry.kind === "file" || this.#canSyncDirectory(fd)) throw failed();

@@ -1,4 +1,4 @@
-import { Errno, errnoOf, NineError, unlessSync } from "../../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrnoSync, NineError } from "../../../../os/mod.ts";
 import { RENAME_EXCHANGE, RENAME_NOREPLACE } from "../../../../os/libc/mod.ts";
 import { type Author, conflictName } from "../../../../state/entries/mod.ts";
 import { COMPANION_BYTES_MAX } from "../../../../state/store/sqlite_files.ts";
@@ -185,7 +185,7 @@ export class Replacer {
     if (entry === undefined) return true;
     using stack = new DisposableStack();
     const file = entry.kind === "file"
-      ? stack.use(unlessSync([...GONE, "EACCES"], () => disk.open(at)))
+      ? stack.use(ignoreErrnoSync([...GONE, "EACCES"], () => disk.open(at)))
       : undefined;
     // In this order: a writer that closes between the two steps has changed the time.
     if (file?.isOpenForWriting() || entry.kind === "directory") return false;

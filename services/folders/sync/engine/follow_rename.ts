@@ -1,4 +1,4 @@
-import { Errno, unlessSync } from "../../../../os/mod.ts";
+import { Errno, ignoreErrnoSync } from "../../../../os/mod.ts";
 import { lostName } from "../../../../state/entries/mod.ts";
 import { COMPANIONS } from "../../../../state/store/sqlite_files.ts";
 import { move } from "../disk/replacer.ts";
@@ -29,7 +29,8 @@ export async function followRename(pass: Pass, name: Name, side: Side): Promise<
     // A database must not leave its journal behind, so both are copied and deleted instead.
     if (
       COMPANIONS.some((suffix) =>
-        index.stamps(from + suffix) ?? unlessSync(["ENAMETOOLONG", "EINVAL"], () => disk.find(from + suffix))
+        index.stamps(from + suffix) ??
+          ignoreErrnoSync(["ENAMETOOLONG", "EINVAL"], () => disk.find(from + suffix))
       )
     ) {
       continue;

@@ -5,7 +5,7 @@ import { BLOCK_BYTES, childOf, hashOf, split } from "../entry.ts";
 import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import { type Name, seeTree, withBytes } from "./seen.ts";
-import { NineError, unlessSync } from "../../../../os/mod.ts";
+import { ignoreErrnoSync, NineError } from "../../../../os/mod.ts";
 import type { Entry } from "../types.ts";
 import { gitPathOf } from "./git.ts";
 
@@ -49,7 +49,7 @@ export async function keepLostRefs(pass: Pass, name: Name): Promise<void> {
   for (const [ref, id] of refsIn(lost)) {
     if (kept.get(ref) === id || !ref.split("/").every(isName)) continue;
     // A loose ref that is in the way is the newer one.
-    unlessSync(
+    ignoreErrnoSync(
       ["EEXIST", "ESTALE", "ENAMETOOLONG", "EINVAL"],
       () => writeRef(pass, childOf(dir, kept.has(ref) ? ref + own.slice(PACKED.length) : ref), id),
     );
@@ -88,7 +88,7 @@ export function keepLoggedCommits(pass: Pass, { dir, ref, path }: LostLog): void
     return;
   }
   const [parent, branch] = split(refPath);
-  const conflicts = [...unlessSync(["ESTALE"], () => disk.list(parent)) ?? []].filter((name) =>
+  const conflicts = [...ignoreErrnoSync(["ESTALE"], () => disk.list(parent)) ?? []].filter((name) =>
     lostName(name) === branch
   );
   const visible = new Set([current, ...conflicts.map((name) => idAt(childOf(parent, name)))]);

@@ -1,6 +1,6 @@
 import { shellWord } from "../../../../lib/text/shell_word.ts";
 import { Slice } from "../../../../lib/async/turns.ts";
-import { Errno, errnoOf, NineError, reasonOf, removeQuietly, unlessSync } from "../../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrnoSync, NineError, reasonOf, removeQuietly } from "../../../../os/mod.ts";
 import { attempt, Disk } from "../disk/disk.ts";
 import { split } from "../entry.ts";
 import { indexFilesIn, isRetired, openingsFile, removeIndexFile, retiredFile } from "../index_files.ts";
@@ -163,7 +163,7 @@ export class Sides {
  */
 function checkPosition(index: BaseIndex, { opening }: TreeRoot, indexFile: string): void {
   const file = openingsFile(indexFile);
-  const noted = unlessSync(["ENOENT"], () => Deno.readTextFileSync(file)) ?? "";
+  const noted = ignoreErrnoSync(["ENOENT"], () => Deno.readTextFileSync(file)) ?? "";
   const openings = noted.matchAll(/^(\S+) (\d+)\n/gm).map(([, id, after]) => ({ id, after: Number(after) }));
   const [syncedId, syncedOperation] = (index.meta("position") ?? "").split(" ");
   if ([opening, ...openings].some(({ id, after }) => id !== syncedId && after < Number(syncedOperation))) {

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { isSameId } from "../../../../state/chunks/mod.ts";
-import { unless } from "../../../../os/mod.ts";
+import { ignoreErrno } from "../../../../os/mod.ts";
 import { attempt } from "../disk/disk.ts";
 import { BLOCK_BYTES, blockCount, hashOf } from "../entry.ts";
 import type { ChunkAt } from "../tree/tree_access.ts";
@@ -63,7 +63,7 @@ export async function isInFolder(pass: Pass, path: string, entry: Entry): Promis
   using file = pass.options.disk.open(path);
   const lacking = { entry, xattrs: [], isAbsent: true };
   for (let block = 0; block < blockCount(entry.size); block++) {
-    const read = await unless(["EIO"], treeBlock(pass, { path, folder: file.entry }, lacking, block));
+    const read = await ignoreErrno(["EIO"], treeBlock(pass, { path, folder: file.entry }, lacking, block));
     if (!read || Buffer.compare(read[0], file.readBlock(block, entry.size)) !== 0) return false;
     await pass.breathe();
   }

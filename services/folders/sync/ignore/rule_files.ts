@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { textOf } from "../../../../lib/text/saved_text.ts";
 import { attempt, type Disk } from "../disk/disk.ts";
 import { BLOCK_BYTES, childOf } from "../entry.ts";
-import { unlessSync } from "../../../../os/mod.ts";
+import { ignoreErrnoSync } from "../../../../os/mod.ts";
 import { holdsRules, IGNORE_FILE, IgnoreRules } from "./ignore_rules.ts";
 import { hasSyncthingSyntax, SyncthingRules } from "./syncthing_rules.ts";
 
@@ -47,7 +47,7 @@ export function syncthingRulesIn(disk: Disk, dir: string, names: ReadonlySet<str
 /** Follows one symlink. Undefined unless that leads to a file of at most one block inside the folder. */
 function readText(disk: Disk, path: string, followsLink = true): string | undefined {
   if (path.split("/").includes("..")) return undefined;
-  return unlessSync(["ENOENT", "ESTALE", "ENAMETOOLONG", "EILSEQ", "EINVAL"], () => {
+  return ignoreErrnoSync(["ENOENT", "ESTALE", "ENAMETOOLONG", "EILSEQ", "EINVAL"], () => {
     const entry = disk.stat(path);
     if (entry?.kind === "symlink" && followsLink) {
       const target = posix.resolve(disk.root, posix.dirname(path), disk.readlink(path));
