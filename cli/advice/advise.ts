@@ -5,9 +5,9 @@ import { findingLines, withTarget } from "./finding_lines.ts";
 import { Exit } from "../exit.ts";
 import { type Level, withLevel } from "../command_line/level.ts";
 import { print, printJson, printLines, warn } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 
-interface Options extends WhereAndJson {
+interface Options extends ConnectAndJsonOptions {
   readonly level: Level;
   readonly all?: boolean;
   readonly mute?: string;
@@ -15,7 +15,7 @@ interface Options extends WhereAndJson {
 }
 
 export function define(command: Command): void {
-  withLevel(withWhere(command), "only the finding and its command", "also its rule and sources")
+  withLevel(withConnectOptions(command), "only the finding and its command", "also its rule and sources")
     .option("--all", "also show muted findings")
     .option("--mute <id>", "hide this finding, or all of this check, from now on")
     .option("--unmute <id>", "show it again")
@@ -32,20 +32,20 @@ Examples:
     .action(advise);
 }
 
-async function advise({ level, all, mute, unmute, json, ...where }: Options): Promise<void> {
+async function advise({ level, all, mute, unmute, json, ...options }: Options): Promise<void> {
   if (mute !== undefined && unmute !== undefined) {
     throw new Exit("usage", "--mute and --unmute exclude each other");
   }
   const id = mute ?? unmute;
   if (id?.includes("\n")) throw new Exit("usage", "The id of a finding has no line break");
-  await using tree = await reach(where);
+  await using tree = await connectToNode(options);
   if (id !== undefined) {
     await muteFinding(tree, id, mute !== undefined);
     if (!json) return print(`${escapeText(id)} is ${mute === undefined ? "shown again" : "muted"}`);
   }
   const advice = await readAdvice(tree);
   const [findings, muted] = [advice.findings, advice.muted].map((list) =>
-    list.map((finding) => withTarget(finding, where))
+    list.map((finding) => withTarget(finding, options))
   );
   if (json) return printJson({ ...advice, findings, muted });
   const columns = Deno.stdout.isTerminal() ? Deno.consoleSize().columns || 80 : Infinity;

@@ -2,7 +2,7 @@ import type { Finding } from "../../faces/client/advice/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import type { Level } from "../command_line/level.ts";
 import { shellWord, visible } from "../output.ts";
-import type { Where } from "../reach.ts";
+import type { ConnectOptions } from "../connect.ts";
 import { styled } from "../terminal/mod.ts";
 import { wrapped } from "../terminal/wrap.ts";
 
@@ -40,7 +40,7 @@ export function findingLines(finding: Finding, { level, columns, isMuted, isPlai
 }
 
 /** Points the command at the node that was asked, if that is not the user's usual one. */
-export function withTarget(finding: Finding, { addr, home }: Where): Finding {
+export function withTarget(finding: Finding, { addr, home }: ConnectOptions): Finding {
   const { argv, on } = finding.remedy;
   const isForNode = argv[0] === "lux9" && on === undefined;
   // These two work on a home's files, and `certificate` usually on another machine.

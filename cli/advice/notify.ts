@@ -5,7 +5,7 @@ import type { Command } from "../command_line/command.ts";
 import { subcommand } from "../command_line/subcommands.ts";
 import { Exit } from "../exit.ts";
 import { note, print, printJson, visible, warn } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 
 export function define(command: Command): void {
   command.details(`
@@ -14,14 +14,14 @@ problem has lasted a while, and again when it ends.
 
 Examples:
   lux9 notify test`);
-  withWhere(subcommand(command, "test", "have the node send a test message and a heartbeat"))
+  withConnectOptions(subcommand(command, "test", "have the node send a test message and a heartbeat"))
     .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 notify test")
     .action(test);
 }
 
-async function test({ json, ...where }: WhereAndJson): Promise<void> {
-  await using tree = await reach(where);
+async function test({ json, ...options }: ConnectAndJsonOptions): Promise<void> {
+  await using tree = await connectToNode(options);
   if (!await ignoreErrno(["ENOENT"], tree.stat("/notify.ctl"))) {
     throw new Exit("failed", "The node runs a version without notifications: upgrade and restart it");
   }

@@ -2,7 +2,7 @@ import type { Answers, Request } from "../../mesh/consensus/agreed/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { Exit, EXITS } from "../exit.ts";
-import { reach, type Where } from "../reach.ts";
+import { type ConnectOptions, connectToNode } from "../connect.ts";
 import { ask } from "./ask.ts";
 
 /** Longer than a node waits for room and then for its voters. */
@@ -19,14 +19,14 @@ export class Unanswered extends NineError {
 
 /** `ask` on a connection of its own, so that a restart of the node fails one request only. */
 export async function askAnew<R extends Request>(
-  where: Where,
+  options: ConnectOptions,
   request: R,
   withinMs = Infinity,
 ): Promise<Answers[R["kind"]]> {
   const ms = Math.ceil(Math.min(withinMs, request.kind === "renew" ? RENEWAL_MS : ANSWER_MS));
   const signal = AbortSignal.timeout(ms);
   const asking = async () => {
-    await using tree = await reach(where, signal);
+    await using tree = await connectToNode(options, signal);
     return await ask(tree, request, signal);
   };
   try {

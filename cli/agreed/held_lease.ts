@@ -5,7 +5,7 @@ import { keepLeaseEnd, type LeaseEnd } from "../../mesh/home/mod.ts";
 import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import { homeOf } from "../home.ts";
 import { warn } from "../output.ts";
-import type { Where } from "../reach.ts";
+import type { ConnectOptions } from "../connect.ts";
 import { askAnew, isPassing, Unanswered } from "./ask_anew.ts";
 import { uptimeMs } from "../held_command/mod.ts";
 
@@ -24,7 +24,7 @@ export class HeldLease {
   readonly waiting = new Subscribers();
 
   constructor(
-    readonly where: Where,
+    readonly connectOptions: ConnectOptions,
     readonly lease: { readonly name: string; readonly holder: string },
     readonly ttlMs: number,
     sentMs: number,
@@ -50,7 +50,7 @@ export class HeldLease {
     const what = `The end of ${end.name.replace(/^once\//, "job ").replace(/^lock\//, "lock ")}`;
     for (let isFirst = true;; isFirst = false) {
       try {
-        await askAnew(this.where, { kind: "release", ...end });
+        await askAnew(this.connectOptions, { kind: "release", ...end });
         return;
       } catch (thrown) {
         const reason = reasonOf(thrown);
@@ -73,9 +73,9 @@ export class HeldLease {
 
   async #leaveInHome(end: LeaseEnd): Promise<boolean> {
     try {
-      const home = homeOf(this.where.home);
+      const home = homeOf(this.connectOptions.home);
       // The node could not read another user's file.
-      if (this.where.addr !== undefined || statSync(home).uid !== Deno.uid()) return false;
+      if (this.connectOptions.addr !== undefined || statSync(home).uid !== Deno.uid()) return false;
       await keepLeaseEnd(home, end);
       return true;
     } catch {
@@ -90,7 +90,7 @@ export class HeldLease {
       await sleep(Math.max(0, (1 / 4 - this.age) * this.ttlMs), undefined, { signal });
       const sentMs = uptimeMs();
       try {
-        await askAnew(this.where, { kind: "renew", ...this.lease });
+        await askAnew(this.connectOptions, { kind: "renew", ...this.lease });
         this.sentMs = sentMs;
       } catch (thrown) {
         this.trouble = reasonOf(thrown);

@@ -9,7 +9,7 @@ import { lockText, LockWaiter } from "./lock_waiter.ts";
 import { warnOfSingleVoter } from "./voters_warning.ts";
 import { Exit } from "../exit.ts";
 import { note, print, printJson, visible, warn } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 import { pause } from "../../lib/async/pause.ts";
@@ -19,7 +19,7 @@ const TTL_SECONDS = 30;
 /** The exit after a short command waits this long at most for the check of the volumes. */
 const CHECK_MS_MAX = 3000;
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   readonly ttl?: number;
   readonly nonblock?: boolean;
   readonly wait?: number;
@@ -30,7 +30,7 @@ interface Options extends Where {
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .usage("[options] <name> [[--] <command...>]")
     .argument("[name]", "the lock")
     .argument("[command...]", "what to run; without it, show who holds the lock")
@@ -73,7 +73,7 @@ async function lock(given: string | undefined, words: string[], options: Options
   using job = words.length > 0 ? new Job(words) : undefined;
   {
     // A node that is not there at the start is an error: the address may be wrong.
-    await using tree = await reach(options);
+    await using tree = await connectToNode(options);
     // Warn people only: cron would mail the warning at every run.
     if (list && !json || Deno.stderr.isTerminal()) await warnOfSingleVoter(tree);
     if (list) {
@@ -95,19 +95,19 @@ async function lock(given: string | undefined, words: string[], options: Options
     if (free) await freeLock(tree, waiter, force);
   }
   if (job) return await run(job, waiter, (options.ttl ?? TTL_SECONDS) * 1000, options);
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   const { lease } = await ask(tree, { kind: "show", name: `lock/${name}` });
   if (json) printJson(lease ? { ...lease, name } : null);
   else print(lockText(name, lease));
 }
 
-async function run(job: Job, waiter: LockWaiter, ttlMs: number, where: Where): Promise<never> {
+async function run(job: Job, waiter: LockWaiter, ttlMs: number, options: ConnectOptions): Promise<never> {
   const { held, fence } = await waiter.take(ttlMs, job.ready) ?? giveUp(waiter.obstacle);
   held.changed.subscribe(() =>
     job.tell(held.sentMs > -Infinity ? { kind: "renewed", sentMs: held.sentMs } : { kind: "lost" })
   );
   // The check runs beside the command, so that the lock is held no longer for it.
-  const checked = Promise.race([warnOfStaleVolumes(where, waiter.lastHolder), pause(CHECK_MS_MAX)]);
+  const checked = Promise.race([warnOfStaleVolumes(options, waiter.lastHolder), pause(CHECK_MS_MAX)]);
   const outcome = await job.run({ LUX9_LOCK: waiter.lock, LUX9_FENCE: `${fence}` }, {
     ttlMs,
     sentMs: held.sentMs,

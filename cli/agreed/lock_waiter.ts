@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { LeaseStatus } from "../../mesh/consensus/agreed/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { visible, warn } from "../output.ts";
-import type { Where } from "../reach.ts";
+import type { ConnectOptions } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 import { askAnew, isPassing, Unanswered } from "./ask_anew.ts";
 import { HeldLease } from "./held_lease.ts";
@@ -30,7 +30,7 @@ export class LockWaiter {
   lastHolder: string | undefined;
   #hasWarned = false;
 
-  constructor(readonly where: Where, readonly lock: string, readonly patienceMs: number) {
+  constructor(readonly connectOptions: ConnectOptions, readonly lock: string, readonly patienceMs: number) {
     this.#name = `lock/${lock}`;
     this.#endMs = uptimeMs() + patienceMs;
   }
@@ -42,12 +42,12 @@ export class LockWaiter {
       const sentMs = uptimeMs();
       try {
         const { holder, lease } = await askAnew(
-          this.where,
+          this.connectOptions,
           { kind: "take", name: this.#name, ttlMs },
           withinMs,
         );
         if (holder) {
-          const held = new HeldLease(this.where, { name: this.#name, holder }, ttlMs, sentMs);
+          const held = new HeldLease(this.connectOptions, { name: this.#name, holder }, ttlMs, sentMs);
           await ready;
           if (await isFreshSoon(held)) return { held, fence: lease!.fence };
           await held.release(0);
@@ -68,7 +68,7 @@ export class LockWaiter {
     while (this.#leftMs > 0) {
       try {
         const { lease } = await askAnew(
-          this.where,
+          this.connectOptions,
           { kind: "wait", name: this.#name, renewal },
           this.#leftMs,
         );
@@ -90,7 +90,7 @@ export class LockWaiter {
     while (this.#leftMs > 0) {
       try {
         const { lease, trouble } = await askAnew(
-          this.where,
+          this.connectOptions,
           { kind: "wait", name: this.#name },
           this.#leftMs,
         );

@@ -10,13 +10,13 @@ import { warnOfSingleVoter } from "./voters_warning.ts";
 import { Exit } from "../exit.ts";
 import { secondsOf } from "../command_line/option_values.ts";
 import { note, print, printJson, visible } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 
 const KEEP = "30d";
 const TTL = "1m";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   readonly keep?: number;
   readonly ttl?: number;
   readonly retry?: boolean;
@@ -29,7 +29,7 @@ interface Options extends Where {
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .usage("[options] <name> [[--] <command...>]")
     .argument("[name]", "the job")
     .argument("[command...]", "what to run; without it, show who started the job and how it ended")
@@ -69,7 +69,7 @@ async function once(given: string | undefined, words: string[], options: Options
   dryRunNeeds("--forget", forget, options);
   const title = list ? "" : checkedName(given);
   using job = words.length > 0 ? new Job(words) : undefined;
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   // Warn people only: cron would mail the warning at every run.
   if (list && !json || Deno.stderr.isTerminal() && !options.quiet) await warnOfSingleVoter(tree);
   if (list) return await listLeases(tree, "once/", json, (lease) => [lease.node, stateText(lease)]);

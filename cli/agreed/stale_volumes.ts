@@ -2,12 +2,15 @@
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 import { ignoreErrno, reasonOf } from "../../os/mod.ts";
 import { visible, warn } from "../output.ts";
-import { reach, type Where } from "../reach.ts";
+import { type ConnectOptions, connectToNode } from "../connect.ts";
 
 /** Never fails, since the command has begun. `lastHolder` is known only if this process had to wait. */
-export async function warnOfStaleVolumes(where: Where, lastHolder: string | undefined): Promise<void> {
+export async function warnOfStaleVolumes(
+  options: ConnectOptions,
+  lastHolder: string | undefined,
+): Promise<void> {
   try {
-    await using tree = await reach(where);
+    await using tree = await connectToNode(options);
     // A node without a mesh has no such file, and other users than the owner may not read it.
     const text = await ignoreErrno(["ENOENT", "EACCES"], tree.readText("/mesh/status.json"));
     for (const stale of text === undefined ? [] : staleVolumes(JSON.parse(text), lastHolder)) {

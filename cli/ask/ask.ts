@@ -21,7 +21,7 @@ import { runPlan } from "./run_plan.ts";
 import { Exit } from "../exit.ts";
 import { homeOf, USUAL_HOME } from "../home.ts";
 import { note, print, printJson, printTable, visible, warn } from "../output.ts";
-import { reach } from "../reach.ts";
+import { connectToNode } from "../connect.ts";
 import { momentText } from "../text/field_text.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 
@@ -143,7 +143,7 @@ async function plan(request: string, home: string, options: Options): ReturnType
       ? [async (...args: Parameters<Model>) => (await embeddingModel(models))(...args)]
       : [],
   ];
-  await using tree = await reach({ home }).catch((thrown) => {
+  await using tree = await connectToNode({ home }).catch((thrown) => {
     warn(`No names are looked up, since the node cannot be reached: ${reasonOf(thrown)}`);
   }) ?? undefined;
   return await planRequest(request, {

@@ -5,7 +5,7 @@ import { exists, ignoreErrno, joinPath, LAUNCHER } from "../../os/mod.ts";
 import { splitCompanion } from "../../state/store/sqlite_files.ts";
 import { runAttached } from "../command_line/attached.ts";
 import { note } from "../output.ts";
-import { reach } from "../reach.ts";
+import { connectToNode } from "../connect.ts";
 import { afterOf, Journal, type Run, volumesIn } from "./journal.ts";
 
 /** Runs a confirmed plan, and returns its exit code. The snapshots and the way back are on the disk before it starts. */
@@ -14,7 +14,7 @@ export async function runPlan(plan: Plan, home: string): Promise<number> {
   if (!plan.changes || plan.intent === "undo") return await runAttached(LAUNCHER, plan.argv);
   const journal = new Journal(home);
   const needsNode = safeguard !== undefined && safeguard.kind !== "command";
-  await using tree = needsNode ? await reach({ home }) : undefined;
+  await using tree = needsNode ? await connectToNode({ home }) : undefined;
   const time = new Date().toISOString();
   const id = `ask-${time.slice(0, 23).replaceAll(":", ".")}`;
   const before = safeguard?.kind === "configuration" ? await generationOf(tree!) : undefined;

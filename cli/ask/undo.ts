@@ -10,7 +10,7 @@ import { runAttached } from "../command_line/attached.ts";
 import { Exit } from "../exit.ts";
 import { homeOf, USUAL_HOME } from "../home.ts";
 import { plural, print, printJson, printLines, printTable } from "../output.ts";
-import { reach } from "../reach.ts";
+import { connectToNode } from "../connect.ts";
 import { momentText } from "../text/field_text.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
@@ -57,7 +57,7 @@ async function undo(number: string | undefined, options: Options): Promise<void>
   if (isListing) return list(runs, options.json);
   const chosen = options.forget ? await journal.all() : runs.slice(Number(number ?? 1) - 1).slice(0, 1);
   const needsNode = chosen.some(({ places, generation }) => places.length > 0 || generation !== undefined);
-  await using tree = needsNode ? await reach({ home }) : undefined;
+  await using tree = needsNode ? await connectToNode({ home }) : undefined;
   if (options.forget) {
     if (options.dryRun) return would(chosen.map(({ command }) => `forget the plan ${command}`));
     for (const run of chosen) await journal.remove(run, tree);

@@ -8,7 +8,7 @@ import { OpenBorrow } from "./open_borrow.ts";
 import { secondsOf, waitSecondsOf } from "../command_line/option_values.ts";
 import { locate } from "../paths/locate.ts";
 import { printJson, printLines, table, visible, warn } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { DRY_RUN, dryRunNeeds, refuse, would } from "../command_line/dry_run.ts";
@@ -17,7 +17,7 @@ const TTL_SECONDS = 30;
 /** How long the node has to say why it has ended a borrow. */
 const REASON_MS = 1000;
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   readonly shared?: boolean;
   readonly nonblock?: boolean;
   readonly wait?: number;
@@ -30,7 +30,7 @@ interface Options extends Where {
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .usage("[options] <path> [--] <command...>")
     .argument("[path]", "a file or folder, in the node's tree or inside a mount")
     .argument("[command...]", "what to run")
@@ -75,7 +75,7 @@ async function borrow(given: string | undefined, words: string[], options: Optio
       given === undefined && !(list && end),
       "--list and --end take no path, and exclude each other",
     );
-    await using tree = await reach(options);
+    await using tree = await connectToNode(options);
     // Also for the list: this explains a node without borrows.
     const open = await OpenBorrow.open(tree);
     if (options.dryRun) {
@@ -88,15 +88,15 @@ async function borrow(given: string | undefined, words: string[], options: Optio
   checkUsage(given !== "", "The path is empty: is a variable not set?");
   checkUsage(words.length > 0, "Give a path and a command, or --list");
   checkUsage(!given!.includes("\n"), "A path with a newline cannot be borrowed: borrow its folder");
-  const { paths: [path], where } = await locate([given!], options, { prefersHere: true });
+  const { paths: [path], connectOptions } = await locate([given!], options, { prefersHere: true });
   const key = crypto.randomUUID();
   const keys = [...borrowKeysIn(Deno.env.get(BORROW_VARIABLE)), key].join(" ");
   // For the keeper, in which a mount finds the keys of a command that has emptied its environment.
   Deno.env.set(BORROW_VARIABLE, keys);
   using job = new Job(words, "borrow");
-  const open = await OpenBorrow.open(await reach({ ...where, aname: undefined }));
+  const open = await OpenBorrow.open(await connectToNode({ ...connectOptions, aname: undefined }));
   const ttlMs = (options.ttl ?? TTL_SECONDS) * 1000;
-  const whole = cleanPath(`${where.aname ?? ""}/${cleanPath(path)}`);
+  const whole = cleanPath(`${connectOptions.aname ?? ""}/${cleanPath(path)}`);
   // The borrow's time must not pass while the keeper starts.
   await job.ready;
   await open.say(options.shared ? "shared" : "exclusive", whole, ...settings(options, key, words[0]));

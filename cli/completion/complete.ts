@@ -3,7 +3,7 @@ import { Qt, type Tree } from "../../9p/mod.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { rootCommand } from "../dispatch.ts";
-import { reach } from "../reach.ts";
+import { connectToNode } from "../connect.ts";
 import { askServers, type ServerRow, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { type Context, expectedAfter, type Kind } from "./expected.ts";
 import { FILES, type Shell } from "./script.ts";
@@ -35,7 +35,7 @@ export async function complete(shell: Shell, line: string, replaced: string): Pr
 }
 
 async function namesOf(kind: Kind, word: string, { where, operands }: Context): Promise<string[]> {
-  await using tree = await reach(where);
+  await using tree = await connectToNode(where);
   const nameOf = ({ name }: { name: string }) => name;
   switch (kind) {
     case "paths":

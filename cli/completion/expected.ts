@@ -1,7 +1,7 @@
 import type { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
 import { usualArguments } from "../command_line/arguments.ts";
-import type { Where } from "../reach.ts";
+import type { ConnectOptions } from "../connect.ts";
 
 /** Names that only the node knows. */
 export type Kind = "paths" | "volumes" | "shares" | "snapshots" | "nodes" | "servers";
@@ -16,7 +16,7 @@ export interface Expected {
 }
 
 export interface Context {
-  readonly where: Where;
+  readonly where: ConnectOptions;
   /** The command's arguments before the cursor. */
   readonly operands: readonly string[];
 }

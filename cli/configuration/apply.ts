@@ -4,18 +4,18 @@ import { parseDurationIn } from "../../lib/amounts.ts";
 import { printAnswer, summaryOf } from "./print_answer.ts";
 import { request } from "./request.ts";
 import { Exit } from "../exit.ts";
-import { type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import { DRY_RUN } from "../command_line/dry_run.ts";
 import { plan } from "./plan.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   try?: number;
   confirm?: boolean;
   json?: boolean;
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[file]", "becomes the home's lux9.yaml; - is the standard input (default: that file as it is)")
     .option(
       "--try <time>",
@@ -41,7 +41,7 @@ Examples:
 
 async function apply(
   file: string | undefined,
-  { try: seconds, confirm, json, ...where }: Options,
+  { try: seconds, confirm, json, ...options }: Options,
 ): Promise<void> {
   if (confirm && (file !== undefined || seconds !== undefined)) {
     throw new Exit(
@@ -49,12 +49,12 @@ async function apply(
       "--confirm keeps the configuration that is on trial: give it no file and no --try",
     );
   }
-  if (where.dryRun) {
+  if (options.dryRun) {
     if (confirm) throw new Exit("usage", "--confirm replaces nothing: leave out --dry-run");
-    return await plan(file, { json, ...where });
+    return await plan(file, { json, ...options });
   }
   const answer = await request(
-    where,
+    options,
     confirm ? ["confirm"] : ["apply", ...seconds ? [`try=${seconds}`] : []],
     file,
   );

@@ -2,10 +2,10 @@ import type { Command } from "../command_line/command.ts";
 import { printAnswer } from "./print_answer.ts";
 import { request } from "./request.ts";
 import { plural } from "../output.ts";
-import { type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[file]", "a configuration, or - for the standard input (default: the home's lux9.yaml)")
     .option("--json", "as JSON")
     .details(`
@@ -18,8 +18,11 @@ Examples:
     .action(plan);
 }
 
-export async function plan(file: string | undefined, { json, ...where }: WhereAndJson): Promise<void> {
-  const answer = await request(where, ["plan"], file);
+export async function plan(
+  file: string | undefined,
+  { json, ...options }: ConnectAndJsonOptions,
+): Promise<void> {
+  const answer = await request(options, ["plan"], file);
   const { changes: { length }, isRunning } = answer;
   printAnswer(answer, json, [
     length === 0 ? "No changes" : `lux9 apply would make ${plural(length, "change")}`,

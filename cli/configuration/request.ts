@@ -7,22 +7,26 @@ import { quoteWord } from "../../servers/ctl/mod.ts";
 import { Exit } from "../exit.ts";
 import { homeOf, isHome } from "../home.ts";
 import { withHome } from "../mesh/take_home.ts";
-import { reach, type Where } from "../reach.ts";
+import { type ConnectOptions, connectToNode } from "../connect.ts";
 import { type Answer, parseRequest } from "../../services/configuration/requests.ts";
 import { answerWithoutNode } from "../../services/configuration/stopped_node.ts";
 
 const CTL = "/configuration/ctl";
 
 /** Gives a line to the owner of the configuration, with the contents of `file` (`-`: the standard input). Works without a node. */
-export async function request(where: Where, line: readonly string[], file?: string): Promise<Answer> {
+export async function request(
+  options: ConnectOptions,
+  line: readonly string[],
+  file?: string,
+): Promise<Answer> {
   const contents = file === undefined ? undefined : await contentsOf(file);
   const name = file === "-" ? "stdin" : file?.replaceAll("\n", " ");
-  return await requestWith(where, line, name, contents);
+  return await requestWith(options, line, name, contents);
 }
 
 /** Like `request`, with contents that are already read. Errors call them `name`. */
 export async function requestWith(
-  where: Where,
+  options: ConnectOptions,
   line: readonly string[],
   name?: string,
   contents?: Uint8Array,
@@ -38,11 +42,11 @@ export async function requestWith(
     return await answerWithoutNode(home, SERVICE_KEYS, parseRequest(words), contents);
   }
   // Taking a home would create it.
-  if (line[0] === "plan" && where.addr === undefined && !isHome(homeOf(where.home))) {
-    return await withoutNode(homeOf(where.home));
+  if (line[0] === "plan" && options.addr === undefined && !isHome(homeOf(options.home))) {
+    return await withoutNode(homeOf(options.home));
   }
-  return await withHome(where, async () => {
-    await using tree = await reach(where);
+  return await withHome(options, async () => {
+    await using tree = await connectToNode(options);
     return await ask(tree, words, contents);
   }, withoutNode);
 }

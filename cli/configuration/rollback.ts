@@ -6,7 +6,7 @@ import { request, requestWith } from "./request.ts";
 import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { printJson, printLines } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import {
   changeLines,
   generationLines,
@@ -15,13 +15,13 @@ import {
 } from "../../services/configuration/descriptions.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   list?: boolean;
   json?: boolean;
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[generation]", "its number in --list (default: the one before the current one)")
     .option("--list", "list the generations")
     .option("--json", "as JSON")
@@ -37,16 +37,16 @@ Examples:
     .action(rollback);
 }
 
-async function rollback(number: string | undefined, { list, json, ...where }: Options): Promise<void> {
+async function rollback(number: string | undefined, { list, json, ...options }: Options): Promise<void> {
   if (number !== undefined && (list || !/^[1-9]\d{0,9}$/.test(number))) {
     throw new Exit("usage", "Give either --list, or the number of a generation in that list");
   }
   if (list) {
-    const generations = await generationsOf(where);
+    const generations = await generationsOf(options);
     return json ? printJson(generations) : printLines(generationLines(generations));
   }
-  if (where.dryRun) {
-    const all = await generationsOf(where);
+  if (options.dryRun) {
+    const all = await generationsOf(options);
     const current = all.find(({ isCurrent }) => isCurrent);
     if (number === undefined && current?.isOnTrial) {
       return would(["end the trial, and put the earlier lux9.yaml back"], json);
@@ -54,32 +54,32 @@ async function rollback(number: string | undefined, { list, json, ...where }: Op
     const target = all.find((one) => one.number === Number(number ?? current?.parent)) ??
       refuse("There is no such earlier generation: see lux9 rollback --list");
     const name = `generation ${target.number}`;
-    const { changes } = await requestWith(where, ["plan"], name, await contentsOf(where, target.number));
+    const { changes } = await requestWith(options, ["plan"], name, await contentsOf(options, target.number));
     return would([
       `replace lux9.yaml by ${name} (${target.reason})`,
       ...changes.map((change) => `change ${changeLines([change]).map((line) => line.trim()).join("; ")}`),
     ], json);
   }
-  const answer = await request(where, ["rollback", ...number === undefined ? [] : [number]]);
+  const answer = await request(options, ["rollback", ...number === undefined ? [] : [number]]);
   printAnswer(answer, json, summaryOf(answer));
 }
 
-async function generationsOf(where: Where): Promise<ListedGeneration[]> {
-  await using tree = await reachIfRunning(where);
-  if (tree === undefined) return listGenerations(new Generations(homeOf(where.home)));
+async function generationsOf(options: ConnectOptions): Promise<ListedGeneration[]> {
+  await using tree = await connectIfRunning(options);
+  if (tree === undefined) return listGenerations(new Generations(homeOf(options.home)));
   return JSON.parse(await tree.readText("/configuration/generations.json"));
 }
 
-async function contentsOf(where: Where, generation: number): Promise<Uint8Array> {
-  await using tree = await reachIfRunning(where);
+async function contentsOf(options: ConnectOptions, generation: number): Promise<Uint8Array> {
+  await using tree = await connectIfRunning(options);
   const contents = tree === undefined
-    ? new Generations(homeOf(where.home)).required(generation)
+    ? new Generations(homeOf(options.home)).required(generation)
     : await tree.readText(`/configuration/texts/${generation}.yaml`);
   return typeof contents === "string" ? new TextEncoder().encode(contents) : contents;
 }
 
-async function reachIfRunning(where: Where): Promise<Tree | undefined> {
-  return await reach(where).catch((thrown) => {
-    if (where.addr !== undefined) throw thrown;
+async function connectIfRunning(options: ConnectOptions): Promise<Tree | undefined> {
+  return await connectToNode(options).catch((thrown) => {
+    if (options.addr !== undefined) throw thrown;
   }) ?? undefined;
 }

@@ -4,10 +4,10 @@ import { withUserFolder } from "../../node/users/mod.ts";
 import { printAnswer, summaryOf } from "./print_answer.ts";
 import { request } from "./request.ts";
 import { Exit } from "../exit.ts";
-import { type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<folder>", "a folder of the node's machine")
     .argument("<path>", "where it appears in the tree")
     .option("--json", "as JSON")
@@ -24,7 +24,7 @@ Examples:
 async function serve(
   folder: string,
   path: string,
-  { json, ...where }: WhereAndJson,
+  { json, ...options }: ConnectAndJsonOptions,
 ): Promise<void> {
   if (folder === "" || !path.startsWith("/")) {
     throw new Exit(
@@ -32,6 +32,6 @@ async function serve(
       "Give a folder, and then an absolute path in the tree: lux9 serve ~/photos /photos",
     );
   }
-  const answer = await request(where, ["serve", resolve(withUserFolder(folder)), path]);
+  const answer = await request(options, ["serve", resolve(withUserFolder(folder)), path]);
   printAnswer(answer, json, summaryOf(answer));
 }

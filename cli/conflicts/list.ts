@@ -1,24 +1,24 @@
 import type { Command } from "../command_line/command.ts";
 import { print, printJson, printTable, visible } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { conflictsIn } from "../../faces/client/conflicts/mod.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   volume?: string;
   json?: boolean;
 }
 
 export function defineList(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--volume <name>", "only conflicts in this volume")
     .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 conflicts ls\n  lux9 conflicts ls --json | jq -r '.[].path'")
     .action(list);
 }
 
-async function list({ volume, json, ...where }: Options): Promise<void> {
-  await using tree = await reach(where);
+async function list({ volume, json, ...options }: Options): Promise<void> {
+  await using tree = await connectToNode(options);
   const conflicts = await conflictsIn(tree, volume);
   if (json) return printJson(conflicts);
   if (conflicts.length === 0) return print("There are no conflicts");

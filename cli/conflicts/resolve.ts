@@ -2,7 +2,7 @@ import type { Command } from "../command_line/command.ts";
 import { locate } from "../paths/locate.ts";
 import { onPath } from "../on_path.ts";
 import { print, visible } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import {
   checkRemovable,
   checkReplaceable,
@@ -14,13 +14,13 @@ import {
 import { checkIntegrity } from "../../faces/client/databases/mod.ts";
 import { exitOnRefusal, PRINTED_NOTICES } from "../terminal/job_messages.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   keep?: boolean;
   dryRun?: boolean;
 }
 
 export function defineResolve(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<path...>", "conflict files")
     .option("--keep", "replace the version that won with the conflict file")
     .option("--dry-run", "show the changes without making them")
@@ -35,12 +35,12 @@ Examples:
 }
 
 async function resolve(given: readonly string[], { keep, dryRun, ...options }: Options): Promise<void> {
-  const { paths, where } = await locate(given, options, {
+  const { paths, connectOptions } = await locate(given, options, {
     prefersHere: true,
     changes: true,
     mustExist: true,
   });
-  await using tree = await reach(where);
+  await using tree = await connectToNode(connectOptions);
   for (const path of paths) {
     const { of } = await onPath(path, () => conflictAt(tree, path));
     const kept = keep ? path : of;

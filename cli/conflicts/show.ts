@@ -5,7 +5,7 @@ import { locate } from "../paths/locate.ts";
 import { onPath } from "../on_path.ts";
 import { print, printJson, visible } from "../output.ts";
 import { childFolder, findTool } from "../system_tools.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { conflictAt, isThere } from "../../faces/client/conflicts/mod.ts";
 
@@ -13,16 +13,16 @@ import { conflictAt, isThere } from "../../faces/client/conflicts/mod.ts";
 const COMPARED_BYTES_MAX = 1024 * 1024;
 
 export function defineShow(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<path>", "the conflict file")
     .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 conflicts show /data/plan.md.conflict-Qm4-1c2d3e4f")
     .action(show);
 }
 
-async function show(given: string, options: WhereAndJson): Promise<void> {
-  const { paths: [path], where } = await locate([given], options, { prefersHere: true });
-  await using tree = await reach(where);
+async function show(given: string, options: ConnectAndJsonOptions): Promise<void> {
+  const { paths: [path], connectOptions } = await locate([given], options, { prefersHere: true });
+  await using tree = await connectToNode(connectOptions);
   const { of, lost, by, node, ofNode, sec, size } = await onPath(path, () => conflictAt(tree, path));
   if (options.json) return printJson({ path, of, lost, by, node, ofNode, sec, size });
   print(`${visible(path)} lost its ${lost} to ${visible(of)}`);

@@ -2,11 +2,11 @@ import { collect } from "../command_line/arguments.ts";
 import type { Command } from "../command_line/command.ts";
 import { type CpuOptions, runOn } from "./run_on.ts";
 import { Exit } from "../exit.ts";
-import { withWhere } from "../reach.ts";
+import { withConnectOptions } from "../connect.ts";
 import { DRY_RUN, dryRunNeeds } from "../command_line/dry_run.ts";
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[words...]", "the node, unless --near is given, and then the command")
     .usage("[options] <node> [--] [command...]")
     .option("--near <path>", "run on the least busy node that holds this path of the tree, and show it there")

@@ -3,7 +3,7 @@ import { Exit } from "../exit.ts";
 import { homePath } from "../home.ts";
 import { locate } from "../paths/locate.ts";
 import { visible, warn } from "../output.ts";
-import type { Where } from "../reach.ts";
+import type { ConnectOptions } from "../connect.ts";
 import { inMount } from "../paths/in_mount.ts";
 
 export interface OfferOptions {
@@ -27,7 +27,7 @@ export interface Offered {
 }
 
 /** The folders that a command line offers, and the job's working directory. */
-export async function offeredBy(options: OfferOptions & Where): Promise<Offered> {
+export async function offeredBy(options: OfferOptions & ConnectOptions): Promise<Offered> {
   const named = [
     ...await Promise.all((options.folder ?? []).map((text) => folderOffer(parse(text, "--folder"), options))),
     ...(options.bind ?? []).map((text) => treeOffer(parse(text, "--bind"))),
@@ -74,12 +74,15 @@ function parse(text: string, flag: string): Parsed {
 }
 
 /** The node cannot serve a folder inside its own mount as one of the machine, so that is offered by its path in the tree. */
-async function folderOffer({ source, target, write }: Parsed, where: Where): Promise<OfferedFolder> {
+async function folderOffer(
+  { source, target, write }: Parsed,
+  options: ConnectOptions,
+): Promise<OfferedFolder> {
   const path = realOf(source);
   const info = statIfThere(path);
   if (!info?.isDirectory) throw new NineError("ENOTDIR", `${visible(source)} is no folder of this machine`);
   const inTree = (await inMount(path))?.isOwnMount
-    ? (await locate([path], where, { prefersHere: true })).paths[0]
+    ? (await locate([path], options, { prefersHere: true })).paths[0]
     : path;
   return { path: inTree, target: target ?? path, write, ...inTree === path && { inode: info.ino! } };
 }

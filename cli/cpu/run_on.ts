@@ -3,14 +3,14 @@ import { reasonOf } from "../../os/mod.ts";
 import type { JobBind, JobRequest } from "../../services/cpu/server/mod.ts";
 import { Exit } from "../exit.ts";
 import { print, visible, warn } from "../output.ts";
-import { reach, type Where } from "../reach.ts";
+import { type ConnectOptions, connectToNode } from "../connect.ts";
 import { attend, FAILED } from "./attend.ts";
 import { type Offered, offeredBy, type OfferOptions } from "./offered.ts";
 import { jobNumberOf, RemoteJob, type Target } from "./remote_job.ts";
 import { terminalSize } from "../terminal/terminal_size.ts";
 import { treePath } from "../paths/locate.ts";
 
-export interface CpuOptions extends Where, OfferOptions {
+export interface CpuOptions extends ConnectOptions, OfferOptions {
   readonly near?: string;
   readonly env?: readonly string[];
   readonly tty?: boolean;
@@ -39,7 +39,7 @@ export async function runOn(words: readonly string[], options: CpuOptions): Prom
   try {
     const offered = id !== undefined || jobs ? undefined : await offeredBy(options);
     // Not closed: the exit does that, also where a request is stuck.
-    const tree = await reach(options);
+    const tree = await connectToNode(options);
     if (offered) return await start(tree, node, command, offered, options);
     const manage = await loadManage();
     if (attach !== undefined) return await manage.comeBack(tree, node, id!, options.stdin);

@@ -12,14 +12,14 @@ import { absolute, temporaryFolder } from "../machine_paths.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
 import { plural, print, printJson, visible } from "../output.ts";
-import { type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import { findTool } from "../system_tools.ts";
 import { progress } from "../terminal/mod.ts";
 import { deployHost, type Outcome } from "./deploy_host.ts";
 import { type Entry, hostsOf, isFleetFile, isNodeOf, ROLES } from "./fleet.ts";
 import { FleetRecord } from "./fleet_record.ts";
 
-interface Options extends Where, Omit<Entry, "host"> {
+interface Options extends ConnectOptions, Omit<Entry, "host"> {
   json?: boolean;
 }
 
@@ -27,7 +27,7 @@ interface Options extends Where, Omit<Entry, "host"> {
 const HOSTS_AT_ONCE = 8;
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<host>", "a destination of ssh, or a .yaml file that lists hosts")
     .option("--name <node>", "its name in the mesh (default: the name of the host)")
     .addOption(new Option("--role <role>", "its role; a new node is a member without this").choices(ROLES))
@@ -48,20 +48,20 @@ Examples:
     .action(deploy);
 }
 
-async function deploy(target: string, { name, role, config, json, ...where }: Options): Promise<void> {
+async function deploy(target: string, { name, role, config, json, ...options }: Options): Promise<void> {
   const hosts = await hostsOf(target, { name, role, config });
   if (!findTool("ssh")) {
     throw new Exit("failed", "This needs the program ssh (Debian: apt-get install openssh-client)");
   }
-  const { dryRun } = where;
+  const { dryRun } = options;
   const archives: Partial<Record<Architecture, Promise<string>>> = {};
   const archiveFor = (arch: Architecture) => archives[arch] ??= pack(arch);
   const outcomes: Outcome[] = [];
   let unlisted: string[] | undefined;
-  await withMesh(where, async (tree) => {
+  await withMesh(options, async (tree) => {
     const { role, id, members } = await meshStatusOf(tree);
     if (role !== "admin") throw new Exit("failed", `This node is a ${role}: run lux9 deploy on an admin`);
-    const fleet = isFleetFile(target) ? await FleetRecord.open(homeOf(where.home), id) : undefined;
+    const fleet = isFleetFile(target) ? await FleetRecord.open(homeOf(options.home), id) : undefined;
     unlisted = fleet &&
       members.filter((one) => one.way !== "self" && !hosts.some((host) => isNodeOf(host, one))).map((
         { name },

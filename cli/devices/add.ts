@@ -6,13 +6,13 @@ import { errnoOf, NineError, reasonOf, resolvePath } from "../../os/mod.ts";
 import { checkedYaml } from "../../lib/yaml/mod.ts";
 import { Exit } from "../exit.ts";
 import { print, printJson, visible } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import type { DeviceRow } from "../../services/hosting/mod.ts";
 import { DRIVERS, REGISTER_MAP } from "../../services/hosting/devices/settings.ts";
 
 type Driver = typeof DRIVERS[number];
 
-interface Options extends WhereAndJson {
+interface Options extends ConnectAndJsonOptions {
   line?: string;
   map?: string;
   id?: number;
@@ -30,7 +30,7 @@ const DRIVERS_OF_OPTION: Readonly<Record<string, readonly Driver[]>> = {
 };
 
 export function defineAdd(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<name>", "its name in /dev")
     .addArgument(new Argument("<driver>", "its kind").choices(DRIVERS))
     .argument("[device]", "a path on the node's machine, or HOST:PORT for Modbus TCP")
@@ -83,7 +83,7 @@ async function add(
     ...map && await readMap(map),
     ...id !== undefined && { id },
   };
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   const row = await askServers<DeviceRow>(tree, ["dev-add", name, JSON.stringify(entry)]);
   if (options.json) printJson(row);
   else print(visible(row.trouble ? `Added /dev/${name}, but ${row.trouble}` : `Added /dev/${name}`));

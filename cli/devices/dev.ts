@@ -2,7 +2,12 @@ import type { Command } from "../command_line/command.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
 import { addSubcommands } from "../command_line/subcommands.ts";
 import { print, printJson, printLines, table, visible } from "../output.ts";
-import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
+import {
+  type ConnectAndJsonOptions,
+  type ConnectOptions,
+  connectToNode,
+  withConnectOptions,
+} from "../connect.ts";
 import { defineAdd } from "./add.ts";
 import type { DeviceRow } from "../../services/hosting/mod.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
@@ -24,11 +29,11 @@ Examples:
 }
 
 function defineList(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 dev ls")
-    .action(async ({ json, ...where }: WhereAndJson) => {
-      await using tree = await reach(where);
+    .action(async ({ json, ...options }: ConnectAndJsonOptions) => {
+      await using tree = await connectToNode(options);
       const devices = await askServers<DeviceRow[]>(tree, ["dev-ls"]);
       if (json) return printJson(devices);
       if (devices.length === 0) return print("There are no devices: lux9 dev add runs a driver");
@@ -41,13 +46,13 @@ function defineList(command: Command): void {
 }
 
 function defineRemove(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<name>", "its name in /dev")
     .option(...DRY_RUN)
     .details("\nIt also takes the device from all who were allowed it.\n\nExamples:\n  lux9 dev rm gps")
-    .action(async (name: string, where: Where) => {
-      await using tree = await reach(where);
-      if (where.dryRun) {
+    .action(async (name: string, options: ConnectOptions) => {
+      await using tree = await connectToNode(options);
+      if (options.dryRun) {
         const devices = await askServers<DeviceRow[]>(tree, ["dev-ls"]);
         if (!devices.some((one) => one.name === name)) {
           refuse(`There is no device ${name}: lux9 dev ls lists them`);

@@ -7,7 +7,7 @@ import { checkForInstall, install } from "../translators/modules/installed.ts";
 import { readModuleFiles } from "../translators/modules/module_files.ts";
 import { unpackedImage } from "./oci/mod.ts";
 import { note, print, visible } from "../output.ts";
-import { reach } from "../reach.ts";
+import { connectToNode } from "../connect.ts";
 import { lastWords, runSandboxed } from "./run_sandboxed.ts";
 import { approve, findWorkspace, isApproved, revoke, type Workspace } from "./workspace.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
@@ -93,7 +93,7 @@ async function allow(workspace: Workspace, hash: string, home: string): Promise<
 async function provideTranslators({ folder, settings }: Workspace, home: string): Promise<void> {
   const wanted = Object.entries(settings.translators);
   if (wanted.length === 0) return;
-  await using tree = await reach({ home });
+  await using tree = await connectToNode({ home });
   for (const [name, hash] of wanted) {
     const refuse = (reason: string): never => {
       throw new Exit(

@@ -8,7 +8,7 @@ import { remote } from "../../servers/remote/mod.ts";
 import { homePath } from "../home.ts";
 import { containerOf } from "../home_container.ts";
 import { visible, warn } from "../output.ts";
-import { addressOf, reach } from "../reach.ts";
+import { addressOf, connectToNode } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 import { RelayedTerminal } from "./relayed_terminal.ts";
 import { scopesOf, type TreeBind } from "./tree_bind.ts";
@@ -49,7 +49,7 @@ async function runToEnd(run: Run): Promise<Ending> {
   const poller = new Poller({ isShared: true });
   const address = addressOf({ home });
   // For exit code 3 at once: the remote tree would wait for the node.
-  if (treeBinds.length > 0) await (await reach({ home }))[Symbol.asyncDispose]();
+  if (treeBinds.length > 0) await (await connectToNode({ home }))[Symbol.asyncDispose]();
   await using tree = remote((signal) => dialPolled(address, poller, signal), {
     name: formatAddress(address),
     uname: delegatedUname({ user, scopes: scopesOf(treeBinds) }),

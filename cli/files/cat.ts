@@ -7,7 +7,7 @@ import { versionInstead } from "../copy/source_path.ts";
 import { Exit } from "../exit.ts";
 import { locate } from "../paths/locate.ts";
 import { printBytes, warn } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { failureOn } from "../on_path.ts";
 import { hidingWarning } from "../text/hidden_output.ts";
@@ -16,7 +16,7 @@ const loadAgreed = (): Promise<typeof import("../agreed/ask.ts")> =>
   import(import.meta.resolve("../agreed/ask.ts"));
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<path...>", "the files to print")
     .option("--final", "of /agreed: ask the voters, and print what is final now")
     .details(`
@@ -28,11 +28,11 @@ Examples:
     .action(cat);
 }
 
-async function cat(given: string[], options: Where & { final?: boolean }): Promise<void> {
-  const { paths, where } = await locate(given, options, { prefersHere: true });
+async function cat(given: string[], options: ConnectOptions & { final?: boolean }): Promise<void> {
+  const { paths, connectOptions } = await locate(given, options, { prefersHere: true });
   const agreed = options.final ? await loadAgreed() : undefined;
   for (const path of paths) agreed?.belowAgreed(cleanPath(path), "--final");
-  await using tree = await reach(where);
+  await using tree = await connectToNode(connectOptions);
   let failed = 0;
   for (const path of paths) {
     try {

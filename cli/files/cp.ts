@@ -4,13 +4,13 @@ import { eachSource, operandsOf } from "../copy/each_source.ts";
 import { copySource } from "./copy_source.ts";
 import { printNotes } from "../copy/translator_notes.ts";
 import { onPath } from "../on_path.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { into, type TransferOptions, transferWithReason, withTransferFlags } from "../copy/transfer.ts";
 import { baseName, cleanPath, isDirectory } from "../tree_paths.ts";
 import { locate } from "../paths/locate.ts";
 
 export function define(command: Command): void {
-  withTransferFlags(withWhere(command))
+  withTransferFlags(withConnectOptions(command))
     .usage("[options] <source...> <target>")
     .argument(
       "<path...>",
@@ -28,11 +28,11 @@ Examples:
     .action(cp);
 }
 
-async function cp(given: string[], options: Where & TransferOptions): Promise<void> {
+async function cp(given: string[], options: ConnectOptions & TransferOptions): Promise<void> {
   const { sources } = operandsOf(given);
-  const { paths, where } = await locate(given, options, (i) => ({ changes: i === sources.length }));
+  const { paths, connectOptions } = await locate(given, options, (i) => ({ changes: i === sources.length }));
   const operands = operandsOf(paths);
-  await using tree = await reach(where);
+  await using tree = await connectToNode(connectOptions);
   const side = remoteSide(tree);
   const target = { side, path: cleanPath(operands.target) };
   const isInto = () => isDirectory(tree, target.path);

@@ -3,14 +3,14 @@ import { usageOf, volumesOf } from "../../faces/client/control/mod.ts";
 import type { Usage, UsageReport } from "../../state/volume/mod.ts";
 import { locate } from "../paths/locate.ts";
 import { note, plural, printJson, printTable, visible } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { inVolume } from "../../services/jobs/volume_path.ts";
 
 type Shown = UsageReport & { readonly path: string; readonly volume: string };
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[paths...]", "folders or files in volumes, also removed ones; all volumes if none is given")
     .option("--json", "as JSON")
     .details(`
@@ -25,9 +25,9 @@ Examples:
     .action(du);
 }
 
-async function du(given: string[], { json, ...options }: WhereAndJson): Promise<void> {
-  const { paths, where } = await locate(given, options, { prefersHere: true, needsVolume: true });
-  await using tree = await reach(where);
+async function du(given: string[], { json, ...options }: ConnectAndJsonOptions): Promise<void> {
+  const { paths, connectOptions } = await locate(given, options, { prefersHere: true, needsVolume: true });
+  await using tree = await connectToNode(connectOptions);
   const volumes = await volumesOf(tree);
   const asked = paths.length > 0
     ? paths.map((path) => inVolume(volumes, path))

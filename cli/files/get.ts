@@ -7,7 +7,7 @@ import { machineSide } from "../copy/machine_side.ts";
 import { copySource } from "./copy_source.ts";
 import { printNotes } from "../copy/translator_notes.ts";
 import { onPath } from "../on_path.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { into, type TransferOptions, transferWithReason, withTransferFlags } from "../copy/transfer.ts";
 import { baseName } from "../tree_paths.ts";
 import { printFile } from "./cat.ts";
@@ -18,7 +18,7 @@ import { hasDatabaseSize } from "../../state/store/sqlite_files.ts";
 import { loadDatabases } from "../copy/database_copies.ts";
 
 export function define(command: Command): void {
-  withTransferFlags(withWhere(command))
+  withTransferFlags(withConnectOptions(command))
     .usage("[options] <path...> [target]")
     .argument(
       "<path...>",
@@ -36,11 +36,11 @@ Examples:
     .action(get);
 }
 
-async function get(paths: string[], options: Where & TransferOptions): Promise<void> {
+async function get(paths: string[], options: ConnectOptions & TransferOptions): Promise<void> {
   const given = operandsOf(paths.length === 1 ? [...paths, "."] : paths);
-  const { paths: sources, where } = await locate(given.sources, options);
+  const { paths: sources, connectOptions } = await locate(given.sources, options);
   const operands = { ...given, sources };
-  await using tree = await reach(where);
+  await using tree = await connectToNode(connectOptions);
   if (operands.target === "-") {
     for (const path of operands.sources) {
       const from = await onPath(path, () => copySource(tree, path));

@@ -8,11 +8,11 @@ import { Exit } from "../exit.ts";
 import { shortSize } from "../../lib/text/bytes_text.ts";
 import { describe, longRow, nameText, typeName } from "../text/file_text.ts";
 import { print, printJson, printLines, table, visible, warn } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { failureOn } from "../on_path.ts";
 import { locate } from "../paths/locate.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   long?: boolean;
   all?: boolean;
   humanReadable?: boolean;
@@ -28,7 +28,7 @@ interface Options extends Where {
 const ASKED_MAX = 64;
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[path...]", "the paths to list", ["/"])
     .option("-l, --long", "with type, permissions, owner, size and time")
     .option("--human-readable", "with -l: sizes as 12K and 3.4M; also as -lh")
@@ -60,8 +60,8 @@ interface Listed {
 }
 
 async function ls(given: string[], options: Options): Promise<void> {
-  const { paths, where } = await locate(given, options);
-  await using tree = await reach(where);
+  const { paths, connectOptions } = await locate(given, options);
+  await using tree = await connectToNode(connectOptions);
   const json: unknown[] = [];
   const withTitles = (paths.length > 1 || options.recursive === true) && !options.directory;
   let failed = 0;

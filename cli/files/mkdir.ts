@@ -3,17 +3,17 @@ import { namesOf, pathOf, type Tree } from "../../9p/client_only.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { isDirectory } from "../tree_paths.ts";
 import { locate } from "../paths/locate.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   parents?: boolean;
   mode?: string;
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<path...>", "the directories to make")
     .option("-p, --parents", "make missing parents too; an existing directory is no error")
     .option("-m, --mode <octal>", "permissions (default: 777 less the bits of the umask)")
@@ -30,8 +30,8 @@ async function mkdir(given: string[], options: Options): Promise<void> {
     throw new Exit("usage", `--mode ${text}: write permissions in octal, as 755`);
   }
   const mode = text === undefined ? defaultMode() : parseInt(text, 8);
-  const { paths, where } = await locate(given, options, { changes: true });
-  await using tree = await reach(where);
+  const { paths, connectOptions } = await locate(given, options, { changes: true });
+  await using tree = await connectToNode(connectOptions);
   for (const path of paths) {
     await onPath(path, () => options.parents ? mkdirs(tree, namesOf(path), mode) : tree.mkdir(path, mode));
   }

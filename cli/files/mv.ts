@@ -4,7 +4,7 @@ import { eachSource, operandsOf } from "../copy/each_source.ts";
 import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
 import { print, visible } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import {
   type CopyFlags,
   moveByCopy,
@@ -19,7 +19,7 @@ import { hasDatabaseSize, splitCompanion } from "../../state/store/sqlite_files.
 import { loadDatabases } from "../copy/database_copies.ts";
 
 export function define(command: Command): void {
-  withCopyFlags(withWhere(command))
+  withCopyFlags(withConnectOptions(command))
     .usage("[options] <source...> <target>")
     .argument(
       "<path...>",
@@ -35,7 +35,7 @@ Examples:
     .action(mv);
 }
 
-async function mv(paths: string[], options: Where & CopyFlags): Promise<void> {
+async function mv(paths: string[], options: ConnectOptions & CopyFlags): Promise<void> {
   const operands = operandsOf(paths);
   const refusals = await machinePathRefusals(paths, options);
   if (refusals.has(operands.target)) {
@@ -44,7 +44,7 @@ async function mv(paths: string[], options: Where & CopyFlags): Promise<void> {
       Array.from(refusals.values(), ({ message }) => message).join("\n"),
     );
   }
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   await eachSource(operands, {
     isDirectory: (target) => isDirectory(tree, cleanPath(target)),
     nameOf: baseName,

@@ -12,7 +12,7 @@ import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
 import { note } from "../output.ts";
 import { nodeRemarks } from "../policies/node_remarks.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 import {
   INPUT_PATH,
@@ -27,7 +27,7 @@ import { locate } from "../paths/locate.ts";
 import { previewWrite } from "../copy/preview.ts";
 
 export function define(command: Command): void {
-  withTransferFlags(withWhere(command))
+  withTransferFlags(withConnectOptions(command))
     .usage("[options] <file...> <target>")
     .argument(
       "<path...>",
@@ -49,7 +49,10 @@ Examples:
     .action(put);
 }
 
-async function put(paths: string[], options: Where & TransferOptions & AgreedOptions): Promise<void> {
+async function put(
+  paths: string[],
+  options: ConnectOptions & TransferOptions & AgreedOptions,
+): Promise<void> {
   const operands = operandsOf(paths);
   const isInput = operands.sources.includes("-");
   if (isInput && operands.sources.length > 1) {
@@ -61,8 +64,8 @@ async function put(paths: string[], options: Where & TransferOptions & AgreedOpt
   if (waits && (isTree || options.preserve)) {
     throw new Exit("usage", "--final, --if-version and --fence are for single files, without -r and -p");
   }
-  const { paths: [path], where } = await locate([operands.target], options, { changes: true });
-  await using tree = await reach(where);
+  const { paths: [path], connectOptions } = await locate([operands.target], options, { changes: true });
+  await using tree = await connectToNode(connectOptions);
   // The progress line would overwrite the user's typing.
   if (isInput && Deno.stdin.isTerminal()) progress.end();
   using machine = machineSide();

@@ -3,13 +3,13 @@ import { Qt } from "../../9p/client_only.ts";
 import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { print, visible, warn } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { cleanPath, removeTree } from "../tree_paths.ts";
 import { failureOn } from "../on_path.ts";
 import { machinePathRefusals } from "../paths/tree_only.ts";
 import { checkConflictClosed } from "./check_conflict_closed.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   recursive?: boolean;
   force?: boolean;
   verbose?: boolean;
@@ -17,7 +17,7 @@ interface Options extends Where {
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<path...>", "the files to remove")
     .option("-r, --recursive", "remove directories with everything in them")
     .option("-f, --force", "ignore files that do not exist")
@@ -32,7 +32,7 @@ Examples:
 
 async function rm(paths: string[], options: Options): Promise<void> {
   const ofMachine = await machinePathRefusals(paths.filter((path) => !refusalOf(path)), options);
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   let failed = 0;
   const fail = (path: string, thrown: unknown) => {
     failed++;

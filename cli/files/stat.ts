@@ -6,15 +6,15 @@ import { describe, modeText, typeName } from "../text/file_text.ts";
 import { locate } from "../paths/locate.ts";
 import { printJson, printTable, visible } from "../output.ts";
 import { onPath } from "../on_path.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   follow?: boolean;
   json?: boolean;
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<path...>", "the files to show")
     .option("-L, --follow", "follow a symbolic link to its target")
     .option("--json", "as JSON")
@@ -27,8 +27,8 @@ Examples:
 }
 
 async function stat(given: string[], { follow, json, ...options }: Options): Promise<void> {
-  const { paths, where } = await locate(given, options, { prefersHere: true });
-  await using tree = await reach(where);
+  const { paths, connectOptions } = await locate(given, options, { prefersHere: true });
+  await using tree = await connectToNode(connectOptions);
   const all: Record<string, unknown>[] = [];
   for (const path of paths) {
     const found = await onPath(path, () => sourcePath(tree, path));

@@ -4,11 +4,11 @@ import { checkOutput } from "../copy/standard_streams.ts";
 import { Exit } from "../exit.ts";
 import { printBytes, visible, warn } from "../output.ts";
 import { onPath } from "../on_path.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 import { locate } from "../paths/locate.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   lines: string;
   follow: boolean;
 }
@@ -21,7 +21,7 @@ const BACK_BYTES_MAX = 16 * 1024 * 1024;
 const NEWLINE = 10;
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<path>", "the file to follow")
     .option("-n, --lines <count>", "how many existing lines to print", "10")
     .option("--no-follow", "stop at the end of the file")
@@ -39,8 +39,8 @@ async function tail(given: string, options: Options): Promise<void> {
   if (!Number.isInteger(lines) || lines < 0) {
     throw new Exit("usage", `--lines ${options.lines}: write a whole number, as 10`);
   }
-  const { paths: [path], where } = await locate([given], options);
-  await using tree = await reach(where);
+  const { paths: [path], connectOptions } = await locate([given], options);
+  await using tree = await connectToNode(connectOptions);
   await using file = await onPath(path, () => tree.open(path, O.RDONLY));
   await onPath(path, () => checkOutput(file));
   progress.end();

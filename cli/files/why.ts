@@ -7,13 +7,13 @@ import { explanationOf } from "../text/explanation.ts";
 import { type Level, withLevel } from "../command_line/level.ts";
 import { locate } from "../paths/locate.ts";
 import { print, printJson, printTable, visible } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { isWithin } from "../../os/mod.ts";
 import { cacheText } from "../volumes/cache_text.ts";
 
 export function define(command: Command): void {
-  withLevel(withWhere(command), "only the last reason", "also who asked, and how often")
+  withLevel(withConnectOptions(command), "only the last reason", "also who asked, and how often")
     .argument("[path]", "the path that failed, in the node's tree or inside a mount", "/")
     .option("--json", "as JSON")
     .details(`
@@ -31,10 +31,10 @@ Examples:
 
 async function why(
   given: string,
-  { json, level, ...options }: WhereAndJson & { level: Level },
+  { json, level, ...options }: ConnectAndJsonOptions & { level: Level },
 ): Promise<void> {
-  const { paths: [path], where } = await locate([given], options, { prefersHere: true });
-  await using tree = await reach(where);
+  const { paths: [path], connectOptions } = await locate([given], options, { prefersHere: true });
+  await using tree = await connectToNode(connectOptions);
   const clean = cleanPath(path);
   const errors = (await readErrors(tree)).filter((error) => isAbout(error, clean));
   if (json) return printJson(errors);

@@ -17,7 +17,12 @@ import {
 } from "../../services/jobs/folders/sync_folder.ts";
 import { defineRemove } from "./remove_folder.ts";
 import { print, printJson, printTable, shellWord, visible } from "../output.ts";
-import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
+import {
+  type ConnectAndJsonOptions,
+  type ConnectOptions,
+  connectToNode,
+  withConnectOptions,
+} from "../connect.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { runAttached } from "../command_line/attached.ts";
@@ -26,7 +31,7 @@ import { massDeletionText } from "../../services/folders/mass_deletion_text.ts";
 import { setUpFolder } from "../../services/jobs/folders/set_up_folder.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
-interface AddOptions extends Where {
+interface AddOptions extends ConnectOptions {
   receiveOnly?: boolean;
   sendOnly?: boolean;
   thin?: boolean;
@@ -97,7 +102,7 @@ Examples:
 }
 
 function defineAdd(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<folder>", "a folder of this machine")
     .argument("[path]", "a directory in a volume (default: /data/NAME; in a mesh, the shared volume NAME)")
     .addOption(new Option("--receive-only", "changes in the folder stay there").conflicts("sendOnly"))
@@ -124,20 +129,20 @@ Examples:
 async function add(
   given: string,
   path: string | undefined,
-  { receiveOnly, sendOnly, thin, wait, ...where }: AddOptions,
+  { receiveOnly, sendOnly, thin, wait, ...options }: AddOptions,
 ): Promise<void> {
   if (path !== undefined && !path.startsWith("/")) {
     throw new Exit("usage", `${visible(path)} is not a path of the tree, such as /data/notes`);
   }
-  await using tree = await reach(where);
+  await using tree = await connectToNode(options);
   const inMesh = await setUpFolder(TERMINAL, tree, given, { path, receiveOnly, sendOnly, thin, wait });
-  if (inMesh) await addInMesh(inMesh.words, inMesh.direction, { thin, wait, ...where });
+  if (inMesh) await addInMesh(inMesh.words, inMesh.direction, { thin, wait, ...options });
 }
 
 async function addInMesh(
   words: string[],
   direction: string,
-  { thin, wait, ...where }: AddOptions,
+  { thin, wait, ...options }: AddOptions,
 ): Promise<void> {
   if (!wait || direction === (words[0] === "share" ? "receive-only" : "send-only")) {
     throw new Exit(
@@ -145,22 +150,22 @@ async function addInMesh(
       `Without PATH this runs lux9 ${words[0]}, which has no --${wait ? direction : "no-wait"}: give a PATH`,
     );
   }
-  const flags = Object.entries(where).map(([name, value]) => `--${name}=${value}`);
+  const flags = Object.entries(options).map(([name, value]) => `--${name}=${value}`);
   if (direction !== "both") flags.push(`--${direction}`);
   if (thin) flags.push("--thin");
   if (await runAttached("/bin/sh", [LAUNCHER, ...words, ...flags]) !== 0) throw new Exit("failed", "");
 }
 
 function defineList(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[folder]", "only this one, with up to 100 names that are not in sync")
     .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 folder ls\n  lux9 folder ls --json | jq -r '.[].state'")
     .action(list);
 }
 
-async function list(given: string | undefined, { json, ...where }: WhereAndJson): Promise<void> {
-  await using tree = await reach(where);
+async function list(given: string | undefined, { json, ...options }: ConnectAndJsonOptions): Promise<void> {
+  await using tree = await connectToNode(options);
   const only = given === undefined ? undefined : await folderOf(tree, given);
   const rows = (await foldersOf(tree)).filter(({ folder }) => only === undefined || folder === only);
   if (only !== undefined && rows.length === 0) {
@@ -223,13 +228,13 @@ function orderOf(verb: string, help: string): (command: Command) => void {
 function onFolder(verb: string, help: string, act: (tree: Tree, folder: string) => Promise<unknown>) {
   return (command: Command): void => {
     if (verb in EFFECTS) command.option(...DRY_RUN);
-    withWhere(command)
+    withConnectOptions(command)
       .argument("<folder>", "a synced folder")
       .details(`${help && `\n${help}\n`}\nExamples:\n  lux9 folder ${verb} ~/notes`)
-      .action(async (given: string, where: Where) => {
-        await using tree = await reach(where);
+      .action(async (given: string, options: ConnectOptions) => {
+        await using tree = await connectToNode(options);
         const folder = await folderOf(tree, given);
-        if (!where.dryRun) {
+        if (!options.dryRun) {
           await act(tree, folder);
           return;
         }

@@ -5,7 +5,7 @@ import type { Command } from "../command_line/command.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { print, shellWord, visible, warn } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 import {
   folderOf,
@@ -15,13 +15,13 @@ import {
 } from "../../services/jobs/folders/folder_files.ts";
 import { addFlags } from "../../services/folders/sync/add_flags.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   force?: boolean;
   forget?: boolean;
 }
 
 export function defineRemove(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<folder>", "a synced folder")
     .addOption(
       new Option("--force", "for a thin folder: leave its large files only in the folder").conflicts(
@@ -41,12 +41,12 @@ Examples:
     .action(remove);
 }
 
-async function remove(given: string, { force, forget, ...where }: Options): Promise<void> {
-  await using tree = await reach(where);
+async function remove(given: string, { force, forget, ...options }: Options): Promise<void> {
+  await using tree = await connectToNode(options);
   const folder = await folderOf(tree, given);
   const row = (await foldersOf(tree)).find((one) => one.folder === folder);
   const how = [...force ? ["force"] : [], ...forget ? ["forget"] : []];
-  if (where.dryRun) return await preview(tree, folder, row, how);
+  if (options.dryRun) return await preview(tree, folder, row, how);
   // Without a row, the command works only for a thin folder that has left lux9.yaml.
   const isThin = row === undefined || row.thin;
   if (isThin && how.length === 0) progress.tell("Copying the large files into the volume");

@@ -3,19 +3,19 @@ import { order, volumeOf } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { flushFolders } from "../folders/flush_folders.ts";
 import { print, warn } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { THIN_SNAPSHOTS } from "../../lib/text/thin_snapshots.ts";
 
 export function defineCreate(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<volume>", "the volume's name")
     .argument("<name>", "the snapshot's name")
     .details("\nExamples:\n  lux9 snapshot create data monday")
     .action(create);
 }
 
-async function create(volume: string, name: string, where: Where): Promise<void> {
-  await using tree = await reach(where);
+async function create(volume: string, name: string, options: ConnectOptions): Promise<void> {
+  await using tree = await connectToNode(options);
   const isFlushed = await flushFolders(tree, volume);
   await order(tree, ["snapshot", "create", volume, name], "/ctl");
   print(`The snapshot is at /snap/${volume}/${name}`);

@@ -2,14 +2,14 @@ import type { Command } from "../command_line/command.ts";
 import type { Difference } from "../../state/store/mod.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
 import { print, printJson, visible } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
 import { differencesOf } from "../../faces/client/history/mod.ts";
 import { Exit } from "../exit.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";
 
 export function defineDiff(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<volume>", "the volume's name")
     .argument("<a>", "a snapshot, or a time")
     .argument("[b]", "a later one (default: the volume as it is now)")
@@ -29,9 +29,14 @@ Examples:
     .action(diff);
 }
 
-async function diff(volume: string, a: string, b: string | undefined, options: WhereAndJson): Promise<void> {
-  const { json, ...where } = options;
-  await using tree = await reach(where);
+async function diff(
+  volume: string,
+  a: string,
+  b: string | undefined,
+  options: ConnectAndJsonOptions,
+): Promise<void> {
+  const { json, ...connectOptions } = options;
+  await using tree = await connectToNode(connectOptions);
   const { snapshots } = await volumeOf(tree, volume);
   const from = await findMoment(tree, volume, a, snapshots);
   const to = b === undefined ? "@now" : await findMoment(tree, volume, b, snapshots);

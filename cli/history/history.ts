@@ -3,13 +3,13 @@ import { momentText } from "../text/field_text.ts";
 import { locate } from "../paths/locate.ts";
 import { onPath } from "../on_path.ts";
 import { printJson, printTable, shellWord, visible, warn } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { historyOf, versionsOf } from "../../faces/client/history/mod.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<path>", "a file in a volume, or the path of a removed one; also inside a mount")
     .option("--json", "as JSON")
     .details(`
@@ -24,9 +24,12 @@ A version that is "not kept on this node", as with a thin folder, can be read on
     .action(history);
 }
 
-async function history(given: string, { json, ...options }: WhereAndJson): Promise<void> {
-  const { paths: [path], where } = await locate([given], options, { prefersHere: true, needsVolume: true });
-  await using tree = await reach(where);
+async function history(given: string, { json, ...options }: ConnectAndJsonOptions): Promise<void> {
+  const { paths: [path], connectOptions } = await locate([given], options, {
+    prefersHere: true,
+    needsVolume: true,
+  });
+  await using tree = await connectToNode(connectOptions);
   const { versions, more } = await onPath(path, () => versionsOf(tree, path)).catch(async (thrown) => {
     const isFolder = errnoOf(thrown) === Errno.ENODATA &&
       (await historyOf(tree, path).catch(() => undefined))?.type === "directory";

@@ -1,10 +1,10 @@
 import type { Command } from "../command_line/command.ts";
 import { checkSnapshot, order, volumeOf } from "../../faces/client/control/mod.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { print, visible } from "../output.ts";
 
 export function defineRemove(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<volume>", "the volume's name")
     .argument("<name...>", "the snapshots to remove")
     .option("--dry-run", "show the changes without making them")
@@ -12,10 +12,14 @@ export function defineRemove(command: Command): void {
     .action(remove);
 }
 
-async function remove(volume: string, names: string[], where: Where & { dryRun?: boolean }): Promise<void> {
-  await using tree = await reach(where);
+async function remove(
+  volume: string,
+  names: string[],
+  options: ConnectOptions & { dryRun?: boolean },
+): Promise<void> {
+  await using tree = await connectToNode(options);
   for (const name of names) {
-    if (where.dryRun) {
+    if (options.dryRun) {
       checkSnapshot(volume, name, (await volumeOf(tree, volume)).snapshots);
       print(visible(`Would remove the snapshot ${name} of ${volume}`));
     } else await order(tree, ["snapshot", "rm", volume, name], "/ctl");

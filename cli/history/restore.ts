@@ -5,7 +5,7 @@ import { insideOf, restoreSnapshot, volumeOf, volumesOf } from "../../faces/clie
 import { Exit } from "../exit.ts";
 import { momentText } from "../text/field_text.ts";
 import { plural, print, printedWord, printLines, visible } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";
 import { treePath } from "../paths/locate.ts";
 import { inVolume } from "../../services/jobs/volume_path.ts";
@@ -20,7 +20,7 @@ import { removeLostSince } from "../../faces/restore/mod.ts";
 import { lostFilesFailure } from "./lost_files.ts";
 
 export function defineRestore(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<volume>", "the volume's name")
     .argument("<name>", "the snapshot to restore from, or a time")
     .argument(
@@ -48,14 +48,14 @@ async function restore(
   volume: string,
   name: string,
   given: string | undefined,
-  where: Where & { dryRun?: boolean; force?: boolean },
+  options: ConnectOptions & { dryRun?: boolean; force?: boolean },
 ): Promise<void> {
   if (given === "") throw new Exit("usage", "The path is empty: leave it out to restore the whole volume");
-  await using tree = await reach(where);
+  await using tree = await connectToNode(options);
   const { at, snapshots, folderBytes } = await volumeOf(tree, volume);
   const moment = await findMoment(tree, volume, name, snapshots);
-  const path = given && await pathIn(tree, volume, moment, given, where);
-  if (where.dryRun) {
+  const path = given && await pathIn(tree, volume, moment, given, options);
+  if (options.dryRun) {
     const inside = `/${insideOf(path ?? "", at)}`;
     await onPath(`/snap/${volume}/${moment}${inside}`, () => tree.stat(`/snap/${volume}/${moment}${inside}`));
     const later = (await differencesOf(tree, volume, moment, "@now")).filter((one) =>
@@ -68,7 +68,7 @@ async function restore(
     );
     return printLines(later.map(lineOf));
   }
-  if (!where.force) {
+  if (!options.force) {
     await checkSnapshotContents(tree, volume, moment, `/${insideOf(path ?? "", at)}`);
   }
   const { inside, before } = await restoreSnapshot(tree, volume, moment, path);
@@ -77,8 +77,8 @@ async function restore(
     ? `the snapshot ${visible(name)}`
     : `the history of ${momentText(moment)}`;
   print(`${what} is restored from ${source}`);
-  await printUndo(tree, { volume, before, inside, path }, where);
-  if (folderBytes === undefined || where.force) return;
+  await printUndo(tree, { volume, before, inside, path }, options);
+  if (folderBytes === undefined || options.force) return;
   const lost = await removeLostSince(new Files(tree), volume, before, `/${inside}`);
   if (lost.size > 0) throw lostFilesFailure([...lost]);
 }
@@ -86,7 +86,7 @@ async function restore(
 async function printUndo(
   tree: Tree,
   { volume, before, inside, path }: { volume: string; before: string; inside: string; path?: string },
-  where: Where,
+  options: ConnectOptions,
 ): Promise<void> {
   if (
     !await tree.stat(`/snap/${volume}/${before}/${inside}`, { follow: false }).then(() => true, () => false)
@@ -95,7 +95,7 @@ async function printUndo(
   }
   // Without the path, it would also take back later work in the rest of the volume.
   const words = [before, ...inside === "" ? [] : [path!.replace(/^-/, "./-")]].map(printedWord).join(" ");
-  print(visible(`To undo this: lux9 snapshot restore ${volume} ${words}${whereWords(where)}`));
+  print(visible(`To undo this: lux9 snapshot restore ${volume} ${words}${whereWords(options)}`));
   print(
     `That also takes back later changes of ${inside === "" ? "the whole volume" : visible(`/${inside}`)}`,
   );
@@ -107,11 +107,11 @@ async function pathIn(
   volume: string,
   moment: string,
   given: string,
-  where: Where,
+  options: ConnectOptions,
 ): Promise<string> {
   const isOfVolume = await tree.stat(`/snap/${volume}/${moment}/${given}`).then(() => true, () => false);
   if (isOfVolume && !Deno.stdin.isTerminal()) return given;
-  const path = await treePath(given, where, { changes: true, needsVolume: true });
+  const path = await treePath(given, options, { changes: true, needsVolume: true });
   if (path === given) return given;
   const volumes = await volumesOf(tree);
   if (isOfVolume) {

@@ -3,7 +3,7 @@ import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { secondsOf } from "../command_line/option_values.ts";
 import { print, visible } from "../output.ts";
-import { withWhere } from "../reach.ts";
+import { withConnectOptions } from "../connect.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { commandServer, type Options } from "./report.ts";
 import { sourceOf } from "./source.ts";
@@ -35,7 +35,7 @@ interface AddOptions extends Options, SettingFlags {
 const BUILTINS = ["kv", "queue", "documents"];
 
 export function defineAdd(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .usage("[options] <name> [module | --exec -- program...]")
     .argument("<name>", "the server's name; alone, kv, queue or documents is that built-in server")
     .argument("[source...]", "a TypeScript module, or with --exec a program and its arguments")

@@ -1,5 +1,5 @@
 import type { Command } from "../command_line/command.ts";
-import { withWhere } from "../reach.ts";
+import { withConnectOptions } from "../connect.ts";
 import { commandServer, type Options } from "./report.ts";
 
 export const defineRestart = definer(
@@ -14,7 +14,7 @@ export const defineStart = definer("start", "The command waits until the server 
 
 function definer(verb: string, help: string): (command: Command) => void {
   return (command) =>
-    withWhere(command)
+    withConnectOptions(command)
       .argument("<server>", "its name")
       .option("--json", "as JSON")
       .details(`\n${help}\n\nExamples:\n  lux9 server ${verb} weather`)

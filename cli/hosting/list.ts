@@ -1,18 +1,18 @@
 import type { Command } from "../command_line/command.ts";
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
 import { print, printJson, printLines, table, visible } from "../output.ts";
-import { reach, withWhere } from "../reach.ts";
+import { connectToNode, withConnectOptions } from "../connect.ts";
 import type { Options } from "./report.ts";
 
 export function defineList(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 server ls\n  lux9 server ls --json | jq -r '.[].pid'")
     .action(list);
 }
 
-async function list({ json, ...where }: Options): Promise<void> {
-  await using tree = await reach(where);
+async function list({ json, ...options }: Options): Promise<void> {
+  await using tree = await connectToNode(options);
   const servers = await askServers<ServerRow[]>(tree, ["ls"]);
   if (json) return printJson(servers);
   if (servers.length === 0) return print("There are no servers: lux9 server add runs one");

@@ -2,10 +2,10 @@ import type { Command } from "../command_line/command.ts";
 import { pieces } from "../../9p/mod.ts";
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
 import { printBytes } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 
 export function defineLogs(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<server>", "its name")
     .option("-f, --follow", "go on to print new lines, also across restarts and swaps")
     .details(`
@@ -18,8 +18,11 @@ Examples:
     .action(logs);
 }
 
-async function logs(name: string, { follow, ...where }: Where & { follow?: boolean }): Promise<void> {
-  await using tree = await reach(where);
+async function logs(
+  name: string,
+  { follow, ...options }: ConnectOptions & { follow?: boolean },
+): Promise<void> {
+  await using tree = await connectToNode(options);
   if (!(await askServers<ServerRow[]>(tree, ["ls"])).some((server) => server.name === name)) {
     // It may be one that could not be added.
     return printBytes(new TextEncoder().encode(await askServers<string>(tree, ["log", name])));

@@ -1,15 +1,15 @@
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
 import { print, printJson, visible, warn } from "../output.ts";
-import { reach, type Where } from "../reach.ts";
+import { type ConnectOptions, connectToNode } from "../connect.ts";
 import { noteExposed } from "./note_exposed.ts";
 
-export interface Options extends Where {
+export interface Options extends ConnectOptions {
   readonly json?: boolean;
 }
 
 /** Gives a command to the node, and prints the state of the server afterwards. */
 export async function commandServer(words: readonly string[], options: Options): Promise<void> {
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   const row = await askServers(tree, words);
   if (row.warning) warn(visible(row.warning));
   if (words[0] === "add") await noteExposed(tree, row);

@@ -2,7 +2,7 @@ import type { Command } from "../command_line/command.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { print, visible } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { readSecret } from "../terminal/read_secret.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
@@ -12,7 +12,7 @@ const SECRET_BYTES_MAX = 6000;
 const TOO_LONG = `A secret has at most ${SECRET_BYTES_MAX} bytes: grant a file with --read instead`;
 
 export function defineSecret(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<name>", "the secret's name")
     .option("--rm", "delete the secret")
     .option(...DRY_RUN)
@@ -28,9 +28,9 @@ Examples:
     .action(store);
 }
 
-async function store(name: string, { rm, ...where }: Where & { rm?: boolean }): Promise<void> {
-  await using tree = await reach(where);
-  if (where.dryRun) {
+async function store(name: string, { rm, ...options }: ConnectOptions & { rm?: boolean }): Promise<void> {
+  await using tree = await connectToNode(options);
+  if (options.dryRun) {
     const { isStored } = await askServers<{ isStored: boolean }>(tree, ["check-secret", name]);
     if (rm && !isStored) refuse(`There is no secret ${name}`);
     return would([`${rm ? "delete" : isStored ? "replace" : "store"} the secret ${name}`]);
@@ -46,7 +46,7 @@ async function store(name: string, { rm, ...where }: Where & { rm?: boolean }): 
     JSON.stringify(value),
   ]);
   print(visible(`${rm ? "Deleted" : "Stored"} the secret ${name}`));
-  const lux9 = (words: string) => `lux9 server ${words}${whereWords(where)}`;
+  const lux9 = (words: string) => `lux9 server ${words}${whereWords(options)}`;
   for (const server of rm ? granted : running) {
     const advice = rm
       ? `${server} cannot start again until you run ${lux9(`set ${server} --rm --secret ${name}`)}`

@@ -3,7 +3,7 @@ import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 import { Exit } from "../exit.ts";
 import { print, printJson, visible } from "../output.ts";
-import { reach, withWhere } from "../reach.ts";
+import { connectToNode, withConnectOptions } from "../connect.ts";
 import type { Options } from "./report.ts";
 import {
   grantsOf,
@@ -23,7 +23,7 @@ interface SetOptions
 
 export function defineSet(command: Command): void {
   const numberOrNone = (text: string) => text === "none" ? text : wholeNumber(text);
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<server>", "its name")
     .option("--option <key=value>", "set an option; with --rm, give only its key", more)
     .option("--rm", "take the named grants and options away")
@@ -64,7 +64,7 @@ async function set(name: string, given: SetOptions): Promise<void> {
   if (given.rm && change.limits) {
     throw new Exit("usage", "--rm takes no limit: lift one with none, as in --memory none");
   }
-  await using tree = await reach(given);
+  await using tree = await connectToNode(given);
   const words = [given.dryRun ? "check-set" : "set", name, JSON.stringify({ ...change, remove: given.rm })];
   const answer = await askServers<ServerRow & { changed: Record<string, unknown> }>(tree, words);
   const lines = Object.entries(answer.changed).map(([key, value]) =>

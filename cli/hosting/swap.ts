@@ -3,7 +3,7 @@ import type { Command } from "../command_line/command.ts";
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
 import { waitSecondsOf } from "../command_line/option_values.ts";
 import { print, printJson, visible, warn } from "../output.ts";
-import { reach, withWhere } from "../reach.ts";
+import { connectToNode, withConnectOptions } from "../connect.ts";
 import type { Options } from "./report.ts";
 import { sourceOf } from "./source.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
@@ -20,7 +20,7 @@ interface Swapped extends ServerRow {
 }
 
 export function defineSwap(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .usage("[options] <server> [module | --exec -- program...]")
     .argument("<server>", "the server's name")
     .argument("[source...]", "the new module or program; default: its present one, read again")
@@ -43,7 +43,7 @@ Examples:
 }
 
 export function defineRollback(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<server>", "the server's name")
     .addOption(probationOption())
     .option("--json", "as JSON")
@@ -71,7 +71,7 @@ async function swap(
   source: object | undefined,
   options: SwapOptions,
 ): Promise<void> {
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   const order = JSON.stringify({ ...source, probation: options.probation });
   if (options.dryRun) {
     const { from, to } = await askServers<{ from: string; to: string }>(tree, [`check-${verb}`, name, order]);

@@ -7,7 +7,7 @@ import type { Command } from "../command_line/command.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 import { Exit } from "../exit.ts";
 import { note, print, printJson, visible } from "../output.ts";
-import { reach, withWhere } from "../reach.ts";
+import { connectToNode, withConnectOptions } from "../connect.ts";
 import type { Options } from "./report.ts";
 
 const loadArchive = (): Promise<typeof import("./state_archive.ts")> =>
@@ -22,7 +22,7 @@ interface Folders {
 }
 
 export function defineExport(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<server>", "its name")
     .argument("<file>", "the tar archive to write or replace")
     .option("--json", "as JSON")
@@ -37,7 +37,7 @@ Examples:
 }
 
 export function defineImport(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<server>", "its name; on a new node, add the server first")
     .argument("<file>", "an archive from lux9 server export")
     .option("--json", "as JSON")
@@ -59,7 +59,7 @@ async function exportState(name: string, file: string, options: Options): Promis
   if (!await ignoreErrno(["ENOENT"], Deno.stat(dirname(file)))) {
     throw new NineError("ENOENT", `There is no folder ${dirname(file)}`);
   }
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   const folders = await foldersOf(tree, name);
   if (options.dryRun) {
     return would([`${old ? "replace" : "write"} ${file} with the state of ${name}`], options.json);
@@ -87,7 +87,7 @@ async function exportState(name: string, file: string, options: Options): Promis
 }
 
 async function importState(name: string, file: string, options: Options): Promise<void> {
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   const { previous } = await inTransfer(await foldersOf(tree, name), async (folder) => {
     await (await loadArchive()).unpackState(file, folder);
     return await askServers<{ previous?: string }>(tree, [

@@ -4,7 +4,7 @@ import { httpFolder } from "../../node/home/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { homeOf } from "../home.ts";
 import { note, print } from "../output.ts";
-import { reach } from "../reach.ts";
+import { connectToNode } from "../connect.ts";
 import type { ProcStatus } from "../../services/proc/mod.ts";
 import { requestGrant } from "../../services/setup/grant_socket.ts";
 
@@ -31,7 +31,7 @@ Examples:
 }
 
 async function open(options: Options): Promise<void> {
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   const { http = [] }: { http?: string[] } = JSON.parse(
     await tree.readText("/status.json"),
   );

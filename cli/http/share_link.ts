@@ -9,7 +9,7 @@ import { subcommand } from "../command_line/subcommands.ts";
 import { homeOf } from "../home.ts";
 import { secondsOf } from "../command_line/option_values.ts";
 import { note, print, printJson, printLines, table, visible } from "../output.ts";
-import { reach } from "../reach.ts";
+import { connectToNode } from "../connect.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { ofPresentUsers } from "./present_users.ts";
 import { treePath } from "../paths/locate.ts";
@@ -56,7 +56,7 @@ Examples:
 
 async function create(given: string, options: Options): Promise<void> {
   const path = await treePath(given, options, { changes: true, mustExist: true });
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   const { http = [] }: { http?: string[] } = JSON.parse(await tree.readText("/status.json"));
   // Older nodes have no such file.
   const reachable = reachableSite(await tree.readText("/http.outer").then(JSON.parse).catch(() => http));
@@ -91,7 +91,7 @@ async function create(given: string, options: Options): Promise<void> {
 async function list(options: Options): Promise<void> {
   const stored = await ofPresentUsers(homeOf(options.home), linksOf(options).list());
   // Links can be listed without a node, but their paths cannot be checked then.
-  await using tree = stored.length > 0 ? await reach(options).catch(() => undefined) : undefined;
+  await using tree = stored.length > 0 ? await connectToNode(options).catch(() => undefined) : undefined;
   const links = tree ? await markMissing(tree, stored) : stored;
   if (options.json) return printJson(links);
   if (links.length === 0) return note("There are no links: lux9 share-link create PATH makes one");

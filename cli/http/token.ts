@@ -19,7 +19,7 @@ import { subcommand } from "../command_line/subcommands.ts";
 import { ofPresentUsers } from "./present_users.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { revokeDevices } from "../../faces/client/devices/mod.ts";
-import { reach } from "../reach.ts";
+import { connectToNode } from "../connect.ts";
 
 interface Options {
   readonly home?: string;
@@ -130,7 +130,7 @@ async function revoke(given: readonly string[], options: Options): Promise<void>
       ...devices.dependents(id).map(({ kind, name }) => `end its ${kind} ${name}`),
     ]));
   }
-  for (const { kind, name } of await revokeDevices(devices, ids, () => reach(options))) {
+  for (const { kind, name } of await revokeDevices(devices, ids, () => connectToNode(options))) {
     note(`Ended its ${kind} ${visible(name)}`);
   }
   for (const id of ids.filter((id) => devices.untracedLinks(id) > 0)) {

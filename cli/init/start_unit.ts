@@ -3,7 +3,7 @@ import { holderOf, keeperOf } from "../../node/home/mod.ts";
 import { exists } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { print } from "../output.ts";
-import { reach } from "../reach.ts";
+import { connectToNode } from "../connect.ts";
 import { commandUnit, managedUnit, systemctl, type Unit } from "./unit.ts";
 
 /** A first start compiles the program, which takes minutes on a small machine. */
@@ -37,7 +37,7 @@ export async function startUnit(home: string, unit: Unit): Promise<void> {
 /** False if the unit's process ends before the node serves, or the time is up. */
 export async function awaitNode(home: string, unit: Unit): Promise<boolean> {
   for (const untilMs = performance.now() + START_MS; performance.now() < untilMs; await pause(LOOK_MS)) {
-    await using tree = await reach({ home }).catch(() => undefined);
+    await using tree = await connectToNode({ home }).catch(() => undefined);
     // The socket opens before the HTTP listeners, which make the authority.
     if (tree && await isStarted(tree).catch(() => false)) return true;
     if (["activating", "inactive", "failed"].includes(await stateOf(unit))) break;
@@ -50,7 +50,7 @@ export async function stateOf(unit: Unit): Promise<string> {
   return (await systemctl(unit, "is-active", unit.name)).text;
 }
 
-async function isStarted(tree: Awaited<ReturnType<typeof reach>>): Promise<boolean> {
+async function isStarted(tree: Awaited<ReturnType<typeof connectToNode>>): Promise<boolean> {
   const rows: { kind: string; state: string }[] = JSON.parse(await tree.readText("/proc.json"));
   return rows.every(({ kind, state }) => kind !== "service" || state === "running");
 }

@@ -14,7 +14,7 @@ import { note, print, shellWord, visible } from "../output.ts";
 import { changeLines } from "../../services/configuration/descriptions.ts";
 import type { Answer } from "../../services/configuration/requests.ts";
 import { startUnit } from "./start_unit.ts";
-import { reach } from "../reach.ts";
+import { connectToNode } from "../connect.ts";
 import { childFolder } from "../system_tools.ts";
 import { printPhoneLink } from "./phone.ts";
 import type { Wishes } from "./questions.ts";
@@ -233,7 +233,7 @@ async function backUp(home: string, folders: readonly string[], vault: string): 
 }
 
 async function syncInMesh(home: string, folder: string): Promise<void> {
-  await using tree = await reach({ home });
+  await using tree = await connectToNode({ home });
   await lux9(home, await meshSyncWords(tree, folder));
 }
 

@@ -11,7 +11,7 @@ import { exists, ignoreErrno, statIfThere } from "../../os/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { Exit } from "../exit.ts";
 import { absolute } from "../machine_paths.ts";
-import { reach } from "../reach.ts";
+import { connectToNode } from "../connect.ts";
 import { awaitNode, stateOf } from "./start_unit.ts";
 import { lingers, type Unit, unitFor } from "./unit.ts";
 
@@ -50,7 +50,7 @@ export async function survey(home: string, next?: string): Promise<Survey> {
   const unit = await unitFor(home);
   // After a boot or an installation, a step without the node would take the home from it.
   if (unit?.isEnabled && await stateOf(unit) === "active") await awaitNode(home, unit);
-  await using tree = await reach({ home }).catch(() => undefined);
+  await using tree = await connectToNode({ home }).catch(() => undefined);
   const trouble = tree && JSON.parse(await tree.readText("/status.json")).configuration;
   // Applying the plan would bring those edits along, unseen.
   if (trouble && next === undefined) {

@@ -11,12 +11,12 @@ import { addSubcommands, subcommand } from "../command_line/subcommands.ts";
 import { Exit } from "../exit.ts";
 import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { note, plural, print, printJson, printLines, printTable, visible } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 
-interface Options extends WhereAndJson {
+interface Options extends ConnectAndJsonOptions {
   readonly from?: string;
   readonly recipe?: string;
   readonly trusted?: boolean;
@@ -46,7 +46,7 @@ ${EXAMPLES}
 }
 
 function common(command: Command, ...examples: string[]): Command {
-  withWhere(command).option("--json", "as JSON");
+  withConnectOptions(command).option("--json", "as JSON");
   return examples.length > 0 ? command.details(`\nExamples:\n  ${examples.join("\n  ")}`) : command;
 }
 
@@ -72,7 +72,7 @@ async function add(files: string[], options: Options): Promise<void> {
   if (files.length > 1 && (from ?? recipe) !== undefined) {
     throw new Exit("usage", "--from and --recipe take one file");
   }
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   const known = await statusesOf(tree);
   const paths = files.map((file) => pathOf(file, options));
   const isNew = paths.some((path) => !known.some(({ file }) => pathOf(file, options) === path));
@@ -124,7 +124,7 @@ async function provideVolume(
 }
 
 async function list(options: Options): Promise<void> {
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   const links = await statusesOf(tree);
   if (options.json) return printJson(links);
   if (links.length === 0) return print("No files are linked: see lux9 link --help");
@@ -138,7 +138,7 @@ async function list(options: Options): Promise<void> {
 }
 
 async function diff(files: string[], options: Options): Promise<void> {
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   const reviews = await reviewsOf(tree, files, options);
   if (options.json) return printJson(reviews);
   if (reviews.length === 0) print("No changes wait");
@@ -153,7 +153,7 @@ function defineApprove(command: Command): void {
 }
 
 async function approve(files: string[], options: Options): Promise<void> {
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   const reviews = await reviewsOf(tree, files, options);
   if (options.dryRun) {
     return would(
@@ -186,7 +186,7 @@ function defineRemove(command: Command): void {
 }
 
 async function remove(files: string[], options: Options): Promise<void> {
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   if (options.dryRun) {
     const linked = (await statusesOf(tree)).map(({ file }) => pathOf(file, options));
     return would(

@@ -4,7 +4,7 @@ import { Files } from "../../faces/files/mod.ts";
 import { readConfig } from "../../node/config/mod.ts";
 import { delegatedUname, loadUsers, type Users } from "../../node/users/mod.ts";
 import { Exit } from "../exit.ts";
-import { addressOf, joinBorrows } from "../reach.ts";
+import { addressOf, joinBorrows } from "../connect.ts";
 
 const ANSWER_MS_MAX = 10_000;
 

@@ -1,7 +1,7 @@
 import { startingPlaces } from "../../faces/client/places/mod.ts";
 import { isWithin } from "../../os/mod.ts";
 import { note, plural, visible } from "../output.ts";
-import { reach } from "../reach.ts";
+import { connectToNode } from "../connect.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
 
 /**
@@ -9,7 +9,7 @@ import { shellWord } from "../../lib/text/shell_word.ts";
  * gets the options for the folders outside it. Returns a notice for the agent, which does not name those folders.
  */
 export async function reportUnreachedFolders(home: string): Promise<string | undefined> {
-  await using tree = await reach({ home });
+  await using tree = await connectToNode({ home });
   const listed = (await startingPlaces(tree)).filter(({ isListed }) => isListed);
   const outside = listed.filter(({ path }) => !isWithin(path, "/data"));
   if (outside.length === 0) return undefined;

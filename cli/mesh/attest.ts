@@ -10,12 +10,12 @@ import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "./with_mesh.ts";
 import { onPath } from "../on_path.ts";
 import { printJson, printLines, visible } from "../output.ts";
-import { type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
 import type { Attestation } from "../../services/mesh/mod.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 import { checkAdmin } from "./check_admin.ts";
 
-interface Options extends WhereAndJson {
+interface Options extends ConnectAndJsonOptions {
   require?: Attestation["level"];
   pin?: boolean;
   unpin?: boolean;
@@ -23,7 +23,7 @@ interface Options extends WhereAndJson {
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[node]", "a node of the mesh (default: this one)")
     .addOption(requireOption("fail below this level"))
     .option("--pin", "trust the TPM that answers now; for admins")
@@ -46,13 +46,13 @@ Examples:
 }
 
 async function attest(node: string | undefined, options: Options): Promise<void> {
-  const { json, require, pin, unpin, save, ...where } = options;
-  dryRunNeeds("--unpin", unpin, where);
-  if (where.dryRun) {
-    await checkAdmin(where, node === undefined ? [] : [node]);
+  const { json, require, pin, unpin, save, ...connectOptions } = options;
+  dryRunNeeds("--unpin", unpin, connectOptions);
+  if (connectOptions.dryRun) {
+    await checkAdmin(connectOptions, node === undefined ? [] : [node]);
     return would([`forget any pinned TPM of ${node ?? "this node"}`], json);
   }
-  const found: Attestation = await withMesh(where, async (tree) => {
+  const found: Attestation = await withMesh(connectOptions, async (tree) => {
     // It also explains a node that is in no mesh.
     const { node: self } = await meshStatusOf(tree);
     const words = [node ?? self, ...pin ? ["pin"] : unpin ? ["unpin"] : []];

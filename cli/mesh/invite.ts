@@ -8,7 +8,7 @@ import { withMesh } from "./with_mesh.ts";
 import { withVaultWarnings } from "./with_vault_warnings.ts";
 import { momentText } from "../text/field_text.ts";
 import { note, plural, print, printJson } from "../output.ts";
-import { type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 import { checkAdmin } from "./check_admin.ts";
 import { announceLosses } from "../../services/jobs/announce_losses.ts";
@@ -16,7 +16,7 @@ import { cancelInvitation, listInvitations } from "./open_invitations.ts";
 import { warnAfterRevocation, warnBeforeRevocation } from "./revocation_warnings.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   role: "admin" | "member" | "reader" | "relay" | "vault";
   expires: number;
   uses: number;
@@ -31,7 +31,7 @@ const HOUR_SEC = 3600;
 const TERMS = ["role", "expires", "uses", "replace", "only"];
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .addOption(
       new Option("--role <role>", "what the new node may do")
         .choices(["admin", "member", "reader", "relay", "vault"])
@@ -72,22 +72,22 @@ Examples:
 }
 
 async function invite(
-  { role, expires, uses, replace, only, list, cancel, json, ...where }: Options,
+  { role, expires, uses, replace, only, list, cancel, json, ...options }: Options,
 ): Promise<void> {
-  dryRunNeeds("--replace", replace !== undefined, where);
-  if (list) return await withMesh(where, (tree) => listInvitations(tree, json));
-  if (cancel !== undefined) return await withMesh(where, (tree) => cancelInvitation(tree, cancel, json));
-  if (where.dryRun) {
-    await checkAdmin(where, [replace!], false, true);
-    await withMesh(where, (tree) => warnBeforeRevocation(tree, replace!));
+  dryRunNeeds("--replace", replace !== undefined, options);
+  if (list) return await withMesh(options, (tree) => listInvitations(tree, json));
+  if (cancel !== undefined) return await withMesh(options, (tree) => cancelInvitation(tree, cancel, json));
+  if (options.dryRun) {
+    await checkAdmin(options, [replace!], false, true);
+    await withMesh(options, (tree) => warnBeforeRevocation(tree, replace!));
     await withMesh(
-      where,
+      options,
       (tree) => announceLosses(TERMINAL, tree, { kind: "mesh", words: ["revoke", replace!] }),
     );
     return would([`remove ${replace} from the mesh, and invite a node to take its name`], json);
   }
   const until = Math.floor(Date.now() / 1000) + Math.ceil(expires);
-  const line = await withMesh(where, async (tree) => {
+  const line = await withMesh(options, async (tree) => {
     const { forward, ...inviter } = await meshStatusOf(tree);
     if (replace !== undefined) await warnBeforeRevocation(tree, replace);
     const line = await withVaultWarnings(

@@ -3,15 +3,15 @@ import { usualNodeName } from "../../services/jobs/mesh/node_name.ts";
 import { joinMesh } from "./joining.ts";
 import { otherNameText } from "../../services/jobs/mesh/join_mesh.ts";
 import { note, print } from "../output.ts";
-import { type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   name?: string;
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<invitation>", "the invitation that lux9 invite printed; - reads it from the standard input")
     .option("--name <node>", "the name of this node in the mesh (default: the name of this machine)")
     .details(`
@@ -24,10 +24,10 @@ Examples:
     .action(join);
 }
 
-async function join(given: string, { name = usualNodeName(), ...where }: Options): Promise<void> {
+async function join(given: string, { name = usualNodeName(), ...options }: Options): Promise<void> {
   if (given === "-" && Deno.stdin.isTerminal()) progress.end();
   const line = oneLine(given === "-" ? await new Response(Deno.stdin.readable).text() : given);
-  const { mesh, node, isRunning } = await joinMesh(where, line, name);
+  const { mesh, node, isRunning } = await joinMesh(options, line, name);
   print(
     `Joined the mesh ${mesh} as ${node}: ${
       isRunning ? "lux9 mesh status shows it" : "lux9 up starts the node"

@@ -12,7 +12,7 @@ import type { Tree } from "../../9p/mod.ts";
 import { isInMesh, keyFileOf, volumeFolder, volumesIn } from "../../node/home/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { note, print, warn } from "../output.ts";
-import { reach, type Where } from "../reach.ts";
+import { type ConnectOptions, connectToNode } from "../connect.ts";
 import { VERSION } from "../version.ts";
 import { usualNodeName } from "../../services/jobs/mesh/node_name.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
@@ -20,9 +20,9 @@ import { withHome } from "./take_home.ts";
 import { joinByNode, type Joined, otherNameText } from "../../services/jobs/mesh/join_mesh.ts";
 
 /** Through the node if one runs. */
-export function joinMesh(where: Where, invitation: string, name: string): Promise<Joined> {
-  return withHome(where, async () => {
-    await using tree = await reach(where);
+export function joinMesh(options: ConnectOptions, invitation: string, name: string): Promise<Joined> {
+  return withHome(options, async () => {
+    await using tree = await connectToNode(options);
     return await joinByNode(tree, invitation, name);
   }, async (home) => {
     const { loadMesh } = await import("../../services/mod.ts");

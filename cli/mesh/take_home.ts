@@ -1,18 +1,18 @@
 import { prepareHome, takeHome } from "../../node/home/mod.ts";
 import { homeOf } from "../home.ts";
-import type { Where } from "../reach.ts";
+import type { ConnectOptions } from "../connect.ts";
 
 /**
  * Acts on the home that the options name: through its node if one runs, else directly while holding its lock. Creates a
  * missing home.
  */
 export async function withHome<T>(
-  where: Where,
+  options: ConnectOptions,
   byNode: () => Promise<T>,
   byItself: (home: string) => Promise<T> | T,
 ): Promise<T> {
-  if (where.addr !== undefined) return await byNode();
-  const home = homeOf(where.home);
+  if (options.addr !== undefined) return await byNode();
+  const home = homeOf(options.home);
   prepareHome(home);
   const taken = await takeHome(home);
   if (taken.by === "command") throw taken.busy;

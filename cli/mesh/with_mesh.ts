@@ -6,7 +6,7 @@ import { machinePrincipals, processClaim } from "../../node/users/mod.ts";
 import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { note } from "../output.ts";
-import { reach, type Where } from "../reach.ts";
+import { type ConnectOptions, connectToNode } from "../connect.ts";
 import { VERSION } from "../version.ts";
 import { meshStatusOf, readMesh } from "../../services/jobs/mesh/order_mesh.ts";
 
@@ -15,23 +15,23 @@ const MEET_MS = 3000;
 const LOOK_MS = 50;
 
 /** Acts on the mesh of a node. If the home is in a mesh and no node runs, starts one for the duration. */
-export function withMesh<T>(where: Where, act: (tree: Tree) => Promise<T>): Promise<T> {
-  return withNode(where, act, isInMesh);
+export function withMesh<T>(options: ConnectOptions, act: (tree: Tree) => Promise<T>): Promise<T> {
+  return withNode(options, act, isInMesh);
 }
 
 /** Acts on a node. If none runs and `mayStart` the home, starts one for the duration. */
 export async function withNode<T>(
-  where: Where,
+  options: ConnectOptions,
   act: (tree: Tree) => Promise<T>,
   mayStart: (home: string) => boolean = () => true,
 ): Promise<T> {
   await using stack = new AsyncDisposableStack();
-  const tree = await reach(where).then((tree) => stack.use(tree), async (thrown) => {
-    const isDown = thrown instanceof Exit && where.addr === undefined && mayStart(homeOf(where.home));
-    if (!isDown || where.dryRun) throw thrown;
-    return await startTemporary(homeOf(where.home), stack).catch((failure) => {
+  const tree = await connectToNode(options).then((tree) => stack.use(tree), async (thrown) => {
+    const isDown = thrown instanceof Exit && options.addr === undefined && mayStart(homeOf(options.home));
+    if (!isDown || options.dryRun) throw thrown;
+    return await startTemporary(homeOf(options.home), stack).catch((failure) => {
       // A node has taken the home meanwhile.
-      if (errnoOf(failure) === Errno.EBUSY) return reach(where).then((tree) => stack.use(tree));
+      if (errnoOf(failure) === Errno.EBUSY) return connectToNode(options).then((tree) => stack.use(tree));
       throw failure;
     });
   });

@@ -3,7 +3,7 @@ import { type Address, type FileServer, formatAddress, namesOf } from "../../9p/
 import { dialPolled, IO_BYTES_MAX, Owners, Poller } from "../../faces/fuse/mod.ts";
 import { machinePrincipals, processClaim } from "../../node/users/mod.ts";
 import { remote } from "../../servers/remote/mod.ts";
-import { reach, type Where } from "../reach.ts";
+import { type ConnectOptions, connectToNode } from "../connect.ts";
 import { type MountOptions, waitMsOf } from "./options.ts";
 import { log, startMount } from "./running.ts";
 
@@ -66,8 +66,8 @@ export async function serveMount(
 }
 
 /** Only a node says which file its root is. */
-async function isNode(where: Where): Promise<boolean> {
-  await using tree = await reach(where);
+async function isNode(options: ConnectOptions): Promise<boolean> {
+  await using tree = await connectToNode(options);
   return await tree.root.identity(AbortSignal.timeout(SILENT_MS_MAX)).catch(() => undefined) !== undefined;
 }
 

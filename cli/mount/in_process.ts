@@ -7,7 +7,7 @@ import { prepareMount } from "./prepare_mount.ts";
 import { Exit } from "../exit.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { warn } from "../output.ts";
-import { addressOf } from "../reach.ts";
+import { addressOf } from "../connect.ts";
 import { clearDeadMount } from "./dead_mount.ts";
 import { startMount } from "./running.ts";
 import type { NodeMount, NodeMountOptions } from "./with_node.ts";

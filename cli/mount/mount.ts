@@ -3,10 +3,10 @@ import { clearDeadMount } from "./dead_mount.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { type MountOptions, withListedOptions } from "./options.ts";
 import { prepareMount } from "./prepare_mount.ts";
-import { withWhere } from "../reach.ts";
+import { withConnectOptions } from "../connect.ts";
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<dir>", "an empty folder of this machine")
     .option("--with <way>", "fuse, 9pfuse or v9fs (default: fuse where it works, else v9fs)")
     .option("--wait <seconds>", "how long programs wait for an offline node (default: 60)")

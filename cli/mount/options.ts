@@ -1,9 +1,9 @@
 import { parseDurationIn } from "../../lib/amounts.ts";
 import { Exit } from "../exit.ts";
 import { warn } from "../output.ts";
-import type { Where } from "../reach.ts";
+import type { ConnectOptions } from "../connect.ts";
 
-export interface MountOptions extends Where {
+export interface MountOptions extends ConnectOptions {
   readonly with?: string;
   readonly dryRun?: boolean;
   readonly foreground?: boolean;

@@ -12,7 +12,7 @@ import { isOurs } from "./mounts.ts";
 import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { plural, print, shellWord, warn } from "../output.ts";
 import { findTool } from "../system_tools.ts";
-import { addressOf, reach } from "../reach.ts";
+import { addressOf, connectToNode } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 
 /** Makes the checks that need no node, and returns the function that mounts. `folder` is a `realFolder`. */
@@ -38,7 +38,7 @@ export async function prepareMount(folder: string, options: MountOptions): Promi
       return await serveMount(address, folder, options, announce);
     }
     // A mount of a node that does not answer would hang every program that looks at the folder.
-    await (await reach(options))[Symbol.asyncDispose]();
+    await (await connectToNode(options))[Symbol.asyncDispose]();
     await (other ? mountBy(other, folder) : mountInBackground(address, folder, options));
     announce();
   };

@@ -4,7 +4,7 @@ import { prepareMount } from "./prepare_mount.ts";
 import { unmount } from "./unmount.ts";
 import { mountedAt, realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { warn } from "../output.ts";
-import { addressOf } from "../reach.ts";
+import { addressOf } from "../connect.ts";
 import { clearDeadMount } from "./dead_mount.ts";
 
 /** The mount of `lux9 up --mount`. */

@@ -1,12 +1,12 @@
 import { orderFlags, type OrderOptions } from "./order_flags.ts";
 import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
-import { type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import { treePath } from "../paths/locate.ts";
 
 export function define(command: Command): void {
   // As in Plan 9, -a is "after" here.
-  withWhere(command, "--addr <address>")
+  withConnectOptions(command, "--addr <address>")
     .argument("<old>", "the path to bind")
     .argument("<new>", "the path where it appears")
     .option("-b, --before", "make a union with what is mounted there; the new one comes first")
@@ -22,6 +22,6 @@ Examples:
     .action(bind);
 }
 
-async function bind(old: string, place: string, options: Where & OrderOptions): Promise<void> {
+async function bind(old: string, place: string, options: ConnectOptions & OrderOptions): Promise<void> {
   await control(["bind", ...orderFlags(options), await treePath(old, options), place], options);
 }

@@ -3,15 +3,15 @@ import { orderFlags, type OrderOptions } from "./order_flags.ts";
 import type { Command } from "../command_line/command.ts";
 import { formatAddress } from "../../9p/mod.ts";
 import { control } from "../control.ts";
-import { addressOf, type Where, withWhere } from "../reach.ts";
+import { addressOf, type ConnectOptions, withConnectOptions } from "../connect.ts";
 
-interface Options extends Where, OrderOptions {
+interface Options extends ConnectOptions, OrderOptions {
   tree?: string;
 }
 
 export function define(command: Command): void {
   // As in Plan 9, -a is "after" here.
-  withWhere(command, "--addr <address>")
+  withConnectOptions(command, "--addr <address>")
     .argument("<address>", "a 9P server: tcp!host!port, host:port, unix!/path or /path")
     .argument("<new>", "the path where its tree appears")
     .option("-b, --before", "make a union with what is mounted there; the new one comes first")

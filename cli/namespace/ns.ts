@@ -1,16 +1,16 @@
 import type { Command } from "../command_line/command.ts";
 import { print, printBytes, visible } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 ns\n  lux9 ns --json | jq '.[].path'")
     .action(ns);
 }
 
-async function ns({ json, ...where }: WhereAndJson): Promise<void> {
-  await using tree = await reach(where);
+async function ns({ json, ...options }: ConnectAndJsonOptions): Promise<void> {
+  await using tree = await connectToNode(options);
   if (json) return printBytes(await tree.readFile("/ns.json"));
   const text = await tree.readText("/ns");
   for (const line of text.split("\n")) if (line !== "") print(visible(line));

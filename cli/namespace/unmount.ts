@@ -3,12 +3,12 @@ import { control } from "../control.ts";
 import { isOurs } from "../mount/mounts.ts";
 import { mountedAt, realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { shellWord } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { cleanPath } from "../tree_paths.ts";
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<old-or-new>", "the path of the mount, or the source that was bound or imported there")
     .argument("[new]", "the path of the mount, if the source is mounted at several")
     .option(...DRY_RUN)
@@ -21,7 +21,7 @@ Examples:
     .action(unmount);
 }
 
-async function unmount(first: string, second: string | undefined, options: Where): Promise<void> {
+async function unmount(first: string, second: string | undefined, options: ConnectOptions): Promise<void> {
   try {
     if (options.dryRun) return await preview(second ?? first, second && first, options);
     await control(["unmount", first, ...(second === undefined ? [] : [second])], options);
@@ -36,8 +36,8 @@ async function unmount(first: string, second: string | undefined, options: Where
   }
 }
 
-async function preview(at: string, source: string | undefined, where: Where): Promise<void> {
-  await using tree = await reach(where);
+async function preview(at: string, source: string | undefined, options: ConnectOptions): Promise<void> {
+  await using tree = await connectToNode(options);
   const mounts: { path: string; members: { label: string }[] }[] = JSON.parse(
     await tree.readText("/ns.json"),
   );

@@ -8,16 +8,16 @@ import { Explained, type HostAndPort, reasonAt } from "./remote_net.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { whyUnconnected } from "../mesh/why_unconnected.ts";
 import { print, visible } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   readonly via: string;
   readonly reverse?: boolean;
   readonly socks?: string;
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[port]", "where to listen: PORT on 127.0.0.1, or ADDRESS:PORT")
     .argument("[target]", "HOST:PORT, to which each connection goes")
     .requiredOption("--via <node>", "the node whose network is used")
@@ -42,8 +42,8 @@ async function forward(port: string | undefined, to: string | undefined, options
   }
   const at = parsed(socks ?? port!, "127.0.0.1");
   const target = to === undefined ? "socks" : parsed(to);
-  await using tree = await reach(options);
-  const forwarder = new Forwarder(via, homeOf(options.home), tree, () => reach(options));
+  await using tree = await connectToNode(options);
+  const forwarder = new Forwarder(via, homeOf(options.home), tree, () => connectToNode(options));
   const right = reverse ? `--listen ${addressText(at).replace(/:0$/, ":*")}` : `--net ${to ?? "HOST:PORT"}`;
   const refuse = async (thrown: unknown): Promise<never> => {
     throw new Exit("failed", await whyRefused(tree, via, right, thrown));

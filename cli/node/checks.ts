@@ -15,7 +15,7 @@ import { adviceFor, isMounted, readPlacements } from "../sharing/placements/mod.
 import { readModuleFiles } from "../translators/modules/module_files.ts";
 import { visible } from "../output.ts";
 import { findFusermount, fuseMissing } from "../mount/fuse_missing.ts";
-import { addressOf, reach, type Where } from "../reach.ts";
+import { addressOf, type ConnectOptions, connectToNode } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { VERSION } from "../version.ts";
 import { type Requirement, REQUIREMENTS } from "./requirements.ts";
@@ -52,7 +52,7 @@ const failure = (name: string, found: string, advice: string): Check => ({
 });
 
 /** All checks, in the order in which one that fails explains the next. */
-export const CHECKS: readonly ((where: Where) => Check | Promise<Check>)[] = [
+export const CHECKS: readonly ((options: ConnectOptions) => Check | Promise<Check>)[] = [
   program,
   deno,
   packages,
@@ -111,15 +111,15 @@ function openFiles(): Check {
   return warning("open files", `at most ${limit}`, advice);
 }
 
-function home(where: Where): Check {
+function home(options: ConnectOptions): Check {
   let path: string;
   try {
-    path = homePath(where.home);
+    path = homePath(options.home);
   } catch (thrown) {
     return failure("home", reasonOf(thrown), "Pass --home DIR");
   }
   if (isLocked(path)) {
-    return warning("home", `${path} is encrypted and locked`, `Run ${unlockCommand(where.home)}`);
+    return warning("home", `${path} is encrypted and locked`, `Run ${unlockCommand(options.home)}`);
   }
   const container = containerOf(path);
   if (container && exists(`${container}/plain`)) {
@@ -146,9 +146,9 @@ function home(where: Where): Check {
   }
 }
 
-async function disk(where: Where): Promise<Check> {
+async function disk(options: ConnectOptions): Promise<Check> {
   const { statfs } = await import("node:fs/promises");
-  let folder = homePath(where.home);
+  let folder = homePath(options.home);
   while (folder !== "/" && !exists(folder)) folder = dirname(folder);
   const { bavail, blocks, bsize } = await statfs(folder);
   if (blocks === 0) {
@@ -218,15 +218,15 @@ async function tools({ title, tools }: Language): Promise<Check> {
   return ok(name, found.join(", "));
 }
 
-async function node(where: Where): Promise<Check> {
+async function node(options: ConnectOptions): Promise<Check> {
   const name = "node";
   try {
-    const at = formatAddress(addressOf(where));
+    const at = formatAddress(addressOf(options));
     const started = performance.now();
-    await using tree = await reach(where);
+    await using tree = await connectToNode(options);
     await tree.stat("/");
     const ms = (performance.now() - started).toFixed(1);
-    const home = where.addr === undefined ? homeOf(where.home) : undefined;
+    const home = options.addr === undefined ? homeOf(options.home) : undefined;
     const away = home && readPlacements(home).find((one) => !isMounted(home, one));
     if (away) {
       const found = `${at} answers, but ${visible(away.folder)} does not show the volume ${away.name}`;

@@ -2,13 +2,13 @@ import type { Command } from "../command_line/command.ts";
 import { type Check, CHECKS } from "./checks.ts";
 import { Exit } from "../exit.ts";
 import { print, printJson } from "../output.ts";
-import { type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
 import { styled } from "../terminal/mod.ts";
 
 const COLOURS = { ok: "green", warn: "yellow", fail: "red" } as const;
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--json", "as JSON")
     .details(
       "\nfail: Lux9 cannot work. warn: a part of it cannot.\n\nExamples:\n  lux9 doctor\n  lux9 doctor --json | jq '.[] | select(.state != \"ok\")'",
@@ -16,10 +16,10 @@ export function define(command: Command): void {
     .action(doctor);
 }
 
-async function doctor({ json, ...where }: WhereAndJson): Promise<void> {
+async function doctor({ json, ...options }: ConnectAndJsonOptions): Promise<void> {
   const checks: Check[] = [];
   for (const check of CHECKS) {
-    const done = await check(where);
+    const done = await check(options);
     checks.push(done);
     if (!json) show(done);
   }

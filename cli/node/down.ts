@@ -7,7 +7,7 @@ import { Exit } from "../exit.ts";
 import { homePath, USUAL_HOME } from "../home.ts";
 import { managedUnit, systemctl } from "../init/unit.ts";
 import { note, print } from "../output.ts";
-import { reach } from "../reach.ts";
+import { connectToNode } from "../connect.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 
 const POLL_MS = 20;
@@ -91,7 +91,7 @@ async function stop(home: string, pid: number): Promise<void> {
 }
 
 async function reportedPid(home: string): Promise<number> {
-  await using tree = await reach({ home });
+  await using tree = await connectToNode({ home });
   const { pid } = JSON.parse(await tree.readText("/status.json"));
   if (isHeldBy(home, pid)) return pid;
   throw new Exit("failed", `The node of ${home} runs in another container: run lux9 down there`);

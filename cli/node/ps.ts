@@ -1,13 +1,13 @@
 import type { Command } from "../command_line/command.ts";
 import { printBytes, printTable, visible } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { momentText } from "../text/field_text.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import type { ProcStatus } from "../../services/proc/mod.ts";
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--json", "as JSON")
     .details(`
 Examples:
@@ -19,8 +19,8 @@ MEMORY is the resident size of the node's process or a server's, and the JavaScr
     .action(ps);
 }
 
-async function ps({ json, ...where }: WhereAndJson): Promise<void> {
-  await using tree = await reach(where);
+async function ps({ json, ...options }: ConnectAndJsonOptions): Promise<void> {
+  await using tree = await connectToNode(options);
   const bytes = await tree.readFile("/proc.json").catch((thrown) => {
     if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
     throw new NineError("ENOENT", "This server has no /proc.json: it is an older node, or a part of a tree");

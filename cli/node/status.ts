@@ -6,15 +6,19 @@ import { homeOf } from "../home.ts";
 import { Exit } from "../exit.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { note, plural, print, printJson, printTable, shellWord } from "../output.ts";
-import { addressOf, reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { addressOf, type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { VERSION } from "../version.ts";
 
-type Options = WhereAndJson & { readonly short?: boolean; readonly check?: boolean; readonly wait?: boolean };
+type Options = ConnectAndJsonOptions & {
+  readonly short?: boolean;
+  readonly check?: boolean;
+  readonly wait?: boolean;
+};
 
 const loadSummary = (): Promise<typeof import("./summary.ts")> => import(import.meta.resolve("./summary.ts"));
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--short", "only show whether everything is in sync and backed up")
     .option("--check", "like --short, but exit with 1 if anything is wrong or unconfirmed")
     .option("--wait", "wait until all changes are sent, and exit with 1 if that fails")
@@ -25,20 +29,20 @@ export function define(command: Command): void {
     .action(status);
 }
 
-async function status({ json, short, check, wait, ...where }: Options): Promise<void> {
+async function status({ json, short, check, wait, ...options }: Options): Promise<void> {
   const isSummary = short || check || wait;
-  await using tree = await reach(where).catch(async (thrown) => {
-    if (where.addr !== undefined || !isSummary && !Deno.stderr.isTerminal() || await isListening(where)) {
+  await using tree = await connectToNode(options).catch(async (thrown) => {
+    if (options.addr !== undefined || !isSummary && !Deno.stderr.isTerminal() || await isListening(options)) {
       throw thrown;
     }
     throw new Exit(
       "unreachable",
-      `Lux9 is not running: lux9 up --detach${where.home ? ` --home ${shellWord(where.home)}` : ""}`,
+      `Lux9 is not running: lux9 up --detach${options.home ? ` --home ${shellWord(options.home)}` : ""}`,
     );
   });
-  if (isSummary) return await (await loadSummary()).summary(tree, { json, check, wait, ...where });
+  if (isSummary) return await (await loadSummary()).summary(tree, { json, check, wait, ...options });
   const fields: Record<string, unknown> = JSON.parse(await tree.readText("/status.json"));
-  const address = addressOf(where);
+  const address = addressOf(options);
   // The owner does not usually come by TCP, and anybody else would leave a refusal in the log.
   const advice = address.net === "tcp" ? undefined : await countFindings(tree);
   if (json) return printJson({ ...fields, ...advice !== undefined && { advice } });
@@ -46,20 +50,22 @@ async function status({ json, short, check, wait, ...where }: Options): Promise<
   const rows = Object.entries({
     reached: `${formatAddress(address)} (${client.dialect}, msize ${client.msize})`,
     ...fields,
-    ...where.addr === undefined && fields.version !== VERSION &&
+    ...options.addr === undefined && fields.version !== VERSION &&
       { command: `${VERSION}, which is not the node's version` },
     ...advice && { advice: `${plural(advice, "finding")}: see lux9 advise` },
   }).map(([key, value]) => [key, fieldText(key, value)]);
   printTable(rows);
   if (!Deno.stdout.isTerminal() || address.net === "tcp") return;
   print("");
-  await (await loadSummary()).summary(tree, where).catch((thrown) => note(`No summary: ${reasonOf(thrown)}`));
+  await (await loadSummary()).summary(tree, options).catch((thrown) =>
+    note(`No summary: ${reasonOf(thrown)}`)
+  );
 }
 
 /** Tells a stopped node from one that hangs, or refuses this user. */
-async function isListening(where: Options): Promise<boolean> {
+async function isListening(options: Options): Promise<boolean> {
   try {
-    (await Deno.connect({ transport: "unix", path: socketOf(homeOf(where.home)) })).close();
+    (await Deno.connect({ transport: "unix", path: socketOf(homeOf(options.home)) })).close();
     return true;
   } catch (thrown) {
     return !(thrown instanceof Deno.errors.NotFound || thrown instanceof Deno.errors.ConnectionRefused);

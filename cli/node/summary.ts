@@ -7,7 +7,7 @@ import { reasonOf } from "../../os/mod.ts";
 import { type Line, type Overview, readOverview } from "../../services/overview/mod.ts";
 import { Exit } from "../exit.ts";
 import { note, print, printJson, shellWord, visible, warn } from "../output.ts";
-import type { Where, WhereAndJson } from "../reach.ts";
+import type { ConnectAndJsonOptions, ConnectOptions } from "../connect.ts";
 import { momentText } from "../text/field_text.ts";
 
 const MARKS = { ok: " ", working: "~", unknown: "?", attention: "!" };
@@ -22,14 +22,14 @@ const isAway = (line: Line): boolean => line.isAway ?? line.awaySince !== undefi
 /** Prints the verdict of `lux9 status`, and the lines behind it. */
 export async function summary(
   tree: Tree,
-  { json, check, wait, ...where }: WhereAndJson & { check?: boolean; wait?: boolean },
+  { json, check, wait, ...options }: ConnectAndJsonOptions & { check?: boolean; wait?: boolean },
 ): Promise<void> {
   const { overview: read, unsent } = wait
     ? await awaitSent(tree)
     : { overview: await readSettled(tree, check ? SETTLE_MS : 0), unsent: [] };
   const lines = read.lines.map((line) => ({
     ...line,
-    command: line.command && withTarget(line.command, where),
+    command: line.command && withTarget(line.command, options),
   }));
   const overview = { ...read, lines };
   if (json) printJson(overview);
@@ -54,7 +54,7 @@ async function readSettled(tree: Tree, ms: number): Promise<Overview> {
 }
 
 /** Points a command for this node at the home that was asked. */
-function withTarget(command: string, { home }: Where): string {
+function withTarget(command: string, { home }: ConnectOptions): string {
   if (home === undefined || !command.startsWith("lux9 ") || / # on \S+$/.test(command)) return command;
   const flag = `--home ${shellWord(home)}`;
   const words = command.match(/(?:'[^']*'|\\.|\S)+/g)!.map((word) => word === "&&" ? `${flag} &&` : word);

@@ -74,7 +74,7 @@ Examples:
 }
 
 async function install(wanted: string | undefined, options: Options): Promise<void> {
-  await using node = await Registries.reach(options);
+  await using node = await Registries.connect(options);
   if (wanted === undefined) return await each(node.installed, (one) => restore(node, one));
   const [, from, name, version] = /^(?:([a-z0-9-]+)\/)?([a-z0-9-]+)(?:@([\w.-]+))?$/.exec(wanted) ?? [];
   if (name === undefined) {
@@ -118,7 +118,7 @@ async function install(wanted: string | undefined, options: Options): Promise<vo
 }
 
 async function update(names: string[], options: Options): Promise<void> {
-  await using node = await Registries.reach(options);
+  await using node = await Registries.connect(options);
   const unknown = names.find((name) => !node.installed.some((one) => one.name === name));
   if (unknown) {
     throw new Exit("failed", `${visible(unknown)} is no installed package: lux9 registry ls lists them`);

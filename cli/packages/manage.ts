@@ -19,7 +19,7 @@ export function defineSearch(command: Command): void {
 }
 
 async function search(words: string[], options: HomeOptions): Promise<void> {
-  await using node = await Registries.reach(options);
+  await using node = await Registries.connect(options);
   const rows = [];
   let hasFailed = false;
   for (const registry of await node.names()) {
@@ -55,7 +55,7 @@ export function defineList(command: Command): void {
     .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 registry ls")
     .action(async (options: HomeOptions) => {
-      await using node = await Registries.reach(options);
+      await using node = await Registries.connect(options);
       const registries = [...node.sources].map(([name, entry]) => ({ name, ...entry }));
       const packages = node.installed.map(({ server: _, ...pin }) => pin);
       if (options.json) return printJson({ registries, packages });
@@ -74,7 +74,7 @@ export function defineRemove(command: Command): void {
     .option(...DRY_RUN)
     .details("\nA server's state is kept.\n\nExamples:\n  lux9 registry rm weather")
     .action(async (name: string, options: HomeOptions) => {
-      await using node = await Registries.reach(options);
+      await using node = await Registries.connect(options);
       const found = node.installed.find((one) => one.name === name);
       if (!found) {
         throw new Exit("failed", `${visible(name)} is no installed package: lux9 registry ls lists them`);
@@ -104,7 +104,7 @@ export function defineAdd(command: Command): void {
       if (!REGISTRY_NAME.test(name)) {
         throw new Exit("usage", "A registry's name has up to 32 lower-case letters, digits and dashes");
       }
-      await using node = await Registries.reach(options);
+      await using node = await Registries.connect(options);
       const source = /^(https?:\/\/|volume:)/.test(given) ? given : resolvePath(given);
       // A registry that moves keeps its fingerprint.
       const { root } = await node.open(name, { source, root: options.root ?? node.sources.get(name)?.root });
@@ -119,7 +119,7 @@ export function defineForget(command: Command): void {
     .option(...DRY_RUN)
     .details("\nExamples:\n  lux9 registry forget lab")
     .action(async (name: string, options: HomeOptions) => {
-      await using node = await Registries.reach(options);
+      await using node = await Registries.connect(options);
       if (!node.sources.has(name)) throw new Exit("failed", `There is no registry ${visible(name)}`);
       const used = node.installed.find(({ registry }) => registry === name);
       if (used) {

@@ -9,7 +9,7 @@ import { repositoryVolume } from "../../node/releases/client/mod.ts";
 import { treeStore, type Verified, verifyRepository } from "../../node/releases/repository/mod.ts";
 import { Exit } from "../exit.ts";
 import { homeOf, USUAL_HOME } from "../home.ts";
-import { reach } from "../reach.ts";
+import { connectToNode } from "../connect.ts";
 import { type RepositoryKind, sourceAt } from "../signing/mod.ts";
 import { progress } from "../terminal/mod.ts";
 import { type Pin, pinIn } from "../../node/config/schema/package_pins.ts";
@@ -64,9 +64,9 @@ export class Registries implements AsyncDisposable {
     ];
   }
 
-  static async reach({ home, dryRun = false }: HomeOptions): Promise<Registries> {
+  static async connect({ home, dryRun = false }: HomeOptions): Promise<Registries> {
     await using stack = new AsyncDisposableStack();
-    const tree = stack.use(await reach({ home }));
+    const tree = stack.use(await connectToNode({ home }));
     const made = new Registries(
       tree,
       homeOf(home),

@@ -1,6 +1,6 @@
 import { namesOf } from "../../9p/client_only.ts";
 import { exists } from "../../os/mod.ts";
-import type { Where } from "../reach.ts";
+import type { ConnectOptions } from "../connect.ts";
 import type { Located, PathUse } from "./path_use.ts";
 
 /**
@@ -9,10 +9,10 @@ import type { Located, PathUse } from "./path_use.ts";
  */
 export async function locate(
   given: readonly string[],
-  where: Where,
+  options: ConnectOptions,
   use: PathUse | ((index: number) => PathUse) = {},
 ): Promise<Located> {
-  if (!given.some(mayBeOfMachine)) return { paths: [...given], where };
+  if (!given.some(mayBeOfMachine)) return { paths: [...given], connectOptions: options };
   const { chooseMeanings }: typeof import("./meanings.ts") = await import(
     import.meta.resolve("./meanings.ts")
   );
@@ -21,13 +21,13 @@ export async function locate(
       path,
       use: mayBeOfMachine(path) ? typeof use === "function" ? use(i) : use : undefined,
     })),
-    where,
+    options,
   );
 }
 
-/** `locate` for one path, on the node that `where` names. */
-export async function treePath(given: string, where: Where, use: PathUse = {}): Promise<string> {
-  return (await locate([given], where, { ...use, keepsNode: true })).paths[0];
+/** `locate` for one path, on the node that `options` names. */
+export async function treePath(given: string, options: ConnectOptions, use: PathUse = {}): Promise<string> {
+  return (await locate([given], options, { ...use, keepsNode: true })).paths[0];
 }
 
 /** Spares the usual path, such as `/data/notes`, all further modules and requests. `//data` is always of the tree. */

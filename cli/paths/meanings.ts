@@ -4,7 +4,7 @@ import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { socketOf } from "../../node/home/folder.ts";
 import { note, shellWord, visible } from "../output.ts";
-import { addressOf, reach, type Where } from "../reach.ts";
+import { addressOf, type ConnectOptions, connectToNode } from "../connect.ts";
 import { saysYes } from "../terminal/confirmed.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { inFolder, type NodeFolders, nodeFolders } from "./in_folder.ts";
@@ -20,9 +20,9 @@ interface NamedNode {
 /** Decides for each path between the tree and this machine. A path without a use is one of the tree. */
 export async function chooseMeanings(
   given: readonly { path: string; use?: PathUse }[],
-  where: Where,
+  options: ConnectOptions,
 ): Promise<Located> {
-  const { addr, home, aname } = where;
+  const { addr, home, aname } = options;
   const mounted = await Promise.all(
     given.map(async ({ path, use }) =>
       use && (use.keepsLink && await inMount(path, true) || await inMount(path))
@@ -30,9 +30,9 @@ export async function chooseMeanings(
   );
   const hasMounts = mounted.some(Boolean);
   // The folders of another machine are not ours, and a part of a tree has other paths.
-  const hasFolders = aname === undefined && !addr?.startsWith("mesh!") && addressOf(where).net === "unix";
-  if (!hasMounts && !hasFolders) return { paths: given.map(({ path }) => path), where };
-  await using tree: Tree | undefined = await reach(where).catch((thrown) => {
+  const hasFolders = aname === undefined && !addr?.startsWith("mesh!") && addressOf(options).net === "unix";
+  if (!hasMounts && !hasFolders) return { paths: given.map(({ path }) => path), connectOptions: options };
+  await using tree: Tree | undefined = await connectToNode(options).catch((thrown) => {
     if (!hasMounts) throw thrown;
     return undefined;
   });
@@ -49,9 +49,9 @@ export async function chooseMeanings(
 
   const paths = chosen.map((meaning, i) => meaning?.path ?? given[i].path);
   const sources = new Set(chosen.flatMap((meaning) => meaning?.addr ?? []));
-  if (sources.size === 0) return { paths, where };
-  const other = [...sources].find((source) => !isSameNode(source, where));
-  if (other === undefined) return { paths, where: { addr, home } };
+  if (sources.size === 0) return { paths, connectOptions: options };
+  const other = [...sources].find((source) => !isSameNode(source, options));
+  if (other === undefined) return { paths, connectOptions: { addr, home } };
   if (sources.size > 1) {
     throw new Exit("usage", "The paths are in mounts of different nodes: name one node's at a time");
   }
@@ -67,7 +67,7 @@ export async function chooseMeanings(
       ),
     );
   }
-  return { paths, where: isNamed ? { addr, home } : { addr: other } };
+  return { paths, connectOptions: isNamed ? { addr, home } : { addr: other } };
 }
 
 /** The meaning on this machine, or undefined if the path is one of the tree. */
@@ -119,9 +119,9 @@ async function isOfTree(given: string, use: PathUse, here: Meaning, node: NamedN
   return await node.has(names.slice(0, depth)) && (!exists(given) || await node.has(names));
 }
 
-function isSameNode(source: string, where: Where): boolean {
+function isSameNode(source: string, options: ConnectOptions): boolean {
   const address = addressOf({ addr: source });
-  return formatAddress(address) === formatAddress(addressOf(where)) ||
-    address.net === "unix" && where.addr === undefined &&
-      realPathOf(address.path) === realPathOf(socketOf(homeOf(where.home)));
+  return formatAddress(address) === formatAddress(addressOf(options)) ||
+    address.net === "unix" && options.addr === undefined &&
+      realPathOf(address.path) === realPathOf(socketOf(homeOf(options.home)));
 }

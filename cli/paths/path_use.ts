@@ -1,9 +1,9 @@
-import type { Where } from "../reach.ts";
+import type { ConnectOptions } from "../connect.ts";
 
 /** Paths in a node's tree, and the node. */
 export interface Located {
   readonly paths: string[];
-  readonly where: Where;
+  readonly connectOptions: ConnectOptions;
 }
 
 /** How a command uses a path. This decides between the two meanings of a path that both the tree and this machine have. */

@@ -5,15 +5,15 @@ import { yamlText } from "../../lib/yaml/mod.ts";
 import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
 import { visible } from "../output.ts";
-import { reach, type Where } from "../reach.ts";
+import { type ConnectOptions, connectToNode } from "../connect.ts";
 import type { Draft } from "../../services/policies/mod.ts";
 
 const QUERY = "/policies/query";
 const DRAFT_BYTES_MAX = 1024 * 1024;
 
 /** Asks the node a question about its policies. */
-export async function ask<Answer>(question: object, where: Where): Promise<Answer> {
-  await using tree = await reach(where);
+export async function ask<Answer>(question: object, options: ConnectOptions): Promise<Answer> {
+  await using tree = await connectToNode(options);
   return await askIn(tree, question);
 }
 

@@ -6,11 +6,11 @@ import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { onPath } from "../on_path.ts";
 import { plural, print, printJson, warn } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 
 const AUDIT = "/log/audit";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   head?: string;
   json?: boolean;
 }
@@ -25,7 +25,7 @@ Examples:
   lux9 audit verify backup/*.jsonl`;
 
 export function define(command: Command): void {
-  withWhere(command.details(HELP).command("verify"))
+  withConnectOptions(command.details(HELP).command("verify"))
     .summary("check the hash chain of the audit log")
     .description("Check the hash chain of the audit log")
     .argument(
@@ -38,11 +38,11 @@ export function define(command: Command): void {
     .action(verify);
 }
 
-async function verify(files: string[], { head, json, ...where }: Options): Promise<void> {
+async function verify(files: string[], { head, json, ...options }: Options): Promise<void> {
   if (head !== undefined && !/^[0-9a-f]{64}$/.test(head)) {
     throw new Exit("usage", "--head takes a hash of 64 hexadecimal digits");
   }
-  const found = await verifyChain(files.length > 0 ? ofFiles(files) : ofNode(where), head);
+  const found = await verifyChain(files.length > 0 ? ofFiles(files) : ofNode(options), head);
   if (json) return printJson(found);
   if (found.head === null) return print("The audit log is empty");
   print(`intact: ${plural(found.records, "record")} in batches ${found.firstBatch} to ${found.lastBatch}`);
@@ -52,9 +52,9 @@ async function verify(files: string[], { head, json, ...where }: Options): Promi
   }
 }
 
-async function* ofNode(where: Where): AsyncGenerator<Uint8Array> {
-  const stored = where.addr === undefined ? auditFiles(auditFolder(homeOf(where.home))) : [];
-  await using tree = await reach(where).catch((thrown) =>
+async function* ofNode(options: ConnectOptions): AsyncGenerator<Uint8Array> {
+  const stored = options.addr === undefined ? auditFiles(auditFolder(homeOf(options.home))) : [];
+  await using tree = await connectToNode(options).catch((thrown) =>
     stored.length > 0 ? undefined : Promise.reject(thrown)
   );
   if (tree === undefined) return yield* ofFiles(stored);

@@ -2,14 +2,14 @@ import type { Command } from "../command_line/command.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { Exit } from "../exit.ts";
 import { plural, print, printJson, printTable, warn } from "../output.ts";
-import { type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import { locate } from "../paths/locate.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { ask, type DraftOptions, draftsOf } from "./ask.ts";
 import { subcommand } from "../command_line/subcommands.ts";
 import type { Difference, Explanation, Report } from "../../services/policies/mod.ts";
 
-interface Options extends Where, DraftOptions {
+interface Options extends ConnectOptions, DraftOptions {
   json?: boolean;
 }
 
@@ -28,7 +28,7 @@ Examples:
   lux9 put team.yaml /policies/
   lux9 policy explain guest read /data/private/plan`);
   const add = (name: string, summary: string, examples: readonly string[]) =>
-    withWhere(subcommand(command, name, summary))
+    withConnectOptions(subcommand(command, name, summary))
       .option("--json", "as JSON")
       .details(`\nExamples:${examples.map((words) => `\n  lux9 policy ${name} ${words}`).join("")}`);
 
@@ -55,8 +55,8 @@ function withDrafts(command: Command, argument: string): Command {
 }
 
 async function explain(who: string, may: string, given: string, options: Options): Promise<void> {
-  const { paths: [path], where } = await locate([given], options, { prefersHere: true });
-  const answer = await ask<Explanation>({ explain: { who, may, path: cleanPath(path) } }, where);
+  const { paths: [path], connectOptions } = await locate([given], options, { prefersHere: true });
+  const answer = await ask<Explanation>({ explain: { who, may, path: cleanPath(path) } }, connectOptions);
   if (options.json) return printJson(answer);
   print(`${answer.effect}: ${escapeText(answer.rule)}`);
   for (const alias of answer.aliases) print(`also at: ${escapeText(alias)}`);

@@ -5,10 +5,10 @@ import { Errno, errnoOf, ignoreErrno, NineError, reasonOf } from "../../os/mod.t
 import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
 import { print, printJson, table, visible } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 
-type Options = Where & Partial<Record<Setting, string>> & { volume?: boolean; json?: boolean };
+type Options = ConnectOptions & Partial<Record<Setting, string>> & { volume?: boolean; json?: boolean };
 
 /** A folder of `/quota`: its name, and its `.json` files by their names. */
 type Quota = { name: string; priority?: string } & Partial<Record<Limited, Use>>;
@@ -32,7 +32,7 @@ Examples:
   lux9 quota --volume photos --bytes 100GB`;
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[name]", "whose use and limits to show or set (default: show all)")
     .option("--volume", "NAME is a volume")
     .option("--priority <class>", "high, normal or low")
@@ -49,7 +49,7 @@ export function define(command: Command): void {
 async function quota(name: string | undefined, options: Options): Promise<void> {
   const kind = options.volume ? "volumes" : "users";
   const settings = checkedSettings(name, kind, options);
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   if (name !== undefined) await checkNode(tree, kind, name, settings);
   for (const setting of settings) {
     const path = `/quota/${kind}/${name}/${setting}`;

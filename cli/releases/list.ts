@@ -5,18 +5,18 @@ import { VersionsFolder } from "../../node/releases/versions/mod.ts";
 import { updateStatus } from "../update/update_status.ts";
 import { homeOf } from "../home.ts";
 import { print, printJson, printTable } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { dateText, fingerprintOf, placeOf, sourceAt } from "../signing/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { RELEASES } from "./kind.ts";
 
-interface Options extends WhereAndJson {
+interface Options extends ConnectAndJsonOptions {
   readonly repository?: string;
   readonly root?: string;
 }
 
 export function defineList(command: Command): void {
-  withWhere(command.alias("ls"))
+  withConnectOptions(command.alias("ls"))
     .option("--repository <place>", "a folder or a URL (default: as at init, else the volume releases)")
     .option("--root <fingerprint>", "the fingerprint that the repository must have", fingerprintOf)
     .option("--json", "as JSON")
@@ -35,7 +35,10 @@ async function list(options: Options): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const place = repository ?? (await placeOf(RELEASES, options)).folder;
   const { all: signed, repository: verified } = place === undefined
-    ? await meshReleases(stack.use(await reach(options)), homeOf(options.home), { root, subscribe: false })
+    ? await meshReleases(stack.use(await connectToNode(options)), homeOf(options.home), {
+      root,
+      subscribe: false,
+    })
     : await Releases.open({ source: sourceAt(place), root });
   // Another repository may use the same version numbers.
   const isOwn = repository === undefined;

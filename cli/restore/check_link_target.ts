@@ -4,7 +4,7 @@ import { joinPath } from "../../os/mod.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
 import { Exit } from "../exit.ts";
 import { note, printedWord, visible } from "../output.ts";
-import type { Where } from "../reach.ts";
+import type { ConnectOptions } from "../connect.ts";
 
 /** An unchanged symbolic link may lead to changed contents, and `lux9 history` lists their versions under its name. */
 export async function checkLinkTarget(
@@ -12,14 +12,14 @@ export async function checkLinkTarget(
   past: Past,
   source: Source,
   when: string,
-  where: Where,
+  options: ConnectOptions,
 ): Promise<void> {
   const target = (await files.find(past.path, { follow: false }))?.target;
   if (target === undefined) return;
   const path = target.startsWith("/") ? target : joinPath(past.path, "..", target);
   const message = visible(
     `${past.path} is a symbolic link, and is unchanged. To restore its target: ` +
-      `lux9 restore ${printedWord(path)} ${printedWord(when)}${whereWords(where)}`,
+      `lux9 restore ${printedWord(path)} ${printedWord(when)}${whereWords(options)}`,
   );
   // The link may dangle, loop or leave the volume.
   const [then, now] = await Promise.all(

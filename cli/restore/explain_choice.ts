@@ -15,7 +15,7 @@ import { bytesText } from "../../lib/text/bytes_text.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
 import { note, plural, printedWord, visible, warn } from "../output.ts";
-import type { Where } from "../reach.ts";
+import type { ConnectOptions } from "../connect.ts";
 import { momentText } from "../text/field_text.ts";
 
 const NAMED_MAX = 3;
@@ -31,7 +31,7 @@ export async function explainChoice(
   past: Past,
   source: Source | undefined,
   when: string | undefined,
-  where: Where,
+  options: ConnectOptions,
 ): Promise<void> {
   const chosen = await files.find(source?.path ?? past.path, { follow: false });
   if (!chosen) return;
@@ -39,10 +39,10 @@ export async function explainChoice(
   const isTime = moment !== undefined && TIME.test(moment.name);
   if (isTime) {
     note(`Chose the state of ${momentText(moment.time)}, the last one that is kept up to that time`);
-    warnOfWrongClock(past, moment, where);
+    warnOfWrongClock(past, moment, options);
   } else if (source && when === undefined) {
-    if (chosen.type === "directory") await explainFolder(files, past, moment!, where);
-    else await explainFile(files, past, chosen, where);
+    if (chosen.type === "directory") await explainFolder(files, past, moment!, options);
+    else await explainFile(files, past, chosen, options);
   }
   if (moment && moment.inside !== past.inside) {
     note(visible(`Its path in the volume ${past.volume} was ${moment.inside} then`));
@@ -52,7 +52,7 @@ export async function explainChoice(
 }
 
 /** A state that is dated before its predecessor was written under a clock that was behind, and may be later than the wanted time. */
-function warnOfWrongClock({ moments, path, volume }: Past, chosen: Moment, where: Where): void {
+function warnOfWrongClock({ moments, path, volume }: Past, chosen: Moment, options: ConnectOptions): void {
   const chosenMs = Date.parse(chosen.time);
   const at = moments.findIndex(({ time }) => Date.parse(time) <= chosenMs);
   const before = moments.slice(at + 1).find(({ time }) => Date.parse(time) > chosenMs);
@@ -62,16 +62,21 @@ function warnOfWrongClock({ moments, path, volume }: Past, chosen: Moment, where
       momentText(before.time)
     }, ` +
       `and is at /snap/${volume}/${before.name}. To see all versions: lux9 history ${printedWord(path)}${
-        whereWords(where)
+        whereWords(options)
       }`,
   ));
 }
 
-async function explainFile(files: Files, past: Past, chosen: FileInfo, where: Where): Promise<void> {
+async function explainFile(
+  files: Files,
+  past: Past,
+  chosen: FileInfo,
+  options: ConnectOptions,
+): Promise<void> {
   const versions = await latestVersions(files, past);
   const indexOf = (wanted: FileInfo): number => versions.findIndex(({ info }) => isSameVersion(info, wanted));
   const command = (name: string, ...words: string[]): string =>
-    ["lux9", name, printedWord(past.path), ...words].join(" ") + whereWords(where);
+    ["lux9", name, printedWord(past.path), ...words].join(" ") + whereWords(options);
   const at = indexOf(chosen);
   const number = at < 0 ? "" : ` (${versions[at].number})`;
   note(visible(
@@ -125,7 +130,12 @@ async function hasSameContents(files: Files, present: FileInfo, version: FileInf
   return await ignoreErrno(["EIO"], isEqual(files, present, { ...version, mode: present.mode })) ?? false;
 }
 
-async function explainFolder(files: Files, past: Past, moment: Moment, where: Where): Promise<void> {
+async function explainFolder(
+  files: Files,
+  past: Past,
+  moment: Moment,
+  options: ConnectOptions,
+): Promise<void> {
   note(`Chose the folder as it was before its removal began, last changed ${momentText(moment.time)}`);
   const earlier = past.moments.slice(past.moments.indexOf(moment));
   const moments = earlier.slice(0, CHANGES_MAX);
@@ -141,7 +151,7 @@ async function explainFolder(files: Files, past: Past, moment: Moment, where: Wh
       }`;
     warn(visible(
       `That leaves out ${plural(left.length, "name")} removed earlier (${names.join(", ")}). ${advice}${
-        whereWords(where)
+        whereWords(options)
       }`,
     ));
   }

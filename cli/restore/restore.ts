@@ -10,7 +10,7 @@ import { TIMES_HELP } from "../history/moment.ts";
 import { interruptible } from "../interrupt.ts";
 import { note, plural, print, printedWord, printJson, printLines, visible } from "../output.ts";
 import { locate, treePath } from "../paths/locate.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { confirmed } from "../terminal/confirmed.ts";
 import { cleanPath } from "../tree_paths.ts";
 import {
@@ -33,7 +33,7 @@ import { syncedFolders } from "../../services/history/synced_folders.ts";
 import { checkLinkTarget } from "./check_link_target.ts";
 import { sourceOf } from "./source_of.ts";
 
-interface Options extends WhereAndJson {
+interface Options extends ConnectAndJsonOptions {
   readonly to?: string;
   readonly exact?: boolean;
   readonly yes?: boolean;
@@ -57,7 +57,7 @@ const WORDS = {
 };
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument(
       "[path]",
       "a file or folder, also a removed one (default: list the files that were removed or replaced lately)",
@@ -91,9 +91,9 @@ async function run(given: string | undefined, when: string | undefined, typed: O
   if ([given, when, to].includes("")) throw new Exit("usage", "An argument is empty: is a variable not set?");
   if (exact && when === undefined) throw new Exit("usage", "--exact needs a path, and a time or a snapshot");
   if (to !== undefined && given === undefined) throw new Exit("usage", "--to needs the path to restore");
-  const { paths: [located], where } = await locate(given === undefined ? [] : [given], typed, USE);
-  const options = { ...typed, ...where };
-  await using tree = await reach(where);
+  const { paths: [located], connectOptions } = await locate(given === undefined ? [] : [given], typed, USE);
+  const options = { ...typed, ...connectOptions };
+  await using tree = await connectToNode(connectOptions);
   const files = new Files(tree);
   if (located === undefined) return await listRecent(files, options.json);
 

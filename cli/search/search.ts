@@ -4,13 +4,13 @@ import { type Hit, type Hits, HITS_MAX, search } from "../../faces/client/search
 import { pause } from "../../lib/async/pause.ts";
 import { Exit } from "../exit.ts";
 import { note, plural, print, printJson, visible, warn } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { progress, styled } from "../terminal/mod.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { treePath } from "../paths/locate.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 
-interface Options extends WhereAndJson {
+interface Options extends ConnectAndJsonOptions {
   readonly in?: string;
   readonly limit?: string;
   readonly filesOnly?: boolean;
@@ -23,7 +23,7 @@ const USUAL_LIMIT = 20;
 const POLL_MS = 500;
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[words...]", "all must occur, in the name or in the contents")
     .option("--in <path>", "only below this folder")
     .option("-n, --limit <count>", `at most this many files (default: ${USUAL_LIMIT})`)
@@ -48,7 +48,7 @@ async function run(words: readonly string[], options: Options): Promise<void> {
     throw new Exit("usage", "Give the words to search for, or --status, or --forget");
   }
   dryRunNeeds("--forget", options.forget, options);
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   if (options.forget) {
     await using ctl = await tree.open("/search/ctl", O.WRONLY);
     if (options.dryRun) return would(["delete the search index"], options.json);

@@ -20,7 +20,7 @@ import { withMesh } from "../mesh/with_mesh.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { onPath } from "../on_path.ts";
 import { note, print, shellWord, visible, warn } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { transfer } from "../copy/transfer.ts";
 import { keepLocal } from "../../services/jobs/sharing/keep_local.ts";
 import { localOption } from "../volumes/local_globs.ts";
@@ -38,14 +38,14 @@ import {
 import { TERMINAL } from "../terminal_front_end.ts";
 import { warnIfExposed } from "../../services/jobs/folders/privacy.ts";
 
-interface Options extends Where, ShareOptions {
+interface Options extends ConnectOptions, ShareOptions {
   owner?: string;
   inPlace?: boolean;
   local?: string[];
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<volume>", "a volume of this node, or a folder of this machine")
     .option("--with <nodes>", "only with these nodes, such as beta,gamma (default: all)")
     .option("--read-only", "the others cannot change it")
@@ -137,7 +137,7 @@ async function shareAsPlacement(folder: string, options: Options): Promise<void>
   const home = homeForPlacement(options);
   // The working directory may be about to be set aside.
   Deno.chdir("/");
-  await using tree = await reach({ home });
+  await using tree = await connectToNode({ home });
   await checkTerms(tree, options);
   const begun = readPlacements(home).find((one) => one.folder === folder);
   if (!begun || !isCommitted(begun)) {

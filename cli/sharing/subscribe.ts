@@ -18,7 +18,7 @@ import { takeUpFolder, takeUpVolume } from "./placements/take_up.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { plural, print, visible } from "../output.ts";
-import { reach, withWhere } from "../reach.ts";
+import { connectToNode, withConnectOptions } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { localOption } from "../volumes/local_globs.ts";
@@ -35,7 +35,7 @@ interface Options extends SubscribeOptions {
 const OFFERED_MS = 60_000;
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<volume>", "a volume that the mesh shares; with --sync also VOLUME/SUBFOLDER")
     .option("--at <path>", "where to mount it (default: /vol/NAME)")
     .option("--as <name>", "the name of the volume here")
@@ -93,7 +93,7 @@ async function subscribe(volume: string, options: Options): Promise<void> {
   const folder = realFolder(inPlace);
   // The working directory may be about to be set aside.
   Deno.chdir("/");
-  await using tree = await reach({ home });
+  await using tree = await connectToNode({ home });
   await subscribeWithSteps(tree, volume, { ...options, home, inPlace: folder });
 }
 

@@ -7,7 +7,7 @@ import { warnOfMissing } from "../mesh/last_copy.ts";
 import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
 import { note, print, visible } from "../output.ts";
-import { type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { announceLosses } from "../../services/jobs/announce_losses.ts";
@@ -15,7 +15,7 @@ import { exactName, findShare } from "../../lib/text/mesh_names.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<volume>", "a shared volume")
     .option("--restore", "after share --in-place: make the folder a plain one, with the volume's files")
     .option(...DRY_RUN)
@@ -25,27 +25,30 @@ export function define(command: Command): void {
     .action(unshare);
 }
 
-async function unshare(volume: string, { restore, ...where }: Where & { restore?: boolean }): Promise<void> {
-  if (restore && where.addr !== undefined) {
+async function unshare(
+  volume: string,
+  { restore, ...options }: ConnectOptions & { restore?: boolean },
+): Promise<void> {
+  if (restore && options.addr !== undefined) {
     throw new Exit("usage", "--restore needs a node of this machine: name it with --home, without --addr");
   }
-  await withMesh(where, async (tree) => {
+  await withMesh(options, async (tree) => {
     const { volumes, node } = await meshStatusOf(tree);
     let name = restore ? volume : findShare(volumes, volume).name;
     if (restore) {
-      const home = homeOf(where.home);
+      const home = homeOf(options.home);
       const { placement, shared } = await placementToRestore(tree, home, volume);
       if (shared !== undefined) {
         await checkMayUnshare(tree, shared);
         await announceLosses(TERMINAL, tree, { kind: "mesh", words: ["unshare", shared.name] });
       }
-      if (where.dryRun) return would([`make ${placement.folder} a plain folder, and stop sharing it`]);
+      if (options.dryRun) return would([`make ${placement.folder} a plain folder, and stop sharing it`]);
       await restoreFolder(tree, home, placement);
       if (shared === undefined) return;
       name = shared.name;
     } else await announceLosses(TERMINAL, tree, { kind: "mesh", words: ["unshare", name] });
     const before = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
-    if (where.dryRun) {
+    if (options.dryRun) {
       await checkMayUnshare(tree, before ?? refuse(`No volume ${name} is shared: see lux9 mesh status`));
       return would([`stop sharing the volume ${name}; all copies stay`]);
     }

@@ -6,20 +6,20 @@ import { orderIfKept, warnOfMissing } from "../mesh/last_copy.ts";
 import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
 import { print, visible } from "../output.ts";
-import { type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { announceLosses } from "../../services/jobs/announce_losses.ts";
 import { exactName, findShare } from "../../lib/text/mesh_names.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   drop?: boolean;
   yes?: boolean;
   restore?: boolean;
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<volume>", "a shared volume that has a copy here")
     .option("--drop", "delete the copy, with its history and snapshots")
     .option("--yes", "with --drop: also if no connected node has all changes and contents")
@@ -36,12 +36,15 @@ Examples:
     .action(unsubscribe);
 }
 
-async function unsubscribe(volume: string, { drop, yes, restore, ...where }: Options): Promise<void> {
-  if (restore && where.addr !== undefined) {
+async function unsubscribe(
+  volume: string,
+  { drop, yes, restore, ...connectOptions }: Options,
+): Promise<void> {
+  if (restore && connectOptions.addr !== undefined) {
     throw new Exit("usage", "--restore needs a node of this machine: name it with --home, without --addr");
   }
-  await withMesh(where, async (tree) => {
-    const home = where.addr === undefined ? homeOf(where.home) : undefined;
+  await withMesh(connectOptions, async (tree) => {
+    const home = connectOptions.addr === undefined ? homeOf(connectOptions.home) : undefined;
     const { volumes } = await meshStatusOf(tree);
     let name = restore ? volume : findShare(volumes, volume).name;
     const options = drop ? ["drop"] : [];
@@ -53,13 +56,13 @@ async function unsubscribe(volume: string, { drop, yes, restore, ...where }: Opt
           words: ["unsubscribe", shared.name, ...options],
         });
       }
-      if (where.dryRun) would([`make ${placement.folder} a plain folder`]);
+      if (connectOptions.dryRun) would([`make ${placement.folder} a plain folder`]);
       else await restoreFolder(tree, home!, placement);
       if (shared === undefined && !drop) return;
       name = shared?.name ?? volume;
     } else await announceLosses(TERMINAL, tree, { kind: "mesh", words: ["unsubscribe", name, ...options] });
     const shared = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
-    if (where.dryRun) {
+    if (connectOptions.dryRun) {
       if (!shared?.here) {
         refuse(
           `This node has no copy of a shared volume ${name}: see lux9 mesh status. One that it has unsubscribed from is deleted by lux9 volume rm`,

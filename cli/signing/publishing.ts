@@ -18,7 +18,7 @@ import { homeOf } from "../home.ts";
 import { secondsOf } from "../command_line/option_values.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { note } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 
 export interface RepositoryKind {
   /** The word after `lux9`, and the folder in the home. */
@@ -26,7 +26,7 @@ export interface RepositoryKind {
   readonly volume: string;
 }
 
-export interface PublishOptions extends WhereAndJson {
+export interface PublishOptions extends ConnectAndJsonOptions {
   readonly keys?: string;
   readonly repository?: string;
   /** Seconds. */
@@ -45,7 +45,7 @@ export interface OpenPlace {
 }
 
 export function withPublishOptions(command: Command, { command: word, volume }: RepositoryKind): Command {
-  return withWhere(command)
+  return withConnectOptions(command)
     .option(
       "--repository <folder>",
       `a folder of this machine (default: as at init, else the volume ${volume})`,
@@ -107,7 +107,7 @@ export async function openPlace(
     requireOutside(keyFolder, place.folder);
     return { options: { ...common, store: folderStore(place.folder) }, place };
   }
-  const tree = stack.use(await reach(given));
+  const tree = stack.use(await connectToNode(given));
   await prepare?.(tree);
   const { at: [at = `/vol/${kind.volume}`] } = await volumeOf(tree, kind.volume);
   return { options: { ...common, store: treeStore(tree, at) }, place, tree };

@@ -7,7 +7,7 @@ import { Exit } from "../exit.ts";
 import { checkHome, homeOf } from "../home.ts";
 import { type Config, KEYS, readConfig, retentionOf } from "../../node/config/mod.ts";
 import { keyFileOf, socketOf, takeHome, volumeFolder, volumesIn } from "../../node/home/mod.ts";
-import { reach, type Where } from "../reach.ts";
+import { type ConnectOptions, connectToNode } from "../connect.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { type End, nodeEnd, storeEnd } from "../../faces/client/conflicts/mod.ts";
 import type { Named } from "./pairs.ts";
@@ -16,10 +16,10 @@ import type { Named } from "./pairs.ts";
 const LAST_MS = 2000;
 
 /** Whether the other side's argument names this side's home or socket. A copy cannot sync with itself. */
-export function isSameHome(where: Where, other: string): boolean {
+export function isSameHome(options: ConnectOptions, other: string): boolean {
   const written = other.replace(/^unix!/, "");
-  if (where.addr !== undefined || !existsSync(written)) return false;
-  const home = homeOf(where.home);
+  if (options.addr !== undefined || !existsSync(written)) return false;
+  const home = homeOf(options.home);
   if (!existsSync(home)) return false;
   const [own, place] = [home, written].map((path) => realpathSync(path));
   return place === own || place === socketOf(own);
@@ -38,10 +38,10 @@ export interface Side extends AsyncDisposable {
 }
 
 /** The side that the options of a command name: a node by its address, or a home, whether a node runs on it or not. `signal` ends the wait for a node. */
-export function ownSide(where: Where, signal: AbortSignal): Promise<Side> {
-  return where.addr !== undefined
-    ? nodeSide(where, where.addr, signal)
-    : homeSide(homeOf(where.home), signal);
+export function ownSide(options: ConnectOptions, signal: AbortSignal): Promise<Side> {
+  return options.addr !== undefined
+    ? nodeSide(options, options.addr, signal)
+    : homeSide(homeOf(options.home), signal);
 }
 
 /** The side that an argument names: the folder of a home, a unix socket or an address. */
@@ -56,8 +56,8 @@ export function otherSide(text: string, signal: AbortSignal): Promise<Side> {
   );
 }
 
-async function nodeSide(where: Where, name: string, signal: AbortSignal): Promise<Side> {
-  const tree = await reach(where, signal);
+async function nodeSide(options: ConnectOptions, name: string, signal: AbortSignal): Promise<Side> {
+  const tree = await connectToNode(options, signal);
   let timer: ReturnType<typeof setTimeout> | undefined;
   const stop = () => timer = setTimeout(() => tree.client[Symbol.asyncDispose](), LAST_MS);
   signal.addEventListener("abort", stop, { once: true });

@@ -3,7 +3,7 @@ import type { Command } from "../command_line/command.ts";
 import { plural, print, printJsonLine, visible, warn } from "../output.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
-import { type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import { type Carried, carry } from "./carry.ts";
 import { conflictsOf } from "../../faces/client/conflicts/mod.ts";
 import { withEnds } from "./with_ends.ts";
@@ -18,7 +18,7 @@ import { interruptible } from "../interrupt.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import { refuseOrdinaryFolder } from "./ordinary_folder.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   volume: string[];
   dryRun?: boolean;
   watch?: boolean;
@@ -39,7 +39,7 @@ const LINES_MAX = 50;
 const NAME_LENGTH_MAX = 80;
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<other>", "a home (a folder), or a node: its socket, tcp!HOST!PORT, unix!/PATH")
     .option(
       "--volume <name...>",

@@ -2,7 +2,12 @@ import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { terminalSize } from "../terminal/terminal_size.ts";
 import { printJson, printLines, writeOutput } from "../output.ts";
-import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
+import {
+  type ConnectAndJsonOptions,
+  type ConnectOptions,
+  connectToNode,
+  withConnectOptions,
+} from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 import { viewAfter } from "./keys.ts";
 import { screenOf, type View } from "./screen.ts";
@@ -15,7 +20,7 @@ const LEAVE = "\x1b[?7h\x1b[?25h\x1b[?1049l";
 const DRAW_MS = 200;
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--once", "print the state and exit, as it does without a terminal")
     .option("--json", "print it once, as JSON")
     .details(`
@@ -30,17 +35,17 @@ Examples:
     .action(top);
 }
 
-async function top({ once, json, ...where }: WhereAndJson & { once?: boolean }): Promise<void> {
-  const tree = await reach(where);
+async function top({ once, json, ...options }: ConnectAndJsonOptions & { once?: boolean }): Promise<void> {
+  const tree = await connectToNode(options);
   const isLive = Deno.stdin.isTerminal() && Deno.stdout.isTerminal() && Deno.env.get("TERM") !== "dumb";
-  if (isLive && !once && !json) return await showLive(tree, where);
+  if (isLive && !once && !json) return await showLive(tree, options);
   await using _ = tree;
   const readings = await readOnce(tree);
   if (json) return printJson({ ...readings, events: undefined });
   printLines(screenOf(readings, { top: 0 }, { ...terminalSize(), rows: Infinity }).lines);
 }
 
-async function showLive(tree: Tree, where: Where): Promise<void> {
+async function showLive(tree: Tree, options: ConnectOptions): Promise<void> {
   const readings: Readings = { events: [], troubles: {} };
   const done = Promise.withResolvers<void>();
   let view: View = { top: 0 };
@@ -83,7 +88,7 @@ async function showLive(tree: Tree, where: Where): Promise<void> {
     await Promise.race([
       done.promise,
       readKeys(),
-      watch(tree, where, readings, () => timer ??= setTimeout(draw, DRAW_MS)),
+      watch(tree, options, readings, () => timer ??= setTimeout(draw, DRAW_MS)),
     ]);
   } finally {
     clearTimeout(timer);

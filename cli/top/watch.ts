@@ -3,7 +3,7 @@ import { type Advice, readAdvice } from "../../faces/client/advice/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import type { Health } from "../../services/advice/mod.ts";
 import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
-import { reach, type Where } from "../reach.ts";
+import { type ConnectOptions, connectToNode } from "../connect.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 import type { ProcStatus } from "../../services/proc/mod.ts";
 
@@ -58,11 +58,11 @@ export async function readOnce(tree: Tree): Promise<Readings> {
 /** Keeps `readings` current for ever, beginning with `first`, and dials again when the node is gone. */
 export async function watch(
   first: Tree,
-  where: Where,
+  options: ConnectOptions,
   readings: Readings,
   onChange: () => void,
 ): Promise<never> {
-  for (let tree: Tree | undefined = first;; tree = await reach(where).catch(() => undefined)) {
+  for (let tree: Tree | undefined = first;; tree = await connectToNode(options).catch(() => undefined)) {
     if (tree !== undefined) {
       readings.troubles = {};
       await follow(tree, readings, onChange);

@@ -8,9 +8,9 @@ import { progress } from "../terminal/mod.ts";
 import { type Passed, Summary } from "./follower.ts";
 import { durationText } from "./latencies.ts";
 import { proxy } from "./proxy.ts";
-import { addressOf, type Where, withWhere } from "../reach.ts";
+import { addressOf, type ConnectOptions, withConnectOptions } from "../connect.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   listen?: string;
   keep?: boolean;
   quiet?: boolean;
@@ -18,7 +18,7 @@ interface Options extends Where {
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[address]", "the server to forward messages to (default: the one of --addr)")
     .option("--listen <address>", "the address for clients (default: a unix socket in a new folder)")
     .option("-k, --keep", "keep running after the last client has disconnected")

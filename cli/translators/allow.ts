@@ -4,10 +4,10 @@ import { order } from "../../faces/client/control/mod.ts";
 import { statusOf, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
 import { requestText } from "./modules/requests.ts";
 import { print, visible } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 
 export function defineAllow(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<name>", "an installed module")
     .option("-y, --yes", "grant without asking for confirmation")
     .details(`
@@ -21,8 +21,8 @@ Examples:
     .action(allow);
 }
 
-async function allow(name: string, { yes, ...where }: Where & { yes?: boolean }): Promise<void> {
-  await using tree = await reach(where);
+async function allow(name: string, { yes, ...options }: ConnectOptions & { yes?: boolean }): Promise<void> {
+  await using tree = await connectToNode(options);
   const { version, hash, requests, grants } = await statusOf(tree, name);
   if (requests.length === 0) {
     return print(`${name} requests no permissions: there is nothing to allow`);

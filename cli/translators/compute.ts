@@ -9,7 +9,12 @@ import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
 import { print, printJson, printJsonLine, warn } from "../output.ts";
 import { locate } from "../paths/locate.ts";
-import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
+import {
+  type ConnectAndJsonOptions,
+  type ConnectOptions,
+  connectToNode,
+  withConnectOptions,
+} from "../connect.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { CACHE_BYTES, computeAll, type PassOptions, summaryOf } from "./outputs/compute_all.ts";
 import { Mirror } from "./outputs/mirror.ts";
@@ -22,7 +27,7 @@ import { DEFAULT_JOBS } from "./outputs/batches.ts";
 
 const REDIAL_MS = 1000;
 
-interface Options extends WhereAndJson {
+interface Options extends ConnectAndJsonOptions {
   readonly jobs: number;
   readonly to?: string;
   readonly watch?: boolean;
@@ -30,7 +35,7 @@ interface Options extends WhereAndJson {
 }
 
 export function define(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument(
       "<path>",
       "a directory with recipes, a computed directory or a computed file; also inside a mount",
@@ -62,7 +67,7 @@ Examples:
 async function compute(given: string, { json, jobs, to, watch, strict, ...options }: Options): Promise<void> {
   // The tree's meaning of `.` or `data` would publish the outputs of other projects.
   const isStrict = to !== undefined && !given.startsWith("/") && exists(given);
-  const { paths: [path], where } = await locate([given], options, {
+  const { paths: [path], connectOptions } = await locate([given], options, {
     prefersHere: true,
     needsVolume: true,
     isStrict,
@@ -74,7 +79,7 @@ async function compute(given: string, { json, jobs, to, watch, strict, ...option
       "This folder is neither synced, served nor mounted: name the project's path in the tree, or / for all outputs",
     );
   }
-  await using tree = await reach(where);
+  await using tree = await connectToNode(connectOptions);
   const pass: PassOptions = {
     jobs,
     isStrict: strict === true,
@@ -87,7 +92,7 @@ async function compute(given: string, { json, jobs, to, watch, strict, ...option
     await folders.takeIn([top]);
     for (const [folder, gap] of folders.gaps) warn(escapeLines(`${folder}: ${gap}`));
     await onPath(path, () => tree.stat(top));
-    return await keepComputing(tree, where, top, { ...pass, target }, json);
+    return await keepComputing(tree, connectOptions, top, { ...pass, target }, json);
   }
   const printed = new Set<string>();
   const onMessage = (line: string) => {
@@ -119,7 +124,7 @@ async function compute(given: string, { json, jobs, to, watch, strict, ...option
 /** Prints only the passes that bring news, and outlasts failures and restarts of the node. */
 async function keepComputing(
   first: Tree,
-  where: Where,
+  connectOptions: ConnectOptions,
   top: string,
   options: PassOptions,
   json = false,
@@ -157,7 +162,10 @@ async function keepComputing(
     printed = messages;
   }
 
-  for (let tree: Tree | undefined = first;; tree = await reach(where).catch(() => undefined)) {
+  for (
+    let tree: Tree | undefined = first;;
+    tree = await connectToNode(connectOptions).catch(() => undefined)
+  ) {
     if (tree) {
       await watchChanges(tree, top, pass.bind(undefined, tree));
       warn("The node does not answer: trying again");

@@ -4,7 +4,7 @@ import { exists, NineError, reasonOf } from "../../os/mod.ts";
 import { readRecipe, scriptSources, sourceChanges } from "../../translators/sdk/mod.ts";
 import { interruptible } from "../interrupt.ts";
 import { print, visible, warn } from "../output.ts";
-import { type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 import { build } from "./build.ts";
 import { installAll } from "./install.ts";
@@ -14,7 +14,7 @@ import { localEngine } from "./modules/engine.ts";
 import { isScriptFile } from "./modules/module_files.ts";
 
 export function defineDev(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[dir]", "the translator's folder, or a .ts, .js or .py file", ".")
     .details(`
 Builds, tests and installs the translator now, and again whenever a file of its folder is saved, until ^C. It works for
@@ -28,11 +28,11 @@ Examples:
     .action(dev);
 }
 
-async function dev(path: string, where: Where): Promise<void> {
+async function dev(path: string, options: ConnectOptions): Promise<void> {
   const isScript = isScriptFile(path);
   if (!isScript) await readRecipe(path);
   else if (!exists(path)) throw new NineError("ENOENT", `${path} is missing`);
-  await using engine = localEngine(homeOf(where.home));
+  await using engine = localEngine(homeOf(options.home));
   // Waiting is no progress.
   progress.end();
   await interruptible(() => "", async (signal) => {
@@ -40,11 +40,11 @@ async function dev(path: string, where: Where): Promise<void> {
       try {
         if (!isScript) {
           await build(path, engine);
-          if (exists(join(path, "cases.yaml"))) await test(path, where);
+          if (exists(join(path, "cases.yaml"))) await test(path, options);
         }
         signal.throwIfAborted();
         // A bare name could be one of the gallery.
-        await installAll([isScript ? path : `${path}/`], where, engine);
+        await installAll([isScript ? path : `${path}/`], options, engine);
       } catch (thrown) {
         signal.throwIfAborted();
         if (reasonOf(thrown) !== "") warn(reasonOf(thrown));

@@ -7,7 +7,7 @@ import { type Explanation, explanationOf } from "../text/explanation.ts";
 import { type Level, withLevel } from "../command_line/level.ts";
 import { locate, treePath } from "../paths/locate.ts";
 import { plural, print, printJson, printTable, table, visible } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { durationText } from "../trace/latencies.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { cleanPath } from "../tree_paths.ts";
@@ -20,7 +20,7 @@ const FROM: Readonly<Record<Explanation["stages"][number]["from"], string>> = {
 };
 const HASH_CHARS = 12;
 
-interface Options extends WhereAndJson {
+interface Options extends ConnectAndJsonOptions {
   graph?: boolean;
   svg?: boolean;
   dependents?: boolean;
@@ -29,7 +29,7 @@ interface Options extends WhereAndJson {
 }
 
 export function define(command: Command): void {
-  withLevel(withWhere(command), "one line", "also whole hashes and cache keys")
+  withLevel(withConnectOptions(command), "one line", "also whole hashes and cache keys")
     .argument("<path>", "a computed file: the output of a recipe, or a path below /x; also inside a mount")
     .option("--graph", "draw all its inputs and modules, without computing it")
     .option("--svg", "draw the graph as SVG")
@@ -56,12 +56,12 @@ async function explain(
 ): Promise<void> {
   if (svg && json) throw new Exit("usage", "--svg and --json are two formats: choose one");
   if (top !== undefined && !dependents) throw new Exit("usage", "--in is for --dependents");
-  const { paths: [path], where } = await locate([given], options, { prefersHere: true });
-  await using tree = await reach(where);
+  const { paths: [path], connectOptions } = await locate([given], options, { prefersHere: true });
+  await using tree = await connectToNode(connectOptions);
   const clean = cleanPath(path);
   const form = json ? "json" : svg ? "svg" : graph ? "text" : "list";
   if (dependents) {
-    return await printDependents(tree, clean, cleanPath(await treePath(top ?? "/", where)), form);
+    return await printDependents(tree, clean, cleanPath(await treePath(top ?? "/", connectOptions)), form);
   }
   if (graph || svg) return await printSources(tree, clean, form);
   const found = await explanationOf(tree, clean);

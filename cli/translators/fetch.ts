@@ -3,12 +3,12 @@ import { order } from "../../faces/client/control/mod.ts";
 import { checkName, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
 import { asUsage, Exit } from "../exit.ts";
 import { visible } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { previewInstall, reportInstalled } from "./install.ts";
 import { DRY_RUN } from "../command_line/dry_run.ts";
 
 export function defineFetch(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<name>", "a module that a recipe on a shared volume names")
     .argument("<hash>", "its SHA-256")
     .option(...DRY_RUN)
@@ -22,13 +22,13 @@ Examples:
     .action(fetchModule);
 }
 
-async function fetchModule(name: string, hash: string, where: Where): Promise<void> {
+async function fetchModule(name: string, hash: string, options: ConnectOptions): Promise<void> {
   asUsage(() => checkName(name));
   if (!/^[0-9a-f]{64}$/.test(hash)) {
     throw new Exit("usage", `${visible(hash)} is no SHA-256: write all 64 digits`);
   }
-  await using tree = await reach(where);
-  if (where.dryRun) return await previewInstall(tree, name, hash);
+  await using tree = await connectToNode(options);
+  if (options.dryRun) return await previewInstall(tree, name, hash);
   await order(tree, ["fetch", name, hash], TRANSLATORS_CTL);
   await reportInstalled(tree, name, hash);
 }

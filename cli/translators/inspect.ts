@@ -10,7 +10,12 @@ import { type ModuleFiles, readModuleFiles, WASM } from "./modules/module_files.
 import { requestText } from "./modules/requests.ts";
 import { wasmShape } from "./modules/wasm_shape.ts";
 import { printJson, printTable, visible } from "../output.ts";
-import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
+import {
+  type ConnectAndJsonOptions,
+  type ConnectOptions,
+  connectToNode,
+  withConnectOptions,
+} from "../connect.ts";
 import { durationText } from "../trace/latencies.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 
@@ -33,7 +38,7 @@ const TEXT_BYTES_MAX = 1024 * 1024;
 const MIB = 1024 * 1024;
 
 export function defineInspect(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument(
       "<what>",
       "a module of the node, or the path of a folder or .wasm file (write ./NAME for one in this folder)",
@@ -50,16 +55,16 @@ Examples:
     .action(inspect);
 }
 
-async function inspect(what: string, { json, ...where }: WhereAndJson): Promise<void> {
+async function inspect(what: string, { json, ...options }: ConnectAndJsonOptions): Promise<void> {
   const found = NAME.test(what)
-    ? await inspectInstalled(what, where)
+    ? await inspectInstalled(what, options)
     : await inspectFiles(what, "not installed");
   if (json) return printJson(found);
   printTable(rowsOf(found));
 }
 
-async function inspectInstalled(name: string, where: Where): Promise<Inspected> {
-  await using tree = await reach(where);
+async function inspectInstalled(name: string, options: ConnectOptions): Promise<Inspected> {
+  await using tree = await connectToNode(options);
   let status: Status;
   try {
     status = await statusOf(tree, name);

@@ -11,7 +11,7 @@ import { currentModule } from "./modules/current_module.ts";
 import { printDeliveries } from "./modules/deliveries.ts";
 import { WASM } from "./modules/module_files.ts";
 import { note, print, visible } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 import type { WasmEngine } from "../../translators/engine/mod.ts";
@@ -19,7 +19,7 @@ import { homeOf } from "../home.ts";
 import { localEngine } from "./modules/engine.ts";
 import { tryLoading } from "./modules/try_loading.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   name?: string;
   all?: boolean;
   mesh?: boolean;
@@ -29,7 +29,7 @@ interface Options extends Where {
 const FIRST_NAMES = ["csv2json", "grep", "gunzip", "gzip", "head", "jq", "md2html", "sha256", "sort", "wc"];
 
 export function defineInstall(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument(
       "[what...]",
       "a .ts, .js or .py file, a translator's folder, a .wasm, or a name of the gallery (default: this folder)",
@@ -62,7 +62,7 @@ Examples:
 
 export async function installAll(
   what: string[],
-  { name, all, mesh, ...where }: Options,
+  { name, all, mesh, ...options }: Options,
   engine: WasmEngine,
 ): Promise<void> {
   const wanted = all ? [...what, ...GALLERY] : what.length === 0 ? ["."] : what;
@@ -87,9 +87,9 @@ export async function installAll(
       yields: isByAll && mayBeOwn,
     });
     // Loading writes compiled code into the home.
-    if (!isBuiltIn && !where.dryRun) await tryLoading(files, engine);
+    if (!isBuiltIn && !options.dryRun) await tryLoading(files, engine);
   }
-  await using tree = await reach(where);
+  await using tree = await connectToNode(options);
   for (const { as } of mesh ? checked : []) await askPublishers(tree, "publish", as, true);
   let hasFailed = false;
   for (const { files, as, isBuiltIn, manifest, yields } of checked) {
@@ -102,7 +102,7 @@ export async function installAll(
       );
       continue;
     }
-    if (where.dryRun) {
+    if (options.dryRun) {
       await previewInstall(tree, as, files.hash);
       if (mesh) would([`publish ${as} to the nodes that trust this one`]);
       continue;

@@ -5,10 +5,10 @@ import { modulesOf, type Origin, type Status, statusOf } from "../../faces/clien
 import { mapConcurrently } from "../../lib/async/slots.ts";
 import { readModuleFiles } from "./modules/module_files.ts";
 import { print, printJson, printTable, visible } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   gallery?: boolean;
   json?: boolean;
 }
@@ -21,7 +21,7 @@ type Row = Pick<Status, "version" | "description" | "size" | "hash" | "state"> &
 const ASKED_MAX = 16;
 
 export function defineList(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--gallery", "list the modules that come with lux9; needs no node")
     .option("--json", "as JSON")
     .details(
@@ -30,8 +30,8 @@ export function defineList(command: Command): void {
     .action(list);
 }
 
-async function list({ gallery, json, ...where }: Options): Promise<void> {
-  const rows = gallery ? await ofGallery() : await used(where);
+async function list({ gallery, json, ...options }: Options): Promise<void> {
+  const rows = gallery ? await ofGallery() : await used(options);
   if (json) return printJson(rows);
   if (rows.length === 0) return print("No modules are installed: lux9 translator install adds one");
   const lines = rows.map((
@@ -40,8 +40,8 @@ async function list({ gallery, json, ...where }: Options): Promise<void> {
   printTable(lines, [2]);
 }
 
-async function used(where: Where): Promise<Row[]> {
-  await using tree = await reach(where);
+async function used(options: ConnectOptions): Promise<Row[]> {
+  await using tree = await connectToNode(options);
   const modules = await modulesOf(tree);
   return await mapConcurrently([...modules], ASKED_MAX, ([name, origin]) => row(tree, name, origin));
 }

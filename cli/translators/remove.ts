@@ -5,11 +5,11 @@ import { askPublishers, modulesOf } from "../../faces/client/modules/mod.ts";
 import { printDeliveries } from "./modules/deliveries.ts";
 import { uninstall } from "./modules/installed.ts";
 import { print, warn } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 export function defineRemove(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<name...>", "which")
     .option("--mesh", "also from the nodes that took it from this one")
     .option(...DRY_RUN)
@@ -25,22 +25,25 @@ Examples:
     .action(remove);
 }
 
-async function remove(names: string[], { mesh, ...where }: Where & { mesh?: boolean }): Promise<void> {
-  await using tree = await reach(where);
+async function remove(
+  names: string[],
+  { mesh, ...options }: ConnectOptions & { mesh?: boolean },
+): Promise<void> {
+  await using tree = await connectToNode(options);
   let failed = 0;
   for (const name of names) {
     try {
       if (mesh) {
-        const deliveries = await askPublishers(tree, "withdraw", name, where.dryRun);
-        if (where.dryRun) would([`withdraw ${name} from the nodes that trust this one`]);
+        const deliveries = await askPublishers(tree, "withdraw", name, options.dryRun);
+        if (options.dryRun) would([`withdraw ${name} from the nodes that trust this one`]);
         else print(`Withdrew ${name}`);
         if (
           !printDeliveries(deliveries.filter(({ state }) => state !== "untrusted" && state !== "old"), "node")
         ) failed++;
         if ((await modulesOf(tree)).get(name) !== "installed") continue;
       }
-      if (await uninstall(tree, name, where)) print(`Removed ${name}; the built-in ${name} is used again`);
-      if (where.dryRun) would([`remove the translator ${name}`]);
+      if (await uninstall(tree, name, options)) print(`Removed ${name}; the built-in ${name} is used again`);
+      if (options.dryRun) would([`remove the translator ${name}`]);
     } catch (thrown) {
       failed++;
       warn(reasonOf(thrown));

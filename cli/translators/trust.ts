@@ -3,11 +3,11 @@ import { askPublishers } from "../../faces/client/modules/mod.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 import { Exit } from "../exit.ts";
 import { print, visible } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { printDeliveries } from "./modules/deliveries.ts";
 
 export function defineTrust(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<node>", "a member of the mesh")
     .details(`
 This node then installs the translators that the member installs with --mesh, and their later versions. They never
@@ -16,8 +16,8 @@ is kept in lux9.yaml, and ends when the member is removed from the mesh.
 
 Examples:
   lux9 translator trust laptop`)
-    .action(async (node: string, where: Where) => {
-      await using tree = await reach(where);
+    .action(async (node: string, options: ConnectOptions) => {
+      await using tree = await connectToNode(options);
       const deliveries = await askPublishers(tree, "trust", node);
       print(`This node takes the translators that ${visible(node)} installs with --mesh`);
       if (!printDeliveries(deliveries, "name")) throw new Exit("failed", "");
@@ -25,14 +25,14 @@ Examples:
 }
 
 export function defineUntrust(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<node>", "a trusted member")
     .option(...DRY_RUN)
     .details("\nExamples:\n  lux9 translator untrust laptop")
-    .action(async (node: string, where: Where) => {
-      await using tree = await reach(where);
-      const removed = await askPublishers(tree, "untrust", node, where.dryRun);
-      if (where.dryRun) {
+    .action(async (node: string, options: ConnectOptions) => {
+      await using tree = await connectToNode(options);
+      const removed = await askPublishers(tree, "untrust", node, options.dryRun);
+      if (options.dryRun) {
         return would([
           `stop trusting ${node}`,
           ...removed.map(({ name }) => `remove the translator ${name}`),

@@ -5,11 +5,11 @@ import { reasonOf } from "../../os/mod.ts";
 import { would } from "../command_line/dry_run.ts";
 import { Exit } from "../exit.ts";
 import { print, printJson, visible, warn } from "../output.ts";
-import type { WhereAndJson } from "../reach.ts";
+import type { ConnectAndJsonOptions } from "../connect.ts";
 import { VERSION } from "../version.ts";
 
 /** `update rollback` in an updated home whose node does not answer. */
-export async function rollBackStopped(home: string, { dryRun, json }: WhereAndJson): Promise<void> {
+export async function rollBackStopped(home: string, { dryRun, json }: ConnectAndJsonOptions): Promise<void> {
   const versions = new VersionsFolder(home);
   if (Deno.statSync(versions.path).uid !== Deno.uid()) {
     throw new Exit("unreachable", `${home} belongs to another user: run this as the user of the node`);

@@ -4,7 +4,12 @@ import { pause } from "../../lib/async/pause.ts";
 import { statusLines, type UpdateStatus } from "../../services/update/roll/mod.ts";
 import { Exit } from "../exit.ts";
 import { print, printJson, visible, warn } from "../output.ts";
-import { reach, type Where, type WhereAndJson, withWhere } from "../reach.ts";
+import {
+  type ConnectAndJsonOptions,
+  type ConnectOptions,
+  connectToNode,
+  withConnectOptions,
+} from "../connect.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 import { compareVersions } from "../../node/releases/manifest/mod.ts";
 import { versionsFolder } from "../../node/home/mod.ts";
@@ -17,7 +22,7 @@ const POLL_MS = 500;
 /** How long `--wait` bears a node that does not answer: it may be the one that restarts. */
 const AWAY_MS_MAX = 300_000;
 
-interface Options extends WhereAndJson {
+interface Options extends ConnectAndJsonOptions {
   canary?: string;
   wait?: boolean;
 }
@@ -33,7 +38,9 @@ Examples:
   lux9 update status
   lux9 update rollback`);
   const subcommand = (name: string, summary: string, help: string) =>
-    withWhere(command.command(name).summary(summary).description(summary[0].toUpperCase() + summary.slice(1)))
+    withConnectOptions(
+      command.command(name).summary(summary).description(summary[0].toUpperCase() + summary.slice(1)),
+    )
       .option("--json", "print the status as JSON")
       .details(`\n${help}`);
   const waitHelp = "return when all nodes that are there have followed; exit with 1 if it stops";
@@ -85,24 +92,24 @@ Examples:
 
 async function rollBack(options: Options): Promise<void> {
   if (options.addr === undefined && exists(`${versionsFolder(homeOf(options.home))}/state.json`)) {
-    await using tree = await reach(options).catch(() => undefined);
+    await using tree = await connectToNode(options).catch(() => undefined);
     if (tree === undefined) return await rollBackStopped(homeOf(options.home), options);
   }
   await give(["rollback"], options);
 }
 
 /** Gives the order, if any, and prints the status. */
-async function give(words: readonly string[], { json, wait, canary: _, ...where }: Options): Promise<void> {
+async function give(words: readonly string[], { json, wait, canary: _, ...options }: Options): Promise<void> {
   if (words.length > 0) {
-    await using tree = await reach(where);
-    await order(tree, ["update", ...where.dryRun ? ["check"] : [], ...words], "/ctl");
+    await using tree = await connectToNode(options);
+    await order(tree, ["update", ...options.dryRun ? ["check"] : [], ...words], "/ctl");
   }
-  let status = await updateStatus(where);
-  if (where.dryRun) return would(effectsOf(words, status), json);
+  let status = await updateStatus(options);
+  if (options.dryRun) return would(effectsOf(words, status), json);
   if (wait) {
     if (status.warning) warn(status.warning);
-    await follow(where, json ? () => {} : print);
-    status = await updateStatus(where);
+    await follow(options, json ? () => {} : print);
+    status = await updateStatus(options);
   }
   if (json) printJson(status);
   else for (const line of statusLines(status)) print(visible(line));
@@ -127,10 +134,10 @@ function effectsOf([kind, wanted]: readonly string[], { nodes, roll }: UpdateSta
     .map(({ name }) => `take ${name} back from ${newest} to its previous version`);
 }
 
-async function follow(where: Where, say: (line: string) => void): Promise<void> {
+async function follow(options: ConnectOptions, say: (line: string) => void): Promise<void> {
   const said = new Map<string, string>();
   for (let heardMs = performance.now();; await pause(POLL_MS)) {
-    const read = await updateStatus(where).catch((thrown) => {
+    const read = await updateStatus(options).catch((thrown) => {
       if (performance.now() - heardMs > AWAY_MS_MAX) throw thrown;
     });
     if (!read) continue;

@@ -1,7 +1,7 @@
 import type { UpdateStatus } from "../../services/update/roll/mod.ts";
-import { reach, type Where } from "../reach.ts";
+import { type ConnectOptions, connectToNode } from "../connect.ts";
 
-export async function updateStatus(where: Where): Promise<UpdateStatus> {
-  await using tree = await reach(where);
+export async function updateStatus(options: ConnectOptions): Promise<UpdateStatus> {
+  await using tree = await connectToNode(options);
   return JSON.parse(await tree.readText("/update.json"));
 }

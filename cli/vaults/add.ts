@@ -2,7 +2,7 @@ import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { print, printJson } from "../output.ts";
-import { type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
 import { readPaperKey } from "./client.ts";
 import type { BucketOptions } from "../../services/jobs/vaults/bucket_settings.ts";
 import { vaultWithSettings, withBucket } from "./bucket_options.ts";
@@ -12,7 +12,7 @@ import { TERMINAL } from "../terminal_front_end.ts";
 import type { BackupOptions } from "../../services/jobs/vaults/back_up.ts";
 import type { Source } from "../../services/jobs/vaults/find_source.ts";
 
-interface Options extends WhereAndJson, BucketOptions, BackupOptions {
+interface Options extends ConnectAndJsonOptions, BucketOptions, BackupOptions {
   key?: string;
 }
 
@@ -23,7 +23,7 @@ const loadPreview = (): Promise<typeof import("./preview_source.ts")> =>
   import(import.meta.resolve("./preview_source.ts"));
 
 export function defineAdd(command: Command): void {
-  withBucket(withWhere(command))
+  withBucket(withConnectOptions(command))
     .argument("<volume>", "the volume to store, or a folder of this machine, written with a slash")
     .argument("<vault>", "a folder, s3://BUCKET/PREFIX, or a node with the role vault")
     .option("--key <file>", "use this paper key, also to open a vault that another home made; - asks for it")

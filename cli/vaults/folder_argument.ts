@@ -10,7 +10,7 @@ import { withNode } from "../mesh/with_mesh.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { note, visible, warn } from "../output.ts";
 import { inVolume } from "../../services/jobs/volume_path.ts";
-import type { Where } from "../reach.ts";
+import type { ConnectOptions } from "../connect.ts";
 import { vaultsOf } from "../../services/jobs/vaults/client.ts";
 
 /** These only read a vault, and also work on a machine that has never had the folder. */
@@ -26,12 +26,12 @@ interface KnownFolder {
 export async function volumeOfFolder(
   verb: string,
   given: string,
-  where: Where,
+  options: ConnectOptions,
   mayBeVault: boolean,
 ): Promise<string> {
   const path = realFolder(given);
-  const hasNode = where.addr !== undefined || exists(`${homeOf(where.home)}/volumes`);
-  const known = !hasNode ? [] : await withNode(where, knownFolders).catch((thrown) => {
+  const hasNode = options.addr !== undefined || exists(`${homeOf(options.home)}/volumes`);
+  const known = !hasNode ? [] : await withNode(options, knownFolders).catch((thrown) => {
     // A damaged data directory is a common reason for a restore.
     if (!READING.includes(verb)) throw thrown;
     warn(visible(`The node cannot list its folders: ${reasonOf(thrown)}`));

@@ -3,7 +3,7 @@ import { reasonOf } from "../../os/mod.ts";
 import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { note, printJson, printTable, visible, warn } from "../output.ts";
-import { withWhere } from "../reach.ts";
+import { withConnectOptions } from "../connect.ts";
 import { momentText } from "../text/field_text.ts";
 import { withBucket } from "./bucket_options.ts";
 import { KEY_HELP } from "./client.ts";
@@ -12,7 +12,7 @@ import { marksOf, type PointRow, pointRow, retentionText } from "./point_text.ts
 import { pointGapText } from "../../lib/stages/mod.ts";
 
 export function defineHistory(command: Command): void {
-  withBucket(withWhere(command))
+  withBucket(withConnectOptions(command))
     .usage("[options] [volume] <vault>")
     .argument("<volume>", "the volume's name in the vault (default: all that the key opens)")
     .argument("[vault]", "a folder, s3://BUCKET/PREFIX, or a node with the role vault")

@@ -2,21 +2,21 @@ import type { Command } from "../command_line/command.ts";
 import { gapText } from "../../lib/stages/mod.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { print, printJson, printTable, shellWord, visible } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { momentText } from "../text/field_text.ts";
 import { askVaults, vaultsOf } from "../../services/jobs/vaults/client.ts";
 import { reportSynced, type Synced } from "../../services/jobs/vaults/report_synced.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
 export function defineList(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 vault ls")
     .action(list);
 }
 
 export function defineSync(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[volume]", "only this volume's vaults")
     .option("--heal", "read everything in the vault, and store again what is damaged")
     .option("--json", "as JSON")
@@ -28,9 +28,12 @@ Examples:
   lux9 vault sync && umount /media/usb
   lux9 vault sync data --heal`)
     .action(
-      async (volume: string | undefined, { heal, json, ...where }: WhereAndJson & { heal?: boolean }) => {
+      async (
+        volume: string | undefined,
+        { heal, json, ...options }: ConnectAndJsonOptions & { heal?: boolean },
+      ) => {
         const rows = await withNode(
-          where,
+          options,
           (tree) => askVaults<Synced[]>(TERMINAL, tree, { do: "sync", volume, heals: heal }),
         );
         if (json) {
@@ -41,8 +44,8 @@ Examples:
     );
 }
 
-async function list({ json, ...where }: WhereAndJson): Promise<void> {
-  await using tree = await reach(where);
+async function list({ json, ...options }: ConnectAndJsonOptions): Promise<void> {
+  await using tree = await connectToNode(options);
   const { vaults } = await vaultsOf(tree);
   if (json) return printJson(vaults);
   if (vaults.length === 0) return print("This node uses no vault: lux9 vault add VOLUME DIR makes one");

@@ -1,11 +1,11 @@
 import type { Command } from "../command_line/command.ts";
-import { withWhere } from "../reach.ts";
+import { withConnectOptions } from "../connect.ts";
 import { withBucket } from "./bucket_options.ts";
 import { KEY_HELP } from "./client.ts";
 import type { VaultMountOptions } from "./mount_points.ts";
 
 export function defineMount(command: Command): void {
-  withBucket(withWhere(command))
+  withBucket(withConnectOptions(command))
     .argument("<vault>", "a folder, s3://BUCKET/PREFIX, or a node with the role vault")
     .argument("<dir>", "an empty folder of this machine")
     .option("--key <file>", KEY_HELP)

@@ -18,13 +18,13 @@ import { homeOf } from "../home.ts";
 import { interruptible } from "../interrupt.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { note, visible, warn } from "../output.ts";
-import { reach, type Where } from "../reach.ts";
+import { type ConnectOptions, connectToNode } from "../connect.ts";
 import type { BucketOptions } from "../../services/jobs/vaults/bucket_settings.ts";
 import { vaultWithSettings } from "./bucket_options.ts";
 import { readPaperKey } from "./client.ts";
 import { otherKeysText } from "../../services/vaults/other_keys.ts";
 
-export interface PointsOptions extends Where, BucketOptions {
+export interface PointsOptions extends ConnectOptions, BucketOptions {
   key?: string;
   json?: boolean;
 }
@@ -77,7 +77,7 @@ export async function lastingConnector(
 ): Promise<Connector> {
   const vault = vaultWithSettings(name, options);
   async function askNode(line: string): Promise<string> {
-    await using tree = await reach(options);
+    await using tree = await connectToNode(options);
     return await ask(tree, [line], "/vaults.ctl");
   }
   return await directConnector(vault, homeOf(options.home), signal) ??

@@ -6,7 +6,7 @@ import { Exit } from "../exit.ts";
 import { amountOf } from "../../services/jobs/folders/sync_folder.ts";
 import { homeOf } from "../home.ts";
 import { printJson } from "../output.ts";
-import { reach, type Where } from "../reach.ts";
+import { type ConnectOptions, connectToNode } from "../connect.ts";
 import { announceVaultLosses, vaultArgument } from "../../services/jobs/vaults/client.ts";
 import {
   findSource,
@@ -21,7 +21,7 @@ import { TERMINAL } from "../terminal_front_end.ts";
 export async function previewSource(
   what: string,
   vault: string,
-  options: SourceOptions & Where,
+  options: SourceOptions & ConnectOptions,
 ): Promise<void> {
   const { named } = findSource(TERMINAL, what, vaultArgument(vault).path, options, await knownAt(options));
   if (named === undefined) throw new Exit("usage", "--dry-run is for --new-key, or for a folder");
@@ -38,10 +38,10 @@ export async function previewSource(
 export async function previewNewKey(
   what: string,
   vault: string,
-  options: SourceOptions & Where,
+  options: SourceOptions & ConnectOptions,
 ): Promise<void> {
   const { path } = vaultArgument(vault);
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   const { volume, isNew, named } = findSource(TERMINAL, what, path, options, await knownOf(tree));
   if (isNew) refuse(`${named!.folder} has no vault yet`);
   await volumeOf(tree, volume);
@@ -53,13 +53,13 @@ export async function previewNewKey(
 }
 
 /** A dry run starts no node, which would sync. A home without folders needs none, as before its first backup. */
-async function knownAt(where: Where): Promise<Known> {
+async function knownAt(options: ConnectOptions): Promise<Known> {
   try {
-    await using tree = await reach(where);
+    await using tree = await connectToNode(options);
     return await knownOf(tree);
   } catch (thrown) {
-    if (!(thrown instanceof Exit) || where.addr !== undefined) throw thrown;
-    const home = homeOf(where.home);
+    if (!(thrown instanceof Exit) || options.addr !== undefined) throw thrown;
+    const home = homeOf(options.home);
     const text = ignoreErrnoSync(["ENOENT"], () => Deno.readTextFileSync(`${home}/lux9.yaml`));
     if (parse(text ?? "")?.folders?.length > 0) throw thrown;
     return { home: existsSync(home) ? realpathSync(home) : home, folders: [], volumes: [] };

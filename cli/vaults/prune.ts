@@ -4,7 +4,7 @@ import { DRY_RUN, would } from "../command_line/dry_run.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { plural, print, printJson, visible } from "../output.ts";
-import { type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
 import { askVaults, loadFormat, vaultArgument } from "../../services/jobs/vaults/client.ts";
 import { KEY_HELP, readPaperKey } from "./client.ts";
 import { reportSynced, type Synced } from "../../services/jobs/vaults/report_synced.ts";
@@ -13,7 +13,7 @@ import { momentText } from "../text/field_text.ts";
 import type { Point } from "../../services/vaults/head/mod.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
-interface Options extends WhereAndJson {
+interface Options extends ConnectAndJsonOptions {
   key?: string;
   shorten?: boolean;
   point?: string[];
@@ -22,7 +22,7 @@ interface Options extends WhereAndJson {
 }
 
 export function definePrune(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<volume>", "the volume")
     .argument("<vault>", "the folder, the bucket or the node")
     .option("--key <file>", KEY_HELP)
@@ -48,14 +48,14 @@ Examples:
 }
 
 async function prune(volume: string, name: string, options: Options): Promise<void> {
-  const { key = "-", shorten, point: points = [], damaged, yes, json, ...where } = options;
-  await withNode(where, async (tree) => {
+  const { key = "-", shorten, point: points = [], damaged, yes, json, ...connectOptions } = options;
+  await withNode(connectOptions, async (tree) => {
     const { retention } = await volumeOf(tree, volume);
     const effects = [
       ...shorten ? [`let ${name} keep only ${retentionText(retention)}`] : [],
       ...damaged ? ["give up the damaged contents of earlier restore points"] : [],
     ];
-    if (where.dryRun) {
+    if (connectOptions.dryRun) {
       const command = { do: "preview-prune", volume, vault: vaultArgument(name), shortens: shorten, points };
       const deleted = await askVaults<Point[]>(TERMINAL, tree, command);
       effects.push(`delete ${plural(deleted.length, "restore point")} of ${volume} in ${name}`);

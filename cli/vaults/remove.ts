@@ -2,19 +2,19 @@ import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { print, printJson, visible, warn } from "../output.ts";
-import { type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
 import { announceVaultLosses, askVaults, vaultArgument } from "../../services/jobs/vaults/client.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
-interface Options extends WhereAndJson {
+interface Options extends ConnectAndJsonOptions {
   drop?: boolean;
   forget?: string;
   yes?: boolean;
 }
 
 export function defineRemove(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<volume>", "the volume")
     .argument("<vault>", "the folder, the bucket or the node")
     .option("--drop", "also delete the volume from the vault")
@@ -34,11 +34,11 @@ Examples:
 async function remove(
   volume: string,
   name: string,
-  { drop = false, forget, yes, json, ...where }: Options,
+  { drop = false, forget, yes, json, ...options }: Options,
 ): Promise<void> {
   if (forget !== undefined) {
     if (drop) throw new Exit("usage", "--forget and --drop are two commands");
-    if (where.dryRun) {
+    if (options.dryRun) {
       return would([`let ${name} free the contents of ${volume} that only ${forget} needs`], json);
     }
     if (!yes) {
@@ -48,7 +48,7 @@ async function remove(
       );
     }
     await withNode(
-      where,
+      options,
       (tree) => askVaults(TERMINAL, tree, { do: "forget", volume, vault: vaultArgument(name), id: forget }),
     );
     return json
@@ -56,8 +56,8 @@ async function remove(
       : print(visible(`${name} has forgotten ${forget}`));
   }
   const change = { kind: drop ? "drop-vault" : "remove-vault", volume, vault: name } as const;
-  if (where.dryRun) {
-    const row = await withNode(where, (tree) => announceVaultLosses(TERMINAL, tree, change));
+  if (options.dryRun) {
+    const row = await withNode(options, (tree) => announceVaultLosses(TERMINAL, tree, change));
     if (row === undefined) return refuse(`${volume} has no vault ${name}: see lux9 vault ls`);
     return would([drop ? `delete ${volume} from ${name}` : `stop storing ${volume} in ${name}`], json);
   }
@@ -67,7 +67,7 @@ async function remove(
       `--drop deletes the copy of ${volume} in ${name} permanently, which may be the last one: pass --yes`,
     );
   }
-  const { warnings = [] } = await withNode(where, async (tree) => {
+  const { warnings = [] } = await withNode(options, async (tree) => {
     await announceVaultLosses(TERMINAL, tree, change);
     return await askVaults<{ warnings?: string[] }>(TERMINAL, tree, {
       do: "rm",

@@ -5,7 +5,7 @@ import { ignoreErrno } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { plural, print, printJson, shellWord, visible, warn } from "../output.ts";
-import { type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
 import { momentText } from "../text/field_text.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { askVaults, loadFormat, vaultsOf } from "../../services/jobs/vaults/client.ts";
@@ -16,7 +16,7 @@ import type { BucketOptions } from "../../services/jobs/vaults/bucket_settings.t
 import { vaultWithSettings, withBucket } from "./bucket_options.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
-interface Options extends WhereAndJson, BucketOptions {
+interface Options extends ConnectAndJsonOptions, BucketOptions {
   key?: string;
   as?: string;
   cache?: string;
@@ -30,7 +30,7 @@ const HEAL_ADVICE =
   "To repair it, run lux9 vault sync --heal on a node that has the files and uses this vault";
 
 export function defineRestore(command: Command): void {
-  withBucket(withWhere(command))
+  withBucket(withConnectOptions(command))
     .usage("[options] [volume] <vault>")
     .argument("<volume>", "the volume's name in the vault (default: all that the key opens)")
     .argument("[vault]", "a folder, s3://BUCKET/PREFIX, or a node with the role vault")
@@ -63,7 +63,7 @@ Examples:
 }
 
 export function defineCheck(command: Command): void {
-  withBucket(withWhere(command))
+  withBucket(withConnectOptions(command))
     .usage("[options] [volume] [vault]")
     .argument("[volume]", "the volume (default: all that the key opens)")
     .argument(
@@ -87,7 +87,7 @@ async function restore(
   second: string | undefined,
   options: Options,
 ): Promise<void> {
-  const { key = "-", as, cache, json, at, path, to, ...where } = options;
+  const { key = "-", as, cache, json, at, path, to, ...connectOptions } = options;
   if (options.takeOver && cache === undefined) {
     throw new Exit("usage", "--take-over is for --cache. After any other restore, give it to lux9 vault add");
   }
@@ -108,21 +108,21 @@ async function restore(
   const paperKey = await readPaperKey(key);
   // An older node refuses an unknown verb, but would ignore an unknown key and restore.
   const command = {
-    do: where.dryRun ? "preview" : bytes ? "restore-bounded" : "restore",
+    do: connectOptions.dryRun ? "preview" : bytes ? "restore-bounded" : "restore",
     ...bytes && { bytes, recipient: await (await loadFormat()).paperRecipient(paperKey) },
     volume,
-    vault: vaultWithSettings(name, where),
+    vault: vaultWithSettings(name, connectOptions),
     as,
     paperKey,
     takesOver: options.takeOver,
   };
-  const { rows, meshVolumes } = await withNode(where, async (tree) => {
+  const { rows, meshVolumes } = await withNode(connectOptions, async (tree) => {
     const rows = await askVaults<RestoreRow[]>(TERMINAL, tree, command);
     const status = await ignoreErrno(["ENOENT", "EACCES"], tree.readText("/mesh/status.json"));
     const meshVolumes: { name: string }[] = JSON.parse(status ?? "{}").volumes ?? [];
     return { rows, meshVolumes };
   });
-  if (where.dryRun) return preview(rows, json);
+  if (connectOptions.dryRun) return preview(rows, json);
   report(rows, json, ({ volume, at = [], retention, isShared, source }) => {
     const add = `lux9 vault add ${shellWord(volume)} ${shellWord(name)} --key -`;
     let next = source === undefined ? add : `${add} --take-over # only if ${source} is gone for good`;
@@ -160,10 +160,10 @@ function preview(rows: readonly RestoreRow[], json: boolean | undefined): void {
 async function check(
   first: string | undefined,
   second: string | undefined,
-  { key = "-", json, ...where }: Options,
+  { key = "-", json, ...options }: Options,
 ): Promise<void> {
   const paperKey = await readPaperKey(key);
-  const rows = await withNode(where, async (tree) => {
+  const rows = await withNode(options, async (tree) => {
     const { vaults } = await vaultsOf(tree);
     const own = vaults.filter(({ volume }) =>
       second === undefined && (first === undefined || first === volume)
@@ -174,7 +174,7 @@ async function check(
     const wanted = own.length > 0 ? own : [{ volume: second && first, vault: second ?? first! }];
     const rows: RestoreRow[] = [];
     for (const { volume, vault } of wanted) {
-      const command = { do: "check", volume, vault: vaultWithSettings(vault, where), paperKey };
+      const command = { do: "check", volume, vault: vaultWithSettings(vault, options), paperKey };
       rows.push(
         ...await askVaults<RestoreRow[]>(TERMINAL, tree, command).catch((thrown) => {
           // The other vaults are still checked.

@@ -6,7 +6,7 @@ import { saveRights } from "../../services/vaults/archive/save_rights.ts";
 import type { Extracted } from "../../services/vaults/points/mod.ts";
 import { homeOf } from "../home.ts";
 import { plural } from "../output.ts";
-import type { Where } from "../reach.ts";
+import type { ConnectOptions } from "../connect.ts";
 
 export function rightsWarnings({ unknownRights, hasKeptTop }: Extracted, folder: string): string[] {
   return [
@@ -23,7 +23,7 @@ export async function rightsForVolume(
   volume: string,
   entries: ReadonlyMap<string, Uint8Array>,
   trust: Trust,
-  { home, addr }: Where,
+  { home, addr }: ConnectOptions,
 ): Promise<string[]> {
   const folder = volumeFolder(homeOf(home), volume);
   if (addr !== undefined || !isPresent(folder)) {

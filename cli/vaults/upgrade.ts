@@ -1,13 +1,13 @@
 import type { Command } from "../command_line/command.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { print, printJson, visible, warn } from "../output.ts";
-import { type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
 import { askVaults, vaultArgument } from "../../services/jobs/vaults/client.ts";
 import { reportSynced, type Synced } from "../../services/jobs/vaults/report_synced.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
 export function defineUpgrade(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<volume>", "the volume")
     .argument("<vault>", "the folder, the bucket or the node")
     .option("--json", "as JSON")
@@ -20,9 +20,13 @@ Examples:
     .action(upgrade);
 }
 
-async function upgrade(volume: string, name: string, { json, ...where }: WhereAndJson): Promise<void> {
+async function upgrade(
+  volume: string,
+  name: string,
+  { json, ...options }: ConnectAndJsonOptions,
+): Promise<void> {
   const row = await withNode(
-    where,
+    options,
     (tree) => askVaults<Synced>(TERMINAL, tree, { do: "upgrade", volume, vault: vaultArgument(name) }),
   );
   if (json) printJson(row);

@@ -8,14 +8,14 @@ import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { note, print, printJson, visible } from "../output.ts";
 import { locate } from "../paths/locate.ts";
-import { type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import { confirmed } from "../terminal/confirmed.ts";
 import { askVaults, vaultArgument, vaultsOf } from "../../services/jobs/vaults/client.ts";
 import { boundIn } from "../vaults/client.ts";
 import { inVolume } from "../../services/jobs/volume_path.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   vault?: string;
   yes?: boolean;
   remove?: boolean;
@@ -23,7 +23,7 @@ interface Options extends Where {
 }
 
 export function defineCache(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<name>", "the volume's name")
     .argument("[size]", "the bound, as 20GB; none fetches all contents again")
     .option(
@@ -45,7 +45,7 @@ Examples:
 }
 
 export function definePin(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<path>", "a file or folder in a volume")
     .option("--remove", "let its contents leave again")
     .option("--json", "as JSON")
@@ -62,14 +62,14 @@ Examples:
 async function cache(
   volume: string,
   size: string | undefined,
-  { vault, yes, json, ...where }: Options,
+  { vault, yes, json, ...options }: Options,
 ): Promise<void> {
   const bytes = size === undefined || size === "none" ? undefined : boundIn(size);
   if (vault !== undefined && bytes === undefined) throw new Exit("usage", "--vault needs a size");
-  await withNode(where, async (tree) => {
+  await withNode(options, async (tree) => {
     await volumeOf(tree, volume);
     if (size === "none") {
-      if (where.dryRun) return would([`end the bound of ${volume}, and fetch all its contents`], json);
+      if (options.dryRun) return would([`end the bound of ${volume}, and fetch all its contents`], json);
       await askVaults(TERMINAL, tree, { do: "unbound", volume });
     } else if (bytes !== undefined) {
       const command = {
@@ -77,7 +77,7 @@ async function cache(
         volume,
         bytes,
         to: vault && vaultArgument(vault),
-        isPreview: where.dryRun,
+        isPreview: options.dryRun,
       };
       const plan = await askVaults<BoundPlan>(TERMINAL, tree, command);
       if (plan.needsConfirmation) {
@@ -86,7 +86,7 @@ async function cache(
             "so its history and snapshots here would depend on that copy and its retention",
         );
       }
-      if (where.dryRun) {
+      if (options.dryRun) {
         return would([
           `keep at most ${bytesText(bytes)} of ${volume} here, and the rest in ${
             plan.vault ?? "another copy"
@@ -103,12 +103,12 @@ async function cache(
 }
 
 async function pin(given: string, { remove = false, json, ...options }: Options): Promise<void> {
-  const { paths: [located], where } = await locate([given], options, {
+  const { paths: [located], connectOptions } = await locate([given], options, {
     prefersHere: true,
     changes: true,
     needsVolume: true,
   });
-  await withNode(where, async (tree) => {
+  await withNode(connectOptions, async (tree) => {
     const { volume: { name, cache }, path, inside } = inVolume(await volumesOf(tree), located);
     if (options.dryRun) {
       if (!remove) await tree.stat(path);

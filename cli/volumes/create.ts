@@ -1,16 +1,16 @@
 import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
 import { print } from "../output.ts";
-import { type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 
 export function defineCreate(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<name>", "the volume's name: letters, digits, dots, underscores and dashes")
     .details("\nExamples:\n  lux9 volume create notes\n  lux9 ls /vol/notes")
     .action(create);
 }
 
-async function create(name: string, where: Where): Promise<void> {
-  await control(["volume", "create", name], where);
+async function create(name: string, options: ConnectOptions): Promise<void> {
+  await control(["volume", "create", name], options);
   print(`The volume ${name} is at /vol/${name}`);
 }

@@ -4,7 +4,7 @@ import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { machinePrincipals } from "../../node/users/mod.ts";
 import { note, plural, visible, warn, writeOutput } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { TarWriter } from "../tar/mod.ts";
 import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
@@ -21,12 +21,12 @@ import { askSize } from "../../services/space/volume_size.ts";
 import { fstatSync } from "node:fs";
 import { TERMINAL } from "../terminal_front_end.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   snapshot?: string;
 }
 
 export function defineExport(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<name>", "the volume's name")
     .option("-s, --snapshot <snapshot>", "export this snapshot (default: the volume as it is now)")
     .details(`
@@ -39,11 +39,11 @@ Examples:
     .action(run);
 }
 
-async function run(name: string, { snapshot, ...where }: Options): Promise<void> {
+async function run(name: string, { snapshot, ...options }: Options): Promise<void> {
   if (Deno.stdout.isTerminal()) {
     throw new Exit("usage", "The archive is not written to a terminal: redirect it with > FILE");
   }
-  await using tree = await reach(where);
+  await using tree = await connectToNode(options);
   const { snapshots } = await volumeOf(tree, name);
   if (snapshot !== undefined) checkSnapshot(name, snapshot, snapshots);
   const isFlushed = snapshot !== undefined || await flushFolders(tree, name);

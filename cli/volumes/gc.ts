@@ -1,13 +1,13 @@
 import type { Command } from "../command_line/command.ts";
 import { control } from "../control.ts";
 import { print } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
 export function defineGc(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<name>", "the volume's name")
     .option(...DRY_RUN)
     .details(`
@@ -20,16 +20,16 @@ Examples:
     .action(gc);
 }
 
-async function gc(name: string, where: Where): Promise<void> {
+async function gc(name: string, options: ConnectOptions): Promise<void> {
   const bytes = async () => {
-    await using tree = await reach(where);
+    await using tree = await connectToNode(options);
     return (await volumeOf(tree, name)).packBytes;
   };
   const before = await bytes();
-  if (where.dryRun) {
+  if (options.dryRun) {
     return would([`delete the history of ${name} beyond its retention rule, and unused contents`]);
   }
-  await control(["volume", "gc", name], where);
+  await control(["volume", "gc", name], options);
   const after = await bytes();
   print(`${name}: ${bytesText(before)} of contents before, ${bytesText(after)} after`);
 }

@@ -7,7 +7,7 @@ import { inputIdentity } from "../copy/standard_streams.ts";
 import { Exit } from "../exit.ts";
 import { machinePrincipals } from "../../node/users/mod.ts";
 import { note, plural, visible, warn } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { decompressed, TarReader } from "../tar/mod.ts";
 import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
@@ -22,13 +22,13 @@ import { checkNeeds } from "../../services/jobs/report_shortage.ts";
 import { localHomeOf } from "../../services/space/copy_space.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   over?: boolean;
   encoding?: string;
 }
 
 export function defineImport(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<name>", "the volume's name; a missing volume is created")
     .option("--over", "import into a volume that has files, and replace files of the same name")
     .option(
@@ -52,12 +52,12 @@ To move a home's folder data into a volume: stop the node, rename the folder to 
     .action(run);
 }
 
-async function run(name: string, { over, encoding, ...where }: Options): Promise<void> {
+async function run(name: string, { over, encoding, ...options }: Options): Promise<void> {
   if (Deno.stdin.isTerminal()) {
     throw new Exit("usage", "The archive is read from the standard input: add < FILE");
   }
   const names = encoding === undefined ? undefined : decoderOf(encoding);
-  await using tree = await reach(where);
+  await using tree = await connectToNode(options);
   // Progress counts the archive's bytes, since only their total is known.
   const pace = new Pace();
   const bytesAll = fstatSync(0).size;
@@ -72,11 +72,13 @@ async function run(name: string, { over, encoding, ...where }: Options): Promise
   const reader = new TarReader(await decompressed(input), names);
   await reader.peek();
   let found = (await volumesOf(tree)).find((one) => one.name === name);
-  const home = bytesAll > 0 && !where.dryRun && !found?.cache?.bytesMax ? await localHomeOf(tree) : undefined;
+  const home = bytesAll > 0 && !options.dryRun && !found?.cache?.bytesMax
+    ? await localHomeOf(tree)
+    : undefined;
   // Only unpacking the archive would tell how much of it is headers, zeros and duplicates.
   if (home !== undefined) checkNeeds(TERMINAL, [needOn(diskAt(`${home}/volumes/${name}`), bytesAll, 0)]);
   if (found === undefined) {
-    if (where.dryRun) {
+    if (options.dryRun) {
       if (!VOLUME_NAME.test(name)) {
         refuse(`${JSON.stringify(name)} is not a volume name: see lux9 help volume create`);
       }
@@ -96,7 +98,7 @@ async function run(name: string, { over, encoding, ...where }: Options): Promise
     }
   }
   await using root = await tree.walk(at);
-  if (where.dryRun) return await previewImport(name, reader, root);
+  if (options.dryRun) return await previewImport(name, reader, root);
   await interruptible(() => "Stopped: everything imported so far is kept", async (signal) => {
     const { files, bytes, failed } = await importTree(root, reader, {
       principals: machinePrincipals(),

@@ -1,21 +1,21 @@
 import type { Command } from "../command_line/command.ts";
 import { fieldText, momentText } from "../text/field_text.ts";
 import { plural, printJson, printTable, visible } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import type { CopySeen } from "../../state/store/mod.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
 import { cacheText } from "./cache_text.ts";
 
 export function defineInfo(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<name>", "the volume's name")
     .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 volume info data\n  lux9 volume info data --json | jq .logBytes")
     .action(info);
 }
 
-async function info(name: string, { json, ...where }: WhereAndJson): Promise<void> {
-  await using tree = await reach(where);
+async function info(name: string, { json, ...options }: ConnectAndJsonOptions): Promise<void> {
+  await using tree = await connectToNode(options);
   const found = await volumeOf(tree, name);
   if (json) return printJson(found);
   const { snapshots, copies, cache, ...rest } = found;

@@ -1,19 +1,19 @@
 import type { Command } from "../command_line/command.ts";
 import { print, printJson, printTable, visible } from "../output.ts";
-import { reach, type WhereAndJson, withWhere } from "../reach.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { cacheText } from "./cache_text.ts";
 
 export function defineList(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 volume ls\n  lux9 volume ls --json | jq -r '.[].name'")
     .action(list);
 }
 
-async function list({ json, ...where }: WhereAndJson): Promise<void> {
-  await using tree = await reach(where);
+async function list({ json, ...options }: ConnectAndJsonOptions): Promise<void> {
+  await using tree = await connectToNode(options);
   const volumes = await volumesOf(tree);
   if (json) return printJson(volumes);
   if (volumes.length === 0) return print("The node has no volumes: lux9 volume create NAME makes one");

@@ -3,16 +3,16 @@ import { order, volumeOf } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { keepLocal } from "../../services/jobs/sharing/keep_local.ts";
 import { note, print, printJson, visible } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   remove?: boolean;
   json?: boolean;
 }
 
 export function defineLocal(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<name>", "the volume's name")
     .argument("[globs...]", "folders to keep on this node, as in .gitignore")
     .option("--remove", "remove these globs")
@@ -28,12 +28,12 @@ Examples:
     .action(local);
 }
 
-async function local(name: string, globs: string[], { remove, json, ...where }: Options): Promise<void> {
+async function local(name: string, globs: string[], { remove, json, ...options }: Options): Promise<void> {
   if (remove && globs.length === 0) throw new Exit("usage", "--remove needs the globs to remove");
-  dryRunNeeds("--remove", remove, where);
-  await using tree = await reach(where);
+  dryRunNeeds("--remove", remove, options);
+  await using tree = await connectToNode(options);
   const { local: before = [] } = await volumeOf(tree, name);
-  if (where.dryRun) {
+  if (options.dryRun) {
     return would(
       before.filter((glob) => globs.includes(glob)).map((glob) => `remove the glob ${glob} of ${name}`),
       json,

@@ -5,7 +5,7 @@ import type { PurgeReport } from "../../state/volume/mod.ts";
 import { Exit } from "../exit.ts";
 import { locate } from "../paths/locate.ts";
 import { plural, print, printJson, shellWord, visible, warn } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { inVolume } from "../../services/jobs/volume_path.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
@@ -17,13 +17,13 @@ import { vaultsOf } from "../../services/jobs/vaults/client.ts";
 import type { VaultRow } from "../../services/vaults/mod.ts";
 import { type FolderRow, foldersOf } from "../../services/jobs/folders/folder_files.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   yes?: boolean;
   json?: boolean;
 }
 
 export function definePurge(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<path>", "a file or a folder in a volume, usually a removed one")
     .option("--yes", "also delete contents that nothing else on this node has")
     .option("--json", "as JSON")
@@ -40,12 +40,12 @@ Examples:
 }
 
 async function purge(given: string, { yes, json, ...options }: Options): Promise<void> {
-  const { paths: [located], where } = await locate([given], options, {
+  const { paths: [located], connectOptions } = await locate([given], options, {
     prefersHere: true,
     changes: true,
     needsVolume: true,
   });
-  await using tree = await reach(where);
+  await using tree = await connectToNode(connectOptions);
   const { volume, path, inside } = inVolume(await volumesOf(tree), located);
   const report = await purgeOf(tree, volume.name, inside);
   const { isKnown, versions } = report;
@@ -85,16 +85,24 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
   }
   const folders = await ignoreErrno(["EACCES"], foldersOf(tree)) ?? [];
   const synced = folders.find((one) => isWithin(path, one.path) || isWithin(one.path, path));
-  const unreached = unreachedBy(report, await volumeOf(tree, volume.name), path, whereWords(where), synced);
+  const unreached = unreachedBy(
+    report,
+    await volumeOf(tree, volume.name),
+    path,
+    whereWords(connectOptions),
+    synced,
+  );
   for (const outer of folders) {
     if (!synced || outer === synced || !outer.backup || !isWithin(synced.folder, outer.folder)) continue;
     const copy = outer.path + synced.folder.slice(outer.folder.length) + path.slice(synced.path.length);
     unreached.push(
-      `the backup of ${outer.folder}: run lux9 volume purge ${shellWord(copy)}${whereWords(where)}`,
+      `the backup of ${outer.folder}: run lux9 volume purge ${shellWord(copy)}${whereWords(connectOptions)}`,
     );
   }
   for (const former of formerPaths) {
-    const command = `lux9 volume purge ${shellWord(joinPath(volume.at[0], former))}${whereWords(where)}`;
+    const command = `lux9 volume purge ${shellWord(joinPath(volume.at[0], former))}${
+      whereWords(connectOptions)
+    }`;
     unreached.unshift(`files that were removed or replaced under a former path: run ${command}`);
   }
   if (json) return printJson({ path, volume: volume.name, ...report, unreached });

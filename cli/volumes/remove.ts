@@ -11,7 +11,7 @@ import {
   volumesIn,
 } from "../../node/home/mod.ts";
 import { note, print, visible, warn } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { hasBound } from "./has_bound.ts";
@@ -20,12 +20,12 @@ import { ignoreErrno, reasonOf } from "../../os/mod.ts";
 import { KEPT_DIRECTORY } from "../../state/store/thin_rows.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   yes?: boolean;
 }
 
 export function defineRemove(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<name>", "the volume's name")
     .option("--yes", "confirm that its files, history and snapshots are deleted permanently")
     .option(...DRY_RUN)
@@ -38,31 +38,31 @@ Examples:
     .action(remove);
 }
 
-async function remove(name: string, { yes, ...where }: Options): Promise<void> {
+async function remove(name: string, { yes, ...options }: Options): Promise<void> {
   checkVolumeName(name);
-  if (where.addr === undefined && hasBound(volumeFolder(homeOf(where.home), name))) {
+  if (options.addr === undefined && hasBound(volumeFolder(homeOf(options.home), name))) {
     note(
       `${name} has a bound. Its vault, if any, keeps the contents that it got and this copy's claim: ` +
         "lux9 vault restore needs the paper key, and lux9 vault rm --forget ends the claim",
     );
   }
-  await announce(name, where);
-  if (where.dryRun) return await preview(name, where);
+  await announce(name, options);
+  if (options.dryRun) return await preview(name, options);
   if (!yes) {
     throw new Exit(
       "usage",
       `This deletes all files, history and snapshots of ${name} permanently: pass --yes`,
     );
   }
-  if (where.addr !== undefined) await control(["volume", "rm", name], where);
-  else await removeHere(name, where);
+  if (options.addr !== undefined) await control(["volume", "rm", name], options);
+  else await removeHere(name, options);
   print(`Deleted the volume ${name}`);
 }
 
 /** Warns if other nodes depend on this copy of the volume. */
-async function announce(volume: string, where: Where): Promise<void> {
+async function announce(volume: string, options: ConnectOptions): Promise<void> {
   // The steps that follow report a node that should be there.
-  await using tree = await reach(where).catch(() => undefined);
+  await using tree = await connectToNode(options).catch(() => undefined);
   // The removal itself reports a missing right.
   const open = tree &&
     (await ignoreErrno(["ENOENT", "EACCES"], volumesOf(tree)))?.find(({ name }) => name === volume);
@@ -74,40 +74,40 @@ async function announce(volume: string, where: Where): Promise<void> {
   if (tree && await ignoreErrno(["ENOENT", "EACCES"], tree.stat("/mesh"))) {
     await announceLosses(TERMINAL, tree, { kind: "remove-volume", volume });
   }
-  if (tree || where.addr !== undefined || !isInMesh(homeOf(where.home))) return;
+  if (tree || options.addr !== undefined || !isInMesh(homeOf(options.home))) return;
   const { removalLossesAtRest }: typeof import("../../services/vaults/mod.ts") = await import(
     import.meta.resolve("../../services/vaults/mod.ts")
   );
   // A damaged home is a likely reason to delete a volume.
-  const losses = await removalLossesAtRest(homeOf(where.home), volume).catch((
+  const losses = await removalLossesAtRest(homeOf(options.home), volume).catch((
     thrown,
   ) => [{ text: `It is unknown whether other nodes depend on ${volume}: ${reasonOf(thrown)}` }]);
   for (const { text } of losses) warn(visible(text));
 }
 
-async function preview(name: string, where: Where): Promise<void> {
-  if (where.addr === undefined) checkHome(homeOf(where.home));
-  await using tree = await reach(where).catch((thrown) => {
-    if (where.addr !== undefined) throw thrown;
+async function preview(name: string, options: ConnectOptions): Promise<void> {
+  if (options.addr === undefined) checkHome(homeOf(options.home));
+  await using tree = await connectToNode(options).catch((thrown) => {
+    if (options.addr !== undefined) throw thrown;
     return undefined;
   });
   const open = tree && (await volumesOf(tree)).find((one) => one.name === name);
   if (open?.at.length) {
     refuse(`The volume ${name} is busy, mounted at ${open.at.join(" and ")}: unmount it first`);
   }
-  if (!open && (where.addr !== undefined || !volumesIn(homeOf(where.home)).includes(name))) {
+  if (!open && (options.addr !== undefined || !volumesIn(homeOf(options.home)).includes(name))) {
     refuse(`There is no volume ${name}: see lux9 volume ls`);
   }
   would([`delete the volume ${name}, with all its files, history and snapshots`]);
 }
 
 /** Removes the volume through the running node, or directly if none runs. */
-async function removeHere(name: string, where: Where): Promise<void> {
-  const home = homeOf(where.home);
+async function removeHere(name: string, options: ConnectOptions): Promise<void> {
+  const home = homeOf(options.home);
   checkHome(home);
   const taken = await takeHome(home);
   if (taken.by === "command") throw taken.busy;
-  if (taken.by === "node") return await control(["volume", "rm", name], where);
+  if (taken.by === "node") return await control(["volume", "rm", name], options);
   try {
     await removeVolume(home, name);
   } finally {

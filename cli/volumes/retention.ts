@@ -1,20 +1,20 @@
 import type { Command } from "../command_line/command.ts";
 import { order, volumeOf } from "../../faces/client/control/mod.ts";
 import { note, plural, printJson, printTable } from "../output.ts";
-import { reach, type Where, withWhere } from "../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 import { retentionBounds } from "../../services/volumes/retention_bounds.ts";
 
 const SETTINGS = ["everything", "hourly", "daily", "size"] as const;
 
-type Options = Where & { [Setting in typeof SETTINGS[number]]?: string } & {
+type Options = ConnectOptions & { [Setting in typeof SETTINGS[number]]?: string } & {
   reset?: boolean;
   json?: boolean;
 };
 
 export function defineRetention(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<name>", "the volume's name")
     .option("--everything <days>", "keep every version for so many days")
     .option("--hourly <days>", "keep the last version of each hour for so many days")
@@ -34,7 +34,7 @@ Examples:
 }
 
 async function retention(name: string, options: Options): Promise<void> {
-  await using tree = await reach(options);
+  await using tree = await connectToNode(options);
   const words = SETTINGS.flatMap((key) => options[key] === undefined ? [] : [`${key}=${options[key]}`]);
   if (options.dryRun) {
     const before = new Map(Object.entries((await volumeOf(tree, name)).retention));

@@ -1,7 +1,7 @@
 import { canWrite, DURABLE_XATTR, Errno, errnoOf, NineError } from "../../9p/mod.ts";
 import type { Handle } from "./handle.ts";
 import type { Place } from "./place.ts";
-import type { Reach } from "./reach.ts";
+import type { Requester } from "./requester.ts";
 
 /**
  * Open files whose server stores what was written only at fsync or close: those of version 0, in a directory that has
@@ -12,7 +12,7 @@ export class Drafts {
   /** For each file with unsynced changes: whether they are a draft. */
   readonly #unsynced = new WeakMap<Handle, Promise<boolean>>();
 
-  constructor(readonly reach: Reach) {}
+  constructor(readonly requester: Requester) {}
 
   /** Call at open, which may truncate, and at each write. Nothing waits for the server's answer. */
   changed(handle: Handle): void {
@@ -36,14 +36,14 @@ export class Drafts {
     if (!await this.has(handle)) return;
     throw new NineError(
       "EIO",
-      `The connection to ${this.reach.link.name} was lost before the file was closed, so it may be unchanged: write it again`,
+      `The connection to ${this.requester.link.name} was lost before the file was closed, so it may be unchanged: write it again`,
     );
   }
 
   async #ask(dir: Place, { user }: Handle): Promise<boolean> {
-    const signal = this.reach.link.closing;
+    const signal = this.requester.link.closing;
     try {
-      await this.reach.by(dir, { user, signal }, ({ file }) => file.getxattr(DURABLE_XATTR, signal));
+      await this.requester.by(dir, { user, signal }, ({ file }) => file.getxattr(DURABLE_XATTR, signal));
       return true;
     } catch (thrown) {
       const isUnknown = errnoOf(thrown) === Errno.ENOTCONN;

@@ -31,7 +31,7 @@ import { appendsHere, type Handle, listFrom } from "./handle.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { withCopy } from "../../lib/pages/spare_page.ts";
 import type { Life, Link } from "./link.ts";
-import { nowhere, type Reach, SAME } from "./reach.ts";
+import { nowhere, type Requester, SAME } from "./requester.ts";
 import type { LockedFiles } from "./locked_files.ts";
 import { discardDraft, keepLateRead, readAfterLate } from "../../9p/outcomes/mod.ts";
 import { append } from "./refused_appends.ts";
@@ -50,9 +50,9 @@ export class OpenFiles {
   /** Set for the tree of another node, whose own programs can use a file long before this node has reconnected. */
   locked: LockedFiles | undefined;
 
-  constructor(readonly reach: Reach) {
-    this.link = reach.link;
-    this.#drafts = new Drafts(reach);
+  constructor(readonly requester: Requester) {
+    this.link = requester.link;
+    this.#drafts = new Drafts(requester);
     this.link.waitingFids = (life) =>
       new Set(
         [...this.handles, ...this.#saving].filter((one) => one.life === life && !one.file.isDirectory).map((
@@ -168,7 +168,7 @@ export class OpenFiles {
           (from, count) => file.write(at + from, bytes.subarray(from, from + count), signal),
         )
         : handle.flags & O.APPEND && !appendsHere(handle)
-        ? append(this.reach, handle, at, bytes, signal)
+        ? append(this.requester, handle, at, bytes, signal)
         : file.write(at, bytes, signal);
       const count = await (this.locked?.changing(handle.place, file, writing) ?? writing);
       handle.unsynced ??= { era: life.era, wallMs: Date.now(), monotonicMs: performance.now() };
@@ -203,7 +203,7 @@ export class OpenFiles {
   }
 
   #reopenDirectory(handle: Handle, signal: AbortSignal): Promise<void> {
-    return this.reach.once(handle.place, { signal, user: handle.user }, async ({ life, file: from }) => {
+    return this.requester.once(handle.place, { signal, user: handle.user }, async ({ life, file: from }) => {
       let spare = await from.clone(signal);
       try {
         await spare.open(O.RDONLY, signal);
@@ -321,7 +321,7 @@ export class OpenFiles {
     const call = { signal: this.link.closing, user: handle.user };
     Object.assign(
       handle,
-      await this.reach.once(handle.place, call, async ({ life, file: from }) => {
+      await this.requester.once(handle.place, call, async ({ life, file: from }) => {
         if (mayBeFresh && !await readsEnd(from)) reopening({ ...handle, qid });
         const file = await from.clone();
         try {

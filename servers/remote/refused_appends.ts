@@ -13,7 +13,7 @@ import {
   UPTIME_XATTR,
 } from "../../9p/mod.ts";
 import type { Handle } from "./handle.ts";
-import type { Reach } from "./reach.ts";
+import type { Requester } from "./requester.ts";
 
 /** The connections to such servers, each with the end of its last append. */
 const turns = new WeakMap<Client, Promise<unknown>>();
@@ -21,7 +21,7 @@ const NOTHING = new Uint8Array();
 
 /** Writes to a file that is open with O_APPEND in 9P2000.L. */
 export async function append(
-  reach: Reach,
+  requester: Requester,
   handle: Handle,
   offset: number,
   bytes: Uint8Array,
@@ -32,13 +32,15 @@ export async function append(
     try {
       return await file.write(offset, bytes, signal);
     } catch (thrown) {
-      if (errnoOf(thrown) !== Errno.EIO || !await refusesAppends(reach, handle, signal).catch(() => false)) {
+      if (
+        errnoOf(thrown) !== Errno.EIO || !await refusesAppends(requester, handle, signal).catch(() => false)
+      ) {
         throw thrown;
       }
     }
   }
   const written = Promise.resolve(turns.get(file.client)).then(async () => {
-    await using plain = await openPlain(reach, handle, signal);
+    await using plain = await openPlain(requester, handle, signal);
     return await plain.write((await plain.getattr(signal)).size, bytes, signal);
   });
   turns.set(file.client, Promise.allSettled([written]));
@@ -46,7 +48,7 @@ export async function append(
 }
 
 /** Whether even an empty write fails, and only with O_APPEND. Then the failed write had no effect, and may be sent again. */
-async function refusesAppends(reach: Reach, handle: Handle, signal: AbortSignal): Promise<boolean> {
+async function refusesAppends(requester: Requester, handle: Handle, signal: AbortSignal): Promise<boolean> {
   const { file } = handle;
   // Only a file on a disk is tried: to a control file, an empty write is a message.
   const { mode, ctimeNsec } = await file.getattr(signal);
@@ -57,13 +59,13 @@ async function refusesAppends(reach: Reach, handle: Handle, signal: AbortSignal)
   );
   if (marks.some((mark) => mark.status === "fulfilled" && mark.value.length > 0)) return false;
   if (await file.write(0, NOTHING, signal).then(() => undefined, errnoOf) !== Errno.EIO) return false;
-  await using plain = await openPlain(reach, handle, signal);
+  await using plain = await openPlain(requester, handle, signal);
   await plain.write(0, NOTHING, signal);
   return true;
 }
 
-function openPlain(reach: Reach, { place, user }: Handle, signal: AbortSignal): Promise<RemoteFile> {
-  return reach.once(place, { signal, user }, async ({ file }) => {
+function openPlain(requester: Requester, { place, user }: Handle, signal: AbortSignal): Promise<RemoteFile> {
+  return requester.once(place, { signal, user }, async ({ file }) => {
     const clone = await file.clone(signal);
     return await clone.open(O.WRONLY, signal).catch((thrown) => {
       clone.letGo();

@@ -33,7 +33,7 @@ import type { Handle } from "./handle.ts";
 import { type Connect, Link, type LinkOptions } from "./link.ts";
 import { OpenFiles } from "./open_files.ts";
 import { type Bound, type Place, Places } from "./place.ts";
-import { nowhere, Reach, SAME } from "./reach.ts";
+import { nowhere, Requester, SAME } from "./requester.ts";
 import { reprieved } from "./reprieve.ts";
 
 /** A remote tree as a file server. Closing it ends the connection. */
@@ -78,8 +78,8 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   const link = new Link(typeof to === "string" ? parseAddress(to) : to, options);
   const { ownRoot } = options;
   let known: Places | undefined;
-  const reach = new Reach(link, () => known!);
-  const files = new OpenFiles(reach);
+  const requester = new Requester(link, () => known!);
+  const files = new OpenFiles(requester);
   link.hasOpenFiles = () => files.handles.size > 0;
   /** The root's last known attributes. */
   let rootAttr: Attr | undefined;
@@ -97,14 +97,14 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   ): Promise<T> {
     return handle
       ? files.use(handle, call.signal, action)
-      : reach.by(place, call, ({ file }) => action(file));
+      : requester.by(place, call, ({ file }) => action(file));
   }
 
   /** The child of that name, asked for on the other side every time: others change things there too. */
   async function child(dir: Place, name: string, call: CachingContext): Promise<Place> {
     const before = dir.children.get(name);
     try {
-      return await reach.by(dir, call, async (from) => {
+      return await requester.by(dir, call, async (from) => {
         const { file } = from;
         const walked = call.seen
           ? await walkWithAttr(file, name, call.signal)
@@ -138,12 +138,12 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     call: RequestContext,
     send: (dir: RemoteFile) => Promise<unknown>,
   ) {
-    const done = await reach.change(
+    const done = await requester.change(
       { does: "make" },
       { new: { dir, name } },
       call,
       () =>
-        reach.once(dir, call, async (from) => {
+        requester.once(dir, call, async (from) => {
           const { life, file } = from;
           const walked = await afterChange(send(file), { place: dir, file }, name, call);
           return { life, found: walked && arrived(dir, name, walked, from, call) };
@@ -215,7 +215,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
 
     async open(place, flags, call) {
       const waitMs = place === known!.root ? ROOT_WAIT_MS : undefined;
-      const opened = await reach.by(
+      const opened = await requester.by(
         place,
         call,
         async ({ life, file }) => ({
@@ -265,33 +265,33 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     fsync: (place, handle, dataOnly, call) =>
       handle
         ? files.fsync(handle, dataOnly, call.signal)
-        : reach.by(place, call, ({ file }) => file.fsync(dataOnly, call.signal)),
+        : requester.by(place, call, ({ file }) => file.fsync(dataOnly, call.signal)),
 
     async remove(place, call) {
       const { parent: dir, name } = place;
       if (!dir) throw new NineError("EBUSY", "The root of the other side cannot be removed");
-      await reach.change(
+      await requester.change(
         { does: "remove", file: place.qid.path },
         { old: { dir, name } },
         call,
         () =>
-          reach.once(
+          requester.once(
             place,
             call,
             async ({ file }) => await (await file.clone(call.signal)).remove(call.signal),
-          ).catch((thrown) => removeByName(thrown, reach, place, call)),
+          ).catch((thrown) => removeByName(thrown, requester, place, call)),
       );
       known!.detach(place);
     },
     async unlink(place, call) {
       const dir = place.parent!;
       const name = place.name;
-      await reach.change(
+      await requester.change(
         { does: "remove", file: place.qid.path },
         { old: { dir, name } },
         call,
         () =>
-          reach.once(dir, call, ({ file }) => {
+          requester.once(dir, call, ({ file }) => {
             const unlinking = file.unlink(name, (place.qid.type & Qt.DIR) !== 0, call.signal);
             return afterChange(unlinking, { place: dir, file }, undefined, call);
           }),
@@ -301,12 +301,12 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     async rename(place, dir, name, noReplace, call) {
       if (noReplace) await missing(dir, name, call);
       const old = { dir: place.parent!, name: place.name };
-      await reach.change(
+      await requester.change(
         { does: "move", file: place.qid.path },
         { old, new: { dir, name } },
         call,
         () =>
-          reach.onceWithBoth(dir, place, call, async (to, file) => {
+          requester.onceWithBoth(dir, place, call, async (to, file) => {
             const { dialect } = file.client;
             if (dialect !== "9P2000.L" && place.parent !== dir) {
               throw new NineError(
@@ -316,18 +316,18 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
             }
             const moving = move(file, to, name, call.signal, noReplace);
             await afterChange(moving, { place: dir, file: to }, undefined, call);
-          }).catch((thrown) => renameByName(thrown, reach, place, { dir, name }, call)),
+          }).catch((thrown) => renameByName(thrown, requester, place, { dir, name }, call)),
       );
       known!.move(place, dir, name);
       if (!reportsIdentities) place.unbindBelow();
     },
     async link(place, dir, name, call) {
-      await reach.change(
+      await requester.change(
         { does: "link", file: place.qid.path },
         { new: { dir, name } },
         call,
         () =>
-          reach.onceWithBoth(
+          requester.onceWithBoth(
             dir,
             place,
             call,
@@ -336,9 +336,9 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
           ),
       );
     },
-    readlink: (place, call) => reach.by(place, call, ({ file }) => file.readlink(call.signal)),
+    readlink: (place, call) => requester.by(place, call, ({ file }) => file.readlink(call.signal)),
     statfs: (place, call) =>
-      reach.by(
+      requester.by(
         place,
         call,
         ({ file }) =>
@@ -346,7 +346,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       ),
 
     getxattr: (place, name, call) =>
-      reach.by(place, call, async ({ file }) => {
+      requester.by(place, call, async ({ file }) => {
         if (name !== IDENTITY_XATTR) return await file.getxattr(name, call.signal);
         const found = await identity(file, call.signal);
         if (found) return found;
@@ -354,7 +354,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
         return new TextEncoder().encode(formatIdentity(own));
       }),
     listxattr: (place, call) =>
-      reach.by(
+      requester.by(
         place,
         call,
         ({ file }) => file.client.dialect === "9P2000.L" ? file.listxattr(call.signal) : Promise.resolve([]),
@@ -362,7 +362,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     async setxattr(place, name, value, flags, call) {
       const request: Unanswered = flags === 0 && value !== null ? SAME : { does: "once" };
       const send = () =>
-        reach.once(place, call, async ({ file }) => {
+        requester.once(place, call, async ({ file }) => {
           await file.setxattr(name, value, flags, call.signal);
           // It is set by a clunk, which fails silently with its connection.
           if (file.client.end) throw new ConnectionLost(link.name, file.client.end);

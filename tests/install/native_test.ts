@@ -1,7 +1,7 @@
 /** A whole node on the Deno that runs this test, whatever the launcher would choose: `test-aarch64` relies on that. */
 import assert from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
-import { reach } from "../../cli/reach.ts";
+import { connectToNode } from "../../cli/connect.ts";
 import { VERSION } from "../../cli/version.ts";
 import { startNode } from "../../services/mod.ts";
 import { inFolder } from "../support/lux9_command.ts";
@@ -15,7 +15,7 @@ Deno.test(NAME, { ignore: !skipUnless(NAME, WASMTIME) }, () =>
     for (const isFirst of [true, false]) {
       const node = await startNode({ home, listen: [], version: VERSION });
       try {
-        await using tree = await reach({ home });
+        await using tree = await connectToNode({ home });
         if (isFirst) await tree.writeFile("/data/note", new TextEncoder().encode(text));
         else assert.equal(gunzipSync(await tree.readFile("/x/gzip/data/note")).toString(), text);
       } finally {

@@ -11,14 +11,14 @@ import { meshStatusOf, orderMesh, readMesh } from "../../../services/jobs/mesh/o
 import { withMesh } from "../with_mesh.ts";
 import { note, print, printJson, printLines, visible } from "../../output.ts";
 import { askIn } from "../../policies/ask.ts";
-import { type Where, type WhereAndJson, withWhere } from "../../reach.ts";
+import { type ConnectAndJsonOptions, type ConnectOptions, withConnectOptions } from "../../connect.ts";
 import type { AllowedNode } from "../../../services/mesh/mod.ts";
 import type { Explanation } from "../../../services/policies/mod.ts";
 import { DRY_RUN, would } from "../../command_line/dry_run.ts";
 import { deniedIn } from "../../../services/mesh/export_edits.ts";
 import { ownerOnlyWarnings, uncheckedWarning } from "./owner_only_files.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   inherit?: boolean;
   write?: boolean;
   compute?: boolean;
@@ -30,7 +30,7 @@ interface Options extends Where {
 }
 
 export function defineAllow(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<node>", "a node of the mesh")
     .argument("[path]", "a path in the tree of this node")
     .option("--write", "it may change files there, or write to the device")
@@ -135,7 +135,7 @@ async function inherit(tree: Tree, node: string): Promise<void> {
 }
 
 export function defineDeny(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<node>", "a node of the mesh")
     .argument("[path]", "the path that it was allowed")
     .option("--net [host:port]", "these addresses to connect to, or all", collect)
@@ -241,11 +241,11 @@ async function noteShares(tree: Tree, node: string, path: string): Promise<void>
 }
 
 export function defineAllowed(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 mesh allowed")
-    .action(async ({ json, ...where }: WhereAndJson) => {
-      const nodes: AllowedNode[] = await withMesh(where, async (tree) => {
+    .action(async ({ json, ...options }: ConnectAndJsonOptions) => {
+      const nodes: AllowedNode[] = await withMesh(options, async (tree) => {
         await requireGrants(tree);
         const nodes = JSON.parse(await readMesh(tree, "allowed.json"));
         await noteClosedServers(tree, nodes);

@@ -5,15 +5,15 @@ import { dagSvg } from "../dag_svg.ts";
 import { readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { plural, print, printJson, table, visible } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   json?: boolean;
   svg?: boolean;
 }
 
 export function defineDag(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .addOption(new Option("--svg", "as a picture").conflicts("json"))
     .option("--json", "as JSON")
     .details(`
@@ -26,8 +26,8 @@ Examples:
     .action(dag);
 }
 
-async function dag({ json, svg, ...where }: Options): Promise<void> {
-  const blocks: DrawnBlock[] = JSON.parse(await withMesh(where, (tree) => readMesh(tree, "dag.json")));
+async function dag({ json, svg, ...options }: Options): Promise<void> {
+  const blocks: DrawnBlock[] = JSON.parse(await withMesh(options, (tree) => readMesh(tree, "dag.json")));
   if (json) return printJson(blocks);
   if (svg) return print(dagSvg(blocks));
   if (blocks.length === 0) return print("No blocks since the node started");

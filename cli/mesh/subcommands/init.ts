@@ -3,16 +3,16 @@ import { recoverySigner } from "../../../mesh/membership/mod.ts";
 import { usualNodeName } from "../../../services/jobs/mesh/node_name.ts";
 import { withHome } from "../take_home.ts";
 import { print, printJson } from "../../output.ts";
-import { reach, type Where, withWhere } from "../../reach.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../../connect.ts";
 import { createMesh, newRecoveryKey } from "../../../services/jobs/mesh/create_mesh.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   name?: string;
   json?: boolean;
 }
 
 export function defineInit(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<mesh>", "the name of the new mesh")
     .option("--name <node>", "the name of this node in it (default: the name of this machine)")
     .option("--json", "as JSON")
@@ -28,13 +28,13 @@ Examples:
     .action(init);
 }
 
-async function init(mesh: string, { name = usualNodeName(), json, ...where }: Options): Promise<void> {
+async function init(mesh: string, { name = usualNodeName(), json, ...options }: Options): Promise<void> {
   const recovery = newRecoveryKey();
   const { key } = recoverySigner(recovery);
   await withHome(
-    where,
+    options,
     async () => {
-      await using tree = await reach(where);
+      await using tree = await connectToNode(options);
       await createMesh(tree, mesh, name, recovery);
     },
     async (home) => {

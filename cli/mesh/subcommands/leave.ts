@@ -3,17 +3,17 @@ import { Exit } from "../../exit.ts";
 import { meshStatusOf, orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { note, print } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
 import { DRY_RUN, would } from "../../command_line/dry_run.ts";
 import { announceLosses } from "../../../services/jobs/announce_losses.ts";
 import { TERMINAL } from "../../terminal_front_end.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   yes?: boolean;
 }
 
 export function defineLeave(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--yes", "confirm that this node leaves")
     .option(...DRY_RUN)
     .details(`
@@ -25,8 +25,8 @@ Examples:
     .action(leave);
 }
 
-async function leave({ yes, ...where }: Options): Promise<void> {
-  await withMesh(where, async (tree) => {
+async function leave({ yes, ...options }: Options): Promise<void> {
+  await withMesh(options, async (tree) => {
     const { mesh, node, members, isCopy, state } = await meshStatusOf(tree);
     if (isCopy && state !== "removed") {
       note(
@@ -34,7 +34,7 @@ async function leave({ yes, ...where }: Options): Promise<void> {
       );
     }
     await announceLosses(TERMINAL, tree, { kind: "mesh", words: ["leave"] });
-    if (where.dryRun) return would([`take this node out of the mesh ${mesh}`]);
+    if (options.dryRun) return would([`take this node out of the mesh ${mesh}`]);
     if (!yes) {
       const last = members.length === 1 ? ", which then has no node left" : "";
       throw new Exit("usage", `This takes the node out of the mesh ${mesh}${last}: confirm with --yes`);

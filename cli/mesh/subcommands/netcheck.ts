@@ -4,7 +4,7 @@ import { meshStatusOf, readMesh } from "../../../services/jobs/mesh/order_mesh.t
 import { whyUnconnected } from "../why_unconnected.ts";
 import { withMesh } from "../with_mesh.ts";
 import { print, printBytes, visible } from "../../output.ts";
-import { type WhereAndJson, withWhere } from "../../reach.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../../connect.ts";
 
 interface NetCheck {
   readonly reachable: readonly string[];
@@ -17,7 +17,7 @@ interface NetCheck {
 }
 
 export function defineNetcheck(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--json", "as JSON")
     .details(`
 Other nodes try all addresses of this one. Where none works, it names the port
@@ -29,8 +29,8 @@ Examples:
     .action(netcheck);
 }
 
-async function netcheck({ json, ...where }: WhereAndJson): Promise<void> {
-  await withMesh(where, async (tree) => {
+async function netcheck({ json, ...options }: ConnectAndJsonOptions): Promise<void> {
+  await withMesh(options, async (tree) => {
     const text = await readMesh(tree, "netcheck.json");
     if (json) return printBytes(new TextEncoder().encode(text));
     const { reachable, unreachable, untried, forward, relays, relayed = [], upnp }: NetCheck = JSON.parse(

@@ -3,13 +3,13 @@ import type { Tree } from "../../../9p/mod.ts";
 import { meshStatusOf, orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { note, print, shellWord, visible } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
 import { announceLosses } from "../../../services/jobs/announce_losses.ts";
 import { findShare } from "../../../lib/text/mesh_names.ts";
 import { TERMINAL } from "../../terminal_front_end.ts";
 
 export function definePause(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[volume]", "pause only this shared volume")
     .details(`
 Nothing is sent or received until lux9 mesh resume, also after a restart. What
@@ -19,9 +19,9 @@ this node.
 Examples:
   lux9 mesh pause
   lux9 mesh pause photos`)
-    .action(async (volume: string | undefined, where: Where) => {
+    .action(async (volume: string | undefined, options: ConnectOptions) => {
       const words = volume === undefined ? ["pause"] : ["pause", volume];
-      await withMesh(where, async (tree) => {
+      await withMesh(options, async (tree) => {
         const names = volume === undefined
           ? []
           : [findShare((await meshStatusOf(tree)).volumes, volume).name];
@@ -37,10 +37,12 @@ Examples:
 }
 
 export function defineResume(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("[volume]", "resume this shared volume")
     .details("\nExamples:\n  lux9 mesh resume\n  lux9 mesh resume photos")
-    .action((volume: string | undefined, where: Where) => withMesh(where, (tree) => resume(tree, volume)));
+    .action((volume: string | undefined, options: ConnectOptions) =>
+      withMesh(options, (tree) => resume(tree, volume))
+    );
 }
 
 /** The mesh and its volumes are paused separately, so this names what stays paused. */

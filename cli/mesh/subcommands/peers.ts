@@ -4,18 +4,18 @@ import { peerRow } from "../peer_row.ts";
 import { whyUnconnected } from "../why_unconnected.ts";
 import { withMesh } from "../with_mesh.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
-import { type WhereAndJson, withWhere } from "../../reach.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../../connect.ts";
 import type { MemberStatus } from "../../../services/mesh/mod.ts";
 
 export function definePeers(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 mesh peers\n  lux9 mesh peers --json | jq -r '.[].name'")
     .action(peers);
 }
 
-async function peers({ json, ...where }: WhereAndJson): Promise<void> {
-  await withMesh(where, async (tree) => {
+async function peers({ json, ...options }: ConnectAndJsonOptions): Promise<void> {
+  await withMesh(options, async (tree) => {
     const members: MemberStatus[] = JSON.parse(await readMesh(tree, "members.json"));
     const others = members.filter(({ way }) => way !== "self");
     if (json) return printJson(others);

@@ -5,10 +5,10 @@ import { whyUnconnected } from "../why_unconnected.ts";
 import { withMesh } from "../with_mesh.ts";
 import { Exit } from "../../exit.ts";
 import { print, printJsonLine, visible } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
 import { findMember } from "../../../lib/text/mesh_names.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   count: number;
   json?: boolean;
 }
@@ -16,7 +16,7 @@ interface Options extends Where {
 const COUNT = 3;
 
 export function definePing(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<node>", "a node of the mesh")
     .option("-c, --count <number>", "how often", countOf, COUNT)
     .option("--json", "a line of JSON for each answer")
@@ -24,8 +24,8 @@ export function definePing(command: Command): void {
     .action(ping);
 }
 
-async function ping(node: string, { count, json, ...where }: Options): Promise<void> {
-  await withMesh(where, async (tree) => {
+async function ping(node: string, { count, json, ...options }: Options): Promise<void> {
+  await withMesh(options, async (tree) => {
     const { members, state } = await meshStatusOf(tree);
     const unconnected = whyUnconnected({ state });
     if (unconnected) throw new Exit("failed", unconnected);

@@ -1,11 +1,11 @@
 import type { Command } from "../../command_line/command.ts";
 import { print, visible } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
 import { orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 
 export function defineRename(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<node>", "a node of the mesh")
     .argument("<name>", "its new name")
     .details(`
@@ -17,8 +17,8 @@ Every member must be upgraded first. Afterwards, older versions are refused.
 
 Examples:
   lux9 mesh rename pi-2 garage`)
-    .action(async (node: string, name: string, where: Where) => {
-      await withMesh(where, (tree) => orderMesh(tree, ["rename", node, name]));
+    .action(async (node: string, name: string, options: ConnectOptions) => {
+      await withMesh(options, (tree) => orderMesh(tree, ["rename", node, name]));
       print(
         visible(
           `${node} is called ${name} now, and keeps its rights. Other nodes find its files at /n/${name}`,

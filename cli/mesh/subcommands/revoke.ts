@@ -5,18 +5,18 @@ import { withVaultWarnings } from "../with_vault_warnings.ts";
 import { recoveryWords } from "../recovery_key.ts";
 import { print, visible } from "../../output.ts";
 import { warnAfterRevocation, warnBeforeRevocation } from "../revocation_warnings.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
 import { DRY_RUN, would } from "../../command_line/dry_run.ts";
 import { checkAdmin } from "../check_admin.ts";
 import { announceLosses } from "../../../services/jobs/announce_losses.ts";
 import { TERMINAL } from "../../terminal_front_end.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   recovery?: boolean;
 }
 
 export function defineRevoke(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<node>", "the node to remove")
     .option("--recovery", "sign with the recovery key, which is read from the standard input")
     .option(...DRY_RUN)
@@ -37,17 +37,17 @@ Examples:
     .action(revoke);
 }
 
-async function revoke(node: string, { recovery, ...where }: Options): Promise<void> {
-  if (where.dryRun) {
-    await checkAdmin(where, [node], recovery);
-    await withMesh(where, async (tree) => {
+async function revoke(node: string, { recovery, ...options }: Options): Promise<void> {
+  if (options.dryRun) {
+    await checkAdmin(options, [node], recovery);
+    await withMesh(options, async (tree) => {
       await warnBeforeRevocation(tree, node);
       await announceLosses(TERMINAL, tree, { kind: "mesh", words: ["revoke", node] });
     });
     return would([`remove ${node} from the mesh`]);
   }
   const words = await recoveryWords(recovery);
-  await withMesh(where, async (tree) => {
+  await withMesh(options, async (tree) => {
     await warnBeforeRevocation(tree, node);
     await withVaultWarnings(tree, ["revoke", node], () => orderMesh(tree, ["revoke", node, ...words]));
     print(`${visible(node)} is removed from the mesh`);

@@ -5,14 +5,14 @@ import { withMesh } from "../with_mesh.ts";
 import { withVaultWarnings } from "../with_vault_warnings.ts";
 import { recoveryWords } from "../recovery_key.ts";
 import { print, visible, warn } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   recovery?: boolean;
 }
 
 export function defineRole(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .argument("<node>", "a node of the mesh")
     .addArgument(
       new Argument("<role>", "its new role").choices(["admin", "member", "reader", "relay", "vault"]),
@@ -28,9 +28,9 @@ Examples:
     .action(role);
 }
 
-async function role(node: string, role: string, { recovery, ...where }: Options): Promise<void> {
+async function role(node: string, role: string, { recovery, ...options }: Options): Promise<void> {
   const words = await recoveryWords(recovery);
-  const { members, volumes } = await withMesh(where, async (tree) => {
+  const { members, volumes } = await withMesh(options, async (tree) => {
     const before = await meshStatusOf(tree);
     await withVaultWarnings(
       tree,

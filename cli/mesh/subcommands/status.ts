@@ -4,20 +4,20 @@ import { transferRows } from "../transfer_rows.ts";
 import { volumeRow } from "../volume_row.ts";
 import { withMesh } from "../with_mesh.ts";
 import { print, printJson, table, visible } from "../../output.ts";
-import { type WhereAndJson, withWhere } from "../../reach.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../../connect.ts";
 import { unattestedText } from "../attestation_lines.ts";
 import { peerRow } from "../peer_row.ts";
 import type { MeshStatus } from "../../../services/mesh/mod.ts";
 
 export function defineStatus(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .option("--json", "as JSON")
     .details("\nExamples:\n  lux9 mesh status\n  lux9 mesh status --json | jq .members")
     .action(status);
 }
 
-async function status({ json, ...where }: WhereAndJson): Promise<void> {
-  await withMesh(where, async (tree) => {
+async function status({ json, ...options }: ConnectAndJsonOptions): Promise<void> {
+  await withMesh(options, async (tree) => {
     const found = await meshStatusOf(tree);
     if (json) return printJson(found);
     for (const line of statusLines(found)) print(line);

@@ -6,18 +6,18 @@ import { orderMesh, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { recoveryWords } from "../recovery_key.ts";
 import { withMesh } from "../with_mesh.ts";
 import { plural, print, printJson, table, visible } from "../../output.ts";
-import { type Where, withWhere } from "../../reach.ts";
+import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
 import { DRY_RUN, dryRunNeeds, refuse, would } from "../../command_line/dry_run.ts";
 import { checkAdmin } from "../check_admin.ts";
 
-interface Options extends Where {
+interface Options extends ConnectOptions {
   json?: boolean;
   reset?: boolean;
   recovery?: boolean;
 }
 
 export function defineVoters(command: Command): void {
-  withWhere(command)
+  withConnectOptions(command)
     .addArgument(new Argument("[change]", "what to do with the nodes").choices(["add", "remove"]))
     .argument("[node...]", "members of the mesh")
     .option("--reset", "begin a new era from this node's last checkpoint, with this node as its only voter")
@@ -42,18 +42,18 @@ Examples:
 }
 
 async function voters(change: string | undefined, nodes: string[], options: Options): Promise<void> {
-  const { json, reset, recovery, ...where } = options;
+  const { json, reset, recovery, ...connectOptions } = options;
   if (change && nodes.length === 0) {
     throw new Exit("usage", `Name the nodes: lux9 mesh voters ${change} NODE`);
   }
   if (reset ? change : recovery) {
     throw new Exit("usage", "--reset takes no nodes, and --recovery is for --reset");
   }
-  dryRunNeeds("remove and --reset", reset || change === "remove", where);
-  if (where.dryRun) {
-    await checkAdmin(where, [], recovery);
+  dryRunNeeds("remove and --reset", reset || change === "remove", connectOptions);
+  if (connectOptions.dryRun) {
+    await checkAdmin(connectOptions, [], recovery);
     const { voters }: VotersStatus = JSON.parse(
-      await withMesh(where, (tree) => readMesh(tree, "voters.json")),
+      await withMesh(connectOptions, (tree) => readMesh(tree, "voters.json")),
     );
     const names = voters.map(({ name }) => name);
     if (reset) return would([`replace the voters ${names.join(", ")} by this node, in a new era`], json);
@@ -63,7 +63,7 @@ async function voters(change: string | undefined, nodes: string[], options: Opti
     return would(nodes.map((node) => `remove ${node} from the voters`), json);
   }
   const words = await recoveryWords(recovery);
-  await withMesh(where, async (tree) => {
+  await withMesh(connectOptions, async (tree) => {
     if (reset) await orderMesh(tree, ["reset-voters", ...words]);
     for (const node of nodes) await orderMesh(tree, [`${change}-voter`, node]);
     const status: VotersStatus = JSON.parse(await readMesh(tree, "voters.json"));

@@ -7,7 +7,7 @@ import { clearDeadMount } from "../../mount/dead_mount.ts";
 import { entriesIn } from "../../mount/mount_point.ts";
 import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
 import { print, shellWord, visible, warn } from "../../output.ts";
-import { addressOf, reach } from "../../reach.ts";
+import { addressOf, connectToNode } from "../../connect.ts";
 import { volumeOf } from "../../../faces/client/control/mod.ts";
 import { isCommitted, type Placement, readPlacements, writePlacement } from "./placements.ts";
 
@@ -16,7 +16,7 @@ const CLOSED = 0;
 
 /** Mounts the folders of a node that has just started. One that fails is a warning. */
 export async function mountPlacements(home: string): Promise<void> {
-  await using tree = await reach({ home });
+  await using tree = await connectToNode({ home });
   for (const placement of readPlacements(home)) {
     const { folder, name } = placement;
     try {

@@ -1,6 +1,6 @@
 import type { Tree } from "../../../9p/mod.ts";
 import { unmount } from "../../mount/unmount.ts";
-import { reach, type Where } from "../../reach.ts";
+import { type ConnectOptions, connectToNode } from "../../connect.ts";
 import { homeOf } from "../../home.ts";
 import { Exit } from "../../exit.ts";
 import { isMounted, mountPlacement } from "./mounting.ts";
@@ -57,12 +57,12 @@ export async function removeShownFolder(home: string, placement: Placement): Pro
 
 /** A node that runs for one command serves no mounts. */
 async function isUp(home: string): Promise<boolean> {
-  await using tree = await reach({ home }).catch(() => undefined);
+  await using tree = await connectToNode({ home }).catch(() => undefined);
   return tree !== undefined;
 }
 
 /** The home of a command with `--in-place`, which mounts on this machine. */
-export function homeForPlacement({ addr, aname, home }: Where): string {
+export function homeForPlacement({ addr, aname, home }: ConnectOptions): string {
   if (addr === undefined && aname === undefined) return homeOf(home);
   throw new Exit(
     "usage",

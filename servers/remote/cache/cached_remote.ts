@@ -48,7 +48,7 @@ export function cachedRemote(connect: Connect, options: CachedRemoteOptions): Re
   const plain = tree.server;
   const files = openFilesOf.get(plain)!;
   files.locked = new LockedFiles(files.handles, tree.address);
-  const lookups = new Lookups(plain, files.reach, options.clock ?? WALL_CLOCK, options.onDoubt);
+  const lookups = new Lookups(plain, files.requester, options.clock ?? WALL_CLOCK, options.onDoubt);
   const server: Server = { ...plain, ...metadata(lookups), ...contents(lookups, files), ...changes(lookups) };
   return Object.assign(tree, { server });
 }

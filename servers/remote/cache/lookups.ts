@@ -24,7 +24,7 @@ import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
 import type { Life } from "../link.ts";
 import type { Place } from "../place.ts";
-import type { Reach } from "../reach.ts";
+import type { Requester } from "../requester.ts";
 import type { Remote } from "../remote.ts";
 import { type Clock, isRecent, Leases } from "./leases.ts";
 import { CachedWalks } from "./cached_walks.ts";
@@ -60,7 +60,7 @@ export class Lookups {
 
   constructor(
     readonly plain: Remote["server"],
-    readonly reach: Reach,
+    readonly requester: Requester,
     readonly clock: Clock,
     readonly onDoubt: (file: U64) => void,
   ) {
@@ -69,7 +69,7 @@ export class Lookups {
   }
 
   /** Undefined while there is no connection, and for a node that grants no leases. */
-  leasesOf(life = this.reach.link.current): Leases | undefined {
+  leasesOf(life = this.requester.link.current): Leases | undefined {
     if (!life?.client.hasLeases || life.client.end) return undefined;
     return this.#leases.getOrInsertComputed(life, () =>
       new Leases(life.client, this.clock, {
@@ -96,12 +96,12 @@ export class Lookups {
   #cachedChild(dir: Place, name: string, { user }: RequestContext): Description | undefined {
     if (user.standing !== "owner" || !this.leasesOf()?.isTrusted()) return undefined;
     if (this.#isUnsteady(dir) || this.#opening.has(dir.children.get(name))) return undefined;
-    this.reach.link.watch();
+    this.requester.link.watch();
     return this.#leasedChild(dir, name);
   }
 
   #leasedChild(dir: Place, name: string): Description | undefined {
-    const life = this.reach.link.current;
+    const life = this.requester.link.current;
     const names = dir.path();
     if (!names || !life) return undefined;
     const { path } = dir.parent ? dir.qid : life.root.qid;
@@ -118,7 +118,7 @@ export class Lookups {
     if (recipe?.dir === dir && recipe.name === name) throw missing();
     const file = this.#cachedChild(dir, name, call);
     if (!file) return this.#walkVerified(dir, name, call);
-    const place = this.reach.places().named(dir, name, { ...file.qid });
+    const place = this.requester.places().named(dir, name, { ...file.qid });
     this.#walks.add(place);
     this.remembered.add(place, true);
     // With a fid, a working directory survives a rename on the other node.
@@ -149,14 +149,17 @@ export class Lookups {
     if (places.every((place) => this.remembered.wasLeased(place))) {
       return () => this.verifyNames(places, "leases", call);
     }
-    const asking = this.verifyNames(places, "asking", { user: call.user, signal: this.reach.link.closing });
+    const asking = this.verifyNames(places, "asking", {
+      user: call.user,
+      signal: this.requester.link.closing,
+    });
     // The caller may not need the answer.
     Promise.allSettled([asking]);
     return () => orAborted(asking, call.signal);
   }
 
   async #walkThere(dir: Place, name: string, call: RequestContext): Promise<Place> {
-    const places = this.reach.places();
+    const places = this.requester.places();
     const before = dir.children.get(name);
     const mayLook = !dir.parent || looksStored(dir.qid);
     const { from, wname } = this.#freshRouteTo(dir, call);
@@ -181,7 +184,7 @@ export class Lookups {
     const { from, wname } = this.#routeTo(place);
     const attr = wname.length > LOOK_NAMES_MAX ? undefined : await ignoreErrno(
       ["ENOTDIR"],
-      this.reach.by(from, call, async ({ life, file: { fid } }) => {
+      this.requester.by(from, call, async ({ life, file: { fid } }) => {
         const leases = this.leasesOf(life);
         const described = (await leases?.look({ fid, wname }, call.signal))?.file[0];
         return described && leases!.attrOf(described);
@@ -211,14 +214,14 @@ export class Lookups {
       }
       const looked = await this.#look(route, fields, call);
       const file = looked?.file;
-      if (file && this.reach.places().identify(place, { ...file.qid })) return { ...looked, place, file };
+      if (file && this.requester.places().identify(place, { ...file.qid })) return { ...looked, place, file };
       // A file that is replaced all the time would outdate each cached walk again, and a mount tries only twice.
       this.#unsteadyMs.set(place.parent!, this.clock.nowMs());
       if (file) {
         return {
           ...looked,
           file,
-          place: this.reach.places().named(place.parent!, place.name, { ...file.qid }),
+          place: this.requester.places().named(place.parent!, place.name, { ...file.qid }),
         };
       }
       if (looked && !(place.qid.type & Qt.DIR)) throw missing();
@@ -243,7 +246,7 @@ export class Lookups {
       file?.letGo();
       throw moved(place);
     }
-    this.reach.places().arrived(place.parent!, place.name, file, { life, file });
+    this.requester.places().arrived(place.parent!, place.name, file, { life, file });
     for (let at: Place | undefined = place; at; at = at.parent) this.#walks.confirm(at);
   }
 
@@ -267,13 +270,13 @@ export class Lookups {
       this.#fileAt({ from, wname: [...wname, ...below] }, call),
     );
     found?.letGo();
-    if (!found || !this.reach.places().identify(deepest, { ...found.qid })) throw moved(deepest);
+    if (!found || !this.requester.places().identify(deepest, { ...found.qid })) throw moved(deepest);
   }
 
   async #fileAt(route: Route, call: RequestContext): Promise<RemoteFile | undefined> {
     const looked = await this.#look(route, {}, call);
     if (looked) return looked.file;
-    return await this.reach.by(route.from, call, ({ file }) => file.walk(route.wname, call.signal));
+    return await this.requester.by(route.from, call, ({ file }) => file.walk(route.wname, call.signal));
   }
 
   /** The remembered places on the way to a place, without those that `open` and `verify` walk again themselves. */
@@ -286,8 +289,8 @@ export class Lookups {
   /** Gets a fid for a place, so that it follows its file from now on. If that fails, the next request on the place says why. */
   async bind(place: Place, { user }: RequestContext): Promise<void> {
     if (this.#hasFid(place) || place.requests > 0) return;
-    const call = { user, signal: this.reach.link.closing };
-    await Promise.allSettled([this.reach.once(place, call, () => Promise.resolve())]);
+    const call = { user, signal: this.requester.link.closing };
+    await Promise.allSettled([this.requester.once(place, call, () => Promise.resolve())]);
   }
 
   async #look(
@@ -296,7 +299,7 @@ export class Lookups {
     call: RequestContext,
   ): Promise<Looked | undefined> {
     if (wname.length > LOOK_NAMES_MAX) return undefined;
-    return await this.reach.by(from, call, async ({ life, file: { fid } }) => {
+    return await this.requester.by(from, call, async ({ life, file: { fid } }) => {
       const leases = this.leasesOf(life);
       if (!leases) return undefined;
       const newfid = life.client.fids.take();
@@ -332,7 +335,7 @@ export class Lookups {
   }
 
   #hasFid(place: Place): boolean {
-    return place.bound !== undefined && place.bound.life === this.reach.link.current;
+    return place.bound !== undefined && place.bound.life === this.requester.link.current;
   }
 
   #isUnsteady(dir: Place): boolean {

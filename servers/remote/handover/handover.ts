@@ -103,8 +103,8 @@ export class Handover {
 
   /** Opens the clients' files on another connection, and makes that the remote's. If it throws, nothing has changed. */
   async switchTo(client: Client, { signal, adopt, isForced }: SwitchOptions): Promise<void> {
-    const { reach } = this.#files;
-    const life = await reach.link.attach(client, signal);
+    const { requester } = this.#files;
+    const life = await requester.link.attach(client, signal);
     const opened = new Map<Handle, RemoteFile>();
     const failures = new Map<Handle, NineError>();
     await inBatches(this.#carried, async (handle) => {
@@ -133,9 +133,9 @@ export class Handover {
     for (const [handle, failure] of failures) handle.failure = failure;
     for (const [handle, file] of opened) {
       Object.assign(handle, { life, file });
-      reach.places().identify(handle.place, file.qid);
+      requester.places().identify(handle.place, file.qid);
     }
-    reach.link.switchTo(life);
+    requester.link.switchTo(life);
   }
 
   release(): void {
@@ -145,7 +145,7 @@ export class Handover {
 
   /** Another version serves the next connection. Its files are found by name, whatever qids it gives them. */
   renumber(): void {
-    const places = this.#files.reach.places();
+    const places = this.#files.requester.places();
     if (places) places.numbering++;
     this.#qids.keep([]);
   }

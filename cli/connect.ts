@@ -19,7 +19,7 @@ import { machinePrincipals } from "../node/users/users.ts";
 import { explainErrors } from "./on_path.ts";
 
 /** Which node a command is for. */
-export interface Where {
+export interface ConnectOptions {
   readonly addr?: string;
   readonly home?: string;
   readonly aname?: string;
@@ -28,14 +28,14 @@ export interface Where {
 }
 
 /** The options of a command whose only flag of its own is `--json`. */
-export type WhereAndJson = Where & { readonly json?: boolean };
+export type ConnectAndJsonOptions = ConnectOptions & { readonly json?: boolean };
 
 /** How long a node may take to answer the first time, ms. */
 const ANSWER_MS_MAX = 10_000;
 const REDIAL_MS = 25;
 
 /** Adds the options of a command that speaks to a node. `flag` is another one where `-a` means something else. */
-export function withWhere(command: Command, flag = "-a, --addr <address>"): Command {
+export function withConnectOptions(command: Command, flag = "-a, --addr <address>"): Command {
   return command
     .option(
       flag,
@@ -51,7 +51,7 @@ function nodeIn(addr: string | undefined): string | undefined {
 }
 
 /** The address that the options name: the one given, else the node's own socket. */
-export function addressOf({ addr, home }: Where): Address {
+export function addressOf({ addr, home }: ConnectOptions): Address {
   const node = nodeIn(addr);
   if (node !== undefined) addr = `unix!${adminSocketOf(homeOf(home), node)}`;
   return asUsage(() =>
@@ -63,12 +63,12 @@ export function addressOf({ addr, home }: Where): Address {
  * Connects to the node, or exits with code 3. Closing the tree closes the connection. An abort of `stop` throws its
  * reason.
  */
-export async function reach(where: Where, stop?: AbortSignal): Promise<Tree> {
-  const address = addressOf(where);
-  const node = nodeIn(where.addr);
+export async function connectToNode(options: ConnectOptions, stop?: AbortSignal): Promise<Tree> {
+  const address = addressOf(options);
+  const node = nodeIn(options.addr);
   if (node !== undefined) {
     const { control }: typeof import("./control.ts") = await import(import.meta.resolve("./control.ts"));
-    await control(["mesh", "administer", node], { home: where.home }).catch((thrown) => {
+    await control(["mesh", "administer", node], { home: options.home }).catch((thrown) => {
       throw new Exit("unreachable", reasonOf(thrown));
     });
   }
@@ -78,13 +78,13 @@ export async function reach(where: Where, stop?: AbortSignal): Promise<Tree> {
     const dial = () =>
       Tree.dial(address, {
         ...processClaim(),
-        aname: where.aname,
+        aname: options.aname,
         principals: machinePrincipals(),
         signal,
         // `explainErrors` adds them below the errno's phrase.
         asksForReasons: false,
       });
-    const tree = await dial().catch((thrown) => awaitSuccessor(where, dial, signal, thrown));
+    const tree = await dial().catch((thrown) => awaitSuccessor(options, dial, signal, thrown));
     await joinBorrows(tree, signal);
     explainErrors(tree);
     return tree;
@@ -102,7 +102,7 @@ export async function reach(where: Where, stop?: AbortSignal): Promise<Tree> {
 
 /** Dials again while the home's keeper runs, as it is between two versions then. Otherwise throws the first failure. */
 async function awaitSuccessor(
-  { addr, home }: Where,
+  { addr, home }: ConnectOptions,
   dial: () => Promise<Tree>,
   signal: AbortSignal,
   failure: unknown,

@@ -25,7 +25,7 @@ export const SAME: Unanswered = { does: "same" };
 export const nowhere = (): Promise<Found> => Promise.resolve({});
 
 /** Requests about places, which are sent again where the connection dies before the answer. */
-export class Reach {
+export class Requester {
   constructor(readonly link: Link, readonly places: () => Places) {}
 
   /** Does something with a fid of the place, which is kept meanwhile. Throws `ConnectionLost`. */
