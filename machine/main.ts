@@ -82,9 +82,9 @@ async function measureIfPossible(): Promise<Record<string, string>> {
     );
     return await startMeasuring(TPM);
   } catch (thrown) {
-    const trouble = `Nothing is measured, since the TPM has failed: ${reasonOf(thrown)}`;
-    log(trouble);
-    publish({ trouble });
+    const error = `Nothing is measured, since the TPM has failed: ${reasonOf(thrown)}`;
+    log(error);
+    publish({ trouble: error });
     return {};
   }
 }

@@ -108,11 +108,11 @@ export class NodeProcess {
   async #rollBack(): Promise<void> {
     if (this.#hasRolledBack || !exists(MESH_FILE)) return;
     this.#hasRolledBack = true;
-    const trouble = `The node failed to start ${FAILED_STARTS_MAX} times`;
-    log(`${trouble}: going back to the previous lux9.yaml`);
+    const error = `The node failed to start ${FAILED_STARTS_MAX} times`;
+    log(`${error}: going back to the previous lux9.yaml`);
     const process = this.#lux9(["rollback"]);
     forEachLine(process.stdout, log);
-    if ((await process.status).success) publish({ trouble: `${trouble}, so lux9.yaml was rolled back` });
+    if ((await process.status).success) publish({ trouble: `${error}, so lux9.yaml was rolled back` });
   }
 
   #lux9(words: readonly string[]): Deno.ChildProcess {

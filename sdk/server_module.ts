@@ -15,7 +15,7 @@ export interface Context {
   /** The server's `options` in lux9.yaml. */
   readonly options: Readonly<Record<string, unknown>>;
   /** Tells `lux9 status` what keeps the server from working, such as an unplugged device. Undefined takes it back. */
-  setTrouble(trouble: string | undefined): void;
+  setTrouble(error: string | undefined): void;
 }
 
 // deno-lint-ignore no-explicit-any -- A server chooses its own types of node and handle.

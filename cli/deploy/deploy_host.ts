@@ -10,12 +10,12 @@ import { shellWord } from "../output.ts";
 import { type Host, isNodeOf } from "./fleet.ts";
 import type { FleetRecord } from "./fleet_record.ts";
 import {
+  errorLines,
   homeFilesOn,
   init,
   type InitReport,
   install,
   probe,
-  troubleLines,
   versionLines,
   waitingLines,
 } from "./remote.ts";
@@ -134,7 +134,7 @@ async function takeSteps(
   }
   if (member?.way !== "self") await awaitAnswer(tree, name);
   notes.push(...await versionLines(ssh));
-  if (host.yaml) notes.push(...await waitingLines(ssh), ...await troubleLines(ssh));
+  if (host.yaml) notes.push(...await waitingLines(ssh), ...await errorLines(ssh));
 }
 
 /** Throws unless the host is the member of that name, or may join under it. */

@@ -117,7 +117,7 @@ export async function waitingLines(host: SshSession): Promise<string[]> {
 }
 
 /** A line for each server, folder or other part of the host's node that does not work. */
-export async function troubleLines(host: SshSession): Promise<string[]> {
+export async function errorLines(host: SshSession): Promise<string[]> {
   const servers = await startedServers(host);
   const status = await settledStatus(host);
   return [

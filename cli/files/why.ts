@@ -38,7 +38,7 @@ async function why(
   const clean = cleanPath(path);
   const errors = (await readErrors(tree)).filter((error) => isAbout(error, clean));
   if (json) return printJson(errors);
-  const waits = await cacheTroubles(tree, clean);
+  const waits = await cacheErrors(tree, clean);
   if (level !== "brief" || errors.length === 0) { for (const line of waits) print(visible(line)); }
   if (waits.length > 0 && errors.length === 0) return;
   const hides = errors.length === 0 ? await hidesRecipe(tree, clean) : undefined;
@@ -58,7 +58,7 @@ async function why(
 }
 
 /** A write that waits has no error. */
-async function cacheTroubles(tree: Tree, path: string): Promise<string[]> {
+async function cacheErrors(tree: Tree, path: string): Promise<string[]> {
   return (await volumesOf(tree).catch(() => [])).flatMap(({ name, at, cache }) =>
     (cache?.areWritersWaiting || cache?.trouble) &&
       at.some((place) => isWithin(path, place) || isWithin(place, path))

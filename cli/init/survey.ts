@@ -51,10 +51,10 @@ export async function survey(home: string, next?: string): Promise<Survey> {
   // After a boot or an installation, a step without the node would take the home from it.
   if (unit?.isEnabled && await stateOf(unit) === "active") await awaitNode(home, unit);
   await using tree = await connectToNode({ home }).catch(() => undefined);
-  const trouble = tree && JSON.parse(await tree.readText("/status.json")).configuration;
+  const error = tree && JSON.parse(await tree.readText("/status.json")).configuration;
   // Applying the plan would bring those edits along, unseen.
-  if (trouble && next === undefined) {
-    throw new Exit("failed", `${trouble}. Run lux9 init again after lux9 apply`);
+  if (error && next === undefined) {
+    throw new Exit("failed", `${error}. Run lux9 init again after lux9 apply`);
   }
   const synced = (config as { folders?: readonly { folder: string; path: string }[] }).folders ?? [];
   const knownFolders = [
@@ -72,7 +72,7 @@ export async function survey(home: string, next?: string): Promise<Survey> {
     standing,
     unit,
     isInMesh: standing?.isExpelled === false,
-    isEdited: Boolean(trouble),
+    isEdited: Boolean(error),
     freeBytes: roomAt(above).available,
     folders: usualFolders().filter((folder) => !knownFolders.includes(folder)),
     takenPaths: [...config.mounts.map(({ at }) => at), ...synced.map(({ path }) => path)],

@@ -22,8 +22,8 @@ type Contents = Omit<Pane, "title">;
 
 export function panesOf(readings: Readings, columns: number): Pane[] {
   const { mesh, processes, health, advice, events, troubles } = readings;
-  const pane = (title: string, trouble: string | undefined, contents: Contents | undefined): Pane => (
-    { title, ...contents ?? { note: visible(trouble ?? (troubles.node ? "unknown" : "reading")), lines: [] } }
+  const pane = (title: string, error: string | undefined, contents: Contents | undefined): Pane => (
+    { title, ...contents ?? { note: visible(error ?? (troubles.node ? "unknown" : "reading")), lines: [] } }
   );
   const alone = (note: string) => mesh === null ? { note, lines: [] } : undefined;
   return [

@@ -1,6 +1,6 @@
 import { type BackOff, reasonOf } from "../../os/mod.ts";
 import type { Fences } from "./confine/mod.ts";
-import { type Action, type Command, type Event, INITIAL, type State, step, troubleOf } from "./step.ts";
+import { type Action, type Command, type Event, INITIAL, lastErrorOf, type State, step } from "./step.ts";
 
 /** One life of a child: a Worker or a process. */
 export interface Instance {
@@ -61,8 +61,8 @@ export class Child {
     return this.#state;
   }
 
-  get trouble(): string | undefined {
-    return troubleOf(this.#state);
+  get lastError(): string | undefined {
+    return lastErrorOf(this.#state);
   }
 
   get instance(): Instance | undefined {

@@ -29,8 +29,8 @@ Deno.test("Child: a spawn that throws is a crash loop, which ends with its cause
     spawn: (run) => startProcess(new Deno.Command(program, { args: ["600"] }), run),
   });
   child.send("start");
-  await until("it is trouble", () => child.trouble !== undefined);
-  assert.match(child.trouble!, /times in a row .*no\/such\/program/);
+  await until("it is trouble", () => child.lastError !== undefined);
+  assert.match(child.lastError!, /times in a row .*no\/such\/program/);
   program = "sleep";
   await until("it starts", () => child.instance !== undefined);
   await child.close();

@@ -106,7 +106,7 @@ export function step(state: State, event: Event, nowMs: number, backOff = BACK_O
 }
 
 /** The child's trouble, for the status. */
-export function troubleOf({ phase, failures, death }: State): string | undefined {
+export function lastErrorOf({ phase, failures, death }: State): string | undefined {
   if (phase.name === "stopped") return "is stopped";
   if (phase.name === "stopping" && phase.signal === "ignored") return "was killed and does not end";
   if (failures >= LOOP_FAILURES) return `has died ${failures} times in a row (${death!.reason})`;

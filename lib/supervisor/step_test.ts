@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { amount } from "../../tests/support/amount.ts";
 import { Random } from "../../tests/fuzz/random.ts";
-import { BACK_OFF, type Event, INITIAL, STABLE_MS, type State, step, STOP_MS, troubleOf } from "./step.ts";
+import { BACK_OFF, type Event, INITIAL, lastErrorOf, STABLE_MS, type State, step, STOP_MS } from "./step.ts";
 
 /** One child on a simulated clock. It checks the invariants of `step` at every event. */
 class Simulation {
@@ -90,7 +90,7 @@ Deno.test("step: keeps its invariants in random histories, and recovers when the
       child.pass(BACK_OFF.lastMs);
       if (!child.isReady) child.send({ kind: "ready" });
       child.pass(STABLE_MS);
-      assert.deepEqual([child.state.phase.name, child.state.failures, troubleOf(child.state)], [
+      assert.deepEqual([child.state.phase.name, child.state.failures, lastErrorOf(child.state)], [
         "running",
         0,
         undefined,
@@ -107,7 +107,7 @@ Deno.test("step: crashes in a row back off, and are trouble from the third on", 
   child.send({ kind: "need" });
   const delays = Array.from({ length: 9 }, (_, i) => {
     child.send({ kind: "exited", reason: "fault" });
-    assert.equal(troubleOf(child.state), i < 2 ? undefined : `has died ${i + 1} times in a row (fault)`);
+    assert.equal(lastErrorOf(child.state), i < 2 ? undefined : `has died ${i + 1} times in a row (fault)`);
     const delayMs = (child.state.deadlineMs ?? child.nowMs) - child.nowMs;
     child.pass(delayMs);
     return delayMs;
@@ -124,5 +124,5 @@ Deno.test("step: a child that ignores stop is killed, and one that outlives the 
   child.pass(STOP_MS);
   assert.equal(child.signal, "kill");
   child.pass(STOP_MS);
-  assert.equal(troubleOf(child.state), "was killed and does not end");
+  assert.equal(lastErrorOf(child.state), "was killed and does not end");
 });

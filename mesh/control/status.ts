@@ -199,8 +199,8 @@ export function memberStatus(mesh: RunningMesh): MemberStatus[] {
     };
     const forked = isForked || twins.has(key) ? forkedText(name) : undefined;
     if (key === mesh.kept.key) {
-      const trouble = forked ?? listenTrouble;
-      return { name, key, role, way: "self", ...extras, ...trouble !== undefined && { trouble } };
+      const error = forked ?? listenTrouble;
+      return { name, key, role, way: "self", ...extras, ...error !== undefined && { trouble: error } };
     }
     const { way = "away", address, latencyMs, reason, isUnchecked, isNeighbour } = peers.get(key) ??
       {};
@@ -208,7 +208,7 @@ export function memberStatus(mesh: RunningMesh): MemberStatus[] {
     const lastContact = seen?.wasMet ? seen.timeMs : undefined;
     const since = way === "away" ? lastContact : peers.get(key)?.since;
     const about = mesh.about(key);
-    const trouble = forked ??
+    const error = forked ??
       (way === "away" ? reason && mesh.withNames(reason) : about && versionTrouble(about));
     return {
       name,
@@ -224,7 +224,7 @@ export function memberStatus(mesh: RunningMesh): MemberStatus[] {
       ...latencyMs !== undefined && way !== "away" && { latencyMs },
       ...since !== undefined && { since: new Date(since).toISOString() },
       ...about !== undefined && { version: about.version },
-      ...trouble !== undefined && { trouble },
+      ...error !== undefined && { trouble: error },
     };
   });
 }

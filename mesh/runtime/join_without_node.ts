@@ -27,7 +27,7 @@ export async function joinWithoutNode(
     config,
     version,
     onEvent: () => {},
-    onTrouble: () => {},
+    onError: () => {},
   });
   try {
     await mesh.join(invitation, name);

@@ -23,7 +23,7 @@ export interface LastSeenOptions {
   readonly file: string;
   /** The other members; empty while the network is closed. */
   peers(): readonly Pick<Peer, "key" | "way">[];
-  onTrouble(thrown: unknown): void;
+  onError(thrown: unknown): void;
   readonly nowMs?: () => number;
 }
 
@@ -45,8 +45,8 @@ export class LastSeen {
   }
 
   async start(): Promise<void> {
-    const { file, onTrouble } = this.#options;
-    const stored = await readStateFile(file, z.record(z.string(), SIGHTING)).catch(onTrouble) ?? {};
+    const { file, onError } = this.#options;
+    const stored = await readStateFile(file, z.record(z.string(), SIGHTING)).catch(onError) ?? {};
     this.#sightings = new Map(Object.entries(stored));
     this.#saved.text = JSON.stringify(stored);
     this.#looking = setInterval(() => {
@@ -104,6 +104,6 @@ export class LastSeen {
       const text = JSON.stringify(Object.fromEntries(this.#sightings));
       if (text !== this.#saved.text) await replaceFile(this.#options.file, text);
       this.#saved = { text, atMs: performance.now() };
-    }).catch(this.#options.onTrouble);
+    }).catch(this.#options.onError);
   }
 }

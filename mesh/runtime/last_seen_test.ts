@@ -13,7 +13,7 @@ Deno.test("LastSeen keeps the last contact across restarts, sleep and wrong cloc
       file,
       peers: () => [{ key: "nas", way }],
       nowMs: () => nowMs,
-      onTrouble: assert.ifError,
+      onError: assert.ifError,
     });
     await seen.start();
     for ([nowMs, way] of looks) seen.changed();

@@ -14,7 +14,7 @@ export interface OperationGossipOptions {
   readonly gossip: Gossip;
   /** Called when a message could not be used, so that a comparison brings it. */
   onMissed(): void;
-  onTrouble(key: Key, reason: string): void;
+  onError(key: Key, reason: string): void;
 }
 
 /** Spreads new operations of the mesh by gossip, and checks those of others before they are forwarded. */
@@ -39,7 +39,7 @@ export class OperationGossip {
   }
 
   #validate(bytes: Uint8Array, from: Key): Verdict {
-    const { kept, onMissed, onTrouble } = this.#options;
+    const { kept, onMissed, onError } = this.#options;
     if (this.#isRecent(bytes)) return "accept";
     let refused: readonly string[] = [];
     if (!this.#isOverBudget) {
@@ -52,7 +52,7 @@ export class OperationGossip {
       onMissed();
       return "ignore";
     }
-    onTrouble(from, refused[0]);
+    onError(from, refused[0]);
     return "reject";
   }
 

@@ -8,10 +8,10 @@ import type { StoredMembership } from "./stored_membership.ts";
 function gossiping(kept: StoredMembership) {
   let topic: Topic;
   const published = [] as Uint8Array[];
-  const troubles = [] as string[];
+  const errors = [] as string[];
   const node = {
     published,
-    troubles,
+    troubles: errors,
     misses: 0,
     validate: (bytes: Uint8Array) => topic.validate(bytes, "k"),
   };
@@ -22,7 +22,7 @@ function gossiping(kept: StoredMembership) {
       publish: (_, bytes) => void published.push(bytes),
     },
     onMissed: () => node.misses++,
-    onTrouble: (_, reason) => void troubles.push(reason),
+    onError: (_, reason) => void errors.push(reason),
   });
   return node;
 }

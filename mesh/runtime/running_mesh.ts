@@ -64,7 +64,7 @@ export interface RunningMeshOptions extends Pick<MemberStreamsOptions, "onStream
   /** Called for each entry of `/mesh/events`. */
   onEvent(event: MeshEvent): void;
   /** Called for a failure in the background. `about` is a member's name, or "mesh". */
-  onTrouble(about: string, reason: string): void;
+  onError(about: string, reason: string): void;
 }
 
 export interface MeshEvent {
@@ -112,18 +112,18 @@ export class RunningMesh {
     this.lastSeen = new LastSeen({
       file: options.folder.seenFile,
       peers: () => this.peers,
-      onTrouble: (thrown) => options.onTrouble("mesh", reasonOf(thrown)),
+      onError: (thrown) => options.onError("mesh", reasonOf(thrown)),
     });
     this.#config = options.config ?? {};
-    this.#stored = new StoredSettings(options.folder, (reason) => options.onTrouble("mesh", reason));
-    if (kept.trouble !== undefined) options.onTrouble("mesh", kept.trouble);
+    this.#stored = new StoredSettings(options.folder, (reason) => options.onError("mesh", reason));
+    if (kept.lastError !== undefined) options.onError("mesh", kept.lastError);
     this.versions = new VersionGate({
       kept,
       about: (key) => this.about(key),
       remembered: () => this.settings.ruleSets ?? {},
       remember: (ruleSets) => this.#stored.remember({ ruleSets }),
     });
-    this.#standings = new MemberStandings(this.versions, options.onTrouble);
+    this.#standings = new MemberStandings(this.versions, options.onError);
     this.#streams = new MemberStreams({
       isOutdated: (key) => this.versions.admits(key) === false,
       kept,
@@ -133,7 +133,7 @@ export class RunningMesh {
       onAgreed: options.onAgreed,
       about: () => this.#about(),
       onAbout: (key, about) => this.#heard(key, about),
-      onTrouble: (key, reason) => options.onTrouble(this.nameOf(key), reason),
+      onError: (key, reason) => options.onError(this.nameOf(key), reason),
     });
     this.#held = new HeldStreams({
       own: kept.key,
@@ -151,10 +151,10 @@ export class RunningMesh {
       checkVersion: (key) => this.#checkVersion(key),
       borrowPolicy: () => options.borrowPolicy?.(),
       isClosed: () => this.#isClosed,
-      onError: (key, reason) => options.onTrouble(this.nameOf(key), reason),
+      onError: (key, reason) => options.onError(this.nameOf(key), reason),
     });
     this.#refusals = new RefusalPoller({ kept, connect: (key) => this.connect(key, "join") });
-    kept.saveFailed.subscribe((reason) => options.onTrouble("mesh", reason));
+    kept.saveFailed.subscribe((reason) => options.onError("mesh", reason));
     kept.added.subscribe(() => this.#renew());
   }
 
@@ -360,7 +360,7 @@ export class RunningMesh {
   }
 
   async #open(mesh: string): Promise<void> {
-    const { onTrouble } = this.#options;
+    const { onError } = this.#options;
     const config = this.#config;
     const net = await startNet({
       secret: this.kept.secret,
@@ -388,7 +388,7 @@ export class RunningMesh {
         this.#moved(peer);
       },
       onAddresses: (key, addresses) => this.#stored.noteAddresses(key, addresses),
-      onReport: ({ message, key }) => onTrouble(key === undefined ? "mesh" : this.nameOf(key), message),
+      onReport: ({ message, key }) => onError(key === undefined ? "mesh" : this.nameOf(key), message),
     });
     // The node may have stopped meanwhile.
     if (this.#isClosed) return await net.close();
@@ -495,7 +495,7 @@ export class RunningMesh {
     for (const member of upgraded) for (const part of this.#parts) part.met?.(member);
     for (const part of this.#parts) part.changed?.();
     if (self.removed && this.#net !== undefined) {
-      this.#options.onTrouble("mesh", `${this.nameOf(self.removed.by)} has removed this node from the mesh`);
+      this.#options.onError("mesh", `${this.nameOf(self.removed.by)} has removed this node from the mesh`);
       // The node keeps listening: a concurrent operation may annul the removal, and a member would then say so.
     }
   }

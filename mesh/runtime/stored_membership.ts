@@ -29,7 +29,7 @@ export class StoredMembership {
   readonly #signer: Signer;
   readonly secret: string;
   /** The file's damage, for the log. */
-  readonly trouble: string | undefined;
+  readonly lastError: string | undefined;
   #saving: ReturnType<typeof setTimeout> | undefined;
   #writing: Promise<void> = Promise.resolve();
   /** This node's operations that are in force here, and are announced once they are saved. */
@@ -48,15 +48,15 @@ export class StoredMembership {
     if (operations.length === 0 && joining === undefined) {
       throw new NineError("ENOENT", damage ?? "This home is in no mesh: lux9 mesh init NAME founds one");
     }
-    let trouble = damage;
+    let error = damage;
     for (const bytes of operations) {
       try {
         this.operations.add(bytes);
       } catch (thrown) {
-        trouble ??= `An operation of the mesh that was kept is not valid: ${reasonOf(thrown)}`;
+        error ??= `An operation of the mesh that was kept is not valid: ${reasonOf(thrown)}`;
       }
     }
-    this.trouble = trouble;
+    this.lastError = error;
     this.secret = folder.secret();
     this.#signer = signerOf(this.secret);
   }

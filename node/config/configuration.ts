@@ -333,17 +333,17 @@ export class Configuration {
     clearTimeout(this.#deadline);
     // After a restart the services already run with `back`.
     const tried = this.#stored.text = this.#stored.textOf(current) ?? this.#stored.text;
-    const troubles = await failuresOf([() => this.#steps.force(config)]);
+    const errors = await failuresOf([() => this.#steps.force(config)]);
     this.#stored.record({ config, reason: `back to ${back}: ${why}`, returnsTo: back });
     generations.update({ trial: undefined });
     generations.endedTrial = trial;
     this.#stored.unrestored = { text: tried, reason: "" };
-    troubles.push(...await this.#stored.restoreAfterTrial());
-    if (this.#stored.unrestored) troubles.push(this.#stored.unrestored.reason);
+    errors.push(...await this.#stored.restoreAfterTrial());
+    if (this.#stored.unrestored) errors.push(this.#stored.unrestored.reason);
     this.#target.report?.(
-      [`The configuration went back to generation ${back}: ${why}`, ...troubles].join(". "),
+      [`The configuration went back to generation ${back}: ${why}`, ...errors].join(". "),
     );
-    return troubles;
+    return errors;
   }
 }
 

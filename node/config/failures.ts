@@ -15,9 +15,7 @@ export async function failuresOf(steps: readonly (() => unknown)[]): Promise<str
 
 /** Runs the steps that undo a failed change, and returns the error that says what is left of it. */
 export async function undone(thrown: unknown, steps: readonly (() => unknown)[]): Promise<NineError> {
-  const troubles = await failuresOf(steps);
-  const left = troubles.length === 0
-    ? "Nothing was changed"
-    : `Undoing it failed too: ${troubles.join("; ")}`;
+  const errors = await failuresOf(steps);
+  const left = errors.length === 0 ? "Nothing was changed" : `Undoing it failed too: ${errors.join("; ")}`;
   return new NineError(errnoOf(thrown), `${reasonOf(thrown)}. ${left}`);
 }

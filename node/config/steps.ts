@@ -83,7 +83,7 @@ export class Steps {
     }
     if (isWritten || step.file === this.#stored.text) this.#stored.withdrawals.edits = [];
     await this.#stored.saveWithdrawals();
-    if (this.#stored.withdrawals.trouble) warnings.push(this.#stored.withdrawals.trouble.message);
+    if (this.#stored.withdrawals.lastError) warnings.push(this.#stored.withdrawals.lastError.message);
     return kept === undefined ? warnings : [this.#stored.keptText(kept), ...warnings];
   }
 
@@ -103,7 +103,7 @@ export class Steps {
     this.#stored.generations.update({ trial: step.trial });
     this.#stored.withdrawals.edits.push(edit);
     await this.#stored.saveWithdrawals();
-    if (this.#stored.withdrawals.trouble) throw this.#stored.withdrawals.trouble;
+    if (this.#stored.withdrawals.lastError) throw this.#stored.withdrawals.lastError;
     return [...warnings, ...await failuresOf([() => this.#stored.generations.save()])];
   }
 

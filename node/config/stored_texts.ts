@@ -44,7 +44,7 @@ export class StoredTexts {
     const { current, trial } = this.generations.index;
     const unrestored = this.unrestored?.reason;
     const isEdited = !hasSameSettings(this.written(), this.text);
-    const unsaved = this.withdrawals.trouble?.message;
+    const unsaved = this.withdrawals.lastError?.message;
     return {
       generation: current,
       isEdited,

@@ -18,7 +18,7 @@ export class Withdrawals {
   /** The keys that the files of other versions must take over. */
   keys: string[] = [];
   /** Set from a failed `save` until one succeeds. */
-  trouble: NineError | undefined;
+  lastError: NineError | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** `retry` is called some time after a failure, and calls `save` in its turn. */
@@ -58,10 +58,10 @@ export class Withdrawals {
         await rewrite(file, (text) => this.keys.reduce((text, key) => withKeyOf(running, text, key), text));
       }
       this.keys = [];
-      this.trouble = undefined;
+      this.lastError = undefined;
     } catch (thrown) {
       const event = this.edits.length > 0 ? "a restart" : "lux9 update rollback";
-      this.trouble = new NineError(
+      this.lastError = new NineError(
         errnoOf(thrown),
         `The right is withdrawn, but ${event} would bring it back: ${
           reasonOf(thrown)

@@ -46,7 +46,7 @@ export async function procStatus(services: Services, name: string): Promise<Proc
     return { name, kind: "service", pid, state, restarts: 0 };
   }
   const memory = child.state.phase.name === "running" ? await child.instance?.memory?.() : undefined;
-  const { state: { phase, restarts, death }, instance, diedAt, trouble } = child;
+  const { state: { phase, restarts, death }, instance, diedAt, lastError } = child;
   return {
     name,
     kind: instance?.pid === undefined ? "worker" : "process",
@@ -55,7 +55,7 @@ export async function procStatus(services: Services, name: string): Promise<Proc
     restarts,
     ...memory,
     ...death && { lastReason: death.reason, diedAt },
-    ...trouble && { trouble },
+    ...lastError && { trouble: lastError },
     ...procDetails.get(child)?.status(),
   };
 }

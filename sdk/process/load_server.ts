@@ -3,7 +3,7 @@ import { DescriptorStream } from "../../lib/io/descriptor_stream.ts";
 import { type BuiltInContext, FD, type Load, type Report } from "../control/mod.ts";
 import type { Context, ServerModule } from "../mod.ts";
 import { notingPath, notingPaths } from "./tree_errors.ts";
-import { troubleReporter } from "./trouble_reporter.ts";
+import { errorReporter } from "./error_reporter.ts";
 import { keepTemporaryFiles } from "../files/mod.ts";
 
 export interface Loaded {
@@ -65,8 +65,8 @@ function contextOf(
     owner,
     secrets,
     options,
-    setTrouble: troubleReporter(send),
-    setNotice: troubleReporter(send, "notice"),
+    setTrouble: errorReporter(send),
+    setNotice: errorReporter(send, "notice"),
     reportChange: (name, event) => send({ kind: "changed", name, event }),
     tree: () => tree ??= connect(),
   };

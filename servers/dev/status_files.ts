@@ -23,6 +23,6 @@ export function textAndJson<T>(
 }
 
 /** The first fields of every driver's `status`. */
-export function stateOf(trouble: string | undefined): Fields {
-  return { state: trouble === undefined ? "ready" : "failing", trouble };
+export function stateOf(error: string | undefined): Fields {
+  return { state: error === undefined ? "ready" : "failing", trouble: error };
 }

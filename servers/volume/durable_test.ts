@@ -12,10 +12,10 @@ async function slowly(
   act: (server: Server, root: Place, store: VolumeStore) => Promise<void>,
 ): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "lux9-durable-" });
-  const onTrouble = (message: string) => {
+  const onError = (message: string) => {
     throw new Error(message);
   };
-  const store = await VolumeStore.open(folder, { onTrouble, gatherMs: 600_000 });
+  const store = await VolumeStore.open(folder, { onTrouble: onError, gatherMs: 600_000 });
   try {
     const server = volume(store, options);
     await act(server, now(server.attach("", call)), store);

@@ -18,8 +18,8 @@ async function withHome(
   act: (server: Server, root: Place, store: VolumeStore) => Promise<void>,
 ): Promise<void> {
   const folder = `${home}/volumes/data`;
-  const onTrouble = (reason: string) => assert.fail(reason);
-  const store = await VolumeStore.open(folder, { ...KEEP_ALL, keyFile: `${home}/key`, onTrouble });
+  const onError = (reason: string) => assert.fail(reason);
+  const store = await VolumeStore.open(folder, { ...KEEP_ALL, keyFile: `${home}/key`, onTrouble: onError });
   try {
     const server = volume(store);
     await act(server, now(server.attach("", call)), store);

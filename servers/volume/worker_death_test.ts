@@ -101,7 +101,7 @@ Deno.test("after an uncaught error, requests to the Worker fail, and changes go 
       assert.match(child.state.death!.reason, /^Uncaught TypeError/);
 
       // In a crash loop, waiters get the reason instead of hanging.
-      while (child.trouble === undefined) {
+      while (child.lastError === undefined) {
         await runs(child);
         const { death } = child.state;
         store.state.worker!.postMessage(null);

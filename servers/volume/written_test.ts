@@ -148,10 +148,10 @@ function flip(path: string, at: number): void {
 
 Deno.test("volume: writes over a damaged content stay visible, also across a restart", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-left-" });
-  const troubles: string[] = [];
+  const errors: string[] = [];
   const on = async (act: (server: Server, file: Place, store: VolumeStore) => Promise<void>) => {
     const store = await VolumeStore.open(folder, {
-      onTrouble: (message) => troubles.push(message),
+      onTrouble: (message) => errors.push(message),
       gatherMs: 0,
     });
     const server = volume(store);
@@ -184,10 +184,10 @@ Deno.test("volume: writes over a damaged content stay visible, also across a res
       now(server.write(node, handle, 199_999, text("yone "), call));
       now(server.close(node, handle, call));
       await store.caughtUp();
-      assert.match(troubles.join(), /The data written to file \d+ stays in the log/);
+      assert.match(errors.join(), /The data written to file \d+ stays in the log/);
       append(server, node, "two ");
       await store.caughtUp();
-      assert.equal(troubles.filter((text) => text.includes("stays in the log")).length, 1);
+      assert.equal(errors.filter((text) => text.includes("stays in the log")).length, 1);
       assert.equal(tail(server, node), "one two ");
       isDamaged(server, node);
     });
@@ -204,13 +204,13 @@ Deno.test("volume: writes over a damaged content stay visible, also across a res
       await store.caughtUp();
       assert.equal(tail(server, node), "one two three");
     });
-    troubles.length = 0;
+    errors.length = 0;
     await on((server, node) => {
       assert.equal(tail(server, node), "one two three");
       assert.equal(get(server, node).slice(0, 5), "zzzzz");
       return Promise.resolve();
     });
-    assert.deepEqual(troubles, []);
+    assert.deepEqual(errors, []);
     assert.deepEqual(verify(folder).problems.filter((problem) => !/past version/.test(problem)), []);
   } finally {
     await Deno.remove(folder, { recursive: true });

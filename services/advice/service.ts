@@ -37,9 +37,9 @@ export const advice = declareService({
     { log, volumes: { volumes, placesOf }, mesh, agreed, servers, vaults, folders, publishers, translators },
   ) {
     const samplesFile = `${node.home}/advice.disk`;
-    const onTrouble = (thrown: unknown) => log.failure("advice", "/advice", thrown);
+    const onError = (thrown: unknown) => log.failure("advice", "/advice", thrown);
     let samples: readonly DiskSample[] = [];
-    if (exists(samplesFile)) samples = await storedSamples(samplesFile, Date.now()).catch(onTrouble) ?? [];
+    if (exists(samplesFile)) samples = await storedSamples(samplesFile, Date.now()).catch(onError) ?? [];
     function sampleDisk(timeMs = Date.now()): void {
       try {
         samples = withSample(samples, { timeMs, freeBytes: roomAt(node.home).free });
@@ -53,7 +53,7 @@ export const advice = declareService({
       // A disk that nobody writes to has no trend, and may sleep.
       const changedBytes = Math.abs((samples.at(-1)?.freeBytes ?? 0) - (samples.at(-2)?.freeBytes ?? 0));
       if (changedBytes >= CHANGE_BYTES_MIN) {
-        replaceFile(samplesFile, JSON.stringify(samples)).catch(onTrouble);
+        replaceFile(samplesFile, JSON.stringify(samples)).catch(onError);
       }
     }, SAMPLE_MS);
     Deno.unrefTimer(Number(timer));

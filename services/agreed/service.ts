@@ -41,7 +41,7 @@ export const agreed = declareService({
     let isClosed = false;
     let logged = { reason: "", ms: 0 };
 
-    function onTrouble(thrown: unknown, path = PATH): void {
+    function onError(thrown: unknown, path = PATH): void {
       const reason = reasonOf(thrown);
       const ms = performance.now();
       if (reason === logged.reason && ms < logged.ms + REPEAT_MS) return;
@@ -65,9 +65,9 @@ export const agreed = declareService({
         home,
         owned,
         onDeed,
-        onTrouble,
+        onError,
         onPolicies: (texts) => node.policies.setAgreed(texts),
-        onChanged: (events) => void namespace.changed(events, call).catch(onTrouble),
+        onChanged: (events) => void namespace.changed(events, call).catch(onError),
       });
     }
 

@@ -58,7 +58,7 @@ export interface NodeFoldersOptions extends FolderHost {
   copyOf(volume: string): Pick<MeshVolume, "store" | "otherCopies"> | undefined;
   /** Waits for the changes that the connected copies of a volume have. */
   catchUp(volume: string, signal: AbortSignal): Promise<Gap[]>;
-  onTrouble(folder: string, path: string, trouble: string): void;
+  onError(folder: string, path: string, error: string): void;
 }
 
 const USAGE =
@@ -90,7 +90,7 @@ export class NodeFolders {
     this.#home = Deno.realPathSync(options.home).replace(/(\.encrypted)\/open\/home$/, "$1");
     this.#access = namespaceAccess(options);
     this.#engine = new FolderRunner(`${options.home}/folders`, [this.#home]);
-    this.#engine.troubled.subscribe(({ folder, path }, trouble) => options.onTrouble(folder, path, trouble));
+    this.#engine.troubled.subscribe(({ folder, path }, error) => options.onError(folder, path, error));
     this.#engine.reportChanged.subscribe(async ({ path }) => {
       const volume = await volumeAt(options, path);
       if (volume !== undefined) options.vaults.reportChanged?.(volume);
@@ -236,7 +236,7 @@ export class NodeFolders {
       const store = await this.#storeAt(path);
       if (store) await this.#engine.notePaused(name, openingOf(store));
     } catch (thrown) {
-      this.#options.onTrouble(folder, path, reasonOf(thrown));
+      this.#options.onError(folder, path, reasonOf(thrown));
     }
   }
 
@@ -254,7 +254,7 @@ export class NodeFolders {
         running: paused ? undefined : this.start({ name, coverage, placeInVolume, ...spec }),
       };
     } catch (thrown) {
-      this.#options.onTrouble(entry.folder, entry.path, reasonOf(thrown));
+      this.#options.onError(entry.folder, entry.path, reasonOf(thrown));
       return { entry, failure: reasonOf(thrown) };
     }
   }
@@ -317,7 +317,7 @@ export class NodeFolders {
   }
 
   /** For `/status`, which other users may read too, so it names no file. */
-  troubleCount(): number {
+  errorCount(): number {
     return [...this.#declared.values()].filter(({ running, failure }) => failure ?? running?.trouble).length;
   }
 

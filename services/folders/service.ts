@@ -45,7 +45,7 @@ export const folders = declareService({
         vaults,
         volumes: needs.volumes.volumes,
         mergeGlobs: () => node.config.merge,
-        onTrouble: (folder, path, reason) =>
+        onError: (folder, path, reason) =>
           needs.log.error({ user: owned.uid, request: `folder ${folder}`, path, code: "EIO", reason }),
       })
     );
@@ -130,7 +130,7 @@ export const folders = declareService({
         },
       },
       status() {
-        const count = all.value?.troubleCount() ?? 0;
+        const count = all.value?.errorCount() ?? 0;
         return count > 0 ? { folderTrouble: `${count} not in sync: lux9 folder ls says why` } : {};
       },
       async verify(next) {

@@ -124,7 +124,7 @@ async function obey(servers: HostedServers, verb: string, name: string, rest: st
   throw new NineError("EINVAL", `${JSON.stringify(verb.slice(0, 40))}: write ${USAGE}`);
 }
 
-function rowOf({ name, entry, child, instance, trouble }: HostedServer): Record<string, unknown> {
+function rowOf({ name, entry, child, instance, lastError }: HostedServer): Record<string, unknown> {
   return {
     name,
     at: entry.at ?? entry.part ?? null,
@@ -134,7 +134,7 @@ function rowOf({ name, entry, child, instance, trouble }: HostedServer): Record<
     pid: instance?.pid ?? null,
     restarts: child.state.restarts,
     version: instance?.launch?.version ?? entry.version ?? null,
-    ...trouble && { trouble },
+    ...lastError && { trouble: lastError },
   };
 }
 

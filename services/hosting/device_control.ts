@@ -26,15 +26,15 @@ const HIDDEN = "lux9.yaml mounts something at or below /dev, which hides the dev
 export function listDevices(servers: HostedServers): DeviceRow[] {
   return Object.entries(devicesOf(servers.node.config)).map(([name, entry]) => {
     const server = serverOf(servers, name);
-    const trouble = server ? server.instance?.trouble ?? server.trouble : HIDDEN;
+    const error = server ? server.instance?.lastError ?? server.lastError : HIDDEN;
     const phase = server?.child.state.phase.name ?? "hidden";
     return {
       name,
       driver: entry.driver,
       device: pathOfDevice(entry) ?? ("address" in entry ? entry.address! : null),
-      state: phase !== "running" ? phase : trouble ? "failing" : "ready",
+      state: phase !== "running" ? phase : error ? "failing" : "ready",
       server: server?.name ?? null,
-      ...trouble && { trouble },
+      ...error && { trouble: error },
     };
   });
 }
@@ -59,8 +59,8 @@ export async function addDevice(
     const server = serverOf(servers, name)!;
     await server.whenServing(undefined, 1);
     const path = pathOfDevice(entry);
-    const trouble = server.instance?.trouble;
-    if (trouble && path && await Deno.stat(path).catch(() => false)) throw new NineError("EIO", trouble);
+    const error = server.instance?.lastError;
+    if (error && path && await Deno.stat(path).catch(() => false)) throw new NineError("EIO", error);
   } catch (thrown) {
     await takeOut(servers, name, (text) => deviceIn(text, name)).catch((failure) => {
       if (!serverOf(servers, name)) return;

@@ -35,7 +35,7 @@ const HANG_UP_MS = 20;
 /** Reports that the node has not asked for. A cancelled swap leaves a few. */
 const UNHEARD_MAX = 10_000;
 /** Keeps a flood of reports from taking the node's time. */
-const TROUBLE_PAUSE_MS = 10;
+const ERROR_PAUSE_MS = 10;
 /** A page's worth of data and a header, also where there is no pool. */
 const MODULE_MSIZE = PAGE_BYTES + 24;
 
@@ -51,7 +51,7 @@ export class ServerInstance {
   /** Every report of the control channel. */
   readonly reports = new Subscribers<[Received<Report>]>();
   /** The reason why the server does not work, as it has reported. */
-  trouble: string | undefined;
+  lastError: string | undefined;
   /** Something for the owner to look at, in a server that works. */
   notice: string | undefined;
   netChannel: NetChannel | undefined;
@@ -257,9 +257,9 @@ export class ServerInstance {
       }
       if (received.message.kind === "trouble") {
         const { text } = received.message;
-        this.trouble = text && escapeText(this.#options.log.withoutSecrets(text));
-        this.#options.log.add("lux9", this.trouble ? `reports: ${this.trouble}` : "works again");
-        await pause(TROUBLE_PAUSE_MS);
+        this.lastError = text && escapeText(this.#options.log.withoutSecrets(text));
+        this.#options.log.add("lux9", this.lastError ? `reports: ${this.lastError}` : "works again");
+        await pause(ERROR_PAUSE_MS);
         continue;
       }
       if (this.reports.size === 0 && ++unheard > UNHEARD_MAX) return this.kill("flooded its control channel");

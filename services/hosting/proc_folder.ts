@@ -11,14 +11,14 @@ export function showInProc(server: HostedServer): void {
   child.list(server.name);
   procDetails.set(child, {
     status() {
-      const { entry: { at }, instance, trouble } = server;
+      const { entry: { at }, instance, lastError } = server;
       const version = instance?.launch?.version;
       return {
         kind: "process",
         pid: instance?.pid ?? null,
         ...at && { at },
         ...version && { version },
-        ...trouble && { trouble },
+        ...lastError && { trouble: lastError },
         ...server.swaps.status,
         pages: server.pools.counts(),
       };

@@ -133,9 +133,9 @@ export class HostedServer {
   }
 
   /** The server's trouble, for the status. */
-  get trouble(): string | undefined {
-    const reported = this.#instance?.trouble;
-    return this.child.trouble ?? (this.#awaited && `waits for ${this.#awaited}`) ?? this.swaps.trouble ??
+  get lastError(): string | undefined {
+    const reported = this.#instance?.lastError;
+    return this.child.lastError ?? (this.#awaited && `waits for ${this.#awaited}`) ?? this.swaps.lastError ??
       (reported && `reports that ${reported}`);
   }
 
@@ -204,7 +204,7 @@ export class HostedServer {
         this.child.send("need");
         const leftMs = deadlineMs - performance.now();
         const obstacle = this.#obstacle(failedStartsMax) ??
-          (leftMs <= 0 ? this.trouble ?? "is still starting" : undefined);
+          (leftMs <= 0 ? this.lastError ?? "is still starting" : undefined);
         if (obstacle) throw new NineError("ENOTCONN", `The server ${this.name} ${obstacle}`);
         await within(leftMs, orAborted(changed, signal));
       }
@@ -316,7 +316,7 @@ export class HostedServer {
     const watch = instance.launch?.watch;
     if (!watch) return;
     const timer = setInterval(async () => {
-      const hasChanged = await watch.hasChanged(instance.trouble !== undefined).catch(() => false);
+      const hasChanged = await watch.hasChanged(instance.lastError !== undefined).catch(() => false);
       if (!hasChanged || this.#instance !== instance || !this.isServing) return;
       this.log.add("lux9", "its device has changed");
       this.restart();

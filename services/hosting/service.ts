@@ -84,14 +84,14 @@ export const servers = declareService({
         },
       },
       status() {
-        const troubles = [...hosted?.all.values() ?? []].flatMap(({ name, trouble }) =>
-          trouble ? `${name} ${trouble}: see lux9 server logs ${name}` : []
+        const errors = [...hosted?.all.values() ?? []].flatMap(({ name, lastError }) =>
+          lastError ? `${name} ${lastError}: see lux9 server logs ${name}` : []
         );
         const notices = [...hosted?.all.values() ?? []].flatMap(({ name, entry, instance }) =>
           instance?.notice ? `In ${entry.at ?? `/srv/${name}`}, ${instance.notice}` : []
         );
         return {
-          ...troubles.length > 0 && { serverTrouble: troubles.join("; ") },
+          ...errors.length > 0 && { serverTrouble: errors.join("; ") },
           ...notices.length > 0 && { serverNotice: notices.join("; ") },
         };
       },

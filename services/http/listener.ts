@@ -15,7 +15,7 @@ import {
 import { beginsWithFragment } from "./fragment.ts";
 
 type Certificate = Awaited<ReturnType<CertificateSource>>;
-type OnTrouble = (reason: string | undefined) => void;
+type OnError = (reason: string | undefined) => void;
 
 const RETRY_MS = 50;
 /** How long the node's start waits for a first order, ms. */
@@ -36,7 +36,7 @@ export class Listener implements Site {
   /** Why the socket is not open. */
   #waitingReason: string | undefined;
   #isLocalhost = false;
-  #trouble: string | undefined;
+  #lastError: string | undefined;
 
   private constructor(
     readonly wanted: HttpListen,
@@ -52,14 +52,14 @@ export class Listener implements Site {
 
   /**
    * Throws if the port or the certificate cannot be had, unless an authority is to issue it: then the listener turns clients away
-   * until it has one. `onTrouble` hears why a certificate is missing or not renewed, and undefined when that is over.
+   * until it has one. `onError` hears why a certificate is missing or not renewed, and undefined when that is over.
    *
    * If the machine lacks the address, the listener waits for it. `onChange` is called when `waiting` or the port has changed.
    */
   static async open(
     wanted: HttpListen,
     gate: Gate,
-    onTrouble: OnTrouble,
+    onError: OnError,
     onChange: () => void,
   ): Promise<Listener> {
     if (wanted.tls.by === "nobody" || wanted.tls.by === "proxy") {
@@ -77,10 +77,10 @@ export class Listener implements Site {
     );
     await listener.#listenOrWait();
     if (wanted.tls.by === "acme") {
-      onTrouble(`The certificate for ${wanted.names.join(", ")} is being ordered`);
+      onError(`The certificate for ${wanted.names.join(", ")} is being ordered`);
     }
-    const first = listener.#renew(source, onTrouble);
-    first.then(() => listener.#keepRenewing(source, onTrouble));
+    const first = listener.#renew(source, onError);
+    first.then(() => listener.#keepRenewing(source, onError));
     await within(ORDER_MS, first);
     return listener;
   }
@@ -233,25 +233,25 @@ export class Listener implements Site {
     }
   }
 
-  async #keepRenewing(source: CertificateSource, onTrouble: OnTrouble): Promise<void> {
+  async #keepRenewing(source: CertificateSource, onError: OnError): Promise<void> {
     // The first certificate may have been an old one.
-    for (let ms = 0; !this.#isClosed; ms = Math.min(this.#trouble ? ASK_MS : Infinity, PATIENCE_MS)) {
+    for (let ms = 0; !this.#isClosed; ms = Math.min(this.#lastError ? ASK_MS : Infinity, PATIENCE_MS)) {
       await pause(ms);
-      await this.#renew(source, onTrouble);
+      await this.#renew(source, onError);
     }
   }
 
   /** Never throws. */
-  async #renew(source: CertificateSource, onTrouble: OnTrouble): Promise<void> {
+  async #renew(source: CertificateSource, onError: OnError): Promise<void> {
     try {
       const next = await source();
-      onTrouble(this.#trouble = undefined);
+      onError(this.#lastError = undefined);
       if (next.cert === this.#certificate?.cert) return;
       this.#certificate = next;
       await this.#reopen();
     } catch (thrown) {
-      if (reasonOf(thrown) === this.#trouble) return;
-      onTrouble(this.#trouble = reasonOf(thrown));
+      if (reasonOf(thrown) === this.#lastError) return;
+      onError(this.#lastError = reasonOf(thrown));
       logFault(thrown);
     }
   }

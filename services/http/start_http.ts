@@ -16,7 +16,7 @@ export interface RunningHttp {
 export async function startHttp(start: Start, onRested?: () => void): Promise<RunningHttp> {
   const listening = Promise.withResolvers<void>();
   let { listens } = start;
-  let troubles: readonly string[] = [];
+  let errors: readonly string[] = [];
   let latest: Listening | undefined;
 
   function spawn(run: Run): Instance {
@@ -34,12 +34,12 @@ export async function startHttp(start: Start, onRested?: () => void): Promise<Ru
         } else if (report.kind === "failed") {
           listening.reject(new NineError(report.errno, report.message));
           thread.kill(report.message);
-        } else if (report.kind === "troubles") troubles = report.troubles;
+        } else if (report.kind === "troubles") errors = report.troubles;
         else if (report.kind === "rested") onRested?.();
         else thread.kill();
       },
       onExit(reason) {
-        troubles = [];
+        errors = [];
         listening.reject(new NineError("EIO", `The Worker for HTTP failed: ${reason}`));
         if (!latest) void child.close();
         run.exited(reason);
@@ -60,7 +60,7 @@ export async function startHttp(start: Start, onRested?: () => void): Promise<Ru
     child.list("http");
     return {
       listening: () => latest!,
-      troubles: () => troubles,
+      troubles: () => errors,
       stop: () => child.close(),
     };
   } catch (thrown) {

@@ -108,12 +108,12 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
       waiting: listeners.flatMap(({ waiting }) => waiting ?? []),
     });
   }
-  const troubles: (string | undefined)[] = [];
+  const errors: (string | undefined)[] = [];
   for (const [i, wanted] of listens.entries()) {
     const listener = await Listener.open(wanted, gate, (reason) => {
-      if (troubles[i] === reason) return;
-      troubles[i] = reason;
-      port.postMessage({ kind: "troubles", troubles: troubles.filter((each) => each !== undefined) });
+      if (errors[i] === reason) return;
+      errors[i] = reason;
+      port.postMessage({ kind: "troubles", troubles: errors.filter((each) => each !== undefined) });
     }, reportListeners);
     listeners.push(listener);
   }

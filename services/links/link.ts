@@ -73,7 +73,7 @@ export class Link {
   }
 
   /** For `/status`. */
-  get trouble(): string | undefined {
+  get lastError(): string | undefined {
     const count = this.#waiting.size;
     if (count > 0) return `${count === 1 ? "a change waits" : `${count} changes wait`} for lux9 link approve`;
     return this.#failure ?? this.#folder?.trouble;
@@ -119,7 +119,7 @@ export class Link {
       ...this.config,
       source: this.paths.source,
       state,
-      reason: this.trouble ?? folder?.reason ??
+      reason: this.lastError ?? folder?.reason ??
         await this.#conflict().catch((thrown) => `cannot look for conflicts: ${reasonOf(thrown)}`),
       pending,
       ...this.#replaced > 0 && { replaced: { files: this.#replaced, at: this.paths.kept } },

@@ -70,10 +70,10 @@ export const links = declareService({
         },
       },
       status() {
-        const troubles = (running?.all ?? []).flatMap(({ config, trouble }) =>
-          trouble ? [`${config.file}: ${trouble}`] : []
+        const errors = (running?.all ?? []).flatMap(({ config, lastError }) =>
+          lastError ? [`${config.file}: ${lastError}`] : []
         );
-        return troubles.length > 0 ? { linkTrouble: troubles.join("; ") } : {};
+        return errors.length > 0 ? { linkTrouble: errors.join("; ") } : {};
       },
       verify: async (next) => running || next.links?.length ? await (await loaded()).verify(next) : [],
       apply,

@@ -10,7 +10,7 @@ export class BoundNames implements MeshPart {
   readonly #policies: ServiceContext["policies"];
   readonly #kept: StoredMembership;
   readonly #folder: MeshFolder;
-  readonly #onTrouble: (reason: string) => void;
+  readonly #onError: (reason: string) => void;
   readonly close: () => void;
   #config: Config;
   #bindings: NameBindings = new Map();
@@ -19,18 +19,18 @@ export class BoundNames implements MeshPart {
   constructor(
     { home, config, policies }: ServiceContext,
     kept: StoredMembership,
-    onTrouble: (reason: string) => void,
+    onError: (reason: string) => void,
   ) {
     this.#policies = policies;
     this.#kept = kept;
     this.#folder = MeshFolder.of(home);
-    this.#onTrouble = onTrouble;
+    this.#onError = onError;
     this.#config = config;
     try {
       this.#bindings = this.#folder.nameBindings();
       this.#saved = JSON.stringify([...this.#bindings]);
     } catch (thrown) {
-      onTrouble(
+      onError(
         `mesh/names.json cannot be read, so rights go to the nodes that have the names now: check lux9 mesh allowed (${
           reasonOf(thrown)
         })`,
@@ -65,7 +65,7 @@ export class BoundNames implements MeshPart {
       this.#saved = text;
     } catch (thrown) {
       // The bindings hold while the node runs, and the next change tries again.
-      this.#onTrouble(reasonOf(thrown));
+      this.#onError(reasonOf(thrown));
     }
   }
 

@@ -120,8 +120,8 @@ export class NodeMesh {
     const mesh = this.#running(folder, new StoredMembership(folder));
     folder.notePlace();
     await this.#serve(mesh);
-    await cancelPendingInvitations(home, mesh).catch((thrown) => this.#trouble("mesh", thrown));
-    mesh.start().catch((thrown) => this.#trouble("mesh", thrown));
+    await cancelPendingInvitations(home, mesh).catch((thrown) => this.#reportError("mesh", thrown));
+    mesh.start().catch((thrown) => this.#reportError("mesh", thrown));
   }
 
   /** Runs a line of `/mesh/ctl`, or the rest of a line of `/ctl` that starts with `mesh`. */
@@ -280,7 +280,7 @@ export class NodeMesh {
       onStream: (key) => this.#parts.agreed.loaded?.links?.renew(key),
       onAgreed: (key, bytes) => this.#parts.agreed.receive(key, bytes),
       onEvent: (event) => this.#events.push(() => ({ time: new Date().toISOString(), ...event })),
-      onTrouble: (about, reason) => this.#trouble(about, new NineError("EIO", reason)),
+      onError: (about, reason) => this.#reportError(about, new NineError("EIO", reason)),
     });
   }
 
@@ -292,24 +292,24 @@ export class NodeMesh {
     mesh.use(mesh.lastSeen);
     await agreed.enter(mesh);
     mesh.use({ changed: () => agreed.loaded?.membershipChanged() });
-    const onTrouble = (about: string, reason: string) => this.#trouble(about, new NineError("EIO", reason));
+    const onError = (about: string, reason: string) => this.#reportError(about, new NineError("EIO", reason));
     // Before the other parts, so that none of them acts on a changed name with the rights of its former bearer.
-    const names = new BoundNames(this.#node, mesh.kept, (reason) => onTrouble("mesh", reason));
+    const names = new BoundNames(this.#node, mesh.kept, (reason) => onError("mesh", reason));
     mesh.use(names);
     const { servers, computed: { module } } = this.#parts;
-    const attested = attestedMembers(this.#node, mesh, { exports, servers, module, onTrouble });
+    const attested = attestedMembers(this.#node, mesh, { exports, servers, module, onError });
     const { copyFromVault, foldersOf } = this.#parts;
     const host = { ...volumeHost(this.#node, this.#parts.volumes), copyFromVault, foldersOf };
     const volumes = new MeshVolumes({
       mesh,
       host,
-      onTrouble,
+      onError,
       meets: (key, level) => attested.meets(key, level),
     });
     attested.judged.subscribe(() => volumes.changed());
     mesh.use({ close: policies.changed.subscribe(() => volumes.changed()) });
     mesh.use({ close: this.#parts.volumes.volumes.leaving.subscribe((name) => volumes.removed(name)) });
-    const upnp = new OptionalPortMapping(mesh, (reason) => onTrouble("mesh", reason));
+    const upnp = new OptionalPortMapping(mesh, (reason) => onError("mesh", reason));
     const status = async (isPassive: boolean): Promise<MeshStatus> => ({
       ...meshStatus(mesh, await volumes.status(isPassive)),
       ...names.reused.length > 0 && { reusedNames: names.reused },
@@ -359,10 +359,10 @@ export class NodeMesh {
     mesh.use(upnp);
     mesh.use(attested);
     mesh.use(volumes);
-    mesh.use(endOwnFork(mesh, (thrown) => this.#trouble("mesh", thrown)));
-    mesh.use(lostOperations(mesh, volumes, call, (thrown) => this.#trouble("mesh", thrown)));
+    mesh.use(endOwnFork(mesh, (thrown) => this.#reportError("mesh", thrown)));
+    mesh.use(lostOperations(mesh, volumes, call, (thrown) => this.#reportError("mesh", thrown)));
     mesh.use(this.#admin = new RemoteAdmin(this.#node, mesh));
-    mesh.use(new MountedPeers(this.#node, mesh, exports, onTrouble));
+    mesh.use(new MountedPeers(this.#node, mesh, exports, onError));
     this.#shareModules(mesh, volumes);
     this.#parts.onEntered(mesh);
     // The configuration may have changed while the node was joining.
@@ -412,7 +412,7 @@ export class NodeMesh {
     this.#node.policies.setMesh({ roles: new Map(), shared: [] });
   }
 
-  #trouble(about: string, thrown: unknown): void {
+  #reportError(about: string, thrown: unknown): void {
     const reason = this.#mesh?.withNames(reasonOf(thrown)) ?? reasonOf(thrown);
     if (!this.#recent.isNew(`${about}\n${reason}`)) return;
     this.#parts.log.error({

@@ -5,13 +5,13 @@ import type { Mapping, PortMapping } from "../../mesh/network/port_mapping/mod.t
 /** The key `mesh.upnp`. The port mapping is loaded when that is first set. */
 export class OptionalPortMapping implements MeshPart {
   readonly #mesh: RunningMesh;
-  readonly #onTrouble: (reason: string) => void;
+  readonly #onError: (reason: string) => void;
   readonly #turn = new Serial();
   #running: PortMapping | undefined;
 
-  constructor(mesh: RunningMesh, onTrouble: (reason: string) => void) {
+  constructor(mesh: RunningMesh, onError: (reason: string) => void) {
     this.#mesh = mesh;
-    this.#onTrouble = onTrouble;
+    this.#onError = onError;
   }
 
   /** The result of the last check; undefined while it is off. */
@@ -35,7 +35,7 @@ export class OptionalPortMapping implements MeshPart {
       );
       this.#running ??= new PortMapping({
         addresses: () => this.#mesh.addresses,
-        onTrouble: this.#onTrouble,
+        onError: this.#onError,
       });
     });
   }

@@ -53,7 +53,7 @@ export class Notifier {
   readonly #stopping = new AbortController();
   readonly #stopped = new AbortController();
   readonly #saving = new Serial();
-  readonly #troubles = new Map<string, string>();
+  readonly #lastErrors = new Map<string, string>();
   readonly #draining = new Map<Channel, Promise<void>>();
   #state: z.infer<typeof STATE> = { alerts: [], queues: {} };
   /** Aborts when notices are queued, so that they need not wait for the next retry of an earlier one. */
@@ -70,8 +70,8 @@ export class Notifier {
   }
 
   /** Why the last deliveries failed; empty if none did. */
-  get trouble(): string {
-    return [...this.#troubles.values()].join("; ");
+  get lastError(): string {
+    return [...this.#lastErrors.values()].join("; ");
   }
 
   start(): void {
@@ -100,7 +100,7 @@ export class Notifier {
     return Promise.all(keys.map(async (key) => {
       try {
         const reply = await this.#send(key, message);
-        this.#troubles.delete(key);
+        this.#lastErrors.delete(key);
         return reply ? { key, reply } : { key };
       } catch (thrown) {
         const output = thrown instanceof Refusal && thrown.output ? `: ${thrown.output}` : "";
@@ -136,7 +136,7 @@ export class Notifier {
       lookedMs = performance.now();
       this.#state.alerts = alerts;
       for (const channel of this.#channels) {
-        const max = this.#troubles.has(channel) ? BROKEN_QUEUE_MAX : QUEUE_MAX;
+        const max = this.#lastErrors.has(channel) ? BROKEN_QUEUE_MAX : QUEUE_MAX;
         this.#state.queues[channel] = [...this.#queueOf(channel), ...notices].slice(-max);
       }
       if (notices.length > 0) {
@@ -251,12 +251,12 @@ export class Notifier {
   async #attempt(part: string, act: () => Promise<unknown>): Promise<boolean> {
     try {
       await act();
-      this.#troubles.delete(part);
+      this.#lastErrors.delete(part);
       return true;
     } catch (thrown) {
       const text = `its ${part} fails, and is tried again: ${reasonOf(thrown)}`;
-      if (this.#troubles.get(part) !== text && !this.#stopping.signal.aborted) this.#host.log(text);
-      this.#troubles.set(part, text);
+      if (this.#lastErrors.get(part) !== text && !this.#stopping.signal.aborted) this.#host.log(text);
+      this.#lastErrors.set(part, text);
       return false;
     }
   }

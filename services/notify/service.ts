@@ -61,7 +61,7 @@ export const notify = declareService({
           },
         },
       },
-      status: () => notifier?.trouble ? { notifyTrouble: notifier.trouble } : {},
+      status: () => notifier?.lastError ? { notifyTrouble: notifier.lastError } : {},
       verify: (next) => changesOf(settings, next.notify),
       apply: (config) => configure(config.notify),
       stop: () => notifier?.stop(),

@@ -14,11 +14,11 @@ export const packages = declareService({
   async start(node) {
     const { home } = node;
     let { registries = {}, translators = {} } = node.config;
-    let troubles: string[] = [];
+    let errors: string[] = [];
     async function apply(config: typeof node.config): Promise<void> {
       ({ registries = {}, translators = {} } = config);
       const isUsed = Object.keys(translators).length > 0 || exists(`${home}/packages`);
-      troubles = isUsed ? await (await load()).applyTranslators(home, translators) : [];
+      errors = isUsed ? await (await load()).applyTranslators(home, translators) : [];
     }
     await apply(node.config);
     return {
@@ -28,10 +28,10 @@ export const packages = declareService({
           await (await load()).obeyRegistry(node.configuration, line);
           node.audit.recordCommand(call.user.name, line, "/ctl");
           // A package that was fetched again changes nothing in lux9.yaml.
-          if (troubles.length > 0) await apply(node.config);
+          if (errors.length > 0) await apply(node.config);
         },
       },
-      status: () => troubles.length > 0 ? { packageTrouble: troubles.join("; ") } : {},
+      status: () => errors.length > 0 ? { packageTrouble: errors.join("; ") } : {},
       async verify(next) {
         for (const [name, folder] of Object.entries(next.translators ?? {})) {
           if (folder === translators[name]) continue;

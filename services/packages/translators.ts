@@ -42,7 +42,7 @@ export async function applyTranslators(
     await rm(`${modules}/${name}/module.wasm`, { force: true });
     await rm(`${modules}/${name}`, { recursive: true });
   }
-  const troubles: string[] = [];
+  const errors: string[] = [];
   for (const [name, folder] of Object.entries(pins)) {
     try {
       await checkTranslator(home, name, folder);
@@ -52,10 +52,10 @@ export async function applyTranslators(
         await put(`${modules}/${name}/${file}`, await Deno.readFile(`${home}/${folder}/${file}`));
       }
     } catch (thrown) {
-      troubles.push(reasonOf(thrown));
+      errors.push(reasonOf(thrown));
     }
   }
-  return troubles;
+  return errors;
 }
 
 async function put(path: string, bytes: Uint8Array): Promise<void> {

@@ -28,10 +28,10 @@ export const proc = declareService({
         },
       },
       status() {
-        const troubles = [...children].flatMap(([name, child]) =>
-          child.trouble && !servers.has(child) ? `${name} ${child.trouble}` : []
+        const errors = [...children].flatMap(([name, child]) =>
+          child.lastError && !servers.has(child) ? `${name} ${child.lastError}` : []
         );
-        return troubles.length > 0 ? { workerTrouble: `${troubles.join("; ")}: see lux9 ps` } : {};
+        return errors.length > 0 ? { workerTrouble: `${errors.join("; ")}: see lux9 ps` } : {};
       },
     };
   },

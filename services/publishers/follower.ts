@@ -26,7 +26,7 @@ export class Follower {
   /** By the publisher's key. */
   readonly #downloads = new Map<string, Serial>();
   /** By the publisher's key; by "" for `renew`. */
-  readonly #troubles = new Map<string, string>();
+  readonly #lastErrors = new Map<string, string>();
   readonly #closing = new AbortController();
   #isEditing = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -36,15 +36,15 @@ export class Follower {
     this.modules = new ReceivedModules(modulesFolder(host.home));
   }
 
-  get trouble(): string {
-    return [...this.#troubles].flatMap(([key, text]) => text && (!key || this.trust.has(key)) ? [text] : [])
+  get lastError(): string {
+    return [...this.#lastErrors].flatMap(([key, text]) => text && (!key || this.trust.has(key)) ? [text] : [])
       .join("; ");
   }
 
   /** Removes the translators that are trusted no more, and starts to fetch the others. It never rejects. */
   async renew(): Promise<void> {
     const { trust, modules, host } = this;
-    const fail = (thrown: unknown) => void this.#troubles.set("", reasonOf(thrown));
+    const fail = (thrown: unknown) => void this.#lastErrors.set("", reasonOf(thrown));
     await this.#changes.run(async () => {
       this.#closing.signal.throwIfAborted();
       await trust.renew();
@@ -52,10 +52,10 @@ export class Follower {
         if (!trust.has(key) || builtInFolder(name)) await modules.remove(name);
       }
       await trust.save();
-      this.#troubles.delete("");
+      this.#lastErrors.delete("");
     }).catch(fail);
     clearTimeout(this.#timer);
-    if (this.#closing.signal.aborted || host.trusted().length === 0 && !this.trouble) return;
+    if (this.#closing.signal.aborted || host.trusted().length === 0 && !this.lastError) return;
     Deno.unrefTimer(this.#timer = setTimeout(() => this.renew(), LOOK_MS));
     for (const member of trust.members) this.follow(member);
     // Not awaited: an edit waits for `apply`, which may be the caller. After a failure, the timer tries again.
@@ -83,7 +83,7 @@ export class Follower {
     const failed = (followed instanceof Map ? [...followed.values()] : [followed]).find(({ state }) =>
       state === "failed"
     );
-    this.#troubles.set(
+    this.#lastErrors.set(
       member.key,
       failed ? `The translators of ${member.name} are not up to date: ${failed.reason}` : "",
     );

@@ -124,7 +124,7 @@ export class MeshTranslators {
       if ((await received()).length > 0) {
         throw new NineError(
           "EIO",
-          `The trust has ended, but translators of ${publisher} are still installed: ${follower.trouble}`,
+          `The trust has ended, but translators of ${publisher} are still installed: ${follower.lastError}`,
         );
       }
     }

@@ -71,7 +71,8 @@ export const publishers = declareService({
           },
         },
       },
-      status: () => loaded.value?.follower.trouble ? { publisherTrouble: loaded.value.follower.trouble } : {},
+      status: () =>
+        loaded.value?.follower.lastError ? { publisherTrouble: loaded.value.follower.lastError } : {},
       verify: (
         { translatorsFrom: next = [] },
       ) => [...changes("add", next, trusted), ...changes("remove", trusted, next)],

@@ -13,7 +13,7 @@ const LINGER_MS = 30_000;
 /** The node's volumes, as quotas use them. */
 interface Volumes {
   readonly opening: Subscribers<[name: string, usage: Usage]>;
-  readonly options: { onTrouble(name: string, reason: string): void };
+  readonly options: { onError(name: string, reason: string): void };
   served(): string[];
   usage(name: string): Promise<Usage>;
 }
@@ -126,7 +126,7 @@ export class Quotas {
     try {
       await this.#count(volume, await usage);
     } catch (thrown) {
-      this.volumes.options.onTrouble(volume, `Its files cannot be counted for quotas: ${reasonOf(thrown)}`);
+      this.volumes.options.onError(volume, `Its files cannot be counted for quotas: ${reasonOf(thrown)}`);
     }
   }
 

@@ -14,8 +14,8 @@ export const scheduler = declareService({
   name: "scheduler",
   start({ paths }) {
     let loading: Promise<Dispatcher> | undefined;
-    let trouble: string | undefined;
-    const accounts = new Accounts(() => dispatcher().catch((thrown) => trouble = reasonOf(thrown)));
+    let error: string | undefined;
+    const accounts = new Accounts(() => dispatcher().catch((thrown) => error = reasonOf(thrown)));
     const dispatcher = (): Promise<Dispatcher> =>
       loading ??= load().then(({ Dispatcher }) => accounts.gate = new Dispatcher(accounts, isExempt));
 
@@ -32,7 +32,7 @@ export const scheduler = declareService({
       accounts,
       dispatcher,
       translatorTerms: async () => (await load()).translatorTerms(await dispatcher()),
-      status: () => trouble === undefined ? {} : { schedulerTrouble: trouble },
+      status: () => error === undefined ? {} : { schedulerTrouble: error },
       stop: async () => void await loading?.catch(() => {}),
     };
   },

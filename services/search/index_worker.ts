@@ -45,8 +45,8 @@ export class IndexWorker {
   ): Promise<Awaited<ReturnType<Calls[Name]>>> {
     while (!this.#channel) {
       if (this.#isClosed) throw new NineError("ECONNRESET", "The node is stopping");
-      if (this.child.trouble) {
-        throw new NineError("EIO", `The Worker for search ${this.child.trouble}: see lux9 ps`);
+      if (this.child.lastError) {
+        throw new NineError("EIO", `The Worker for search ${this.child.lastError}: see lux9 ps`);
       }
       this.child.send("need");
       await pause(POLL_MS);

@@ -31,7 +31,7 @@ export class Indexer {
   #queue = new Map<string, boolean>();
   #round: Job | undefined;
   #documents: Job | undefined;
-  #trouble: string | undefined;
+  #lastError: string | undefined;
   #committedMs = 0;
   #absentDueMs = 0;
   #uncertainMs = performance.now();
@@ -48,7 +48,7 @@ export class Indexer {
   }
 
   get progress(): Progress {
-    return { complete: !this.#round && !this.#documents && !this.#trouble, trouble: this.#trouble };
+    return { complete: !this.#round && !this.#documents && !this.#lastError, trouble: this.#lastError };
   }
 
   take({ places, paths, names }: Changes): void {
@@ -62,7 +62,7 @@ export class Indexer {
 
   /** Waits a moment for the changes that were taken until now. Later ones do not count against `complete`. */
   async settle(): Promise<Progress> {
-    this.#trouble = undefined;
+    this.#lastError = undefined;
     if (!this.#round && performance.now() - this.#uncertainMs > UNCERTAIN_MS) {
       for (const path of this.#crawler.uncertain) this.#mark(path, true);
       this.#crawler.uncertain.clear();
@@ -84,7 +84,7 @@ export class Indexer {
       return true;
     };
     const isDone = !isLong(this.#round) && await within(SETTLE_MS, caughtUp());
-    return { complete: isDone === true && !this.#trouble, trouble: this.#trouble };
+    return { complete: isDone === true && !this.#lastError, trouble: this.#lastError };
   }
 
   #mark(path: string, isDeep: boolean): void {
@@ -93,7 +93,7 @@ export class Indexer {
   }
 
   #start(): void {
-    if (this.#trouble) return;
+    if (this.#lastError) return;
     if (!this.#round && this.#queue.size > 0) {
       this.#round = this.#job(this.#crawl(), () => this.#round = undefined);
     }
@@ -105,7 +105,7 @@ export class Indexer {
   #job(work: Promise<void>, onEnd: () => void): Job {
     const done = work.catch((thrown) => {
       if (!(thrown instanceof LowDisk)) throw thrown;
-      this.#trouble = reasonOf(thrown);
+      this.#lastError = reasonOf(thrown);
       this.#mark("/", true);
     }).then(() => {
       this.index.commit();

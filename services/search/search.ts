@@ -63,7 +63,7 @@ export class Search {
   #gathering: ReturnType<typeof setTimeout> | undefined;
   #resting: ReturnType<typeof setTimeout> | undefined;
   readonly #underWay = new Map<string, number>();
-  #trouble: string | undefined;
+  #lastError: string | undefined;
 
   constructor(readonly options: SearchOptions) {
     this.#worker = new IndexWorker({
@@ -81,8 +81,8 @@ export class Search {
   }
 
   /** Why the index is not updated. */
-  get trouble(): string | undefined {
-    return this.#trouble;
+  get lastError(): string | undefined {
+    return this.#lastError;
   }
 
   /** The files of `/search`. Tokens reach them whatever their scopes are. */
@@ -132,7 +132,7 @@ export class Search {
     for (let round = 1;; round++) {
       this.#send();
       const { complete, trouble } = await this.#worker.call("settle");
-      this.#trouble = trouble;
+      this.#lastError = trouble;
       const { found, isStale, isLate } = await this.#readable(terms, path, limit + 1, call);
       if (isStale && complete && !isLate && round === 1) continue;
       const shown = found.slice(0, limit);
@@ -235,7 +235,7 @@ export class Search {
     this.#notes =
       this.#gathering =
       this.#resting =
-      this.#trouble =
+      this.#lastError =
         undefined;
     this.#worker.child.unlist();
   }
@@ -254,7 +254,7 @@ export class Search {
       : undefined;
     if (this.#resting !== timer) return;
     if (status?.complete && this.#underWay.size === 0) this.#worker.rest();
-    this.#trouble = status?.trouble;
+    this.#lastError = status?.trouble;
     if (this.#worker.child.state.phase.name === "resting") return;
     this.#resting = setTimeout(() => this.#restIfIdle(), this.options.restMs ?? 60_000);
   }

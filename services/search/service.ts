@@ -30,7 +30,7 @@ export const search = declareService({
     namespace.openToScopes.add(node.paths.defaults.get("search")!);
     return {
       options,
-      status: () => running?.trouble ? { searchTrouble: running.trouble } : {},
+      status: () => running?.lastError ? { searchTrouble: running.lastError } : {},
       stop: () => running?.stop(),
     };
   },

@@ -16,8 +16,8 @@ export const status = declareService({
   start(node, { volumes: { volumes } }) {
     function now({ user }: RequestContext): Record<string, unknown> {
       const isFull = volumes.isAnyFull || existsSync(node.home) && roomAt(node.home).free === 0;
-      const troubled = volumes.withCacheTrouble();
-      const cache = `full or incomplete in ${troubled.join(", ")}: see lux9 volume cache ${troubled[0]}`;
+      const failing = volumes.withCacheError();
+      const cache = `full or incomplete in ${failing.join(", ")}: see lux9 volume cache ${failing[0]}`;
       const own = node.status();
       // These may quote a server's exception.
       if (!isUnscopedOwner(user)) delete own.serverNotice;
@@ -25,7 +25,7 @@ export const status = declareService({
         own.serverTrouble = FOR_OWNER;
         if (own.mountTrouble) own.mountTrouble = FOR_OWNER;
       }
-      return { ...own, ...isFull && { disk: DISK_FULL }, ...troubled.length > 0 && { cache } };
+      return { ...own, ...isFull && { disk: DISK_FULL }, ...failing.length > 0 && { cache } };
     }
     return {
       files: {

@@ -24,8 +24,8 @@ export function conditionsOf(
     // The owner may remove a part during the trial, and an older version may not know it.
     const mayLack = isRollback || host.configuration.text !== text;
     for (const name of workedBefore ?? parts.keys()) {
-      const trouble = parts.has(name) || mayLack ? parts.get(name) : "it is missing";
-      if (trouble !== undefined) throw new NineError("EIO", `${name}: ${trouble}`);
+      const error = parts.has(name) || mayLack ? parts.get(name) : "it is missing";
+      if (error !== undefined) throw new NineError("EIO", `${name}: ${error}`);
     }
   }
   return [
@@ -46,8 +46,8 @@ export function conditionsOf(
     {
       name: "keep its Workers running",
       check() {
-        const trouble = host.workerTrouble();
-        return trouble === undefined ? Promise.resolve() : Promise.reject(new NineError("EIO", trouble));
+        const error = host.workerTrouble();
+        return error === undefined ? Promise.resolve() : Promise.reject(new NineError("EIO", error));
       },
     },
   ];
@@ -60,8 +60,8 @@ async function reachMesh({ agreed }: UpdateHost, hadPeers: boolean, signal: Abor
   }
   await agreed.decide({ kind: "mark" }, signal);
   // The next voter restarts as soon as this one has passed.
-  const trouble = agreed.links && agreed.voters.trouble;
-  if (trouble) throw new NineError("EAGAIN", trouble);
+  const error = agreed.links && agreed.voters.trouble;
+  if (error) throw new NineError("EAGAIN", error);
 }
 
 /** In a process group of its own, so that a check that hangs ends with all its children. */

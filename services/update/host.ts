@@ -22,5 +22,5 @@ export interface UpdateHost {
   /** Which Workers keep crashing. */
   workerTrouble(): string | undefined;
   /** For `lux9 why /update`. */
-  onTrouble(thrown: unknown): void;
+  onError(thrown: unknown): void;
 }

@@ -15,7 +15,7 @@ const FRESH_MS = 60_000;
 export class ReleaseCache {
   /** Empty while they cannot be verified. */
   all: readonly Release[] = [];
-  trouble: string | undefined;
+  lastError: string | undefined;
   /** When to look again, by `performance.now()`. */
   dueMs = 0;
   #misses = 0;
@@ -34,7 +34,7 @@ export class ReleaseCache {
       // Nothing is published yet, or the volume is on its way.
       const isUsual = errnoOf(thrown) === Errno.EAGAIN ||
         errnoOf(thrown) === Errno.ENOENT && wanted === undefined;
-      [this.all, this.trouble] = [[], isUsual ? undefined : reasonOf(thrown)];
+      [this.all, this.lastError] = [[], isUsual ? undefined : reasonOf(thrown)];
     }
     this.#misses = isMissed ? this.#misses + 1 : 0;
     this.dueMs = performance.now() +
@@ -95,10 +95,10 @@ export class ReleaseCache {
       }
       // A withdrawal outlasts expired signatures and a publisher's restored backup. On a full disk the next look saves it.
       if (Object.keys(reasons).length > Object.keys(saved).length) {
-        await this.versions.saveWithdrawals(reasons).catch(this.host.onTrouble);
+        await this.versions.saveWithdrawals(reasons).catch(this.host.onError);
       }
       this.all = releases.all.map((one) => ({ ...one, withdrawn: reasons[one.version] }));
-      this.trouble = undefined;
+      this.lastError = undefined;
       return await act(releases);
     });
   }

@@ -19,7 +19,7 @@ export async function catchUpWithVaults(host: UpdateHost): Promise<void> {
   await using owner = await host.connect();
   const syncing = ask(owner.tree, [JSON.stringify({ do: "sync", onlyLists: true })], "/vaults.ctl");
   // ENOENT: this node has no vault.
-  await within(WAIT_MS, ignoreErrno(["ENOENT"], syncing).catch(host.onTrouble));
+  await within(WAIT_MS, ignoreErrno(["ENOENT"], syncing).catch(host.onError));
 }
 
 /** For this node's report, so that the admin is warned on whichever node the rollback is ordered. */

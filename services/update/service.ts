@@ -27,7 +27,7 @@ export const update = declareService({
     const isKept = launch?.isKept === true;
     const loaded = new AtFirstUse(make);
     let isStopped = false;
-    const onTrouble = (thrown: unknown) => log.failure("update", "/update", thrown);
+    const onError = (thrown: unknown) => log.failure("update", "/update", thrown);
 
     async function make(): Promise<Updater> {
       await node.services.started;
@@ -36,7 +36,7 @@ export const update = declareService({
         home,
         configuration,
         isKept,
-        onTrouble,
+        onError,
         version: launch?.version ?? "0.0.0",
         agreed: await agreed.load(),
         settings: () => node.config.update,
@@ -63,7 +63,7 @@ export const update = declareService({
     /** A node that runs for one command only takes no part. */
     function stir(): void {
       if (!launch?.keeper || !(isKept || loaded.isUsed || node.config.update)) return;
-      load().then((updater) => isStopped || updater.stir(), onTrouble);
+      load().then((updater) => isStopped || updater.stir(), onError);
     }
 
     const file = (text: (updater: Updater) => string) => ({
@@ -74,7 +74,7 @@ export const update = declareService({
       text: async (call: RequestContext) => text(await load(call)),
     });
 
-    volumes.thinChanged.subscribe(() => loaded.value?.renewWayBack().catch(onTrouble));
+    volumes.thinChanged.subscribe(() => loaded.value?.renewWayBack().catch(onError));
     stir();
     return {
       files: {

@@ -48,7 +48,7 @@ export class Updater {
   #setback: { readonly reason: string; readonly untilMs: number } | undefined;
   #setbacks = 0;
   /** Why `/agreed` cannot be used. */
-  #agreedTrouble: string | undefined;
+  #agreedError: string | undefined;
   #seen = { holder: "", sinceMs: 0, order: "" };
 
   constructor(host: UpdateHost) {
@@ -76,13 +76,13 @@ export class Updater {
     await within(1000, this.#running ?? Promise.resolve());
     // The next command may be the `update rollback` of an older installation.
     if (this.#keeper) {
-      await within(1000, this.#releases.refusalToGoBack(this.#keeper.state).catch(this.#host.onTrouble));
+      await within(1000, this.#releases.refusalToGoBack(this.#keeper.state).catch(this.#host.onError));
     }
   }
 
   /** Why this node's updates are delayed. */
-  get trouble(): string | undefined {
-    return this.#host.settings() && (this.#ownTrouble() ?? this.#agreedTrouble);
+  get lastError(): string | undefined {
+    return this.#host.settings() && (this.#ownError() ?? this.#agreedError);
   }
 
   status(): UpdateStatus {
@@ -102,7 +102,7 @@ export class Updater {
       trial: trial && { from: trial.from.version, waiting: this.#waiting ?? "it starts" },
       last: last && { version: last.version, kind: last.kind, reason: last.reason, time: last.time },
       waiting: trial ? undefined : this.#waiting,
-      trouble: this.trouble,
+      trouble: this.lastError,
       isPaused: files.order.isPaused,
       roll: progressOf(files, (version) => this.#releases.withdrawal(version)),
       skipped: files.order.skipped,
@@ -141,8 +141,8 @@ export class Updater {
   get #news(): string | undefined {
     const { trial, last } = this.#keeper?.state ?? {};
     if (trial) return `${trial.version} is on trial`;
-    const { trouble } = this;
-    if (trouble !== undefined) return `delayed (${trouble})`;
+    const { lastError } = this;
+    if (lastError !== undefined) return `delayed (${lastError})`;
     const { version } = this.#host;
     const withdrawal = this.#releases.withdrawal(version);
     if (withdrawal !== undefined) return `${version} runs here, and was withdrawn (${withdrawal})`;
@@ -185,12 +185,12 @@ export class Updater {
         if (!isCurrent && this.#host.settings()) await agreed.decide({ kind: "mark" }, signal);
         isCurrent = this.#host.settings() !== undefined;
         const waitMs = await this.#takeStep(signal);
-        this.#agreedTrouble = undefined;
+        this.#agreedError = undefined;
         if (waitMs > 0) await within(waitMs, this.#woken.promise);
       } catch (thrown) {
         if (signal.aborted) break;
-        if (this.#agreedTrouble !== reasonOf(thrown)) this.#host.onTrouble(thrown);
-        this.#agreedTrouble = reasonOf(thrown);
+        if (this.#agreedError !== reasonOf(thrown)) this.#host.onError(thrown);
+        this.#agreedError = reasonOf(thrown);
         isCurrent = false;
         await pause(LOOK_MS, signal);
       }
@@ -204,7 +204,7 @@ export class Updater {
     const reason = `${last.version} ${
       last.kind === "failed" ? "has failed" : "is postponed"
     }: ${last.reason}`;
-    this.#host.onTrouble(new NineError("EIO", reason));
+    this.#host.onError(new NineError("EIO", reason));
     // Each attempt restarts the node twice.
     if (last.kind === "postponed" && isSuccessor) {
       this.#setback = { reason, untilMs: performance.now() + POSTPONED_MS };
@@ -238,7 +238,7 @@ export class Updater {
         this.#fetched = undefined;
         return 0;
       case "wait":
-        if (step.reason || files.turn.holder || this.trouble) return LOOK_MS;
+        if (step.reason || files.turn.holder || this.lastError) return LOOK_MS;
         return this.#host.settings() ? Math.max(1, this.#releases.dueMs - performance.now()) : IDLE_MS;
     }
   }
@@ -249,12 +249,12 @@ export class Updater {
     if (this.#seen.order !== id) this.#releases.expire();
     this.#seen.order = id;
     if (performance.now() < this.#releases.dueMs) return;
-    const before = this.#releases.trouble;
+    const before = this.#releases.lastError;
     await this.#releases.refresh(goal?.kind === "roll" ? goal.version : undefined, signal);
     this.#noWayBack = await this.#releases.refusalToGoBack(this.#keeper?.state ?? {});
     this.#hasConvertibleVault = await hasConvertibleVault(this.#releases.versions, this.#keeper?.state ?? {});
-    const { trouble } = this.#releases;
-    if (trouble !== undefined && trouble !== before) this.#host.onTrouble(new NineError("EIO", trouble));
+    const { lastError } = this.#releases;
+    if (lastError !== undefined && lastError !== before) this.#host.onError(new NineError("EIO", lastError));
   }
 
   async #attempt(act: () => Promise<void>): Promise<void> {
@@ -262,7 +262,7 @@ export class Updater {
       await act();
     } catch (thrown) {
       this.#stop.signal.throwIfAborted();
-      this.#host.onTrouble(thrown);
+      this.#host.onError(thrown);
       this.#setback = {
         reason: reasonOf(thrown),
         untilMs: performance.now() + backOffMs(RETRY, ++this.#setbacks),
@@ -308,7 +308,7 @@ export class Updater {
       const { kind, reason } = keeper.state.last!;
       const error = new NineError("EIO", `${version} did not load: ${reason}`);
       if (kind === "postponed") throw error;
-      return this.#host.onTrouble(error);
+      return this.#host.onError(error);
     }
     let isStillWanted = false;
     try {
@@ -379,7 +379,7 @@ export class Updater {
         hasConvertibleVault: this.#hasConvertibleVault,
         last: state.last,
         fetched: this.#fetched,
-        trouble: this.#ownTrouble(files.order.goal?.kind === "rollback"),
+        trouble: this.#ownError(files.order.goal?.kind === "rollback"),
         withdrawn: this.#releases.withdrawal(version),
         turnMsMax: 3 * this.#trialMs + TURN_SLACK_MS,
       },
@@ -391,9 +391,9 @@ export class Updater {
   }
 
   /** A rollback needs no release, so it works with expired metadata too. */
-  #ownTrouble(isRollback = false): string | undefined {
+  #ownError(isRollback = false): string | undefined {
     return this.#configurationTrouble() ?? this.#setback?.reason ??
-      (isRollback ? undefined : this.#releases.trouble);
+      (isRollback ? undefined : this.#releases.lastError);
   }
 
   /** A restart would apply a hand edit, and end a trial of the configuration. */

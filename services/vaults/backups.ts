@@ -25,7 +25,7 @@ export class Backups {
     for (const { name } of await ignoreErrno(["ENOENT"], Array.fromAsync(Deno.readDir(links))) ?? []) {
       this.#unread.add(name);
     }
-    for (const failure of await this.loadUnread()) this.host.onTrouble(failure);
+    for (const failure of await this.loadUnread()) this.host.onError(failure);
   }
 
   /** Starts the backups whose settings have not been read yet. Returns the errors of those that still cannot be read. */

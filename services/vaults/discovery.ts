@@ -19,7 +19,7 @@ export class Discovery {
   soon(): void {
     if (this.#isDue || this.stopped.aborted) return;
     this.#isDue = true;
-    this.now().catch(this.host.onTrouble);
+    this.now().catch(this.host.onError);
   }
 
   /** Begins to use the vaults in which another holder has stored one of this node's shared volumes. */

@@ -97,7 +97,7 @@ export class NodeVaults implements VaultParts {
           "the next update deletes the changes that it left only there. " +
           `To keep them, run lux9 vault rm ${words} now on each node that uses the vault, ` +
           `and lux9 vault restore ${words} --as rescued when it can be read`;
-      this.host.onTrouble(new NineError("EIO", `${backup.file.volume} in ${backup.name}: ${text}`));
+      this.host.onError(new NineError("EIO", `${backup.file.volume} in ${backup.name}: ${text}`));
     }));
   }
 
@@ -112,7 +112,7 @@ export class NodeVaults implements VaultParts {
   serve(key: Key, duplex: Duplex): void {
     const mesh = this.host.mesh();
     if (mesh === undefined) return duplex.close();
-    this.#server.serve(mesh, key, duplex).catch((thrown) => (duplex.close(), this.host.onTrouble(thrown)));
+    this.#server.serve(mesh, key, duplex).catch((thrown) => (duplex.close(), this.host.onError(thrown)));
   }
 
   rows(): VaultRow[] {
@@ -128,7 +128,7 @@ export class NodeVaults implements VaultParts {
           LOOK_MS,
           backup.look().then(() => isPassive ? undefined : ignoreErrno(["EINTR"], this.aliases.survey()))
             .catch(
-              this.host.onTrouble,
+              this.host.onError,
             ),
         ),
       ]);

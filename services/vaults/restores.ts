@@ -83,7 +83,7 @@ export class Restores {
     readonly backupOf: (place: Place, folder: string) => Backup | undefined,
   ) {
     this.#scratch = `${host.folder}/restoring`;
-    this.#turn.run(() => this.#removeAbandoned()).catch(host.onTrouble);
+    this.#turn.run(() => this.#removeAbandoned()).catch(host.onError);
   }
 
   get idle(): Promise<unknown> {
@@ -188,7 +188,7 @@ export class Restores {
         }
         // The other copies bring what the vault lacks.
         for (const problem of problems) {
-          this.host.onTrouble(new NineError("EIO", `${name} from ${mesh.nameOf(node)}: ${problem}`));
+          this.host.onError(new NineError("EIO", `${name} from ${mesh.nameOf(node)}: ${problem}`));
         }
         await this.#install(folder, name);
         return by;

@@ -35,13 +35,13 @@ export const vaults = declareService({
     const folder = `${node.home}/vaults`;
     const { volumes } = needs.volumes;
     let isStopped = false;
-    const onTrouble = (thrown: unknown) => needs.log.failure("vault", "/vaults", thrown);
+    const onError = (thrown: unknown) => needs.log.failure("vault", "/vaults", thrown);
 
     const loaded = new AtFirstUse(async () => {
       const { Buckets, NodeVaults, SpareWorker, volumeHost } = await loadVaults();
       return await NodeVaults.open({
         folder,
-        onTrouble,
+        onError,
         volumes: volumeHost(node, needs.volumes),
         buckets: new Buckets(`${folder}/buckets`, () => node.config.mesh),
         spare: new SpareWorker(),
@@ -87,7 +87,7 @@ export const vaults = declareService({
     const hasVault = () => needs.mesh.running?.kept.members.some(({ isVault }) => isVault) === true;
 
     const changed = () =>
-      void (loaded.value ? loaded.value.meshChanged() : !isStopped && hasVault() && load().catch(onTrouble));
+      void (loaded.value ? loaded.value.meshChanged() : !isStopped && hasVault() && load().catch(onError));
     needs.mesh.use({ changed, met: changed });
     needs.mesh.accept(
       "vault",
@@ -101,7 +101,7 @@ export const vaults = declareService({
       load().then(({ guard }) => guard.check({ kind: "mesh", words })).catch((thrown) => {
         // Only a refusal stops the command: a failure of the guard itself must not block a revocation.
         if (errnoOf(thrown) === Errno.EBUSY) throw thrown;
-        onTrouble(thrown);
+        onError(thrown);
       });
     needs.policyFiles.vaults.lossesWithout = async (volume, nodes) => {
       try {
@@ -130,7 +130,7 @@ export const vaults = declareService({
     try {
       if (isPresent(`${folder}/links`) || isPresent(`${folder}/restoring`)) await load();
     } catch (thrown) {
-      onTrouble(thrown);
+      onError(thrown);
     }
 
     volumes.vaults = {
@@ -142,7 +142,7 @@ export const vaults = declareService({
       },
     };
     for (const name of volumes.names()) {
-      if (exists(`${volumes.folder}/${name}/cache.json`)) volumes.vaults.evict(name).catch(onTrouble);
+      if (exists(`${volumes.folder}/${name}/cache.json`)) volumes.vaults.evict(name).catch(onError);
     }
 
     const file = (text: (vaults: NodeVaults) => Promise<string>) => ({

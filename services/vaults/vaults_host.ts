@@ -35,5 +35,5 @@ export interface VaultsHost {
   /** Writes the days of a volume's history to lux9.yaml. */
   retain(volume: string, days: RetentionDays): Promise<void>;
   isAttested(share: string, member: string): boolean;
-  onTrouble(thrown: unknown): void;
+  onError(thrown: unknown): void;
 }

@@ -61,7 +61,7 @@ export const volumes = declareService({
         running.mounts.some((mount) =>
           "volume" in mount && mount.volume === name && mount.durable === "clunk"
         ),
-      onTrouble: (name, reason) => trouble(name, "EIO", reason),
+      onError: (name, reason) => reportVolumeError(name, "EIO", reason),
       onConflict(name, event, path, of) {
         for (const place of mounts.placesOf(name)) {
           const at = place.replace(/\/$/, "");
@@ -76,7 +76,7 @@ export const volumes = declareService({
             await namespace.changed(changes.map((change) => changeAt(place, change, owned.uid)), call);
           }
         }).catch((thrown) =>
-          trouble(name, "EIO", `Changes of another copy cannot be told: ${reasonOf(thrown)}`)
+          reportVolumeError(name, "EIO", `Changes of another copy cannot be told: ${reasonOf(thrown)}`)
         );
       },
       mergeRefusal(name) {
@@ -86,10 +86,10 @@ export const volumes = declareService({
       onRested,
       restMs,
     });
-    const mounts: MountPoints = new MountPoints({ volumes, namespace, call, onError: trouble });
+    const mounts: MountPoints = new MountPoints({ volumes, namespace, call, onError: reportVolumeError });
     const settings = new SettingsEditor({ configuration, volumes, running: () => running });
 
-    function trouble(name: string, code: string, reason: string): void {
+    function reportVolumeError(name: string, code: string, reason: string): void {
       log.error({ user: owned.uid, request: `volume ${name}`, code, reason });
     }
 

@@ -41,7 +41,7 @@ export interface VolumesOptions {
   readonly principals?: Principals;
   /** Whether closing a file makes what was written durable. */
   readonly isDurableAtClunk?: (volume: string) => boolean;
-  readonly onTrouble: (volume: string, message: string) => void;
+  readonly onError: (volume: string, message: string) => void;
   readonly onConflict?: (volume: string, what: "conflict" | "resolved", path: string, of: string) => void;
   /** Called when other copies changed something in a volume, as `VolumeStoreOptions` has it. */
   readonly onReceived?: (volume: string, store: VolumeStore, span: Span) => void;
@@ -136,7 +136,7 @@ export class Volumes {
       try {
         return await this.#opened(name);
       } catch (thrown) {
-        this.options.onTrouble(name, `The volume cannot be opened: ${reasonOf(thrown)}`);
+        this.options.onError(name, `The volume cannot be opened: ${reasonOf(thrown)}`);
         throw thrown;
       }
     };
@@ -241,7 +241,7 @@ export class Volumes {
   }
 
   /** The volumes whose cache has trouble, or makes writers wait. */
-  withCacheTrouble(): string[] {
+  withCacheError(): string[] {
     return [...this.#stores].flatMap(([name, { cache }]) => {
       const status = cache.status();
       return status?.trouble || status?.areWritersWaiting ? [name] : [];
@@ -315,7 +315,7 @@ export class Volumes {
   }
 
   async #start(name: string): Promise<Open> {
-    const { owned, retention, settings, onTrouble, onRested, restMs, isDurableAtClunk } = this.options;
+    const { owned, retention, settings, onError, onRested, restMs, isDurableAtClunk } = this.options;
     // Loaded late, which saves a node without volumes some 15 MB.
     const { VolumeStore } = await loadVolumeState();
     const { presentPaths, snapshots, Usage, volume, withDifferences }:
@@ -331,7 +331,7 @@ export class Volumes {
       keyFile: keyFileOf(this.options.home),
       onConflict: (what, path, of) => this.options.onConflict?.(name, what, path, of),
       onReceived: (span) => this.options.onReceived?.(name, store, span),
-      onTrouble: (message) => onTrouble(name, message),
+      onTrouble: (message) => onError(name, message),
       mergeRefusal: () => this.options.mergeRefusal?.(name),
       fromVaults: async (attempt) => await this.vaults?.fetch(name, attempt) ?? false,
       findFolders: () => this.findFolders?.(name),

@@ -9,7 +9,7 @@ Deno.test("Volumes.names: folders with other names, such as lost+found, are no v
   const home = await Deno.makeTempDir({ prefix: "lux9-volumes-" });
   try {
     const owned = { uid: "me", gid: "us" };
-    const volumes = new Volumes({ home, owned, onTrouble: () => {} });
+    const volumes = new Volumes({ home, owned, onError: () => {} });
     assert.deepEqual(volumes.names(), []);
     for (const name of ["notes", "lost+found", ".removed-notes-1", "a b", "data"]) {
       Deno.mkdirSync(join(home, "volumes", name), { recursive: true });
@@ -25,7 +25,7 @@ Deno.test("Volumes.server: those that are to be durable at clunk close a new fil
   const home = await Deno.makeTempDir({ prefix: "lux9-volumes-" });
   const owned = { uid: "me", gid: "us" };
   const isDurableAtClunk = (name: string) => name === "safe";
-  const volumes = new Volumes({ home, owned, isDurableAtClunk, onTrouble: assert.fail });
+  const volumes = new Volumes({ home, owned, isDurableAtClunk, onError: assert.fail });
   try {
     const user = { name: "me", groups: new Set(["us"]), standing: "owner" as const };
     const call: RequestContext = { user, signal: new AbortController().signal };
@@ -55,7 +55,7 @@ Deno.test("removeVolume, Volumes.remove: what came of a clone goes, by a running
   const home = await Deno.makeTempDir({ prefix: "lux9-volumes-" });
   const cloning = join(home, "volumes", ".notes.cloning");
   const owned = { uid: "me", gid: "us" };
-  const volumes = new Volumes({ home, owned, onTrouble: assert.fail });
+  const volumes = new Volumes({ home, owned, onError: assert.fail });
   try {
     for (const remove of [() => removeVolume(home, "notes"), () => volumes.remove("notes", assert.fail)]) {
       Deno.mkdirSync(join(cloning, "packs"), { recursive: true });

@@ -35,9 +35,9 @@ Deno.test("a clone is an independent replica with the same tree and snapshots, a
     assert.equal(files, 4);
     assert.ok(told.at(-1)! >= 3_000_000);
     assert.deepEqual(verify(`${folder}/b`).problems, []);
-    const troubles: string[] = [];
-    await using clone = await Volume.open(`${folder}/b`, { onTrouble: (message) => troubles.push(message) });
-    assert.deepEqual(troubles, []);
+    const errors: string[] = [];
+    await using clone = await Volume.open(`${folder}/b`, { onTrouble: (message) => errors.push(message) });
+    assert.deepEqual(errors, []);
     assert.deepEqual(clone.tree(), source.tree());
     const [before, there] = [source, clone].map(({ store }) => store.index.past.snapshot("before")!.seq);
     assert.deepEqual(clone.tree(there), source.tree(before));

@@ -118,9 +118,9 @@ Deno.test("pages that another program wrote are accepted if all rows are valid",
     const db = new DatabaseSync(`${folder}/${DATABASE}`);
     db.exec("VACUUM");
     db.close();
-    const troubles: string[] = [];
-    const store = await VolumeStore.open(folder, { onTrouble: (message) => troubles.push(message) });
-    assert.match(troubles.join(), /all rows are valid/);
+    const errors: string[] = [];
+    const store = await VolumeStore.open(folder, { onTrouble: (message) => errors.push(message) });
+    assert.match(errors.join(), /all rows are valid/);
     assert.ok(store.index.edge(1, "directory 299"));
     await store.close();
     assert.deepEqual(verify(folder).problems, []);
@@ -130,11 +130,11 @@ Deno.test("pages that another program wrote are accepted if all rows are valid",
 Deno.test("a guard of a newer version is refused, and a missing one is created", async () => {
   await inFolder(async (folder) => {
     await make(folder);
-    const troubles: string[] = [];
+    const errors: string[] = [];
     Deno.removeSync(`${folder}/${GUARD}`);
     assert.match(verify(folder).problems.join(), /index.guard is missing/);
-    await (await VolumeStore.open(folder, { onTrouble: (message) => troubles.push(message) })).close();
-    assert.deepEqual(troubles, [`${GUARD} was missing, and was created`]);
+    await (await VolumeStore.open(folder, { onTrouble: (message) => errors.push(message) })).close();
+    assert.deepEqual(errors, [`${GUARD} was missing, and was created`]);
     assert.deepEqual(verify(folder).problems, []);
     const { crc32 } = await import("node:zlib");
     change(`${folder}/${GUARD}`, (bytes) => {

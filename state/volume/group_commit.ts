@@ -22,7 +22,7 @@ export interface GroupCommitOptions {
   readonly gatherMs: number | undefined;
   /** Called when the operations up to `last` are durable and should be applied. */
   onSynced(last: number): void;
-  onTrouble(error: NineError): void;
+  onError(error: NineError): void;
 }
 
 /** Group commit: collects logged operations into batches, which are synced and applied together. */
@@ -85,7 +85,7 @@ export class GroupCommit {
   }
 
   async #sync(applies: boolean): Promise<void> {
-    const { log, onSynced, onTrouble } = this.#options;
+    const { log, onSynced, onError } = this.#options;
     clearTimeout(this.#timer);
     if (this.isHurried) this.#flushedMs = performance.now();
     let nextMs = this.isHurried ? HURRIED_MS : this.#options.gatherMs ?? GATHER_MS;
@@ -95,7 +95,7 @@ export class GroupCommit {
     } catch (thrown) {
       // `close` syncs too and reports its own failure. A failure after `abandon` does not matter.
       if (this.#isClosed) return;
-      onTrouble(thrown instanceof NineError ? thrown : new NineError("EIO", String(thrown)));
+      onError(thrown instanceof NineError ? thrown : new NineError("EIO", String(thrown)));
       nextMs = RETRY_MS;
     }
     if (this.#isClosed) return;

@@ -19,7 +19,7 @@ async function eventsAfter(operations: number, act: (groupCommit: GroupCommit) =
     log: log as unknown as Log,
     gatherMs: 1,
     onSynced: (last) => events.push(`apply ${last}`),
-    onTrouble: assert.ifError,
+    onError: assert.ifError,
   });
   log.last = operations;
   groupCommit.begin();

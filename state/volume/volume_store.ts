@@ -135,13 +135,13 @@ export class VolumeStore {
       },
       behindMax: options.behindMax,
       isFollowed: () => this.#groupCommit.isHurried,
-      onTrouble: (message) => options.onTrouble?.(message),
+      onError: (message) => options.onTrouble?.(message),
     });
     this.#groupCommit = new GroupCommit({
       log,
       gatherMs: options.gatherMs,
       onSynced: (last) => state.say({ kind: "logged", last: openWrites.applicable(last) }),
-      onTrouble: (error) => this.#progress.trouble(error),
+      onError: (error) => this.#progress.reportError(error),
     });
     this.#idleWatch = new IdleWatch({
       state,
@@ -238,7 +238,7 @@ export class VolumeStore {
       isOn: () => this.#view.isThin,
       renew: () => this.#listener.renew(),
       historyBytesMax: () => this.retention.bytesMax,
-      onTrouble: (message) => options.onTrouble?.(message),
+      onError: (message) => options.onTrouble?.(message),
     });
     renewed.subscribe(() => this.thin.renewed());
     this.#listener = new WorkerListener({

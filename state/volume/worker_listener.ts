@@ -95,7 +95,7 @@ export class WorkerListener implements StateWorkerListener {
     if (error.errno === Errno.ENOSPC) space.release("applying");
     progress.unstarted(error);
     this.failAll(error);
-    progress.trouble(error);
+    progress.reportError(error);
     this.#onClosed?.();
   }
 
@@ -194,7 +194,7 @@ export class WorkerListener implements StateWorkerListener {
     } else if (message.kind === "stuck") {
       const error = new NineError(message.errno, message.message);
       if (error.errno === Errno.ENOSPC) space.release("applying");
-      progress.trouble(error);
+      progress.reportError(error);
       shrinker.fail(error);
     } else if (message.kind === "holds") {
       incoming.hold();

@@ -96,13 +96,13 @@ Deno.test("a start without a checkpoint keeps the writes that the database file 
     assert.equal(reader.prepare("SELECT * FROM unsettled").all().length, 1);
     for (let start = 0; start < 2; start++) (await VolumeStore.open(folder, options)).abandon();
     takeBack(folder, `${folder}/damaged`, durable);
-    const troubles: string[] = [];
+    const errors: string[] = [];
     const again = await VolumeStore.open(`${folder}/damaged`, {
-      onTrouble: (reason) => void troubles.push(reason),
+      onTrouble: (reason) => void errors.push(reason),
     });
     const { size } = again.index.node(ino)!;
     await again.close();
-    assert.deepEqual([size, troubles], [40_000, []]);
+    assert.deepEqual([size, errors], [40_000, []]);
   });
 });
 
@@ -238,9 +238,9 @@ Deno.test("a database that cannot be synced is not reported as durable, and is c
 
 Deno.test("damage in the log that is found while the node runs is reported", async () => {
   await inFolder(async (folder) => {
-    const troubles: string[] = [];
-    const onTrouble = (message: string) => troubles.push(message);
-    const store = await VolumeStore.open(folder, { gatherMs: 1e9, onTrouble });
+    const errors: string[] = [];
+    const onError = (message: string) => errors.push(message);
+    const store = await VolumeStore.open(folder, { gatherMs: 1e9, onTrouble: onError });
     createFile(store, "one");
     const ino = createFile(store, "two");
     const { segment, position } = write(store, ino, 0, 5000);
@@ -249,7 +249,7 @@ Deno.test("damage in the log that is found while the node runs is reported", asy
     flip(`${folder}/log/${String(segment).padStart(10, "0")}`, position + 1000);
     await store.caughtUp();
     assert.match(
-      troubles.join(),
+      errors.join(),
       /The 5000 bytes at 0 that operation 3 wrote to file \d+ are damaged in log/,
     );
     assert.ok(store.index.edge(ROOT_INO, "three"));
@@ -265,24 +265,24 @@ Deno.test("writes over a damaged content stay in the log, and other operations a
     settle(store, ino);
     await store.close();
     flip(`${folder}/packs/000001`, 199_000);
-    const troubles: string[] = [];
-    const onTrouble = (message: string) => troubles.push(message);
-    store = await VolumeStore.open(folder, { onTrouble });
+    const errors: string[] = [];
+    const onError = (message: string) => errors.push(message);
+    store = await VolumeStore.open(folder, { onTrouble: onError });
     // An append alone would not need the damaged chunk.
     const place = write(store, ino, 199_999, 11);
     settle(store, ino);
     createFile(store, "other");
     await store.caughtUp();
     assert.match(
-      troubles.join(),
+      errors.join(),
       /The data written to file \d+ stays in the log: Chunk [0-9a-f]+ is damaged/,
     );
     assert.ok(store.index.edge(ROOT_INO, "other"));
     await store.close();
 
-    troubles.length = 0;
-    store = await VolumeStore.open(folder, { onTrouble });
-    assert.match(troubles.join(), /The data written to file \d+ stays in the log/);
+    errors.length = 0;
+    store = await VolumeStore.open(folder, { onTrouble: onError });
+    assert.match(errors.join(), /The data written to file \d+ stays in the log/);
     // The bytes stay in the log until they are settled.
     store.readLogged(place.segment, place.position, new Uint8Array(10));
     assert.equal(store.index.node(ino)!.size, 200_000);
@@ -378,7 +378,7 @@ Deno.test("a damaged document is made anew from the journal, and damaged rows of
     ] as const
   ) {
     await inFolder(async (folder) => {
-      const troubles: string[] = [];
+      const errors: string[] = [];
       let store = await VolumeStore.open(folder, { gatherMs: 0 });
       const ino = createFile(store, "file");
       for (let i = 0; i < files; i++) {
@@ -388,12 +388,12 @@ Deno.test("a damaged document is made anew from the journal, and damaged rows of
       await store.close();
       edit(folder, sql);
       assert.notDeepEqual(verify(folder).problems, []);
-      store = await VolumeStore.open(folder, { onTrouble: (message) => troubles.push(message) });
+      store = await VolumeStore.open(folder, { onTrouble: (message) => errors.push(message) });
       store.append({ kind: "unlink", by: "me", time, ino, parent: ROOT_INO, name: "file", held: false });
       createFile(store, "other");
       // The Worker retries by itself.
       await eventually(() => store.index.edge(ROOT_INO, "other") !== undefined);
-      assert.match(troubles.join(), told);
+      assert.match(errors.join(), told);
       assert.ok(store.index.edge(ROOT_INO, "other"));
       await store.close();
       assert.deepEqual(verify(folder).problems, []);
@@ -419,8 +419,8 @@ Deno.test("if the removal of a reused name is lost, the name leads to the new fi
 
 Deno.test("a failed collection stops nothing else", async () => {
   await inFolder(async (folder) => {
-    const troubles: string[] = [];
-    const store = await VolumeStore.open(folder, { onTrouble: (message) => troubles.push(message) });
+    const errors: string[] = [];
+    const store = await VolumeStore.open(folder, { onTrouble: (message) => errors.push(message) });
     const ino = createFile(store, "file");
     write(store, ino, 0, 10);
     settle(store, ino);
@@ -429,7 +429,7 @@ Deno.test("a failed collection stops nothing else", async () => {
     const { data } = db.prepare("SELECT data FROM node WHERE ino = ?").get(ino) as { data: Uint8Array };
     db.prepare("UPDATE node SET data = x'00' WHERE ino = ?").run(ino);
     await assert.rejects(store.collect(), { errno: Errno.EIO });
-    assert.equal(troubles.length, 1);
+    assert.equal(errors.length, 1);
     assert.equal(store.status().trouble, undefined);
     await store.snapshot("one", "me");
     db.prepare("UPDATE node SET data = ? WHERE ino = ?").run(data, ino);

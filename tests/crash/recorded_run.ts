@@ -111,8 +111,8 @@ export class RecordedRun {
 }
 
 /** Whether it is more than that something was lost which was not synced. */
-export function isDamage(trouble: string): boolean {
-  return !LOST.some((lost) => lost.test(trouble));
+export function isDamage(error: string): boolean {
+  return !LOST.some((lost) => lost.test(error));
 }
 
 /** What the clients see in a volume, which is then left by `isAbandoned` or closed, and verified. */

@@ -22,12 +22,12 @@ export interface VolumeNode {
 
 /** What `CrashWorker` needs of a node, in this process and around a volume in any folder. */
 export async function startVolumeNode(folder: string, options: VolumeStoreOptions = {}): Promise<VolumeNode> {
-  const troubles: string[] = [];
+  const errors: string[] = [];
   const store = await VolumeStore.open(folder, {
     owned: OWNED,
     retention: RETENTION,
     ...options,
-    onTrouble: (message) => troubles.push(message),
+    onTrouble: (message) => errors.push(message),
   });
   const call: RequestContext = { user: root, signal: new AbortController().signal };
   const namespace = new Namespace(OWNED);
@@ -44,7 +44,7 @@ export async function startVolumeNode(folder: string, options: VolumeStoreOption
   return {
     address: served.address,
     store,
-    troubles,
+    troubles: errors,
     async close() {
       await served.close();
       await store.close();

@@ -108,11 +108,11 @@ async function judge(
   wound: Wound,
 ): Promise<{ outcome: Outcome; told: readonly string[] }> {
   const found = verify(folder).problems;
-  const troubles: string[] = [];
+  const errors: string[] = [];
   let store: VolumeStore;
   try {
     store = await within(
-      VolumeStore.open(folder, { onTrouble: (message) => troubles.push(message) }),
+      VolumeStore.open(folder, { onTrouble: (message) => errors.push(message) }),
       "Opening",
     );
   } catch (thrown) {
@@ -136,25 +136,25 @@ async function judge(
   );
   const wrong = wrongIn(answers, from.answers);
   // Past the last sync, damage is what the loss of power would leave; before it, what is left of an operation may tell nothing.
-  const isTorn = troubles.some((trouble) => /^The log ended within/.test(trouble));
+  const isTorn = errors.some((error) => /^The log ended within/.test(error));
   const isLost = wound !== "bit" &&
-    troubles.some((trouble) => /skipped|is lost|gone from the end/.test(trouble));
+    errors.some((error) => /skipped|is lost|gone from the end/.test(error));
   if (victim.startsWith("log/") && wrong !== undefined && isTorn) {
     from.earlier ??= await earlierOf(from.path);
     const [whole] = from.earlier.filter((earlier) => wrongIn(answers, earlier) === undefined);
     assert.ok(whole, `It is as after no operation of the log: ${wrong}`);
-    return { outcome: "earlier", told: troubles };
+    return { outcome: "earlier", told: errors };
   }
-  if (victim.startsWith("log/") && isLost) return { outcome: "earlier", told: troubles };
+  if (victim.startsWith("log/") && isLost) return { outcome: "earlier", told: errors };
   assert.equal(wrong, undefined);
-  const told = [...troubles, ...refused];
+  const told = [...errors, ...refused];
   // Where what is wrong was not durable, it may be what a killed process had not written yet.
   if (told.length > 0 && !victim.startsWith("log/")) {
     assert.ok(found.length > 0, `verify found nothing, and was told: ${told[0]}`);
   }
   if (refused.length > 0) return { outcome: "partly refused", told: refused };
   assert.deepEqual(verify(folder).problems, [], "after it was mended");
-  return { outcome: troubles.length > 0 ? "mended" : "unnoticed", told };
+  return { outcome: errors.length > 0 ? "mended" : "unnoticed", told };
 }
 
 /** The first answer that is neither right nor an error that tells of damage. */

@@ -153,11 +153,11 @@ Deno.test("the audit log leaves the reserve alone, and writes what waited when t
   const { reserve } = roomAt(disk.folder);
   disk.fill(reserve);
   const audit = new AuditLog(`${disk.folder}/audit`);
-  const trouble = new Promise((resolve) => audit.troubled.once(resolve));
+  const error = new Promise((resolve) => audit.troubled.once(resolve));
   for (let i = 0; i < 5000; i++) {
     audit.record({ user: "ann", action: "write", path: `/${i}`, effect: "allow", rule: "r" });
   }
-  assert.equal(await trouble, "ENOSPC");
+  assert.equal(await error, "ENOSPC");
   assert.ok(disk.available > reserve * 0.9, `${disk.available} bytes are left`);
   disk.unfill();
   await audit.close();

@@ -261,8 +261,8 @@ class Nemesis {
   }
 
   #mustHaveNoTrouble(): void {
-    const [trouble] = this.machines.flatMap(({ troubles }) => troubles);
-    if (trouble !== undefined) throw new Error(trouble);
+    const [error] = this.machines.flatMap(({ troubles }) => troubles);
+    if (error !== undefined) throw new Error(error);
   }
 
   #count(name: string): number {

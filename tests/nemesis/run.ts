@@ -13,11 +13,11 @@ const { values } = parseArgs({
 });
 const minutes = Number(values.minutes);
 const seed = Number(values.seed ?? anySeed());
-const trouble = minutes >= 0 && Number.isInteger(seed)
+const error = minutes >= 0 && Number.isInteger(seed)
   ? await nemesisMissing()
   : "--minutes takes a number, and --seed a whole number";
-if (trouble !== undefined) {
-  console.error(trouble);
+if (error !== undefined) {
+  console.error(error);
   Deno.exit(2);
 }
 console.log(`Seed ${seed}, ${minutes} minutes`);

@@ -80,14 +80,14 @@ Deno.test("audit: the chain goes on over rotations, restarts and a torn batch", 
 Deno.test("audit: records wait while they cannot be written, and what is dropped is counted", async () => {
   using folder = tempFolder();
   const log = new AuditLog(`${folder.path}/later/log`);
-  const troubles: string[] = [];
-  log.troubled.subscribe((code) => troubles.push(code));
+  const errors: string[] = [];
+  log.troubled.subscribe((code) => errors.push(code));
   for (let i = 0; i < 150; i++) log.record({ ...ENTRY, effect: "deny" });
   for (let i = 0; i < 10; i++) log.record({ ...ENTRY, path: "x".repeat(2 ** 20) });
   await batch(log, 0);
   Deno.mkdirSync(`${folder.path}/later`);
   await log.close();
-  assert.deepEqual(troubles, ["ENOENT"]);
+  assert.deepEqual(errors, ["ENOENT"]);
   assert.match(stored(log.folder).slice(-300), /"lostRecords":52/);
   assert.partialDeepStrictEqual(await verify(stored(log.folder)), { records: 109, gaps: 1 });
 });

@@ -50,7 +50,7 @@ Deno.test("from a folder to a vault", async (t) => {
     assert.equal(await node.read("/snap/data/imported/f1/old/0.txt"), "unnoticed again");
   });
 
-  const troubles: Record<string, [cause: () => unknown, cure: () => unknown]> = {
+  const errors: Record<string, [cause: () => unknown, cure: () => unknown]> = {
     "is paused": [() => f.order("pause"), () => f.order("resume")],
     "is missing": [
       () => renameSync(f.folder, `${scratch}/away`),
@@ -62,7 +62,7 @@ Deno.test("from a folder to a vault", async (t) => {
       f.write("refused", "by the quota");
     }, () => node.write("/quota/volumes/data/files", "1000\n")],
   };
-  for (const [text, [cause, cure]] of Object.entries(troubles)) {
+  for (const [text, [cause, cure]] of Object.entries(errors)) {
     await t.step(`a folder that ${text} fails the commands, and shows in the reports`, async () => {
       await cause();
       try {

@@ -11,12 +11,12 @@ export default async function desk({ tree: connect, options, stateFolder }: Cont
   appendFileSync(log, "");
   const alarms = () => readFileSync(log, "utf8");
   const seen = new Set(alarms().split("\n").map((line) => line.split(" ")[0]));
-  const troubles = new Map<string, string>();
+  const errors = new Map<string, string>();
   let reports = 0;
 
   async function receive(station: string): Promise<void> {
     await using queue = await tree.open(`/n/${station}/queue/events/receive`, O.RDONLY);
-    troubles.delete(station);
+    errors.delete(station);
     const buffer = new Uint8Array(4096);
     // The next read acknowledges a message, so an alarm is on this disk before the station forgets it.
     for (let offset = 0;;) {
@@ -34,13 +34,13 @@ export default async function desk({ tree: connect, options, stateFolder }: Cont
 
   async function follow(station: string): Promise<never> {
     for (;; await sleep(RETRY_MS)) {
-      await receive(station).catch((error) => troubles.set(station, error.message));
+      await receive(station).catch((error) => errors.set(station, error.message));
     }
   }
 
   for (const station of options.stations as string[]) follow(station);
   return files({
     alarms,
-    status: () => [`reports ${reports}`, ...[...troubles].map((one) => one.join(": "))].join("\n") + "\n",
+    status: () => [`reports ${reports}`, ...[...errors].map((one) => one.join(": "))].join("\n") + "\n",
   });
 }

@@ -8,12 +8,12 @@ const encode = (text: string) => new TextEncoder().encode(text);
 export default async function station({ tree: connect, options, stateFolder }: Context): Promise<FileServer> {
   const tree = await connect();
   const meter = async (register: string) => parseFloat(await tree.readText(`/dev/meter/${register}`));
-  const troubles = new Map<string, string>();
+  const errors = new Map<string, string>();
 
   /** A step that fails, as while the driver restarts, is simply done again. */
   async function every(ms: number, name: string, step: () => Promise<void>): Promise<never> {
     for (;; await sleep(ms)) {
-      await step().then(() => troubles.delete(name), (error) => troubles.set(name, error.message));
+      await step().then(() => errors.delete(name), (error) => errors.set(name, error.message));
     }
   }
 
@@ -52,6 +52,6 @@ export default async function station({ tree: connect, options, stateFolder }: C
   });
 
   return files({
-    status: () => [`sent ${sent}`, ...[...troubles].map((one) => one.join(": "))].join("\n") + "\n",
+    status: () => [`sent ${sent}`, ...[...errors].map((one) => one.join(": "))].join("\n") + "\n",
   });
 }

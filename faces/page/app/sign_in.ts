@@ -2,8 +2,8 @@ import { div, fill, h } from "./base/dom.ts";
 import { signIn } from "./session.ts";
 import { failure, field } from "./parts/controls.ts";
 
-export function signInForm(trouble?: unknown): HTMLElement {
-  const error = div("", trouble !== undefined && failure(trouble));
+export function signInForm(problem?: unknown): HTMLElement {
+  const error = div("", problem !== undefined && failure(problem));
   const token = h("input", {
     type: "password",
     required: true,

@@ -27,7 +27,7 @@ export interface AgreementOptions {
   send(output: Pick<Output, "send" | "publish">): void;
   /** Called when new entries are on disk, before any client is answered. */
   onProgress(final: Final): MaybePromise<void>;
-  onTrouble(thrown: unknown): void;
+  onError(thrown: unknown): void;
 }
 
 /** Drives a replica with a real clock and disk. All that arrives during one sync of the journal shares the next. */
@@ -133,17 +133,17 @@ export class Agreement {
     while (this.#hasNews) {
       await new Promise((next) => setImmediate(next));
       this.#hasNews = false;
-      await this.#drain().catch(this.#options.onTrouble);
+      await this.#drain().catch(this.#options.onError);
     }
     this.#running = undefined;
   }
 
   async #drain(): Promise<void> {
-    const { replica, journal, send, onProgress, onTrouble } = this.#options;
+    const { replica, journal, send, onProgress, onError } = this.#options;
     const output = replica.drain();
     const { final } = replica;
     this.#settled = this.#settled.concat(output.settled);
-    for (const trouble of output.troubles) onTrouble(new NineError("EIO", trouble));
+    for (const error of output.troubles) onError(new NineError("EIO", error));
     try {
       if (output.replaces) await journal.replace(output.write);
       else if (journal.isSpent) await journal.replace(replica.snapshot());
@@ -157,7 +157,7 @@ export class Agreement {
       this.#diskError = undefined;
     } catch (thrown) {
       // Nothing is sent. The replica repeats its messages once a whole journal has been written.
-      onTrouble(
+      onError(
         this.#diskError = new NineError(errnoOf(thrown), `/agreed cannot be written: ${reasonOf(thrown)}`),
       );
       if (this.#isClosed) return;

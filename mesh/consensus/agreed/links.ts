@@ -32,7 +32,7 @@ export class Links {
   constructor(
     readonly mesh: RunningMesh,
     readonly agreement: Agreement,
-    readonly onTrouble: (thrown: unknown) => void,
+    readonly onError: (thrown: unknown) => void,
   ) {
     this.#topics = new Topics({
       gossip: mesh.gossip,
@@ -154,7 +154,7 @@ export class Links {
   }
 
   #report(peer: string, thrown: unknown): void {
-    this.onTrouble(new NineError(errnoOf(thrown), `From ${this.mesh.nameOf(peer)}: ${reasonOf(thrown)}`));
+    this.onError(new NineError(errnoOf(thrown), `From ${this.mesh.nameOf(peer)}: ${reasonOf(thrown)}`));
   }
 }
 

@@ -30,7 +30,7 @@ export interface NodeAgreedOptions {
   onChanged(events: readonly FileEvent[]): void;
   /** Gets what requests to `.rpc` do, as the tree sees only that file. */
   onDeed(deed: Deed, user: User): void;
-  onTrouble(thrown: unknown, path?: string): void;
+  onError(thrown: unknown, path?: string): void;
 }
 
 /** `/agreed` of a node, which stays in the tree when the node joins or leaves a mesh. */
@@ -50,7 +50,7 @@ export class NodeAgreed {
     const folder = new Folder({
       agreement: () => this.#agreement!,
       isAlone: () => this.#links === undefined,
-      onRefused: (path, error) => options.onTrouble(error, `/agreed/${path}`),
+      onRefused: (path, error) => options.onError(error, `/agreed/${path}`),
     });
     this.server = agreedFiles(folder, options.owned, (deed, user) => {
       options.onDeed(deed, user);
@@ -68,7 +68,7 @@ export class NodeAgreed {
 
   /** Shows the mesh's folder from now on, or the node's own. */
   async open(mesh: RunningMesh | undefined): Promise<void> {
-    const { home, onTrouble } = this.#options;
+    const { home, onError } = this.#options;
     await this.close();
     const host = mesh ? meshHost(mesh.kept) : aloneHost();
     const { journal, replica, isFresh } = await this.#read(host, agreedJournal(home, mesh?.kept.key));
@@ -77,11 +77,11 @@ export class NodeAgreed {
       host,
       replica,
       journal,
-      onTrouble,
+      onError,
       send: (output) => links?.send(output),
       onProgress: (final) => this.#tell(final),
     });
-    const links = mesh && new Links(mesh, agreement, onTrouble);
+    const links = mesh && new Links(mesh, agreement, onError);
     this.#agreement = agreement;
     this.#links = links;
     if (brought) resetVoters(agreement, mesh!.kept, undefined, brought);
@@ -149,7 +149,7 @@ export class NodeAgreed {
   async #read(host: Host, path: string) {
     const journal = new Journal(path);
     const { entries, isFresh, damage } = await journal.read();
-    if (damage) this.#options.onTrouble(new NineError("EIO", damage));
+    if (damage) this.#options.onError(new NineError("EIO", damage));
     if (isFresh) entries.push({ kind: "key", secret: host.newSecret(), beganEra: true });
     return { journal, isFresh, replica: new Replica(host, entries) };
   }
@@ -166,23 +166,23 @@ export class NodeAgreed {
 
   /** Reports the ends of locks and jobs that their commands left in the home while this node did not answer. */
   #reportEnds(): void {
-    const { home, onTrouble } = this.#options;
+    const { home, onError } = this.#options;
     try {
       for (const { read, remove } of keptLeaseEnds(home)) {
         try {
-          this.#agreement!.submit({ ...read(), kind: "release" }).outcome.then(remove).catch(onTrouble);
+          this.#agreement!.submit({ ...read(), kind: "release" }).outcome.then(remove).catch(onError);
         } catch (thrown) {
-          onTrouble(thrown);
+          onError(thrown);
           if (thrown instanceof SyntaxError || errnoOf(thrown) === Errno.EINVAL) remove();
         }
       }
     } catch (thrown) {
-      onTrouble(thrown);
+      onError(thrown);
     }
   }
 
   #tell({ ledger }: Final): Promise<void> | undefined {
-    const { owned, onChanged, onPolicies, onTrouble } = this.#options;
+    const { owned, onChanged, onPolicies, onError } = this.#options;
     const before = this.#told;
     this.#told = ledger;
     if (ledger !== before) this.progressed.emit();
@@ -209,6 +209,6 @@ export class NodeAgreed {
     for (const [path, { data }] of ledger.all("files")) {
       if (isPolicy(path) && data !== undefined) texts.set(path.split("/")[1], Buffer.from(data, "base64"));
     }
-    return onPolicies(texts).catch(onTrouble);
+    return onPolicies(texts).catch(onError);
   }
 }

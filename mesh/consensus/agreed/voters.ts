@@ -30,22 +30,22 @@ export function votersStatus({ replica }: Agreement, kept: StoredMembership): Vo
   const tolerates = toleranceOf(voters.length);
   const missing = voters.filter(({ isReached }) => !isReached).map(({ name }) => name);
   const reset = needOfReset(replica);
-  let trouble: string | undefined;
-  if (kept.self?.removed) trouble = "This node is removed from the mesh, so it reaches no voter";
+  let error: string | undefined;
+  if (kept.self?.removed) error = "This node is removed from the mesh, so it reaches no voter";
   else if (kept.self?.role === "relay") {
-    trouble = "This node takes no part in /agreed, so it does not know the voters: ask a member";
+    error = "This node takes no part in /agreed, so it does not know the voters: ask a member";
   } else if (!replica.hasEra) {
-    trouble = `Era ${kept.membership.era?.number ?? 0} stands, and no member in reach has its state`;
-  } else if (reset) trouble = `Nothing becomes final: ${reset}`;
+    error = `Era ${kept.membership.era?.number ?? 0} stands, and no member in reach has its state`;
+  } else if (reset) error = `Nothing becomes final: ${reset}`;
   else if (missing.length > tolerates.away) {
-    trouble = `Nothing becomes final: it takes ${quorum} of ${voters.length} voters; missing: ${
+    error = `Nothing becomes final: it takes ${quorum} of ${voters.length} voters; missing: ${
       missing.join(", ")
     }. If they are lost for good: lux9 mesh voters --reset`;
   } else if (!replica.isVoting && ledger.voters.some(({ member }) => member === kept.key)) {
-    trouble = "This node votes again once other members have told it what it may have forgotten";
+    error = "This node votes again once other members have told it what it may have forgotten";
   }
   const hasOthers = kept.members.filter(({ role }) => role !== "relay").length > 1;
-  const warning = voters.length === 1 && hasOthers && !trouble &&
+  const warning = voters.length === 1 && hasOthers && !error &&
     `${voters[0].name} is the only voter: while it sleeps or is away, no node gets or keeps a lock. ` +
       "Let machines that are always on vote: lux9 mesh voters add NODE";
   return {
@@ -54,7 +54,7 @@ export function votersStatus({ replica }: Agreement, kept: StoredMembership): Vo
     voters,
     quorum,
     tolerates,
-    ...trouble && { trouble },
+    ...error && { trouble: error },
     ...reset && { needsReset: true },
     ...warning && { warning },
   };

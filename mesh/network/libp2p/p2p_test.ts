@@ -38,7 +38,7 @@ async function unlink(from: TestPeer, to: TestPeer): Promise<void> {
   await until("neither end has the link", () => !to.p2p.links.has(from.key) && !from.p2p.links.has(to.key));
 }
 
-const troublesOf = ({ reports }: TestPeer) => reports.join("\n");
+const errorsOf = ({ reports }: TestPeer) => reports.join("\n");
 
 Deno.test("P2p", async (t) => {
   await using b = testPeer();
@@ -51,7 +51,7 @@ Deno.test("P2p", async (t) => {
     await assert.rejects(a.p2p.dial(b.key, [b.address]), { errno: Errno.EACCES, message: /as a member/ });
     await until(
       "it is shown",
-      () => troublesOf(b).includes(`${a.key}: Refused a libp2p connection`),
+      () => errorsOf(b).includes(`${a.key}: Refused a libp2p connection`),
     );
     assert.equal(b.p2p.links.size + a.p2p.links.size, 0);
     allowAll(a, b, c);
@@ -100,7 +100,7 @@ Deno.test("P2p", async (t) => {
     assert.deepEqual([atA, atB, atC], [[], ["ignore this", "reject this", "one", "two"], ["one", "two"]]);
     await until(
       "it is shown",
-      () => /forwarded invalid gossip on the topic news: that was dropped/.test(troublesOf(b)),
+      () => /forwarded invalid gossip on the topic news: that was dropped/.test(errorsOf(b)),
     );
     assert.throws(() => a.p2p.publish("news", new Uint8Array(1 << 20)), { errno: Errno.EMSGSIZE });
   });
@@ -151,7 +151,7 @@ Deno.test("P2p", async (t) => {
     assert.equal(await stream.read(new Uint8Array(1)), null);
     assert.equal(b.streams.pop()!.stream.isClosed, true);
     assert.equal(a.unlinks.at(-1)!.isSilent, false);
-    assert.match(troublesOf(b), /The libp2p Worker ended: killed on request/);
+    assert.match(errorsOf(b), /The libp2p Worker ended: killed on request/);
     await Promise.all([link(a, b), link(b, c)]);
     a.say("news", "three");
     await until("it has come", () => atC.includes("three"));
@@ -163,6 +163,6 @@ Deno.test("P2p", async (t) => {
     assert.deepEqual([...b.p2p.links.keys()], [c.key]);
     await until("it has noticed", () => !a.p2p.links.has(b.key));
     await assert.rejects(a.p2p.dial(b.key, [b.address]), { errno: Errno.EACCES });
-    await until("it is shown", () => troublesOf(b).includes("it is no member"));
+    await until("it is shown", () => errorsOf(b).includes("it is no member"));
   });
 });

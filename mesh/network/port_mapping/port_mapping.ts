@@ -12,7 +12,7 @@ export interface PortMappingOptions {
   /** This node's addresses now, `tcp!host!port`. */
   addresses(): readonly string[];
   /** Called when the mapping fails, or fails for another reason. */
-  onTrouble(reason: string): void;
+  onError(reason: string): void;
 }
 
 /** The interval at which the router is asked whether it still has the mapping. */
@@ -60,7 +60,7 @@ export class PortMapping {
       const mapping = withPublicAddress(await this.#ask(this.#endpoints()));
       if (this.#isClosed) return {};
       const { trouble } = mapping;
-      if (trouble !== undefined && trouble !== this.#mapping.trouble) this.#options.onTrouble(trouble);
+      if (trouble !== undefined && trouble !== this.#mapping.trouble) this.#options.onError(trouble);
       this.#failures = trouble === undefined ? 0 : this.#failures + 1;
       clearTimeout(this.#timer);
       this.#timer = setTimeout(() => this.check(), trouble ? backOffMs(RETRY, this.#failures) : CHECK_MS);

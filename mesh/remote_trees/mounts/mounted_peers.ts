@@ -12,7 +12,7 @@ export class MountedPeers implements MeshPart {
   readonly #mesh: RunningMesh;
   readonly #exports: Exports;
   readonly #trees: PeerTrees;
-  readonly #onTrouble: (about: string, reason: string) => void;
+  readonly #onError: (about: string, reason: string) => void;
   readonly #shown = new Set<Key>();
   readonly #startedMs = Date.now();
 
@@ -20,14 +20,14 @@ export class MountedPeers implements MeshPart {
     node: PeerHost,
     mesh: RunningMesh,
     exports: Exports,
-    onTrouble: (about: string, reason: string) => void,
+    onError: (about: string, reason: string) => void,
   ) {
     this.#node = node;
     this.#mesh = mesh;
     this.#exports = exports;
-    this.#onTrouble = onTrouble;
+    this.#onError = onError;
     this.#trees = peerTrees(node, (name, by) => {
-      onTrouble(name, `/n/${name} is ${by}, as lux9.yaml says: the tree of the node ${name} is not shown`);
+      onError(name, `/n/${name} is ${by}, as lux9.yaml says: the tree of the node ${name} is not shown`);
     });
   }
 
@@ -43,7 +43,7 @@ export class MountedPeers implements MeshPart {
       this.#shown.add(key);
       const connect = (signal: AbortSignal) => this.#mesh.connect(key, "9p", signal);
       this.#trees.add({ key, name, connect, presence: () => this.#presence(key) })
-        .catch((thrown) => this.#onTrouble(name, `/n/${name} cannot be mounted: ${reasonOf(thrown)}`));
+        .catch((thrown) => this.#onError(name, `/n/${name} cannot be mounted: ${reasonOf(thrown)}`));
     }
   }
 

@@ -42,7 +42,7 @@ export interface AntiEntropyOptions {
   /** An exchange without progress for this long is restarted over a new connection; 60 s by default. */
   readonly stallMs?: number;
   /** Called when something fails with a peer, but not again for the same reason. */
-  onTrouble?(peer: PeerIdentity, reason: string): void;
+  onError?(peer: PeerIdentity, reason: string): void;
   /** Called when exchanges with a peer have failed for a while, and when they work again. */
   onLastingFailure?(key: string, news: string): void;
 }
@@ -104,7 +104,7 @@ export class AntiEntropy implements Disposable {
       connect: (peer, signal) => overlay!.connect(peer, signal),
       serve: (peer, stream) => this.meet(peer, stream, { isDialled: true }),
       onFailed: (peer, { reason, isPaused }, isNew) => {
-        if (reason !== undefined && isNew) options.onTrouble?.(peer, reason);
+        if (reason !== undefined && isNew) options.onError?.(peer, reason);
         this.#schedule.failed(peer.key, performance.now(), isPaused);
         this.#chooseConfirmers();
         this.#runDue();
@@ -124,7 +124,7 @@ export class AntiEntropy implements Disposable {
       stallMs: options.stallMs,
       has: () => this.#has,
       isActive: (key) => this.#schedule.isActive(key),
-      onSilent: (met, reason) => this.#trouble(met, reason),
+      onSilent: (met, reason) => this.#reportError(met, reason),
     });
     this.#confirmation = new StateConfirmation({
       store,
@@ -132,7 +132,7 @@ export class AntiEntropy implements Disposable {
         for (const met of this.#met) this.#confirm(met);
       },
       onDenied: ({ from, deniedBy }) =>
-        this.#options.onTrouble?.(
+        this.#options.onError?.(
           options.self,
           `The state of this copy came from ${from}, and ${deniedBy} has something else: subscribe anew`,
         ),
@@ -203,7 +203,7 @@ export class AntiEntropy implements Disposable {
     return this.#isClosed;
   }
 
-  /** Serves a stream to a peer until it ends: anti-entropy, or the peer's first copy. Protocol violations go to `onTrouble`. */
+  /** Serves a stream to a peer until it ends: anti-entropy, or the peer's first copy. Protocol violations go to `onError`. */
   async meet(peer: PeerIdentity, stream: Duplex, origin: StreamOrigin = {}): Promise<void> {
     const link = new PeerLink(stream, () => this.#options.bytesPerSecond?.(peer));
     if (this.#isClosed) return link.close();
@@ -240,7 +240,7 @@ export class AntiEntropy implements Disposable {
       onTree: (tree) => {
         this.#schedule.used(peer.key, performance.now());
         this.#confirmation.heard(met.asked, tree, this.#isAuthority(peer))
-          .then(() => this.#chooseConfirmers(), (thrown) => this.#trouble(met, reasonOf(thrown)));
+          .then(() => this.#chooseConfirmers(), (thrown) => this.#reportError(met, reasonOf(thrown)));
       },
       onOpen: (open) => this.#requests.answer(met, open, leads),
     });
@@ -249,7 +249,7 @@ export class AntiEntropy implements Disposable {
       await connection.serve();
     } catch (thrown) {
       // Only protocol violations are reported, not lost connections.
-      if (errnoOf(thrown) === Errno.EINVAL) this.#trouble(met, reasonOf(thrown));
+      if (errnoOf(thrown) === Errno.EINVAL) this.#reportError(met, reasonOf(thrown));
     } finally {
       this.#left(met, connection);
     }
@@ -515,7 +515,7 @@ export class AntiEntropy implements Disposable {
     const reason = whyNotDone(outcome);
     const isStalled = outcome.stalledMs !== undefined;
     const isConnected = met.connections.some(({ isGone }) => !isGone);
-    if (reason !== undefined && (isConnected || isStalled)) this.#trouble(met, reason);
+    if (reason !== undefined && (isConnected || isStalled)) this.#reportError(met, reason);
     if (has !== undefined) this.#failures.succeeded(met.peer.key);
     else if ((isConnected || isStalled) && outcome.peer.failed !== "later") {
       this.#failures.failed(met.peer.key, reason ?? met.reason, performance.now());
@@ -543,9 +543,9 @@ export class AntiEntropy implements Disposable {
     this.#ended(met, outcome, turn);
   }
 
-  #trouble(met: ConnectedPeer, reason: string): void {
+  #reportError(met: ConnectedPeer, reason: string): void {
     if (met.reason === reason) return;
     met.reason = reason;
-    this.#options.onTrouble?.(met.peer, reason);
+    this.#options.onError?.(met.peer, reason);
   }
 }

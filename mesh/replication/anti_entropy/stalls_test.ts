@@ -11,8 +11,8 @@ Deno.test("an exchange whose store never gets ready is reported, and goes on ove
       b.store.exchange = () => new Promise(() => {});
       put(a.store, "file", "contents");
       connect(nodes, 0, 1);
-      const troubles = () => [...a.troubles, ...b.troubles].join("\n");
-      await until("it is reported", () => /made no progress for \d+ s/.test(troubles()));
+      const errors = () => [...a.troubles, ...b.troubles].join("\n");
+      await until("it is reported", () => /made no progress for \d+ s/.test(errors()));
       await until("the connection is closed", () => nodes.every(({ copies }) => copies.peers().length === 0));
       assert.equal(get(b.store, "file"), undefined);
 

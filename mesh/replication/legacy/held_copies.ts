@@ -6,7 +6,7 @@ export interface HeldCopiesOptions {
   readonly self: Key;
   /** Dials a holder, and serves the stream until it ends. */
   hold(key: Key, signal: AbortSignal): Promise<void>;
-  onTrouble(key: Key, reason: string): void;
+  onError(key: Key, reason: string): void;
 }
 
 /** Keeps a stream for one volume to each old holder. Such a node dials only higher keys, and only to hold the stream. */
@@ -14,10 +14,10 @@ export class HeldCopies {
   readonly #self: Key;
   readonly #redial: Redial;
 
-  constructor({ self, hold, onTrouble }: HeldCopiesOptions) {
+  constructor({ self, hold, onError }: HeldCopiesOptions) {
     this.#self = self;
     this.#redial = new Redial((key, signal) =>
-      hold(key, signal).catch((thrown) => void (signal.aborted || onTrouble(key, reasonOf(thrown))))
+      hold(key, signal).catch((thrown) => void (signal.aborted || onError(key, reasonOf(thrown))))
     );
   }
 

@@ -26,7 +26,7 @@ export interface FetchOptions {
   /** Called with the reason for a delay. The attempts go on. */
   onReason(reason: string): void;
   /** A member sent wrong contents. */
-  onTrouble(node: string, reason: string): void;
+  onError(node: string, reason: string): void;
 }
 
 const FIRST_MS = 300;
@@ -41,14 +41,14 @@ const HOLDERS_MAX = 4;
 
 /** Makes the first copy of a shared volume from any connected member that has a replica. Retries until it is complete. */
 export async function fetchFirstCopy(
-  { host, mesh, id, name, signal, transfers, isHere, onReason, onTrouble, ...options }: FetchOptions,
+  { host, mesh, id, name, signal, transfers, isHere, onReason, onError, ...options }: FetchOptions,
 ): Promise<void> {
   const folder = host.folderOf(name);
   const connect = async ({ key, name }: Member) =>
     transfers.counted(name, await mesh.connect(key, `sync ${id}`, signal));
   const holderOf = (member: Member) => ({
     connect: () => connect(member),
-    onRefused: (reason: string) => onTrouble(member.name, reason),
+    onRefused: (reason: string) => onError(member.name, reason),
   });
   // In every other round the source sends everything itself. That works even if no replica has some chunk undamaged.
   let isAlone = true;
@@ -107,7 +107,7 @@ export async function fetchFirstCopy(
             : `${node}: ${reasonOf(thrown)}`,
         );
         if (errnoOf(thrown) !== Errno.ETIMEDOUT) continue;
-        onTrouble(node, reasonOf(thrown));
+        onError(node, reasonOf(thrown));
         stallMs = backOffMs({ firstMs: STALL_MS, lastMs: STALL_MS_MAX }, ++stalls + 1);
       }
     }

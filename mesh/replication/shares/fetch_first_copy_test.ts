@@ -26,7 +26,7 @@ Deno.test("a first copy ends when an attempt that was given up has finished all 
     signal: AbortSignal.timeout(20_000),
     isHere: () => Promise.resolve(attempts > 0),
     onReason() {},
-    onTrouble() {},
+    onError() {},
   } as unknown as FetchOptions);
   assert.equal(attempts, 1);
 });

@@ -16,7 +16,7 @@ export interface HeadsGossipOptions {
   /** The holders that may read this node's heads of a share now. */
   recipientsOf(share: OperationId): readonly Key[];
   onHeads(author: Key, heads: Heads): void;
-  onTrouble(reason: string): void;
+  onError(reason: string): void;
 }
 
 /** Publishes the heads after this node's changes, and passes on those of other members. */
@@ -49,7 +49,7 @@ export class HeadsGossip implements Disposable {
     }, PUBLISH_MS).unref();
     this.#recent.set(share, { timer });
     // The exchanges with the neighbours begin first.
-    setTimeout(() => this.#send(heads).catch((thrown) => this.#options.onTrouble(reasonOf(thrown))), 0);
+    setTimeout(() => this.#send(heads).catch((thrown) => this.#options.onError(reasonOf(thrown))), 0);
   }
 
   [Symbol.dispose](): void {

@@ -31,7 +31,7 @@ function meshOf(roles: readonly Role[]) {
       },
       recipientsOf: () => [members[1].key],
       onHeads: (_, { has }) => node.heard.push(has),
-      onTrouble: assert.fail,
+      onError: assert.fail,
     });
     return Object.assign(node, { gossip });
   });

@@ -45,7 +45,7 @@ export interface MeshVolumeOptions {
   /** Called with the heads after a change that was made here. */
   onLocalChange(has: string): void;
   /** Called when something fails with a member's replica. */
-  onTrouble(node: string, reason: string): void;
+  onError(node: string, reason: string): void;
 }
 
 /** This node's open replica of a shared volume. It tells its `AntiEntropy` which holders are there, and who may connect. */
@@ -63,7 +63,7 @@ export class MeshVolume {
   #allowed: Membership | undefined;
 
   constructor(options: MeshVolumeOptions) {
-    const { mesh, store, onTrouble } = this.#options = options;
+    const { mesh, store, onError } = this.#options = options;
     this.store = store;
     const { key, name } = mesh.kept.self!;
     this.#antiEntropy = new AntiEntropy({
@@ -91,7 +91,7 @@ export class MeshVolume {
         const shared = membership.volumes.get(options.id);
         return shared !== undefined && isAuthority(membership, shared, key);
       },
-      onTrouble: (peer, reason) => onTrouble(peer.name, reason),
+      onError: (peer, reason) => onError(peer.name, reason),
     });
     this.#heldCopies = new HeldCopies({
       self: key,
@@ -99,7 +99,7 @@ export class MeshVolume {
         const peer = { key, name: mesh.nameOf(key) };
         await this.#antiEntropy.meet(peer, await this.#connect(key, signal), { isHeld: true });
       },
-      onTrouble: (key, reason) => onTrouble(mesh.nameOf(key), reason),
+      onError: (key, reason) => onError(mesh.nameOf(key), reason),
     });
   }
 

@@ -42,7 +42,7 @@ export interface MeshVolumesOptions {
   /** Whether a member has attested at that level. `changed` is called when an answer changes. */
   meets(member: Key, level: AttestationLevel): boolean;
   /** Called for a failure in the background. `about` is a member's name, or "mesh". */
-  onTrouble(about: string, reason: string): void;
+  onError(about: string, reason: string): void;
 }
 
 /** The volumes that the mesh shares, and this node's open and pending replicas of them. */
@@ -80,7 +80,7 @@ export class MeshVolumes implements MeshPart {
       mesh: options.mesh,
       recipientsOf: (id) => this.#open.get(id)?.recipients ?? [],
       onHeads: (author, { share, has }) => this.#open.get(share)?.gossiped(author, has),
-      onTrouble: (reason) => options.onTrouble("mesh", reason),
+      onError: (reason) => options.onError("mesh", reason),
     });
     this.#tellPolicies();
   }
@@ -314,7 +314,7 @@ export class MeshVolumes implements MeshPart {
 
   take({ kind, duplex }: PeerStream, member: Member): boolean {
     const copy = kind.startsWith("sync ") ? this.#open.get(kind.slice("sync ".length)) : undefined;
-    copy?.meet(member, duplex).catch((thrown) => this.#options.onTrouble(member.name, reasonOf(thrown)));
+    copy?.meet(member, duplex).catch((thrown) => this.#options.onError(member.name, reasonOf(thrown)));
     return copy !== undefined;
   }
 
@@ -486,8 +486,8 @@ export class MeshVolumes implements MeshPart {
 
   #start(id: OperationId, wanted: Wanted): void {
     if (this.#open.has(id) || this.#pending.has(id)) return;
-    const onTrouble = (about: string, reason: string) =>
-      this.#options.onTrouble(about, `The volume ${wanted.name}: ${reason}`);
+    const onError = (about: string, reason: string) =>
+      this.#options.onError(about, `The volume ${wanted.name}: ${reason}`);
     const transfers = this.#transfers.get(id) ?? new Transfers();
     this.#transfers.set(id, transfers);
     const coming = new PendingVolume({
@@ -495,7 +495,7 @@ export class MeshVolumes implements MeshPart {
       id,
       wanted,
       transfers,
-      onTrouble,
+      onError,
       claim: (secret) => this.#claim(copyKey(secret)),
       onOpen: (store) => {
         const { kept } = this.#mesh;
@@ -513,7 +513,7 @@ export class MeshVolumes implements MeshPart {
           transfers,
           isPaused,
           maySync,
-          onTrouble,
+          onError,
           folders: async () => await this.#host.foldersOf?.(wanted.name) ?? [],
           onLocalChange: (has) => this.#heads.publish({ share: id, has }),
         });
@@ -524,7 +524,7 @@ export class MeshVolumes implements MeshPart {
       },
     });
     this.#pending.set(id, coming);
-    coming.run().catch((thrown) => onTrouble("mesh", reasonOf(thrown)));
+    coming.run().catch((thrown) => onError("mesh", reasonOf(thrown)));
   }
 
   #tellPolicies(): void {

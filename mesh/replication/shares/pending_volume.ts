@@ -28,7 +28,7 @@ export interface PendingVolumeOptions {
   /** Called when the replica is open and mounted. If this throws, everything is tried again. */
   onOpen(store: VolumeStore): void;
   /** Called for a failure. `about` is a member's name, or "mesh". */
-  onTrouble(about: string, reason: string): void;
+  onError(about: string, reason: string): void;
 }
 
 /** A replica that is not open yet: it is being opened, or its first copy is arriving. */
@@ -52,7 +52,7 @@ export class PendingVolume {
       } catch (thrown) {
         if (signal.aborted) return;
         this.reason = reasonOf(thrown);
-        this.#options.onTrouble("mesh", this.reason);
+        this.#options.onError("mesh", this.reason);
         await pause(backOffMs({ firstMs: AGAIN_MS, lastMs: AGAIN_MS_MAX }, tries), signal);
       }
     }
@@ -63,7 +63,7 @@ export class PendingVolume {
   }
 
   async #open(signal: AbortSignal): Promise<void> {
-    const { host, mesh, id, wanted, transfers, claim, onTrouble } = this.#options;
+    const { host, mesh, id, wanted, transfers, claim, onError } = this.#options;
     const { name, at, contents, isPaused, isReceiveOnly = false } = wanted;
     const { volume } = mesh.kept.membership.volumes.get(id)!;
     if (!await isCopyHere(host, name, volume)) {
@@ -77,7 +77,7 @@ export class PendingVolume {
         contents,
         signal,
         transfers,
-        onTrouble,
+        onError,
         namesFirst: wanted.isThin ? "always" : wanted.namesFirst,
         isHere: () => isCopyHere(host, name, volume),
         onProgress: (progress) => {

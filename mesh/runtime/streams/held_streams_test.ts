@@ -22,7 +22,7 @@ function pair() {
       isLegacy: () => false,
       about: () => ({ protocol: 1, version: "1", addresses: [] }),
       onAbout() {},
-      onTrouble() {},
+      onError() {},
     })
   );
   const [low, high] = members.map(({ key: own }, at) => {

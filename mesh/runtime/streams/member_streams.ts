@@ -30,7 +30,7 @@ export interface MemberStreamsOptions {
   /** Whether a member is refused for its version. Only operations pass, since a revocation must not wait for an upgrade. */
   isOutdated?(key: Key): boolean;
   /** Called when a member's message was refused. */
-  onTrouble(key: Key, reason: string): void;
+  onError(key: Key, reason: string): void;
   /** Called when the stream to a member has begun or ended. */
   onStream?(key: Key): void;
   /** Takes bytes of the protocol of `/agreed`, and resolves when more may be read. */
@@ -71,7 +71,7 @@ export class MemberStreams {
 
   /** Serves a stream until it ends, or the signal aborts. A newer stream replaces an older one, which may hang. */
   async talk(key: Key, duplex: Duplex, signal?: AbortSignal): Promise<void> {
-    const { kept, onTrouble } = this.#options;
+    const { kept, onError } = this.#options;
     if (signal?.aborted) return duplex.close();
     const stream = new FrameStream(duplex, MESSAGE_BYTES_MAX);
     using _listener = onAbort(signal, () => stream.close());
@@ -88,7 +88,7 @@ export class MemberStreams {
       else if (kind === MEMBER.operations) {
         const { replies, added, refused } = kept.receive(payload);
         for (const reply of replies) send(MEMBER.operations, reply);
-        if (refused.length > 0) onTrouble(key, refused[0]);
+        if (refused.length > 0) onError(key, refused[0]);
         if (added.length > 0 && added.length <= WRITTEN_MAX && this.#options.isLegacy(key)) {
           this.#gossip.publish(added.filter(({ author }) => author === key));
         }
@@ -105,7 +105,7 @@ export class MemberStreams {
         else await budget.spend(() => take(frame));
       }
     } catch (thrown) {
-      if (!stream.isClosed) onTrouble(key, reasonOf(thrown));
+      if (!stream.isClosed) onError(key, reasonOf(thrown));
     } finally {
       stream.close();
       for (const ping of this.#pings.values()) if (ping.stream === stream) ping.end(false);

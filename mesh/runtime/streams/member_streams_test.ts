@@ -16,7 +16,7 @@ interface Node {
 }
 
 function node(kept: StoredMembership): Node {
-  const troubles: string[] = [];
+  const errors: string[] = [];
   const versions = new Map<Key, string>();
   const talks = new MemberStreams({
     kept,
@@ -24,9 +24,9 @@ function node(kept: StoredMembership): Node {
     isLegacy: () => false,
     about: () => ({ protocol: 1, version: "1.2.3", addresses: [] }),
     onAbout: (key, { version }) => void versions.set(key, version),
-    onTrouble: (_, reason) => void troubles.push(reason),
+    onError: (_, reason) => void errors.push(reason),
   });
-  return { kept, talks, troubles, versions };
+  return { kept, talks, troubles: errors, versions };
 }
 
 function twoNodes(): [Node, Node] {

@@ -308,8 +308,8 @@ export class Keeper {
 
   async #tidy(): Promise<void> {
     const { versions, say } = this.#options;
-    const trouble = await versions.tidy(this.#state, this.#folderOf());
-    if (trouble !== undefined) say(`Old versions stay in ${versions.path}: ${trouble}`);
+    const error = await versions.tidy(this.#state, this.#folderOf());
+    if (error !== undefined) say(`Old versions stay in ${versions.path}: ${error}`);
   }
 
   async #loadCurrent(): Promise<KeptNode> {

@@ -14,14 +14,14 @@ interface Opened {
 export class Disk implements DataFile<Opened> {
   readonly reads = "finite";
   readonly mode: number;
-  #trouble: string | undefined;
+  #lastError: string | undefined;
   /** All writers share it, since the kernel gives a disk exclusively only once. */
   #writable: Opened | undefined;
 
   constructor(
     readonly path: string,
     readonly mayWrite: boolean,
-    readonly setTrouble: (trouble: string | undefined) => void,
+    readonly setTrouble: (error: string | undefined) => void,
   ) {
     this.mode = mayWrite ? 0o644 : 0o444;
     this.size();
@@ -32,16 +32,16 @@ export class Disk implements DataFile<Opened> {
     try {
       const fd = openDevice(this.path, OPEN.RDONLY);
       try {
-        this.#trouble = undefined;
+        this.#lastError = undefined;
         return this.#sizeOf(fd);
       } finally {
         c.close(fd);
       }
     } catch (thrown) {
-      this.#trouble = reasonOf(thrown);
+      this.#lastError = reasonOf(thrown);
       return 0;
     } finally {
-      this.setTrouble(this.#trouble);
+      this.setTrouble(this.#lastError);
     }
   }
 
@@ -94,7 +94,7 @@ export class Disk implements DataFile<Opened> {
 
   status(): Fields {
     const sizeBytes = this.size();
-    return { ...stateOf(this.#trouble), device: this.path, sizeBytes, write: this.mayWrite };
+    return { ...stateOf(this.#lastError), device: this.path, sizeBytes, write: this.mayWrite };
   }
 
   #release(opened: Opened): void {

@@ -22,12 +22,16 @@ const TEN = "010302000a3843";
 const ELEVEN = "010302000bf983";
 
 async function started(options: Omit<ModbusOptions, "registers">) {
-  const troubles: (string | undefined)[] = [];
+  const errors: (string | undefined)[] = [];
   const tree = await connect(modbus, {
     options: { ...options, registers },
-    setTrouble: (text) => troubles.push(text),
+    setTrouble: (text) => errors.push(text),
   });
-  return { tree, troubles, [Symbol.asyncDispose]: () => stop().then(() => tree[Symbol.asyncDispose]()) };
+  return {
+    tree,
+    troubles: errors,
+    [Symbol.asyncDispose]: () => stop().then(() => tree[Symbol.asyncDispose]()),
+  };
 }
 
 /** Answers each request with the next reply, and records it. */

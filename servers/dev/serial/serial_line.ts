@@ -40,7 +40,7 @@ export class SerialLine implements DataFile<Handle> {
   readonly #counts = { receivedBytes: 0, sentBytes: 0, lostBytes: 0 };
   #writer: Writer | undefined;
 
-  constructor(path: string, settings: LineSettings, setTrouble: (trouble: string | undefined) => void) {
+  constructor(path: string, settings: LineSettings, setTrouble: (error: string | undefined) => void) {
     this.port = new Port(path, settings, {
       onBytes: (bytes) => {
         this.#counts.receivedBytes += bytes.length;

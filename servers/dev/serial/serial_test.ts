@@ -19,20 +19,20 @@ Deno.test("serial: readers, one writer, settings and unplugging", async (t) => {
   cleanUp.defer(() => Deno.remove(stateFolder, { recursive: true }));
   cleanUp.defer(stop);
   const device = `${stateFolder}/tty`;
-  let trouble: string | undefined;
+  let error: string | undefined;
   const start = async (line: string) =>
     cleanUp.use(
-      await connect(serial, { stateFolder, options: { device, line }, setTrouble: (text) => trouble = text }),
+      await connect(serial, { stateFolder, options: { device, line }, setTrouble: (text) => error = text }),
     );
   let tree = await start("b4800");
   const status = async () => JSON.parse(await tree.readText("/status.json"));
   using pty = new Pty();
 
   await t.step("it waits for its device", async () => {
-    assert.match(trouble!, /is not there/);
+    assert.match(error!, /is not there/);
     await assert.rejects(tree.open("/data"), { code: "ENODEV" });
     await Deno.symlink(pty.path, device);
-    await until("the line is open", () => trouble === undefined);
+    await until("the line is open", () => error === undefined);
     assert.equal((await status()).line, "b4800 l8 pn s1 m0");
     assert.deepEqual(await Array.fromAsync(tree.list("/"), ({ name }) => name), [
       "ctl",

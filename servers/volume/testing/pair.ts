@@ -29,10 +29,10 @@ export async function withPair(
   try {
     const [first, second] = ["a", "b"].map((name) => join(folder, name));
     const open = async (folder: string): Promise<Side> => {
-      const onTrouble = (message: string) => {
+      const onError = (message: string) => {
         throw new Error(message);
       };
-      const store = await VolumeStore.open(folder, { onTrouble });
+      const store = await VolumeStore.open(folder, { onTrouble: onError });
       const server = volume(store);
       return { server, root: now(server.attach("", call)), store };
     };

@@ -50,7 +50,7 @@ export interface RunningFolder {
 }
 
 export interface MainCalls {
-  troubled(name: string, trouble: string | undefined): void;
+  troubled(name: string, error: string | undefined): void;
   reportChanged(name: string): void;
 }
 
@@ -113,7 +113,7 @@ export class FolderRunner {
     } else this.#startInWorker(started);
 
     const sync = (): Remote<FolderSync> => {
-      if (this.#calls === undefined) throw new NineError("EIO", this.#workerTrouble());
+      if (this.#calls === undefined) throw new NineError("EIO", this.#workerError());
       return this.#calls.remote<FolderSync>(name);
     };
     let changes: [string, boolean][] = [];
@@ -146,7 +146,7 @@ export class FolderRunner {
       await started.tree.close();
       if (this.#started.size === 0) await this.close();
     };
-    const troubleOf = () => this.#calls === undefined ? this.#workerTrouble() : blockage() ?? started.trouble;
+    const troubleOf = () => this.#calls === undefined ? this.#workerError() : blockage() ?? started.trouble;
     return {
       get trouble() {
         return troubleOf();
@@ -194,8 +194,8 @@ export class FolderRunner {
     }
   }
 
-  #workerTrouble(): string {
-    return `The Worker for folders is not running: ${this.#child?.trouble ?? "see lux9 ps"}`;
+  #workerError(): string {
+    return `The Worker for folders is not running: ${this.#child?.lastError ?? "see lux9 ps"}`;
   }
 
   #startInWorker(started: Started): void {
@@ -210,10 +210,10 @@ export class FolderRunner {
         const started = this.#started.get(name);
         if (started) this.reportChanged.emit(started.options);
       },
-      troubled: (name, trouble) => {
+      troubled: (name, error) => {
         const started = this.#started.get(name);
-        if (started) started.trouble = trouble;
-        if (started && trouble !== undefined) this.troubled.emit(started.options, trouble);
+        if (started) started.trouble = error;
+        if (started && error !== undefined) this.troubled.emit(started.options, error);
       },
     };
     const calls = folderChannel(

@@ -18,12 +18,12 @@ const worker = {
   ready(): void {},
   start(options: SyncOptions): void {
     const { name } = options;
-    const onTrouble = (trouble: string | undefined) => void main.troubled(name, trouble).catch(() => {});
+    const onError = (error: string | undefined) => void main.troubled(name, error).catch(() => {});
     const onReport = () => void main.reportChanged(name).catch(() => {});
     const thin = calls.remote<ThinSide>(name + THIN_TARGET);
     syncs.set(
       name,
-      new FolderSync(options, calls.remote<TreeCalls>(name), thin, watches, onTrouble, onReport),
+      new FolderSync(options, calls.remote<TreeCalls>(name), thin, watches, onError, onReport),
     );
   },
   async stop(name: string): Promise<void> {

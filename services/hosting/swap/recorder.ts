@@ -11,7 +11,7 @@ export class Recorder {
   /** Settles with the last write. Never await it in `apply`, which it waits for. */
   written: Promise<void> = Promise.resolve();
   /** Set from a failed write until a later one succeeds. */
-  trouble: string | undefined;
+  lastError: string | undefined;
   /** Meanwhile, the code that the configuration still names. */
   #outdated: Code | undefined;
   #pending = 0;
@@ -48,17 +48,17 @@ export class Recorder {
           configuration.parse(text).servers?.[name] &&
           serverIn(text, name, this.code() as Partial<ServerEntry>),
       );
-      this.trouble = this.#outdated = undefined;
+      this.lastError = this.#outdated = undefined;
     } catch (thrown) {
       this.#outdated ??= codeOf(this.node.config.servers?.[name] ?? {});
-      this.trouble = `has changed its version, but a restarted node would run the other one (${
+      this.lastError = `has changed its version, but a restarted node would run the other one (${
         reasonOf(thrown)
       })`;
       clearTimeout(this.#retry);
       if (!this.#isClosed) this.#retry = setTimeout(() => this.write(reason, after), RETRY_MS);
       throw new NineError(
         errnoOf(thrown),
-        `The server ${name} ${this.trouble}. The node keeps trying to write lux9.yaml`,
+        `The server ${name} ${this.lastError}. The node keeps trying to write lux9.yaml`,
       );
     } finally {
       this.#pending--;

@@ -95,8 +95,8 @@ export class Swapper {
   }
 
   /** The trouble with a swap, for the status. */
-  get trouble(): string | undefined {
-    return [this.#fallback, this.recorder.trouble].filter(Boolean).join("; it ") || undefined;
+  get lastError(): string | undefined {
+    return [this.#fallback, this.recorder.lastError].filter(Boolean).join("; it ") || undefined;
   }
 
   get isSwapping(): boolean {

@@ -21,7 +21,7 @@ export interface AttestedMembersOptions {
   exports(): readonly ExportConfig[];
   /** Loads the code that measures and judges, which most nodes never need. */
   attester(): Promise<Pick<Attester, "attest" | "answer" | "shortfall">>;
-  onTrouble(node: string, reason: string): void;
+  onError(node: string, reason: string): void;
 }
 
 /** A member's attestation since it last connected, restarted or was pinned. */
@@ -122,7 +122,7 @@ export class AttestedMembers implements MeshPart {
     if (kind !== "attest" || member.role === "relay") return false;
     this.#options.attester().then((attester) => attester.answer(duplex, member)).catch((thrown) => {
       duplex.close();
-      this.#options.onTrouble(member.name, `Its challenge was not answered: ${reasonOf(thrown)}`);
+      this.#options.onError(member.name, `Its challenge was not answered: ${reasonOf(thrown)}`);
     });
     return true;
   }
@@ -154,7 +154,7 @@ export class AttestedMembers implements MeshPart {
     standing.timer = setTimeout(() => void this.#renew(member.key), waitMs);
     if (before === JSON.stringify(standing.shortfalls)) return;
     for (const { node, of, level, reason } of unmet) {
-      this.#options.onTrouble(
+      this.#options.onError(
         node,
         `${node} does not get ${of}, which requires the level ${level}: ${reason}`,
       );

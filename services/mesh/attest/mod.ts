@@ -17,9 +17,9 @@ export type { AttestedMembers, MeasuredParts };
 export function attestedMembers(
   node: ServiceContext,
   mesh: RunningMesh,
-  { exports, onTrouble, ...parts }: MeasuredParts & {
+  { exports, onError, ...parts }: MeasuredParts & {
     exports: Exports;
-    onTrouble(node: string, reason: string): void;
+    onError(node: string, reason: string): void;
   },
 ): AttestedMembers {
   const load = (): Promise<typeof import("./attester_of.ts")> =>
@@ -27,7 +27,7 @@ export function attestedMembers(
   let attester: Promise<Attester> | undefined;
   const attested = new AttestedMembers({
     mesh,
-    onTrouble,
+    onError,
     exports: () => node.policies.inForce(node.config).export ?? [],
     attester: () => attester ??= load().then(({ attesterOf }) => attesterOf(node, mesh, parts)),
   });

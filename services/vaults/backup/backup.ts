@@ -20,7 +20,7 @@ import { ObjectLocks } from "./object_locks.ts";
 import { Schedule } from "./schedule.ts";
 import { VaultAccess } from "./vault_access.ts";
 import { hasLongerRetention, hasUnstoredChanges } from "./unstored.ts";
-import { backupRow, incompleteness, type Trouble, troubleOf } from "./backup_row.ts";
+import { type BackupFailure, backupFailureOf, backupRow, incompleteness } from "./backup_row.ts";
 import { sighting, VaultAbsent, withDisk } from "./vault_disk.ts";
 
 /** An audit lists all objects, and reads a few. */
@@ -91,7 +91,7 @@ export class Backup {
   #isFolderChanged = false;
   #auditMs = -Infinity;
   #bytes: number | undefined;
-  #trouble: Trouble | undefined;
+  #lastError: BackupFailure | undefined;
   #absence: VaultAbsent["absence"] | undefined;
 
   /** `work` is its folder in the home, and `homeSecret` opens vaults without a mesh. */
@@ -128,7 +128,7 @@ export class Backup {
     void this.#schedule.run(
       this.file.place,
       () =>
-        this.#run().then(() => "done", () => this.#trouble?.state === "failed" ? "failed" : "unreachable"),
+        this.#run().then(() => "done", () => this.#lastError?.state === "failed" ? "failed" : "unreachable"),
       this.#stop.signal,
     );
   }
@@ -195,7 +195,7 @@ export class Backup {
         memory: { ...memory, damaged: [...new Set([...memory.damaged ?? [], ...objects])] },
       });
       await this.#notice(reason);
-    }).catch(this.host.onTrouble);
+    }).catch(this.host.onError);
     this.stir();
   }
 
@@ -217,7 +217,7 @@ export class Backup {
     return await this.#evicting.run(() => {
       const { isFreeing, damaged } = this.file.memory;
       if (isFreeing || damaged) {
-        throw new NineError("EAGAIN", this.#trouble?.reason ?? "its last update has not ended well");
+        throw new NineError("EAGAIN", this.#lastError?.reason ?? "its last update has not ended well");
       }
       return cache.evict(this.reader);
     });
@@ -227,13 +227,13 @@ export class Backup {
   async look(): Promise<void> {
     const { place } = this.file;
     const settled = this.#settled;
-    const wasAway = this.#trouble?.state === "away";
-    if (!("path" in place) || !wasAway && (settled === undefined || this.#trouble)) return;
+    const wasAway = this.#lastError?.state === "away";
+    if (!("path" in place) || !wasAway && (settled === undefined || this.#lastError)) return;
     const vault = await connect(this.host, place, this.#stop.signal);
     try {
       const found = JSON.stringify([await this.access.heads(vault), this.access.members()]);
       if (!wasAway && found === settled) return;
-      if (this.#trouble?.state === "away") this.#trouble = undefined;
+      if (this.#lastError?.state === "away") this.#lastError = undefined;
       if (this.#settled === settled) this.#settled = undefined;
     } catch (thrown) {
       this.#failed(thrown);
@@ -247,7 +247,7 @@ export class Backup {
   /** With `flushes`, first tries to store the last changes. */
   async stop(flushes: boolean): Promise<void> {
     if (
-      flushes && this.host.isLasting && this.#trouble === undefined && this.access.mayWrite() &&
+      flushes && this.host.isLasting && this.#lastError === undefined && this.access.mayWrite() &&
       (this.#hasChanges() || this.#isFolderChanged)
     ) {
       // The run reports its own failure, and the next start stores the changes.
@@ -285,7 +285,7 @@ export class Backup {
       isSettled: this.#settled !== undefined && !(this.#isFolderChanged && this.access.mayWrite()),
       takesEvicted: store !== undefined && !store.thin.isOn && this.hasContentsOf(store),
       bytes: this.#bytes,
-      trouble: this.#trouble,
+      trouble: this.#lastError,
     });
     return this.locks.addTo(withDisk(row, this.file, this.#absence));
   }
@@ -332,7 +332,7 @@ export class Backup {
         this.#stop.signal.throwIfAborted();
         const before = incompleteness(this.file, this.#hasOfferedAll);
         await this.#update(request, incidents);
-        this.#trouble = undefined;
+        this.#lastError = undefined;
         if (request === undefined) void this.locks.keep();
         const incomplete = incompleteness(this.file, this.#hasOfferedAll, this.#store?.store.thin.isOn);
         if (incomplete && !before) this.#report(Errno.EIO, incomplete.reason);
@@ -341,7 +341,7 @@ export class Backup {
         // A wrong paper key or id is the command's failure, and not the vault's.
         if (request?.prunes) this.stir();
         else if (!this.#stop.signal.aborted) this.#failed(thrown);
-        else this.#trouble = { state: "failed", reason: reasonOf(this.#stop.signal.reason) };
+        else this.#lastError = { state: "failed", reason: reasonOf(this.#stop.signal.reason) };
         throw thrown;
       } finally {
         this.#bytes = undefined;
@@ -487,21 +487,21 @@ export class Backup {
   }
 
   #failed(thrown: unknown): void {
-    const trouble = troubleOf(thrown);
+    const failure = backupFailureOf(thrown);
     this.#absence = thrown instanceof VaultAbsent ? thrown.absence : undefined;
-    const isNews = (trouble.state === "failed" || this.#absence === "wiped") &&
-      trouble.reason !== this.#trouble?.reason;
-    if (isNews) this.#report(errnoOf(thrown), trouble.reason);
-    this.#trouble = trouble;
+    const isNews = (failure.state === "failed" || this.#absence === "wiped") &&
+      failure.reason !== this.#lastError?.reason;
+    if (isNews) this.#report(errnoOf(thrown), failure.reason);
+    this.#lastError = failure;
   }
 
   async #notice(text: string, isOutsider?: boolean): Promise<void> {
-    if (text !== this.file.incident?.text || this.#trouble === undefined) this.#report(Errno.EIO, text);
+    if (text !== this.file.incident?.text || this.#lastError === undefined) this.#report(Errno.EIO, text);
     await this.save({ incident: { time: Math.floor(Date.now() / 1000), text, isOutsider } });
   }
 
   #report(errno: number, text: string): void {
-    this.host.onTrouble(
+    this.host.onError(
       new NineError(errno, `${this.file.volume} in ${nameOf(this.host, this.file.place)}: ${text}`),
     );
   }

@@ -9,12 +9,12 @@ import { readinessOf, upgradeAdvice } from "../format_upgrade.ts";
 import { guestRisks } from "./guest_risks.ts";
 
 /** Why the last update did not succeed. */
-export interface Trouble {
+export interface BackupFailure {
   readonly state: "away" | "paused" | "failed";
   readonly reason: string;
 }
 
-export function troubleOf(thrown: unknown): Trouble {
+export function backupFailureOf(thrown: unknown): BackupFailure {
   const errno = errnoOf(thrown);
   const state = errno === Errno.EHOSTUNREACH ? "away" : errno === Errno.ENOTCONN ? "paused" : "failed";
   return { state, reason: reasonOf(thrown) };
@@ -31,7 +31,7 @@ interface BackupState {
   readonly takesEvicted: boolean;
   /** Transferred by the update that runs. */
   readonly bytes: number | undefined;
-  readonly trouble: Trouble | undefined;
+  readonly trouble: BackupFailure | undefined;
 }
 
 /** The row of a backup in `/vaults`. */

@@ -23,7 +23,7 @@ export class ObjectLocks {
   /** Never rejects. */
   running: Promise<void> | undefined;
   #days: number | undefined;
-  #trouble: string | undefined;
+  #lastError: string | undefined;
   /** By the provider's clock. */
   #dueMs = 0;
 
@@ -36,14 +36,14 @@ export class ObjectLocks {
   /** Call after an update. It sends requests only when they are due. */
   keep(): Promise<void> {
     return this.running ??= this.#keep().catch((thrown) => {
-      this.#trouble = reasonOf(thrown);
+      this.#lastError = reasonOf(thrown);
     }).finally(() => this.running = undefined);
   }
 
   /** For a command, which does not wait out the pause after a failure. */
   async keepNow(): Promise<void> {
     if (this.running) return await this.running;
-    if (this.#trouble && this.backup.file.renewsLocks) this.#dueMs = 0;
+    if (this.#lastError && this.backup.file.renewsLocks) this.#dueMs = 0;
     await this.keep();
   }
 
@@ -59,9 +59,9 @@ export class ObjectLocks {
     const days = this.#days;
     const isRenewed = this.backup.file.renewsLocks === true;
     const add = `lux9 vault add ${shellWord(row.volume)} ${shellWord(row.vault)}`;
-    if (isRenewed && this.#trouble) {
+    if (isRenewed && this.#lastError) {
       const text =
-        `Its Object Lock was not renewed (${this.#trouble}). The bucket needs a default retention, and the keys must ` +
+        `Its Object Lock was not renewed (${this.#lastError}). The bucket needs a default retention, and the keys must ` +
         `be allowed to read that and to read and set each object's. To stop trying: ${add} --no-renew-locks`;
       const command = `lux9 vault sync ${shellWord(row.volume)}`;
       return { ...row, risks: [...row.risks ?? [], { kind: "object-lock", text, command }] };
@@ -94,6 +94,6 @@ export class ObjectLocks {
       await renewLocks(s3, folder, rule, this.signal);
       await this.backup.save({ lockedUntilMs: nowMs + periodMs });
     }
-    this.#trouble = undefined;
+    this.#lastError = undefined;
   }
 }

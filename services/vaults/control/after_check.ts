@@ -22,7 +22,7 @@ export async function afterCheck(
     const { volume } = backup.file;
     // A vault that fails just now must not cost the result of a long check.
     const head = await peekHead(backup.host, { place, folder }, paperKey, signal).catch(
-      backup.host.onTrouble,
+      backup.host.onError,
     );
     if (!head) continue;
     // Another machine may store a volume of the same name here.

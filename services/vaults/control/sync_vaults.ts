@@ -1,7 +1,7 @@
 import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Gap } from "../../../lib/stages/mod.ts";
 import { type VaultRow, withGaps } from "../vault_row.ts";
-import { troubleOf } from "../backup/backup_row.ts";
+import { backupFailureOf } from "../backup/backup_row.ts";
 import type { Command } from "./commands.ts";
 import type { VaultParts } from "./vault_parts.ts";
 
@@ -38,7 +38,7 @@ export async function syncVaults(
         : before;
       return { backup, incidents, gaps: [...folders, ...gaps] };
     } catch (thrown) {
-      return { backup, incidents: [], gaps: before, trouble: troubleOf(thrown) };
+      return { backup, incidents: [], gaps: before, trouble: backupFailureOf(thrown) };
     }
   }));
   if (unread) {
@@ -51,8 +51,8 @@ export async function syncVaults(
   return results.map(({ backup, incidents, gaps, trouble }) => {
     const row = vaults.aliases.rowOf(backup);
     // A retry may have begun meanwhile, and its row must not make this attempt look like a success.
-    const hidesTrouble = ["working", "behind", "current"].includes(row.state);
-    return withGaps({ ...row, ...hidesTrouble && trouble, incidents }, gaps);
+    const hidesError = ["working", "behind", "current"].includes(row.state);
+    return withGaps({ ...row, ...hidesError && trouble, incidents }, gaps);
   });
 }
 

@@ -56,7 +56,7 @@ export class LastCopyGuard {
   #enforce(losses: readonly Loss[]): void {
     const refused = losses.find(({ isRefused }) => isRefused);
     if (refused) throw new NineError("EBUSY", refused.text);
-    for (const { text } of losses) this.host.onTrouble(new NineError("EBUSY", text));
+    for (const { text } of losses) this.host.onError(new NineError("EBUSY", text));
   }
 
   async #allHolders(change: HolderChange): Promise<Holders[]> {
@@ -161,7 +161,7 @@ export class LastCopyGuard {
   async #ifUnusable(backup: Backup): Promise<VaultHolder["unusable"]> {
     const store = await backup.replica();
     if (store === undefined || !backup.hasContentsOf(store)) return undefined;
-    await within(REFRESH_MS, backup.look().catch(this.host.onTrouble));
+    await within(REFRESH_MS, backup.look().catch(this.host.onError));
     if (!isUnusable(backup)) return undefined;
     if (!store.cache.isBounded) return { isAllHere: await hasCurrentFiles(store, this.stop) };
     return {

@@ -225,15 +225,15 @@ export class ContentCache {
   /** Undefined for a volume without a bound or a pin. */
   status(): CacheStatus | undefined {
     const { bytesMax, pins } = this.#settings;
-    const trouble = this.troubles.settings ?? (this.isDue ? this.troubles.eviction : undefined) ??
+    const error = this.troubles.settings ?? (this.isDue ? this.troubles.eviction : undefined) ??
       this.troubles.pins;
-    if (!this.isBounded && pins.length === 0 && !trouble) return undefined;
+    if (!this.isBounded && pins.length === 0 && !error) return undefined;
     return {
       ...this.isBounded && { bytesMax, bytes: this.bytes },
       pins,
       ...this.#room && { areWritersWaiting: true },
-      ...trouble && { trouble },
-      ...trouble && trouble === this.troubles.pins && this.lostPin && { lostPin: this.lostPin },
+      ...error && { trouble: error },
+      ...error && error === this.troubles.pins && this.lostPin && { lostPin: this.lostPin },
     };
   }
 

@@ -36,7 +36,7 @@ export interface IndexProgressOptions {
   isFollowed(): boolean;
   readonly memoryBytes?: () => number;
   /** Called once for each problem. */
-  onTrouble(message: string): void;
+  onError(message: string): void;
 }
 
 /**
@@ -115,8 +115,8 @@ export class IndexProgress {
     this.#stuck = undefined;
   }
 
-  trouble(error: NineError): void {
-    if (this.#stuck?.message !== error.message) this.#options.onTrouble(error.message);
+  reportError(error: NineError): void {
+    if (this.#stuck?.message !== error.message) this.#options.onError(error.message);
     this.#stuck = error;
     this.wake();
   }

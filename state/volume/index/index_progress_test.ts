@@ -11,7 +11,7 @@ function waits(operations: number, isFollowed: boolean, memoryBytes = 8e9): bool
     behindMax: undefined,
     isFollowed: () => isFollowed,
     memoryBytes: () => memoryBytes,
-    onTrouble: assert.fail,
+    onError: assert.fail,
   });
   return progress.behind() !== undefined;
 }

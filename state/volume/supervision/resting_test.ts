@@ -84,13 +84,13 @@ Deno.test("a volume that is damaged or was not closed cleanly opens with a Worke
   });
   await inFolder(async (folder) => {
     await make(folder);
-    const troubles: string[] = [];
+    const errors: string[] = [];
     const bytes = Deno.readFileSync(`${folder}/${DATABASE}`);
     bytes[5 * 4096 + 100] ^= 1;
     Deno.writeFileSync(`${folder}/${DATABASE}`, bytes);
-    const store = await VolumeStore.open(folder, { onTrouble: (message) => troubles.push(message) });
+    const store = await VolumeStore.open(folder, { onTrouble: (message) => errors.push(message) });
     assert.ok(!isAtRest(store));
-    assert.deepEqual(troubles, [`Page 6 of ${DATABASE} was damaged, and is repaired`]);
+    assert.deepEqual(errors, [`Page 6 of ${DATABASE} was damaged, and is repaired`]);
     await store.close();
     clean(folder);
   });
@@ -201,10 +201,10 @@ Deno.test("a volume closes cleanly even while its Worker starts", async () => {
 Deno.test("if the Worker fails to start, waiting requests fail with the reason, and work resumes once it starts", async () => {
   await inFolder(async (folder) => {
     await make(folder);
-    const troubles: string[] = [];
+    const errors: string[] = [];
     const store = await VolumeStore.open(folder, {
       ...RESTING,
-      onTrouble: (message) => troubles.push(message),
+      onTrouble: (message) => errors.push(message),
     });
     assert.ok(isAtRest(store));
     // As if a newer lux9 had opened the volume.
@@ -218,7 +218,7 @@ Deno.test("if the Worker fails to start, waiting requests fail with the reason, 
     await assert.rejects(store.snapshot("one", "me"), reason);
     await assert.rejects(store.collect(), reason);
     assert.throws(() => store.behind(), reason);
-    assert.match(troubles.join(), reason);
+    assert.match(errors.join(), reason);
     Deno.writeFileSync(`${folder}/${GUARD}`, guard);
     await until("it has started", () => store.index.applied === store.log.last);
     assert.equal(store.behind(), undefined);

@@ -44,7 +44,7 @@ export interface ThinVolumeOptions {
   /** Shows the Worker's latest commits. */
   renew(): void;
   historyBytesMax(): number | undefined;
-  onTrouble(message: string): void;
+  onError(message: string): void;
 }
 
 /** The main isolate's side of a volume's thin folders. */
@@ -243,7 +243,7 @@ export class ThinVolume {
       this.renewed();
     } catch (thrown) {
       this.#protectTimer = undefined;
-      if (!this.#closing.signal.aborted) this.#options.onTrouble(reasonOf(thrown));
+      if (!this.#closing.signal.aborted) this.#options.onError(reasonOf(thrown));
     }
   }
 

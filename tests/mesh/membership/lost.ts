@@ -54,12 +54,12 @@ const copied: MeshCase = {
     await beta.start();
     await lab.network.add("copy");
     const copy = await lab.add("copy");
-    const troubles = async (node: LabNode) =>
+    const errors = async (node: LabNode) =>
       (await node.status()).members.map(({ trouble }) => trouble).join();
     for (const node of lab.nodes) {
       await until(
         `${node.name} says so`,
-        async () => /Two homes.*--replace beta/.test(await troubles(node)),
+        async () => /Two homes.*--replace beta/.test(await errors(node)),
         WAIT_MS,
       );
     }
@@ -81,7 +81,7 @@ const copied: MeshCase = {
         async () => /of-beta\/\s+of-copy/.test(await node.run("ls", "/data")),
         WAIT_MS,
       );
-      assert.doesNotMatch(await troubles(node), /Two homes/);
+      assert.doesNotMatch(await errors(node), /Two homes/);
     }
   },
 };

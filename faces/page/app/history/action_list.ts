@@ -78,19 +78,19 @@ function withoutRepeats(actions: Action[]): Action[] {
 function folderWarnings({ path, signal }: Place): HTMLElement {
   const element = div("");
   async function refresh(): Promise<void> {
-    const troubled = (await readOverview(signal)).lines.filter(({ level, folder }) =>
+    const failing = (await readOverview(signal)).lines.filter(({ level, folder }) =>
       level === "attention" && folder && (isWithin(path, folder.path) || isWithin(folder.path, path))
     );
     const banners = div(
       "stack",
-      troubled.map(({ name, text }) =>
+      failing.map(({ name, text }) =>
         div(
           "banner",
           div("grow", visible(`${name}: ${text}. `), h("a", { href: link("overview") }, "See Overview")),
         )
       ),
     );
-    if (banners.textContent !== element.textContent) fill(element, troubled.length > 0 && banners);
+    if (banners.textContent !== element.textContent) fill(element, failing.length > 0 && banners);
   }
   // The list reports a node that does not answer.
   refresh().catch(() => {});

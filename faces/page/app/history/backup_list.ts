@@ -29,7 +29,7 @@ interface Page {
 /** The restore points of the node's vaults that have a file or folder. */
 export function backupList(place: Place): Child {
   const { path, signal, isOwner } = place;
-  const troubles = div("stack");
+  const errors = div("stack");
   const { element } = pagedList<Point>({
     async read(cursor) {
       const { points, unreachable, next } = await get<Page>("history/restore-points", {
@@ -40,7 +40,7 @@ export function backupList(place: Place): Child {
           Promise.reject(hasStatus(thrown, 403) ? new Error("Only the node's owner can see backups") : thrown)
         );
       fill(
-        troubles,
+        errors,
         unreachable.map(({ vault, reason }) =>
           failure(visible(`The backups in ${vault} cannot be read: ${reason}`))
         ),
@@ -51,12 +51,12 @@ export function backupList(place: Place): Child {
     empty: () =>
       empty(
         "time",
-        troubles.hasChildNodes() ? "No other backups" : "No backups of this",
+        errors.hasChildNodes() ? "No other backups" : "No backups of this",
         isOwner && h("a", { href: link("overview") }, "See what is backed up"),
       ),
     moreLabel: "Show older",
   });
-  return [troubles, element];
+  return [errors, element];
 }
 
 function pointRow(

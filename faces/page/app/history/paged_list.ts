@@ -48,12 +48,12 @@ export function pagedList<Entry>(
     for (let i = 0; i < extraPages && next !== undefined; i++) await readOn();
   }
 
-  function show(trouble?: HTMLElement): void {
+  function show(error?: HTMLElement): void {
     rows = new Map(entries.map((entry) => {
       const key = JSON.stringify(entry);
       return [key, rows.get(key) ?? draw(entry)];
     }));
-    fill(element, [...rows.values()], trouble ?? (rows.size === 0 && empty()), next !== undefined && more);
+    fill(element, [...rows.values()], error ?? (rows.size === 0 && empty()), next !== undefined && more);
   }
 
   inTurn(readAgain);

@@ -58,10 +58,10 @@ export async function copyFolder(store: Store, top: string, translators: Pin["tr
       counts.bytes += copy!.blob?.size ?? 0;
     }
     for (const path of known.keys()) await replace(path);
-    const trouble = infos ? undefined : "The folder is gone, or you may not read it";
+    const error = infos ? undefined : "The folder is gone, or you may not read it";
     await describe({
       ...counts,
-      trouble,
+      trouble: error,
       ...translators && { translators },
       copiedAt: infos && new Date().toISOString(),
     });

@@ -29,7 +29,7 @@ export async function preview(path: string, signal: AbortSignal, as = path): Pro
   }
   if (decoded.text === "") return empty("file", "This file is empty");
   const cut = note(contents.isCut && `Only the first ${sizeText(TEXT_BYTES_MAX)} are shown.`);
-  let trouble: string | undefined;
+  let error: string | undefined;
   try {
     if (/^html?$/.test(extension)) {
       return [
@@ -48,9 +48,9 @@ export async function preview(path: string, signal: AbortSignal, as = path): Pro
     if (/^[ct]sv$/.test(extension)) return await csv(path, name, signal);
   } catch (thrown) {
     signal.throwIfAborted();
-    trouble = `Shown as plain text. ${messageOf(thrown)}`;
+    error = `Shown as plain text. ${messageOf(thrown)}`;
   }
-  return [note(trouble), note(decoded.note), cut, scroller(name, h("pre", {}, decoded.text))];
+  return [note(error), note(decoded.note), cut, scroller(name, h("pre", {}, decoded.text))];
 }
 
 export const fillsWindow = (path: string): boolean => PICTURES.test(extensionOf(path)) && !mayBeText(path);

@@ -46,15 +46,15 @@ export async function openNode(
   options: VolumeStoreOptions = {},
   more: Partial<AntiEntropyOptions> = {},
 ): Promise<Node> {
-  const troubles: string[] = [];
+  const errors: string[] = [];
   const store = await VolumeStore.open(folder, options);
   const copies = new AntiEntropy({
     store,
     self: { key: keyOf(number), name: `node${number}` },
     ...more,
-    onTrouble: (peer, reason) => troubles.push(`${peer.name}: ${reason}`),
+    onError: (peer, reason) => errors.push(`${peer.name}: ${reason}`),
   });
-  return { store, copies, troubles };
+  return { store, copies, troubles: errors };
 }
 
 /** Runs `act` with `count` replicas of one volume, each on its own node. */

@@ -70,7 +70,7 @@ export class FolderSync implements Watcher {
   readonly #options: SyncOptions;
   readonly #tree: TreeCalls;
   readonly #watches: Watches;
-  readonly #onTrouble: (trouble: string | undefined) => void;
+  readonly #onError: (error: string | undefined) => void;
   readonly #root: string;
   readonly #only: string | undefined;
   readonly #replacer: Replacer;
@@ -106,7 +106,7 @@ export class FolderSync implements Watcher {
   #isUnwatched = false;
   /** Sticks from one image cannot be told apart, so all deletions are held that are found when a stick appears. */
   #mayBeClone = false;
-  #trouble: string | undefined;
+  #lastError: string | undefined;
   /** When the oldest change was noticed that waits for the next round, and the oldest of the running round. */
   readonly #noticedMs = { next: Infinity, running: Infinity };
   #steps = 0;
@@ -118,14 +118,14 @@ export class FolderSync implements Watcher {
     tree: TreeCalls,
     thinSide: Remote<ThinSide>,
     watches: Watches,
-    onTrouble: (trouble: string | undefined) => void,
+    onError: (error: string | undefined) => void,
     onReport: () => void,
   ) {
     const { isSingle, folder, name } = options;
     this.#options = options;
     this.#tree = tree;
     this.#watches = watches;
-    this.#onTrouble = onTrouble;
+    this.#onError = onError;
     this.#onReport = onReport;
     [this.#root, this.#only] = isSingle ? [split(folder)[0] || "/", split(folder)[1]] : [folder, undefined];
     this.#replacer = new Replacer(name, this.#root);
@@ -272,7 +272,7 @@ export class FolderSync implements Watcher {
     this.#watches.read();
     const { failures, sinceMs } = this.#backlog.tally();
     const isSynced = this.#isSettled() && sinceMs === Infinity;
-    const { state = isSynced ? "synced" : "syncing", reason } = this.#troubled() ?? {};
+    const { state = isSynced ? "synced" : "syncing", reason } = this.#errorStatus() ?? {};
     const { next, running } = this.#noticedMs;
     const now = performance.now();
     const nowMs = performance.timeOrigin + now;
@@ -310,7 +310,7 @@ export class FolderSync implements Watcher {
     return this.#failure || isHeld ? undefined : this.#backlog.unconfirmed();
   }
 
-  #troubled(): { state?: FolderStatus["state"]; reason: string } | undefined {
+  #errorStatus(): { state?: FolderStatus["state"]; reason: string } | undefined {
     const { folder } = this.#options;
     const error = this.#failure?.error;
     if (error) return { state: error instanceof Missing ? "missing" : "failing", reason: reasonOf(error) };
@@ -330,7 +330,7 @@ export class FolderSync implements Watcher {
         reason: `${files} deleted ${where}: ${advice}, lux9 folder revert brings them back${limit}`,
       };
     }
-    if (this.#thin.trouble) return { state: "failing", reason: this.#thin.trouble };
+    if (this.#thin.lastError) return { state: "failing", reason: this.#thin.lastError };
     const unconfirmed = this.#unconfirmed();
     if (unconfirmed) {
       const { question, paths } = unconfirmed;
@@ -435,12 +435,12 @@ export class FolderSync implements Watcher {
     this.#dueMs = this.#failure
       ? nowMs + Math.max(backOffMs(AFTER_FAILURE, this.#failure.count), this.#restedMs - nowMs)
       : Math.min(this.#dueMs, retryMs, this.#deletionsDueMs, this.#scanDueMs);
-    if (this.#thin.trouble) this.#dueMs = Math.min(this.#dueMs, this.#restedMs + AFTER_FAILURE.lastMs);
+    if (this.#thin.lastError) this.#dueMs = Math.min(this.#dueMs, this.#restedMs + AFTER_FAILURE.lastMs);
     if (this.#waiters.values().some(({ rounds }) => rounds === 0)) this.#dueMs = nowMs;
     this.#arm();
     this.#announceReport();
-    const trouble = this.#troubled()?.reason;
-    if (trouble !== this.#trouble) this.#onTrouble(this.#trouble = trouble);
+    const problem = this.#errorStatus()?.reason;
+    if (problem !== this.#lastError) this.#onError(this.#lastError = problem);
     // A folder that programs change all the time never settles.
     const isOver = this.#failure !== undefined || this.#isSettled();
     for (const waiter of this.#waiters) {

@@ -45,7 +45,7 @@ interface Opened {
  */
 export class ThinFolder {
   /** Why the volume's knowledge is out of date, or why the folder cannot become ordinary. */
-  trouble: string | undefined;
+  lastError: string | undefined;
   /** How to make room for the changes that wait for it. */
   advice: string | undefined;
   readonly #options: ThinFolderOptions;
@@ -111,7 +111,7 @@ export class ThinFolder {
     const heldBack = new Set([...backlog.deletions("tree").keys(), ...backlog.pathsOf("unsynced")]);
     for (const path of heldBack.symmetricDifference(this.#heldBack)) this.changed(path);
     this.#heldBack = heldBack;
-    this.trouble = undefined;
+    this.lastError = undefined;
     const isFull = backlog.notes("problems").first.some(({ reason }) => reason === FOLDER_FULL);
     this.advice = isFull && staysThin ? await volume.lacksRoom(this.#root!) : undefined;
     // In this order, so that the chunks of a renamed or edited file are never without a source.
@@ -278,7 +278,7 @@ export class ThinFolder {
       await work();
     } catch (thrown) {
       if (errnoOf(thrown) !== Errno.ENOSPC) throw thrown;
-      this.trouble = reasonOf(thrown);
+      this.lastError = reasonOf(thrown);
     }
   }
 

@@ -4,10 +4,10 @@ const TEXT_CHARACTERS_MAX = 1000;
 const INTERVAL_MS = 100;
 
 /** The context's `setTrouble` or `setNotice`. It reports a change at once, and of those that follow quickly only the last. */
-export function troubleReporter(
+export function errorReporter(
   send: (report: Report) => void,
   kind: "trouble" | "notice" = "trouble",
-): (trouble: string | undefined) => void {
+): (error: string | undefined) => void {
   let wanted: string | undefined;
   let sent: string | undefined;
   let isPausing = false;
@@ -17,8 +17,8 @@ export function troubleReporter(
     send({ kind, text: sent = wanted });
     setTimeout(report, INTERVAL_MS);
   }
-  return (trouble) => {
-    wanted = trouble ? `${trouble}`.slice(0, TEXT_CHARACTERS_MAX) : undefined;
+  return (error) => {
+    wanted = error ? `${error}`.slice(0, TEXT_CHARACTERS_MAX) : undefined;
     if (!isPausing) report();
   };
 }
