@@ -2,7 +2,7 @@ import { type DirectSession, directSession, type Principals } from "../9p/mod.ts
 import { pause } from "../lib/async/pause.ts";
 import { startingConfig } from "../node/config/mod.ts";
 import { prepareHome, takeHome } from "../node/home/mod.ts";
-import type { DataPlace } from "../node/mounts/mod.ts";
+import type { DataSource } from "../node/mounts/mod.ts";
 import { http } from "./http/service.ts";
 import { listeners } from "./listeners/service.ts";
 import { mounts } from "./mounts/service.ts";
@@ -24,7 +24,7 @@ export interface RunningNode {
   /** Why folders and imports could not be mounted at the start. */
   readonly absentMounts: readonly string[];
   /** The source of `/data`, unless lux9.yaml says so. */
-  readonly data: DataPlace | undefined;
+  readonly data: DataSource | undefined;
   /** How many example files `demo` added. */
   readonly demoFiles: number;
   /** The numbers that users and groups have for its clients. */

@@ -23,9 +23,18 @@ export type { ReplyOf } from "./requests.ts";
 export { type AttachOptions, Tree } from "./tree.ts";
 export { type Source, writeAll, writeFrom } from "./writing.ts";
 export { type CopyOptions, type CopyResult, copyTree } from "./copy/copy.ts";
-export { isLinkTo, isSamePlace, type Place } from "./copy/same.ts";
+export { type CopyLocation, isLinkTo, isSameLocation } from "./copy/same.ts";
 export { type MoveOptions, moveTree } from "./copy/move.ts";
 export { localSide } from "./copy/local_side.ts";
 export { remoteSide } from "./copy/remote_side.ts";
 export { serverSide } from "./copy/server_side.ts";
 export type { CopyAttr, CopySide } from "./copy/side.ts";
+
+export {
+  /** @deprecated Use `isSameLocation`. */
+  isSameLocation as isSamePlace,
+} from "./copy/same.ts";
+export type {
+  /** @deprecated Use `CopyLocation`. */
+  CopyLocation as Place,
+} from "./copy/same.ts";

@@ -1,9 +1,9 @@
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 
-/** A name in the order of its making; the place is undefined once the name is gone. */
+/** A name in the order of its making; the dentry is undefined once the name is gone. */
 interface Slot {
   readonly cookie: number;
-  place: Place | undefined;
+  place: Dentry | undefined;
 }
 
 /**
@@ -11,7 +11,7 @@ interface Slot {
  * removed meanwhile (rule R29).
  */
 export class Directory {
-  readonly #byName = new Map<string, Place>();
+  readonly #byName = new Map<string, Dentry>();
   #slots: Slot[] = [];
   #lastCookie = 0;
   /** How many of the names are directories: each links back by its "..". */
@@ -22,36 +22,36 @@ export class Directory {
     return this.#byName.size;
   }
 
-  get(name: string): Place | undefined {
+  get(name: string): Dentry | undefined {
     return this.#byName.get(name);
   }
 
-  /** Adds a place whose name is free here. */
-  add(place: Place): void {
-    this.#byName.set(place.name, place);
-    if (place.inode.directory) this.folders++;
-    place.cookie = ++this.#lastCookie;
-    this.#slots.push({ cookie: place.cookie, place });
+  /** Adds a dentry whose name is free here. */
+  add(dentry: Dentry): void {
+    this.#byName.set(dentry.name, dentry);
+    if (dentry.inode.directory) this.folders++;
+    dentry.cookie = ++this.#lastCookie;
+    this.#slots.push({ cookie: dentry.cookie, place: dentry });
   }
 
-  remove(place: Place): void {
-    this.#byName.delete(place.name);
-    if (place.inode.directory) this.folders--;
-    this.#slots[this.#after(place.cookie - 1)].place = undefined;
+  remove(dentry: Dentry): void {
+    this.#byName.delete(dentry.name);
+    if (dentry.inode.directory) this.folders--;
+    this.#slots[this.#after(dentry.cookie - 1)].place = undefined;
     if (++this.#removed * 2 > this.#slots.length) {
       this.#slots = this.#slots.filter((slot) => slot.place);
       this.#removed = 0;
     }
   }
 
-  /** At most `max` places behind the cookie, oldest first. */
-  list(cookie: number, max: number): Place[] {
-    const places: Place[] = [];
-    for (let i = this.#after(cookie); i < this.#slots.length && places.length < max; i++) {
+  /** At most `max` dentries behind the cookie, oldest first. */
+  list(cookie: number, max: number): Dentry[] {
+    const dentries: Dentry[] = [];
+    for (let i = this.#after(cookie); i < this.#slots.length && dentries.length < max; i++) {
       const { place } = this.#slots[i];
-      if (place) places.push(place);
+      if (place) dentries.push(place);
     }
-    return places;
+    return dentries;
   }
 
   /** The index of the first slot with a higher cookie. */

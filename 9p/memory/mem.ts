@@ -18,7 +18,7 @@ import { checkRootAname } from "../../lib/aname.ts";
 import { withoutSetid } from "../../lib/without_setid.ts";
 import { Inode } from "./inode.ts";
 import { wallTime } from "../../lib/time/wall_clock.ts";
-import { isWithin, Place } from "./place.ts";
+import { Dentry, isWithin } from "./dentry.ts";
 import { bytesOfAttribute, bytesOfName, bytesOfText, INODE_BYTES, Space } from "./space.ts";
 import { STORED_PATH_MIN } from "../client_only.ts";
 
@@ -43,7 +43,7 @@ const XATTR_REPLACE = 2;
 const XATTRS_BYTES_MAX = 256 * 1024;
 
 /** A complete read-write tree in memory: the reference for what every other server should do. */
-export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
+export function mem(options: MemOptions = {}): FileServer<Dentry, Handle> {
   const clock = options.clock ?? wallTime;
   const space = new Space(options);
   let lastPath = STORED_PATH_MIN;
@@ -55,7 +55,7 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
     return new Inode({ ...what, flags, rdev, target, gid, path: ++lastPath, now: clock() }, space);
   }
 
-  const root = new Place(
+  const root = new Dentry(
     undefined,
     "/",
     inodeFor(
@@ -65,14 +65,14 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
   );
   root.inode.nlink = 1;
 
-  function directoryOf(dir: Place) {
+  function directoryOf(dir: Dentry) {
     const { directory } = dir.inode;
     if (!directory) throw new NineError("ENOTDIR", `${dir.name} is not a directory`);
     return directory;
   }
 
   /** The directory, about to get a new name. */
-  function openDirectory(dir: Place, name: string) {
+  function openDirectory(dir: Dentry, name: string) {
     const directory = directoryOf(dir);
     if (dir.removed) {
       throw new NineError("ENOENT", `The directory ${dir.name} was removed: nothing can be made in it`);
@@ -81,24 +81,24 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
     return directory;
   }
 
-  function put(dir: Place, name: string, inode: Inode, by: Principal): Place {
+  function put(dir: Dentry, name: string, inode: Inode, by: Principal): Dentry {
     const directory = openDirectory(dir, name);
     space.take(bytesOfName(name));
-    const place = new Place(dir, name, inode);
-    directory.add(place);
+    const dentry = new Dentry(dir, name, inode);
+    directory.add(dentry);
     nameCount++;
     inode.nlink++;
     dir.inode.touched(by, clock());
-    return place;
+    return dentry;
   }
 
-  function take(place: Place, by: Principal): void {
-    const { parent, inode } = place;
+  function take(dentry: Dentry, by: Principal): void {
+    const { parent, inode } = dentry;
     if (!parent) throw new NineError("EBUSY", "The root cannot be removed");
-    if (place.removed) throw new NineError("ENOENT", `${place.name} was removed already`);
-    parent.inode.directory!.remove(place);
-    place.removed = true;
-    space.take(-bytesOfName(place.name));
+    if (dentry.removed) throw new NineError("ENOENT", `${dentry.name} was removed already`);
+    parent.inode.directory!.remove(dentry);
+    dentry.removed = true;
+    space.take(-bytesOfName(dentry.name));
     nameCount--;
     inode.nlink--;
     inode.ctime = clock();
@@ -106,7 +106,7 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
     parent.inode.touched(by, clock());
   }
 
-  function make(dir: Place, name: string, what: Creation, group: Principal): Place {
+  function make(dir: Dentry, name: string, what: Creation, group: Principal): Dentry {
     openDirectory(dir, name);
     const inherits = (dir.inode.mode & S.ISGID) !== 0;
     const setgid = inherits && (what.mode & S.IFMT) === S.IFDIR ? S.ISGID : 0;
@@ -122,7 +122,7 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
   }
 
   /** rename(2)'s conditions on the file that is replaced. */
-  function checkReplaceable(from: Place, onto: Place): void {
+  function checkReplaceable(from: Dentry, onto: Dentry): void {
     const directory = onto.inode.directory;
     if (directory && !from.inode.isDirectory) throw new NineError("EISDIR", `${onto.name} is a directory`);
     if (!directory && from.inode.isDirectory) {
@@ -138,12 +138,12 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
       checkRootAname(aname);
       return root;
     },
-    qid: (place) => place.inode.qid(),
-    name: (place) => place.name,
-    parent: (place) => place.parent ?? root,
+    qid: (dentry) => dentry.inode.qid(),
+    name: (dentry) => dentry.name,
+    parent: (dentry) => dentry.parent ?? root,
 
-    hold(place) {
-      place.inode.holds++;
+    hold(dentry) {
+      dentry.inode.holds++;
     },
     drop({ inode }) {
       inode.holds--;
@@ -151,12 +151,12 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
     },
 
     walk(dir, name) {
-      const place = directoryOf(dir).get(name);
-      if (!place) throw new NineError("ENOENT", `No ${name} in ${dir.name}`);
-      return place;
+      const dentry = directoryOf(dir).get(name);
+      if (!dentry) throw new NineError("ENOENT", `No ${name} in ${dir.name}`);
+      return dentry;
     },
 
-    getattr: (place) => place.inode.attr(),
+    getattr: (dentry) => dentry.inode.attr(),
 
     setattr({ inode }, change, _handle, { user }) {
       if (change.size !== undefined && !inode.bytes) {
@@ -186,7 +186,7 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
       return { append: (flags & O.APPEND) !== 0 };
     },
 
-    create(dir, name, what, flags, { user }): Created<Place, Handle> {
+    create(dir, name, what, flags, { user }): Created<Dentry, Handle> {
       return {
         node: make(dir, name, what, primaryGroup(user)),
         handle: { append: (flags & O.APPEND) !== 0 },
@@ -229,39 +229,39 @@ export function mem(options: MemOptions = {}): FileServer<Place, Handle> {
       }));
     },
 
-    remove(place, { user }) {
-      const entries = place.inode.directory?.size ?? 0;
-      if (entries > 0) throw new NineError("ENOTEMPTY", `${place.name} has ${entries} entries`);
-      take(place, user.name);
+    remove(dentry, { user }) {
+      const entries = dentry.inode.directory?.size ?? 0;
+      if (entries > 0) throw new NineError("ENOTEMPTY", `${dentry.name} has ${entries} entries`);
+      take(dentry, user.name);
     },
 
-    rename(place, dir, name, noReplace, { user }) {
-      if (!place.parent) throw new NineError("EBUSY", "The root cannot be renamed");
-      if (place.removed) throw new NineError("ENOENT", `${place.name} was removed`);
-      if (isWithin(dir, place)) throw new NineError("EINVAL", `${place.name} cannot move below itself`);
+    rename(dentry, dir, name, noReplace, { user }) {
+      if (!dentry.parent) throw new NineError("EBUSY", "The root cannot be renamed");
+      if (dentry.removed) throw new NineError("ENOENT", `${dentry.name} was removed`);
+      if (isWithin(dir, dentry)) throw new NineError("EINVAL", `${dentry.name} cannot move below itself`);
       const onto = directoryOf(dir).get(name);
       if (onto && noReplace) throw new NineError("EEXIST", `${name} is in ${dir.name} already`);
       // rename(2): two names of one file stay as they are.
-      if (onto?.inode === place.inode) return;
+      if (onto?.inode === dentry.inode) return;
       if (dir.removed) throw new NineError("ENOENT", `The directory ${dir.name} was removed`);
-      if (onto) checkReplaceable(place, onto);
-      space.take(bytesOfName(name) - bytesOfName(place.name));
+      if (onto) checkReplaceable(dentry, onto);
+      space.take(bytesOfName(name) - bytesOfName(dentry.name));
       if (onto) take(onto, user.name);
-      place.parent.inode.directory!.remove(place);
-      place.parent.inode.touched(user.name, clock());
-      place.parent = dir;
-      place.name = name;
-      dir.inode.directory!.add(place);
+      dentry.parent.inode.directory!.remove(dentry);
+      dentry.parent.inode.touched(user.name, clock());
+      dentry.parent = dir;
+      dentry.name = name;
+      dir.inode.directory!.add(dentry);
       dir.inode.touched(user.name, clock());
-      place.inode.ctime = clock();
+      dentry.inode.ctime = clock();
     },
 
-    link(place, dir, name, { user }) {
-      if (place.inode.nlink === 0) {
-        throw new NineError("ENOENT", `${place.name} was removed, and cannot be linked to`);
+    link(dentry, dir, name, { user }) {
+      if (dentry.inode.nlink === 0) {
+        throw new NineError("ENOENT", `${dentry.name} was removed, and cannot be linked to`);
       }
-      put(dir, name, place.inode, user.name);
-      place.inode.ctime = clock();
+      put(dir, name, dentry.inode, user.name);
+      dentry.inode.ctime = clock();
     },
 
     readlink({ inode }) {

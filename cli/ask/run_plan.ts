@@ -1,5 +1,5 @@
 import type { Tree } from "../../9p/mod.ts";
-import type { Place, Plan, Safeguard } from "../../faces/ask/mod.ts";
+import type { Plan, Safeguard, VolumePath } from "../../faces/ask/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { exists, ignoreErrno, joinPath, LAUNCHER } from "../../os/mod.ts";
 import { splitCompanion } from "../../state/store/sqlite_files.ts";
@@ -118,15 +118,15 @@ async function wayBack(
   { places }: Safeguard & { kind: "snapshot" },
   id: string,
 ): Promise<Pick<Run, "steps" | "places">> {
-  const wasThere = async ({ volume, inside }: Place) =>
+  const wasThere = async ({ volume, inside }: VolumePath) =>
     await ignoreErrno(["ENOENT", "ENOTDIR"], tree.stat(`/snap/${volume}/${id}${inside}`)) !== undefined;
-  const restored: Place[] = [];
-  const removed: Place[] = [];
-  for (let place of places) {
-    if (await wasThere(place)) restored.push(place);
+  const restored: VolumePath[] = [];
+  const removed: VolumePath[] = [];
+  for (let location of places) {
+    if (await wasThere(location)) restored.push(location);
     else {
-      while (!await wasThere(above(place))) place = above(place);
-      removed.push(place);
+      while (!await wasThere(above(location))) location = above(location);
+      removed.push(location);
     }
   }
   return {
@@ -138,6 +138,6 @@ async function wayBack(
   };
 }
 
-function above({ volume, path, inside }: Place): Place {
+function above({ volume, path, inside }: VolumePath): VolumePath {
   return { volume, path: joinPath(path, ".."), inside: joinPath(inside, "..") };
 }

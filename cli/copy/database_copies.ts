@@ -1,5 +1,5 @@
 import type { Intercept } from "../../9p/client/copy/mod.ts";
-import type { CopyOptions, Place, Tree } from "../../9p/mod.ts";
+import type { CopyLocation, CopyOptions, Tree } from "../../9p/mod.ts";
 import { joinPath } from "../../os/mod.ts";
 import { COMPANIONS, hasDatabaseSize, splitCompanion } from "../../state/store/sqlite_files.ts";
 
@@ -19,8 +19,8 @@ export class DatabaseCopies {
   readonly #withJournals = new Set<string>();
 
   constructor(
-    readonly source: Place,
-    readonly target: Place,
+    readonly source: CopyLocation,
+    readonly target: CopyLocation,
     readonly options: CopyOptions,
     readonly tree: Tree | undefined,
   ) {}

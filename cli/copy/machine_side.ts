@@ -1,6 +1,6 @@
 import { namesOf, S } from "../../9p/client_only.ts";
 import { serverSide } from "../../9p/client/copy/mod.ts";
-import type { CopySide, FileServer, Place, Source } from "../../9p/mod.ts";
+import type { CopyLocation, CopySide, FileServer, Source } from "../../9p/mod.ts";
 import type { Bulk } from "../../faces/bulk/mod.ts";
 import { loadUsers } from "../../node/users/users.ts";
 import { host } from "../../servers/host/mod.ts";
@@ -39,7 +39,7 @@ export function machineSide(): MachineSide {
 }
 
 /** The source of a copy at a path of this machine. Without `isTree`, symlinks are followed. */
-export async function machineSource(machine: CopySide, path: string, isTree: boolean): Promise<Place> {
+export async function machineSource(machine: CopySide, path: string, isTree: boolean): Promise<CopyLocation> {
   // A pipe, as `<(command)` gives it, has no path that it could be found by again.
   const isPipe = !isTree && !await machine.stat(path, true) && (await Deno.stat(path)).isFifo;
   return { side: isPipe ? streamSide(machine, () => Deno.open(path)) : machine, path };

@@ -1,12 +1,12 @@
 import { S } from "../../9p/client_only.ts";
-import type { Place } from "../../9p/mod.ts";
+import type { CopyLocation } from "../../9p/mod.ts";
 import { joinPath, NineError } from "../../os/mod.ts";
 import { print, visible } from "../output.ts";
 
 /** For `--dry-run`: prints the files that a copy would create or replace. A new directory stands for its files. */
 export async function previewCopy(
-  source: Place,
-  target: Place,
+  source: CopyLocation,
+  target: CopyLocation,
   how: { recursive?: boolean; clobber?: boolean },
 ): Promise<void> {
   const from = await source.side.stat(source.path, !how.recursive);
@@ -16,12 +16,12 @@ export async function previewCopy(
     return await previewWrite(target, how.clobber);
   }
   for await (const { name } of source.side.entries(source.path)) {
-    const below = ({ side, path }: Place) => ({ side, path: joinPath(path, name) });
+    const below = ({ side, path }: CopyLocation) => ({ side, path: joinPath(path, name) });
     await previewCopy(below(source), below(target), how);
   }
 }
 
-export async function previewWrite({ side, path }: Place, clobber = true): Promise<void> {
+export async function previewWrite({ side, path }: CopyLocation, clobber = true): Promise<void> {
   const isThere = await side.stat(path) !== undefined;
   if (!isThere || clobber) print(`Would ${isThere ? "replace" : "create"} ${visible(path)}`);
 }

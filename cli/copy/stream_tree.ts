@@ -1,10 +1,10 @@
 import { posix } from "node:path";
 import {
+  type CopyLocation,
   type CopyOptions,
   type CopyResult,
   copyTree,
   isSameFile,
-  type Place,
   S,
   type Tree,
 } from "../../9p/mod.ts";
@@ -34,12 +34,12 @@ const LARGE_BYTES = 512 * 1024;
  */
 export async function streamTree(
   ends: Ends,
-  source: Place,
-  target: Place,
+  source: CopyLocation,
+  target: CopyLocation,
   options: Options,
 ): Promise<CopyResult | undefined> {
   await using stack = new AsyncDisposableStack();
-  const open = async ({ side }: Place, dir: string) =>
+  const open = async ({ side }: CopyLocation, dir: string) =>
     stack.use(await (side === ends.machine ? ends.machine.bulk(dir) : bulkOn(ends.tree, dir)));
   let begun;
   try {
@@ -69,7 +69,7 @@ export async function streamTree(
   }
 }
 
-async function isInside(target: Place, source: Place): Promise<boolean> {
+async function isInside(target: CopyLocation, source: CopyLocation): Promise<boolean> {
   const own = await source.side.identity(source.path);
   for await (const above of target.side.identitiesAbove(posix.dirname(target.path))) {
     if (isSameFile(own, above)) return true;
@@ -86,7 +86,12 @@ class StreamedCopy {
   readonly #name: string;
   #last: Promise<void> | undefined;
 
-  constructor(readonly source: Place, readonly target: Place, readonly to: Bulk, readonly options: Options) {
+  constructor(
+    readonly source: CopyLocation,
+    readonly target: CopyLocation,
+    readonly to: Bulk,
+    readonly options: Options,
+  ) {
     this.#name = posix.basename(target.path);
   }
 

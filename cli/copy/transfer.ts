@@ -2,7 +2,7 @@ import type { Command } from "../command_line/command.ts";
 import { copyTreeWith, moveTree } from "../../9p/client/copy/mod.ts";
 import { joinPath, reasonOf } from "../../os/mod.ts";
 import { S } from "../../9p/client_only.ts";
-import type { CopyOptions, Place, Tree } from "../../9p/mod.ts";
+import type { CopyLocation, CopyOptions, Tree } from "../../9p/mod.ts";
 import type { Ends } from "./stream_tree.ts";
 import { Exit } from "../exit.ts";
 import { adviseIfFull } from "../full_disk.ts";
@@ -77,7 +77,11 @@ export function printCopied(from: string, to: string): void {
  * Copies with a line of progress on a terminal, and goes on after a file that fails. A directory needs `-r`. ^C ends it
  * between two requests.
  */
-export async function transfer(source: Place, target: Place, options: TransferOptions): Promise<void> {
+export async function transfer(
+  source: CopyLocation,
+  target: CopyLocation,
+  options: TransferOptions,
+): Promise<void> {
   const recursive = options.recursive || options.archive;
   const keepsAll = options.preserve || options.archive;
   const attr = await source.side.stat(source.path, !recursive);
@@ -130,7 +134,7 @@ export async function transfer(source: Place, target: Place, options: TransferOp
 }
 
 /** Replacing a file has its own check for space. The copy itself reports a target that cannot be looked at. */
-async function isLargeAndNew(size: number | undefined, { side, path }: Place): Promise<boolean> {
+async function isLargeAndNew(size: number | undefined, { side, path }: CopyLocation): Promise<boolean> {
   return (size ?? 0) >= CHECKED_BYTES_MIN &&
     await side.stat(path, false).then((found) => !found, () => false);
 }
@@ -139,8 +143,8 @@ async function isLargeAndNew(size: number | undefined, { side, path }: Place): P
 export async function transferWithReason(
   tree: Tree,
   inTree: readonly ("source" | "target")[],
-  source: Place,
-  target: Place,
+  source: CopyLocation,
+  target: CopyLocation,
   options: TransferOptions,
 ): Promise<void> {
   let last: { thrown: unknown; path: string } | undefined;
@@ -165,7 +169,7 @@ export async function transferWithReason(
 }
 
 /** Moves across file systems by copying and removing, with the same progress. */
-export async function moveByCopy(tree: Tree, source: Place, target: Place): Promise<void> {
+export async function moveByCopy(tree: Tree, source: CopyLocation, target: CopyLocation): Promise<void> {
   await (await loadSpace()).checkTransfer(tree, source, target);
   await shown(async (common) => {
     if (await moveTree(source, target, common)) return;
@@ -205,10 +209,10 @@ export async function shown(
 
 /** The destination of a copy: `target/name` if the target is an existing directory, else the target. */
 export async function into(
-  target: Place,
+  target: CopyLocation,
   name: string,
   isDirectory: (path: string) => Promise<boolean>,
-): Promise<Place> {
+): Promise<CopyLocation> {
   if (!await isDirectory(target.path)) return target;
   return { side: target.side, path: `${target.path.replace(/\/+$/, "")}/${name}` };
 }

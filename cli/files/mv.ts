@@ -1,5 +1,5 @@
 import type { Command } from "../command_line/command.ts";
-import { Errno, errnoOf, isLinkTo, isSamePlace, Qt, remoteSide, type Tree } from "../../9p/mod.ts";
+import { Errno, errnoOf, isLinkTo, isSameLocation, Qt, remoteSide, type Tree } from "../../9p/mod.ts";
 import { eachSource, operandsOf } from "../copy/each_source.ts";
 import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
@@ -69,7 +69,7 @@ async function move(
   const areBothThere = await side.stat(from) && await side.stat(to);
   if (areBothThere && clobber === false) return;
   // rename(2) would succeed and do nothing, which the user does not expect. mv(1) refuses too.
-  if (areBothThere && (await isSamePlace(...places) || await isLinkTo(...places))) {
+  if (areBothThere && (await isSameLocation(...places) || await isLinkTo(...places))) {
     throw new Exit("failed", `${visible(from)} and ${visible(to)} are the same file`);
   }
   // A missing source is reported under its own path.

@@ -1,7 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import { reasonOf, resolvePath } from "../../os/mod.ts";
 import { remoteSide } from "../../9p/client/copy/mod.ts";
-import type { Place, Tree } from "../../9p/mod.ts";
+import type { CopyLocation, Tree } from "../../9p/mod.ts";
 import { loadControl } from "../load_control.ts";
 import { isAgreed } from "../agreed/ask.ts";
 import { type AgreedOptions, parseFence, parseVersion, putAgreed } from "../agreed/put_agreed.ts";
@@ -103,7 +103,12 @@ async function put(
 }
 
 /** This is how control files are written, and only the node's log has the reason why one refuses. */
-async function putInput(tree: Tree, input: Place, target: Place, options: TransferOptions): Promise<void> {
+async function putInput(
+  tree: Tree,
+  input: CopyLocation,
+  target: CopyLocation,
+  options: TransferOptions,
+): Promise<void> {
   let failure: unknown;
   try {
     await transfer(input, target, { ...options, tree, onFailure: (thrown) => failure = thrown });

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { COMPANIONS } from "../../state/store/sqlite_files.ts";
-import { type CopySide, copyTree, type Place, S, type Source } from "../../9p/mod.ts";
+import { type CopyLocation, type CopySide, copyTree, S, type Source } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
 import { visible } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
@@ -36,11 +36,11 @@ const GIT_STATE =
  * A new file can change the meaning of its neighbours: SQLite applies any log beside a database, and git prefers a branch's own
  * file to `packed-refs`. Such files get `ending` too.
  */
-export async function mergeInto(from: Place, to: Place, ending: string): Promise<Merged> {
+export async function mergeInto(from: CopyLocation, to: CopyLocation, ending: string): Promise<Merged> {
   let added = 0;
   const beside: string[] = [];
 
-  async function copy(source: Place, target: Place): Promise<void> {
+  async function copy(source: CopyLocation, target: CopyLocation): Promise<void> {
     await shown(async (common) => {
       const { files, failed } = await copyTree(source, { ...target, side: wholeFiles(target.side) }, {
         ...common,
@@ -52,7 +52,7 @@ export async function mergeInto(from: Place, to: Place, ending: string): Promise
     }, { stopped: "Stopped: the same command adds the rest" });
   }
 
-  async function merge(source: Place, target: Place, outer?: Repository): Promise<void> {
+  async function merge(source: CopyLocation, target: CopyLocation, outer?: Repository): Promise<void> {
     const names = new Set<string>();
     for await (const { name } of source.side.entries(source.path)) names.add(name);
     const repository = await repositoryAt(target, names) ?? outer;
@@ -69,7 +69,12 @@ export async function mergeInto(from: Place, to: Place, ending: string): Promise
   }
 
   /** `logs` are the endings of the files that must stay with `source`. */
-  async function put(source: Place, wanted: Place, logs: string[], repository?: Repository): Promise<void> {
+  async function put(
+    source: CopyLocation,
+    wanted: CopyLocation,
+    logs: string[],
+    repository?: Repository,
+  ): Promise<void> {
     const own = await source.side.stat(source.path, false);
     if (own === undefined) return;
     for (let tries = 0;; tries++) {
@@ -101,21 +106,24 @@ export async function mergeInto(from: Place, to: Place, ending: string): Promise
 
 type Attr = NonNullable<Awaited<ReturnType<CopySide["stat"]>>>;
 
-function below({ side, path }: Place, name: string): Place {
+function below({ side, path }: CopyLocation, name: string): CopyLocation {
   return { side, path: `${path.replace(/\/$/, "")}/${name}` };
 }
 
-function plus({ side, path }: Place, ending: string): Place {
+function plus({ side, path }: CopyLocation, ending: string): CopyLocation {
   return { side, path: path + ending };
 }
 
 /** Those of `endings` whose files hold data. SQLite makes `-shm` anew from the log. */
-async function logsOf(database: Place, endings: readonly string[]): Promise<string[]> {
+async function logsOf(database: CopyLocation, endings: readonly string[]): Promise<string[]> {
   const attrs = await Promise.all(endings.map((ending) => database.side.stat(database.path + ending, false)));
   return endings.filter((ending, index) => ending !== "-shm" && attrs[index]?.size);
 }
 
-async function repositoryAt(target: Place, ownNames: ReadonlySet<string>): Promise<Repository | undefined> {
+async function repositoryAt(
+  target: CopyLocation,
+  ownNames: ReadonlySet<string>,
+): Promise<Repository | undefined> {
   for (const name of ["HEAD", "objects", "refs"]) {
     if (!ownNames.has(name) || !await target.side.stat(below(target, name).path, false)) return undefined;
   }
@@ -126,8 +134,8 @@ async function repositoryAt(target: Place, ownNames: ReadonlySet<string>): Promi
 /** How adding `source` as `target` would affect the git repository. */
 async function effectOn(
   { path, packedRefs }: Repository,
-  source: Place,
-  target: Place,
+  source: CopyLocation,
+  target: CopyLocation,
 ): Promise<"adds" | "changes" | "none"> {
   const name = target.path.slice(path.length);
   if (GIT_STATE.test(name)) return "changes";
@@ -139,20 +147,20 @@ async function effectOn(
 }
 
 /** The start of a regular file; empty for anything else. */
-async function textOf({ side, path }: Place, bytesMax: number): Promise<string> {
+async function textOf({ side, path }: CopyLocation, bytesMax: number): Promise<string> {
   const attr = await side.stat(path, false);
   if (attr === undefined || (attr.mode & S.IFMT) !== S.IFREG) return "";
   await using source = await side.source(path, attr.size);
   return new TextDecoder().decode(await readWhole(source, new Uint8Array(Math.min(attr.size, bytesMax))));
 }
 
-async function compare(source: Place, target: Place): Promise<"absent" | "same" | "differs"> {
+async function compare(source: CopyLocation, target: CopyLocation): Promise<"absent" | "same" | "differs"> {
   const [own, other] = await Promise.all([source, target].map(({ side, path }) => side.stat(path, false)));
   if (other === undefined) return "absent";
   return own !== undefined && await isSame(source, own, target, other) ? "same" : "differs";
 }
 
-async function isSame(a: Place, own: Attr, b: Place, other: Attr): Promise<boolean> {
+async function isSame(a: CopyLocation, own: Attr, b: CopyLocation, other: Attr): Promise<boolean> {
   const type = own.mode & S.IFMT;
   if (type !== (other.mode & S.IFMT)) return false;
   if (type === S.IFLNK) return await a.side.readlink(a.path) === await b.side.readlink(b.path);

@@ -34,12 +34,12 @@ export interface PublishOptions extends ConnectAndJsonOptions {
 }
 
 /** Kept beside the keys, so that only `init` needs these options. */
-const PLACE = z.object({ folder: z.string().optional(), publisher: z.string().optional() });
-type Place = z.infer<typeof PLACE>;
+const PUBLISH_TARGET = z.object({ folder: z.string().optional(), publisher: z.string().optional() });
+type PublishTarget = z.infer<typeof PUBLISH_TARGET>;
 
-export interface OpenPlace {
+export interface OpenTarget {
   readonly options: PublisherOptions;
-  readonly place: Place;
+  readonly place: PublishTarget;
   /** Absent for a folder. */
   readonly tree?: Tree;
 }
@@ -74,7 +74,7 @@ export function fingerprintOf(text: string): string {
 export async function publishing<T>(
   kind: RepositoryKind,
   given: PublishOptions,
-  use: (publisher: Publisher, place: Place) => Promise<T>,
+  use: (publisher: Publisher, place: PublishTarget) => Promise<T>,
 ): Promise<T> {
   await using stack = new AsyncDisposableStack();
   Publisher.requireKeys(keyFolderOf(kind, given), `lux9 ${kind.command}`);
@@ -94,7 +94,7 @@ export async function openPlace(
   given: PublishOptions,
   stack: AsyncDisposableStack,
   prepare?: (tree: Tree) => Promise<void>,
-): Promise<OpenPlace> {
+): Promise<OpenTarget> {
   const keyFolder = keyFolderOf(kind, given);
   const place = await placeOf(kind, given);
   const common = {
@@ -113,17 +113,17 @@ export async function openPlace(
   return { options: { ...common, store: treeStore(tree, at) }, place, tree };
 }
 
-export async function placeOf(kind: RepositoryKind, given: PublishOptions): Promise<Place> {
+export async function placeOf(kind: RepositoryKind, given: PublishOptions): Promise<PublishTarget> {
   if (given.repository !== undefined && isUrl(given.repository)) {
     throw new Exit("usage", "A web server cannot be written to: publish to a folder, and copy that there");
   }
   const file = `${keyFolderOf(kind, given)}/place.json`;
   const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(file));
-  const kept = text === undefined ? {} : parseJson(PLACE, text, file);
+  const kept = text === undefined ? {} : parseJson(PUBLISH_TARGET, text, file);
   return { ...kept, ...given.repository !== undefined && { folder: resolvePath(given.repository) } };
 }
 
-export function keepPlace(keyFolder: string, place: Place): Promise<void> {
+export function keepPlace(keyFolder: string, place: PublishTarget): Promise<void> {
   return replaceFile(`${keyFolder}/place.json`, JSON.stringify(place));
 }
 

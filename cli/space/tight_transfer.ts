@@ -1,4 +1,4 @@
-import type { Place, Tree } from "../../9p/mod.ts";
+import type { CopyLocation, Tree } from "../../9p/mod.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { ignoreErrno, ignoreErrnoSync } from "../../os/mod.ts";
 import { localHomeOf, shortageFor } from "../../services/space/copy_space.ts";
@@ -10,8 +10,8 @@ import type { ListedFile } from "./transfer_space.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
 interface TightTransfer {
-  readonly source: Place;
-  readonly target: Place;
+  readonly source: CopyLocation;
+  readonly target: CopyLocation;
   /** Only for a source in the tree. */
   readonly files: readonly ListedFile[] | undefined;
   readonly bytes: number;
@@ -23,7 +23,7 @@ export async function checkTightTransfer(tree: Tree, transfer: TightTransfer): P
   const { source, target, files, bytes, freeBytes } = transfer;
   if ("bulk" in target.side) return await checkOnMachine(transfer);
   const volumes = await ignoreErrno(["ENOENT", "EACCES"], volumesOf(tree)) ?? [];
-  const placeOf = ({ path }: Place) => ignoreErrnoSync(["EINVAL"], () => inVolume(volumes, path));
+  const placeOf = ({ path }: CopyLocation) => ignoreErrnoSync(["EINVAL"], () => inVolume(volumes, path));
   const place = placeOf(target);
   if (place && files === undefined && await localHomeOf(tree) !== undefined) {
     const plan = {

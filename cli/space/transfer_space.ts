@@ -1,6 +1,6 @@
 /** The check for space of `put`, `get`, `cp`, and the commands that copy as they do. */
 import { S } from "../../9p/client_only.ts";
-import type { Place, Tree } from "../../9p/mod.ts";
+import type { CopyLocation, Tree } from "../../9p/mod.ts";
 import { isWithin, joinPath } from "../../os/mod.ts";
 import { allocatedAt } from "../../services/space/local_files.ts";
 import { statfsSync } from "node:fs";
@@ -25,7 +25,7 @@ export interface ListedFile {
 }
 
 /** Exits if the copy certainly does not fit, and warns if it may not. With enough room, it only adds up sizes. */
-export async function checkTransfer(tree: Tree, source: Place, target: Place): Promise<void> {
+export async function checkTransfer(tree: Tree, source: CopyLocation, target: CopyLocation): Promise<void> {
   const { side } = target;
   // The copy itself reports a target that cannot be looked at.
   const isThere = await side.stat(target.path, true).catch(() => undefined);
@@ -45,7 +45,7 @@ function usedBytesAround(path: string): number {
   return blocks === 0 || hasOtherDisks ? Infinity : (blocks - bfree) * bsize;
 }
 
-async function listFiles({ side, path: top }: Place, freeBytes: number): Promise<ListedFile[]> {
+async function listFiles({ side, path: top }: CopyLocation, freeBytes: number): Promise<ListedFile[]> {
   const files: ListedFile[] = [];
   let endMs = freeBytes < AMPLE_BYTES ? Infinity : performance.now() + LISTING_MS;
   const pending = [top];

@@ -126,16 +126,16 @@ export class Drafter {
     }
     const { around } = this.situation;
     const paths = undo.snapshot.split(" ").flatMap((slot) => this.#fill(slot)?.paths ?? []);
-    const places = paths.flatMap((path) => placeOf(around, path) ?? []);
+    const locations = paths.flatMap((path) => placeOf(around, path) ?? []);
     const outside = paths.find((path) => !placeOf(around, path)) ??
       around.mounts.find((mount) => paths.some((path) => mount !== path && isWithin(mount, path)));
     if (outside !== undefined) return { undo: `Cannot be undone: no snapshot covers ${outside}.` };
-    const volumes = [...new Set(places.map(({ volume }) => volume))].join(" and ");
+    const volumes = [...new Set(locations.map(({ volume }) => volume))].join(" and ");
     return {
       undo: isOpen
         ? "Can be undone in a volume: a snapshot comes first."
         : `Can be undone: a snapshot of ${volumes} comes first.`,
-      safeguard: { kind: "snapshot", places },
+      safeguard: { kind: "snapshot", places: locations },
     };
   }
 }

@@ -7,6 +7,6 @@
 export { forgetChoices, readChoices, rememberChoice } from "./choices.ts";
 export { describeIntents, intentWords } from "./intent_texts.ts";
 export type { LocalPath } from "./names/mentions.ts";
-export { type Answer, type Place, type Plan, type Safeguard, shownOf } from "./plan.ts";
+export { type Answer, type Plan, type Safeguard, shownOf, type VolumePath } from "./plan.ts";
 export { type Model, planRequest } from "./planner.ts";
 export { type ManualIndex, termsOf } from "./manual.ts";

@@ -24,11 +24,11 @@ export interface Plan {
 
 export type Safeguard =
   /** A snapshot of each volume comes first. `inside` is the path from the volume's root. */
-  | { readonly kind: "snapshot"; readonly places: readonly Place[] }
+  | { readonly kind: "snapshot"; readonly places: readonly VolumePath[] }
   | { readonly kind: "configuration" }
   | { readonly kind: "command"; readonly argv: readonly string[] };
 
-export interface Place {
+export interface VolumePath {
   readonly volume: string;
   readonly path: string;
   readonly inside: string;

@@ -5,6 +5,6 @@
  */
 export { isBelow } from "./entries.ts";
 export { FileServers } from "./file_servers.ts";
-export { type DataPlace, mountDefault, MountPlan, type VolumeMounts } from "./mount_plan.ts";
+export { type DataSource, mountDefault, MountPlan, type VolumeMounts } from "./mount_plan.ts";
 export { type TopPath, TopPaths } from "./top_paths.ts";
 export { SERVED_DISKS } from "./served_disks.ts";

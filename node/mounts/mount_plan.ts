@@ -22,7 +22,7 @@ import { AbsentSources, standIn } from "./absent_sources.ts";
 import { checkDiskIsMounted, noteServedDisk } from "./served_disks.ts";
 
 /** The source of `/data` unless `lux9.yaml` says so: a volume, or the folder `data` of an older home. */
-export type DataPlace = { readonly volume: string } | { readonly folder: string };
+export type DataSource = { readonly volume: string } | { readonly folder: string };
 
 /** Mounts volumes in the node's namespace, or `into` a draft of it. */
 export interface VolumeMounts {
@@ -98,7 +98,7 @@ export class MountPlan {
     this.#planned = this.#base.draft(node.call);
   }
 
-  dataPlace({ mounts }: Config): DataPlace | undefined {
+  dataPlace({ mounts }: Config): DataSource | undefined {
     if (mounts.some(({ at, order }) => at === "/data" && order === "replace")) return undefined;
     const folder = join(this.#node.home, DATA);
     return isPresent(folder) ? { folder } : { volume: DATA };

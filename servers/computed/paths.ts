@@ -55,7 +55,7 @@ export interface PathsOptions {
   /** Without it, views cannot be saved by a rename. */
   readonly drafts?: () => Promise<Drafts>;
   /** Opens it for writing; EROFS with the reason where it cannot be saved. */
-  readonly edit: (place: ViewPlace, flags: number, call: RequestContext) => Promise<Edited>;
+  readonly edit: (location: ViewLocation, flags: number, call: RequestContext) => Promise<Edited>;
   /** The directory with the texts of refused saves. */
   readonly refused: () => Promise<Computed>;
   /** Opens a pipeline whose input the client writes, or `JOB_NAME`. */
@@ -66,7 +66,7 @@ export interface PathsOptions {
   readonly isBeyond: (target: object) => boolean;
 }
 
-interface ViewPlace {
+interface ViewLocation {
   readonly pipeline: string;
   /** The source's directory, and its name there. */
   readonly dir: object;

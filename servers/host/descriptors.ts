@@ -5,7 +5,7 @@ import { AT, c, errno, F_DUPFD_CLOEXEC, failure, OPEN, RLIMIT_NOFILE } from "../
 import { closeApart } from "./last_close.ts";
 import { component, path } from "./libc/cstring.ts";
 import { stat, statAt, statFd } from "./libc/statx.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 import { unmountedDisk } from "./mounts/mount_table.ts";
 
 /** For how long a descriptor is used without looking whether its name still leads to it. */
@@ -15,17 +15,17 @@ const IDLE_MS = 4000;
 const SWEEP_MS = 1000;
 const PARENT = Uint8Array.of(0x2e, 0x2e, 0);
 
-/** The part of `Tree` that is needed to find places. */
+/** The part of `Tree` that is needed to find dentries. */
 interface Served {
   readonly folder: string;
   isCovered(): boolean;
   replaced(): void;
-  problemAt(dir: Place, name: string): NineError | undefined;
+  problemAt(dir: Dentry, name: string): NineError | undefined;
 }
 
 /**
- * The O_PATH descriptors of places: found from the root one component at a time, so that neither `..` nor a symlink nor
- * a race leads elsewhere, and each step ends at the inode that the place had, or in ESTALE. They are kept in a bounded
+ * The O_PATH descriptors of dentries: found from the root one component at a time, so that neither `..` nor a symlink nor
+ * a race leads elsewhere, and each step ends at the inode that the dentry had, or in ESTALE. They are kept in a bounded
  * cache, asked again for their name after a second, and closed after some seconds without use.
  *
  * The root is found by the folder's path, through symlinks, and is whatever folder is there now: one that a deploy has put
@@ -38,9 +38,9 @@ export class Descriptors {
   readonly #sizeMax: number;
   readonly #limit = descriptorLimit();
   readonly #reserve = Math.min(this.#limit / 2, Math.max(32, Math.floor(this.#limit / 16)));
-  readonly #cached = new Set<Place>();
-  /** Of removed places, outside the bound: they cannot be found again. With the blocks that another thread is to free, or 0. */
-  readonly #pinned = new Map<Place, number>();
+  readonly #cached = new Set<Dentry>();
+  /** Of removed dentries, outside the bound: they cannot be found again. With the blocks that another thread is to free, or 0. */
+  readonly #pinned = new Map<Dentry, number>();
   #operation = 0;
   #sweep: ReturnType<typeof setInterval> | undefined;
   #closed = false;
@@ -63,38 +63,38 @@ export class Descriptors {
     this.#operation++;
   }
 
-  /** The place's descriptor, or -1 if there is none that can be trusted without asking the system. */
-  ready(place: Place): number {
-    if (place.fd < 0) return -1;
+  /** The dentry's descriptor, or -1 if there is none that can be trusted without asking the system. */
+  ready(dentry: Dentry): number {
+    if (dentry.fd < 0) return -1;
     const now = Date.now();
-    if (!isTrusted(place, now)) return -1;
-    place.usedMs = now;
-    place.usedIn = this.#operation;
-    return place.fd;
+    if (!isTrusted(dentry, now)) return -1;
+    dentry.usedMs = now;
+    dentry.usedIn = this.#operation;
+    return dentry.fd;
   }
 
-  /** A descriptor that stands for the place's inode, valid until the operation ends. */
-  of(place: Place): number {
-    const ready = this.ready(place);
-    return ready >= 0 ? ready : this.#find(place);
+  /** A descriptor that stands for the dentry's inode, valid until the operation ends. */
+  of(dentry: Dentry): number {
+    const ready = this.ready(dentry);
+    return ready >= 0 ? ready : this.#find(dentry);
   }
 
-  /** Keeps the descriptor open until `release`, because this server is about to unlink the place. */
-  pin(place: Place, blocksApart: number): void {
-    this.#cached.delete(place);
-    this.#pinned.set(place, blocksApart);
+  /** Keeps the descriptor open until `release`, because this server is about to unlink the dentry. */
+  pin(dentry: Dentry, blocksApart: number): void {
+    this.#cached.delete(dentry);
+    this.#pinned.set(dentry, blocksApart);
   }
 
-  /** Closes the place's descriptor, if it has one. */
-  release(place: Place): void {
-    if (place.fd < 0 || place.isRoot) return;
-    const blocks = this.#pinned.get(place);
+  /** Closes the dentry's descriptor, if it has one. */
+  release(dentry: Dentry): void {
+    if (dentry.fd < 0 || dentry.isRoot) return;
+    const blocks = this.#pinned.get(dentry);
     // A high number means that few descriptors are left.
-    if (blocks && !this.#closed && place.fd < this.#limit / 4) closeApart(place.fd, blocks);
-    else c.close(place.fd);
-    place.fd = -1;
-    this.#cached.delete(place);
-    this.#pinned.delete(place);
+    if (blocks && !this.#closed && dentry.fd < this.#limit / 4) closeApart(dentry.fd, blocks);
+    else c.close(dentry.fd);
+    dentry.fd = -1;
+    this.#cached.delete(dentry);
+    this.#pinned.delete(dentry);
   }
 
   /** openat(2); if there are no descriptors left, once more after closing cached ones. */
@@ -150,18 +150,18 @@ export class Descriptors {
     }
   }
 
-  closeAll(root: Place): void {
+  closeAll(root: Dentry): void {
     this.#closed = true;
     if (root.fd >= 0) c.close(root.fd);
     root.fd = -1;
-    for (const place of [...this.#cached, ...this.#pinned.keys()]) this.release(place);
+    for (const dentry of [...this.#cached, ...this.#pinned.keys()]) this.release(dentry);
     this.#rest();
   }
 
-  #find(place: Place): number {
+  #find(dentry: Dentry): number {
     const now = Date.now();
-    const below: Place[] = [];
-    let at = place;
+    const below: Dentry[] = [];
+    let at = dentry;
     while (!isTrusted(at, now)) {
       if (at.isRoot) {
         this.#follow(at, now);
@@ -183,10 +183,10 @@ export class Descriptors {
       at = next;
       usedBefore = usedNext;
     }
-    return place.fd;
+    return dentry.fd;
   }
 
-  #follow(root: Place, now: number): void {
+  #follow(root: Dentry, now: number): void {
     // An operation goes on in the folder in which it began.
     if (root.fd >= 0 && (root.usedIn === this.#operation || this.#tree.isCovered())) return;
     // Closed first, so that a disk that was unmounted lazily is let go even while nothing takes its place.
@@ -201,56 +201,56 @@ export class Descriptors {
     if (!root.inode.isLastStat()) this.#tree.replaced();
   }
 
-  #step(parentFd: number, place: Place, now: number): void {
-    const problem = this.#tree.problemAt(place.parent, place.name);
+  #step(parentFd: number, dentry: Dentry, now: number): void {
+    const problem = this.#tree.problemAt(dentry.parent, dentry.name);
     if (problem) throw problem;
-    const name = component(place.name);
-    if (place.fd >= 0) {
-      if (statAt(parentFd, name) && place.inode.isLastStat()) {
-        place.checkedMs = now;
+    const name = component(dentry.name);
+    if (dentry.fd >= 0) {
+      if (statAt(parentFd, name) && dentry.inode.isLastStat()) {
+        dentry.checkedMs = now;
         return;
       }
       const number = errno();
-      this.release(place);
-      throw number === Errno.EACCES ? failure(number, `Look at ${place.path}`) : stale(place);
+      this.release(dentry);
+      throw number === Errno.EACCES ? failure(number, `Look at ${dentry.path}`) : stale(dentry);
     }
     const fd = this.openat(parentFd, name, OPEN.PATH | OPEN.NOFOLLOW, 0);
     if (fd < 0) {
       const number = openErrno();
-      throw number === Errno.ENOENT ? stale(place) : failure(number, `Find ${place.path}`);
+      throw number === Errno.ENOENT ? stale(dentry) : failure(number, `Find ${dentry.path}`);
     }
-    if (!statFd(fd) || !place.inode.isLastStat()) {
+    if (!statFd(fd) || !dentry.inode.isLastStat()) {
       c.close(fd);
-      throw stale(place);
+      throw stale(dentry);
     }
-    place.fd = fd;
-    place.checkedMs = place.queuedMs = now;
-    this.#cached.add(place);
+    dentry.fd = fd;
+    dentry.checkedMs = dentry.queuedMs = now;
+    this.#cached.add(dentry);
     // Where files leave none below it, the cache must not fill the reserve.
     if (fd >= this.#limit - this.#reserve / 2) this.#relieve();
     else if (this.#cached.size > this.#sizeMax) this.#evict();
     if (this.closesIdle) this.#sweep ??= this.#startSweep();
   }
 
-  #use(place: Place, now: number): void {
-    place.usedMs = now;
-    place.usedIn = this.#operation;
+  #use(dentry: Dentry, now: number): void {
+    dentry.usedMs = now;
+    dentry.usedIn = this.#operation;
   }
 
   /** Closes one descriptor: the oldest that has not been used since it was queued, as in the clock algorithm. */
   #evict(): void {
-    for (const place of this.#cached) {
-      if (place.usedIn === this.#operation) continue;
-      if (place.usedMs <= place.queuedMs) return this.release(place);
-      place.queuedMs = place.usedMs;
-      this.#cached.delete(place);
-      this.#cached.add(place);
+    for (const dentry of this.#cached) {
+      if (dentry.usedIn === this.#operation) continue;
+      if (dentry.usedMs <= dentry.queuedMs) return this.release(dentry);
+      dentry.queuedMs = dentry.usedMs;
+      this.#cached.delete(dentry);
+      this.#cached.add(dentry);
     }
   }
 
   #relieve(): boolean {
     const before = this.#cached.size;
-    for (const place of [...this.#cached]) if (place.usedIn !== this.#operation) this.release(place);
+    for (const dentry of [...this.#cached]) if (dentry.usedIn !== this.#operation) this.release(dentry);
     return this.#cached.size < before;
   }
 
@@ -258,7 +258,9 @@ export class Descriptors {
     return setInterval(() => {
       const now = Date.now();
       // A clock that was set back must not keep the disk from being unmounted.
-      for (const place of [...this.#cached]) if (Math.abs(now - place.usedMs) > IDLE_MS) this.release(place);
+      for (const dentry of [...this.#cached]) {
+        if (Math.abs(now - dentry.usedMs) > IDLE_MS) this.release(dentry);
+      }
       if (this.#cached.size === 0) this.#rest();
     }, SWEEP_MS).unref();
   }
@@ -273,10 +275,10 @@ function isEmpty(folder: string): boolean {
   return Deno.readDirSync(folder).next().done === true;
 }
 
-function isTrusted(place: Place, now: number): boolean {
-  if (place.fd < 0) return false;
-  const age = now - place.checkedMs;
-  return (age >= 0 && age < TRUST_MS) || place.removed;
+function isTrusted(dentry: Dentry, now: number): boolean {
+  if (dentry.fd < 0) return false;
+  const age = now - dentry.checkedMs;
+  return (age >= 0 && age < TRUST_MS) || dentry.removed;
 }
 
 let errnoOfOpen = 0;
@@ -286,11 +288,11 @@ export function openErrno(): number {
   return errnoOfOpen;
 }
 
-/** The error for a place whose name no longer leads to its file. */
-export function stale(place: Place): NineError {
+/** The error for a dentry whose name no longer leads to its file. */
+export function stale(dentry: Dentry): NineError {
   return new NineError(
     "ESTALE",
-    `${place.path} was replaced, moved or removed by another program; walk to it again`,
+    `${dentry.path} was replaced, moved or removed by another program; walk to it again`,
   );
 }
 

@@ -3,7 +3,7 @@ import { asUser, UNPRIVILEGED } from "../../tests/support/privileges.ts";
 import { skipUnless } from "../../tests/support/skip.ts";
 import { eventually, until } from "../../tests/support/slowness.ts";
 import { descriptorCount, fails, Fixture, isRoot, owner, run } from "./testing/fixture.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 import { sleep } from "../../tests/support/process.ts";
 
 /** The second one finds a way longer than the cache again while the clock stands still. LUX9_SEED tries another. */
@@ -16,40 +16,40 @@ for (const seed of SEEDS) {
     const before = descriptorCount();
     {
       using f = new Fixture({ descriptorsMax: 8, placesMax: 16 });
-      const held: Place[] = [f.root];
+      const held: Dentry[] = [f.root];
       for (let i = 0; i < 8000; i++) {
-        const place = held[random(held.length)];
+        const dentry = held[random(held.length)];
         const other = held[random(held.length)];
         const name = `n${random(12)}`;
         try {
           switch (random(12)) {
             case 0:
-              held.push(f.mkdir(place, name));
+              held.push(f.mkdir(dentry, name));
               break;
             case 1:
             case 2:
-              held.push(f.create(place, name, "content"));
+              held.push(f.create(dentry, name, "content"));
               break;
             case 3: {
-              const next = f.server.walk(place, name, owner) as Place;
+              const next = f.server.walk(dentry, name, owner) as Dentry;
               f.server.hold(next);
               held.push(next);
               break;
             }
             case 4:
-              f.server.remove(place, owner);
+              f.server.remove(dentry, owner);
               break;
             case 5:
-              f.server.rename(place, other, name, random(2) === 0, owner);
+              f.server.rename(dentry, other, name, random(2) === 0, owner);
               break;
             case 6:
-              f.server.link(place, other, name, owner);
+              f.server.link(dentry, other, name, owner);
               break;
             case 7:
-              assert.ok(f.read(place).startsWith("content"));
+              assert.ok(f.read(dentry).startsWith("content"));
               break;
             case 8:
-              f.server.setattr(place, { mode: 0o700 + random(64) }, undefined, owner);
+              f.server.setattr(dentry, { mode: 0o700 + random(64) }, undefined, owner);
               break;
             case 9: {
               const handle = f.open(f.root, 0);
@@ -58,20 +58,20 @@ for (const seed of SEEDS) {
               break;
             }
             case 10:
-              f.server.getattr(place, undefined, owner);
+              f.server.getattr(dentry, undefined, owner);
               break;
             default:
-              if (place !== f.root) {
-                f.drop(place);
-                held.splice(held.indexOf(place), 1);
+              if (dentry !== f.root) {
+                f.drop(dentry);
+                held.splice(held.indexOf(dentry), 1);
               }
           }
         } catch (error) {
           assert.equal((error as Error).name, "NineError", `seed ${seed}: ${(error as Error).stack}`);
           assert.notEqual((error as { code: string }).code, "EBADF", `seed ${seed}: ${error}`);
         }
-        // The root, the table of mounts, eight in the cache, and one for each removed place that is held, and eight that are being closed.
-        const pinned = new Set(held.filter((place) => place.removed)).size;
+        // The root, the table of mounts, eight in the cache, and one for each removed dentry that is held, and eight that are being closed.
+        const pinned = new Set(held.filter((dentry) => dentry.removed)).size;
         if (i % 100 === 0) {
           const open = descriptorCount();
           assert.ok(
@@ -80,7 +80,7 @@ for (const seed of SEEDS) {
           );
         }
       }
-      for (const place of held) if (place !== f.root) f.drop(place);
+      for (const dentry of held) if (dentry !== f.root) f.drop(dentry);
     }
     await until(`all descriptors are closed, seed ${seed}`, () => descriptorCount() <= before);
   });
@@ -101,11 +101,11 @@ Deno.test("a path longer than the cache is large, and than PATH_MAX, is found ag
 Deno.test("a descriptor that nobody uses is closed after some seconds", async () => {
   using f = new Fixture();
   const before = descriptorCount();
-  const place = f.create(f.root, "file", "content");
-  f.server.setxattr(place, "user.x", new Uint8Array(1), 0, owner);
+  const dentry = f.create(f.root, "file", "content");
+  f.server.setxattr(dentry, "user.x", new Uint8Array(1), 0, owner);
   assert.equal(descriptorCount(), before + 1);
   await eventually(() => descriptorCount() === before);
-  assert.equal(f.read(place), "content");
+  assert.equal(f.read(dentry), "content");
 });
 
 Deno.test("without descriptors left, requests fail with EMFILE and others go on", () => {
@@ -122,8 +122,8 @@ Deno.test("without descriptors left, requests fail with EMFILE and others go on"
   // Cached descriptors give way to files that are opened.
   for (let i = 0; i < 200; i++) f.drop(f.walk(`d${i}`));
   const handles = [];
-  const places = Array.from({ length: 25 }, (_, i) => f.walk(`d${i}`));
-  for (const place of places) f.server.listxattr(place, owner);
+  const dentries = Array.from({ length: 25 }, (_, i) => f.walk(`d${i}`));
+  for (const dentry of dentries) f.server.listxattr(dentry, owner);
   try {
     for (;;) handles.push(f.open(file, 0));
   } catch (error) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Principals } from "../../9p/mod.ts";
 import { fails, Fixture, owner } from "./testing/fixture.ts";
 import { host } from "./host.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 
 /** Lets the time go on by that much for `Date.now`, until it is disposed. */
 function later(ms: number): Disposable {
@@ -89,5 +89,5 @@ Deno.test("a server whose folder has gone can sync and be closed, and holds noth
   }
   server[Symbol.dispose]();
   assert.equal(holders(), 0);
-  fails("EIO", () => server.getattr(server.attach("", owner) as Place, undefined, owner));
+  fails("EIO", () => server.getattr(server.attach("", owner) as Dentry, undefined, owner));
 });

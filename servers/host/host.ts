@@ -9,7 +9,7 @@ import { Inotify } from "./libc/inotify.ts";
 import { list } from "./operations/listing.ts";
 import { link, readlink, remove, rename, walk } from "./operations/names.ts";
 import { closeHandle, open } from "./operations/open.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 import { type HostOptions, Tree } from "./tree.ts";
 import { type Name, Watches, watchesMax } from "./watches.ts";
 import { getxattr, listxattr, setxattr } from "./operations/xattr.ts";
@@ -17,14 +17,14 @@ import { getxattr, listxattr, setxattr } from "./operations/xattr.ts";
 /** Every function of a FileServer, and an end: disposing closes every descriptor, and nothing works afterwards. */
 export type HostServer =
   & Required<
-    Omit<FileServer<Place, Handle>, "removable" | "holderOfNew" | "locks">
+    Omit<FileServer<Dentry, Handle>, "removable" | "holderOfNew" | "locks">
   >
   & Disposable
   & {
     /** Resolves when all that was written to the folder's filesystem is on disk. */
     sync(): Promise<void>;
     /** Reports what other programs change, by inotify, to one watcher at a time. */
-    readonly watch: Watch<Place>;
+    readonly watch: Watch<Dentry>;
   };
 
 /**
@@ -43,7 +43,7 @@ export function host(folder: string, options: HostOptions): HostServer {
   // A write beyond RLIMIT_FSIZE is to be EFBIG for that client, not the end of the process.
   c.signal(SIGXFSZ, SIG_IGN);
   const tree = new Tree(folder, options);
-  const { descriptors, places } = tree;
+  const { descriptors, dentries } = tree;
 
   /** Wraps each operation: the descriptors that it opens stay open until the next one. */
   const begin =
@@ -66,7 +66,7 @@ export function host(folder: string, options: HostOptions): HostServer {
   };
   const ownWrite = changing(write, eventNamesOf);
 
-  function watch(tree: Tree, dir: Place, watcher: Watcher): number | undefined {
+  function watch(tree: Tree, dir: Dentry, watcher: Watcher): number | undefined {
     const fd = tree.directory(dir);
     if (watcher.signal.aborted) return undefined;
     if (!tree.watches) {
@@ -88,33 +88,33 @@ export function host(folder: string, options: HostOptions): HostServer {
       return tree.root;
     },
 
-    qid: (place) => place.inode.qid(),
-    name: (place) => place.name,
-    parent: (place) => place.parent,
-    hold: (place) => places.hold(place),
-    drop: (place) => places.drop(place),
+    qid: (dentry) => dentry.inode.qid(),
+    name: (dentry) => dentry.name,
+    parent: (dentry) => dentry.parent,
+    hold: (dentry) => dentries.hold(dentry),
+    drop: (dentry) => dentries.drop(dentry),
 
     walk: begin(walk),
-    getattr: begin((tree, place, handle) => {
-      if (place.inode.isDir) tree.watches?.gather();
-      tree.look(place, handle);
-      return tree.attr(place.inode.qid());
+    getattr: begin((tree, dentry, handle) => {
+      if (dentry.inode.isDir) tree.watches?.gather();
+      tree.look(dentry, handle);
+      return tree.attr(dentry.inode.qid());
     }),
     setattr: begin(changing(setattr, eventNamesOf)),
 
-    open: begin(changing(open, (place, flags) => flags & O.TRUNC ? eventNamesOf(place) : [])),
+    open: begin(changing(open, (dentry, flags) => flags & O.TRUNC ? eventNamesOf(dentry) : [])),
     create: begin(changing(create, (dir, name) => [[dir, name]])),
     make: begin(changing(make, (dir, name) => [[dir, name]])),
-    close: begin(changing(closeHandle, (place, { flags }) => canWrite(flags) ? eventNamesOf(place) : [])),
-    read: (place, handle, offset, into, call) => read(tree, place, handle, offset, into, call),
-    lend: (_place, handle, offset, length) => tree.windows.lend(handle, offset, length),
-    write: (place, handle, offset, data, call) => ownWrite(tree, place, handle, offset, data, call),
+    close: begin(changing(closeHandle, (dentry, { flags }) => canWrite(flags) ? eventNamesOf(dentry) : [])),
+    read: (dentry, handle, offset, into, call) => read(tree, dentry, handle, offset, into, call),
+    lend: (_dentry, handle, offset, length) => tree.windows.lend(handle, offset, length),
+    write: (dentry, handle, offset, data, call) => ownWrite(tree, dentry, handle, offset, data, call),
     list: begin(list),
     fsync: begin(fsync),
 
     remove: begin(changing(remove, eventNamesOf)),
-    rename: begin(changing(rename, (place, dir, name) => [...eventNamesOf(place), [dir, name]])),
-    link: begin(changing(link, (_place, dir, name) => [[dir, name]])),
+    rename: begin(changing(rename, (dentry, dir, name) => [...eventNamesOf(dentry), [dir, name]])),
+    link: begin(changing(link, (_dentry, dir, name) => [[dir, name]])),
     readlink: begin(readlink),
     statfs: begin(statfs),
 
@@ -137,12 +137,12 @@ export function host(folder: string, options: HostOptions): HostServer {
   };
 }
 
-/** Where inotify reports a change of the place's file. */
-function eventNamesOf(place: Place): Name[] {
-  return [[place.parent, place.name], [place, ""]];
+/** Where inotify reports a change of the dentry's file. */
+function eventNamesOf(dentry: Dentry): Name[] {
+  return [[dentry.parent, dentry.name], [dentry, ""]];
 }
 
-/** Undefined where the folder has gone. syncfs(2) refuses the O_PATH descriptors that places have. */
+/** Undefined where the folder has gone. syncfs(2) refuses the O_PATH descriptors that dentries have. */
 function folderToSync(tree: Tree): number | undefined {
   try {
     return tree.openAnew(tree.root, OPEN.DIRECTORY);
@@ -156,9 +156,9 @@ function folderToSync(tree: Tree): number | undefined {
 const statfsWords = new BigUint64Array(new ArrayBuffer(120));
 const statfsBytes = new Uint8Array(statfsWords.buffer);
 
-function statfs(tree: Tree, place: Place): StatFs {
-  if (c.fstatfs(tree.descriptors.of(place), statfsBytes) < 0) {
-    throw failure(errno(), `Ask for the filesystem of ${tree.pathOf(place)}`);
+function statfs(tree: Tree, dentry: Dentry): StatFs {
+  if (c.fstatfs(tree.descriptors.of(dentry), statfsBytes) < 0) {
+    throw failure(errno(), `Ask for the filesystem of ${tree.pathOf(dentry)}`);
   }
   const [type, bsize, blocks, bfree, bavail, files, ffree] = Array.from(statfsWords.subarray(0, 7), Number);
   return {
@@ -179,11 +179,11 @@ function u64(value: bigint): U64 {
 }
 
 /** A version, and so an ETag, stands for the contents (RFC 4918, 8.6). Linux moves the time of change for an attribute too. */
-const setxattrOfSameVersion: typeof setxattr = (tree, place, ...change) => {
-  if (!place.inode.isRegular) return setxattr(tree, place, ...change);
-  tree.look(place);
-  const restore = place.inode.keepVersion();
-  setxattr(tree, place, ...change);
-  tree.look(place);
+const setxattrOfSameVersion: typeof setxattr = (tree, dentry, ...change) => {
+  if (!dentry.inode.isRegular) return setxattr(tree, dentry, ...change);
+  tree.look(dentry);
+  const restore = dentry.inode.keepVersion();
+  setxattr(tree, dentry, ...change);
+  tree.look(dentry);
   restore();
 };

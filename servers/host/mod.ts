@@ -6,4 +6,9 @@ export { host, type HostServer } from "./host.ts";
 export { kernelLocks } from "./kernel_locks.ts";
 export type { HostOptions } from "./tree.ts";
 export type { Handle } from "./handle.ts";
-export type { Place } from "./place.ts";
+export type { Dentry } from "./dentry.ts";
+
+export type {
+  /** @deprecated Use `Dentry`. */
+  Dentry as Place,
+} from "./dentry.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type Entry, Principals, S } from "../../9p/mod.ts";
 import { fails, Fixture, owner, run } from "./testing/fixture.ts";
 import { host } from "./host.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 
 /** What the machine says, with a character for each byte. Octal numbers in `command` are bytes: `$'gr\366'`. */
 function shell(f: Fixture, command: string): string[] {
@@ -70,7 +70,7 @@ Deno.test("a folder whose own name is not UTF-8 is served by its text", () => {
   try {
     assert.equal(run("bash", "-c", `mkdir "$0"/$'\\366' && echo in > "$0"/$'\\366/file'`, folder).code, 0);
     using server = host(`${folder}/\\xf6`, { principals: new Principals() });
-    assert.ok((server.walk(server.attach("", owner) as Place, "file", owner) as Place).inode.isRegular);
+    assert.ok((server.walk(server.attach("", owner) as Dentry, "file", owner) as Dentry).inode.isRegular);
   } finally {
     run("rm", "-r", folder);
   }

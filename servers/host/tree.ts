@@ -8,7 +8,7 @@ import { type Inodes, machineInodes } from "./inodes/inode.ts";
 import { component, digits, DOT, path, procfd } from "./libc/cstring.ts";
 import { stat, statAt, statFd } from "./libc/statx.ts";
 import { Listings } from "./operations/listing.ts";
-import { type Place, Places } from "./place.ts";
+import { Dentries, type Dentry } from "./dentry.ts";
 import type { OwnMounts } from "./mounts/own_mounts.ts";
 import type { Watches } from "./watches.ts";
 import { Windows } from "./windows.ts";
@@ -20,11 +20,11 @@ export interface HostOptions {
   readonly ownMounts?: OwnMounts;
   /** Called for each name that is left out of a listing because it takes more than 255 bytes as text. */
   readonly onHidden?: (directory: string) => void;
-  /** Bound on O_PATH descriptors kept for places; a quarter of RLIMIT_NOFILE, at most 4096. */
+  /** Bound on O_PATH descriptors kept for dentries; a quarter of RLIMIT_NOFILE, at most 4096. */
   readonly descriptorsMax?: number;
   /** False keeps unused descriptors up to that bound: the first timer would slow the start of a command. */
   readonly closesIdle?: boolean;
-  /** Bound on places that nobody holds but that can be found again without asking; 16,384. */
+  /** Bound on dentries that nobody holds but that can be found again without asking; 16,384. */
   readonly placesMax?: number;
   /** Bound on entries of all cached directory listings together; 200,000. */
   readonly listedMax?: number;
@@ -42,11 +42,11 @@ export class Tree {
   readonly onHidden: ((directory: string) => void) | undefined;
   readonly descriptors: Descriptors;
   readonly inodes: Inodes = machineInodes;
-  readonly places: Places;
+  readonly dentries: Dentries;
   readonly listings: Listings;
   readonly handles = new Set<Handle>();
   readonly windows = new Windows();
-  readonly root: Place;
+  readonly root: Dentry;
   /** Set while a client caches. */
   watches: Watches | undefined;
   readonly #ownMounts: OwnMounts | undefined;
@@ -60,30 +60,30 @@ export class Tree {
     this.#ownMounts = options.ownMounts;
     this.descriptors = new Descriptors(this, options.descriptorsMax ?? descriptorsMax(), options.closesIdle);
     this.listings = new Listings(options.listedMax ?? 200_000);
-    this.places = new Places(
+    this.dentries = new Dentries(
       this.inodes,
       options.placesMax ?? 16_384,
-      (place) => {
-        this.descriptors.release(place);
-        if (place.counted && place.inode.places === 1) this.watches?.remove(place.inode);
+      (dentry) => {
+        this.descriptors.release(dentry);
+        if (dentry.counted && dentry.inode.places === 1) this.watches?.remove(dentry.inode);
       },
     );
     const fd = this.descriptors.openFolder();
-    this.root = this.places.addRoot(this.inodes.intern(fd, DOT));
+    this.root = this.dentries.addRoot(this.inodes.intern(fd, DOT));
     this.root.fd = fd;
     this.#ownMounts?.add(this.#realFolder());
     this.#proc = c.openat(AT.FDCWD, path("/proc/self/fd"), OPEN.PATH | OPEN.DIRECTORY | OPEN.CLOEXEC, 0);
     if (this.#proc < 0) throw failure(errno(), "Open /proc/self/fd, which serving a folder needs");
   }
 
-  /** Where the place is on the machine, for messages. */
-  pathOf(place: Place, name?: string): string {
-    const names = `${place.isRoot ? "" : place.path}${name === undefined ? "" : `/${name}`}`;
+  /** Where the dentry is on the machine, for messages. */
+  pathOf(dentry: Dentry, name?: string): string {
+    const names = `${dentry.isRoot ? "" : dentry.path}${name === undefined ? "" : `/${name}`}`;
     return this.folder === "/" && names !== "" ? names : this.folder + names;
   }
 
   /** Why a name in the directory must not be looked at; undefined where it may. */
-  problemAt(dir: Place, name: string): NineError | undefined {
+  problemAt(dir: Dentry, name: string): NineError | undefined {
     if (this.#ownMounts === undefined || this.#ownMounts.isEmpty) return undefined;
     return this.#ownMounts.problem(
       `${this.#realFolder().replace(/^\/$/, "")}${dir.isRoot ? "" : dir.path}/${name}`,
@@ -98,7 +98,7 @@ export class Tree {
 
   /** Another folder has taken the path of the one that was served. `stat` shows it, and the root has its descriptor. */
   replaced(): void {
-    this.places.replaceRoot(this.root, this.inodes.intern(this.root.fd, DOT));
+    this.dentries.replaceRoot(this.root, this.inodes.intern(this.root.fd, DOT));
     this.#ownMounts?.add(this.#realFolder());
   }
 
@@ -108,37 +108,37 @@ export class Tree {
   }
 
   /** A descriptor of the directory, for names in it. */
-  directory(place: Place): number {
-    if (!place.inode.isDir) throw new NineError("ENOTDIR", `${this.pathOf(place)} is not a directory`);
-    return this.descriptors.of(place);
+  directory(dentry: Dentry): number {
+    if (!dentry.inode.isDir) throw new NineError("ENOTDIR", `${this.pathOf(dentry)} is not a directory`);
+    return this.descriptors.of(dentry);
   }
 
-  /** Makes `stat` show the place's file. */
-  look(place: Place, handle?: Handle): void {
-    const fd = handle !== undefined && handle.fd >= 0 ? handle.fd : this.descriptors.ready(place);
+  /** Makes `stat` show the dentry's file. */
+  look(dentry: Dentry, handle?: Handle): void {
+    const fd = handle !== undefined && handle.fd >= 0 ? handle.fd : this.descriptors.ready(dentry);
     if (fd >= 0) {
-      if (!statFd(fd)) throw failure(errno(), `Look at ${this.pathOf(place)}`);
-    } else if (place.removed || place.isRoot) {
-      statFd(this.descriptors.of(place));
-    } else this.lookByName(place);
-    place.inode.observe();
+      if (!statFd(fd)) throw failure(errno(), `Look at ${this.pathOf(dentry)}`);
+    } else if (dentry.removed || dentry.isRoot) {
+      statFd(this.descriptors.of(dentry));
+    } else this.lookByName(dentry);
+    dentry.inode.observe();
   }
 
   /**
-   * Makes `stat` show what the place's name leads to, which is the place's file, else ESTALE. Returns the directory's
+   * Makes `stat` show what the dentry's name leads to, which is the dentry's file, else ESTALE. Returns the directory's
    * descriptor. A look by name takes 0.35 µs, one by descriptor 0.21, opening one 1.1: none is opened to look.
    */
-  lookByName(place: Place): number {
-    if (place.removed) throw new NineError("ENOENT", `${this.pathOf(place)} has been removed`);
-    const dirfd = this.descriptors.of(place.parent);
-    const problem = this.problemAt(place.parent, place.name);
+  lookByName(dentry: Dentry): number {
+    if (dentry.removed) throw new NineError("ENOENT", `${this.pathOf(dentry)} has been removed`);
+    const dirfd = this.descriptors.of(dentry.parent);
+    const problem = this.problemAt(dentry.parent, dentry.name);
     if (problem) throw problem;
-    if (!statAt(dirfd, component(place.name))) {
+    if (!statAt(dirfd, component(dentry.name))) {
       const number = errno();
-      if (number === Errno.ENOENT) throw stale(place);
-      throw failure(number, `Look at ${this.pathOf(place)}`);
+      if (number === Errno.ENOENT) throw stale(dentry);
+      throw failure(number, `Look at ${this.pathOf(dentry)}`);
     }
-    if (!place.inode.isLastStat()) throw stale(place);
+    if (!dentry.inode.isLastStat()) throw stale(dentry);
     return dirfd;
   }
 
@@ -163,9 +163,9 @@ export class Tree {
   }
 
   /** A new descriptor for calls that need an open file, like fsync(2). The caller closes it. */
-  openAnew(place: Place, flags: number): number {
-    const fd = this.reopen(this.descriptors.of(place), flags | OPEN.NONBLOCK | OPEN.NOCTTY);
-    if (fd < 0) throw failure(openErrno(), `Open ${this.pathOf(place)}`);
+  openAnew(dentry: Dentry, flags: number): number {
+    const fd = this.reopen(this.descriptors.of(dentry), flags | OPEN.NONBLOCK | OPEN.NOCTTY);
+    if (fd < 0) throw failure(openErrno(), `Open ${this.pathOf(dentry)}`);
     return fd;
   }
 
@@ -204,7 +204,7 @@ export class Tree {
       handle.fd = -1;
     }
     this.handles.clear();
-    this.places.forgetIdle();
+    this.dentries.forgetIdle();
     this.descriptors.closeAll(this.root);
     if (this.#proc < 0) return;
     this.inodes.unuse(this.root.inode);

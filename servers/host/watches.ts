@@ -2,10 +2,10 @@ import type { Invalidation, MaybePromise, Watcher } from "../../9p/mod.ts";
 import { DISK_MAGICS, OVERLAYFS_SUPER_MAGIC, TMPFS_MAGIC, ZFS_SUPER_MAGIC } from "../../os/libc/mod.ts";
 import type { Inode } from "./inodes/inode.ts";
 import { IN, type Inotify, type InotifyEvent } from "./libc/inotify.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 
 /** A name in a directory; the empty one stands for the directory itself. */
-export type Name = readonly [dir: Place, name: string];
+export type Name = readonly [dir: Dentry, name: string];
 
 /** inotify misses stores to a mapping, new hard links and new mounts. So clients ask again after this time, as those of NFS do, s. */
 const LEASE_SEC = 60;
@@ -21,8 +21,8 @@ const GATHER_MS = 10;
 const GATHERED_MAX = 4096;
 
 interface Watched {
-  readonly place: Place;
-  /** The root's place gets another one when the folder is replaced. */
+  readonly place: Dentry;
+  /** The root's dentry gets another one when the folder is replaced. */
   readonly inode: Inode;
 }
 
@@ -47,7 +47,7 @@ export class Watches {
   constructor(
     inotify: Inotify,
     readonly watcher: Watcher,
-    readonly walk: (dir: Place, name: string) => MaybePromise<Place>,
+    readonly walk: (dir: Dentry, name: string) => MaybePromise<Dentry>,
     readonly sizeMax: number,
   ) {
     this.#inotify = inotify;
@@ -55,15 +55,15 @@ export class Watches {
   }
 
   /** Watches the directory that `fd` stands for. Returns for how many seconds a client may cache it; undefined where it is not watched. */
-  add(place: Place, fd: number): number | undefined {
-    const { inode } = place;
+  add(dentry: Dentry, fd: number): number | undefined {
+    const { inode } = dentry;
     if (!LOCAL_MAGICS.has(inode.device.magic)) return undefined;
     if (!this.#byInode.has(inode) && this.#byInode.size >= this.sizeMax) return undefined;
     const wd = this.#inotify.add(fd, OF_NAMES | OF_FILES | IN.CLOSE_WRITE | IN.ONLYDIR | IN.EXCL_UNLINK);
     if (wd < 0) return undefined;
-    this.#byWd.set(wd, { place, inode });
+    this.#byWd.set(wd, { place: dentry, inode });
     this.#byInode.set(inode, wd);
-    return place.isRoot ? ROOT_LEASE_SEC : LEASE_SEC;
+    return dentry.isRoot ? ROOT_LEASE_SEC : LEASE_SEC;
   }
 
   /** No client knows the directory any more. */

@@ -3,7 +3,7 @@ import { type Invalidation, O, Principals } from "../../9p/mod.ts";
 import { eventually } from "../../tests/support/slowness.ts";
 import { descriptorCount, Fixture, owner } from "./testing/fixture.ts";
 import { host } from "./host.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 import type { HostOptions } from "./tree.ts";
 
 /** A served folder with a watched directory `d`. */
@@ -19,7 +19,7 @@ class Watching extends Fixture {
     assert.equal(this.watch(this.dir), 60);
   }
 
-  watch(dir: Place): number | undefined {
+  watch(dir: Dentry): number | undefined {
     return this.server.watch(dir, this.watcher) as number | undefined;
   }
 
@@ -102,5 +102,5 @@ Deno.test("the root has a short lease, and a file system that changes without ev
   using served = new Watching();
   assert.equal(served.watch(served.root), 1);
   using proc = host("/proc/sys", { principals: new Principals() });
-  assert.equal(proc.watch(proc.attach("", owner) as Place, served.watcher), undefined);
+  assert.equal(proc.watch(proc.attach("", owner) as Dentry, served.watcher), undefined);
 });

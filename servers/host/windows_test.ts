@@ -3,7 +3,7 @@ import { O, Principals } from "../../9p/mod.ts";
 import { Fixture, owner, run } from "./testing/fixture.ts";
 import type { Handle } from "./handle.ts";
 import { host } from "./host.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 import { eventually } from "../../tests/support/slowness.ts";
 
 const MIB = 1024 * 1024;
@@ -14,18 +14,18 @@ function mapped(path: string): number {
   return Deno.readTextFileSync("/proc/self/maps").split("\n").filter((line) => line.includes(path)).length;
 }
 
-function lend(f: Fixture, place: Place, handle: Handle, offset: number, length = COUNT) {
-  return f.server.lend!(place, handle, offset, length, owner);
+function lend(f: Fixture, dentry: Dentry, handle: Handle, offset: number, length = COUNT) {
+  return f.server.lend!(dentry, handle, offset, length, owner);
 }
 
 /** A sparse file, open, after the reads that show that it is worth mapping. */
-function opened(f: Fixture, name: string, size: number): { place: Place; handle: Handle } {
+function opened(f: Fixture, name: string, size: number): { place: Dentry; handle: Handle } {
   Deno.writeFileSync(f.at(name), new Uint8Array(0));
   Deno.truncateSync(f.at(name), size);
-  const place = f.walk(name);
-  const handle = f.open(place, O.RDONLY);
-  for (let i = 0; i < 3; i++) assert.equal(lend(f, place, handle, 0), undefined);
-  return { place, handle };
+  const dentry = f.walk(name);
+  const handle = f.open(dentry, O.RDONLY);
+  for (let i = 0; i < 3; i++) assert.equal(lend(f, dentry, handle, 0), undefined);
+  return { place: dentry, handle };
 }
 
 /** Only some file systems are mapped; a container's temporary folder may be on another. */
@@ -113,11 +113,11 @@ Deno.test("nothing is lent of files in memory: looking at their holes would fill
   try {
     Deno.writeFileSync(`${served}/sparse`, new Uint8Array(0));
     Deno.truncateSync(`${served}/sparse`, 8 * MIB);
-    const place = server.walk(server.attach("", owner) as Place, "sparse", owner) as Place;
-    server.hold(place);
-    const handle = server.open(place, O.RDONLY, owner) as Handle;
-    for (let i = 0; i < 10; i++) assert.equal(server.lend(place, handle, 0, COUNT, owner), undefined);
-    server.close(place, handle, owner);
+    const dentry = server.walk(server.attach("", owner) as Dentry, "sparse", owner) as Dentry;
+    server.hold(dentry);
+    const handle = server.open(dentry, O.RDONLY, owner) as Handle;
+    for (let i = 0; i < 10; i++) assert.equal(server.lend(dentry, handle, 0, COUNT, owner), undefined);
+    server.close(dentry, handle, owner);
   } finally {
     server[Symbol.dispose]();
     Deno.removeSync(served, { recursive: true });

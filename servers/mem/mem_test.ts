@@ -157,7 +157,7 @@ Deno.test("mem: everything that is kept counts, and is given back", () => {
   const full = (act: () => unknown) => assert.throws(act, { code: "ENOSPC" });
   const symlink = (name: string, target: string) =>
     server.make!(root, name, { mode: S.IFLNK | 0o777, uid: "me", target }, call) as typeof root;
-  const remove = (place: typeof root) => server.remove!(place, call);
+  const remove = (dentry: typeof root) => server.remove!(dentry, call);
   /** Does it until there is no space left, says how often, and takes everything back. */
   const fill = (make: (i: number) => typeof root): number => {
     const made: (typeof root)[] = [];

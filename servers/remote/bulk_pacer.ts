@@ -48,10 +48,10 @@ export class BulkPacer {
       await new Promise<void>((start) => (this.#waiting.push(start), this.#admit()));
       const startedMs = this.now();
       const wanted = Math.min(PIECE_BYTES, end - at);
-      using place = new DisposableStack();
-      place.defer(() => (this.#underWay -= PIECE_BYTES, this.#admit()));
+      using dentry = new DisposableStack();
+      dentry.defer(() => (this.#underWay -= PIECE_BYTES, this.#admit()));
       if (wanted <= 0) return;
-      using _timer = setTimeout(() => place.dispose(), STUCK_MS);
+      using _timer = setTimeout(() => dentry.dispose(), STUCK_MS);
       const count = await transfer(at, wanted).catch((thrown) => (end = 0, Promise.reject(thrown)));
       if (count < wanted) {
         end = Math.min(end, at + count);

@@ -3,7 +3,7 @@
  * A node begins requests in the order in which they come. Other servers need not, and are asked one thing after the other.
  */
 import type { Attr, CachingContext, RemoteFile } from "../../9p/mod.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 import { discardDraft } from "../../9p/outcomes/mod.ts";
 
 /** A new fid, and the attributes of its file where they came with it. */
@@ -51,7 +51,7 @@ export async function cloneFor(
  */
 export async function afterChange(
   change: Promise<unknown>,
-  dir: { readonly place: Place; readonly file: RemoteFile },
+  dir: { readonly place: Dentry; readonly file: RemoteFile },
   name: string | undefined,
   { seen, signal }: CachingContext,
 ): Promise<Walked | undefined> {

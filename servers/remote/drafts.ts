@@ -1,6 +1,6 @@
 import { canWrite, DURABLE_XATTR, Errno, errnoOf, NineError } from "../../9p/mod.ts";
 import type { Handle } from "./handle.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 import type { Requester } from "./requester.ts";
 
 /**
@@ -8,7 +8,7 @@ import type { Requester } from "./requester.ts";
  * `DURABLE_XATTR`. Such a draft ends with its connection, so its close must not report success then.
  */
 export class Drafts {
-  readonly #isDurable = new WeakMap<Place, Promise<boolean>>();
+  readonly #isDurable = new WeakMap<Dentry, Promise<boolean>>();
   /** For each file with unsynced changes: whether they are a draft. */
   readonly #unsynced = new WeakMap<Handle, Promise<boolean>>();
 
@@ -40,7 +40,7 @@ export class Drafts {
     );
   }
 
-  async #ask(dir: Place, { user }: Handle): Promise<boolean> {
+  async #ask(dir: Dentry, { user }: Handle): Promise<boolean> {
     const signal = this.requester.link.closing;
     try {
       await this.requester.by(dir, { user, signal }, ({ file }) => file.getxattr(DURABLE_XATTR, signal));

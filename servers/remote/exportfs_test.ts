@@ -64,7 +64,7 @@ Deno.test("a rename in exportfs that fails or must not replace loses neither fil
     const noReplace = failing.length === 0;
     const error = await move(await root.walk(["draft"]), root, "final", undefined, noReplace).catch(String);
     assert.ok(error);
-    const place = failing.length === 2 ? /old contents are in (\S+)/.exec(error)![1] : "final";
-    assert.deepEqual(plan9.texts, { draft: "new", [place]: "old" });
+    const dentry = failing.length === 2 ? /old contents are in (\S+)/.exec(error)![1] : "final";
+    assert.deepEqual(plan9.texts, { draft: "new", [dentry]: "old" });
   }
 });

@@ -149,11 +149,11 @@ Deno.test("remote keeps the fid of a hanging open until the other side has ended
   const hung: (() => void)[] = [];
   const slow = {
     ...server,
-    open(place: never, flags: number, call: RequestContext) {
+    open(dentry: never, flags: number, call: RequestContext) {
       if (flags & O.TRUNC) {
-        return new Promise<void>((go) => hung.push(go)).then(() => server.open!(place, flags, call));
+        return new Promise<void>((go) => hung.push(go)).then(() => server.open!(dentry, flags, call));
       }
-      return server.open!(place, flags, call);
+      return server.open!(dentry, flags, call);
     },
   } as FileServer;
   await using both = await chain(slow);
@@ -242,7 +242,7 @@ Deno.test("a remove that was flushed and not done leaves the fid as it was", asy
   const arrived = Promise.withResolvers<void>();
   const slow: FileServer = {
     ...server,
-    remove(_place, { signal }) {
+    remove(_dentry, { signal }) {
       arrived.resolve();
       return new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
     },

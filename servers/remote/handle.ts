@@ -10,12 +10,12 @@ import {
   type User,
 } from "../../9p/mod.ts";
 import type { Life } from "./link.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 import type { LateRead } from "../../9p/outcomes/mod.ts";
 
 /** An open remote file. After its connection has ended, it is reopened when next needed. */
 export interface Handle {
-  readonly place: Place;
+  readonly place: Dentry;
   readonly flags: number;
   /** Who opened it. */
   readonly user: User;

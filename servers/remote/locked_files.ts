@@ -1,6 +1,6 @@
 import { type Attr, NineError, type RemoteFile } from "../../9p/mod.ts";
 import type { Handle } from "./handle.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 
 /**
  * Remembers the length and modification time of locked files. Locks end with their connection, so another program can take one,
@@ -8,21 +8,21 @@ import type { Place } from "./place.ts";
  */
 export class LockedFiles {
   /** Undefined where this node's own last change has an unknown outcome. */
-  readonly #stamps = new WeakMap<Place, Promise<string | undefined>>();
+  readonly #stamps = new WeakMap<Dentry, Promise<string | undefined>>();
 
   constructor(readonly handles: ReadonlySet<Handle>, readonly name: string) {}
 
   /** Call it after a lock was taken. Nothing waits for the answer. */
-  note(place: Place, file: RemoteFile): void {
-    this.#stamps.set(place, file.getattr().then(stampOf, () => undefined));
+  note(dentry: Dentry, file: RemoteFile): void {
+    this.#stamps.set(dentry, file.getattr().then(stampOf, () => undefined));
   }
 
   /** Call it with each change of a file that has just been sent. */
-  changing<T>(place: Place, file: RemoteFile, change: Promise<T>): Promise<T> {
-    if (!this.#stamps.delete(place)) return change;
-    if (!this.handles.values().some((one) => one.place === place && one.locks.length > 0)) return change;
-    this.#stamps.set(place, Promise.resolve(undefined));
-    return change.finally(() => this.note(place, file));
+  changing<T>(dentry: Dentry, file: RemoteFile, change: Promise<T>): Promise<T> {
+    if (!this.#stamps.delete(dentry)) return change;
+    if (!this.handles.values().some((one) => one.place === dentry && one.locks.length > 0)) return change;
+    this.#stamps.set(dentry, Promise.resolve(undefined));
+    return change.finally(() => this.note(dentry, file));
   }
 
   /** Throws if the file, which was opened and locked again, may not be as its holder left it. */

@@ -32,13 +32,13 @@ import { newFile } from "./creation.ts";
 import type { Handle } from "./handle.ts";
 import { type Connect, Link, type LinkOptions } from "./link.ts";
 import { OpenFiles } from "./open_files.ts";
-import { type Bound, type Place, Places } from "./place.ts";
+import { type Bound, Dentries, type Dentry } from "./dentry.ts";
 import { nowhere, Requester, SAME } from "./requester.ts";
 import { reprieved } from "./reprieve.ts";
 
 /** A remote tree as a file server. Closing it ends the connection. */
 export interface Remote extends AsyncDisposable {
-  readonly server: MountedServer<Place, Handle>;
+  readonly server: MountedServer<Dentry, Handle>;
   /** The dial string or the name, for messages. */
   readonly address: string;
   readonly isConnected: boolean;
@@ -69,7 +69,7 @@ const ROOT_WAIT_MS = 300;
  * (`uname`), unless `claimOf` names others: who may do what here is decided before it gets this far.
  *
  * `to` is an address, a dial string, a function that connects, or a client, which then belongs to this
- * server. When the connection dies, it is made again. Places are found again by their paths and checked by
+ * server. When the connection dies, it is made again. Dentries are found again by their paths and checked by
  * their qids (ESTALE), files are opened and locked anew, and requests in flight take effect once (`decide`).
  * Only a file that cannot be reopened gets EIO. While the other side is away, requests wait for `waitMs` from
  * the loss on, and are ENOTCONN then.
@@ -77,7 +77,7 @@ const ROOT_WAIT_MS = 300;
 export function remote(to: Address | string | Client | Connect, options: RemoteOptions = {}): Remote {
   const link = new Link(typeof to === "string" ? parseAddress(to) : to, options);
   const { ownRoot } = options;
-  let known: Places | undefined;
+  let known: Dentries | undefined;
   const requester = new Requester(link, () => known!);
   const files = new OpenFiles(requester);
   link.hasOpenFiles = () => files.handles.size > 0;
@@ -90,18 +90,18 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
 
   /** By the open file, where there is one. */
   function through<T>(
-    place: Place,
+    dentry: Dentry,
     handle: Handle | undefined,
     call: RequestContext,
     action: (file: RemoteFile) => Promise<T>,
   ): Promise<T> {
     return handle
       ? files.use(handle, call.signal, action)
-      : requester.by(place, call, ({ file }) => action(file));
+      : requester.by(dentry, call, ({ file }) => action(file));
   }
 
   /** The child of that name, asked for on the other side every time: others change things there too. */
-  async function child(dir: Place, name: string, call: CachingContext): Promise<Place> {
+  async function child(dir: Dentry, name: string, call: CachingContext): Promise<Dentry> {
     const before = dir.children.get(name);
     try {
       return await requester.by(dir, call, async (from) => {
@@ -120,20 +120,20 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   }
 
   function arrived(
-    dir: Place,
+    dir: Dentry,
     name: string,
     { file, attr }: Walked,
     from: Bound,
     call: CachingContext,
-  ): Place {
-    const place = known!.arrived(dir, name, file, from);
-    if (attr) call.seen?.set(place, attr);
-    return place;
+  ): Dentry {
+    const dentry = known!.arrived(dir, name, file, from);
+    if (attr) call.seen?.set(dentry, attr);
+    return dentry;
   }
 
-  /** Creates a name by `send`, exactly once. Returns the connection used, and the new place if it came with the reply. */
+  /** Creates a name by `send`, exactly once. Returns the connection used, and the new dentry if it came with the reply. */
   async function makeName(
-    dir: Place,
+    dir: Dentry,
     name: string,
     call: RequestContext,
     send: (dir: RemoteFile) => Promise<unknown>,
@@ -157,21 +157,21 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   }
 
   /** Of the root at once where the other side is away, so that a listing of the directory above never waits. */
-  async function getattr(place: Place, handle: Handle | undefined, call: RequestContext): Promise<Attr> {
-    const isRoot = place === known!.root;
+  async function getattr(dentry: Dentry, handle: Handle | undefined, call: RequestContext): Promise<Attr> {
+    const isRoot = dentry === known!.root;
     if (isRoot && ownRoot) {
       const seenSec = Math.floor(link.sinceMs / 1000);
-      return plainAttr(place.qid, S.IFDIR | 0o700, ownRoot.uid, ownRoot.gid, seenSec);
+      return plainAttr(dentry.qid, S.IFDIR | 0o700, ownRoot.uid, ownRoot.gid, seenSec);
     }
     if (isRoot && rootAttr && !link.isConnected) return { ...rootAttr, qid: { ...rootAttr.qid } };
-    const attr = await through(place, handle, call, (file) => file.getattr(call.signal));
+    const attr = await through(dentry, handle, call, (file) => file.getattr(call.signal));
     // The caller may change the result: the namespace salts the qid in place.
-    place.qid = { ...attr.qid };
-    if (isRoot) rootAttr = { ...attr, qid: place.qid };
+    dentry.qid = { ...attr.qid };
+    if (isRoot) rootAttr = { ...attr, qid: dentry.qid };
     return attr;
   }
 
-  const server: MountedServer<Place, Handle> = {
+  const server: MountedServer<Dentry, Handle> = {
     get hasGlobalQids() {
       return reportsIdentities === true;
     },
@@ -184,39 +184,39 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
         );
       }
       if (ownRoot) {
-        known ??= new Places(link, { type: Qt.DIR, version: 0, path: pathOfText(link.name) }, true);
+        known ??= new Dentries(link, { type: Qt.DIR, version: 0, path: pathOfText(link.name) }, true);
         link.start();
         return known.root;
       }
       const { root } = await link.first(signal);
-      known ??= new Places(link, root.qid);
+      known ??= new Dentries(link, root.qid);
       // An older node refuses this to a session with scopes, which may only pass the root.
       reportsIdentities ??= await ignoreErrno(["EACCES"], identity(root, signal)) !== undefined;
       rootAttr ??= await root.getattr(signal);
       return known.root;
     },
 
-    qid: (place) => place.qid,
-    name: (place) => place.name,
-    parent: (place) => place.parent ?? place,
-    hold: (place) => known!.hold(place),
-    drop: (place) => known!.drop(place),
+    qid: (dentry) => dentry.qid,
+    name: (dentry) => dentry.name,
+    parent: (dentry) => dentry.parent ?? dentry,
+    hold: (dentry) => known!.hold(dentry),
+    drop: (dentry) => known!.drop(dentry),
     walk: child,
-    moved: (former, place) => known!.adoptChildren(former, place),
+    moved: (former, dentry) => known!.adoptChildren(former, dentry),
     signalOf: (tag, handle) => handle.life.client.signalOf(tag),
 
     getattr,
-    setattr: (place, change, handle, call) =>
-      through(place, handle, call, (file) => {
+    setattr: (dentry, change, handle, call) =>
+      through(dentry, handle, call, (file) => {
         if (handle && change.size !== undefined) files.resized(handle);
         const setting = file.setattr(change, call.signal);
-        return files.locked?.changing(place, file, setting) ?? setting;
+        return files.locked?.changing(dentry, file, setting) ?? setting;
       }),
 
-    async open(place, flags, call) {
-      const waitMs = place === known!.root ? ROOT_WAIT_MS : undefined;
+    async open(dentry, flags, call) {
+      const waitMs = dentry === known!.root ? ROOT_WAIT_MS : undefined;
       const opened = await requester.by(
-        place,
+        dentry,
         call,
         async ({ life, file }) => ({
           life,
@@ -229,10 +229,10 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
         }),
         waitMs,
       );
-      return files.opened({ ...opened, place, flags, user: call.user });
+      return files.opened({ ...opened, place: dentry, flags, user: call.user });
     },
 
-    async create(dir, name, what, flags, call: CachingContext): Promise<Created<Place, Handle>> {
+    async create(dir, name, what, flags, call: CachingContext): Promise<Created<Dentry, Handle>> {
       // An import has to check the permissions of a file that is there. A mount of a node leaves that to the node.
       const all = flags | O.CREAT | (what.mayExist && call.seen ? 0 : O.EXCL);
       const create = (clone: RemoteFile) => clone.create(name, newFile(what, clone.client), all, call.signal);
@@ -241,8 +241,8 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
         file = await cloneFor(from, create, reportsIdentities === true, call.signal);
       });
       try {
-        const place = found?.qid.path === file.qid.path ? found : await made(dir, name, call, file);
-        return { node: place, handle: files.opened({ life, file, place, flags, user: call.user }) };
+        const dentry = found?.qid.path === file.qid.path ? found : await made(dir, name, call, file);
+        return { node: dentry, handle: files.opened({ life, file, place: dentry, flags, user: call.user }) };
       } catch (thrown) {
         file.letGo();
         throw thrown;
@@ -252,63 +252,63 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       const send = (file: RemoteFile) => file.make(name, newFile(what, file.client), call.signal);
       return (await makeName(dir, name, call, send)).found ?? await made(dir, name, call);
     },
-    close: (_place, handle, { signal, dropped }) => files.close(handle, signal, dropped),
+    close: (_dentry, handle, { signal, dropped }) => files.close(handle, signal, dropped),
 
-    read: (_place, handle, offset, into, call) => files.read(handle, offset, into, call),
-    write: (_place, handle, offset, data, call) => files.write(handle, offset, data, call),
+    read: (_dentry, handle, offset, into, call) => files.read(handle, offset, into, call),
+    write: (_dentry, handle, offset, data, call) => files.write(handle, offset, data, call),
     list: (dir, handle, cookie, max, _withAttr, { signal }) => {
       if (dir === known!.root && !link.isConnected) throw link.absent();
       return files.list(handle, cookie, max, signal);
     },
     // Its own clients lock the file there too.
-    locks: (_place, handle) => handle.life.client.dialect === "9P2000.L" ? files.locks(handle) : undefined,
-    fsync: (place, handle, dataOnly, call) =>
+    locks: (_dentry, handle) => handle.life.client.dialect === "9P2000.L" ? files.locks(handle) : undefined,
+    fsync: (dentry, handle, dataOnly, call) =>
       handle
         ? files.fsync(handle, dataOnly, call.signal)
-        : requester.by(place, call, ({ file }) => file.fsync(dataOnly, call.signal)),
+        : requester.by(dentry, call, ({ file }) => file.fsync(dataOnly, call.signal)),
 
-    async remove(place, call) {
-      const { parent: dir, name } = place;
+    async remove(dentry, call) {
+      const { parent: dir, name } = dentry;
       if (!dir) throw new NineError("EBUSY", "The root of the other side cannot be removed");
       await requester.change(
-        { does: "remove", file: place.qid.path },
+        { does: "remove", file: dentry.qid.path },
         { old: { dir, name } },
         call,
         () =>
           requester.once(
-            place,
+            dentry,
             call,
             async ({ file }) => await (await file.clone(call.signal)).remove(call.signal),
-          ).catch((thrown) => removeByName(thrown, requester, place, call)),
+          ).catch((thrown) => removeByName(thrown, requester, dentry, call)),
       );
-      known!.detach(place);
+      known!.detach(dentry);
     },
-    async unlink(place, call) {
-      const dir = place.parent!;
-      const name = place.name;
+    async unlink(dentry, call) {
+      const dir = dentry.parent!;
+      const name = dentry.name;
       await requester.change(
-        { does: "remove", file: place.qid.path },
+        { does: "remove", file: dentry.qid.path },
         { old: { dir, name } },
         call,
         () =>
           requester.once(dir, call, ({ file }) => {
-            const unlinking = file.unlink(name, (place.qid.type & Qt.DIR) !== 0, call.signal);
+            const unlinking = file.unlink(name, (dentry.qid.type & Qt.DIR) !== 0, call.signal);
             return afterChange(unlinking, { place: dir, file }, undefined, call);
           }),
       );
-      known!.detach(place);
+      known!.detach(dentry);
     },
-    async rename(place, dir, name, noReplace, call) {
+    async rename(dentry, dir, name, noReplace, call) {
       if (noReplace) await missing(dir, name, call);
-      const old = { dir: place.parent!, name: place.name };
+      const old = { dir: dentry.parent!, name: dentry.name };
       await requester.change(
-        { does: "move", file: place.qid.path },
+        { does: "move", file: dentry.qid.path },
         { old, new: { dir, name } },
         call,
         () =>
-          requester.onceWithBoth(dir, place, call, async (to, file) => {
+          requester.onceWithBoth(dir, dentry, call, async (to, file) => {
             const { dialect } = file.client;
-            if (dialect !== "9P2000.L" && place.parent !== dir) {
+            if (dialect !== "9P2000.L" && dentry.parent !== dir) {
               throw new NineError(
                 "EXDEV",
                 `The server speaks ${dialect}, which renames within a directory only`,
@@ -316,53 +316,53 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
             }
             const moving = move(file, to, name, call.signal, noReplace);
             await afterChange(moving, { place: dir, file: to }, undefined, call);
-          }).catch((thrown) => renameByName(thrown, requester, place, { dir, name }, call)),
+          }).catch((thrown) => renameByName(thrown, requester, dentry, { dir, name }, call)),
       );
-      known!.move(place, dir, name);
-      if (!reportsIdentities) place.unbindBelow();
+      known!.move(dentry, dir, name);
+      if (!reportsIdentities) dentry.unbindBelow();
     },
-    async link(place, dir, name, call) {
+    async link(dentry, dir, name, call) {
       await requester.change(
-        { does: "link", file: place.qid.path },
+        { does: "link", file: dentry.qid.path },
         { new: { dir, name } },
         call,
         () =>
           requester.onceWithBoth(
             dir,
-            place,
+            dentry,
             call,
             (to, file) =>
               afterChange(to.link(file, name, call.signal), { place: dir, file: to }, undefined, call),
           ),
       );
     },
-    readlink: (place, call) => requester.by(place, call, ({ file }) => file.readlink(call.signal)),
-    statfs: (place, call) =>
+    readlink: (dentry, call) => requester.by(dentry, call, ({ file }) => file.readlink(call.signal)),
+    statfs: (dentry, call) =>
       requester.by(
-        place,
+        dentry,
         call,
         ({ file }) =>
           file.client.dialect === "9P2000.L" ? file.statfs(call.signal) : Promise.resolve(plainStatfs()),
       ),
 
-    getxattr: (place, name, call) =>
-      requester.by(place, call, async ({ file }) => {
+    getxattr: (dentry, name, call) =>
+      requester.by(dentry, call, async ({ file }) => {
         if (name !== IDENTITY_XATTR) return await file.getxattr(name, call.signal);
         const found = await identity(file, call.signal);
         if (found) return found;
         const own = { store, file: `${file.qid.path}`, isRelayed: true };
         return new TextEncoder().encode(formatIdentity(own));
       }),
-    listxattr: (place, call) =>
+    listxattr: (dentry, call) =>
       requester.by(
-        place,
+        dentry,
         call,
         ({ file }) => file.client.dialect === "9P2000.L" ? file.listxattr(call.signal) : Promise.resolve([]),
       ),
-    async setxattr(place, name, value, flags, call) {
+    async setxattr(dentry, name, value, flags, call) {
       const request: Unanswered = flags === 0 && value !== null ? SAME : { does: "once" };
       const send = () =>
-        requester.once(place, call, async ({ file }) => {
+        requester.once(dentry, call, async ({ file }) => {
           await file.setxattr(name, value, flags, call.signal);
           // It is set by a clunk, which fails silently with its connection.
           if (file.client.end) throw new ConnectionLost(link.name, file.client.end);
@@ -383,20 +383,20 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     [Symbol.asyncDispose]: () => link[Symbol.asyncDispose](),
   };
 
-  /** The place of the file just created. ESTALE if another file has taken the name since. */
-  async function made(dir: Place, name: string, call: RequestContext, file?: RemoteFile): Promise<Place> {
-    const place = await reprieved(call, (later) => child(dir, name, later));
-    if (file && place.qid.path !== file.qid.path) {
+  /** The dentry of the file just created. ESTALE if another file has taken the name since. */
+  async function made(dir: Dentry, name: string, call: RequestContext, file?: RemoteFile): Promise<Dentry> {
+    const dentry = await reprieved(call, (later) => child(dir, name, later));
+    if (file && dentry.qid.path !== file.qid.path) {
       throw new NineError(
         "ESTALE",
         `${JSON.stringify(name)} was replaced on the server while it was made`,
       );
     }
-    return place;
+    return dentry;
   }
 
   /** 9P has no rename that replaces nothing: somebody on the other side may still be faster. */
-  async function missing(dir: Place, name: string, call: RequestContext): Promise<void> {
+  async function missing(dir: Dentry, name: string, call: RequestContext): Promise<void> {
     if (!await ignoreErrno(["ENOENT"], child(dir, name, call))) return;
     throw new NineError("EEXIST", `${JSON.stringify(name)} already exists`);
   }

@@ -190,10 +190,10 @@ Deno.test("remote keeps the number of its fids bounded", async () => {
   const root = await server.attach("", CALL);
   for (let i = 0; i < 2000; i++) await there.writeFile(`/file-${i}`, "");
   for (let i = 0; i < 2000; i++) {
-    const place = await server.walk(root, `file-${i}`, CALL);
-    server.hold!(place);
-    assert.equal(await server.walk(root, `file-${i}`, CALL), place);
-    server.drop!(place);
+    const dentry = await server.walk(root, `file-${i}`, CALL);
+    server.hold!(dentry);
+    assert.equal(await server.walk(root, `file-${i}`, CALL), dentry);
+    server.drop!(dentry);
   }
   assert.ok(root.children.size <= 256, `${root.children.size} places are known`);
   const again = await server.walk(root, "file-0", CALL);
@@ -220,16 +220,16 @@ Deno.test("remote dials again after the connection has died, and finds places by
 });
 
 /** A server whose first reads wait until they are flushed. */
-function slow(waits: number, hides: (place: unknown) => boolean = () => false) {
+function slow(waits: number, hides: (dentry: unknown) => boolean = () => false) {
   const server = mem() as FileServer;
   const waiting = Promise.withResolvers<void>();
   return {
     waiting: waiting.promise,
     server: {
       ...server,
-      qid: (place: unknown) => hides(place) ? { ...server.qid(place), version: 0 } : server.qid(place),
-      read(place: unknown, handle: unknown, offset: number, into: Uint8Array, call: RequestContext) {
-        if (waits-- <= 0) return server.read!(place, handle, offset, into, call);
+      qid: (dentry: unknown) => hides(dentry) ? { ...server.qid(dentry), version: 0 } : server.qid(dentry),
+      read(dentry: unknown, handle: unknown, offset: number, into: Uint8Array, call: RequestContext) {
+        if (waits-- <= 0) return server.read!(dentry, handle, offset, into, call);
         waiting.resolve();
         return new Promise<Uint8Array>((_, reject) =>
           call.signal.addEventListener("abort", () => reject(call.signal.reason))
@@ -251,7 +251,7 @@ Deno.test("remote asks again for what is under way when the connection dies", as
 });
 
 Deno.test("remote says EIO for a stream that is under way when the connection dies", async () => {
-  const { server, waiting } = slow(1, (place) => server.name(place) === "file");
+  const { server, waiting } = slow(1, (dentry) => server.name(dentry) === "file");
   await using both = await chain("9P2000.L", "9P2000.L", server);
   await both.here.writeFile("/file", "x");
   await using file = await both.here.open("/file");
@@ -269,7 +269,7 @@ Deno.test("remote passes a flush on: the read on the other side ends", async () 
   const ended = Promise.withResolvers<void>();
   const slow = {
     ...server,
-    read(_place: unknown, _handle: unknown, _offset: number, _into: Uint8Array, { signal }: RequestContext) {
+    read(_dentry: unknown, _handle: unknown, _offset: number, _into: Uint8Array, { signal }: RequestContext) {
       waiting.resolve();
       return new Promise<Uint8Array>((_, reject) =>
         signal.addEventListener("abort", () => {
@@ -322,8 +322,8 @@ Deno.test("with claimOf, the server sees each request as the user who asks", asy
   await through.server.make!(root, "d", { mode: S.IFDIR | 0o777, uid: "owner" }, CALL);
   const dir = await through.server.walk(root, "d", as("ann"));
   const users = ["ann", "owner", "bob", "ann"];
-  for (const place of [root, dir]) {
-    for (const name of users) await through.server.open!(place, O.RDONLY, as(name));
+  for (const dentry of [root, dir]) {
+    for (const name of users) await through.server.open!(dentry, O.RDONLY, as(name));
     assert.deepEqual(openers.splice(0), users);
   }
   const handle = await through.server.open!(dir, O.RDONLY, as("bob"));

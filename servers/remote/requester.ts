@@ -8,12 +8,12 @@ import {
   untilAnswered,
 } from "../../9p/mod.ts";
 import type { Link } from "./link.ts";
-import type { Bound, Place, Places } from "./place.ts";
+import type { Bound, Dentries, Dentry } from "./dentry.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 
 /** A name in a directory. */
 export interface Name {
-  readonly dir: Place;
+  readonly dir: Dentry;
   readonly name: string;
 }
 
@@ -24,43 +24,43 @@ export const SAME: Unanswered = { does: "same" };
 /** For requests whose outcome cannot be seen from a name. */
 export const nowhere = (): Promise<Found> => Promise.resolve({});
 
-/** Requests about places, which are sent again where the connection dies before the answer. */
+/** Requests about dentries, which are sent again where the connection dies before the answer. */
 export class Requester {
-  constructor(readonly link: Link, readonly places: () => Places) {}
+  constructor(readonly link: Link, readonly dentries: () => Dentries) {}
 
-  /** Does something with a fid of the place, which is kept meanwhile. Throws `ConnectionLost`. */
+  /** Does something with a fid of the dentry, which is kept meanwhile. Throws `ConnectionLost`. */
   async once<T>(
-    place: Place,
+    dentry: Dentry,
     { signal, user }: Asking,
     action: (bound: Bound) => Promise<T>,
     waitMs?: number,
   ): Promise<T> {
-    const places = this.places();
-    places.hold(place);
-    place.requests++;
+    const dentries = this.dentries();
+    dentries.hold(dentry);
+    dentry.requests++;
     try {
-      const bound = await places.bound(place, signal, waitMs, user);
+      const bound = await dentries.bound(dentry, signal, waitMs, user);
       try {
         return await action(bound);
       } catch (thrown) {
         throw this.link.explain(bound.life, thrown);
       }
     } finally {
-      place.requests--;
-      place.clunkReplaced();
-      places.drop(place);
+      dentry.requests--;
+      dentry.clunkReplaced();
+      dentries.drop(dentry);
     }
   }
 
-  /** The same with fids of two places, which are numbers of one connection. */
+  /** The same with fids of two dentries, which are numbers of one connection. */
   onceWithBoth<T>(
-    dir: Place,
-    place: Place,
+    dir: Dentry,
+    dentry: Dentry,
     call: Asking,
     action: (dir: RemoteFile, file: RemoteFile) => Promise<T>,
   ): Promise<T> {
     return this.once(dir, call, ({ life, file: to }) =>
-      this.once(place, call, ({ file }) => {
+      this.once(dentry, call, ({ file }) => {
         if (file.client === to.client) return action(to, file);
         throw new ConnectionLost(this.link.name, life.client.end ?? this.link.absent());
       }));
@@ -68,12 +68,12 @@ export class Requester {
 
   /** Like `once` for an idempotent request, which is resent until it is answered. */
   async by<T>(
-    place: Place,
+    dentry: Dentry,
     call: RequestContext,
     action: (bound: Bound) => Promise<T>,
     waitMs?: number,
   ): Promise<T> {
-    const send = () => this.once(place, call, action, waitMs);
+    const send = () => this.once(dentry, call, action, waitMs);
     return await untilAnswered(SAME, { send, look: nowhere }) as T;
   }
 

@@ -2,7 +2,7 @@ import { NineError, type RequestContext } from "../../9p/mod.ts";
 import { type Chunks, spansOf } from "../../state/ingest/mod.ts";
 import { readyToWrite } from "./absent_contents.ts";
 import type { VolumeStore } from "./store.ts";
-import type { Place } from "./tree/place.ts";
+import type { Dentry } from "./tree/dentry.ts";
 import { trees } from "./tree/tree.ts";
 
 /**
@@ -11,12 +11,12 @@ import { trees } from "./tree/tree.ts";
  */
 export async function appendChunks(
   store: VolumeStore,
-  place: Place,
+  dentry: Dentry,
   { isMore, ...chunks }: Chunks & { readonly offset: number; readonly isMore: boolean },
   call: RequestContext,
 ): Promise<void> {
   const tree = trees.get(store)!;
-  const { inode } = place;
+  const { inode } = dentry;
   const { offset } = chunks;
   const contents = inode.contents!;
   const writer = { call, hasFetched: false };
@@ -25,15 +25,15 @@ export async function appendChunks(
     chunks.source ? store.behind() : readyToWrite(store, contents, [offset, offset], writer);
   for (let waits; (waits = ready());) await waits;
   if (contents.size !== offset) {
-    throw new NineError("ESTALE", `${place.path} was changed while it was filled`);
+    throw new NineError("ESTALE", `${dentry.path} was changed while it was filled`);
   }
   const by = call.user.name;
   const time = tree.now();
-  tree.open.beforeWriting(place, by);
+  tree.open.beforeWriting(dentry, by);
   const fields = { ino: inode.ino, ...chunks };
   const logged = tree.log("chunks", by, time, fields);
   for (const span of spansOf({ kind: "chunks", by, time, ...fields }, logged)) contents.add(span);
-  tree.wrote(place);
+  tree.wrote(dentry);
   inode.touched(logged.number, by, time);
-  if (isMore) tree.settle(place, by);
+  if (isMore) tree.settle(dentry, by);
 }

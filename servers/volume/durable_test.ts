@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { O } from "../../9p/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
-import { call, file, now, type Place, type Server } from "./testing/fixture.ts";
+import { call, type Dentry, file, now, type Server } from "./testing/fixture.ts";
 import { volume, type VolumeOptions } from "./mod.ts";
 
 const text = (words: string) => new TextEncoder().encode(words);
@@ -9,7 +9,7 @@ const text = (words: string) => new TextEncoder().encode(words);
 /** A volume whose log is synced only on request. */
 async function slowly(
   options: VolumeOptions,
-  act: (server: Server, root: Place, store: VolumeStore) => Promise<void>,
+  act: (server: Server, root: Dentry, store: VolumeStore) => Promise<void>,
 ): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "lux9-durable-" });
   const onError = (message: string) => {
@@ -25,7 +25,7 @@ async function slowly(
   }
 }
 
-function begin(server: Server, root: Place, name: string) {
+function begin(server: Server, root: Dentry, name: string) {
   const { node, handle } = now(server.create(root, name, file, O.RDWR, call));
   server.hold(node);
   now(server.write(node, handle, 0, text(name), call));

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { O, seekXattr, type Whence } from "../../9p/mod.ts";
-import { call, file, now, type Place, type Server, walk, withVolume } from "./testing/fixture.ts";
+import { call, type Dentry, file, now, type Server, walk, withVolume } from "./testing/fixture.ts";
 
 const MIB = 1024 * 1024;
 
 /** The offsets at which data and holes begin, alternately. */
-function edges(server: Server, node: Place): number[] {
+function edges(server: Server, node: Dentry): number[] {
   const seek = (whence: Whence, offset: number) =>
     Number(new TextDecoder().decode(now(server.getxattr(node, seekXattr(whence, offset), call))));
   const found: number[] = [];
@@ -16,7 +16,7 @@ function edges(server: Server, node: Place): number[] {
 }
 
 Deno.test("volume: holes are found in the log, in a version, and in a version that was written to and cut", async () => {
-  const write = (server: Server, node: Place, offset: number) => {
+  const write = (server: Server, node: Dentry, offset: number) => {
     const handle = now(server.open(node, O.WRONLY, call));
     now(server.write(node, handle, offset, new Uint8Array(100).fill(1), call));
     now(server.close(node, handle, call));

@@ -7,10 +7,15 @@
 export { type FileVersion, type FileVersions, HISTORY_XATTR } from "./history/history.ts";
 export { type Moments, MOMENTS_XATTR } from "./history/moments.ts";
 export { withDifferences } from "./history/differences.ts";
-export { Place } from "./tree/place.ts";
+export { Dentry } from "./tree/dentry.ts";
 export { presentPaths } from "./history/present_paths.ts";
 export { snapshots } from "./history/snapshots.ts";
 export type { Logged } from "../../state/operation/mod.ts";
 export type { VolumeStore } from "./store.ts";
 export { type Amount, type Limiter, Usage } from "./tree/usage.ts";
 export { volume, type VolumeOptions, type VolumeServer } from "./volume.ts";
+
+export {
+  /** @deprecated Use `Dentry`. */
+  Dentry as Place,
+} from "./tree/dentry.ts";

@@ -1,7 +1,7 @@
 /** Corner cases of Unix file systems, which `host` gets from the kernel and a volume must imitate. */
 import assert from "node:assert/strict";
 import { O, type RequestContext, S } from "../../9p/mod.ts";
-import { call, mkdir, now, type Place, put, type Server, walk, withVolume } from "./testing/fixture.ts";
+import { call, type Dentry, mkdir, now, put, type Server, walk, withVolume } from "./testing/fixture.ts";
 import { nextMillisecond } from "../../tests/support/clock_ticks.ts";
 
 const other: RequestContext = {
@@ -11,12 +11,18 @@ const other: RequestContext = {
 const bytes = new Uint8Array([1, 2, 3]);
 const CAPABILITY = "security.capability";
 
-function make(server: Server, dir: Place, name: string, mode: number, more: { target?: string } = {}): Place {
+function make(
+  server: Server,
+  dir: Dentry,
+  name: string,
+  mode: number,
+  more: { target?: string } = {},
+): Dentry {
   return now(server.make(dir, name, { mode, uid: "me", rdev: 0x103, ...more }, call));
 }
-const attrOf = (server: Server, node: Place) => now(server.getattr(node, undefined, call));
-const modeOf = (server: Server, node: Place) => attrOf(server, node).mode;
-const times = (server: Server, node: Place) => {
+const attrOf = (server: Server, node: Dentry) => now(server.getattr(node, undefined, call));
+const modeOf = (server: Server, node: Dentry) => attrOf(server, node).mode;
+const times = (server: Server, node: Dentry) => {
   const { mtimeSec, mtimeNsec, ctimeSec, ctimeNsec } = attrOf(server, node);
   return { mtime: mtimeSec * 1e9 + mtimeNsec, ctime: ctimeSec * 1e9 + ctimeNsec };
 };
@@ -98,7 +104,7 @@ Deno.test("volume: a change of nothing is none, a size that is set is a change, 
 Deno.test("volume: attribute names have 1 to 255 bytes; user. is for files and directories, trusted. for the owner", async () => {
   await withVolume((server, root) => {
     const file = put(server, root, "file", "hello");
-    const set = (node: Place, name: string) => server.setxattr(node, name, bytes, 0, call);
+    const set = (node: Dentry, name: string) => server.setxattr(node, name, bytes, 0, call);
     for (const name of ["", "user." + "x".repeat(251), "user." + "ö".repeat(126)]) {
       fails("ERANGE", () => set(file, name));
     }
@@ -120,7 +126,7 @@ Deno.test("volume: attribute names have 1 to 255 bytes; user. is for files and d
 
 Deno.test("volume: a write, a truncation or a chown removes a file's capabilities", async () => {
   await withVolume(async (server, root, store) => {
-    const acts: Record<string, (file: Place) => unknown> = {
+    const acts: Record<string, (file: Dentry) => unknown> = {
       write: (file) => server.write(file, now(server.open(file, O.WRONLY, other)), 0, bytes, other),
       cut: (file) => server.setattr(file, { size: 1 }, undefined, other),
       empty: (file) => server.open(file, O.WRONLY | O.TRUNC, other),

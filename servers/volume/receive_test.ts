@@ -3,13 +3,13 @@ import { O } from "../../9p/mod.ts";
 import {
   call,
   change,
+  type Dentry,
   dump,
   file,
   get,
   mkdir,
   now,
   numbers,
-  type Place,
   put,
   rewrite,
   walk,
@@ -132,7 +132,7 @@ Deno.test("with conflicts, an operation's side effects on other names are visibl
 Deno.test("two replicas converge after random changes and exchanges", async () => {
   await withPair(({ server, root }) => void mkdir(server, root, "n1"), async ({ a, b, receive }) => {
     const below = numbers(7);
-    const held = new Map<Side, Place[]>([[a, []], [b, []]]);
+    const held = new Map<Side, Dentry[]>([[a, []], [b, []]]);
     for (let round = 0; round < 40; round++) {
       for (const side of [a, b]) {
         for (let i = below(4); i > 0; i--) {
@@ -143,7 +143,7 @@ Deno.test("two replicas converge after random changes and exchanges", async () =
     }
     for (const [to, from] of [[a, b], [b, a], [a, b]]) await receive(to, from);
     assert.deepEqual(dump(a.server, a.root), dump(b.server, b.root));
-    for (const [side, places] of held) for (const place of places) side.server.drop(place);
+    for (const [side, dentries] of held) for (const dentry of dentries) side.server.drop(dentry);
   });
 });
 
@@ -159,7 +159,7 @@ Deno.test("receive: a conflict file that a removal moves to another folder can b
     const [beside] = conflictOf(a).split("/").slice(-2);
     const name = beside === "d" ? "d/f.bin" : "e/g.bin";
     const other = walk(a.server, a.root, beside === "d" ? "e" : "d");
-    const namesIn = (dir: Place) => dump(a.server, dir).length;
+    const namesIn = (dir: Dentry) => dump(a.server, dir).length;
     const before = namesIn(other);
     a.server.remove(walk(a.server, a.root, name), call);
     const until = performance.now() + 10_000;

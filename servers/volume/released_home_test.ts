@@ -4,7 +4,7 @@ import { carry } from "../../state/testing/carry_exchange.ts";
 import { KEEP_ALL, withHomeCutOff, withReleasedHomes } from "../../state/testing/released_homes.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
-import { call, dump, get, now, type Place, type Server, walk } from "./testing/fixture.ts";
+import { call, type Dentry, dump, get, now, type Server, walk } from "./testing/fixture.ts";
 import { type FileVersions, HISTORY_XATTR, snapshots, volume } from "./mod.ts";
 
 const OWNED = { uid: "me", gid: "us" };
@@ -15,7 +15,7 @@ const LIST = "line 1\nline two\n" + Array.from({ length: 8 }, (_, i) => `line ${
 /** Opens and closes a home's volume, which must then pass verification. */
 async function withHome(
   home: string,
-  act: (server: Server, root: Place, store: VolumeStore) => Promise<void>,
+  act: (server: Server, root: Dentry, store: VolumeStore) => Promise<void>,
 ): Promise<void> {
   const folder = `${home}/volumes/data`;
   const onError = (reason: string) => assert.fail(reason);
@@ -30,7 +30,7 @@ async function withHome(
 }
 
 /** The tree without inode numbers, owners and times, which are long or differ between replicas. */
-function shown(server: Server, root: Place): string[] {
+function shown(server: Server, root: Dentry): string[] {
   return dump(server, root).map((line) =>
     line.replace(/ #\d* (\d+) \S+ (\d+ \d+) \d+ [\d.]+ /, " $1 $2 ").replace(/-[\da-f]{8}-[\da-f]{8} /, " ")
       .replace(/(ab?|b|\n\d+)\1{9,}.*/s, "…").replace(/(\] 0\n1\n4\n).*/s, "$1…")
@@ -45,7 +45,7 @@ function pastText(past: ReturnType<typeof snapshots>, ...names: readonly string[
   return new TextDecoder().decode(into.subarray(0, length));
 }
 
-async function versions(server: Server, node: Place, store: VolumeStore): Promise<string[]> {
+async function versions(server: Server, node: Dentry, store: VolumeStore): Promise<string[]> {
   const told = new TextDecoder().decode(await server.getxattr(node, HISTORY_XATTR, call));
   const past = snapshots(store, OWNED);
   return (JSON.parse(told) as FileVersions).versions.map(({ at }) => pastText(past, at));

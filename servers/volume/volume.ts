@@ -25,7 +25,7 @@ import { isSystemXattr, permissionsOf } from "./access_list.ts";
 import { fetchAround, readAfterFetch, readyToWrite } from "./absent_contents.ts";
 import { attrOf, Inode } from "./tree/inode.ts";
 import { list } from "./tree/listing.ts";
-import { isWithin, type Place } from "./tree/place.ts";
+import { type Dentry, isWithin } from "./tree/dentry.ts";
 import type { VolumeStore } from "./store.ts";
 import { Tree, type VolumeOptions } from "./tree/tree.ts";
 import { dropCapability, getxattr, listxattr, setxattr } from "./xattr.ts";
@@ -55,7 +55,7 @@ const UNOPENED: ReadonlySet<number> = new Set([S.IFDIR, S.IFLNK, S.IFIFO, S.IFSO
 
 export type VolumeServer = Required<
   Omit<
-    FileServer<Place, Handle>,
+    FileServer<Dentry, Handle>,
     "removable" | "holderOfNew" | "hasGlobalQids"
   >
 >;
@@ -67,7 +67,7 @@ export function volume(
 ): VolumeServer {
   const tree = new Tree(store, options);
 
-  function make(dir: Place, name: string, what: Creation, call: RequestContext): Place {
+  function make(dir: Dentry, name: string, what: Creation, call: RequestContext): Dentry {
     tree.checkFree(dir, name);
     tree.open.checkJournal(dir, name);
     const type = what.mode & S.IFMT;
@@ -97,18 +97,18 @@ export function volume(
       : tree.log("create", by, now, fields);
     const inode = new Inode(newNode(fields, now, logged.number));
     inode.isCapable = false;
-    const place = tree.places.add(dir, name, eid, inode);
-    tree.entered(place, logged, by, now);
+    const dentry = tree.places.add(dir, name, eid, inode);
+    tree.entered(dentry, logged, by, now);
     if (whole) {
       inode.atime = atime;
       inode.mtime = mtime;
       inode.muid = by;
       inode.contents!.write(logged, 0, whole.bytes.length);
       inode.contents!.versionAsked();
-      tree.pend(logged.number, place, { settles: true });
+      tree.pend(logged.number, dentry, { settles: true });
       whole.stored();
     }
-    return place;
+    return dentry;
   }
 
   /** Runs `act`, after waiting for the index if that is too far behind. */
@@ -117,21 +117,21 @@ export function volume(
     return behind === undefined ? act() : behind.then(() => whenReady(act));
   };
 
-  function fsync({ inode }: Place): Promise<void> {
+  function fsync({ inode }: Dentry): Promise<void> {
     // A file without a name never reaches another replica.
     if (inode.nlink > 0) store.openWrites?.synced(inode.ino);
     return store.sync(inode.ino);
   }
 
   function writeThrough(
-    place: Place,
+    dentry: Dentry,
     handle: Handle,
     offset: number,
     data: Uint8Array,
     call: RequestContext,
   ) {
-    const count = write(tree, place, handle, offset, data, call);
-    return handle.syncs ? fsync(place).then(() => count) : count;
+    const count = write(tree, dentry, handle, offset, data, call);
+    return handle.syncs ? fsync(dentry).then(() => count) : count;
   }
 
   return {
@@ -139,26 +139,26 @@ export function volume(
       checkRootAname(aname);
       return tree.root;
     },
-    qid: (place) => place.inode.qid(),
-    name: (place) => place.name,
-    parent: (place) => place.parent,
+    qid: (dentry) => dentry.inode.qid(),
+    name: (dentry) => dentry.name,
+    parent: (dentry) => dentry.parent,
 
-    hold: (place) => tree.places.hold(place),
-    drop(place) {
-      tree.places.drop(place);
-      tree.forgetIfUnused(place);
+    hold: (dentry) => tree.places.hold(dentry),
+    drop(dentry) {
+      tree.places.drop(dentry);
+      tree.forgetIfUnused(dentry);
     },
 
     walk(dir, name) {
-      const place = tree.child(dir, name);
-      if (!place) throw withoutStack(Errno.ENOENT, `Walk to ${dir.pathTo(name)}: there is no such name`);
-      return place;
+      const dentry = tree.child(dir, name);
+      if (!dentry) throw withoutStack(Errno.ENOENT, `Walk to ${dir.pathTo(name)}: there is no such name`);
+      return dentry;
     },
 
-    getattr: (place) =>
-      tree.open.beforeReading(place)?.then(() => attrOf(place.inode)) ?? attrOf(place.inode),
-    setattr(place, change, _handle, call) {
-      const { contents, size } = place.inode;
+    getattr: (dentry) =>
+      tree.open.beforeReading(dentry)?.then(() => attrOf(dentry.inode)) ?? attrOf(dentry.inode),
+    setattr(dentry, change, _handle, call) {
+      const { contents, size } = dentry.inode;
       const cut = change.size !== undefined && change.size > 0 && change.size !== size
         ? change.size
         : undefined;
@@ -166,19 +166,19 @@ export function volume(
       const act = (): MaybePromise<void> => {
         const waits = store.behind() ??
           (contents && cut !== undefined && fetchAround(store, contents, [cut, cut], call));
-        return waits ? waits.then(act) : setattr(tree, place, change, call);
+        return waits ? waits.then(act) : setattr(tree, dentry, change, call);
       };
       return act();
     },
 
-    open(place, flags, call) {
-      const { inode } = place;
+    open(dentry, flags, call) {
+      const { inode } = dentry;
       if (inode.isDirectory && (canWrite(flags) || (flags & O.TRUNC) !== 0)) {
-        throw new NineError("EISDIR", `${place.path} is a directory: it can only be read`);
+        throw new NineError("EISDIR", `${dentry.path} is a directory: it can only be read`);
       }
-      if (inode.type === S.IFLNK) throw new NineError("ELOOP", `${place.path} is a symbolic link`);
+      if (inode.type === S.IFLNK) throw new NineError("ELOOP", `${dentry.path} is a symbolic link`);
       if (inode.type !== S.IFREG && !inode.isDirectory) {
-        throw new NineError("ENXIO", `The special file ${place.path} has no device behind it`);
+        throw new NineError("ENXIO", `The special file ${dentry.path} has no device behind it`);
       }
       const truncates = (flags & O.TRUNC) !== 0 && inode.contents !== undefined;
       const handle = handleOf(flags, truncates);
@@ -186,23 +186,23 @@ export function volume(
       const wasNamed = inode.nlink > 0;
       return whenReady(() => {
         if (inode.isForgotten) {
-          throw new NineError("ENOENT", `${place.path} was removed: nothing can be written to it`);
+          throw new NineError("ENOENT", `${dentry.path} was removed: nothing can be written to it`);
         }
         const { size } = inode;
-        tree.open.checkCurrent(place, wasNamed);
-        if (!place.removed) {
-          tree.open.checkJournal(place.parent, place.name);
-          tree.open.checkRollback(place);
+        tree.open.checkCurrent(dentry, wasNamed);
+        if (!dentry.removed) {
+          tree.open.checkJournal(dentry.parent, dentry.name);
+          tree.open.checkRollback(dentry);
         }
-        if (truncates) cut(tree, place, 0, {}, call);
+        if (truncates) cut(tree, dentry, 0, {}, call);
         if (truncates && handle.writes) handle.reserved = options.usage?.reserve(inode, size);
-        if (truncates && !handle.writes) tree.settle(place, call.user.name);
-        tree.open.opened(place, handle);
+        if (truncates && !handle.writes) tree.settle(dentry, call.user.name);
+        tree.open.opened(dentry, handle);
         return handle;
       });
     },
     create: (dir, name, what, flags, call) =>
-      whenReady((): Created<Place, Handle> => {
+      whenReady((): Created<Dentry, Handle> => {
         const node = make(dir, name, what, call);
         const handle = handleOf(flags, true);
         tree.open.opened(node, handle);
@@ -218,52 +218,52 @@ export function volume(
       }
       return whenReady(() => make(dir, name, what, call));
     },
-    close(place, handle, call) {
-      tree.open.closed(place, handle);
+    close(dentry, handle, call) {
+      tree.open.closed(dentry, handle);
       handle.reserved?.[Symbol.dispose]();
-      if (handle.writes) tree.settle(place, call.user.name);
+      if (handle.writes) tree.settle(dentry, call.user.name);
       // Concurrent closes share one sync.
       if (options.durable === "clunk" && handle.changed) return store.sync();
     },
 
-    read(place, _handle, offset, into, call) {
-      const paused = tree.open.beforeReading(place);
-      if (paused === undefined) return read(store, place, offset, into, call);
+    read(dentry, _handle, offset, into, call) {
+      const paused = tree.open.beforeReading(dentry);
+      if (paused === undefined) return read(store, dentry, offset, into, call);
       const own = new Uint8Array(into.byteLength);
       return paused.then(() => {
-        const got = read(store, place, offset, own, call);
+        const got = read(store, dentry, offset, own, call);
         return typeof got === "number" ? own.subarray(0, got) : got;
       });
     },
-    lend: (place, _handle, offset, length) =>
+    lend: (dentry, _handle, offset, length) =>
       // An eviction may punch a hole under bytes that are still being sent.
-      tree.open.beforeReading(place) || store.cache?.isBounded
+      tree.open.beforeReading(dentry) || store.cache?.isBounded
         ? undefined
-        : place.inode.contents?.lend(offset, length),
-    locks(place, handle, isLocked) {
-      return isLocked && tree.open.locking(place, handle, isLocked);
+        : dentry.inode.contents?.lend(offset, length),
+    locks(dentry, handle, isLocked) {
+      return isLocked && tree.open.locking(dentry, handle, isLocked);
     },
-    write(place, handle, offset, data, call) {
-      const contents = place.inode.contents!;
+    write(dentry, handle, offset, data, call) {
+      const contents = dentry.inode.contents!;
       const at = handle.append ? contents.size : offset;
       const writer = { call, hasFetched: false };
       const waits = readyToWrite(store, contents, [at, at + data.byteLength], writer);
-      if (waits === undefined) return writeThrough(place, handle, offset, data, call);
+      if (waits === undefined) return writeThrough(dentry, handle, offset, data, call);
       const own = data.slice();
       const again = (): MaybePromise<number> => {
         const at = handle.append ? contents.size : offset;
         const waits = readyToWrite(store, contents, [at, at + own.byteLength], writer);
-        return waits === undefined ? writeThrough(place, handle, offset, own, call) : waits.then(again);
+        return waits === undefined ? writeThrough(dentry, handle, offset, own, call) : waits.then(again);
       };
       return waits.then(again);
     },
     list: (dir, _handle, cookie, max, withAttr) => list(tree, dir, Number(cookie), max, withAttr),
     fsync,
 
-    remove: (place, call) => whenReady(() => remove(tree, place, call)),
-    rename: (place, dir, name, noReplace, call) =>
-      whenReady(() => rename(tree, place, dir, name, noReplace, call)),
-    link: (place, dir, name, call) => whenReady(() => link(tree, place, dir, name, call)),
+    remove: (dentry, call) => whenReady(() => remove(tree, dentry, call)),
+    rename: (dentry, dir, name, noReplace, call) =>
+      whenReady(() => rename(tree, dentry, dir, name, noReplace, call)),
+    link: (dentry, dir, name, call) => whenReady(() => link(tree, dentry, dir, name, call)),
 
     readlink({ inode, path }) {
       if (inode.type !== S.IFLNK) throw new NineError("EINVAL", `${path} is not a symbolic link`);
@@ -282,18 +282,20 @@ export function volume(
       return options.usage?.statfs(disk, inode, user) ?? disk;
     },
 
-    getxattr: (place, name, call) =>
-      name === DURABLE_XATTR && options.durable ? new Uint8Array() : getxattr(tree, place, name, call),
+    getxattr: (dentry, name, call) =>
+      name === DURABLE_XATTR && options.durable ? new Uint8Array() : getxattr(tree, dentry, name, call),
     listxattr: ({ inode }, call) => listxattr(tree, inode, call),
-    setxattr(place, name, value, flags, call) {
+    setxattr(dentry, name, value, flags, call) {
       if (value !== null && isSystemXattr(name)) {
         const permissions = permissionsOf(name, value);
-        return whenReady(() => setattr(tree, place, { mode: place.inode.mode & 0o7000 | permissions }, call));
+        return whenReady(() =>
+          setattr(tree, dentry, { mode: dentry.inode.mode & 0o7000 | permissions }, call)
+        );
       }
       const behind = store.behind();
-      if (behind === undefined) return setxattr(tree, place, name, value, flags, call);
+      if (behind === undefined) return setxattr(tree, dentry, name, value, flags, call);
       const own = value && value.slice();
-      return behind.then(() => whenReady(() => setxattr(tree, place, name, own, flags, call)));
+      return behind.then(() => whenReady(() => setxattr(tree, dentry, name, own, flags, call)));
     },
   };
 }
@@ -305,16 +307,16 @@ function handleOf(flags: number, changed: boolean): Handle {
 
 function read(
   store: VolumeStore,
-  place: Place,
+  dentry: Dentry,
   offset: number,
   into: Uint8Array,
   call: RequestContext,
 ): number | Promise<Uint8Array> {
-  const contents = place.inode.contents!;
+  const contents = dentry.inode.contents!;
   if (store.thin?.isOn && contents.isInThinFolder) {
     const own = new Uint8Array(into.byteLength);
     return awaitVersion(store, contents).then(async () => {
-      const got = await read(store, place, offset, own, call);
+      const got = await read(store, dentry, offset, own, call);
       return typeof got === "number" ? own.subarray(0, got) : got;
     });
   }
@@ -363,60 +365,60 @@ function checkedTarget(target = ""): string {
   return target;
 }
 
-function remove(tree: Tree, place: Place, call: RequestContext): void {
-  checkNamed(place, "removed");
-  const { inode, parent, name } = place;
+function remove(tree: Tree, dentry: Dentry, call: RequestContext): void {
+  checkNamed(dentry, "removed");
+  const { inode, parent, name } = dentry;
   if (inode.isDirectory && inode.size > 0) {
-    throw new NineError("ENOTEMPTY", `${place.path} has ${inode.size} entries`);
+    throw new NineError("ENOTEMPTY", `${dentry.path} has ${inode.size} entries`);
   }
   tree.open.checkJournal(parent, name, true);
   const by = call.user.name;
   const now = tree.now();
   const held = inode.holds > 0;
   const logged = tree.log("unlink", by, now, { ino: inode.ino, parent: parent.inode.ino, name, held });
-  end(tree, place, logged, by, now);
+  end(tree, dentry, logged, by, now);
 }
 
 function rename(
   tree: Tree,
-  place: Place,
-  dir: Place,
+  dentry: Dentry,
+  dir: Dentry,
   name: string,
   noReplace: boolean,
   call: RequestContext,
 ): void {
-  checkNamed(place, "renamed");
-  if (isWithin(dir, place)) throw new NineError("EINVAL", `${place.path} cannot move below itself`);
+  checkNamed(dentry, "renamed");
+  if (isWithin(dir, dentry)) throw new NineError("EINVAL", `${dentry.path} cannot move below itself`);
   const onto = tree.child(dir, name);
-  checkGuard(place, name, onto);
+  checkGuard(dentry, name, onto);
   if (onto && noReplace) throw new NineError("EEXIST", `${dir.pathTo(name)} already exists`);
   // rename(2): two names of one file stay as they are.
-  if (onto?.inode === place.inode) return;
+  if (onto?.inode === dentry.inode) return;
   if (dir.removed) throw new NineError("ENOENT", `The directory ${dir.path} was removed`);
-  if (onto) checkReplaceable(place, onto);
+  if (onto) checkReplaceable(dentry, onto);
   const by = call.user.name;
   const now = tree.now();
   const eid = tree.store.nextEid();
   const logged = tree.log("rename", by, now, {
-    ino: place.inode.ino,
-    parent: place.parent.inode.ino,
-    name: place.name,
+    ino: dentry.inode.ino,
+    parent: dentry.parent.inode.ino,
+    name: dentry.name,
     toParent: dir.inode.ino,
     toName: name,
     eid,
     held: (onto?.inode.holds ?? 0) > 0,
   });
   if (onto) end(tree, onto, logged, by, now);
-  tree.leaving(place, logged, by, now);
-  tree.places.move(place, dir, name, eid);
-  tree.entered(place, logged, by, now);
-  place.inode.ctime = now;
+  tree.leaving(dentry, logged, by, now);
+  tree.places.move(dentry, dir, name, eid);
+  tree.entered(dentry, logged, by, now);
+  dentry.inode.ctime = now;
 }
 
-function link(tree: Tree, place: Place, dir: Place, name: string, { user }: RequestContext): void {
-  const { inode } = place;
-  if (inode.isDirectory) throw new NineError("EPERM", `${place.path} is a directory, which has one name`);
-  if (inode.nlink === 0) throw new NineError("ENOENT", `${place.path} was removed, and cannot be linked to`);
+function link(tree: Tree, dentry: Dentry, dir: Dentry, name: string, { user }: RequestContext): void {
+  const { inode } = dentry;
+  if (inode.isDirectory) throw new NineError("EPERM", `${dentry.path} is a directory, which has one name`);
+  if (inode.nlink === 0) throw new NineError("ENOENT", `${dentry.path} was removed, and cannot be linked to`);
   tree.checkFree(dir, name);
   const now = tree.now();
   const eid = tree.store.nextEid();
@@ -427,22 +429,22 @@ function link(tree: Tree, place: Place, dir: Place, name: string, { user }: Requ
 }
 
 /** Records the removal of a name. With its last name the file is deleted, unless a client holds it. */
-function end(tree: Tree, place: Place, logged: Logged, by: string, now: Timestamp): void {
-  tree.leaving(place, logged, by, now);
-  place.inode.ctime = now;
-  place.removed = true;
-  tree.open.unlinked(place);
-  if (place.inode.nlink === 0 && place.inode.holds === 0) tree.forgotten(place.inode);
-  tree.places.detach(place);
+function end(tree: Tree, dentry: Dentry, logged: Logged, by: string, now: Timestamp): void {
+  tree.leaving(dentry, logged, by, now);
+  dentry.inode.ctime = now;
+  dentry.removed = true;
+  tree.open.unlinked(dentry);
+  if (dentry.inode.nlink === 0 && dentry.inode.holds === 0) tree.forgotten(dentry.inode);
+  tree.places.detach(dentry);
 }
 
-function checkNamed(place: Place, what: string): void {
-  if (place.isRoot) throw new NineError("EBUSY", `The root cannot be ${what}`);
-  if (place.removed) throw new NineError("ENOENT", `${place.path} was removed already`);
+function checkNamed(dentry: Dentry, what: string): void {
+  if (dentry.isRoot) throw new NineError("EBUSY", `The root cannot be ${what}`);
+  if (dentry.removed) throw new NineError("ENOENT", `${dentry.path} was removed already`);
 }
 
 /** The checks of rename(2) on an existing target. */
-function checkReplaceable(from: Place, onto: Place): void {
+function checkReplaceable(from: Dentry, onto: Dentry): void {
   const isDirectory = onto.inode.isDirectory;
   if (isDirectory && !from.inode.isDirectory) throw new NineError("EISDIR", `${onto.path} is a directory`);
   if (!isDirectory && from.inode.isDirectory) {
@@ -453,68 +455,68 @@ function checkReplaceable(from: Place, onto: Place): void {
   }
 }
 
-function setattr(tree: Tree, place: Place, change: Change, call: RequestContext): void {
-  const { inode } = place;
+function setattr(tree: Tree, dentry: Dentry, change: Change, call: RequestContext): void {
+  const { inode } = dentry;
   if (Object.values(change).every((value) => value === undefined)) return;
   if (change.size !== undefined && !inode.contents) {
     const code = inode.isDirectory ? "EISDIR" : "EINVAL";
-    throw new NineError(code, `${place.path} is not a regular file and has no size to set`);
+    throw new NineError(code, `${dentry.path} is not a regular file and has no size to set`);
   }
   if (change.mode !== undefined && inode.type === S.IFLNK) {
-    throw new NineError("EOPNOTSUPP", `${place.path} is a symbolic link, which has no mode of its own`);
+    throw new NineError("EOPNOTSUPP", `${dentry.path} is a symbolic link, which has no mode of its own`);
   }
-  checkTime(place, change.atime);
-  checkTime(place, change.mtime);
+  checkTime(dentry, change.atime);
+  checkTime(dentry, change.mtime);
   if (change.size !== undefined && change.size !== inode.size) {
-    cut(tree, place, change.size, change, call);
+    cut(tree, dentry, change.size, change, call);
     // Writes are settled when their handle closes, but a truncation by path has no such handle.
-    tree.settle(place, call.user.name);
+    tree.settle(dentry, call.user.name);
     return;
   }
   // truncate(2): truncating to the current size also updates the mtime.
   const cuts: Change = change.size === undefined ? {} : { mtime: "now" };
-  setAttributes(tree, place, { ...cuts, ...change }, undefined, call);
+  setAttributes(tree, dentry, { ...cuts, ...change }, undefined, call);
 }
 
 /**
  * A time arrives as a double, which is exact only below 2^53. A larger one would be stored wrongly, or not at
  * all.
  */
-function checkTime(place: Place, time: Change["mtime"]): void {
+function checkTime(dentry: Dentry, time: Change["mtime"]): void {
   if (time === undefined || time === "now") return;
   const { sec, nsec } = time;
   if (Number.isSafeInteger(sec) && Number.isInteger(nsec) && nsec >= 0 && nsec < 1e9) return;
   throw new NineError(
     "EINVAL",
-    `A time of ${sec} seconds and ${nsec} nanoseconds for ${place.path}; allowed: whole numbers below 2^53 and 1,000,000,000`,
+    `A time of ${sec} seconds and ${nsec} nanoseconds for ${dentry.path}; allowed: whole numbers below 2^53 and 1,000,000,000`,
   );
 }
 
 /** Truncates or extends the file, and applies the rest of `change`. */
-function cut(tree: Tree, place: Place, size: number, change: Change, call: RequestContext): void {
-  tree.open.beforeWriting(place, call.user.name);
-  dropCapability(tree, place, call);
+function cut(tree: Tree, dentry: Dentry, size: number, change: Change, call: RequestContext): void {
+  tree.open.beforeWriting(dentry, call.user.name);
+  dropCapability(tree, dentry, call);
   const now = tree.now();
-  const logged = setAttributes(tree, place, { mtime: now, ...change }, size, call);
-  const { inode } = place;
+  const logged = setAttributes(tree, dentry, { mtime: now, ...change }, size, call);
+  const { inode } = dentry;
   inode.contents!.cut(logged, size);
-  tree.wrote(place);
+  tree.wrote(dentry);
   inode.version = logged.number;
   inode.muid = call.user.name;
 }
 
 function setAttributes(
   tree: Tree,
-  place: Place,
+  dentry: Dentry,
   change: Change,
   size: number | undefined,
   call: RequestContext,
 ) {
-  const { inode } = place;
+  const { inode } = dentry;
   const now = tree.now();
   const at = (time: Change["atime"], before: typeof now) => time === "now" ? now : within(time) ?? before;
   const chowned = change.uid !== undefined || change.gid !== undefined;
-  if (chowned && inode.contents) dropCapability(tree, place, call);
+  if (chowned && inode.contents) dropCapability(tree, dentry, call);
   // chown(2) clears the setuid and setgid bits.
   const kept = chowned && !inode.isDirectory ? withoutSetid(inode.mode) : inode.mode;
   const next = {
@@ -528,7 +530,7 @@ function setAttributes(
   const logged = tree.log("attributes", call.user.name, now, { ino: inode.ino, size, ...next });
   Object.assign(inode, next);
   inode.ctime = now;
-  tree.pend(logged.number, place);
+  tree.pend(logged.number, dentry);
   return logged;
 }
 
@@ -539,14 +541,14 @@ function within(time: Timestamp | undefined): Timestamp | undefined {
 
 function write(
   tree: Tree,
-  place: Place,
+  dentry: Dentry,
   handle: Handle,
   offset: number,
   bytes: Uint8Array,
   call: RequestContext,
 ): number {
   if (bytes.byteLength === 0) return 0;
-  const { inode } = place;
+  const { inode } = dentry;
   const contents = inode.contents!;
   const now = tree.now();
   const by = call.user.name;
@@ -555,16 +557,16 @@ function write(
   if (at + bytes.byteLength > Number.MAX_SAFE_INTEGER) {
     throw new NineError("EFBIG", `A write of ${bytes.byteLength} bytes at offset ${at} ends beyond 2^53`);
   }
-  tree.open.beforeWriting(place, by);
-  dropCapability(tree, place, call);
+  tree.open.beforeWriting(dentry, by);
+  dropCapability(tree, dentry, call);
   const logged = tree.log("write", by, now, { ino: inode.ino, offset: at, bytes });
   handle.changed = true;
   contents.write(logged, at, at + bytes.byteLength);
-  tree.wrote(place);
+  tree.wrote(dentry);
   inode.touched(logged.number, by, now);
   if (call.user.standing !== "owner" && withoutSetid(inode.mode) !== inode.mode) {
-    setAttributes(tree, place, { mode: withoutSetid(inode.mode) & 0o7777 }, undefined, call);
+    setAttributes(tree, dentry, { mode: withoutSetid(inode.mode) & 0o7777 }, undefined, call);
   }
-  if (contents.isVersionDue) tree.settle(place, call.user.name);
+  if (contents.isVersionDue) tree.settle(dentry, call.user.name);
   return bytes.byteLength;
 }

@@ -16,7 +16,7 @@ const fail = (message: string) => {
 };
 
 type Server = ReturnType<typeof volume>;
-type Place = Parameters<Server["getattr"]>[0];
+type Dentry = Parameters<Server["getattr"]>[0];
 
 const now = <T>(value: T | Promise<T>): T => {
   assert.ok(!(value instanceof Promise), "the volume answers at once");
@@ -25,7 +25,7 @@ const now = <T>(value: T | Promise<T>): T => {
 
 /** Reopens one volume for each of `acts`, in order. */
 async function volumes(
-  ...acts: ((server: Server, root: Place, store: VolumeStore) => void | Promise<void>)[]
+  ...acts: ((server: Server, root: Dentry, store: VolumeStore) => void | Promise<void>)[]
 ) {
   const folder = await Deno.makeTempDir({ prefix: "lux9-volume-" });
   try {
@@ -43,7 +43,7 @@ async function volumes(
   }
 }
 
-function put(server: Server, dir: Place, name: string, bytes: Uint8Array): Place {
+function put(server: Server, dir: Dentry, name: string, bytes: Uint8Array): Dentry {
   const { node, handle } = now(server.create(dir, name, file, O.WRONLY, call));
   server.hold(node);
   now(server.write(node, handle, 0, bytes, call));
@@ -52,7 +52,7 @@ function put(server: Server, dir: Place, name: string, bytes: Uint8Array): Place
   return node;
 }
 
-function get(server: Server, node: Place, offset = 0, count = 1 << 20): Uint8Array {
+function get(server: Server, node: Dentry, offset = 0, count = 1 << 20): Uint8Array {
   const into = new Uint8Array(count);
   return into.subarray(
     0,
@@ -61,7 +61,7 @@ function get(server: Server, node: Place, offset = 0, count = 1 << 20): Uint8Arr
 }
 
 /** Everything below a directory, one line per name. */
-function dump(server: Server, dir: Place, path = ""): string[] {
+function dump(server: Server, dir: Dentry, path = ""): string[] {
   const lines: string[] = [];
   const handle = now(server.open(dir, O.RDONLY, call));
   for (let cookie = 0;;) {
@@ -117,7 +117,7 @@ Deno.test("volume: the tree is the same before and after the index catches up, a
 Deno.test("volume: a file that is written over, cut and extended reads the same before and after it has a version", async () => {
   const expected = new Uint8Array(200_000);
   const write = (at: number, count: number, byte: number) => expected.fill(byte, at, at + count);
-  const check = (server: Server, node: Place, size: number) =>
+  const check = (server: Server, node: Dentry, size: number) =>
     assertBytes(get(server, node), expected.subarray(0, size));
   await volumes(async (server, root, store) => {
     const { node, handle } = now(server.create(root, "file", file, O.RDWR, call));
@@ -198,7 +198,7 @@ Deno.test("volume.list resumes at a cookie despite additions and removals, index
 Deno.test("snapshots: a snapshot is unaffected by later changes, and can be removed", async () => {
   const owned = { uid: "me", gid: "us" };
   let before: string[] = [];
-  const paths = (server: Server, root: Place) => dump(server, root).map((line) => line.split(" ")[0]);
+  const paths = (server: Server, root: Dentry) => dump(server, root).map((line) => line.split(" ")[0]);
   await volumes(async (server, root, store) => {
     const dir = now(server.make(root, "dir", { mode: S.IFDIR | 0o755, uid: "me" }, call));
     put(server, dir, "kept", new Uint8Array(100_000).fill(1));
@@ -266,7 +266,7 @@ Deno.test("snapshots: a time shows the last kept tree, and a held directory list
     server.remove(now(server.walk(root, "other", call)), call);
     await store.caughtUp();
     await nextSecond();
-    const list = (past: Server, dir: Place, max = 10) => {
+    const list = (past: Server, dir: Dentry, max = 10) => {
       const names: string[] = [];
       for (let cookie = 0;;) {
         const page = now(past.list(dir, now(past.open(dir, O.RDONLY, call)), cookie, max, true, call));
@@ -349,7 +349,7 @@ Deno.test("volume: a write is in history, in versions and under the current time
 
 Deno.test("volume: a new file whose writer was slow has no empty version before its first one", async () => {
   await volumes(async (server, root, store) => {
-    const sizes = (node: Place) =>
+    const sizes = (node: Dentry) =>
       JSON.parse(new TextDecoder().decode(now(server.getxattr(node, HISTORY_XATTR, call)))).versions
         .map(({ size }: FileVersion) => size);
     const { node, handle } = now(server.create(root, "slow", file, O.WRONLY, call));
@@ -367,9 +367,9 @@ Deno.test("volume: a new file whose writer was slow has no empty version before 
 
 Deno.test("volume: history covers every file that had a path, even if the path is gone", async () => {
   await volumes(async (server, root, store) => {
-    const history = async (place: Place, path?: string) => {
+    const history = async (dentry: Dentry, path?: string) => {
       const name = path === undefined ? HISTORY_XATTR : `${HISTORY_XATTR}/${path}`;
-      const { versions } = JSON.parse(new TextDecoder().decode(await server.getxattr(place, name, call)));
+      const { versions } = JSON.parse(new TextDecoder().decode(await server.getxattr(dentry, name, call)));
       const past = snapshots(store, { uid: "me", gid: "us" }) as unknown as Server;
       const top = now(past.attach("", call));
       return versions.map(({ at }: FileVersion) => get(past, now(past.walk(top, at, call)))[0]);

@@ -3,14 +3,14 @@ import { NineError, O } from "../../9p/mod.ts";
 import type { Operation } from "../../state/operation/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
-import { call, file, get, now, type Place, put, type Server, walk, withVolume } from "./testing/fixture.ts";
+import { call, type Dentry, file, get, now, put, type Server, walk, withVolume } from "./testing/fixture.ts";
 import { volume } from "./mod.ts";
 import { nextMillisecond } from "../../tests/support/clock_ticks.ts";
 
 const text = (words: string) => new TextEncoder().encode(words);
 
 /** A new file that is open for reading and writing. */
-function begin(server: Server, root: Place, name: string) {
+function begin(server: Server, root: Dentry, name: string) {
   const { node, handle } = now(server.create(root, name, file, O.RDWR, call));
   server.hold(node);
   const write = (words: string, at = 0) => now(server.write(node, handle, at, text(words), call));
@@ -57,8 +57,8 @@ Deno.test("volume: a snapshot, also the one before a restore, logs a settle for 
 
 Deno.test("volume: settling earlier writes does not move the ctime back", async () => {
   let times: (number | undefined)[] = [];
-  const timesOf = (place: Place, server: Server) => {
-    const { mtimeSec, mtimeNsec, ctimeSec, ctimeNsec } = now(server.getattr(place, undefined, call));
+  const timesOf = (dentry: Dentry, server: Server) => {
+    const { mtimeSec, mtimeNsec, ctimeSec, ctimeNsec } = now(server.getattr(dentry, undefined, call));
     return [mtimeSec, mtimeNsec, ctimeSec, ctimeNsec];
   };
   await withVolume(async (server, root) => {
@@ -149,7 +149,7 @@ function flip(path: string, at: number): void {
 Deno.test("volume: writes over a damaged content stay visible, also across a restart", async () => {
   const folder = await Deno.makeTempDir({ prefix: "lux9-left-" });
   const errors: string[] = [];
-  const on = async (act: (server: Server, file: Place, store: VolumeStore) => Promise<void>) => {
+  const on = async (act: (server: Server, file: Dentry, store: VolumeStore) => Promise<void>) => {
     const store = await VolumeStore.open(folder, {
       onTrouble: (message) => errors.push(message),
       gatherMs: 0,
@@ -158,17 +158,17 @@ Deno.test("volume: writes over a damaged content stay visible, also across a res
     await act(server, walk(server, now(server.attach("", call)), "file"), store);
     await store.close();
   };
-  const append = (server: Server, node: Place, words: string) => {
+  const append = (server: Server, node: Dentry, words: string) => {
     const handle = now(server.open(node, O.WRONLY | O.APPEND, call));
     now(server.write(node, handle, 0, text(words), call));
     now(server.close(node, handle, call));
   };
-  const tail = (server: Server, node: Place) => {
+  const tail = (server: Server, node: Dentry) => {
     const into = new Uint8Array(100);
     const count = server.read(node, now(server.open(node, O.RDONLY, call)), 200_000, into, call) as number;
     return new TextDecoder().decode(into.subarray(0, count));
   };
-  const isDamaged = (server: Server, node: Place) => {
+  const isDamaged = (server: Server, node: Dentry) => {
     const handle = now(server.open(node, O.RDONLY, call));
     assert.throws(() => server.read(node, handle, 199_000, new Uint8Array(10), call), /is damaged/);
   };

@@ -17,7 +17,7 @@ import { othersChange } from "./history/changes_since.ts";
 import { historyBelow, historyOf, parseHistoryXattr } from "./history/history.ts";
 import type { Inode } from "./tree/inode.ts";
 import { MOMENTS_XATTR, momentsOf } from "./history/moments.ts";
-import type { Place } from "./tree/place.ts";
+import type { Dentry } from "./tree/dentry.ts";
 import type { Tree } from "./tree/tree.ts";
 import { guardRename } from "./rename_guard.ts";
 
@@ -34,34 +34,34 @@ const XATTRS_BYTES_MAX = 256 * 1024;
 
 export function getxattr(
   tree: Tree,
-  place: Place,
+  dentry: Dentry,
   name: string,
   call: RequestContext,
 ): MaybePromise<Uint8Array> {
-  if (name === MOMENTS_XATTR) return momentsOf(tree, place, call);
+  if (name === MOMENTS_XATTR) return momentsOf(tree, dentry, call);
   if (name === UPTIME_XATTR) return new TextEncoder().encode(`${Deno.osUptime()}`);
   if (name === DISK_FREE_XATTR) return new TextEncoder().encode(`${tree.store.space().free}`);
   if (name.startsWith(GUARD_XATTR)) {
-    guardRename(tree, place, name.slice(GUARD_XATTR.length));
+    guardRename(tree, dentry, name.slice(GUARD_XATTR.length));
     return new Uint8Array();
   }
   const asked = parseHistoryXattr(name);
   if (asked !== undefined) {
     const { before, path } = asked;
-    if (path === undefined) return historyOf(tree, place, before, call);
-    return historyBelow(tree, place, path, before, call);
+    if (path === undefined) return historyOf(tree, dentry, before, call);
+    return historyBelow(tree, dentry, path, before, call);
   }
-  const { contents } = place.inode;
+  const { contents } = dentry.inode;
   if (contents && name.startsWith(OTHERS_CHANGE_XATTR)) {
     const version = Number(name.slice(OTHERS_CHANGE_XATTR.length));
-    return new TextEncoder().encode(othersChange(tree.store, place.inode, version));
+    return new TextEncoder().encode(othersChange(tree.store, dentry.inode, version));
   }
   if (name === CONTENT_XATTR && contents) {
     return new TextEncoder().encode(
       contents.changes > 0 ? "" : contents.settledContent(tree.store)?.toHex() ?? "00",
     );
   }
-  if (name === WRITING_XATTR && tree.open.hasWriter(place.inode)) return new Uint8Array();
+  if (name === WRITING_XATTR && tree.open.hasWriter(dentry.inode)) return new Uint8Array();
   if (name === ABSENT_XATTR && tree.store.hasAbsent) {
     if (!contents) return new Uint8Array();
     const content = contents.settledContent(tree.store);
@@ -71,7 +71,7 @@ export function getxattr(
   }
   const value =
     (contents && answerSeek(name, (whence, offset) => contents.seek(tree.store, whence, offset))) ??
-      (isShown(name, call) ? find(tree, place.inode, name) : undefined);
+      (isShown(name, call) ? find(tree, dentry.inode, name) : undefined);
   // This is the usual answer, so it must be cheap.
   if (!value) throw withoutStack(Errno.ENODATA, `No attribute ${JSON.stringify(name)}`);
   return value;
@@ -97,13 +97,13 @@ function namesOf(tree: Tree, inode: Inode): string[] {
 
 export function setxattr(
   tree: Tree,
-  place: Place,
+  dentry: Dentry,
   name: string,
   value: Uint8Array | null,
   flags: number,
   { user }: RequestContext,
 ): void {
-  const { inode } = place;
+  const { inode } = dentry;
   const nameBytes = new TextEncoder().encode(name).byteLength;
   if (nameBytes === 0 || nameBytes > NAME_BYTES_MAX) {
     throw new NineError(
@@ -115,7 +115,7 @@ export function setxattr(
   if (name.startsWith("user.") && !inode.contents && !inode.isDirectory) {
     throw new NineError(
       "EPERM",
-      `${place.path} is neither a file nor a directory, which have user. attributes`,
+      `${dentry.path} is neither a file nor a directory, which have user. attributes`,
     );
   }
   if (name.startsWith(RESERVED)) {
@@ -137,14 +137,14 @@ export function setxattr(
   inode.xattrs.set(name, { value, number });
   if (name === CAPABILITY) inode.isCapable = value !== null;
   inode.ctime = now;
-  tree.pend(number, place, { xattr: name });
+  tree.pend(number, dentry, { xattr: name });
 }
 
 /** Removes a file's capabilities before its contents or its owner change, as Linux does. */
-export function dropCapability(tree: Tree, place: Place, call: RequestContext): void {
-  const { inode } = place;
+export function dropCapability(tree: Tree, dentry: Dentry, call: RequestContext): void {
+  const { inode } = dentry;
   inode.isCapable ??= find(tree, inode, CAPABILITY) !== undefined;
-  if (inode.isCapable) setxattr(tree, place, CAPABILITY, null, 0, call);
+  if (inode.isCapable) setxattr(tree, dentry, CAPABILITY, null, 0, call);
 }
 
 function checkRoom(tree: Tree, inode: Inode, name: string, value: Uint8Array): void {

@@ -1,11 +1,11 @@
 import { isWithin, NineError } from "../../os/mod.ts";
 import type { FolderSpec } from "./sync/mod.ts";
 
-export type FolderPlace = Pick<FolderSpec, "folder" | "path" | "backup" | "isSingle">;
+export type FolderLocation = Pick<FolderSpec, "folder" | "path" | "backup" | "isSingle">;
 
 /** Throws if a folder is in the node's home, or overlaps another one. Only a backup folder may contain others. */
-export function checkPlace(place: FolderPlace, others: readonly FolderPlace[], home: string): void {
-  const { folder, path, isSingle = false } = place;
+export function checkPlace(location: FolderLocation, others: readonly FolderLocation[], home: string): void {
+  const { folder, path, isSingle = false } = location;
   const real = realPath(folder, isSingle);
   if (isWithin(real, home)) {
     throw new NineError("EINVAL", `${folder} is in the node's home: choose a folder outside ${home}`);
@@ -15,7 +15,7 @@ export function checkPlace(place: FolderPlace, others: readonly FolderPlace[], h
     const isInside = names.some((one) => isWithin(real, one));
     const isAround = names.some((one) => isWithin(one, real));
     if (!isInside && !isAround) continue;
-    if (isInside && isAround || (isInside ? other : place).backup === undefined) {
+    if (isInside && isAround || (isInside ? other : location).backup === undefined) {
       throw new NineError(
         "EEXIST",
         `${folder} overlaps ${other.folder}, which is synced already: a file can be in one folder only`,

@@ -1,7 +1,7 @@
 import { type FileServer, NineError, type RequestContext } from "../../9p/mod.ts";
 import type { TreeAccess, VolumeAccess } from "./sync/mod.ts";
 import { namesOf, type Namespace } from "../../namespace/mod.ts";
-import { Place } from "../../servers/volume/mod.ts";
+import { Dentry } from "../../servers/volume/mod.ts";
 import { decodeDescriptor } from "../../state/chunks/mod.ts";
 import { ownAuthor, ROOT_INO } from "../../state/store/mod.ts";
 import { mergeText } from "../../state/text/mod.ts";
@@ -103,7 +103,7 @@ export async function foldersInVolume(
     // The folder's status reports a path that cannot be reached.
     const node = await namespace.walkPath(path, call).catch(() => undefined);
     const place = node && volumeNameOf(volumes, node) === volume && backingOf(node)?.inner;
-    if (place instanceof Place) found.push({ folder, path: place.isRoot ? "" : place.path });
+    if (place instanceof Dentry) found.push({ folder, path: place.isRoot ? "" : place.path });
     else if (place && isVolumeRoot(node)) found.push({ folder, path: "" });
   }
   return found;
@@ -122,7 +122,7 @@ function volumeNameOf(volumes: Volumes, node: Node): string | undefined {
   return volumes.served().find((name) => origin?.kind === "store" && origin.store === volumeStore(name));
 }
 
-/** The root of a volume that opens at its first use, as /data does, is no `Place`. */
+/** The root of a volume that opens at its first use, as /data does, is no `Dentry`. */
 function isVolumeRoot(node: Node): boolean {
   const { mount, inner } = backingOf(node) ?? {};
   return inner !== undefined && mount?.source.server.parent(inner) === inner;
@@ -136,7 +136,7 @@ function backingOf(node: Node) {
 function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) => number): VolumeAccess {
   const placeOf = (node: object) => {
     const inner = backingOf(node as Node)?.inner;
-    return inner instanceof Place ? inner : undefined;
+    return inner instanceof Dentry ? inner : undefined;
   };
   const opening = openingOf(store);
   store.cache.admitted.add(host.call.signal);
@@ -198,9 +198,9 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
       return contents && fetchAround(store, contents, range, { ...host.call, signal });
     },
     appendChunks(node, chunks) {
-      const place = placeOf(node);
-      if (place === undefined) throw new NineError("ESTALE", "Its directory is no part of the volume");
-      return appendChunks(store, place, chunks, host.call);
+      const dentry = placeOf(node);
+      if (dentry === undefined) throw new NineError("ESTALE", "Its directory is no part of the volume");
+      return appendChunks(store, dentry, chunks, host.call);
     },
     piecesOf: (node, block) => store.takesWholeFiles ? piecesOf(store, settled(node), block) : [],
     arrival: (node, block) => arrival(store, () => opening.isClosed ? null : settled(node), block),

@@ -25,7 +25,7 @@ import {
   openingOf,
   volumeAt,
 } from "./namespace_access.ts";
-import { checkPlace, type FolderPlace, realPath } from "./check_place.ts";
+import { checkPlace, type FolderLocation, realPath } from "./check_place.ts";
 import { folderIn } from "./edits.ts";
 import { checkNoDependents, checkThin } from "./check_thin.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
@@ -115,8 +115,8 @@ export class NodeFolders {
     this.#engine.removeIndex(name);
   }
 
-  checkPlace(place: FolderPlace, others: readonly FolderPlace[] = this.#runningSpecs()): void {
-    checkPlace(place, others, this.#home);
+  checkPlace(location: FolderLocation, others: readonly FolderLocation[] = this.#runningSpecs()): void {
+    checkPlace(location, others, this.#home);
   }
 
   #runningSpecs(): FolderSpec[] {

@@ -1,7 +1,7 @@
 import { S } from "../../9p/client_only.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 
-interface Place {
+interface TreeLocation {
   readonly path: string;
   readonly side: {
     entries(dir: string): AsyncIterable<{ name: string; isDirectory?: boolean }>;
@@ -10,7 +10,7 @@ interface Place {
 }
 
 /** This machine's files. Unlike a host server, it holds no descriptor that a job's Worker would leave open in the node. */
-export const LOCAL_FILES: Place["side"] = {
+export const LOCAL_FILES: TreeLocation["side"] = {
   entries: (dir) => Deno.readDir(dir),
   stat: (path) => ignoreErrno(["ENOENT"], Deno.lstat(path)),
 };
@@ -27,14 +27,14 @@ export class TreeSize implements Disposable {
   readonly #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** With a file named `rules`, some files may not be copied, and the size stays unknown. */
-  constructor(placeOf: () => Place, readonly rules?: string, isShown = Deno.stderr.isTerminal()) {
+  constructor(placeOf: () => TreeLocation, readonly rules?: string, isShown = Deno.stderr.isTerminal()) {
     if (!isShown) return;
     // The copy itself reports a file that cannot be read.
     const count = async () => this.bytes = await this.#sizeOf(placeOf()) || undefined;
     this.#timer = setTimeout(() => count().catch(() => {}), AFTER_MS);
   }
 
-  async #sizeOf({ side, path: dir }: Place): Promise<number> {
+  async #sizeOf({ side, path: dir }: TreeLocation): Promise<number> {
     let bytes = 0;
     for await (const { name, isDirectory } of side.entries(dir)) {
       this.#isOver ||= name === this.rules;

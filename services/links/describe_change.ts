@@ -6,10 +6,10 @@ const TEXT_BYTES_MAX = 256 * 1024;
 const CONTEXT_LINES = 3;
 
 /** A path on one side. */
-type Place = readonly [Side, string];
+type SidePath = readonly [Side, string];
 
 /** The lines that show how a file would change: its kind and mode, then a unified diff. */
-export async function describeChange(old: Place, next: Place): Promise<string[]> {
+export async function describeChange(old: SidePath, next: SidePath): Promise<string[]> {
   const before = await old[0].find(old[1]);
   const after = await next[0].find(next[1]);
   const was = await summaryOf(old, before);
@@ -56,14 +56,14 @@ export function unifiedDiff(oldText: string, newText: string): string[] {
   return out;
 }
 
-async function summaryOf([side, path]: Place, found: Found | undefined): Promise<string> {
+async function summaryOf([side, path]: SidePath, found: Found | undefined): Promise<string> {
   if (!found) return "absent";
   if (found.kind === "symlink") return `a symlink to ${await side.readlink(path)}`;
   return `a ${found.kind === "special" ? "special file" : found.kind} of mode ${found.mode.toString(8)}`;
 }
 
 /** Undefined for a file that cannot be shown. */
-async function textOf([side, path]: Place, found: Found | undefined): Promise<string | undefined> {
+async function textOf([side, path]: SidePath, found: Found | undefined): Promise<string | undefined> {
   // A folder that is renamed or removed is one change, so its names are its text.
   if (found?.kind === "directory") return (await side.list(path)).sort().map((name) => `${name}\n`).join("");
   if (found?.kind !== "file") return "";

@@ -1,7 +1,7 @@
 import type { Invalidation } from "../../9p/mod.ts";
 import { type ChangeEvent, namesOf, type Namespace } from "../../namespace/mod.ts";
 import type { Changes } from "./messages.ts";
-import { isStored, type Place } from "./places.ts";
+import { isStored, type MountPoint } from "./mount_points.ts";
 
 /** With more notes than this, the whole tree is compared instead. */
 const NOTES_MAX = 20_000;
@@ -10,7 +10,7 @@ const SHALLOW: readonly ChangeEvent["event"][] = ["write", "setattr"];
 
 /** Notes which paths have changed, until the Worker takes them. */
 export class ChangeNotes implements Disposable {
-  places: readonly Place[] = [];
+  places: readonly MountPoint[] = [];
   readonly #paths = new Map<string, boolean>();
   readonly #names = new Map<string, Changes["names"][number]>();
   readonly #unlisten: () => void;

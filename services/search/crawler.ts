@@ -15,7 +15,7 @@ import { isEvicted, isOutput, isPartName } from "../../faces/files/mod.ts";
 import { mapConcurrently } from "../../lib/async/slots.ts";
 import { joinPath } from "../../os/mod.ts";
 import { documentReader, type FileText, plainText, TEXT_BYTES_MAX } from "./file_text.ts";
-import { isStored, namesToStored, type Place, stampOf } from "./places.ts";
+import { isStored, type MountPoint, namesToStored, stampOf } from "./mount_points.ts";
 import { type Row, type SearchIndex, State } from "./search_index.ts";
 import { coarseRacyMs } from "../../lib/time/racy_times.ts";
 import { pause } from "../../lib/async/pause.ts";
@@ -33,7 +33,7 @@ const DOCUMENT_MS_MAX = 600_000;
 
 /** Compares the tree with the index, and brings the index up to date. It reads only files that have changed. */
 export class Crawler {
-  places: readonly Place[] = [];
+  places: readonly MountPoint[] = [];
   /** Folders of the machine that the node watches, with their qid.path. A watch lasts as long as its fid. */
   readonly #watches = new Map<string, { id: number; fid: RemoteFile }>();
   /** A folder may be served twice, and one that was renamed has both paths for a moment. */

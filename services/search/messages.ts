@@ -1,5 +1,5 @@
 import type { CallMessage } from "../../lib/supervisor/mod.ts";
-import type { Place } from "./places.ts";
+import type { MountPoint } from "./mount_points.ts";
 import type { Candidates, Cursor, Row } from "./search_index.ts";
 import type { Excerpt, Term } from "./terms.ts";
 
@@ -12,7 +12,7 @@ export interface Start {
 }
 
 export interface Changes {
-  readonly places: readonly Place[];
+  readonly places: readonly MountPoint[];
   /** With `isDeep`, anything below the path may have changed too. */
   readonly paths: readonly (readonly [path: string, isDeep: boolean])[];
   /** Names in watched folders, which go by their qid.path. */

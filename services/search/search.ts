@@ -18,7 +18,7 @@ import { isWithin } from "../../os/mod.ts";
 import { ctl } from "../../servers/ctl/mod.ts";
 import { ChangeNotes } from "./change_notes.ts";
 import { IndexWorker } from "./index_worker.ts";
-import { isStored, namesToStored, stampOf } from "./places.ts";
+import { isStored, namesToStored, stampOf } from "./mount_points.ts";
 import type { Cursor, Row } from "./search_index.ts";
 import { parseTerms, type Term } from "./terms.ts";
 import { isUnscopedOwner } from "../../node/users/mod.ts";

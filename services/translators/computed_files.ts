@@ -225,8 +225,8 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
         then(loaded ?? computing(), ({ views }) => views.isWritable(pipeline)),
       addCopies: async (paths, call) => (await computing()).outputs.copies.add(paths, call),
       drafts: async () => (await computing()).views,
-      edit: async (place, flags, call) =>
-        await (await computing()).views.open({ ...place, path: `/x${place.path}` }, flags, call),
+      edit: async (location, flags, call) =>
+        await (await computing()).views.open({ ...location, path: `/x${location.path}` }, flags, call),
       refused: async () => (await computing()).views.refused,
       isBeyond: (target) =>
         closed.has(withRecipes.server.name(target)) && !withRecipes.outputOf(target) &&

@@ -3,7 +3,7 @@ import { Errno, errnoOf, ignoreErrno, NineError, replaceFile } from "../../os/mo
 import { newSecret, pemOf, secretInPem } from "../../lib/signing/mod.ts";
 import { Backup } from "./backup/backup.ts";
 import { type BackupFile, backupName, readBackup } from "./backup_file.ts";
-import { isSamePlace, nameOf } from "./places.ts";
+import { isSameLocation, nameOf } from "./locations.ts";
 import { VaultAccess } from "./backup/vault_access.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 import type { Command } from "./control/commands.ts";
@@ -63,7 +63,7 @@ export class Backups {
   named({ volume, vault }: Pick<Command<"rm">, "volume" | "vault">, withRemoved: boolean): Backup[] {
     const backups = this.all.filter(({ name, file }) =>
       file.volume === volume && (withRemoved || !file.isRemoved) &&
-      (name === vault.name || isSamePlace(file.place, { path: vault.path ?? "" }))
+      (name === vault.name || isSameLocation(file.place, { path: vault.path ?? "" }))
     );
     if (backups.length === 0) {
       throw new NineError("ENOENT", `${volume} has no vault ${vault.name}: see lux9 vault ls`);

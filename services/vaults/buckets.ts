@@ -20,7 +20,7 @@ export interface StoredVolume {
   readonly headName?: string;
 }
 
-export type BucketPlace = Pick<BucketSettings, "bucket">;
+export type BucketLocation = Pick<BucketSettings, "bucket">;
 
 /** The buckets that a home knows, by their `s3://` names. Their keys are in one file of the home, and nowhere else. */
 export class Buckets {
@@ -36,11 +36,11 @@ export class Buckets {
   ) {}
 
   /** Since the node's start. */
-  requestsOf({ bucket }: BucketPlace): number {
+  requestsOf({ bucket }: BucketLocation): number {
     return this.#open.get(bucket)?.requests ?? 0;
   }
 
-  async connect(place: BucketPlace, signal: AbortSignal): Promise<VaultStore> {
+  async connect(place: BucketLocation, signal: AbortSignal): Promise<VaultStore> {
     const { BucketStore } = await load();
     return new BucketStore(
       await this.client(place),
@@ -51,7 +51,7 @@ export class Buckets {
 
   /** Deletes the hidden versions that a command has left in a bucket with versioning. Returns a warning if they stay. */
   async deleteVersions(
-    place: BucketPlace,
+    place: BucketLocation,
     folder: string,
     after: keyof typeof KEPT,
     signal: AbortSignal,
@@ -79,7 +79,7 @@ export class Buckets {
     return this.#limit ??= new UploadLimit(this.bandwidth);
   }
 
-  async client({ bucket }: BucketPlace): Promise<S3> {
+  async client({ bucket }: BucketLocation): Promise<S3> {
     const [{ S3 }, all, limit] = await Promise.all([
       load(),
       this.#read(),
@@ -145,7 +145,7 @@ export class Buckets {
     this.#open.set(bucket, s3);
   }
 
-  forget({ bucket }: BucketPlace): Promise<void> {
+  forget({ bucket }: BucketLocation): Promise<void> {
     this.#open.delete(bucket);
     return this.#save(bucket, []);
   }

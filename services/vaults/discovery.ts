@@ -1,7 +1,7 @@
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { folderName } from "./store/mod.ts";
 import type { BackupFile } from "./backup_file.ts";
-import { connect, shareOf, vaultsThere } from "./places.ts";
+import { connect, shareOf, vaultsThere } from "./locations.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 import type { Backups } from "./backups.ts";
 

@@ -4,7 +4,7 @@ import { accessTo } from "../../mesh/membership/mod.ts";
 import { HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import { type Head, type Readiness, unreadyNodes, upgradeRefusal } from "./head/mod.ts";
-import { shareOf } from "./places.ts";
+import { shareOf } from "./locations.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 
 export function readinessOf(host: VaultsHost, volume: string, store: VolumeStore): Readiness {

@@ -5,7 +5,7 @@ import type { Key } from "../../mesh/membership/mod.ts";
 import { ignoreErrno, NineError } from "../../os/mod.ts";
 import { type FolderFacts, folderGap } from "../../lib/stages/mod.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
-import { shareOf, storedFolder } from "./places.ts";
+import { shareOf, storedFolder } from "./locations.ts";
 import { Restores } from "./restores.ts";
 import { VaultServer } from "./serve_vault.ts";
 import { type VaultRow, withGaps } from "./vault_row.ts";

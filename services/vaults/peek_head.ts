@@ -1,6 +1,6 @@
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import type { Head } from "./head/mod.ts";
-import { connect, type Place } from "./places.ts";
+import { connect, type VaultLocation } from "./locations.ts";
 import { HEADS } from "./store/mod.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 import { ignoreErrno } from "../../os/mod.ts";
@@ -8,7 +8,7 @@ import { ignoreErrno } from "../../os/mod.ts";
 /** The newest head of a folder, without waiting for its lock. Undefined if it cannot be read with this paper key. */
 export async function peekHead(
   host: VaultsHost,
-  where: { place: Place; folder: string },
+  where: { place: VaultLocation; folder: string },
   paperKey: string,
   signal: AbortSignal,
 ): Promise<Head | undefined> {
@@ -18,7 +18,7 @@ export async function peekHead(
 /** As `peekHead`, but also with a node's own secrets. `by` is the key that signed the head. */
 export async function peekSignedHead(
   host: VaultsHost,
-  { place, folder }: { place: Place; folder: string },
+  { place, folder }: { place: VaultLocation; folder: string },
   keys: { paperKey: string } | { secrets: readonly Uint8Array[] },
   signal: AbortSignal,
 ): Promise<{ head: Head; by: string } | undefined> {

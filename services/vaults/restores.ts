@@ -16,7 +16,7 @@ import {
   patientReader,
   type VaultStore,
 } from "./store/mod.ts";
-import { connect, nameOf, type Place, vaultsThere } from "./places.ts";
+import { connect, nameOf, type VaultLocation, vaultsThere } from "./locations.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 import { otherKeysText } from "./other_keys.ts";
 
@@ -50,7 +50,7 @@ export interface RestoreRow {
 }
 
 export interface RestoreRequest {
-  readonly place: Place;
+  readonly place: VaultLocation;
   readonly paperKey: string;
   /** A name or a folder of the vault. Without it, all volumes that the key opens. */
   readonly volume?: string;
@@ -80,7 +80,7 @@ export class Restores {
 
   constructor(
     readonly host: VaultsHost,
-    readonly backupOf: (place: Place, folder: string) => Backup | undefined,
+    readonly backupOf: (place: VaultLocation, folder: string) => Backup | undefined,
   ) {
     this.#scratch = `${host.folder}/restoring`;
     this.#turn.run(() => this.#removeAbandoned()).catch(host.onError);
@@ -279,7 +279,7 @@ export class Restores {
   }
 
   async #build(
-    place: Place,
+    place: VaultLocation,
     folder: string,
     opener: Opener,
     signal: AbortSignal,
@@ -365,7 +365,7 @@ export class Restores {
 
   /** Acts on a vault, with the folder locked for reading if one is given. */
   async #with<T>(
-    place: Place,
+    place: VaultLocation,
     folder: string | undefined,
     signal: AbortSignal,
     act: (store: VaultStore) => Promise<T>,

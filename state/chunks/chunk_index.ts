@@ -1,4 +1,4 @@
-export interface ChunkPlace {
+export interface ChunkLocation {
   readonly pack: number;
   /** The offset of the chunk's first byte in the pack. */
   readonly offset: number;
@@ -12,7 +12,7 @@ export interface ChunkPlace {
 
 /** Maps chunk ids to places in packs. state/store implements it in SQLite. */
 export interface ChunkIndex {
-  find(id: Uint8Array): ChunkPlace | undefined;
+  find(id: Uint8Array): ChunkLocation | undefined;
   /**
    * Whether a chunk is missing for a known reason: no peer had it, or it is fetched on demand and was not
    * read yet.
@@ -23,10 +23,10 @@ export interface ChunkIndex {
   /** Whether any chunk is absent in that sense. */
   readonly hasAbsent?: boolean;
   /** Sets a chunk's place, replacing any earlier one. The caller may reuse `id` after the call. */
-  add(id: Uint8Array, place: ChunkPlace): void;
+  add(id: Uint8Array, location: ChunkLocation): void;
 }
 
-export interface PlacedChunk extends ChunkPlace {
+export interface PlacedChunk extends ChunkLocation {
   readonly id: Uint8Array;
 }
 
@@ -39,6 +39,6 @@ export interface PackContents {
  * Whether a chunk's bytes are in a file of a thin folder. `pack` is then the negated number of that file, and `offset`
  * the position in it.
  */
-export function isExternal({ pack }: Pick<ChunkPlace, "pack">): boolean {
+export function isExternal({ pack }: Pick<ChunkLocation, "pack">): boolean {
   return pack < 0;
 }

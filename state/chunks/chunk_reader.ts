@@ -1,7 +1,7 @@
 import { VerifiedChunks } from "./verified_chunks.ts";
 import { Errno, errnoOf, ignoreErrnoSync, NineError, reasonOf } from "../../os/mod.ts";
 import { chunkIds, chunkSum, type IdOf, isSameId } from "./chunk_id.ts";
-import { type ChunkIndex, type ChunkPlace, isExternal } from "./chunk_index.ts";
+import { type ChunkIndex, type ChunkLocation, isExternal } from "./chunk_index.ts";
 import { CHUNK_MAX } from "./cut.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { List } from "./list.ts";
@@ -22,13 +22,13 @@ export interface ChunkReaderOptions {
   /** Called when a chunk is found damaged, or missing for no known reason, before the read throws. */
   onDamaged?(): void;
   /** Reads and verifies the chunks that are in thin folders. Without it, reading one throws EIO. */
-  readonly external?: { read(id: Uint8Array, place: ChunkPlace, into: Uint8Array): void };
+  readonly external?: { read(id: Uint8Array, location: ChunkLocation, into: Uint8Array): void };
 }
 
 /** A list, with the places of those of its chunks that were looked up so far. */
 export interface KnownList {
   readonly list: List;
-  readonly places: (ChunkPlace | undefined)[];
+  readonly places: (ChunkLocation | undefined)[];
 }
 
 /** Reads contents. Any isolate may have one; every call is synchronous. */
@@ -71,11 +71,11 @@ export class ChunkReader {
 
   /** Reads and verifies a whole chunk into a new array. `anew` verifies it even if it was verified before. */
   chunk(id: Uint8Array, anew = false): Uint8Array {
-    const place = this.place(id);
-    const bytes = new Uint8Array(place.length);
-    if (isExternal(place)) return this.#readExternal(id, place, bytes);
-    this.packs.read(place.pack, place.offset, bytes);
-    if (anew || !this.checked.has(place)) this.#checkId(id, place, bytes);
+    const location = this.place(id);
+    const bytes = new Uint8Array(location.length);
+    if (isExternal(location)) return this.#readExternal(id, location, bytes);
+    this.packs.read(location.pack, location.offset, bytes);
+    if (anew || !this.checked.has(location)) this.#checkId(id, location, bytes);
     return bytes;
   }
 
@@ -186,26 +186,26 @@ export class ChunkReader {
     this.#listsBytes = 0;
   }
 
-  place(id: Uint8Array): ChunkPlace {
-    const place = this.#index.find(id);
-    if (place === undefined && this.isAbsent(id)) {
+  place(id: Uint8Array): ChunkLocation {
+    const location = this.#index.find(id);
+    if (location === undefined && this.isAbsent(id)) {
       throw new NineError(
         "EIO",
         `Chunk ${id.toHex()} is missing here: run lux9 sync with a copy that has it`,
       );
     }
-    if (place === undefined) {
+    if (location === undefined) {
       this.#onDamaged?.();
       throw new NineError("EIO", `The index has no chunk ${id.toHex()}`);
     }
-    if (place.length > CHUNK_MAX || place.keyId !== 0) {
+    if (location.length > CHUNK_MAX || location.keyId !== 0) {
       throw new NineError(
         "EIO",
-        `The index has chunk ${id.toHex()} with ${place.length} bytes and key ${place.keyId}; ` +
+        `The index has chunk ${id.toHex()} with ${location.length} bytes and key ${location.keyId}; ` +
           `at most ${CHUNK_MAX} bytes and key 0 can be read`,
       );
     }
-    return place;
+    return location;
   }
 
   list(id: Uint8Array, size: number): KnownList {
@@ -236,39 +236,39 @@ export class ChunkReader {
   /**
    * Throws EIO if a chunk's bytes are damaged. If the checksum is missing or does not match, the id decides.
    */
-  check(id: Uint8Array, place: ChunkPlace, bytes: Uint8Array): void {
-    if (this.checked.has(place)) return;
-    if (place.sum === chunkSum(id, bytes)) this.checked.add(place);
-    else this.#checkId(id, place, bytes);
+  check(id: Uint8Array, location: ChunkLocation, bytes: Uint8Array): void {
+    if (this.checked.has(location)) return;
+    if (location.sum === chunkSum(id, bytes)) this.checked.add(location);
+    else this.#checkId(id, location, bytes);
   }
 
-  #checkId(id: Uint8Array, place: ChunkPlace, bytes: Uint8Array): void {
+  #checkId(id: Uint8Array, location: ChunkLocation, bytes: Uint8Array): void {
     if (!isSameId(this.#idOf(bytes), id)) {
       this.#onDamaged?.();
       throw new NineError(
         "EIO",
-        `Chunk ${id.toHex()} is damaged: the ${place.length} bytes at ${place.offset} of ` +
-          `${this.packs.path(place.pack)} are not the ones that were written`,
+        `Chunk ${id.toHex()} is damaged: the ${location.length} bytes at ${location.offset} of ` +
+          `${this.packs.path(location.pack)} are not the ones that were written`,
       );
     }
-    this.checked.add(place);
+    this.checked.add(location);
   }
 
   /** Reads and verifies a whole chunk, and copies a part of it. */
-  readPart(id: Uint8Array, place: ChunkPlace, from: number, into: Uint8Array): void {
+  readPart(id: Uint8Array, location: ChunkLocation, from: number, into: Uint8Array): void {
     if (this.#scratch.length === 0) this.#scratch = new Uint8Array(CHUNK_MAX);
-    const whole = this.#scratch.subarray(0, place.length);
-    if (isExternal(place)) this.#readExternal(id, place, whole);
+    const whole = this.#scratch.subarray(0, location.length);
+    if (isExternal(location)) this.#readExternal(id, location, whole);
     else {
-      this.packs.read(place.pack, place.offset, whole);
-      this.check(id, place, whole);
+      this.packs.read(location.pack, location.offset, whole);
+      this.check(id, location, whole);
     }
     into.set(whole.subarray(from, from + into.length));
   }
 
-  #readExternal(id: Uint8Array, place: ChunkPlace, into: Uint8Array): Uint8Array {
+  #readExternal(id: Uint8Array, location: ChunkLocation, into: Uint8Array): Uint8Array {
     if (this.#external === undefined) throw new NineError("EIO", `Chunk ${id.toHex()} is in a thin folder`);
-    this.#external.read(id, place, into);
+    this.#external.read(id, location, into);
     return into;
   }
 }
@@ -281,7 +281,7 @@ interface Run {
   readonly offset: number;
   readonly at: number;
   length: number;
-  readonly unchecked: { id: Uint8Array; place: ChunkPlace; at: number }[];
+  readonly unchecked: { id: Uint8Array; place: ChunkLocation; at: number }[];
 }
 
 export class Content {
@@ -290,7 +290,7 @@ export class Content {
   /**
    * The place of a one-chunk content, or the top list of a longer one. Valid for `#generation` of the reader.
    */
-  #place: ChunkPlace | undefined;
+  #place: ChunkLocation | undefined;
   #list: KnownList | undefined;
   #generation = -1;
   #run: Run | undefined;
@@ -357,20 +357,22 @@ export class Content {
       const within = offset - start;
       const part = Math.min(end, list.ends[entry]) - offset;
       const id = list.id(entry);
-      const place = places[entry];
+      const location = places[entry];
       const isKnown = id !== undefined &&
         (depth > 1
           ? this.#listSpans(this.#reader.knownList(id), depth - 1, within, part, spans)
-          : place !== undefined && this.#span(place, list.ends[entry] - start, within, part, spans));
+          : location !== undefined && this.#span(location, list.ends[entry] - start, within, part, spans));
       if (!isKnown) return false;
       offset += part;
     }
     return true;
   }
 
-  #span(place: ChunkPlace, length: number, within: number, count: number, spans: number[]): boolean {
-    if (place.length !== length || isExternal(place) || !this.#reader.checked.has(place)) return false;
-    const address = this.#reader.windows.address(place.pack, place.offset + within, count);
+  #span(location: ChunkLocation, length: number, within: number, count: number, spans: number[]): boolean {
+    if (location.length !== length || isExternal(location) || !this.#reader.checked.has(location)) {
+      return false;
+    }
+    const address = this.#reader.windows.address(location.pack, location.offset + within, count);
     if (address === undefined) return false;
     spans.push(address, count);
     return true;
@@ -471,7 +473,7 @@ export class Content {
   /** Reads part of a chunk, either at once or in one pread with the following parts. */
   #piece(
     id: Uint8Array,
-    place: ChunkPlace,
+    location: ChunkLocation,
     length: number,
     within: number,
     into: Uint8Array,
@@ -479,20 +481,22 @@ export class Content {
     to: number,
   ): void {
     const reader = this.#reader;
-    if (place.length !== length) {
-      throw new NineError("EIO", `Chunk ${id.toHex()} has ${place.length} bytes instead of ${length}`);
+    if (location.length !== length) {
+      throw new NineError("EIO", `Chunk ${id.toHex()} has ${location.length} bytes instead of ${length}`);
     }
-    if (isExternal(place)) return reader.readPart(id, place, within, into.subarray(from, to));
-    const isChecked = reader.checked.has(place);
-    if (!isChecked && to - from < length) return reader.readPart(id, place, within, into.subarray(from, to));
-    const offset = place.offset + within;
+    if (isExternal(location)) return reader.readPart(id, location, within, into.subarray(from, to));
+    const isChecked = reader.checked.has(location);
+    if (!isChecked && to - from < length) {
+      return reader.readPart(id, location, within, into.subarray(from, to));
+    }
+    const offset = location.offset + within;
     let run = this.#run;
-    if (run?.pack !== place.pack || run.offset + run.length !== offset || run.at + run.length !== from) {
+    if (run?.pack !== location.pack || run.offset + run.length !== offset || run.at + run.length !== from) {
       this.#endRun(into);
-      run = this.#run = { pack: place.pack, offset, at: from, length: 0, unchecked: [] };
+      run = this.#run = { pack: location.pack, offset, at: from, length: 0, unchecked: [] };
     }
     run.length += to - from;
-    if (!isChecked) run.unchecked.push({ id, place, at: from });
+    if (!isChecked) run.unchecked.push({ id, place: location, at: from });
   }
 
   #endRun(into: Uint8Array): void {

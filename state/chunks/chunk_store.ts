@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { CHUNK_MAX, CHUNK_MIN, type GearTable, gearTable } from "./cut.ts";
 import { VerifiedChunks } from "./verified_chunks.ts";
 import { chunkIds, chunkSum, type IdOf } from "./chunk_id.ts";
-import { type ChunkIndex, type ChunkPlace, isExternal } from "./chunk_index.ts";
+import { type ChunkIndex, type ChunkLocation, isExternal } from "./chunk_index.ts";
 import { Cutter } from "./cutter.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { ListBuilder } from "./list.ts";
@@ -49,13 +49,13 @@ export class ChunkStore implements ChunkSink {
   }
 
   /** Adds a chunk that was just written to the index. */
-  enter(id: Uint8Array, place: ChunkPlace): void {
-    this.index.add(id, place);
-    this.checked.add(place);
+  enter(id: Uint8Array, location: ChunkLocation): void {
+    this.index.add(id, location);
+    this.checked.add(location);
   }
 
   /** Writes bytes that are known to have this id, without updating the index. */
-  append(id: Uint8Array, bytes: Uint8Array): ChunkPlace {
+  append(id: Uint8Array, bytes: Uint8Array): ChunkLocation {
     const { pack, offset } = this.packs.append(bytes);
     return { pack, offset, length: bytes.length, keyId: 0, sum: chunkSum(id, bytes) };
   }
@@ -76,21 +76,21 @@ export class ChunkStore implements ChunkSink {
     return builder.finish();
   }
 
-  #holds(place: ChunkPlace, bytes: Uint8Array): boolean {
-    if (place.length !== bytes.length || place.keyId !== 0) return false;
+  #holds(location: ChunkLocation, bytes: Uint8Array): boolean {
+    if (location.length !== bytes.length || location.keyId !== 0) return false;
     // A new version must not rely on a thin folder's file, which may be removed next, as by `mv` into a mount.
-    if (isExternal(place)) return false;
-    if (this.checked.has(place)) return true;
+    if (isExternal(location)) return false;
+    if (this.checked.has(location)) return true;
     if (this.#scratch.length === 0) this.#scratch = new Uint8Array(CHUNK_MAX);
     const found = this.#scratch.subarray(0, bytes.length);
     try {
-      this.packs.read(place.pack, place.offset, found);
+      this.packs.read(location.pack, location.offset, found);
     } catch {
       // The caller stores the chunk again, which repairs an unreadable one.
       return false;
     }
     if (Buffer.compare(found, bytes) !== 0) return false;
-    this.checked.add(place);
+    this.checked.add(location);
     return true;
   }
 }

@@ -214,13 +214,13 @@ Deno.test("a read checks a chunk by its sum, and by its id where that is missing
   const bytes = randomBytes(1000);
   const descriptor = store.putContent(bytes);
   const id = descriptor.id!;
-  const place = index.find(id)!;
+  const location = index.find(id)!;
   const reader = (key = KEY) => new ChunkReader({ packs: new Packs(disk, "packs"), index, key });
   // With another key no id is right.
   const otherKey = new Uint8Array(32);
   assertBytes(readAll(reader(otherKey), descriptor), bytes);
-  for (const sum of [null, place.sum! ^ 1]) {
-    index.add(id, { ...place, sum });
+  for (const sum of [null, location.sum! ^ 1]) {
+    index.add(id, { ...location, sum });
     assertBytes(readAll(reader(), descriptor), bytes);
     assert.throws(() => readAll(reader(otherKey), descriptor), { code: "EIO" });
   }

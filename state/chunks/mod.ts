@@ -6,7 +6,7 @@
 export { appendToTail, fitsTail, splitTail } from "./append.ts";
 export { VerifiedChunks, VerifiedChunks as Checked } from "./verified_chunks.ts";
 export { chunkIds, chunkSum, ID_BYTES, type IdOf, isSameId } from "./chunk_id.ts";
-export type { ChunkIndex, ChunkPlace, PackContents, PlacedChunk } from "./chunk_index.ts";
+export type { ChunkIndex, ChunkLocation, PackContents, PlacedChunk } from "./chunk_index.ts";
 export { type Collected, copyLive, liveBytes, orphanPacks, unusedRanges } from "./collect.ts";
 export { CHUNK_AVERAGE, CHUNK_MAX, CHUNK_MIN, cutPoint, type GearTable, gearTable } from "./cut.ts";
 export { Cutter, HOLE_MIN, type Pieces } from "./cutter.ts";
@@ -16,3 +16,8 @@ export { PACK_BYTES, type PackMark, packName, Packs, PackWriter } from "./packs.
 export { ChunkReader, type ChunkReaderOptions, Content } from "./chunk_reader.ts";
 export { type Change, type ChangedContent, recut } from "./recut.ts";
 export { type ChunkSink, ChunkStore, ContentBuilder } from "./chunk_store.ts";
+
+export type {
+  /** @deprecated Use `ChunkLocation`. */
+  ChunkLocation as ChunkPlace,
+} from "./chunk_index.ts";

@@ -1,4 +1,4 @@
-import type { ChunkPlace } from "./chunk_index.ts";
+import type { ChunkLocation } from "./chunk_index.ts";
 
 /** Multiplier of Fibonacci hashing: 2^32 divided by the golden ratio. */
 const GOLDEN = 0x9e3779b1;
@@ -25,28 +25,28 @@ export class VerifiedChunks {
     this.#shift = 32 - bits;
   }
 
-  has(place: ChunkPlace): boolean {
+  has(location: ChunkLocation): boolean {
     const slots = this.#slots;
     if (slots === undefined) return false;
-    const key = keyOf(place);
-    const at = this.#first(place);
+    const key = keyOf(location);
+    const at = this.#first(location);
     return slots[at] === key || slots[at + 1] === key || slots[at + 2] === key || slots[at + 3] === key;
   }
 
-  add(place: ChunkPlace): void {
-    if (this.has(place)) return;
-    const at = this.#first(place);
+  add(location: ChunkLocation): void {
+    if (this.has(location)) return;
+    const at = this.#first(location);
     const slots = this.#slots ??= new Float64Array(2 ** this.#bits);
     slots.copyWithin(at + 1, at, at + WAYS - 1);
-    slots[at] = keyOf(place);
+    slots[at] = keyOf(location);
   }
 
-  #first({ pack, offset }: ChunkPlace): number {
+  #first({ pack, offset }: ChunkLocation): number {
     return (Math.imul(offset ^ Math.imul(pack, GOLDEN), GOLDEN) >>> this.#shift) & -WAYS;
   }
 }
 
 /** Offsets in a pack are below 2^30. The key is never zero. */
-function keyOf({ pack, offset }: ChunkPlace): number {
+function keyOf({ pack, offset }: ChunkLocation): number {
   return pack * PACK_STEP + offset + 1;
 }

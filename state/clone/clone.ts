@@ -20,7 +20,7 @@ import {
   type ContentsChoice,
   type Head,
   packFrom,
-  type PackPlace,
+  type PackPosition,
   parseHead,
   parsePack,
   REPLAYED_VERSION,
@@ -112,7 +112,7 @@ const OFFSET_END = 2 ** 30;
 const SWARM_BYTES_MIN = 16 * 1024 * 1024;
 const SWARM_MEAN_BYTES_MIN = 16 * 1024;
 /** A position past all packs, which tells the source to send none. */
-const BEHIND_ALL_PACKS: PackPlace = { pack: 2 ** 32 - 1, offset: 0 };
+const BEHIND_ALL_PACKS: PackPosition = { pack: 2 ** 32 - 1, offset: 0 };
 
 /**
  * Creates a replica of the source's volume in `folder`, which must be missing or empty. The clone is built
@@ -248,7 +248,7 @@ export class Clone implements Disposable {
     else throw new NineError("EINVAL", `A message of the unknown or unexpected kind ${kind} arrived`);
   }
 
-  #putPack(piece: PackPlace & { readonly bytes: Uint8Array }, gapMax?: number): void {
+  #putPack(piece: PackPosition & { readonly bytes: Uint8Array }, gapMax?: number): void {
     this.#packs.put(piece, gapMax);
     this.#unchecked += piece.bytes.byteLength;
     if (this.#unchecked < CHECKED_AT_ONCE) return;
@@ -266,7 +266,7 @@ export class Clone implements Disposable {
   }
 
   /** The position from which packs are needed, since an earlier attempt may have received some. */
-  async contentsFrom(onTurn: () => void): Promise<PackPlace> {
+  async contentsFrom(onTurn: () => void): Promise<PackPosition> {
     this.#isAsked = true;
     if (this.#defersContents) {
       // The packs of an earlier attempt would only take space.
@@ -288,7 +288,7 @@ export class Clone implements Disposable {
    * Fetches the chunks from that position on, and stores each at the source's offset. Throws EIO if no holder
    * has one.
    */
-  async swarm(from: PackPlace, holders: Holders, onTurn: () => void): Promise<void> {
+  async swarm(from: PackPosition, holders: Holders, onTurn: () => void): Promise<void> {
     // The source's packs may have gaps where it has freed chunks.
     const put = (chunk: ClonedChunk, bytes: Uint8Array) => this.#putPack({ ...chunk, bytes }, PACK_BYTES);
     const chunks = this.#chunksFrom(from);
@@ -312,7 +312,7 @@ export class Clone implements Disposable {
     }
   }
 
-  *#chunksFrom({ pack, offset }: PackPlace): Generator<ClonedChunk, void> {
+  *#chunksFrom({ pack, offset }: PackPosition): Generator<ClonedChunk, void> {
     const query = this.#db!.prepare(
       "SELECT id, pack, offset, length FROM chunk WHERE (pack, offset) >= (?, ?) ORDER BY pack, offset",
     );

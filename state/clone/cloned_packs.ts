@@ -2,7 +2,7 @@ import { type IdOf, isSameId, packName, Packs, type PlacedChunk } from "../chunk
 import { NineError } from "../../os/mod.ts";
 import { type Disk, type DiskFile, diskFull, RoomBudget } from "../disk/mod.ts";
 import { PACKS } from "../guard/mod.ts";
-import type { PackPlace } from "../copies/mod.ts";
+import type { PackPosition } from "../copies/mod.ts";
 
 const PACK_MAX = 999_999_999;
 /** After this many bytes, `keep` yields to the event loop and reports progress. */
@@ -41,7 +41,7 @@ export class ClonedPacks implements Disposable {
    * resume. The check is needed since those writes may not have been durable, and the source may have moved
    * its chunks.
    */
-  async keep(chunks: Iterable<ClonedChunk>, idOf: IdOf, onTurn: () => void): Promise<PackPlace> {
+  async keep(chunks: Iterable<ClonedChunk>, idOf: IdOf, onTurn: () => void): Promise<PackPosition> {
     using packs = new Packs(this.#disk, PACKS);
     const kept = new Set(packs.list());
     let pack = 0;
@@ -77,7 +77,7 @@ export class ClonedPacks implements Disposable {
    * Appends a piece, after a gap of at most `gapMax` bytes. Throws EINVAL if it is out of order, and ENOSPC
    * at the disk's reserve.
    */
-  put({ pack, offset, bytes }: PackPlace & { readonly bytes: Uint8Array }, gapMax = 0): void {
+  put({ pack, offset, bytes }: PackPosition & { readonly bytes: Uint8Array }, gapMax = 0): void {
     if (pack !== this.#last?.number) {
       if (pack < 1 || pack > PACK_MAX || this.#ends.has(pack)) {
         throw new NineError("EINVAL", `A piece of pack ${pack} arrived, which is unknown or complete`);

@@ -337,7 +337,7 @@ export class Collector {
       const { moved, dead, damaged } = copyLive(store, this.#chunks, pack, isLive);
       store.packs.syncBlocking();
       transaction(this.#db, () => {
-        for (const { id, ...place } of moved) this.#chunks.add(id, place);
+        for (const { id, ...location } of moved) this.#chunks.add(id, location);
         // The live chunks are in another pack by now.
         if (damaged.length === 0) this.#chunks.removeIn(pack);
         else for (const { id } of [...dead]) this.#chunks.remove(id);

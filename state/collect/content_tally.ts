@@ -1,4 +1,4 @@
-import { type ChunkPlace, decodeDescriptor } from "../chunks/mod.ts";
+import { type ChunkLocation, decodeDescriptor } from "../chunks/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import { LiveIds } from "./live_ids.ts";
 import type { ChunkRowsWriter } from "../store/mod.ts";
@@ -20,16 +20,16 @@ export class ContentTally {
   }
 
   /** Returns the size of the content's chunks that are stored here and were not counted before. */
-  add(content: Uint8Array | null, onCounted?: (place: ChunkPlace) => void): number {
+  add(content: Uint8Array | null, onCounted?: (location: ChunkLocation) => void): number {
     if (content === null || content.length === 0) return 0;
     const { reader, store } = this.#contents;
     let bytes = 0;
     for (const id of reader.ids(decodeDescriptor(content), this.#entered)) {
       if (this.#ids.has(id) || this.#counted?.has(id)) continue;
       this.#ids.add(id);
-      const place = store.index.find(id);
-      if (place) onCounted?.(place);
-      if (place) bytes += place.length;
+      const location = store.index.find(id);
+      if (location) onCounted?.(location);
+      if (location) bytes += location.length;
       else this.absentBytes += store.index.absentBytes?.(id) ?? 0;
     }
     return bytes;

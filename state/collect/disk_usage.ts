@@ -49,8 +49,8 @@ export function diskUsage(db: DatabaseSync, contents: ContentWriter, path: reado
       if (!isInside(node.ino, since)) continue;
       const { absentBytes } = tally;
       let inFolders = 0;
-      const counted = tally.add(node.content, (place) => {
-        if (isExternal(place) && !isKeptFile(-place.pack)) inFolders += place.length;
+      const counted = tally.add(node.content, (location) => {
+        if (isExternal(location) && !isKeptFile(-location.pack)) inFolders += location.length;
       });
       const bytes = counted - inFolders;
       if (thin) total.inFolders! += inFolders;

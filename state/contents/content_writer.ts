@@ -129,18 +129,18 @@ export class ContentWriter {
    * peer that receives wrong bytes treats this replica as dishonest.
    */
   chunk(id: Uint8Array, room?: Uint8Array): Uint8Array | undefined {
-    const place = this.store.index.find(id);
-    if (place === undefined || place.length > CHUNK_MAX) return undefined;
+    const location = this.store.index.find(id);
+    if (location === undefined || location.length > CHUNK_MAX) return undefined;
     try {
-      const bytes = room && room.length >= place.length
-        ? room.subarray(0, place.length)
-        : new Uint8Array(place.length);
-      if (isExternal(place)) {
-        this.#thin!.external.read(id, place, bytes);
+      const bytes = room && room.length >= location.length
+        ? room.subarray(0, location.length)
+        : new Uint8Array(location.length);
+      if (isExternal(location)) {
+        this.#thin!.external.read(id, location, bytes);
         return bytes;
       }
-      this.store.packs.read(place.pack, place.offset, bytes);
-      return place.sum === chunkSum(id, bytes) ? bytes : this.reader.chunk(id, true);
+      this.store.packs.read(location.pack, location.offset, bytes);
+      return location.sum === chunkSum(id, bytes) ? bytes : this.reader.chunk(id, true);
     } catch {
       // A chunk that cannot be read cannot be supplied, whatever the reason.
       return undefined;

@@ -27,10 +27,15 @@ class File implements Disposable {
 
   write(start: number, bytes: Uint8Array, isSpooled = false): void {
     const end = start + bytes.length;
-    const place = isSpooled
+    const location = isSpooled
       ? this.#log.appendSpooled(6, new Uint8Array(), bytes, 2)
       : this.#log.append(6, bytes);
-    this.spans.push({ ...place, start, end, position: "offset" in place ? place.offset : place.position });
+    this.spans.push({
+      ...location,
+      start,
+      end,
+      position: "offset" in location ? location.offset : location.position,
+    });
     const all = new Uint8Array(Math.max(end, this.bytes.length));
     all.set(this.bytes);
     all.set(bytes, start);

@@ -1,4 +1,4 @@
-import type { ChunkPlace } from "../chunks/mod.ts";
+import type { ChunkLocation } from "../chunks/mod.ts";
 import type { ContentWriter } from "./content_writer.ts";
 
 /** Fetched chunks are indexed after this many bytes, unless a transaction indexes them sooner. */
@@ -6,7 +6,7 @@ const PENDING_BYTES = 64 * 1024 * 1024;
 
 interface Fetched {
   readonly id: Uint8Array;
-  readonly place: ChunkPlace;
+  readonly place: ChunkLocation;
 }
 
 /**
@@ -42,8 +42,8 @@ export class FetchedChunks {
     if (by) this.spare(id, by);
     if (this.#pending.has(name)) return true;
     this.#contents.admitFetched(bytes.length);
-    const place = store.append(id, bytes);
-    this.#pending.set(name, { id: id.slice(), place });
+    const location = store.append(id, bytes);
+    this.#pending.set(name, { id: id.slice(), place: location });
     this.#pendingBytes += bytes.length;
     if (this.#pendingBytes >= PENDING_BYTES) this.flush();
     return true;
@@ -56,10 +56,10 @@ export class FetchedChunks {
 
   /** The bytes of a chunk that is not indexed yet. */
   pending(id: Uint8Array): Uint8Array | undefined {
-    const place = this.#pending.get(id.toHex())?.place;
-    if (place === undefined) return undefined;
-    const bytes = new Uint8Array(place.length);
-    this.#contents.store.packs.read(place.pack, place.offset, bytes);
+    const location = this.#pending.get(id.toHex())?.place;
+    if (location === undefined) return undefined;
+    const bytes = new Uint8Array(location.length);
+    this.#contents.store.packs.read(location.pack, location.offset, bytes);
     return bytes;
   }
 

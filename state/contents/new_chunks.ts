@@ -1,4 +1,10 @@
-import { type ChunkPlace, type ChunkSink, type ChunkStore, chunkSum, type GearTable } from "../chunks/mod.ts";
+import {
+  type ChunkLocation,
+  type ChunkSink,
+  type ChunkStore,
+  chunkSum,
+  type GearTable,
+} from "../chunks/mod.ts";
 import { type LogReader, spoolPath } from "../log/mod.ts";
 import type { Extents } from "../operation/mod.ts";
 import { LOG } from "../guard/mod.ts";
@@ -31,7 +37,7 @@ export class NewChunks implements ChunkSink {
   readonly gear: GearTable;
   readonly #options: NewChunksOptions;
   readonly #seen = new Set<string>();
-  readonly #placed: { readonly id: Uint8Array; readonly place: ChunkPlace }[] = [];
+  readonly #placed: { readonly id: Uint8Array; readonly place: ChunkLocation }[] = [];
   readonly #spooled = new Map<number, SpooledChunk[]>();
 
   /** How many bytes this file has in each spool that it may share with others. */

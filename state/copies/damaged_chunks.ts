@@ -33,9 +33,9 @@ export function* damagedPieces(
     if (seen.has(name) || left <= 0) return;
     seen.add(name);
     if (reader.isAbsent(piece.id)) return;
-    const place = store.index.find(piece.id);
+    const location = store.index.find(piece.id);
     // A thin folder's disk may only be unplugged, and reads turn to peers by themselves.
-    if (place && isExternal(place)) return;
+    if (location && isExternal(location)) return;
     try {
       if (piece.depth === 0) {
         reader.chunk(piece.id);

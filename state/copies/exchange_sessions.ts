@@ -18,7 +18,7 @@ import type { FromWorker, ToWorker } from "../volume/mod.ts";
 import type { Conflict, RemoteState } from "../documents/mod.ts";
 import type { Rejoin } from "./rejoin.ts";
 import type { CopyOptions } from "./replica_keeper.ts";
-import { type PackPlace, parseFrom, STATE, stateMessage } from "./state_messages.ts";
+import { type PackPosition, parseFrom, STATE, stateMessage } from "./state_messages.ts";
 import type { StateSource } from "./state_source.ts";
 import { type Next, parseWish, type Told, type VaultRejoin, type Wish } from "./exchange_messages.ts";
 
@@ -68,7 +68,7 @@ const TOLD_AT_ONCE = 100;
 const PROGRESS_MS = 200;
 
 /** The position before all packs. */
-const BEFORE_ALL_PACKS: PackPlace = { pack: 0, offset: 0 };
+const BEFORE_ALL_PACKS: PackPosition = { pack: 0, offset: 0 };
 
 interface ExchangeSession {
   readonly id: number;
@@ -269,7 +269,7 @@ export class ExchangeSessions {
   }
 
   /** Waits for the clone to say where to start sending packs, which it knows once it has all rows. */
-  #awaitStart(exchange: ExchangeSession): Promise<PackPlace> {
+  #awaitStart(exchange: ExchangeSession): Promise<PackPosition> {
     return new Promise((heard) => {
       exchange.hears = (message) => Promise.resolve(heard(parseFrom(message)));
       exchange.whenForgotten = () => heard(BEFORE_ALL_PACKS);
@@ -281,7 +281,7 @@ export class ExchangeSessions {
     exchange: ExchangeSession,
     source: StateSource,
     isWhole: boolean,
-    from: Promise<PackPlace>,
+    from: Promise<PackPosition>,
   ): Promise<void> {
     let bytes = 0;
     try {

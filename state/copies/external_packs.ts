@@ -1,8 +1,8 @@
 import type { DatabaseSync } from "node:sqlite";
 import { PACK_BYTES } from "../chunks/mod.ts";
-import { newPackMessage, type PackPlace } from "./state_messages.ts";
+import { newPackMessage, type PackPosition } from "./state_messages.ts";
 
-interface PlacedRow extends PackPlace {
+interface PlacedRow extends PackPosition {
   readonly id: Uint8Array;
   readonly length: number;
 }
@@ -37,7 +37,7 @@ export function layOutExternalPacks(db: DatabaseSync): void {
 /** The messages for such a pack, from a chunk's offset on. Undefined for a real pack. */
 export function externalPackMessages(
   db: DatabaseSync,
-  from: PackPlace,
+  from: PackPosition,
   read: (id: Uint8Array) => Uint8Array | undefined,
 ): Iterable<Uint8Array> | undefined {
   const rows = db.prepare("SELECT * FROM external WHERE pack = ?").all(from.pack) as unknown as PlacedRow[];

@@ -20,7 +20,7 @@ export {
 export { Eviction } from "./eviction.ts";
 export { ExchangeSessions } from "./exchange_sessions.ts";
 export { removeRejoin } from "./rejoin.ts";
-export { type Head, packFrom, type PackPlace, parseHead, parsePack, STATE } from "./state_messages.ts";
+export { type Head, packFrom, type PackPosition, parseHead, parsePack, STATE } from "./state_messages.ts";
 export { agreedColumns, CLONED, EXCHANGED_COLUMNS } from "./exchange_format.ts";
 export { CLONED_META, StateSource } from "./state_source.ts";
 export { REPLAYED_VERSION, versionsToReserve } from "./replay.ts";

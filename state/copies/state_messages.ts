@@ -15,7 +15,7 @@ import { NineError } from "../../os/mod.ts";
 export const STATE = { head: 0, rows: 1, pack: 2, want: 3, chunks: 4, end: 5, from: 6 } as const;
 
 /** A position in the packs, which are sent in order. */
-export interface PackPlace {
+export interface PackPosition {
   readonly pack: number;
   readonly offset: number;
 }
@@ -67,7 +67,7 @@ export function parseHead(message: Uint8Array): Head {
 
 /** Allocates a pack message. `bytes` is the view to fill with the pack's data. */
 export function newPackMessage(
-  { pack, offset }: PackPlace,
+  { pack, offset }: PackPosition,
   length: number,
   kind: number = STATE.pack,
 ): { message: Uint8Array; bytes: Uint8Array } {
@@ -80,7 +80,7 @@ export function newPackMessage(
 }
 
 /** Throws EINVAL for a truncated message. */
-export function parsePack(message: Uint8Array): PackPlace & { readonly bytes: Uint8Array } {
+export function parsePack(message: Uint8Array): PackPosition & { readonly bytes: Uint8Array } {
   if (message.byteLength < PACK_AT) throw new NineError("EINVAL", "A piece of a pack ends before it begins");
   const view = new DataView(message.buffer, message.byteOffset, message.byteLength);
   return {
@@ -91,12 +91,12 @@ export function parsePack(message: Uint8Array): PackPlace & { readonly bytes: Ui
 }
 
 /** The message that a clone sends once it has all rows. */
-export function packFrom(place: PackPlace): Uint8Array {
-  return newPackMessage(place, 0, STATE.from).message;
+export function packFrom(position: PackPosition): Uint8Array {
+  return newPackMessage(position, 0, STATE.from).message;
 }
 
 /** Throws EINVAL for any other message. */
-export function parseFrom(message: Uint8Array): PackPlace {
+export function parseFrom(message: Uint8Array): PackPosition {
   const { pack, offset } = parsePack(message);
   const isPlace = Number.isSafeInteger(offset) && offset >= 0;
   if (message[0] !== STATE.from || message.byteLength !== PACK_AT || !isPlace) {

@@ -6,7 +6,7 @@ import { DATABASE, PACKS } from "../guard/mod.ts";
 import { packRows } from "../store/mod.ts";
 import { CLONED, EXCHANGE_FORMAT, EXCHANGED_COLUMNS, type ExchangedTable } from "./exchange_format.ts";
 import { STATE_TABLES } from "./rejoin.ts";
-import { newPackMessage, packHead, type PackPlace, STATE, stateMessage } from "./state_messages.ts";
+import { newPackMessage, packHead, type PackPosition, STATE, stateMessage } from "./state_messages.ts";
 import { isThin } from "../store/thin_rows.ts";
 import { externalPackMessages, layOutExternalPacks } from "./external_packs.ts";
 
@@ -71,7 +71,7 @@ export class StateSource implements Disposable {
   }
 
   /** The packs from that position on, and the end message. */
-  *contents(from: PackPlace): Generator<Uint8Array> {
+  *contents(from: PackPosition): Generator<Uint8Array> {
     using files = new Packs(realDisk(this.#folder), PACKS);
     for (const { pack, bytes } of this.#packs) {
       if (pack < from.pack) continue;

@@ -1,7 +1,7 @@
 import { DatabaseSync } from "node:sqlite";
 import { ignoreErrnoSync, NineError } from "../../os/mod.ts";
 import { isExternal } from "../chunks/chunk_index.ts";
-import { chunkIds, type ChunkPlace, type IdOf } from "../chunks/mod.ts";
+import { chunkIds, type ChunkLocation, type IdOf } from "../chunks/mod.ts";
 import { DATABASE } from "../guard/mod.ts";
 import { ChunkRows, metaOf } from "../store/mod.ts";
 import { type ThinFile, ThinRows } from "../store/thin_rows.ts";
@@ -19,7 +19,7 @@ export class ExternalReader {
   }
 
   /** Fills `into` from any file that still has the chunk, or throws EIO. */
-  read(id: Uint8Array, { pack, offset }: ChunkPlace, into: Uint8Array): void {
+  read(id: Uint8Array, { pack, offset }: ChunkLocation, into: Uint8Array): void {
     if (this.readFrom(-pack, id, offset, into)) return;
     if (this.rows.spares(id).some((spare) => this.readFrom(spare.file, id, spare.offset, into))) return;
     throw new NineError(

@@ -7,7 +7,7 @@ import { encodeTrailer, PADDING_BYTES_MAX, TRAILER_BYTES, writeZeros } from "./p
 import { PAYLOAD_MAX, RECORD_HEADER, seal } from "./record.ts";
 import { type KeptSegment, recover, type TornTail } from "./recovery.ts";
 import { encodeHeader, SEGMENT_HEADER, segmentName, writeMark } from "./segment.ts";
-import { SPOOLED, type SpoolPlace, Spools } from "./spools.ts";
+import { SPOOLED, type SpoolLocation, Spools } from "./spools.ts";
 
 export interface LogOptions {
   /** Records up to this number are no longer needed, and the log continues after it. The default is 0. */
@@ -21,7 +21,7 @@ export interface LogOptions {
 }
 
 /** The place of an appended record. */
-export interface LogPlace {
+export interface LogLocation {
   readonly number: number;
   readonly segment: number;
   /** Where the payload starts in the segment, for `read`. */
@@ -142,7 +142,7 @@ export class Log {
    * Appends a record whose payload is `head` followed by `body`. The caller may reuse both afterwards. If it
    * throws (ENOSPC, EIO), the log is unchanged and later appends may succeed.
    */
-  append(type: number, head: Uint8Array, body?: Uint8Array): LogPlace {
+  append(type: number, head: Uint8Array, body?: Uint8Array): LogLocation {
     if (this.#failed !== undefined) throw this.#failed;
     const length = head.length + (body === undefined ? 0 : body.length);
     if (length > PAYLOAD_MAX) {
@@ -177,7 +177,7 @@ export class Log {
     head: Uint8Array,
     body: Uint8Array,
     stream: number,
-  ): SpoolPlace & { number: number } {
+  ): SpoolLocation & { number: number } {
     if (this.#failed !== undefined) throw this.#failed;
     const number = this.#last + 1;
     try {

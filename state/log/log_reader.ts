@@ -5,7 +5,7 @@ import { repairBitFlip } from "./repair_bit_flip.ts";
 import { lengthAt, RECORD_HEADER } from "./record.ts";
 import { Scan } from "./scan.ts";
 import { readHeader, readMark, type SegmentHeader, segmentName, segmentsIn } from "./segment.ts";
-import { SPOOLED, type SpoolPlace, SpoolReader } from "./spools.ts";
+import { SPOOLED, type SpoolLocation, SpoolReader } from "./spools.ts";
 
 /**
  * A record as it was appended. `payload` is a view that is valid until the next record: copy it to keep it.
@@ -18,7 +18,7 @@ export interface LogRecord {
   /** Where the payload starts in the segment, for `read`. */
   readonly offset: number;
   /** The body's place, if it is in a spool. `payload` includes the body either way. */
-  readonly body?: SpoolPlace;
+  readonly body?: SpoolLocation;
 }
 
 export interface RecordsOptions {

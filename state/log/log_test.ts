@@ -16,9 +16,9 @@ Deno.test("records are read back by place, and replayed in order from any number
       assert.equal(places[i - 1].number, i);
     }
     assert.ok(places.at(-1)!.segment > 5);
-    const place = places[246];
+    const location = places[246];
     const into = new Uint8Array(1000);
-    log.read(place.segment, place.offset + 5000, into);
+    log.read(location.segment, location.offset + 5000, into);
     assert.deepEqual(into, payloadOf(247, 20_000).subarray(5000, 6000));
     for (const from of [1, 2, 150, 300, 301]) {
       const records = [...log.records(from)].map(({ number, type }) => {
@@ -31,7 +31,7 @@ Deno.test("records are read back by place, and replayed in order from any number
       assert.deepEqual(payload, payloadOf(number, [0, 1, 100, 20_000][number % 4]));
       assert.deepEqual({ number, segment, offset }, places[number - 1]);
     }
-    assert.throws(() => log.read(place.segment, 199_999, into), { code: "EIO" });
+    assert.throws(() => log.read(location.segment, 199_999, into), { code: "EIO" });
     assert.throws(() => log.read(99, 128, into), { code: "EIO" });
     assert.throws(() => log.append(1, new Uint8Array(PAYLOAD_MAX), new Uint8Array(1)), { code: "EMSGSIZE" });
     assert.equal(log.append(1, new Uint8Array(PAYLOAD_MAX)).number, 301);

@@ -4,8 +4,13 @@
  * @module
  */
 export type { LogDamage } from "./damage.ts";
-export { Log, type LogOptions, type LogPlace } from "./log.ts";
+export { Log, type LogLocation, type LogOptions } from "./log.ts";
 export { LogReader, type LogRecord, type RecordsOptions } from "./log_reader.ts";
 export { PAYLOAD_MAX } from "./record.ts";
 export type { TornTail } from "./recovery.ts";
 export { spoolPath } from "./spools.ts";
+
+export type {
+  /** @deprecated Use `LogLocation`. */
+  LogLocation as LogPlace,
+} from "./log.ts";

@@ -20,7 +20,7 @@ const LENT_FROM = 2 ** 51;
 const SPOOL_NAME = /^\d{10,16}\.spool$/;
 
 /** Where the body of a record is. */
-export interface SpoolPlace {
+export interface SpoolLocation {
   /** The spool's number, negated: reads take it in place of a segment. */
   readonly segment: number;
   readonly position: number;
@@ -53,7 +53,7 @@ export class SpoolReader {
   }
 
   /** The full payload of a spooled record, as a view that is valid until the next call. */
-  expand(stored: Uint8Array): { payload: Uint8Array; body: SpoolPlace; isWhole: boolean } {
+  expand(stored: Uint8Array): { payload: Uint8Array; body: SpoolLocation; isWhole: boolean } {
     const head = stored.length - REFERENCE_BYTES;
     const body = { segment: -get64(stored, head), position: get64(stored, head + 8) };
     const length = head + get32(stored, head + 16);
@@ -125,7 +125,7 @@ export class Spools extends SpoolReader {
   }
 
   /** Writes the body of record `number`. Returns its place, and the reference that the record holds. */
-  append(stream: number, number: number, body: Uint8Array): { place: SpoolPlace; reference: Uint8Array } {
+  append(stream: number, number: number, body: Uint8Array): { place: SpoolLocation; reference: Uint8Array } {
     const spool = this.#growing.get(stream) ?? this.#begin(stream, number);
     const { segment, end: position } = spool;
     // The next body overwrites any bytes that a failed write leaves past the end.

@@ -22,10 +22,10 @@ function numbersOf(log: Log, onDamage?: (damage: LogDamage) => void): number[] {
 
 Deno.test("appendSpooled: the bodies of a stream lie back to back in a file of their own, and replay as records", () => {
   using log = new Log(new SimulatedDisk(), "log");
-  const places = [spool(log, 7), spool(log, 8), spool(log, 7)];
+  const locations = [spool(log, 7), spool(log, 8), spool(log, 7)];
   log.endStream(7);
-  places.push(spool(log, 7));
-  assert.deepEqual(places.map(({ segment, position }) => [segment, position]), [
+  locations.push(spool(log, 7));
+  assert.deepEqual(locations.map(({ segment, position }) => [segment, position]), [
     [-1, 0],
     [-2, 0],
     [-1, BODY_BYTES],

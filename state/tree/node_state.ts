@@ -25,17 +25,17 @@ import type { EdgeRow } from "./rows.ts";
  */
 export interface NodeState {
   /** The winning edge of each place, sorted by slot. */
-  readonly places: readonly Place[];
+  readonly places: readonly HardLink[];
   /** The winning version. Before a text merge, the newest of `sides`. */
   readonly content: Version | undefined;
   /** The versions to merge as text, oldest first: none, or at least two. */
   readonly sides: readonly Version[];
   /** Losing versions, shown as conflict files next to the place `beside`. */
   readonly losers: readonly Version[];
-  readonly beside: Place | undefined;
+  readonly beside: HardLink | undefined;
 }
 
-export interface Place {
+export interface HardLink {
   readonly slot: Slot;
   readonly edge: Candidate;
   /** By the node's own entries. The caller also revives a removed directory that has live entries. */
@@ -98,23 +98,23 @@ export type Merger = (
  *     Both show: "new", under the name with the newer tombstone
  */
 export function nodeStateOf(facts: Facts, position?: Candidate): NodeState {
-  const places = [...facts.places.keys()].sort(compareText).map((slot): Place => {
+  const links = [...facts.places.keys()].sort(compareText).map((slot): HardLink => {
     const edge = slot === "" && position || (facts.places.get(slot) as readonly Candidate[])[0];
     return { slot, edge, alive: facts.attributes !== undefined && !edge.removed };
   });
   const none = { content: undefined, sides: [], losers: [], beside: undefined };
-  if (!facts.attributes || facts.attributes.kind !== "file" || places.length === 0) {
-    return { places, ...none };
+  if (!facts.attributes || facts.attributes.kind !== "file" || links.length === 0) {
+    return { places: links, ...none };
   }
-  const alive = places.find((place) => place.alive);
-  if (alive) return { places, ...contentOf(facts.versions, facts.lost), beside: alive };
+  const alive = links.find((link) => link.alive);
+  if (alive) return { places: links, ...contentOf(facts.versions, facts.lost), beside: alive };
 
   // Every name has a tombstone. Versions that the tombstones do not cover revive the name that was removed
   // last. The covered versions stay deleted.
-  const last = places.reduce((a, b) => compareStamps(a.edge.stamp, b.edge.stamp) >= 0 ? a : b);
+  const last = links.reduce((a, b) => compareStamps(a.edge.stamp, b.edge.stamp) >= 0 ? a : b);
   const { unseen: { versions, lost }, kept: beside, gone } = versionsByRemoval(facts);
   if (versions.length === 0 && lost.length === 0) {
-    return { places, ...none, losers: beside, beside: beside.length > 0 ? last : undefined };
+    return { places: links, ...none, losers: beside, beside: beside.length > 0 ? last : undefined };
   }
   const { saved } = last.edge.removed!;
   const isNewer = saved !== undefined &&
@@ -124,7 +124,7 @@ export function nodeStateOf(facts: Facts, position?: Candidate): NodeState {
     ? contentOf(versions, lost)
     : contentOf(lost.slice(0, 1), lost.slice(1));
   return {
-    places: places.map((place) => place === last ? revived : place),
+    places: links.map((link) => link === last ? revived : link),
     ...content,
     losers: [...content.losers, ...beside],
     beside: revived,
@@ -202,8 +202,8 @@ export function compareTouches(a: Touch, b: Touch): number {
 }
 
 /** The row of a place, before the names in its directory are decided. */
-export function rowOf(node: NodeId, place: Place, displaced = false, alive = place.alive): EdgeRow {
-  const { slot, edge, saved } = place;
+export function rowOf(node: NodeId, link: HardLink, displaced = false, alive = link.alive): EdgeRow {
+  const { slot, edge, saved } = link;
   return {
     node,
     slot,

@@ -158,10 +158,10 @@ class Tree {
     if (!attributes || attributes.kind === "directory") return this.add(facts);
     const state = afterMerge(node, nodeStateOf(facts), this.#merge);
     if (state.losers.length > 0) return this.add(facts);
-    const alive = state.places.filter((place) => place.alive);
+    const alive = state.places.filter((link) => link.alive);
     // Skip a file without a name, although the index may still have it because it is open.
     if (alive.length === 0) return;
-    for (const place of alive) this.#add(rowOf(node, place));
+    for (const link of alive) this.#add(rowOf(node, link));
     const shown = shownAttributes(facts, state, undefined);
     this.#streaming!.take({ id: node, attributes: shown, content: state.content, xattrs });
   }
@@ -182,7 +182,7 @@ class Tree {
       for (const { node, slot, alive } of rows) {
         if (!alive || this.#reached.has(parent)) continue;
         const doc = this.#whole.get(node) ??
-          this.#states.get(node)?.places.find((place) => place.slot === slot)?.edge.doc;
+          this.#states.get(node)?.places.find((link) => link.slot === slot)?.edge.doc;
         if (doc) {
           yield { doc, key: edgeKey(node, slot), reason: "It is in a directory that is not in the tree" };
         }
@@ -204,9 +204,9 @@ class Tree {
       const state = afterMerge(node, nodeStateOf(facts, held), this.#merge);
       this.#states.set(node, state);
       const displaced = position !== undefined && position !== 0;
-      for (const place of state.places) {
-        const alive = place.alive || displaced && facts.attributes !== undefined;
-        this.#add(rowOf(node, place, displaced, alive));
+      for (const link of state.places) {
+        const alive = link.alive || displaced && facts.attributes !== undefined;
+        this.#add(rowOf(node, link, displaced, alive));
       }
       const { beside } = state;
       if (!beside) continue;

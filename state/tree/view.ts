@@ -23,10 +23,10 @@ import type { EdgeRow, NodeRow, RowChanges, TreeIndex } from "./rows.ts";
 import {
   afterMerge,
   compareTouches,
+  type HardLink,
   type Merger,
   type NodeState,
   nodeStateOf,
-  type Place,
   rowOf,
   shownAttributes,
 } from "./node_state.ts";
@@ -296,9 +296,9 @@ class Update {
     const row = this.#row(node);
     const displaced = position !== undefined && position !== 0;
     const places = new Set<EdgeRow>();
-    for (const place of state.places) places.add(this.#place(place, row, displaced, facts));
+    for (const link of state.places) places.add(this.#place(link, row, displaced, facts));
     for (const version of state.losers) {
-      const beside = state.beside as Place;
+      const beside = state.beside as HardLink;
       places.add({
         ...this.#place(beside, row, false, facts),
         version,
@@ -322,9 +322,9 @@ class Update {
     }
   }
 
-  #place(place: Place, node: NodeRow, displaced: boolean, facts: Facts): EdgeRow {
-    const isKept = facts.attributes !== undefined && place.edge.directory && (displaced || node.shows > 0);
-    return rowOf(facts.node, place, displaced, place.alive || isKept);
+  #place(link: HardLink, node: NodeRow, displaced: boolean, facts: Facts): EdgeRow {
+    const isKept = facts.attributes !== undefined && link.edge.directory && (displaced || node.shows > 0);
+    return rowOf(facts.node, link, displaced, link.alive || isKept);
   }
 
   /** Replaces a node's edge rows. A row that did not move keeps its shown name until names are decided. */

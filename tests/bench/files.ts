@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import type { Case } from "./cases.ts";
-import { load9p, type Place } from "./load9p.ts";
+import { load9p, type TreeAddress } from "./load9p.ts";
 
 /** Bytes of the file that is read; it stays in the page cache. */
 const BIG_BYTES = 32 << 20;
@@ -37,12 +37,16 @@ export async function makeHostFiles(folder: string): Promise<void> {
 }
 
 /** The same for the tree in memory, as far as the cases need it. */
-export async function makeMemFiles(program: string, place: Place): Promise<void> {
+export async function makeMemFiles(program: string, place: TreeAddress): Promise<void> {
   await load9p(program, place, ["-o", "put", "-f", BIG, "-s", `${BIG_BYTES}`]);
 }
 
 /** The same for a volume. */
-export async function makeVolumeFiles(program: string, place: Place, cases: readonly Case[]): Promise<void> {
+export async function makeVolumeFiles(
+  program: string,
+  place: TreeAddress,
+  cases: readonly Case[],
+): Promise<void> {
   await load9p(program, place, ["-o", "put", "-f", OUT, "-s", `${OUT_BYTES}`]);
   await load9p(program, place, ["-o", "mkdir", "-f", `${NEW}-lux9`]);
   if (!cases.some(({ tree, op }) => tree === "volume" && (op === "ls" || op === "lsl"))) return;

@@ -14,7 +14,7 @@ export interface Figures {
 }
 
 /** Where clients find a subject's tree. */
-export interface Place {
+export interface TreeAddress {
   /** As load9p dials it. */
   readonly address: string;
   readonly aname: string;
@@ -37,7 +37,7 @@ export async function buildLoad9p(folder: string): Promise<string> {
 /** Runs it against a place, and fails with what it said. */
 export async function load9p(
   program: string,
-  place: Place,
+  place: TreeAddress,
   args: readonly string[],
   core?: number,
   paths: readonly string[] = [],

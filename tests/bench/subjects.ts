@@ -1,7 +1,7 @@
 /** The servers that are compared, each a process of its own on a loopback port. */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import type { Place } from "./load9p.ts";
+import type { TreeAddress } from "./load9p.ts";
 import { RawClient } from "./raw.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { LAUNCHER } from "../../os/mod.ts";
@@ -15,7 +15,7 @@ export interface Subject {
   readonly firstAnswerMs: number;
   readonly port: number;
   /** Where a part of the tree is. */
-  place(tree: Part): Place;
+  place(tree: Part): TreeAddress;
   stop(): Promise<void>;
 }
 

@@ -1,7 +1,15 @@
 /** A disk that is full at whatever place of the store it comes to that: writes fail, what was answered is there, and it goes on. */
 import assert from "node:assert/strict";
 import { Errno, NineError, O } from "../../9p/mod.ts";
-import { call, file, get, now, type Place, type Server, walk } from "../../servers/volume/testing/fixture.ts";
+import {
+  call,
+  type Dentry,
+  file,
+  get,
+  now,
+  type Server,
+  walk,
+} from "../../servers/volume/testing/fixture.ts";
 import { volume } from "../../servers/volume/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
 import { verify } from "../../state/worker/mod.ts";
@@ -94,7 +102,7 @@ async function open(path: string, failures: Map<string, number>): Promise<Volume
 /** Says what failed, with ENOSPC, if anything. */
 async function write(
   server: Server,
-  root: Place,
+  root: Dentry,
   answered: Map<string, string>,
   name: string,
   length: number,
@@ -123,7 +131,7 @@ async function write(
 /** The disk stays less than half full from turn to turn. */
 async function makeRoom(
   server: Server,
-  root: Place,
+  root: Dentry,
   answered: Map<string, string>,
   store: VolumeStore,
 ): Promise<void> {
@@ -133,7 +141,7 @@ async function makeRoom(
   await store.collect();
 }
 
-function areThere(server: Server, root: Place, answered: ReadonlyMap<string, string>, when: string): void {
+function areThere(server: Server, root: Dentry, answered: ReadonlyMap<string, string>, when: string): void {
   for (const [name, text] of answered) {
     assert.equal(get(server, walk(server, root, name)), text, `${name}, ${when}`);
   }

@@ -1,10 +1,10 @@
 import { O, S } from "../../9p/mod.ts";
 import {
   call,
+  type Dentry,
   file,
   mkdir,
   now,
-  type Place,
   put,
   rewrite,
   type Server,
@@ -57,8 +57,8 @@ export async function makeVolume(folder: string, left: Left): Promise<void> {
   await Deno.remove(made, { recursive: true });
 }
 
-async function build(server: Server, root: Place, store: VolumeStore): Promise<void> {
-  const long = (dir: Place, name: string, length: number, seed: number) => {
+async function build(server: Server, root: Dentry, store: VolumeStore): Promise<void> {
+  const long = (dir: Dentry, name: string, length: number, seed: number) => {
     const { node, handle } = now(server.create(dir, name, file, O.RDWR, call));
     server.hold(node);
     for (let at = 0; at < length; at += 500_000) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomFillSync } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { Errno, errnoOf, O } from "../../9p/mod.ts";
-import { call, file, now, type Place, type Server, walk } from "../../servers/volume/testing/fixture.ts";
+import { call, type Dentry, file, now, type Server, walk } from "../../servers/volume/testing/fixture.ts";
 import { volume } from "../../servers/volume/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { VolumeStore, type VolumeStoreOptions } from "../../state/volume/mod.ts";
@@ -15,7 +15,7 @@ export class SmallDisk implements AsyncDisposable {
   readonly path = `${this.folder}/volume`;
   store!: VolumeStore;
   server!: Server;
-  root!: Place;
+  root!: Dentry;
   #isOpen = false;
   /** The checksum of each file, as far as its writes were answered. */
   readonly #sums = new Map<string, number>();

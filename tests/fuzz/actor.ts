@@ -5,7 +5,7 @@ import { Errno } from "../../os/mod.ts";
 import type { Access, Client } from "../conformance/client.ts";
 import { Refused } from "../conformance/wire.ts";
 import type { Random } from "./random.ts";
-import type { ModelFid, ModelFile, Place, Problems, TreeModel } from "./tree_model.ts";
+import type { Dentry, ModelFid, ModelFile, Problems, TreeModel } from "./tree_model.ts";
 
 /** The fids that random things are done with. */
 export const FIDS = 10;
@@ -168,8 +168,8 @@ export class Actor {
     return { fid, problems: fid ? [] : ["EBADF"] };
   }
 
-  #bind(number: number, place: Place, access?: Access, isRemovedAtClunk = false): void {
-    this.fids.set(number, { place, access, isRemovedAtClunk });
+  #bind(number: number, dentry: Dentry, access?: Access, isRemovedAtClunk = false): void {
+    this.fids.set(number, { place: dentry, access, isRemovedAtClunk });
   }
 
   async walk(): Promise<void> {
@@ -230,9 +230,9 @@ export class Actor {
     if (!reply) return;
     const dirMode = fid!.place.file.mode;
     const kept = this.client.isLinux ? perm : perm & (~0o666 | (dirMode & 0o666));
-    const place = this.model.make(fid!.place, name, "file", kept);
-    this.#bind(number, place, access, rclose);
-    this.identities.check(place.file, reply.qid);
+    const dentry = this.model.make(fid!.place, name, "file", kept);
+    this.#bind(number, dentry, access, rclose);
+    this.identities.check(dentry.file, reply.qid);
   }
 
   async mkdir(): Promise<void> {
@@ -249,9 +249,9 @@ export class Actor {
     const reply = await this.#expect(request, problems);
     if (!reply) return;
     const kept = isLinux ? perm : perm & (~0o777 | (fid!.place.file.mode & 0o777));
-    const place = this.model.make(fid!.place, name, "dir", kept);
-    if (!isLinux) this.#bind(number, place, "r");
-    this.identities.check(place.file, reply.qid);
+    const dentry = this.model.make(fid!.place, name, "dir", kept);
+    if (!isLinux) this.#bind(number, dentry, "r");
+    this.identities.check(dentry.file, reply.qid);
   }
 
   async read(): Promise<void> {
@@ -424,18 +424,18 @@ export class Actor {
     const flags = this.random.pick([0, 0, AT_REMOVEDIR]);
     this.#say("unlinkat", { number, name, flags });
     const { fid, problems } = this.#known(number);
-    const place = fid?.place.file.children.get(name);
+    const dentry = fid?.place.file.children.get(name);
     if (BAD_NAMES.includes(name)) problems.push("EINVAL");
     if (fid && fid.place.file.kind !== "dir") problems.push("ENOTDIR");
-    else if (fid && !place) problems.push("ENOENT");
-    if (place) {
-      const isDir = place.file.kind === "dir";
+    else if (fid && !dentry) problems.push("ENOENT");
+    if (dentry) {
+      const isDir = dentry.file.kind === "dir";
       if (isDir && flags === 0) problems.push("EISDIR");
       if (!isDir && flags !== 0) problems.push("ENOTDIR");
-      problems.push(...this.model.removeProblems(place));
+      problems.push(...this.model.removeProblems(dentry));
     }
     const request = this.client.rpc("Tunlinkat", { dirfd: number, name, flags });
-    if (await this.#expect(request, problems)) this.model.remove(place!);
+    if (await this.#expect(request, problems)) this.model.remove(dentry!);
   }
 
   async renameat(): Promise<void> {
@@ -448,14 +448,14 @@ export class Actor {
     const from = this.#known(olddirfid);
     const to = this.#known(newdirfid);
     const problems = [...from.problems, ...to.problems];
-    const place = from.fid?.place.file.children.get(oldname);
+    const dentry = from.fid?.place.file.children.get(oldname);
     if (BAD_NAMES.includes(oldname) || BAD_NAMES.includes(newname)) problems.push("EINVAL");
     if (from.fid && from.fid.place.file.kind !== "dir") problems.push("ENOTDIR");
-    else if (from.fid && !place) problems.push("ENOENT");
-    if (place && to.fid) problems.push(...this.model.renameProblems(place, to.fid.place, newname));
+    else if (from.fid && !dentry) problems.push("ENOENT");
+    if (dentry && to.fid) problems.push(...this.model.renameProblems(dentry, to.fid.place, newname));
     if (to.fid && to.fid.place.file.kind !== "dir") problems.push("ENOTDIR");
     const request = this.client.rpc("Trenameat", { olddirfid, oldname, newdirfid, newname });
-    if (await this.#expect(request, problems)) this.model.rename(place!, to.fid!.place, newname);
+    if (await this.#expect(request, problems)) this.model.rename(dentry!, to.fid!.place, newname);
   }
 
   async link(): Promise<void> {
@@ -488,9 +488,9 @@ export class Actor {
       : this.client.createOn(number, name, { perm: Dm.SYMLINK + 0o777, access: "r", extension: target });
     const reply = await this.#expect(request, problems);
     if (!reply) return;
-    const place = this.model.make(fid!.place, name, "link", 0o777, target);
-    if (!isLinux) this.#bind(number, place);
-    this.identities.check(place.file, reply.qid);
+    const dentry = this.model.make(fid!.place, name, "link", 0o777, target);
+    if (!isLinux) this.#bind(number, dentry);
+    this.identities.check(dentry.file, reply.qid);
   }
 
   async readlink(): Promise<void> {
@@ -547,8 +547,8 @@ export class Actor {
     await this.#compare(this.model.root, await this.client.walk(this.client.root));
   }
 
-  async #compare(place: Place, number: number): Promise<void> {
-    const { file } = place;
+  async #compare(dentry: Dentry, number: number): Promise<void> {
+    const { file } = dentry;
     const info = await this.client.info(number);
     this.identities.checkVersion(file, info.qid);
     if (file.kind === "file") {

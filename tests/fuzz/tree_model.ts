@@ -14,7 +14,7 @@ export interface ModelFile {
   data: Uint8Array;
   readonly target: string;
   /** Of a directory. */
-  readonly children: Map<string, Place>;
+  readonly children: Map<string, Dentry>;
   readonly xattrs: Map<string, string>;
   names: number;
   /** Grows with each change of the contents. */
@@ -24,16 +24,16 @@ export interface ModelFile {
 }
 
 /** One name of one file: what fids stand for. */
-export interface Place {
+export interface Dentry {
   name: string;
   /** Undefined for the root. */
-  parent: Place | undefined;
+  parent: Dentry | undefined;
   readonly file: ModelFile;
   isRemoved: boolean;
 }
 
 export interface ModelFid {
-  readonly place: Place;
+  readonly place: Dentry;
   access: "r" | "w" | "rw" | undefined;
   isRemovedAtClunk: boolean;
 }
@@ -42,7 +42,7 @@ export interface ModelFid {
 export type Problems = string[];
 
 export class TreeModel {
-  readonly root: Place;
+  readonly root: Dentry;
   #lastId = 0;
   /** Names in the tree, without the root's. */
   size = 0;
@@ -52,7 +52,7 @@ export class TreeModel {
   }
 
   #file(kind: Kind, mode: number, target: string): ModelFile {
-    const children = new Map<string, Place>();
+    const children = new Map<string, Dentry>();
     const data = new Uint8Array(0);
     return {
       id: ++this.#lastId,
@@ -69,8 +69,8 @@ export class TreeModel {
   }
 
   /** Where the names lead, as far as they do; why not farther. */
-  walk(from: Place, names: readonly string[]): { steps: Place[]; problems: Problems } {
-    const steps: Place[] = [];
+  walk(from: Dentry, names: readonly string[]): { steps: Dentry[]; problems: Problems } {
+    const steps: Dentry[] = [];
     let at = from;
     for (const name of names) {
       const problems: Problems = [];
@@ -85,7 +85,7 @@ export class TreeModel {
   }
 
   /** What keeps a new name from being made in a directory. */
-  makeProblems(dir: Place, name: string): Problems {
+  makeProblems(dir: Dentry, name: string): Problems {
     const problems: Problems = [];
     if (name === "" || name === "." || name === ".." || name.includes("/")) problems.push("EINVAL");
     if (dir.file.kind !== "dir") problems.push("ENOTDIR");
@@ -94,15 +94,15 @@ export class TreeModel {
     return problems;
   }
 
-  make(dir: Place, name: string, kind: Kind, mode: number, target = ""): Place {
+  make(dir: Dentry, name: string, kind: Kind, mode: number, target = ""): Dentry {
     return this.#put(dir, name, this.#file(kind, mode, target));
   }
 
-  link(file: ModelFile, dir: Place, name: string): Place {
+  link(file: ModelFile, dir: Dentry, name: string): Dentry {
     return this.#put(dir, name, file);
   }
 
-  #put(dir: Place, name: string, file: ModelFile): Place {
+  #put(dir: Dentry, name: string, file: ModelFile): Dentry {
     const place = { name, parent: dir, file, isRemoved: false };
     dir.file.children.set(name, place);
     file.names++;
@@ -111,32 +111,32 @@ export class TreeModel {
     return place;
   }
 
-  removeProblems(place: Place): Problems {
+  removeProblems(dentry: Dentry): Problems {
     const problems: Problems = [];
-    if (!place.parent) problems.push("EBUSY");
-    if (place.isRemoved) problems.push("ENOENT");
-    if (place.file.children.size > 0) problems.push("ENOTEMPTY");
+    if (!dentry.parent) problems.push("EBUSY");
+    if (dentry.isRemoved) problems.push("ENOENT");
+    if (dentry.file.children.size > 0) problems.push("ENOTEMPTY");
     return problems;
   }
 
-  remove(place: Place): void {
-    place.parent!.file.children.delete(place.name);
-    place.isRemoved = true;
-    place.file.names--;
-    place.file.touches++;
+  remove(dentry: Dentry): void {
+    dentry.parent!.file.children.delete(dentry.name);
+    dentry.isRemoved = true;
+    dentry.file.names--;
+    dentry.file.touches++;
     this.size--;
   }
 
-  renameProblems(place: Place, dir: Place, name: string): Problems {
+  renameProblems(dentry: Dentry, dir: Dentry, name: string): Problems {
     const problems: Problems = [];
     if (name === "" || name === "." || name === ".." || name.includes("/")) problems.push("EINVAL");
-    if (!place.parent) problems.push("EBUSY");
-    if (place.isRemoved || dir.isRemoved) problems.push("ENOENT");
+    if (!dentry.parent) problems.push("EBUSY");
+    if (dentry.isRemoved || dir.isRemoved) problems.push("ENOENT");
     if (dir.file.kind !== "dir") problems.push("ENOTDIR");
-    for (let at: Place | undefined = dir; at; at = at.parent) if (at === place) problems.push("EINVAL");
+    for (let at: Dentry | undefined = dir; at; at = at.parent) if (at === dentry) problems.push("EINVAL");
     const onto = dir.file.children.get(name);
-    if (!onto || onto.file === place.file) return problems;
-    const from = place.file.kind === "dir";
+    if (!onto || onto.file === dentry.file) return problems;
+    const from = dentry.file.kind === "dir";
     const to = onto.file.kind === "dir";
     if (to && !from) problems.push("EISDIR");
     if (from && !to) problems.push("ENOTDIR");
@@ -144,16 +144,16 @@ export class TreeModel {
     return problems;
   }
 
-  rename(place: Place, dir: Place, name: string): void {
+  rename(dentry: Dentry, dir: Dentry, name: string): void {
     const onto = dir.file.children.get(name);
     // rename(2): two names of one file stay as they are.
-    if (onto?.file === place.file) return;
+    if (onto?.file === dentry.file) return;
     if (onto) this.remove(onto);
-    place.parent!.file.children.delete(place.name);
-    place.parent = dir;
-    place.name = name;
-    place.file.touches++;
-    dir.file.children.set(name, place);
+    dentry.parent!.file.children.delete(dentry.name);
+    dentry.parent = dir;
+    dentry.name = name;
+    dentry.file.touches++;
+    dir.file.children.set(name, dentry);
   }
 
   read({ data }: ModelFile, offset: number, count: number): Uint8Array {
@@ -180,10 +180,10 @@ export class TreeModel {
   }
 
   /** Every place below a directory, by its path. */
-  *below(dir: Place, path = ""): Generator<[string, Place]> {
-    for (const [name, place] of dir.file.children) {
-      yield [`${path}/${name}`, place];
-      yield* this.below(place, `${path}/${name}`);
+  *below(dir: Dentry, path = ""): Generator<[string, Dentry]> {
+    for (const [name, dentry] of dir.file.children) {
+      yield [`${path}/${name}`, dentry];
+      yield* this.below(dentry, `${path}/${name}`);
     }
   }
 }

@@ -8,7 +8,7 @@ import { cpSync, rmSync } from "node:fs";
 import { O, S } from "../../9p/mod.ts";
 import { choosePoint } from "../../cli/vaults/choose_point.ts";
 import { chooseContents } from "../../mesh/replication/anti_entropy/mod.ts";
-import { call, mkdir, type Place } from "../../servers/volume/testing/fixture.ts";
+import { call, type Dentry, mkdir } from "../../servers/volume/testing/fixture.ts";
 import { BucketStore } from "../../services/vaults/bucket/mod.ts";
 import type { Copy } from "../../services/vaults/exchange/testing/vaults.ts";
 import { incarnationOf, type UpdateJob, volumeFacts } from "../../services/vaults/job/mod.ts";
@@ -92,7 +92,7 @@ class Simulation {
   async change({ copy }: Member): Promise<void> {
     const { below, chance } = this.random;
     const { server, root } = copy;
-    const find = (dir: Place, name: string) =>
+    const find = (dir: Dentry, name: string) =>
       Promise.try(() => server.walk(dir, name, call)).catch(() => undefined);
     // Each node writes names of its own, or conflict files would pile up.
     const own = copy.name[0];

@@ -7,9 +7,9 @@ import { type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import type { Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
-import { pathOf, type Search } from "./places.ts";
+import { pathOf, type Search } from "./input_locations.ts";
 import { readsEverything } from "./cached_look.ts";
-import { type FurtherPlace, furtherPlaces } from "./further_places.ts";
+import { type FurtherLocation, furtherLocations } from "./further_locations.ts";
 import { USING_FILES_MAX } from "../manifest/manifest.ts";
 import { DotFiles } from "./dot_files.ts";
 
@@ -108,9 +108,9 @@ export class RecipeFile {
   }
 
   /** The files of the recipe's `using`: those of folders and patterns, and then the single ones. */
-  async findFurther({ path, using = {} }: ReadRecipe, search: Search): Promise<FurtherPlace[]> {
-    const inFolders: FurtherPlace[] = [];
-    const singles: FurtherPlace[] = [];
+  async findFurther({ path, using = {} }: ReadRecipe, search: Search): Promise<FurtherLocation[]> {
+    const inFolders: FurtherLocation[] = [];
+    const singles: FurtherLocation[] = [];
     const listed = new Set<string>();
     const onLook = (looked: string) => {
       if (!listed.has(looked)) search.onLook(looked);
@@ -119,13 +119,15 @@ export class RecipeFile {
     // A layout often lies among the inputs, and is excluded from those.
     const unfiltered = { ...search, exclusion: undefined, onLook };
     for (const [key, written] of Object.entries(using)) {
-      for (const place of await furtherPlaces(unfiltered, this.folder, key, this.inputPath(path, written))) {
-        const output = this.outputs.options.outputOf(place.node);
-        if (place.label === key) singles.push(place);
+      for (
+        const location of await furtherLocations(unfiltered, this.folder, key, this.inputPath(path, written))
+      ) {
+        const output = this.outputs.options.outputOf(location.node);
+        if (location.label === key) singles.push(location);
         // A folder may hold the recipe's own output.
-        else if (output?.id !== this.id) inFolders.push(place);
+        else if (output?.id !== this.id) inFolders.push(location);
         // A folder that was listed stands for all names in it.
-        const origin = output?.origin ?? place.path;
+        const origin = output?.origin ?? location.path;
         if (!listed.has(origin.slice(0, origin.lastIndexOf("/") + 1))) onLook(origin);
       }
       if (inFolders.length + singles.length > USING_FILES_MAX) {

@@ -10,10 +10,10 @@ import type { Evaluation } from "./evaluation.ts";
 import { textInput } from "./inputs/input.ts";
 import type { Look, Output, Request } from "./output.ts";
 import { PipelineOutput, type Plan } from "./pipeline_output.ts";
-import { findPlaces, type NamedPlace, pathOf } from "./places.ts";
+import { findLocations, type NamedLocation, pathOf } from "./input_locations.ts";
 import { ownDependencies, type ReadRecipe, type RecipeFile } from "./recipe_file.ts";
 import { type Sources, sourcesOf } from "./sources.ts";
-import type { FurtherPlace } from "./further_places.ts";
+import type { FurtherLocation } from "./further_locations.ts";
 import { isWithin } from "../../os/mod.ts";
 
 /** Paths with wildcards, escapes or `..`, which need a search. */
@@ -92,20 +92,20 @@ export class RecipeOutput extends PipelineOutput {
       throw new NineError("ESTALE", `${path} has the key each now: open its output again`);
     }
     const { ordinary, further } = await this.#find(recipe, request);
-    const places = [...ordinary, ...further];
+    const locations = [...ordinary, ...further];
     const open: Plan["open"] = async (companions) => {
       if (text !== undefined) inputs.list.push(textInput(text, path, mtimeSec));
-      for (const { node, path } of places) {
+      for (const { node, path } of locations) {
         await asking.breathe(call.signal);
         // Several inputs are the parts of one file, which has no companions.
-        const beside = companions && places.length > 1 ? [] : companions;
+        const beside = companions && locations.length > 1 ? [] : companions;
         if (!await this.outputs.add(request, node, path, beside)) return false;
       }
       return true;
     };
     const labels = { names: ordinary.map(({ name }) => name), using: further.map(({ label }) => label) };
     // Other nodes cannot be given a recipe's own text.
-    const nodes = text === undefined ? places.map(({ node }) => node) : [];
+    const nodes = text === undefined ? locations.map(({ node }) => node) : [];
     return { stages, mtimeSec, labels, nodes, open };
   }
 
@@ -116,8 +116,8 @@ export class RecipeOutput extends PipelineOutput {
         const recipe = await this.file.read(request.call, request);
         const missing: string[] = [];
         const { ordinary, further } = await this.#find(recipe, request, missing);
-        const places = [...ordinary, ...further];
-        return { recipe: recipe.path, ...await sourcesOf(this.outputs, recipe.stages, places), missing };
+        const locations = [...ordinary, ...further];
+        return { recipe: recipe.path, ...await sourcesOf(this.outputs, recipe.stages, locations), missing };
       } finally {
         request.inputs.release();
       }
@@ -133,39 +133,41 @@ export class RecipeOutput extends PipelineOutput {
     recipe: ReadRecipe,
     request: Request,
     missing?: string[],
-  ): Promise<{ ordinary: NamedPlace[]; further: FurtherPlace[] }> {
+  ): Promise<{ ordinary: NamedLocation[]; further: FurtherLocation[] }> {
     const { options: { outputOf }, dependents } = this.outputs;
     const { from = [], path: recipePath } = recipe;
     const { search, depends } = this.file.searchFor(recipe, request);
     const { call, breathe } = search;
-    const places: NamedPlace[] = [];
+    const locations: NamedLocation[] = [];
     const origins = new Set<string>();
     try {
       for (const one of from) {
         const where = this.file.inputPath(recipePath, one);
         const looked = depends.length;
-        const found = await findPlaces(search, this.file.folder, where).catch((thrown) => {
+        const found = await findLocations(search, this.file.folder, where).catch((thrown) => {
           if (!missing || call.signal.aborted) throw thrown;
           missing.push(one);
           return [];
         });
-        const before = places.length;
+        const before = locations.length;
         const folders = new Set(depends.slice(looked));
-        for (const place of found) {
-          const output = outputOf(place.node);
+        for (const location of found) {
+          const output = outputOf(location.node);
           // A glob beside the output finds the output too.
           if (output?.id === this.id && /[*?[]/.test(one)) continue;
-          places.push(place);
+          locations.push(location);
           // Each pattern has its bound, and there may be a thousand patterns.
-          if (places.length > FILES_MAX) {
+          if (locations.length > FILES_MAX) {
             throw new NineError("E2BIG", `${recipePath} reads more than ${FILES_MAX} files`);
           }
           // A folder that was looked through stands for all names in it: a glob may bring thousands.
-          if (!folders.has(place.path.slice(0, place.path.lastIndexOf("/") + 1))) depends.push(place.path);
-          if (output && output.origin !== place.path) origins.add(output.origin);
+          if (!folders.has(location.path.slice(0, location.path.lastIndexOf("/") + 1))) {
+            depends.push(location.path);
+          }
+          if (output && output.origin !== location.path) origins.add(output.origin);
           await breathe();
         }
-        if (places.length === before && !missing) {
+        if (locations.length === before && !missing) {
           if (recipe.using) throw new NineError("ENOENT", noMatchText(one));
           request.inputs.notes.push(`${recipePath}: ${one} matches only the recipe's own output`);
         }
@@ -173,7 +175,7 @@ export class RecipeOutput extends PipelineOutput {
       request.inputs.notes.push(...search.exclusion?.notes(recipePath) ?? []);
       // Only `lux9 compute` tells of them, since every read of the output would.
       if (request.asking.shared.isSpread) {
-        const taken = places.map(({ name }) => name).filter((name) => /(^|\/)\.[^./]/.test(name));
+        const taken = locations.map(({ name }) => name).filter((name) => /(^|\/)\.[^./]/.test(name));
         request.inputs.notes.push(
           ...search.dotFiles!.notes(recipePath, (path) => taken.some((name) => isWithin(name, path))),
         );
@@ -183,7 +185,7 @@ export class RecipeOutput extends PipelineOutput {
         missing.push(...Object.values(recipe.using!));
         return [];
       });
-      return { ordinary: places, further };
+      return { ordinary: locations, further };
     } finally {
       // Recorded before anything is opened, and even if an input is missing: its creation is a change.
       dependents.set(this.path, [...depends, ...origins]);

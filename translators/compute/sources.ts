@@ -1,6 +1,6 @@
 import type { Stage } from "../pipeline/mod.ts";
 import type { Outputs } from "./outputs.ts";
-import type { Place } from "./places.ts";
+import type { InputLocation } from "./input_locations.ts";
 
 /** The direct sources of a computed file. Finding them runs no module, except to list a tree that has an input. */
 export interface Sources {
@@ -16,7 +16,7 @@ export interface Sources {
 export async function sourcesOf(
   outputs: Outputs,
   stages: readonly Stage[],
-  places: readonly Place[],
+  locations: readonly InputLocation[],
 ): Promise<Sources> {
   const { compute: { library }, files, outputOf } = outputs.options;
   const modules = await Promise.all(stages.map(async ({ name, args }) => {
@@ -27,7 +27,7 @@ export async function sourcesOf(
       return { name, args };
     }
   }));
-  const inputs = places.map(({ node, path }) => ({
+  const inputs = locations.map(({ node, path }) => ({
     path,
     computed: outputOf(node) !== undefined,
     id: `${files.qid(node).path}`,

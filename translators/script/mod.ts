@@ -4,7 +4,13 @@
  * @module
  */
 export { isComponent, isCoreModule, leb128, readLeb128, section, sectionsOf, vector } from "./binary.ts";
-export { isScriptModule, type Places, SCRIPT_HEAD_BYTES, scriptModule, scriptOf } from "./script_module.ts";
+export {
+  isScriptModule,
+  SCRIPT_HEAD_BYTES,
+  scriptModule,
+  scriptOf,
+  type SourceLocations,
+} from "./script_module.ts";
 export { isPythonModule, pythonModule, pythonPartsOf } from "./python_module.ts";
 export { findUnboundedBuiltin } from "./component_builtins.ts";
 export {

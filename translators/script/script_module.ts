@@ -4,7 +4,7 @@
  * and needs no compiling. The text has three parts:
  *
  * 1. a line of JSON: `"number"` or `"boolean"` for each parameter that is no text
- * 2. a line of JSON: `Places`
+ * 2. a line of JSON: `SourceLocations`
  * 3. an ES module without imports
  *
  * The other sections are a command that says which Lux9 it needs, for a release that does not know scripts.
@@ -15,7 +15,7 @@ import { MODULE_HEAD, readLeb128, section, startsWithSection, vector } from "./b
 import { refusal } from "./refusal.ts";
 
 /** Where the code came from. */
-export interface Places {
+export interface SourceLocations {
   readonly files: readonly string[];
   /** For each line of the code: a column from 0, an index in `files` and a line from 1; again where those change. */
   readonly lines: readonly (readonly number[])[];
@@ -31,9 +31,9 @@ export const SCRIPT_HEAD_BYTES: number = MODULE_HEAD.length + 6 + NAME.length;
 export function scriptModule(
   code: string,
   types: Readonly<Record<string, "number" | "boolean">>,
-  places: Places,
+  locations: SourceLocations,
 ): Uint8Array {
-  const text = checkedScript(utf8(`${JSON.stringify(types)}\n${JSON.stringify(places)}\n${code}`));
+  const text = checkedScript(utf8(`${JSON.stringify(types)}\n${JSON.stringify(locations)}\n${code}`));
   return concatenate([
     MODULE_HEAD,
     section(0, NAME, text),

@@ -9,7 +9,7 @@ import { besidePath, join, type Listed, listTree } from "./listed.ts";
 import { FIRST_BYTES, overwrite } from "./overwrite.ts";
 import { replaceLarge } from "./replace_large.ts";
 import { type CopyAttr, type CopyFile, type CopySink, takesHoles } from "./side.ts";
-import { isLinkTo, isSamePlace, type Place } from "./same.ts";
+import { type CopyLocation, isLinkTo, isSameLocation } from "./same.ts";
 import { Slots } from "../../../lib/async/slots.ts";
 import { type FolderPair, SmallFiles } from "./small_files.ts";
 
@@ -80,19 +80,23 @@ const MAY_BE_THERE: ReadonlySet<number> = new Set([Errno.EEXIST, Errno.EROFS, Er
  * No file is copied onto itself and no directory into itself, by whatever names: that is EINVAL. Where it is not known whether
  * a file in the way is the source, it is replaced by a new one and never emptied.
  */
-export async function copyTree(source: Place, target: Place, options: CopyOptions = {}): Promise<CopyResult> {
+export async function copyTree(
+  source: CopyLocation,
+  target: CopyLocation,
+  options: CopyOptions = {},
+): Promise<CopyResult> {
   const copy = new Copy(source, target, options);
   return await copy.run();
 }
 
 /** Returns true if it has taken care of a file itself. It is asked about every file whose directory the target had before. */
-export type Intercept = (source: Place, target: Place, attr: CopyAttr) => Promise<boolean>;
+export type Intercept = (source: CopyLocation, target: CopyLocation, attr: CopyAttr) => Promise<boolean>;
 
 /** `copyTree` for the commands, which treat some files in their own way. */
 export function copyTreeWith(
   intercept: Intercept,
-  source: Place,
-  target: Place,
+  source: CopyLocation,
+  target: CopyLocation,
   options: CopyOptions,
 ): Promise<CopyResult> {
   return new Copy(source, target, options, intercept).run();
@@ -113,8 +117,8 @@ class Copy {
   #failure: { readonly thrown: unknown } | undefined;
 
   constructor(
-    readonly source: Place,
-    readonly target: Place,
+    readonly source: CopyLocation,
+    readonly target: CopyLocation,
     readonly options: CopyOptions,
     readonly intercept?: Intercept,
   ) {
@@ -485,7 +489,7 @@ class Copy {
     if (contentsOnly && (attr.mode & S.IFMT) !== S.IFREG) return true;
     const source = { side: this.source.side, path: this.#from(below) };
     const target = { side: this.target.side, path: to };
-    const isSame = await isSamePlace(source, target, contentsOnly, signal);
+    const isSame = await isSameLocation(source, target, contentsOnly, signal);
     if (isSame || (attr.mode & S.IFMT) === S.IFLNK && await isLinkTo(source, target, signal)) {
       throw new NineError("EINVAL", `${shown(to)} is the same file`);
     }

@@ -2,7 +2,7 @@ import { S } from "../../qid.ts";
 import { ignoreErrno, NineError } from "../../../os/mod.ts";
 import { splitPath } from "../path.ts";
 import { type CopyOptions, copyTree } from "./copy.ts";
-import { isSamePlace, type Place } from "./same.ts";
+import { type CopyLocation, isSameLocation } from "./same.ts";
 import type { CopyAttr } from "./side.ts";
 import { mapConcurrently, Slots } from "../../../lib/async/slots.ts";
 
@@ -28,7 +28,11 @@ const CONCURRENCY = 16;
  * As with rename(2), a file or an empty directory at the target is replaced. If a file cannot be copied, the
  * target is left as it was.
  */
-export async function moveTree(source: Place, target: Place, options: MoveOptions = {}): Promise<boolean> {
+export async function moveTree(
+  source: CopyLocation,
+  target: CopyLocation,
+  options: MoveOptions = {},
+): Promise<boolean> {
   const { signal, onError } = options;
   await checkTarget(source, target, signal);
   // On a server that reports identities, one sync covers a whole directory.
@@ -88,8 +92,8 @@ function isFolder({ attr }: Pick<Copied, "attr">): boolean {
 
 /** Removes only the files that a failed move has made in a directory. The paths are the source's. */
 async function removeCopies(
-  source: Place,
-  { side, path: top }: Place,
+  source: CopyLocation,
+  { side, path: top }: CopyLocation,
   directories: readonly string[],
   copied: readonly Copied[],
 ): Promise<void> {
@@ -107,13 +111,13 @@ async function removeCopies(
   for (const path of directories.toReversed()) await remove(path);
 }
 
-async function checkTarget(source: Place, target: Place, signal?: AbortSignal): Promise<void> {
+async function checkTarget(source: CopyLocation, target: CopyLocation, signal?: AbortSignal): Promise<void> {
   const [from, to] = await Promise.all([
     source.side.stat(source.path, false, signal),
     target.side.stat(target.path, false, signal),
   ]);
   if (!from || !to) return;
-  const isSame = await isSamePlace(source, target, false, signal);
+  const isSame = await isSameLocation(source, target, false, signal);
   const path = JSON.stringify(source.path);
   const there = JSON.stringify(target.path);
   if (isSame) throw new NineError("EINVAL", `${path} and ${there} are the same file`);
@@ -130,7 +134,7 @@ async function checkTarget(source: Place, target: Place, signal?: AbortSignal): 
   }
 }
 
-async function sync({ side, path }: Place, signal?: AbortSignal): Promise<void> {
+async function sync({ side, path }: CopyLocation, signal?: AbortSignal): Promise<void> {
   await using file = await side.file(path, false, signal);
   await ignoreErrno(["EOPNOTSUPP"], file.sync(signal));
 }

@@ -2,7 +2,7 @@
 import type { Source } from "../writing.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import { within } from "../../../lib/async/pause.ts";
-import type { Place } from "./same.ts";
+import type { CopyLocation } from "./same.ts";
 import type { CopyAttr, CopySink } from "./side.ts";
 
 /** How much of the source is read before the target is truncated. */
@@ -34,7 +34,11 @@ export interface Overwriting {
  * So they do while a remote source may still fail.
  * A full volume cannot take them back, since emptying a file frees nothing there: its room is checked first.
  */
-export async function overwrite(target: Place, old: CopyAttr, overwriting: Overwriting): Promise<void> {
+export async function overwrite(
+  target: CopyLocation,
+  old: CopyAttr,
+  overwriting: Overwriting,
+): Promise<void> {
   const { side, path } = target;
   const { fill, signal } = overwriting;
   const { source, size, count } = await begin(overwriting.source, overwriting.size);
@@ -72,7 +76,7 @@ export async function overwrite(target: Place, old: CopyAttr, overwriting: Overw
 }
 
 /** Where the old contents can be neither saved nor kept beside the new ones, only history would have them after a failure. */
-async function checkHasHistory({ side, path }: Place, signal?: AbortSignal): Promise<void> {
+async function checkHasHistory({ side, path }: CopyLocation, signal?: AbortSignal): Promise<void> {
   if (await side.freeBesideHistory?.(path, signal) !== undefined) return;
   throw new NineError(
     "EEXIST",
@@ -84,7 +88,7 @@ async function checkHasHistory({ side, path }: Place, signal?: AbortSignal): Pro
 
 /** Ends a stream of unknown size while a volume's disk can still take the old contents back. `count` bytes have come so far. */
 async function leavingRoom(
-  { side, path }: Place,
+  { side, path }: CopyLocation,
   old: CopyAttr,
   source: Source,
   count: number,
@@ -112,7 +116,7 @@ async function leavingRoom(
   };
 }
 
-async function checkDisk({ side, path }: Place, needed: number, signal?: AbortSignal): Promise<void> {
+async function checkDisk({ side, path }: CopyLocation, needed: number, signal?: AbortSignal): Promise<void> {
   const free = await side.freeBesideHistory?.(path, signal);
   if (free === undefined || !(needed > free)) return;
   throw new NineError(
@@ -152,7 +156,7 @@ async function begin(
   return { source: { read }, size: isEnded ? count : size || undefined, count };
 }
 
-async function checkGrowth({ side, path }: Place, old: CopyAttr, size: number): Promise<void> {
+async function checkGrowth({ side, path }: CopyLocation, old: CopyAttr, size: number): Promise<void> {
   await using file = await side.file(path);
   try {
     await file.change({ size });
@@ -165,7 +169,7 @@ async function checkGrowth({ side, path }: Place, old: CopyAttr, size: number): 
 
 /** Undefined where the file cannot be read, or this machine has no room for it. */
 async function save(
-  { side, path }: Place,
+  { side, path }: CopyLocation,
   { size }: CopyAttr,
   signal?: AbortSignal,
 ): Promise<Deno.FsFile | undefined> {

@@ -9,11 +9,11 @@ import { folders } from "./testing/folders.ts";
 import { copyTree } from "./copy.ts";
 import { localSide } from "./local_side.ts";
 import { remoteSide } from "./remote_side.ts";
-import type { Place } from "./same.ts";
+import type { CopyLocation } from "./same.ts";
 import type { CopySide } from "./side.ts";
 
 /** Calls `event` at each read after the first megabyte. */
-function midway({ side, path }: Place, event: () => void): Place {
+function midway({ side, path }: CopyLocation, event: () => void): CopyLocation {
   const source: CopySide["source"] = async (...args) => {
     const file = await side.source(...args);
     let total = 0;

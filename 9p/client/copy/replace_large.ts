@@ -2,14 +2,18 @@ import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import { dropInherited, keepAll } from "./keep.ts";
 import { besidePath } from "./listed.ts";
 import { FIRST_BYTES, type Overwriting, SAVED_BYTES_MAX } from "./overwrite.ts";
-import type { Place } from "./same.ts";
+import type { CopyLocation } from "./same.ts";
 import type { CopyAttr } from "./side.ts";
 
 /**
  * Receives the new contents beside a file that is too large to be saved, so that a failing source leaves it whole. False, with
  * the source unread, for any other file, or if the folder does not take a second file of that size.
  */
-export async function replaceLarge(target: Place, old: CopyAttr, overwriting: Overwriting): Promise<boolean> {
+export async function replaceLarge(
+  target: CopyLocation,
+  old: CopyAttr,
+  overwriting: Overwriting,
+): Promise<boolean> {
   const { side, path } = target;
   const { source, size, isSparse, fill, keep, signal } = overwriting;
   if (old.size <= SAVED_BYTES_MAX || old.isView || size <= FIRST_BYTES || !overwriting.isRemote) return false;

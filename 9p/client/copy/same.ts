@@ -4,7 +4,7 @@ import { S } from "../../qid.ts";
 import type { CopySide } from "./side.ts";
 
 /** A path on one end of a copy. */
-export interface Place {
+export interface CopyLocation {
   readonly side: CopySide;
   readonly path: string;
 }
@@ -13,9 +13,9 @@ export interface Place {
  * Whether two places are one file, also by two names of it. Undefined where that is not known. `follow`: of what a link at
  * `source` leads to.
  */
-export async function isSamePlace(
-  source: Place,
-  target: Place,
+export async function isSameLocation(
+  source: CopyLocation,
+  target: CopyLocation,
   follow?: boolean,
   signal?: AbortSignal,
 ): Promise<boolean | undefined> {
@@ -30,7 +30,11 @@ export async function isSamePlace(
 const LEADS_NOWHERE = ["ELOOP", "ENOTDIR", "EACCES"] as const;
 
 /** Whether `source` is a symbolic link that leads to the file `target`. In that file's place it would destroy it. */
-export async function isLinkTo(source: Place, target: Place, signal?: AbortSignal): Promise<boolean> {
+export async function isLinkTo(
+  source: CopyLocation,
+  target: CopyLocation,
+  signal?: AbortSignal,
+): Promise<boolean> {
   const link = await source.side.stat(source.path, false, signal);
   if (!link || (link.mode & S.IFMT) !== S.IFLNK) return false;
   const [linked, there] = await Promise.all([
@@ -38,5 +42,5 @@ export async function isLinkTo(source: Place, target: Place, signal?: AbortSigna
     target.side.stat(target.path, false, signal),
   ]);
   if (!linked || !there) return false;
-  return await isSamePlace(source, target, true, signal) ?? linked.id === there.id;
+  return await isSameLocation(source, target, true, signal) ?? linked.id === there.id;
 }

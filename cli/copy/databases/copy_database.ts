@@ -1,5 +1,5 @@
 import { besidePath, copyTree } from "../../../9p/client/copy/mod.ts";
-import type { CopyOptions, Place, Tree } from "../../../9p/mod.ts";
+import type { CopyLocation, CopyOptions, Tree } from "../../../9p/mod.ts";
 import { ignoreErrno, NineError } from "../../../os/mod.ts";
 import { splitCompanion } from "../../../state/store/sqlite_files.ts";
 import {
@@ -23,8 +23,8 @@ const TRIES_MAX = 3;
  * it has taken care of. There are none where the ordinary copy is right.
  */
 export async function copyDatabase(
-  source: Place,
-  target: Place,
+  source: CopyLocation,
+  target: CopyLocation,
   options: CopyOptions,
   tree: Tree | undefined,
 ): Promise<string[]> {
@@ -65,7 +65,11 @@ export async function copyDatabase(
 }
 
 /** As `copyDatabase`, for a move within `tree`. */
-export async function moveDatabase(source: Place, target: Place, tree: Tree): Promise<string[]> {
+export async function moveDatabase(
+  source: CopyLocation,
+  target: CopyLocation,
+  tree: Tree,
+): Promise<string[]> {
   await checkNotJournal(source, target);
   const from = await databaseFiles(source);
   const to = await databaseFiles(target);
@@ -91,7 +95,7 @@ export async function moveDatabase(source: Place, target: Place, tree: Tree): Pr
 }
 
 /** Throws if one stream of the file's bytes would lack commits, or have half of one. */
-export async function checkStandsAlone(source: Place, tree: Tree): Promise<void> {
+export async function checkStandsAlone(source: CopyLocation, tree: Tree): Promise<void> {
   const database = await databaseFiles(await followLinks(source));
   const { journal } = database;
   if (journal === undefined) return await checkCommitted(database, tree);
@@ -104,7 +108,7 @@ export async function checkStandsAlone(source: Place, tree: Tree): Promise<void>
 /** Copies under a temporary name. False, with the target unchanged, if the source has changed meanwhile. */
 async function copyAtRest(
   from: DatabaseFiles,
-  target: Place,
+  target: CopyLocation,
   options: CopyOptions,
   tree: Tree | undefined,
 ): Promise<boolean> {
@@ -142,7 +146,7 @@ async function copyAtRest(
 }
 
 /** A journal that is moved ahead of its database would be taken for the target's, and be removed with it. */
-async function checkNotJournal({ side, path }: Place, target: Place): Promise<void> {
+async function checkNotJournal({ side, path }: CopyLocation, target: CopyLocation): Promise<void> {
   const { database, suffix } = splitCompanion(path);
   if (suffix === "" || !target.path.endsWith(suffix)) return;
   const { files, journal } = await databaseFiles({ side, path: database });

@@ -1,6 +1,6 @@
 import { accessSync, constants, lstatSync } from "node:fs";
 import { dirname } from "node:path";
-import { type Place, remoteSide, type Tree } from "../../../9p/mod.ts";
+import { type CopyLocation, remoteSide, type Tree } from "../../../9p/mod.ts";
 import { readMounts } from "../../../servers/host/mod.ts";
 import { keepLocal } from "../../../services/jobs/sharing/keep_local.ts";
 import { order, volumeOf, volumesOf } from "../../../faces/client/control/mod.ts";
@@ -103,7 +103,7 @@ export async function adoptFolder(
   tree: Tree,
   home: string,
   { folder, name }: Pick<Placement, "folder" | "name">,
-  fill: (source: Place) => Promise<void>,
+  fill: (source: CopyLocation) => Promise<void>,
 ): Promise<void> {
   using _lock = lockPlacements(home);
   const begun = readPlacements(home).find((one) => one.folder === folder);
@@ -130,7 +130,7 @@ async function copyAndSwap(
   tree: Tree,
   home: string,
   placement: Placement,
-  fill: (source: Place) => Promise<void>,
+  fill: (source: CopyLocation) => Promise<void>,
 ): Promise<void> {
   const { folder } = placement;
   const aside = asideOf(folder);

@@ -1,5 +1,5 @@
 /** Merges a node's own files into a shared volume: `lux9 subscribe --merge` and `--in-place`. */
-import { type Place, remoteSide, type Tree } from "../../../9p/mod.ts";
+import { type CopyLocation, remoteSide, type Tree } from "../../../9p/mod.ts";
 import { volumeOf, volumesOf } from "../../../faces/client/control/mod.ts";
 import { adoptFolder, pathOfVolume, placementOf, whileUnmounted } from "./mod.ts";
 import { plural, print, visible, warn } from "../../output.ts";
@@ -52,7 +52,7 @@ export function takeUpFolder(
   });
 }
 
-async function addFiles(tree: Tree, source: Place, name: string, remark = ""): Promise<void> {
+async function addFiles(tree: Tree, source: CopyLocation, name: string, remark = ""): Promise<void> {
   const path = await pathOfVolume(tree, name);
   const { added, beside } = await mergeInto(source, { side: remoteSide(tree), path }, BEFORE);
   await using root = await tree.walk(path);

@@ -56,8 +56,8 @@ export async function goneEntries(
 
 /** Adds the time of a file's state before its last change, if history has one. */
 export async function withEarlier(tree: Tree, around: Surroundings, entry: Entry, now: Date): Promise<Entry> {
-  const place = placeOf(around, entry.path);
-  if (place === undefined || entry.isFolder) return entry;
+  const location = placeOf(around, entry.path);
+  if (location === undefined || entry.isFolder) return entry;
   const { versions = [] } = await historyOf(tree, entry.path).catch(() => {}) ?? {};
   const index = Number(entry.isGone !== true);
   if (versions[index] === undefined) return entry;
@@ -65,7 +65,7 @@ export async function withEarlier(tree: Tree, around: Surroundings, entry: Entry
   // The first whole second of that state names it, unless the state had ended by then.
   const second = new Date(Math.ceil(Date.parse(versions[index].time) / 1000) * 1000);
   const ended = index > 0 ? Date.parse(versions[index - 1].time) : now.getTime();
-  const then = `/snap/${place.volume}/${second.toISOString().slice(0, 19)}Z${place.inside}`;
+  const then = `/snap/${location.volume}/${second.toISOString().slice(0, 19)}Z${location.inside}`;
   const isNamed = second.getTime() + 1000 <= ended && await isThere(tree, then);
   return { ...entry, earlier: isNamed ? timeText(second) : undefined };
 }

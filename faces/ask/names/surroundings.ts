@@ -1,7 +1,7 @@
 import type { Tree } from "../../../9p/mod.ts";
 import { Errno, errnoOf, isWithin } from "../../../os/mod.ts";
 import { askServers, type ServerRow, volumesOf, type VolumeStatus } from "../../client/control/mod.ts";
-import type { Place } from "../plan.ts";
+import type { VolumePath } from "../plan.ts";
 import { type Entry, listEntries } from "./entries.ts";
 
 /** The things that a request can name, as far as its asker may see them. */
@@ -87,7 +87,7 @@ function holdsFiles({ members, kind = "stored" }: Mount): boolean {
 }
 
 /** The volume that stores a path, which need not exist. */
-export function placeOf({ volumes, mounts }: Surroundings, path: string): Place | undefined {
+export function placeOf({ volumes, mounts }: Surroundings, path: string): VolumePath | undefined {
   const [nearest] = [...mounts, ...volumes.flatMap(({ at }) => at)].filter((at) => isWithin(path, at))
     .sort((a, b) => b.length - a.length);
   const volume = volumes.find(({ at }) => at.includes(nearest));

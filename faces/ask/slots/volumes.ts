@@ -114,8 +114,8 @@ function volume(situation: Situation): Filling | undefined {
   const [object] = objects(situation);
   const [path] = object && !object.volume ? pathsOf(situation, [object])?.words ?? [] : [];
   if (path !== undefined) {
-    const place = placeOf(around, path);
-    return place && { words: [place.volume], uses: object.entries?.[0].isFolder ? [object] : [] };
+    const location = placeOf(around, path);
+    return location && { words: [location.volume], uses: object.entries?.[0].isFolder ? [object] : [] };
   }
   const snapshot = named(situation, "snapshot", 1)?.words[0];
   const likely = around.volumes.filter(({ snapshots }) =>
@@ -195,12 +195,12 @@ function moment(situation: Situation, otherwise?: string): Filling | undefined {
   const found = (isOfRemoval ? undefined : said ?? lastSnapshot(situation)) ??
     (otherwise ? { words: [otherwise] } : undefined);
   const [path] = restored(situation)?.paths ?? [];
-  const place = path === undefined ? undefined : placeOf(situation.around, path);
-  if (found === undefined || place === undefined) return found;
+  const location = path === undefined ? undefined : placeOf(situation.around, path);
+  if (found === undefined || location === undefined) return found;
   const [name] = found.words;
   const below = /^\d{4}-/.test(name) ? `${new Date(name).toISOString().slice(0, 19)}Z` : name;
   const expects = {
-    path: `/snap/${place.volume}/${below}${place.inside}`,
+    path: `/snap/${location.volume}/${below}${location.inside}`,
     otherwise: `History has no ${path} at ${name}: lux9 history lists the versions.`,
   };
   return { ...found, uses: said?.uses, expects };

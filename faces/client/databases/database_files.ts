@@ -1,7 +1,7 @@
 /** An SQLite database on one side of a copy. SQLite applies any journal that it finds beside it, so its files stay together. */
 import { besidePath } from "../../../9p/client/copy/mod.ts";
 import { O, S } from "../../../9p/client_only.ts";
-import type { CopyAttr, Place, Tree } from "../../../9p/mod.ts";
+import type { CopyAttr, CopyLocation, Tree } from "../../../9p/mod.ts";
 import { isLockedAgainst, useOf } from "../../../os/libc/file_use.ts";
 import { c, errno, failure, OPEN } from "../../../os/libc/mod.ts";
 import { Errno, ignoreErrno, joinPath, NineError } from "../../../os/mod.ts";
@@ -17,7 +17,7 @@ import {
 const LINKS_MAX = 40;
 
 export interface DatabaseFiles {
-  readonly place: Place;
+  readonly place: CopyLocation;
   /** The regular files that exist, by suffix. That of the database itself is empty, and comes first. */
   readonly files: ReadonlyMap<string, CopyAttr>;
   /** The path of a journal or log that SQLite would apply. */
@@ -26,12 +26,12 @@ export interface DatabaseFiles {
   readonly isDatabase: boolean;
 }
 
-export async function databaseFiles(place: Place): Promise<DatabaseFiles> {
+export async function databaseFiles(location: CopyLocation): Promise<DatabaseFiles> {
   const files = new Map<string, CopyAttr>();
   let journal: string | undefined;
   let hasHeader = false;
   for (const suffix of ["", ...COMPANIONS]) {
-    const file = withSuffix(place, suffix);
+    const file = withSuffix(location, suffix);
     const attr = await ignoreErrno(["ENAMETOOLONG", "EINVAL", "EACCES"], file.side.stat(file.path));
     // Reading a stream or a control file would have effects.
     if (!attr || (attr.mode & S.IFMT) !== S.IFREG || attr.version === 0) continue;
@@ -40,15 +40,15 @@ export async function databaseFiles(place: Place): Promise<DatabaseFiles> {
     if (suffix === "") hasHeader = journalModeOf(head) !== undefined;
     else if (isHot(head)) journal = file.path;
   }
-  return { place, files, journal, isDatabase: hasHeader || journal !== undefined };
+  return { place: location, files, journal, isDatabase: hasHeader || journal !== undefined };
 }
 
-export function withSuffix({ side, path }: Place, suffix: string): Place {
+export function withSuffix({ side, path }: CopyLocation, suffix: string): CopyLocation {
   return { side, path: path + suffix };
 }
 
 /** SQLite keeps the journals beside the file that a symlink leads to. */
-export async function followLinks({ side, path }: Place): Promise<Place> {
+export async function followLinks({ side, path }: CopyLocation): Promise<CopyLocation> {
   for (let links = 0; links < LINKS_MAX; links++) {
     if ((((await side.stat(path))?.mode ?? 0) & S.IFMT) !== S.IFLNK) break;
     const target = await side.readlink(path);
@@ -135,7 +135,7 @@ export function companionsOf({ files, isDatabase }: DatabaseFiles): string[] {
   return isDatabase ? [...files.keys()].filter((suffix) => suffix !== "") : [];
 }
 
-async function headOf({ side, path }: Place, { size }: CopyAttr): Promise<Uint8Array> {
+async function headOf({ side, path }: CopyLocation, { size }: CopyAttr): Promise<Uint8Array> {
   const head = new Uint8Array(HEAD_BYTES);
   if (size < HEAD_BYTES) return head;
   try {

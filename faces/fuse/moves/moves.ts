@@ -25,7 +25,7 @@ const HINTS_MAX = 16;
 const FORGET_MS = 20;
 
 /** A directory to search: one that the kernel knows, or a name in a directory that was searched. */
-interface Place {
+interface SearchDirectory {
   readonly node: object;
   readonly name?: string;
   /** From the mount's root; it has `name`. */
@@ -175,7 +175,7 @@ export class Moves {
     return paths;
   }
 
-  #startsFor(lost: readonly Inode[]): Place[] {
+  #startsFor(lost: readonly Inode[]): SearchDirectory[] {
     const { inodes, showsWholeNode } = this.fs;
     const parents = lost.flatMap(({ place }) => place ? [place.dir] : []);
     // No rename leaves its server, and the top of a node's tree leads to other machines.

@@ -19,7 +19,7 @@ import { provisionalVersion, sizeOf } from "../ledger/mod.ts";
 import { adoptRulesFor } from "./adopt_rules.ts";
 import type { Draft } from "./draft.ts";
 import type { Folder } from "./folder.ts";
-import { nameOf, pathIn, type Place } from "./places.ts";
+import { type Dentry, nameOf, pathIn } from "./dentries.ts";
 import { Rpc } from "./rpc.ts";
 
 const STATE_XATTR = "user.lux9.state";
@@ -50,44 +50,48 @@ export function agreedFiles(
   folder: Folder,
   { uid, gid }: { uid: Principal; gid: Principal },
   onDeed: Rpc["onDeed"],
-): FileServer<Place, Handle> {
+): FileServer<Dentry, Handle> {
   const { places } = folder;
   const rpc = places.detached(RPC, false);
-  const childOf = (dir: Place, name: string) =>
+  const childOf = (dir: Dentry, name: string) =>
     pathIn(dir, name) === RPC ? rpc : folder.childrenOf(dir).get(name);
 
-  function qid(place: Place): Qid {
-    const file = folder.fileAt(place);
-    const draft = folder.changedDraft(place);
-    let version = file ? folder.isFinal(place) ? file.version : provisionalVersion(file) : 0;
+  function qid(dentry: Dentry): Qid {
+    const file = folder.fileAt(dentry);
+    const draft = folder.changedDraft(dentry);
+    let version = file ? folder.isFinal(dentry) ? file.version : provisionalVersion(file) : 0;
     if (draft) version = provisionalVersion({ stamp: `${draft.serial} ${draft.time} ${draft.bytes.length}` });
-    return { type: place.isDirectory ? Qt.DIR : Qt.FILE, version, path: place.id };
+    return { type: dentry.isDirectory ? Qt.DIR : Qt.FILE, version, path: dentry.id };
   }
 
-  function walk(dir: Place, name: string): Place {
-    const place = childOf(dir, name);
-    if (!place) throw new NineError("ENOENT", `There is no ${JSON.stringify(name)}`);
-    return place;
+  function walk(dir: Dentry, name: string): Dentry {
+    const dentry = childOf(dir, name);
+    if (!dentry) throw new NineError("ENOENT", `There is no ${JSON.stringify(name)}`);
+    return dentry;
   }
 
-  function checkFree(dir: Place, name: string): void {
+  function checkFree(dir: Dentry, name: string): void {
     if (childOf(dir, name)) throw new NineError("EEXIST", `${JSON.stringify(name)} exists`);
   }
 
-  async function fsync(place: Place, handle: Handle | undefined, { signal }: RequestContext): Promise<void> {
+  async function fsync(
+    dentry: Dentry,
+    handle: Handle | undefined,
+    { signal }: RequestContext,
+  ): Promise<void> {
     await folder.agreement.room(signal);
-    await folder.saveDraft(place, handle?.draft);
-    await folder.sync(place, signal);
+    await folder.saveDraft(dentry, handle?.draft);
+    await folder.sync(dentry, signal);
   }
 
   async function setattr(
-    place: Place,
+    dentry: Dentry,
     change: Change,
     handle: Handle | undefined,
     call: RequestContext,
   ): Promise<void> {
     const { mode, mtime, size } = change;
-    const isFixed = place === rpc || place === places.root;
+    const isFixed = dentry === rpc || dentry === places.root;
     if (
       (change.uid ?? uid) !== uid || (change.gid ?? gid) !== gid || change.flags ||
       isFixed && mode !== undefined
@@ -99,57 +103,57 @@ export function agreedFiles(
     }
     if (isFixed) return;
     await folder.agreement.room(call.signal);
-    if (size !== undefined) await truncate(place, handle?.draft ?? place.draft, size);
+    if (size !== undefined) await truncate(dentry, handle?.draft ?? dentry.draft, size);
     const time = mtime === "now"
       ? Date.now()
       : mtime && Math.max(0, mtime.sec * 1000 + Math.floor(mtime.nsec / 1e6));
-    const draft = folder.changedDraft(place);
+    const draft = folder.changedDraft(dentry);
     if (draft) {
       draft.mode = mode ?? draft.mode;
       draft.time = time ?? draft.time;
     }
-    if (draft ? mode === undefined || !folder.fileAt(place) : mode === undefined && time === undefined) {
+    if (draft ? mode === undefined || !folder.fileAt(dentry) : mode === undefined && time === undefined) {
       return;
     }
-    folder.existing(place);
-    folder.submit(place, { kind: "setattr", path: place.path, mode, time });
-    await folder.shown(place);
+    folder.existing(dentry);
+    folder.submit(dentry, { kind: "setattr", path: dentry.path, mode, time });
+    await folder.shown(dentry);
   }
 
-  async function truncate(place: Place, open: Draft | undefined, size: number): Promise<void> {
+  async function truncate(dentry: Dentry, open: Draft | undefined, size: number): Promise<void> {
     if (open) return open.resize(size);
-    folder.existing(place);
-    const draft = folder.openDraft(place, false);
+    folder.existing(dentry);
+    const draft = folder.openDraft(dentry, false);
     try {
       draft.resize(size);
     } finally {
-      await folder.closeDraft(place, draft);
+      await folder.closeDraft(dentry, draft);
     }
   }
 
-  function forget(place: Place): void {
-    place.isRemoved = true;
-    places.drop(place);
+  function forget(dentry: Dentry): void {
+    dentry.isRemoved = true;
+    places.drop(dentry);
   }
 
   return {
     attach: () => places.root,
     name: nameOf,
-    parent: (place) => place.parent ?? places.root,
+    parent: (dentry) => dentry.parent ?? places.root,
     qid,
     walk,
     setattr,
-    fsync: (place, handle, _, call) => fsync(place, handle, call),
+    fsync: (dentry, handle, _, call) => fsync(dentry, handle, call),
     locks: () => folder.isAlone ? undefined : NO_LOCKS,
 
-    getattr(place, handle) {
-      if (place === rpc) return plainAttr(qid(place), S.IFREG | 0o600, uid, gid);
-      if (place === places.root) return plainAttr(qid(place), S.IFDIR | 0o755, uid, gid);
-      const file = folder.fileAt(place);
-      const draft = folder.changedDraft(place);
-      const mode = (place.isDirectory ? S.IFDIR : S.IFREG) | (file?.mode ?? draft?.mode ?? 0) & 0o755;
+    getattr(dentry, handle) {
+      if (dentry === rpc) return plainAttr(qid(dentry), S.IFREG | 0o600, uid, gid);
+      if (dentry === places.root) return plainAttr(qid(dentry), S.IFDIR | 0o755, uid, gid);
+      const file = folder.fileAt(dentry);
+      const draft = folder.changedDraft(dentry);
+      const mode = (dentry.isDirectory ? S.IFDIR : S.IFREG) | (file?.mode ?? draft?.mode ?? 0) & 0o755;
       const time = draft?.time ?? file?.time ?? 0;
-      const attr = plainAttr(qid(place), mode, uid, gid, Math.floor(time / 1000) || undefined);
+      const attr = plainAttr(qid(dentry), mode, uid, gid, Math.floor(time / 1000) || undefined);
       attr.mtimeNsec = attr.ctimeNsec = time % 1000 * 1e6;
       attr.size = draft?.bytes.length ?? (file ? sizeOf(file) : handle?.bytes?.length ?? 0);
       attr.blocks = Math.ceil(attr.size / 512);
@@ -157,20 +161,20 @@ export function agreedFiles(
       return attr;
     },
 
-    open(place, flags, call) {
-      if (place === rpc) {
+    open(dentry, flags, call) {
+      if (dentry === rpc) {
         // Requests name paths that the guard does not see.
         if (call.user.standing !== "owner") {
           throw new NineError("EACCES", `Only the node's owner may use ${RPC}`);
         }
         return { flags, rpc: new Rpc(folder.agreement, onDeed) };
       }
-      if (place.isDirectory) return { flags };
-      if (!canWrite(flags)) return { flags, bytes: folder.bytesOf(place) };
-      if (!place.draft) folder.existing(place);
+      if (dentry.isDirectory) return { flags };
+      if (!canWrite(flags)) return { flags, bytes: folder.bytesOf(dentry) };
+      if (!dentry.draft) folder.existing(dentry);
       return then(folder.agreement.room(call.signal), () => {
-        folder.checkWritable(place.path);
-        return { flags, draft: folder.openDraft(place, (flags & O.TRUNC) !== 0) };
+        folder.checkWritable(dentry.path);
+        return { flags, draft: folder.openDraft(dentry, (flags & O.TRUNC) !== 0) };
       });
     },
 
@@ -204,75 +208,75 @@ export function agreedFiles(
       return walk(dir, name);
     },
 
-    close: (place, { draft }) => draft && folder.closeDraft(place, draft),
+    close: (dentry, { draft }) => draft && folder.closeDraft(dentry, draft),
 
-    read(place, handle, offset, into, call) {
+    read(dentry, handle, offset, into, call) {
       if (handle.rpc) return handle.rpc.read(into.length, call);
-      if (offset === 0 && folder.fileAt(place)) handle.bytes = folder.bytesOf(place);
+      if (offset === 0 && folder.fileAt(dentry)) handle.bytes = folder.bytesOf(dentry);
       const part = (handle.draft?.bytes ?? handle.bytes!).subarray(offset, offset + into.length);
       into.set(part);
       return part.length;
     },
 
-    write(place, handle, offset, data, call) {
+    write(dentry, handle, offset, data, call) {
       if (handle.rpc) return handle.rpc.write(data);
       const draft = handle.draft!;
       const count = data.length;
       const appends = (handle.flags & O.APPEND) !== 0;
-      if (appends && draft.state === "clean" && !place.isRemoved) draft.load(folder.fileAt(place));
+      if (appends && draft.state === "clean" && !dentry.isRemoved) draft.load(folder.fileAt(dentry));
       // This write is newer than every draft that was saved before.
-      draft.serial = Math.max(draft.serial, place.submitted);
+      draft.serial = Math.max(draft.serial, dentry.submitted);
       draft.write(appends ? draft.bytes.length : offset, data);
-      return handle.flags & O.DSYNC ? fsync(place, handle, call).then(() => count) : count;
+      return handle.flags & O.DSYNC ? fsync(dentry, handle, call).then(() => count) : count;
     },
 
     list(dir, _, cookie, max) {
       const rest = [...folder.childrenOf(dir)].filter(([, { id }]) => id > cookie).sort(([, a], [, b]) =>
         a.id - b.id
       );
-      return rest.slice(0, max).map(([name, place]) => (
-        { name, qid: qid(place), cookie: place.id, mode: place.isDirectory ? S.IFDIR : S.IFREG }
+      return rest.slice(0, max).map(([name, dentry]) => (
+        { name, qid: qid(dentry), cookie: dentry.id, mode: dentry.isDirectory ? S.IFDIR : S.IFREG }
       ));
     },
 
-    remove(place, { signal }) {
-      const { parent } = place;
+    remove(dentry, { signal }) {
+      const { parent } = dentry;
       if (!parent) throw new NineError("EBUSY", "It is a part of /agreed");
       return folder.change(parent, signal, () => {
-        if (place.isDirectory && folder.childrenOf(place).size > 0) {
+        if (dentry.isDirectory && folder.childrenOf(dentry).size > 0) {
           throw new NineError("ENOTEMPTY", "It is not empty");
         }
-        const file = place.draft ? folder.fileAt(place) : folder.existing(place);
-        if (file) folder.submit(parent, { kind: "remove", path: place.path, base: file.stamp });
-        forget(place);
+        const file = dentry.draft ? folder.fileAt(dentry) : folder.existing(dentry);
+        if (file) folder.submit(parent, { kind: "remove", path: dentry.path, base: file.stamp });
+        forget(dentry);
       });
     },
 
-    async rename(place, dir, name, noReplace, { signal }) {
-      await folder.saveDraft(place);
-      const { data } = folder.fileAt(place) ?? {};
+    async rename(dentry, dir, name, noReplace, { signal }) {
+      await folder.saveDraft(dentry);
+      const { data } = folder.fileAt(dentry) ?? {};
       if (data !== undefined) await adoptRulesFor(folder.agreement, pathIn(dir, name), data, signal);
       await folder.change(dir, signal, () => {
         const old = childOf(dir, name);
         const target = pathIn(dir, name);
-        if (old === place) return;
+        if (old === dentry) return;
         if (noReplace) checkFree(dir, name);
-        const base = folder.existing(place).stamp;
+        const base = folder.existing(dentry).stamp;
         const targetBase = (old && folder.fileAt(old)?.stamp) ?? null;
-        folder.submit(dir, { kind: "rename", path: place.path, base, target, targetBase });
+        folder.submit(dir, { kind: "rename", path: dentry.path, base, target, targetBase });
         if (old) forget(old);
-        places.move(place, target);
+        places.move(dentry, target);
       });
     },
 
     // The state is in no list, so that cp -a and tar do not carry it along.
     listxattr: () => [],
-    getxattr(place, name) {
+    getxattr(dentry, name) {
       // A mount then syncs at close, so an editor learns that a policy is refused.
-      if (name === DURABLE_XATTR && place.path === "policies") return new Uint8Array();
+      if (name === DURABLE_XATTR && dentry.path === "policies") return new Uint8Array();
       if (name !== STATE_XATTR) throw new NineError("ENODATA", `There is no attribute ${name}`);
-      const { height } = folder.fileAt(place) ?? folder.agreement.replica.final;
-      return Buffer.from(folder.isFinal(place) ? `final ${height}` : "provisional");
+      const { height } = folder.fileAt(dentry) ?? folder.agreement.replica.final;
+      return Buffer.from(folder.isFinal(dentry) ? `final ${height}` : "provisional");
     },
   };
 }

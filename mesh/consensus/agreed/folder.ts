@@ -4,7 +4,7 @@ import { type File, isPolicy, type Unnamed } from "../ledger/mod.ts";
 import { adoptRulesFor } from "./adopt_rules.ts";
 import { type Agreement, check } from "./agreement.ts";
 import { Draft } from "./draft.ts";
-import { type Place, Places } from "./places.ts";
+import { Dentries, type Dentry } from "./dentries.ts";
 
 /** Of files that are open for writing, each with up to 64 KiB. */
 const DRAFTS_MAX = 1024;
@@ -20,7 +20,7 @@ export interface FolderOptions {
 
 /** Turns clients' file operations into changes, and reports whether each file is final. */
 export class Folder {
-  readonly places = new Places();
+  readonly places = new Dentries();
   readonly #options: FolderOptions;
   #serial = 0;
   #drafts = 0;
@@ -37,36 +37,36 @@ export class Folder {
     return this.#options.isAlone();
   }
 
-  childrenOf(dir: Place): ReadonlyMap<string, Place> {
+  childrenOf(dir: Dentry): ReadonlyMap<string, Dentry> {
     this.places.show(this.agreement.replica.provisional);
     return dir.children!;
   }
 
-  fileAt(place: Place): File | undefined {
-    return place.isRemoved ? undefined : this.agreement.replica.provisional.get("files", place.path);
+  fileAt(dentry: Dentry): File | undefined {
+    return dentry.isRemoved ? undefined : this.agreement.replica.provisional.get("files", dentry.path);
   }
 
   /** Throws ENOENT. */
-  existing(place: Place): File {
-    const file = this.fileAt(place);
-    if (!file) throw new NineError("ENOENT", `/agreed/${place.path} was removed`);
+  existing(dentry: Dentry): File {
+    const file = this.fileAt(dentry);
+    if (!file) throw new NineError("ENOENT", `/agreed/${dentry.path} was removed`);
     return file;
   }
 
   /** A draft is seen on this node before it is closed, as in a page cache. */
-  changedDraft({ draft }: Place): Draft | undefined {
+  changedDraft({ draft }: Dentry): Draft | undefined {
     return draft?.state === "changed" ? draft : undefined;
   }
 
-  bytesOf(place: Place): Uint8Array {
-    return this.changedDraft(place)?.bytes ?? Buffer.from(this.existing(place).data ?? "", "base64");
+  bytesOf(dentry: Dentry): Uint8Array {
+    return this.changedDraft(dentry)?.bytes ?? Buffer.from(this.existing(dentry).data ?? "", "base64");
   }
 
   /** The root is final where all files are. */
-  isFinal(place: Place): boolean {
+  isFinal(dentry: Dentry): boolean {
     const { provisional, final } = this.agreement.replica;
-    if (place.path === "") return provisional.since(final.ledger, ["files"]).length === 0;
-    return !this.changedDraft(place) && this.fileAt(place) === final.ledger.get("files", place.path);
+    if (dentry.path === "") return provisional.since(final.ledger, ["files"]).length === 0;
+    return !this.changedDraft(dentry) && this.fileAt(dentry) === final.ledger.get("files", dentry.path);
   }
 
   /** Throws the errors that close would report too late for most programs. */
@@ -78,85 +78,85 @@ export class Folder {
   }
 
   /** Writers share a draft, unless one starts the file anew. */
-  openDraft(place: Place, isEmptied: boolean, mode = 0o644): Draft {
-    const file = this.fileAt(place);
-    const isCurrent = place.draft?.state === "clean"
-      ? place.draft.base === file?.stamp
-      : this.changedDraft(place);
-    const draft = place.draft = isCurrent && !isEmptied
-      ? place.draft!
+  openDraft(dentry: Dentry, isEmptied: boolean, mode = 0o644): Draft {
+    const file = this.fileAt(dentry);
+    const isCurrent = dentry.draft?.state === "clean"
+      ? dentry.draft.base === file?.stamp
+      : this.changedDraft(dentry);
+    const draft = dentry.draft = isCurrent && !isEmptied
+      ? dentry.draft!
       : new Draft(++this.#serial, mode, file);
     if (isEmptied) {
       draft.resize(0);
-      place.refusal = undefined;
+      dentry.refusal = undefined;
     }
     if (draft.writers++ === 0) this.#drafts++;
     return draft;
   }
 
-  async closeDraft(place: Place, draft: Draft): Promise<void> {
+  async closeDraft(dentry: Dentry, draft: Draft): Promise<void> {
     try {
-      await this.saveDraft(place, draft);
+      await this.saveDraft(dentry, draft);
     } finally {
       if (--draft.writers === 0) {
         this.#drafts--;
-        if (place.draft === draft) place.draft = undefined;
-        if (!place.draft && !this.fileAt(place)) this.places.drop(place);
+        if (dentry.draft === draft) dentry.draft = undefined;
+        if (!dentry.draft && !this.fileAt(dentry)) this.places.drop(dentry);
       }
     }
   }
 
-  saveDraft(place: Place, draft = place.draft, isRetry = false): MaybePromise<void> {
-    if (draft?.state !== "changed" || place.isRemoved || draft.serial < place.submitted) return;
-    const file = this.fileAt(place);
+  saveDraft(dentry: Dentry, draft = dentry.draft, isRetry = false): MaybePromise<void> {
+    if (draft?.state !== "changed" || dentry.isRemoved || draft.serial < dentry.submitted) return;
+    const file = this.fileAt(dentry);
     // A command that fails after `>` must not lift a policy in the whole mesh.
-    if (file && draft.bytes.length === 0 && isPolicy(place.path)) return;
+    if (file && draft.bytes.length === 0 && isPolicy(dentry.path)) return;
     const data = draft.bytes.toString("base64");
-    const adopting = !isRetry && adoptRulesFor(this.agreement, place.path, data, NEVER);
-    if (adopting) return adopting.then(() => this.saveDraft(place, draft, true));
+    const adopting = !isRetry && adoptRulesFor(this.agreement, dentry.path, data, NEVER);
+    if (adopting) return adopting.then(() => this.saveDraft(dentry, draft, true));
     // Among the writers of one node the last one wins, as on any disk.
     const base = file?.by === this.agreement.host.identity.key ? file.stamp : draft.base;
     const { mode, time } = draft;
-    this.submit(place, { kind: "write", path: place.path, data, mode, time, base });
+    this.submit(dentry, { kind: "write", path: dentry.path, data, mode, time, base });
     draft.state = "clean";
-    draft.base = place.pending!.change.id;
-    place.submitted = draft.serial;
-    return this.shown(place);
+    draft.base = dentry.pending!.change.id;
+    dentry.submitted = draft.serial;
+    return this.shown(dentry);
   }
 
-  /** The next fsync of `place` tells if the change is refused. */
-  submit(place: Place, change: Extract<Unnamed, { path: string }>): void {
-    const pending = place.pending = this.agreement.submit(change);
+  /** The next fsync of `dentry` tells if the change is refused. */
+  submit(dentry: Dentry, change: Extract<Unnamed, { path: string }>): void {
+    const pending = dentry.pending = this.agreement.submit(change);
     pending.outcome.then(({ refusal }) => {
-      if (place.pending === pending) place.pending = undefined;
+      if (dentry.pending === pending) dentry.pending = undefined;
       if (!refusal) return;
-      place.refusal = refusal;
+      dentry.refusal = refusal;
       this.#options.onRefused(change.path, new NineError(refusal.code, refusal.reason));
     });
   }
 
   /** When a change may be answered: at once in a mesh, and when it is final on a node without one. */
-  shown(place: Place): MaybePromise<void> {
-    if (this.#options.isAlone()) return this.sync(place, NEVER);
+  shown(dentry: Dentry): MaybePromise<void> {
+    if (this.#options.isAlone()) return this.sync(dentry, NEVER);
   }
 
   /** Submits a change when there is room for it. */
-  change(place: Place, signal: AbortSignal, submit: () => void): MaybePromise<void> {
+  change(dentry: Dentry, signal: AbortSignal, submit: () => void): MaybePromise<void> {
     return then(this.agreement.room(signal), () => {
       submit();
-      return this.shown(place);
+      return this.shown(dentry);
     });
   }
 
   /** Resolves when what is shown of the file is final; for a directory, of all files. */
-  async sync(place: Place, signal: AbortSignal): Promise<void> {
+  async sync(dentry: Dentry, signal: AbortSignal): Promise<void> {
     const { agreement } = this;
-    if (place.pending && !place.isDirectory) await agreement.outcomeOf(place.pending, signal);
-    else if (place.pending || !this.isFinal(place.isDirectory ? this.places.root : place)) {
+    if (dentry.pending && !dentry.isDirectory) await agreement.outcomeOf(dentry.pending, signal);
+    else if (dentry.pending || !this.isFinal(dentry.isDirectory ? this.places.root : dentry)) {
       await agreement.decide({ kind: "mark" }, signal);
     }
-    const { refusal } = place;
-    place.refusal = undefined;
+    const { refusal } = dentry;
+    dentry.refusal = undefined;
     check(refusal);
   }
 }

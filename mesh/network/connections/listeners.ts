@@ -12,7 +12,7 @@ export interface ListenersOptions {
 }
 
 /** An address to listen at; `host` is undefined for all. */
-interface Place {
+interface ListenAddress {
   readonly host: string | undefined;
   readonly port: number;
   listeners: Listener[];
@@ -24,7 +24,7 @@ interface Place {
  * up.
  */
 export class Listeners {
-  readonly #places: Place[];
+  readonly #places: ListenAddress[];
 
   /** Throws EINVAL for an address that is not TCP. */
   constructor(readonly options: ListenersOptions) {
@@ -57,13 +57,13 @@ export class Listeners {
 
   /** Opens those that are not open yet. */
   open(): void {
-    for (const place of this.#places) {
-      if (place.listeners.length > 0) continue;
+    for (const address of this.#places) {
+      if (address.listeners.length > 0) continue;
       try {
-        place.listeners = this.#openPlace(place);
-        place.failure = undefined;
+        address.listeners = this.#openPlace(address);
+        address.failure = undefined;
       } catch (thrown) {
-        if (place.failure !== reasonOf(thrown)) this.options.report(place.failure = reasonOf(thrown));
+        if (address.failure !== reasonOf(thrown)) this.options.report(address.failure = reasonOf(thrown));
       }
     }
   }
@@ -76,7 +76,7 @@ export class Listeners {
     return this.#places.flatMap(({ listeners }) => listeners);
   }
 
-  #openPlace({ host, port }: Place): Listener[] {
+  #openPlace({ host, port }: ListenAddress): Listener[] {
     const open = (port: number) => host === undefined ? this.#openAll(port) : [this.options.open(host, port)];
     try {
       return open(port || (this.options.port ?? 0));

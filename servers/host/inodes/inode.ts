@@ -21,7 +21,7 @@ export class Inode {
   #ctimeNsec = stat.ctimeNsec;
   /** Not yet folded to 32 bits. */
   #version: number;
-  /** How many places of the table this file has. */
+  /** How many dentries of the table this file has. */
   places = 0;
 
   /** Built from the last stat. `versionMin` is the lowest version allowed. */
@@ -146,13 +146,13 @@ export class Inodes {
     return { type: qidType(type), version: 1, path: mix(inoLow, inoHigh, dev, 0, 0, 0) };
   }
 
-  /** One more place has the inode. */
+  /** One more dentry has the inode. */
   use(inode: Inode): void {
     inode.places++;
     if (!this.#known.has(inode.path)) this.#known.set(inode.path, inode);
   }
 
-  /** One place fewer has the inode. It is forgotten with the last. */
+  /** One dentry fewer has the inode. It is forgotten with the last. */
   unuse(inode: Inode): void {
     inode.places--;
     if (inode.places > 0 || this.#known.get(inode.path) !== inode) return;

@@ -77,13 +77,13 @@ export function procfdChild(fd: number, name: Uint8Array): Uint8Array<ArrayBuffe
 /** Refuses a negative descriptor: the digit for -1 would be `/`, the root of the machine. */
 function writeDigits(value: number, into: Uint8Array, at: number): number {
   if (!(value >= 0)) throw new NineError("EBADF", `Descriptor ${value} stands for no file`);
-  let places = 1;
-  for (let rest = value; rest >= 10; rest = Math.trunc(rest / 10)) places++;
-  for (let i = at + places - 1; i >= at; i--) {
+  let dentries = 1;
+  for (let rest = value; rest >= 10; rest = Math.trunc(rest / 10)) dentries++;
+  for (let i = at + dentries - 1; i >= at; i--) {
     into[i] = 0x30 + value % 10;
     value = Math.trunc(value / 10);
   }
-  return at + places;
+  return at + dentries;
 }
 
 function encoded(value: string, into: Uint8Array<ArrayBuffer>): Uint8Array<ArrayBuffer> {

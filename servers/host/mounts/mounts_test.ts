@@ -40,27 +40,27 @@ function overlayShowsNewBytes(): void {
   mount("-t", "overlay", "-o", options, "none", f.at("over"));
   try {
     for (const name of ["short", "long"]) {
-      const place = f.walk(`over/${name}`);
-      const reader = f.open(place, O.RDONLY);
+      const dentry = f.walk(`over/${name}`);
+      const reader = f.open(dentry, O.RDONLY);
       const first = (): number => {
         // A client that reads a long file again and again is lent its pages.
-        for (let i = 0; i < 5; i++) f.server.lend(place, reader, 0, 5, owner);
-        const lent = f.server.lend(place, reader, 0, 5, owner);
+        for (let i = 0; i < 5; i++) f.server.lend(dentry, reader, 0, 5, owner);
+        const lent = f.server.lend(dentry, reader, 0, 5, owner);
         if (lent) {
           return new Deno.UnsafePointerView(Deno.UnsafePointer.create(BigInt(lent.spans[0]))!).getUint8(0);
         }
         const into = new Uint8Array(5);
-        assert.equal(f.server.read(place, reader, 0, into, owner), 5);
+        assert.equal(f.server.read(dentry, reader, 0, into, owner), 5);
         return into[0];
       };
       assert.equal(first(), 1);
-      const writer = f.open(place, O.WRONLY);
-      f.server.write(place, writer, 0, new Uint8Array(5).fill(2), owner);
+      const writer = f.open(dentry, O.WRONLY);
+      f.server.write(dentry, writer, 0, new Uint8Array(5).fill(2), owner);
       assert.equal(first(), 2, name);
-      f.close(place, writer);
+      f.close(dentry, writer);
       Deno.writeFileSync(f.at(`over/${name}`), new Uint8Array(2 * 1024 * 1024).fill(3));
       assert.equal(first(), 3, name);
-      f.close(place, reader);
+      f.close(dentry, reader);
     }
   } finally {
     f.server[Symbol.dispose]();

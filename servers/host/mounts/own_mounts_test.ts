@@ -4,7 +4,7 @@ import { fails, Fixture, owner } from "../testing/fixture.ts";
 import { type Mounted, parseMountinfo } from "./mount_table.ts";
 import { MountWatch } from "./mount_watch.ts";
 import { OwnMounts } from "./own_mounts.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 
 /** A table of mounts that the test changes. */
 class Table {
@@ -77,7 +77,7 @@ Deno.test("a mount of the node's own tree is found by a name that comes back, an
     ]);
     f.close(f.root, handle);
   }
-  // A place that was there before the mount.
+  // A dentry that was there before the mount.
   const real = Date.now;
   Date.now = () => real() + 1001;
   try {
@@ -124,7 +124,7 @@ Deno.test("a mount that does not answer is avoided until it does", async () => {
   using f = new Fixture({ ownMounts: own });
   Deno.mkdirSync(f.at("dead"));
   await table.set([f.at("dead"), "nfs4"]);
-  await assert.rejects(f.server.walk(f.root, "dead", owner) as Promise<Place>, { code: "ETIMEDOUT" });
+  await assert.rejects(f.server.walk(f.root, "dead", owner) as Promise<Dentry>, { code: "ETIMEDOUT" });
   // Nobody waits a second time, also when something else was mounted.
   await table.set([f.at("dead"), "nfs4"]);
   fails("ETIMEDOUT", () => f.server.walk(f.root, "dead", owner));

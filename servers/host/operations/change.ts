@@ -5,7 +5,7 @@ import { writeFlags } from "../inodes/flags.ts";
 import type { Handle } from "../handle.ts";
 import { EMPTY } from "../libc/cstring.ts";
 import { stat } from "../libc/statx.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 import type { Tree } from "../tree.ts";
 
 /** -1 for chown(2): leave this one. */
@@ -21,9 +21,9 @@ interface Changed {
  * Changes attributes, all or none. Truncation cannot be undone, so it comes after every step that may fail;
  * the owner comes before the mode, because chown(2) takes setuid and setgid away.
  */
-export function setattr(tree: Tree, place: Place, change: Change, handle: Handle | undefined): void {
-  const { inode } = place;
-  const path = tree.pathOf(place);
+export function setattr(tree: Tree, dentry: Dentry, change: Change, handle: Handle | undefined): void {
+  const { inode } = dentry;
+  const path = tree.pathOf(dentry);
   if (change.mode !== undefined && inode.isSymlink) {
     throw new NineError("EOPNOTSUPP", `${path} is a symbolic link, which has no mode of its own`);
   }
@@ -39,9 +39,9 @@ export function setattr(tree: Tree, place: Place, change: Change, handle: Handle
   }
   // An open file is changed by its own descriptor, which spares finding it and the way through /proc.
   const open = handle?.kind === "regular" && handle.fd >= 0 ? handle : undefined;
-  const file = { fd: open?.fd ?? tree.descriptors.of(place), isOpen: open !== undefined };
+  const file = { fd: open?.fd ?? tree.descriptors.of(dentry), isOpen: open !== undefined };
   const { fd } = file;
-  tree.look(place, open);
+  tree.look(dentry, open);
   const undo: (() => void)[] = [];
   try {
     if (change.uid !== undefined || change.gid !== undefined) {
@@ -51,7 +51,7 @@ export function setattr(tree: Tree, place: Place, change: Change, handle: Handle
         chown(fd, uid, gid, path);
         if (!inode.isSymlink) tree.chmod(fd, mode & 0o7777);
       });
-      tree.look(place, open);
+      tree.look(dentry, open);
     }
     // Skips chmod to the same mode if an explicit mtime is set too, which needs the same right and also moves
     // ctime.
@@ -70,7 +70,7 @@ export function setattr(tree: Tree, place: Place, change: Change, handle: Handle
         writeFlags(fd, before, path);
       });
       inode.flags = change.flags!;
-      if (!place.isRoot) tree.listings.drop(place.parent.inode.path);
+      if (!dentry.isRoot) tree.listings.drop(dentry.parent.inode.path);
     }
     const setsTimes = change.atime !== undefined || change.mtime !== undefined;
     if (setsTimes) {
@@ -80,7 +80,7 @@ export function setattr(tree: Tree, place: Place, change: Change, handle: Handle
       undo.push(() => utimens(tree, file, atime, mtime, path));
     }
     if (change.size !== undefined) {
-      cut(tree, place, change.size, handle);
+      cut(tree, dentry, change.size, handle);
       inode.changed();
       // Truncation set the mtime, and may have cleared setuid and setgid.
       if (setsTimes) utimens(tree, file, change.atime, change.mtime, path);
@@ -98,7 +98,7 @@ export function setattr(tree: Tree, place: Place, change: Change, handle: Handle
     }
     throw error;
   }
-  tree.look(place, handle);
+  tree.look(dentry, handle);
 }
 
 function uidOf(tree: Tree, user: Principal | undefined): number {
@@ -156,14 +156,14 @@ function put(at: number, time: Timestamp | "now" | undefined): void {
   times[at + 1] = BigInt(isTime ? time.nsec : time === "now" ? UTIME_NOW : UTIME_OMIT);
 }
 
-function cut(tree: Tree, place: Place, size: number, handle: Handle | undefined): void {
+function cut(tree: Tree, dentry: Dentry, size: number, handle: Handle | undefined): void {
   const isWritable = handle?.kind === "regular" && canWrite(handle.flags) && handle.fd >= 0;
-  const fd = isWritable ? handle.fd : tree.openAnew(place, O.WRONLY);
+  const fd = isWritable ? handle.fd : tree.openAnew(dentry, O.WRONLY);
   let result;
   do result = c.ftruncate(fd, size); while (interrupted(result));
   const number = result < 0 ? errno() : 0;
   if (!isWritable) c.close(fd);
-  if (number !== 0) throw failure(number, `Truncate ${tree.pathOf(place)} to ${size} bytes`);
+  if (number !== 0) throw failure(number, `Truncate ${tree.pathOf(dentry)} to ${size} bytes`);
 }
 
 function shown(id: number): string {

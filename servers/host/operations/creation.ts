@@ -7,18 +7,18 @@ import { Handle } from "../handle.ts";
 import { component, EMPTY, path } from "../libc/cstring.ts";
 import { stat, statAt, statFd } from "../libc/statx.ts";
 import { keep, systemFlags } from "./open.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 import type { Tree } from "../tree.ts";
 
 /** Makes a regular file and opens it. */
 export function create(
   tree: Tree,
-  dir: Place,
+  dir: Dentry,
   name: string,
   what: Creation,
   flags: number,
   call: RequestContext,
-): Created<Place, Handle> {
+): Created<Dentry, Handle> {
   const dirfd = tree.directory(dir);
   const gid = groupOf(tree, what, call);
   // O_EXCL follows no symlink by itself, and 9pfuse refuses O_NOFOLLOW for a new file.
@@ -28,8 +28,8 @@ export function create(
   try {
     fd = tree.descriptors.lower(fd, call.user);
     endow(tree, { dir, dirfd, name, fd }, what, gid, call);
-    const place = settle(tree, dir, dirfd, name, what.flags ?? 0);
-    return { node: place, handle: keep(tree, new Handle(fd, flags, "regular", true)) };
+    const dentry = settle(tree, dir, dirfd, name, what.flags ?? 0);
+    return { node: dentry, handle: keep(tree, new Handle(fd, flags, "regular", true)) };
   } catch (error) {
     retract(dirfd, name, fd);
     c.close(fd);
@@ -38,7 +38,7 @@ export function create(
 }
 
 /** Makes a directory, symlink, device, fifo or socket. */
-export function make(tree: Tree, dir: Place, name: string, what: Creation, call: RequestContext): Place {
+export function make(tree: Tree, dir: Dentry, name: string, what: Creation, call: RequestContext): Dentry {
   const dirfd = tree.directory(dir);
   const type = what.mode & S.IFMT;
   const path = tree.pathOf(dir, name);
@@ -83,7 +83,7 @@ function makeName(dirfd: number, name: string, what: Creation, type: number): nu
 
 /** A file that was just made. `fd` may be O_PATH. */
 interface Made {
-  readonly dir: Place;
+  readonly dir: Dentry;
   readonly dirfd: number;
   readonly name: string;
   readonly fd: number;
@@ -144,11 +144,11 @@ function groupOf(tree: Tree, what: Creation, call: RequestContext): number | und
 }
 
 /** Registers the new file, which `stat` holds. */
-function settle(tree: Tree, dir: Place, dirfd: number, name: string, flags: number): Place {
+function settle(tree: Tree, dir: Dentry, dirfd: number, name: string, flags: number): Dentry {
   const before = dir.children?.get(name);
-  if (before !== undefined) tree.places.detach(before);
+  if (before !== undefined) tree.dentries.detach(before);
   tree.listings.drop(dir.inode.path);
-  return tree.places.add(dir, name, tree.inodes.intern(dirfd, component(name), flags));
+  return tree.dentries.add(dir, name, tree.inodes.intern(dirfd, component(name), flags));
 }
 
 /** Removes a half-created file, unless another file has taken its name. */

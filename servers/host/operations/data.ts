@@ -3,37 +3,37 @@ import type { MaybePromise, RequestContext } from "../../../9p/mod.ts";
 import { c, errno, F_DUPFD_CLOEXEC, failure, OPEN } from "../../../os/libc/mod.ts";
 import type { Handle } from "../handle.ts";
 import { stat, statFd } from "../libc/statx.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 import { descriptorOf, isHungUp, WaitQueue } from "../stream.ts";
 import type { Tree } from "../tree.ts";
 
 /** Reads at once from files; from streams, as soon as they have something. */
 export function read(
   tree: Tree,
-  place: Place,
+  dentry: Dentry,
   handle: Handle,
   offset: number,
   into: Uint8Array,
   call: RequestContext,
 ): number | Promise<Uint8Array> {
   if (handle.kind === "directory") {
-    throw new NineError("EISDIR", `${tree.pathOf(place)} is a directory; list it`);
+    throw new NineError("EISDIR", `${tree.pathOf(dentry)} is a directory; list it`);
   }
   if (into.length === 0) return 0;
   // Reads are served in arrival order.
   if (handle.reads === undefined || handle.reads.isEmpty) {
-    const size = readOnce(tree, place, handle, offset, into as Uint8Array<ArrayBuffer>);
+    const size = readOnce(tree, dentry, handle, offset, into as Uint8Array<ArrayBuffer>);
     if (size !== undefined) return size;
   }
   if ((handle.flags & O.NONBLOCK) !== 0) {
     throw new NineError(
       "EAGAIN",
-      `${tree.pathOf(place)} has nothing to read now, and was opened with O_NONBLOCK`,
+      `${tree.pathOf(dentry)} has nothing to read now, and was opened with O_NONBLOCK`,
     );
   }
   const wanted = Math.min(into.length, waited.length);
   return (handle.reads ??= new WaitQueue()).wait(() => {
-    const size = readOnce(tree, place, handle, offset, waited.subarray(0, wanted));
+    const size = readOnce(tree, dentry, handle, offset, waited.subarray(0, wanted));
     return size === undefined ? undefined : waited.slice(0, size);
   }, call);
 }
@@ -44,23 +44,23 @@ const waited = new Uint8Array(64 * 1024);
 /** Writes what the file takes: all, or less where it is full. */
 export function write(
   tree: Tree,
-  place: Place,
+  dentry: Dentry,
   handle: Handle,
   offset: number,
   data: Uint8Array,
   call: RequestContext,
 ): MaybePromise<number> {
   if (data.length === 0) return 0;
-  if (handle.clearSetid) clearSetid(tree, place, handle);
+  if (handle.clearSetid) clearSetid(tree, dentry, handle);
   if (handle.writes === undefined || handle.writes.isEmpty) {
-    const size = writeOnce(tree, place, handle, offset, data as Uint8Array<ArrayBuffer>);
+    const size = writeOnce(tree, dentry, handle, offset, data as Uint8Array<ArrayBuffer>);
     if (size !== undefined) return size;
   }
   if ((handle.flags & O.NONBLOCK) !== 0) {
-    throw new NineError("EAGAIN", `${tree.pathOf(place)} is full now, and was opened with O_NONBLOCK`);
+    throw new NineError("EAGAIN", `${tree.pathOf(dentry)} is full now, and was opened with O_NONBLOCK`);
   }
   const own = data.slice();
-  return (handle.writes ??= new WaitQueue()).wait(() => writeOnce(tree, place, handle, offset, own), call);
+  return (handle.writes ??= new WaitQueue()).wait(() => writeOnce(tree, dentry, handle, offset, own), call);
 }
 
 /**
@@ -69,14 +69,14 @@ export function write(
  */
 export async function fsync(
   tree: Tree,
-  place: Place,
+  dentry: Dentry,
   handle: Handle | undefined,
   dataOnly: boolean,
 ): Promise<void> {
-  const fd = durable(tree, place, handle);
-  const path = tree.pathOf(place);
+  const fd = durable(tree, dentry, handle);
+  const path = tree.pathOf(dentry);
   try {
-    const name = handle === undefined && place.inode.isDir ? "syncfs" : dataOnly ? "fdatasync" : "fsync";
+    const name = handle === undefined && dentry.inode.isDir ? "syncfs" : dataOnly ? "fdatasync" : "fsync";
     if (await c[`${name}InThread`](fd) < 0) {
       throw new NineError("EIO", `Make ${path} durable: ${name} failed`);
     }
@@ -89,25 +89,25 @@ export async function fsync(
  * A descriptor of our own to make durable, as the client may close its file meanwhile: the handle's, or of the file,
  * or, for what has no content of its own (symlinks, fifos, devices, sockets), of the directory that holds it.
  */
-function durable(tree: Tree, place: Place, handle: Handle | undefined): number {
+function durable(tree: Tree, dentry: Dentry, handle: Handle | undefined): number {
   if (handle !== undefined && handle.fd >= 0 && handle.kind !== "stream") {
     const fd = c.fcntl(handle.fd, F_DUPFD_CLOEXEC, 0);
-    if (fd < 0) throw failure(errno(), `Make ${tree.pathOf(place)} durable`);
+    if (fd < 0) throw failure(errno(), `Make ${tree.pathOf(dentry)} durable`);
     return fd;
   }
-  const { type } = place.inode;
-  if (type !== S.IFREG && type !== S.IFDIR) return tree.openAnew(place.parent, OPEN.DIRECTORY);
+  const { type } = dentry.inode;
+  if (type !== S.IFREG && type !== S.IFDIR) return tree.openAnew(dentry.parent, OPEN.DIRECTORY);
   try {
-    return tree.openAnew(place, O.RDONLY);
+    return tree.openAnew(dentry, O.RDONLY);
   } catch (error) {
     if (type === S.IFDIR || !(error instanceof NineError) || error.errno !== Errno.EACCES) throw error;
-    return tree.openAnew(place, O.WRONLY);
+    return tree.openAnew(dentry, O.WRONLY);
   }
 }
 
 function readOnce(
   tree: Tree,
-  place: Place,
+  dentry: Dentry,
   handle: Handle,
   offset: number,
   into: Uint8Array<ArrayBuffer>,
@@ -118,18 +118,18 @@ function readOnce(
       ? c.read(fd, into, into.length)
       : c.pread(fd, into, into.length, offset);
     if (size > 0) return size;
-    if (size === 0) return place.inode.type === S.IFIFO && !isHungUp(fd) ? undefined : 0;
+    if (size === 0) return dentry.inode.type === S.IFIFO && !isHungUp(fd) ? undefined : 0;
     const number = errno();
     if (number === Errno.EINTR) continue;
     if (number === Errno.EAGAIN) return undefined;
     if (number === Errno.ESPIPE && handle.seekable) handle.seekable = false;
-    else throw failure(number, `Read ${into.length} bytes at ${offset} of ${tree.pathOf(place)}`);
+    else throw failure(number, `Read ${into.length} bytes at ${offset} of ${tree.pathOf(dentry)}`);
   }
 }
 
 function writeOnce(
   tree: Tree,
-  place: Place,
+  dentry: Dentry,
   handle: Handle,
   offset: number,
   data: Uint8Array<ArrayBuffer>,
@@ -140,21 +140,21 @@ function writeOnce(
       ? c.write(fd, data, data.length)
       : c.pwrite(fd, data, data.length, offset);
     if (size >= 0) {
-      place.inode.changed();
+      dentry.inode.changed();
       return size;
     }
     const number = errno();
     if (number === Errno.EINTR) continue;
     if (number === Errno.EAGAIN) return undefined;
     if (number === Errno.ESPIPE && handle.seekable) handle.seekable = false;
-    else throw failure(number, `Write ${data.length} bytes at ${offset} of ${tree.pathOf(place)}`);
+    else throw failure(number, `Write ${data.length} bytes at ${offset} of ${tree.pathOf(dentry)}`);
   }
 }
 
 /** Clears setuid and setgid, as the kernel does when an unprivileged user writes. The node's process may be privileged. */
-function clearSetid(tree: Tree, place: Place, handle: Handle): void {
+function clearSetid(tree: Tree, dentry: Dentry, handle: Handle): void {
   handle.clearSetid = false;
   if (!statFd(handle.fd) || c.fchmod(handle.fd, stat.mode & 0o7777 & ~(S.ISUID | S.ISGID)) < 0) {
-    throw failure(errno(), `Take setuid and setgid from ${tree.pathOf(place)} before writing to it`);
+    throw failure(errno(), `Take setuid and setgid from ${tree.pathOf(dentry)} before writing to it`);
   }
 }

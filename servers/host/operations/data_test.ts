@@ -3,7 +3,7 @@ import { type Entry, O, Qt, S } from "../../../9p/mod.ts";
 import { DEVICES, MOUNTS } from "../../../tests/support/privileges.ts";
 import { skipUnless } from "../../../tests/support/skip.ts";
 import { callOf, fails, Fixture, owner, run } from "../testing/fixture.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 import { sleep } from "../../../tests/support/process.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -11,50 +11,50 @@ const text = (data: Uint8Array) => new TextDecoder().decode(data);
 
 Deno.test("read and write go to the offset, into the middle of a larger buffer", () => {
   using f = new Fixture();
-  const place = f.create(f.root, "file");
-  const handle = f.open(place, O.RDWR);
-  assert.equal(f.server.write(place, handle, 3, bytes("hello"), owner), 5);
+  const dentry = f.create(f.root, "file");
+  const handle = f.open(dentry, O.RDWR);
+  assert.equal(f.server.write(dentry, handle, 3, bytes("hello"), owner), 5);
   const big = new Uint8Array(100).fill(0x2e);
-  assert.equal(f.server.read(place, handle, 0, big.subarray(11, 61), owner), 8);
+  assert.equal(f.server.read(dentry, handle, 0, big.subarray(11, 61), owner), 8);
   assert.equal(text(big.subarray(10, 20)), ".\0\0\0hello.");
-  assert.equal(f.server.read(place, handle, 8, big, owner), 0);
-  assert.equal(f.server.read(place, handle, 2 ** 52, big, owner), 0);
-  assert.equal(f.server.read(place, handle, 0, new Uint8Array(0), owner), 0);
-  assert.equal(f.server.write(place, handle, 5_000_000_000, bytes("far"), owner), 3);
-  assert.equal(f.server.read(place, handle, 5_000_000_001, big, owner), 2);
-  assert.equal((f.server.getattr(place, undefined, owner) as { size: number }).size, 5_000_000_003);
-  f.close(place, handle);
-  fails("EBADF", () => f.server.read(place, handle, 0, big, owner));
-  fails("EBADF", () => f.server.read(place, f.open(place, O.WRONLY), 0, big, owner));
-  fails("EBADF", () => f.server.write(place, f.open(place, O.RDONLY), 0, big, owner));
+  assert.equal(f.server.read(dentry, handle, 8, big, owner), 0);
+  assert.equal(f.server.read(dentry, handle, 2 ** 52, big, owner), 0);
+  assert.equal(f.server.read(dentry, handle, 0, new Uint8Array(0), owner), 0);
+  assert.equal(f.server.write(dentry, handle, 5_000_000_000, bytes("far"), owner), 3);
+  assert.equal(f.server.read(dentry, handle, 5_000_000_001, big, owner), 2);
+  assert.equal((f.server.getattr(dentry, undefined, owner) as { size: number }).size, 5_000_000_003);
+  f.close(dentry, handle);
+  fails("EBADF", () => f.server.read(dentry, handle, 0, big, owner));
+  fails("EBADF", () => f.server.read(dentry, f.open(dentry, O.WRONLY), 0, big, owner));
+  fails("EBADF", () => f.server.write(dentry, f.open(dentry, O.RDONLY), 0, big, owner));
   fails("EISDIR", () => f.open(f.root, O.RDWR));
   fails("EISDIR", () => f.server.read(f.root, f.open(f.root, 0), 0, big, owner));
 });
 
 Deno.test("R19 the version changes with each of 1000 writes, and with those of other programs", () => {
   using f = new Fixture({ placesMax: 1 });
-  const place = f.create(f.root, "file");
-  const handle = f.open(place, O.RDWR);
-  const seen = new Set([f.server.qid(place).version]);
-  let last = f.server.qid(place).version;
+  const dentry = f.create(f.root, "file");
+  const handle = f.open(dentry, O.RDWR);
+  const seen = new Set([f.server.qid(dentry).version]);
+  let last = f.server.qid(dentry).version;
   for (let i = 0; i < 1000; i++) {
-    f.server.write(place, handle, 0, bytes("x"), owner);
-    const { version } = f.server.qid(place);
+    f.server.write(dentry, handle, 0, bytes("x"), owner);
+    const { version } = f.server.qid(dentry);
     assert.ok(version > last, `${version} after ${last}`);
     last = version;
     seen.add(version);
   }
   assert.equal(seen.size, 1001);
-  f.close(place, handle);
-  const { qid } = f.server.getattr(place, undefined, owner) as { qid: { version: number } };
+  f.close(dentry, handle);
+  const { qid } = f.server.getattr(dentry, undefined, owner) as { qid: { version: number } };
   assert.ok(qid.version > last);
   // It stays when nothing happens, also while nobody knows the file.
-  assert.equal(f.server.qid(place).version, qid.version);
-  f.drop(place);
+  assert.equal(f.server.qid(dentry).version, qid.version);
+  f.drop(dentry);
   f.drop(f.create(f.root, "other 1"));
   f.drop(f.create(f.root, "other 2"));
   const again = f.walk("file");
-  assert.notEqual(again, place);
+  assert.notEqual(again, dentry);
   assert.equal(f.server.qid(again).version, qid.version);
   Deno.writeTextFileSync(f.at("file"), "by another program");
   f.server.getattr(again, undefined, owner);
@@ -63,13 +63,13 @@ Deno.test("R19 the version changes with each of 1000 writes, and with those of o
 
 Deno.test("open truncates and appends as asked, and as the file's flags say", () => {
   using f = new Fixture();
-  const place = f.create(f.root, "file", "content");
-  f.close(place, f.open(place, O.WRONLY | O.TRUNC));
-  assert.equal(f.read(place), "");
-  const appending = f.open(place, O.WRONLY | O.APPEND);
-  f.server.write(place, appending, 0, bytes("one"), owner);
-  f.server.write(place, appending, 0, bytes("two"), owner);
-  assert.equal(f.read(place), "onetwo");
+  const dentry = f.create(f.root, "file", "content");
+  f.close(dentry, f.open(dentry, O.WRONLY | O.TRUNC));
+  assert.equal(f.read(dentry), "");
+  const appending = f.open(dentry, O.WRONLY | O.APPEND);
+  f.server.write(dentry, appending, 0, bytes("one"), owner);
+  f.server.write(dentry, appending, 0, bytes("two"), owner);
+  assert.equal(f.read(dentry), "onetwo");
   const log = f.create(f.root, "log", "a", { flags: Qt.APPEND | Qt.TMP });
   assert.equal(f.server.qid(log).type, Qt.APPEND | Qt.TMP);
   const handle = f.open(log, O.WRONLY | O.TRUNC);
@@ -80,32 +80,32 @@ Deno.test("open truncates and appends as asked, and as the file's flags say", ()
   f.server.setattr(log, { flags: 0 }, undefined, owner);
   assert.equal(f.server.qid(log).type, 0);
   f.close(log, handle);
-  f.close(place, appending);
+  f.close(dentry, appending);
 });
 
 Deno.test("a write by a claimed user who is not the file's owner takes setuid away", () => {
   using f = new Fixture();
-  const place = f.create(f.root, "file", "", { mode: S.IFREG | 0o4777 });
-  const mode = () => (f.server.getattr(place, undefined, owner) as { mode: number }).mode & 0o7777;
-  const byOwner = f.open(place, O.WRONLY);
-  f.server.write(place, byOwner, 0, bytes("x"), owner);
-  f.server.setattr(place, { mode: 0o4777 }, undefined, owner);
+  const dentry = f.create(f.root, "file", "", { mode: S.IFREG | 0o4777 });
+  const mode = () => (f.server.getattr(dentry, undefined, owner) as { mode: number }).mode & 0o7777;
+  const byOwner = f.open(dentry, O.WRONLY);
+  f.server.write(dentry, byOwner, 0, bytes("x"), owner);
+  f.server.setattr(dentry, { mode: 0o4777 }, undefined, owner);
   assert.equal(mode(), 0o4777);
   const mallory = callOf("claimed", "mallory");
-  const handle = f.server.open(place, O.WRONLY, mallory) as typeof byOwner;
+  const handle = f.server.open(dentry, O.WRONLY, mallory) as typeof byOwner;
   assert.equal(mode(), 0o4777);
-  f.server.write(place, handle, 0, bytes("x"), mallory);
+  f.server.write(dentry, handle, 0, bytes("x"), mallory);
   assert.equal(mode(), 0o777);
 });
 
 Deno.test("R43 fsync answers for files, directories and what has no content", async () => {
   using f = new Fixture();
-  const place = f.create(f.root, "file", "content");
-  const handle = f.open(place, O.RDWR);
-  const pending = f.server.fsync(place, handle, true, owner);
-  f.close(place, handle);
+  const dentry = f.create(f.root, "file", "content");
+  const handle = f.open(dentry, O.RDWR);
+  const pending = f.server.fsync(dentry, handle, true, owner);
+  f.close(dentry, handle);
   await pending;
-  await f.server.fsync(place, undefined, false, owner);
+  await f.server.fsync(dentry, undefined, false, owner);
   await f.server.fsync(f.root, undefined, false, owner);
   Deno.symlinkSync("x", f.at("link"));
   await f.server.fsync(f.walk("link"), undefined, false, owner);
@@ -119,7 +119,12 @@ Deno.test("sync answers once the whole folder is durable", async () => {
 
 Deno.test("R20 a fifo has version 0, in a walk and in a listing", () => {
   using f = new Fixture();
-  const fifo = f.server.make(f.root, "fifo", { mode: S.IFIFO | 0o644, uid: owner.user.name }, owner) as Place;
+  const fifo = f.server.make(
+    f.root,
+    "fifo",
+    { mode: S.IFIFO | 0o644, uid: owner.user.name },
+    owner,
+  ) as Dentry;
   assert.equal(f.server.qid(fifo).version, 0);
   const handle = f.open(f.root, O.RDONLY);
   const [entry] = f.server.list(f.root, handle, 0, 10, true, owner) as Entry[];
@@ -258,16 +263,16 @@ Deno.test("a full disk takes part of a write, then gives ENOSPC", (t) => {
   assert.equal(run("mount", "-t", "tmpfs", "-o", "size=64k", "tmpfs", f.at("tiny")).code, 0);
   try {
     const tiny = f.walk("tiny");
-    const place = f.create(tiny, "file");
-    const handle = f.open(place, O.RDWR);
-    assert.equal(f.server.write(place, handle, 0, new Uint8Array(100_000), owner), 65536);
-    fails("ENOSPC", () => f.server.write(place, handle, 65536, new Uint8Array(1), owner));
-    f.close(place, handle);
+    const dentry = f.create(tiny, "file");
+    const handle = f.open(dentry, O.RDWR);
+    assert.equal(f.server.write(dentry, handle, 0, new Uint8Array(100_000), owner), 65536);
+    fails("ENOSPC", () => f.server.write(dentry, handle, 65536, new Uint8Array(1), owner));
+    f.close(dentry, handle);
     const statfs = f.server.statfs(tiny, owner) as { blocks: number; bfree: number; bsize: number };
     assert.deepEqual([statfs.blocks * statfs.bsize, statfs.bfree], [65536, 0]);
-    fails("EXDEV", () => f.server.rename(place, f.root, "file", false, owner));
-    fails("EXDEV", () => f.server.link(place, f.root, "file", owner));
-    f.drop(place);
+    fails("EXDEV", () => f.server.rename(dentry, f.root, "file", false, owner));
+    fails("EXDEV", () => f.server.link(dentry, f.root, "file", owner));
+    f.drop(dentry);
     f.drop(tiny);
     f.server.remove(f.walk("tiny/file"), owner);
   } finally {

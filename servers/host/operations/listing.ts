@@ -7,7 +7,7 @@ import type { Handle } from "../handle.ts";
 import { DIRENTS, eachDirent } from "../libc/dirent.ts";
 import { stat, statAt, statFd } from "../libc/statx.ts";
 import { component } from "../libc/cstring.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 import type { Tree } from "../tree.ts";
 import { FAT_MAGICS } from "../inodes/device.ts";
 
@@ -116,37 +116,39 @@ export class Listings {
  */
 export function list(
   tree: Tree,
-  place: Place,
+  dentry: Dentry,
   handle: Handle,
   cookie: U64,
   max: number,
   withAttr: boolean,
 ): Entry[] {
-  if (handle.kind !== "directory") throw new NineError("ENOTDIR", `${tree.pathOf(place)} is not a directory`);
+  if (handle.kind !== "directory") {
+    throw new NineError("ENOTDIR", `${tree.pathOf(dentry)} is not a directory`);
+  }
   // A directory that was moved out of the folder is not served any longer.
-  if (!place.removed) tree.descriptors.of(place);
-  const cursor = cookie === 0 ? start(tree, place, handle) : resume(tree, place, handle, cookie);
+  if (!dentry.removed) tree.descriptors.of(dentry);
+  const cursor = cookie === 0 ? start(tree, dentry, handle) : resume(tree, dentry, handle, cookie);
   for (;;) {
     const { listing } = cursor;
     if (cursor.at >= listing.entries.length) {
-      if (listing.complete) return end(tree, place, handle);
-      readMore(tree, place, handle, cursor);
+      if (listing.complete) return end(tree, dentry, handle);
+      readMore(tree, dentry, handle, cursor);
       continue;
     }
     const entries = listing.entries.slice(cursor.at, cursor.at + Math.max(1, max));
     cursor.at += entries.length;
     if (!withAttr) return entries;
-    const filled = fill(tree, place, handle.fd, entries);
+    const filled = fill(tree, dentry, handle.fd, entries);
     if (filled.length > 0) return filled;
   }
 }
 
 /** After the last entry, reports the names that cannot be shown. They are never left out silently. */
-function end(tree: Tree, place: Place, { unnamed }: Handle): [] {
+function end(tree: Tree, dentry: Dentry, { unnamed }: Handle): [] {
   if (unnamed.length === 0) return [];
   throw new NineError(
     "ENAMETOOLONG",
-    `${tree.pathOf(place)} has names that take more than 255 bytes as text: ${
+    `${tree.pathOf(dentry)} has names that take more than 255 bytes as text: ${
       unnamed.slice(0, 10).join(", ")
     }${unnamed.length > 10 ? " …" : ""}; rename them on the machine`,
   );
@@ -158,25 +160,26 @@ export function endListing(tree: Tree, handle: Handle): void {
   handle.cursor = undefined;
 }
 
-function start(tree: Tree, place: Place, handle: Handle): Cursor {
+function start(tree: Tree, dentry: Dentry, handle: Handle): Cursor {
   endListing(tree, handle);
-  if (!statFd(handle.fd)) throw failure(errno(), `Look at ${tree.pathOf(place)}`);
+  if (!statFd(handle.fd)) throw failure(errno(), `Look at ${tree.pathOf(dentry)}`);
   // Another folder has taken the root's path since it was opened.
-  if (place.isRoot && !place.inode.isLastStat()) throw stale(place);
-  const cached = tree.listings.get(place.inode.path);
+  if (dentry.isRoot && !dentry.inode.isLastStat()) throw stale(dentry);
+  const cached = tree.listings.get(dentry.inode.path);
   handle.unnamed = cached?.unnamed ?? [];
   if (cached !== undefined) return handle.cursor = { listing: cached, at: 0, isCacheable: false };
   const listing = new Listing(true);
   // Waiting does not make the time of a directory on FAT reliable: its root has none, and cameras add files without changing
   // it. The same goes for the cloud storage behind many FUSE mounts.
-  const isCacheable = !isCoarse(stat) && !FAT_MAGICS.includes(place.inode.device.magic) && racyMs(stat) === 0;
-  if (handle.wasListed && place.inode.device.magic === FUSE_SUPER_MAGIC && !place.removed) {
-    reopen(tree, place, handle);
-  } else seek(tree, place, handle, 0);
+  const isCacheable = !isCoarse(stat) && !FAT_MAGICS.includes(dentry.inode.device.magic) &&
+    racyMs(stat) === 0;
+  if (handle.wasListed && dentry.inode.device.magic === FUSE_SUPER_MAGIC && !dentry.removed) {
+    reopen(tree, dentry, handle);
+  } else seek(tree, dentry, handle, 0);
   return handle.cursor = { listing, at: 0, isCacheable };
 }
 
-function resume(tree: Tree, place: Place, handle: Handle, cookie: U64): Cursor {
+function resume(tree: Tree, dentry: Dentry, handle: Handle, cookie: U64): Cursor {
   const cursor = handle.cursor;
   if (cursor !== undefined && !cursor.listing.dead) {
     const { entries } = cursor.listing;
@@ -188,46 +191,46 @@ function resume(tree: Tree, place: Place, handle: Handle, cookie: U64): Cursor {
     }
   }
   endListing(tree, handle);
-  seek(tree, place, handle, cookie);
+  seek(tree, dentry, handle, cookie);
   return handle.cursor = { listing: new Listing(false), at: 0, isCacheable: false };
 }
 
 /** Goes back to the start. On sshfs, a rewound directory reads as empty, and its cache then shows that to every program. */
-function reopen(tree: Tree, place: Place, handle: Handle): void {
+function reopen(tree: Tree, dentry: Dentry, handle: Handle): void {
   const fd = tree.reopen(handle.fd, OPEN.DIRECTORY);
   const isReplaced = fd >= 0 && c.dup3(fd, handle.fd, OPEN.CLOEXEC) >= 0;
   const number = errno();
   if (fd >= 0) c.close(fd);
-  if (!isReplaced) throw failure(number, `List ${tree.pathOf(place)} again`);
+  if (!isReplaced) throw failure(number, `List ${tree.pathOf(dentry)} again`);
 }
 
-function seek(tree: Tree, place: Place, handle: Handle, cookie: U64): void {
+function seek(tree: Tree, dentry: Dentry, handle: Handle, cookie: U64): void {
   if (c.lseek(handle.fd, cookie, SEEK_SET) < 0) {
-    throw failure(errno(), `Go to cookie ${cookie} of ${tree.pathOf(place)}`);
+    throw failure(errno(), `Go to cookie ${cookie} of ${tree.pathOf(dentry)}`);
   }
 }
 
 /** Reads the next piece of the directory into the cursor's listing, which may then be complete. */
-function readMore(tree: Tree, place: Place, handle: Handle, cursor: Cursor): void {
+function readMore(tree: Tree, dentry: Dentry, handle: Handle, cursor: Cursor): void {
   handle.wasListed = true;
   let length;
   do length = c.getdents64(SYS.getdents64, handle.fd, DIRENTS, DIRENTS.length); while (interrupted(length));
   if (length < 0) {
     const number = errno();
     // Listing a directory that was removed while open fails.
-    if (place.removed) length = 0;
-    else throw failure(number, `List ${tree.pathOf(place)}`);
+    if (dentry.removed) length = 0;
+    else throw failure(number, `List ${tree.pathOf(dentry)}`);
   }
   const { listing } = cursor;
-  if (length === 0) return complete(tree, place, handle, cursor);
+  if (length === 0) return complete(tree, dentry, handle, cursor);
 
   const entries: Entry[] = [];
-  const { number: dev } = place.inode.device;
+  const { number: dev } = dentry.inode.device;
   eachDirent(length, (record) => {
     const { name } = record;
-    if (name === undefined) return leaveOut(tree, place, handle, record.nameAt);
+    if (name === undefined) return leaveOut(tree, dentry, handle, record.nameAt);
     const child = component(name);
-    const isLookedAt = tree.problemAt(place, name) === undefined;
+    const isLookedAt = tree.problemAt(dentry, name) === undefined;
     if (isLookedAt && statAt(handle.fd, child)) {
       const qid = tree.inodes.qid(handle.fd, child, false);
       entries.push({ name, qid, cookie: record.next, mode: stat.mode & S.IFMT });
@@ -256,7 +259,7 @@ function readMore(tree: Tree, place: Place, handle: Handle, cursor: Cursor): voi
   handle.cursor = cursor;
 }
 
-function leaveOut(tree: Tree, place: Place, handle: Handle, at: number): void {
+function leaveOut(tree: Tree, dentry: Dentry, handle: Handle, at: number): void {
   // A client that goes back to a cookie reads it again.
   const bytes = DIRENTS.subarray(at, DIRENTS.indexOf(0, at));
   // Enough bytes to recognise the name.
@@ -267,26 +270,26 @@ function leaveOut(tree: Tree, place: Place, handle: Handle, at: number): void {
   if (handle.unnamed.length < UNNAMED_MAX && !handle.unnamed.includes(name)) {
     handle.unnamed = [...handle.unnamed, name];
   }
-  tree.onHidden?.(tree.pathOf(place));
+  tree.onHidden?.(tree.pathOf(dentry));
 }
 
-function complete(tree: Tree, place: Place, handle: Handle, cursor: Cursor): void {
+function complete(tree: Tree, dentry: Dentry, handle: Handle, cursor: Cursor): void {
   const { listing } = cursor;
   listing.complete = true;
   listing.unnamed = handle.unnamed;
-  if (!listing.whole || place.removed || !cursor.isCacheable) return;
+  if (!listing.whole || dentry.removed || !cursor.isCacheable) return;
   if (!statFd(handle.fd) || !listing.isCurrent()) return;
   tree.listings.unreserve(listing);
-  tree.listings.add(place.inode.path, listing);
+  tree.listings.add(dentry.inode.path, listing);
 }
 
 /** Adds current attributes and drops entries that are gone. An entry whose stat fails shows only its type. */
-function fill(tree: Tree, place: Place, dirfd: number, entries: Entry[]): Entry[] {
+function fill(tree: Tree, dentry: Dentry, dirfd: number, entries: Entry[]): Entry[] {
   const filled: Entry[] = [];
   for (const entry of entries) {
     const { name, cookie } = entry;
     const child = component(name);
-    const isLookedAt = tree.problemAt(place, name) === undefined;
+    const isLookedAt = tree.problemAt(dentry, name) === undefined;
     if (isLookedAt && statAt(dirfd, child)) {
       const qid = tree.inodes.qid(dirfd, child, true);
       const attr: Attr = tree.attr(qid);

@@ -3,10 +3,10 @@ import { type Entry, Qt, type U64 } from "../../../9p/mod.ts";
 import { skipUnless } from "../../../tests/support/skip.ts";
 import { fails, Fixture, isRoot, owner, run } from "../testing/fixture.ts";
 import type { Handle } from "../handle.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 import { sleep } from "../../../tests/support/process.ts";
 
-function list(f: Fixture, dir: Place, max?: number, withAttr?: boolean, handle?: Handle): Entry[] {
+function list(f: Fixture, dir: Dentry, max?: number, withAttr?: boolean, handle?: Handle): Entry[] {
   const open = handle ?? f.open(dir, 0);
   const all: Entry[] = [];
   for (let cookie: U64 = 0;; cookie = all.at(-1)!.cookie) {
@@ -34,9 +34,9 @@ Deno.test("list gives each entry once with the qid that a walk gives, cached or 
     for (const withAttr of [false, true]) assert.deepEqual(names(list(f, f.root, max, withAttr)), expected);
   }
   for (const entry of list(f, f.root, 1000, true)) {
-    const place = f.server.walk(f.root, entry.name, owner) as Place;
-    assert.deepEqual(entry.qid, f.server.qid(place));
-    assert.deepEqual(entry.attr, f.server.getattr(place, undefined, owner));
+    const dentry = f.server.walk(f.root, entry.name, owner) as Dentry;
+    assert.deepEqual(entry.qid, f.server.qid(dentry));
+    assert.deepEqual(entry.attr, f.server.getattr(dentry, undefined, owner));
     assert.notEqual(entry.cookie, 0);
   }
   const types = new Map(list(f, f.root).map((entry) => [entry.name, entry.qid.type]));
@@ -102,9 +102,9 @@ Deno.test("a directory is emptied as rm -r does, and may be removed while it is 
     const entries = f.server.list(dir, handle, cookie, 60, false, owner) as Entry[];
     if (entries.length === 0) break;
     for (const { name } of entries) {
-      const place = f.walk(`dir/${name}`);
-      f.server.remove(place, owner);
-      f.drop(place);
+      const dentry = f.walk(`dir/${name}`);
+      f.server.remove(dentry, owner);
+      f.drop(dentry);
     }
     cookie = entries.at(-1)!.cookie;
   }

@@ -39,29 +39,29 @@ Deno.test("R19 a file that is removed and made again has another qid, 1000 times
   using f = new Fixture();
   const seen = new Set<unknown>();
   for (let i = 0; i < 1000; i++) {
-    const place = f.create(f.root, "again");
-    seen.add(f.server.qid(place).path);
+    const dentry = f.create(f.root, "again");
+    seen.add(f.server.qid(dentry).path);
     // What is listed and walked to is the same file with the same qid.
-    assert.equal(f.server.qid(f.walk("again")).path, f.server.qid(place).path);
-    f.server.remove(place, owner);
-    f.drop(place);
-    f.drop(place);
+    assert.equal(f.server.qid(f.walk("again")).path, f.server.qid(dentry).path);
+    f.server.remove(dentry, owner);
+    f.drop(dentry);
+    f.drop(dentry);
   }
   assert.equal(seen.size, 1000);
   for (let i = 0; i < 300; i++) {
-    const place = f.mkdir(f.root, "again");
-    seen.add(f.server.qid(place).path);
-    f.server.remove(place, owner);
-    f.drop(place);
+    const dentry = f.mkdir(f.root, "again");
+    seen.add(f.server.qid(dentry).path);
+    f.server.remove(dentry, owner);
+    f.drop(dentry);
   }
   assert.equal(seen.size, 1300);
   // Likewise when a rename takes the name away.
   f.drop(f.create(f.root, "target"));
   for (let i = 0; i < 300; i++) {
-    const place = f.create(f.root, "source");
-    seen.add(f.server.qid(place).path);
-    f.server.rename(place, f.root, "target", false, owner);
-    f.drop(place);
+    const dentry = f.create(f.root, "source");
+    seen.add(f.server.qid(dentry).path);
+    f.server.rename(dentry, f.root, "target", false, owner);
+    f.drop(dentry);
   }
   assert.equal(seen.size, 1600);
 });
@@ -69,15 +69,15 @@ Deno.test("R19 a file that is removed and made again has another qid, 1000 times
 Deno.test("R19 a qid survives forgetting the place, a rename and a second server", () => {
   using f = new Fixture({ placesMax: 4 });
   Deno.writeTextFileSync(f.at("file"), "x");
-  const place = f.walk("file");
-  const { path } = f.server.qid(place);
-  f.drop(place);
+  const dentry = f.walk("file");
+  const { path } = f.server.qid(dentry);
+  f.drop(dentry);
   for (let i = 0; i < 20; i++) {
     Deno.writeTextFileSync(f.at(`other${i}`), "");
     f.drop(f.walk(`other${i}`));
   }
   const again = f.walk("file");
-  assert.notEqual(again, place);
+  assert.notEqual(again, dentry);
   assert.equal(f.server.qid(again).path, path);
   f.server.rename(again, f.root, "new name", false, owner);
   assert.equal(f.server.qid(again).path, path);
@@ -86,33 +86,33 @@ Deno.test("R19 a qid survives forgetting the place, a rename and a second server
 
 Deno.test("R39 a removed file goes on for all who hold it, opened or not", () => {
   using f = new Fixture();
-  const place = f.create(f.root, "file", "content");
+  const dentry = f.create(f.root, "file", "content");
   const other = f.walk("file");
-  assert.equal(other, place);
-  const handle = f.open(place, 2);
-  f.server.remove(place, owner);
+  assert.equal(other, dentry);
+  const handle = f.open(dentry, 2);
+  f.server.remove(dentry, owner);
   f.drop(other);
   fails("ENOENT", () => f.server.walk(f.root, "file", owner));
-  fails("ENOENT", () => f.server.remove(place, owner));
-  fails("ENOENT", () => f.server.rename(place, f.root, "back", false, owner));
-  assert.equal((f.server.getattr(place, undefined, owner) as { nlink: number }).nlink, 0);
-  assert.equal(f.read(place), "content");
-  f.server.write(place, handle, 7, new TextEncoder().encode(" more"), owner);
-  f.server.setattr(place, { mode: 0o600, mtime: { sec: 5, nsec: 6 } }, undefined, owner);
-  f.server.setattr(place, { size: 9 }, undefined, owner);
-  const attr = f.server.getattr(place, handle, owner) as { mode: number; size: number };
+  fails("ENOENT", () => f.server.remove(dentry, owner));
+  fails("ENOENT", () => f.server.rename(dentry, f.root, "back", false, owner));
+  assert.equal((f.server.getattr(dentry, undefined, owner) as { nlink: number }).nlink, 0);
+  assert.equal(f.read(dentry), "content");
+  f.server.write(dentry, handle, 7, new TextEncoder().encode(" more"), owner);
+  f.server.setattr(dentry, { mode: 0o600, mtime: { sec: 5, nsec: 6 } }, undefined, owner);
+  f.server.setattr(dentry, { size: 9 }, undefined, owner);
+  const attr = f.server.getattr(dentry, handle, owner) as { mode: number; size: number };
   assert.equal(attr.mode, S.IFREG | 0o600);
   assert.equal(attr.size, 9);
-  assert.equal(f.read(place), "content m");
-  f.server.setxattr(place, "user.x", new Uint8Array([1]), 0, owner);
-  assert.deepEqual(f.server.getxattr(place, "user.x", owner), new Uint8Array([1]));
-  assert.equal(f.server.name(place), "file");
+  assert.equal(f.read(dentry), "content m");
+  f.server.setxattr(dentry, "user.x", new Uint8Array([1]), 0, owner);
+  assert.deepEqual(f.server.getxattr(dentry, "user.x", owner), new Uint8Array([1]));
+  assert.equal(f.server.name(dentry), "file");
   // A new file of that name is a different one.
   const next = f.create(f.root, "file", "new");
-  assert.notEqual(f.server.qid(next).path, f.server.qid(place).path);
-  assert.equal(f.read(place), "content m");
-  f.close(place, handle);
-  f.drop(place);
+  assert.notEqual(f.server.qid(next).path, f.server.qid(dentry).path);
+  assert.equal(f.read(dentry), "content m");
+  f.close(dentry, handle);
+  f.drop(dentry);
   assert.equal(f.read(next), "new");
 });
 

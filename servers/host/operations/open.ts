@@ -6,22 +6,22 @@ import { Handle } from "../handle.ts";
 import { component } from "../libc/cstring.ts";
 import { endListing } from "./listing.ts";
 import { stat, statFd } from "../libc/statx.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 import { WaitQueue } from "../stream.ts";
 import type { Tree } from "../tree.ts";
 
-/** Opens the place's file for a client. A fifo for writing waits for its reader, unless `flags` has NONBLOCK. */
-export function open(tree: Tree, place: Place, flags: number, call: RequestContext): MaybePromise<Handle> {
-  const { inode } = place;
-  if (inode.isDir) return openDirectory(tree, place, flags, call);
+/** Opens the dentry's file for a client. A fifo for writing waits for its reader, unless `flags` has NONBLOCK. */
+export function open(tree: Tree, dentry: Dentry, flags: number, call: RequestContext): MaybePromise<Handle> {
+  const { inode } = dentry;
+  if (inode.isDir) return openDirectory(tree, dentry, flags, call);
   if (inode.isSymlink) {
-    throw new NineError("ELOOP", `${tree.pathOf(place)} is a symbolic link; read it as one`);
+    throw new NineError("ELOOP", `${tree.pathOf(dentry)} is a symbolic link; read it as one`);
   }
-  const handle = attempt(tree, place, flags, call);
+  const handle = attempt(tree, dentry, flags, call);
   if (handle !== undefined) return handle;
   return new WaitQueue().wait(() => {
     tree.descriptors.begin();
-    return attempt(tree, place, flags, call);
+    return attempt(tree, dentry, flags, call);
   }, call);
 }
 
@@ -32,7 +32,7 @@ export function systemFlags(flags: number, qtFlags: number): number {
   return wanted | append | OPEN.NONBLOCK | OPEN.NOCTTY | OPEN.NOFOLLOW | OPEN.CLOEXEC;
 }
 
-export function closeHandle(tree: Tree, place: Place, handle: Handle): void {
+export function closeHandle(tree: Tree, dentry: Dentry, handle: Handle): void {
   if (handle.fd < 0) return;
   endListing(tree, handle);
   tree.handles.delete(handle);
@@ -40,39 +40,39 @@ export function closeHandle(tree: Tree, place: Place, handle: Handle): void {
   const fd = handle.fd;
   handle.fd = -1;
   // After EINTR Linux has closed the descriptor all the same.
-  if (c.close(fd) < 0 && errno() !== Errno.EINTR) throw failure(errno(), `Close ${tree.pathOf(place)}`);
+  if (c.close(fd) < 0 && errno() !== Errno.EINTR) throw failure(errno(), `Close ${tree.pathOf(dentry)}`);
 }
 
-function openDirectory(tree: Tree, place: Place, flags: number, call: RequestContext): Handle {
+function openDirectory(tree: Tree, dentry: Dentry, flags: number, call: RequestContext): Handle {
   if (canWrite(flags) || (flags & O.TRUNC) !== 0) {
-    throw new NineError("EISDIR", `${tree.pathOf(place)} is a directory; it can only be opened for reading`);
+    throw new NineError("EISDIR", `${tree.pathOf(dentry)} is a directory; it can only be opened for reading`);
   }
   // Not as "." in the directory: that asks for the right to search it, where reading is enough.
-  const fd = tree.reopen(tree.descriptors.of(place), OPEN.DIRECTORY);
-  if (fd < 0) throw failure(openErrno(), `Open the directory ${tree.pathOf(place)}`);
+  const fd = tree.reopen(tree.descriptors.of(dentry), OPEN.DIRECTORY);
+  if (fd < 0) throw failure(openErrno(), `Open the directory ${tree.pathOf(dentry)}`);
   return keep(tree, new Handle(lowered(tree, fd, call), flags, "directory", false));
 }
 
 /** One attempt to open; undefined if it is worth another one later. */
-function attempt(tree: Tree, place: Place, flags: number, call: RequestContext): Handle | undefined {
-  const { inode } = place;
+function attempt(tree: Tree, dentry: Dentry, flags: number, call: RequestContext): Handle | undefined {
+  const { inode } = dentry;
   const wanted = systemFlags(flags, inode.flags);
   // With a descriptor at hand, opening it anew takes 1.0 µs, by name and with the check 1.2; getting one first, 1.8.
-  const ready = place.removed ? tree.descriptors.of(place) : tree.descriptors.ready(place);
+  const ready = dentry.removed ? tree.descriptors.of(dentry) : tree.descriptors.ready(dentry);
   const found = ready >= 0
     ? tree.reopen(ready, wanted)
-    : tree.descriptors.openat(tree.descriptors.of(place.parent), component(place.name), wanted, 0);
+    : tree.descriptors.openat(tree.descriptors.of(dentry.parent), component(dentry.name), wanted, 0);
   if (found < 0) {
     const number = openErrno();
     const isWorthWaiting = number === Errno.EAGAIN || (number === Errno.ENXIO && inode.type === S.IFIFO);
     if (isWorthWaiting && (flags & O.NONBLOCK) === 0) return undefined;
-    if (number === Errno.ENOENT || number === Errno.ELOOP) throw stale(place);
-    throw failure(number, `Open ${tree.pathOf(place)} with flags 0o${flags.toString(8)}`);
+    if (number === Errno.ENOENT || number === Errno.ELOOP) throw stale(dentry);
+    throw failure(number, `Open ${tree.pathOf(dentry)} with flags 0o${flags.toString(8)}`);
   }
   const fd = lowered(tree, found, call);
   if (!statFd(fd) || !inode.isLastStat()) {
     c.close(fd);
-    throw stale(place);
+    throw stale(dentry);
   }
   inode.observe();
   const handle = new Handle(fd, flags, inode.isRegular ? "regular" : "stream", inode.type !== S.IFIFO);
@@ -81,7 +81,7 @@ function attempt(tree: Tree, place: Place, flags: number, call: RequestContext):
       tree.principals.user(stat.uid) !== call.user.name;
   }
   if ((flags & O.TRUNC) !== 0 && inode.isRegular && (inode.flags & Qt.APPEND) === 0) {
-    truncate(tree, place, fd, canWrite(flags));
+    truncate(tree, dentry, fd, canWrite(flags));
   }
   return keep(tree, handle);
 }
@@ -100,17 +100,17 @@ function lowered(tree: Tree, fd: number, { user }: RequestContext): number {
  * Empties the file behind `fd`, which is closed where that fails. Not by O_TRUNC in open: that would empty a file that
  * has just taken the name. open(5) allows OTRUNC with OREAD; ftruncate(2) then needs a descriptor of its own.
  */
-function truncate(tree: Tree, place: Place, fd: number, isWritable: boolean): void {
+function truncate(tree: Tree, dentry: Dentry, fd: number, isWritable: boolean): void {
   const writable = isWritable ? fd : tree.reopen(fd, O.WRONLY | OPEN.NONBLOCK | OPEN.CLOEXEC);
   let result = writable;
   if (writable >= 0) { do result = c.ftruncate(writable, 0); while (interrupted(result)); }
-  const error = result < 0 ? failure(errno(), `Truncate ${tree.pathOf(place)}`) : undefined;
+  const error = result < 0 ? failure(errno(), `Truncate ${tree.pathOf(dentry)}`) : undefined;
   if (writable >= 0 && writable !== fd) c.close(writable);
   if (error) {
     c.close(fd);
     throw error;
   }
-  place.inode.changed();
+  dentry.inode.changed();
 }
 
 export function keep(tree: Tree, handle: Handle): Handle {

@@ -17,7 +17,7 @@ import { c, errno, failure, XATTR_LIST_MAX, XATTR_SIZE_MAX } from "../../../os/l
 import { FLAGS_XATTR } from "../inodes/flags.ts";
 import { attribute, procfd } from "../libc/cstring.ts";
 import { stat } from "../libc/statx.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 import type { Tree } from "../tree.ts";
 
 const SEEK_DATA = 3;
@@ -30,35 +30,35 @@ const buffer = new Uint8Array(new ArrayBuffer(Math.max(XATTR_SIZE_MAX, XATTR_LIS
 /** The value of an extended attribute, at most 64 KiB. */
 export function getxattr(
   tree: Tree,
-  place: Place,
+  dentry: Dentry,
   name: string,
   call: RequestContext,
 ): MaybePromise<Uint8Array> {
-  if (name === IDENTITY_XATTR) return identity(tree, place, call);
+  if (name === IDENTITY_XATTR) return identity(tree, dentry, call);
   if (name === UPTIME_XATTR) return new TextEncoder().encode(`${Deno.osUptime()}`);
-  const sought = place.inode.isRegular &&
-    answerSeek(name, (whence, offset) => seek(tree, place, whence, offset));
-  return sought || stored(tree, place, name, call);
+  const sought = dentry.inode.isRegular &&
+    answerSeek(name, (whence, offset) => seek(tree, dentry, whence, offset));
+  return sought || stored(tree, dentry, name, call);
 }
 
-function seek(tree: Tree, place: Place, whence: Whence, offset: number): number | undefined {
-  const fd = tree.openAnew(place, O.RDONLY);
+function seek(tree: Tree, dentry: Dentry, whence: Whence, offset: number): number | undefined {
+  const fd = tree.openAnew(dentry, O.RDONLY);
   const found = Number(c.lseek(fd, BigInt(offset), whence === "data" ? SEEK_DATA : SEEK_HOLE));
   const number = errno();
   c.close(fd);
   if (found >= 0) return found;
-  if (number !== Errno.ENXIO) throw failure(number, `Look for holes in ${tree.pathOf(place)}`);
+  if (number !== Errno.ENXIO) throw failure(number, `Look for holes in ${tree.pathOf(dentry)}`);
 }
 
 /** A file on a mount of another node has the identity that this other node gives it. */
-function identity(tree: Tree, place: Place, call: RequestContext): MaybePromise<Uint8Array> {
-  const { magic } = place.inode.device;
+function identity(tree: Tree, dentry: Dentry, call: RequestContext): MaybePromise<Uint8Array> {
+  const { magic } = dentry.inode.device;
   if (isRelayedFileSystem(magic)) {
     try {
-      return stored(tree, place, IDENTITY_XATTR, call);
+      return stored(tree, dentry, IDENTITY_XATTR, call);
     } catch { /* Most file systems know nothing of it. */ }
   }
-  tree.look(place);
+  tree.look(dentry);
   const { inoLow, inoHigh, device } = stat;
   const inode = BigInt(inoHigh) << 32n | BigInt(inoLow);
   return machineIdentity({ device, magic, inode }).then((found) =>
@@ -66,22 +66,22 @@ function identity(tree: Tree, place: Place, call: RequestContext): MaybePromise<
   );
 }
 
-function stored(tree: Tree, place: Place, name: string, call: RequestContext): Uint8Array {
-  const what = `Read attribute ${name} of ${tree.pathOf(place)}`;
+function stored(tree: Tree, dentry: Dentry, name: string, call: RequestContext): Uint8Array {
+  const what = `Read attribute ${name} of ${tree.pathOf(dentry)}`;
   if (name === FLAGS_XATTR) throw new NineError("ENODATA", `${what}: it is reserved for the server`);
   if (!isReadable(name, call)) throw new NineError("ENODATA", `${what}: hidden from ${call.user.name}`);
-  const size = c.getxattr(procfd(tree.descriptors.of(place)), attribute(name), buffer, XATTR_SIZE_MAX);
+  const size = c.getxattr(procfd(tree.descriptors.of(dentry)), attribute(name), buffer, XATTR_SIZE_MAX);
   if (size < 0) throw failure(errno(), what);
   return buffer.slice(0, size);
 }
 
 /** The names of the extended attributes; none where the filesystem has no attributes. */
-export function listxattr(tree: Tree, place: Place, call: RequestContext): string[] {
-  const size = c.listxattr(procfd(tree.descriptors.of(place)), buffer, XATTR_LIST_MAX);
+export function listxattr(tree: Tree, dentry: Dentry, call: RequestContext): string[] {
+  const size = c.listxattr(procfd(tree.descriptors.of(dentry)), buffer, XATTR_LIST_MAX);
   if (size < 0) {
     const number = errno();
     if (number === Errno.EOPNOTSUPP) return [];
-    throw failure(number, `List the attributes of ${tree.pathOf(place)}`);
+    throw failure(number, `List the attributes of ${tree.pathOf(dentry)}`);
   }
   const names: string[] = [];
   // Each ends with NUL.
@@ -90,7 +90,7 @@ export function listxattr(tree: Tree, place: Place, call: RequestContext): strin
     if (name === undefined) {
       throw new NineError(
         "ENAMETOOLONG",
-        `An attribute of ${tree.pathOf(place)} has a name that 9P cannot write`,
+        `An attribute of ${tree.pathOf(dentry)} has a name that 9P cannot write`,
       );
     }
     if (!OWN.includes(name) && isReadable(name, call)) names.push(name);
@@ -104,13 +104,13 @@ export function listxattr(tree: Tree, place: Place, call: RequestContext): strin
  */
 export function setxattr(
   tree: Tree,
-  place: Place,
+  dentry: Dentry,
   name: string,
   value: Uint8Array | null,
   flags: number,
   call: RequestContext,
 ): void {
-  const what = `${value === null ? "Remove" : "Set"} attribute ${name} of ${tree.pathOf(place)}`;
+  const what = `${value === null ? "Remove" : "Set"} attribute ${name} of ${tree.pathOf(dentry)}`;
   if (OWN.includes(name)) throw new NineError("EPERM", `${what}: it is reserved for the server`);
   if (call.user.standing !== "owner" && !name.startsWith("user.")) {
     throw new NineError("EPERM", `${what}: ${call.user.name} may only use names that begin with user.`);
@@ -119,8 +119,8 @@ export function setxattr(
     throw new NineError("E2BIG", `${what}: ${value.length} bytes; at most ${XATTR_SIZE_MAX}`);
   }
   // XFS and tmpfs take more names than they can list.
-  if (value !== null) checkListable(listxattr(tree, place, call), name);
-  const path = procfd(tree.descriptors.of(place));
+  if (value !== null) checkListable(listxattr(tree, dentry, call), name);
+  const path = procfd(tree.descriptors.of(dentry));
   const result = value === null
     ? c.removexattr(path, attribute(name))
     : c.setxattr(path, attribute(name), value as Uint8Array<ArrayBuffer>, value.length, flags);

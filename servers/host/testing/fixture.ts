@@ -11,7 +11,7 @@ import {
 import assert from "node:assert/strict";
 import type { Handle } from "../handle.ts";
 import { host, type HostServer } from "../host.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 import type { HostOptions } from "../tree.ts";
 
 /** For tests: a folder below the temporary one, served, and gone at the end of the `using` block. */
@@ -20,12 +20,12 @@ export class Fixture implements Disposable {
   /** The served folder. Beside it, in `folder`, is the outside. */
   readonly served = `${this.folder}/served`;
   readonly server: HostServer;
-  readonly root: Place;
+  readonly root: Dentry;
 
   constructor(options: Partial<HostOptions> = {}) {
     Deno.mkdirSync(this.served);
     this.server = host(this.served, { principals: new Principals(), ...options });
-    this.root = this.server.attach("", owner) as Place;
+    this.root = this.server.attach("", owner) as Dentry;
   }
 
   [Symbol.dispose](): void {
@@ -39,30 +39,30 @@ export class Fixture implements Disposable {
   }
 
   /** Walks along `path`, and holds what is there, as a fid does. */
-  walk(path: string): Place {
-    let place = this.root;
-    for (const name of path.split("/")) place = this.server.walk(place, name, owner) as Place;
-    this.server.hold(place);
-    return place;
+  walk(path: string): Dentry {
+    let dentry = this.root;
+    for (const name of path.split("/")) dentry = this.server.walk(dentry, name, owner) as Dentry;
+    this.server.hold(dentry);
+    return dentry;
   }
 
-  drop(place: Place): void {
-    this.server.drop(place);
+  drop(dentry: Dentry): void {
+    this.server.drop(dentry);
   }
 
-  open(place: Place, flags: number): Handle {
-    return this.server.open(place, flags, owner) as Handle;
+  open(dentry: Dentry, flags: number): Handle {
+    return this.server.open(dentry, flags, owner) as Handle;
   }
 
-  close(place: Place, handle: Handle): void {
-    this.server.close(place, handle, owner);
+  close(dentry: Dentry, handle: Handle): void {
+    this.server.close(dentry, handle, owner);
   }
 
-  /** Makes a file through the server, with that content, and holds its place. */
-  create(dir: Place, name: string, content = "", what: Partial<Creation> = {}): Place {
+  /** Makes a file through the server, with that content, and holds its dentry. */
+  create(dir: Dentry, name: string, content = "", what: Partial<Creation> = {}): Dentry {
     const creation: Creation = { mode: S.IFREG | 0o644, uid: owner.user.name, ...what };
     const { node, handle } = this.server.create(dir, name, creation, 2, owner) as {
-      node: Place;
+      node: Dentry;
       handle: Handle;
     };
     this.server.hold(node);
@@ -71,22 +71,27 @@ export class Fixture implements Disposable {
     return node;
   }
 
-  mkdir(dir: Place, name: string, mode = 0o755): Place {
-    const place = this.server.make(dir, name, { mode: S.IFDIR | mode, uid: owner.user.name }, owner) as Place;
-    this.server.hold(place);
-    return place;
+  mkdir(dir: Dentry, name: string, mode = 0o755): Dentry {
+    const dentry = this.server.make(
+      dir,
+      name,
+      { mode: S.IFDIR | mode, uid: owner.user.name },
+      owner,
+    ) as Dentry;
+    this.server.hold(dentry);
+    return dentry;
   }
 
   /** The whole content through an open of its own. */
-  read(place: Place): string {
-    const handle = this.open(place, 0);
+  read(dentry: Dentry): string {
+    const handle = this.open(dentry, 0);
     const into = new Uint8Array(65536);
     try {
       return new TextDecoder().decode(
-        into.subarray(0, this.server.read(place, handle, 0, into, owner) as number),
+        into.subarray(0, this.server.read(dentry, handle, 0, into, owner) as number),
       );
     } finally {
-      this.close(place, handle);
+      this.close(dentry, handle);
     }
   }
 }

@@ -4,7 +4,7 @@
  */
 import { Fixture, owner } from "./fixture.ts";
 import type { Entry, U64 } from "../../../9p/mod.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 import { sleep } from "../../../tests/support/process.ts";
 
 const f = new Fixture();
@@ -22,20 +22,20 @@ Deno.bench("walk to a known name", () => void server.walk(root, "file", owner));
 Deno.bench("getattr", () => void server.getattr(file, undefined, owner));
 Deno.bench("getattr of an open file", () => void server.getattr(file, handle, owner));
 Deno.bench("walk, open, read 4 KiB, close", () => {
-  const place = server.walk(root, "file", owner) as Place;
-  server.hold(place);
-  const opened = f.open(place, 0);
-  server.read(place, opened, 0, page, owner);
-  f.close(place, opened);
-  server.drop(place);
+  const dentry = server.walk(root, "file", owner) as Dentry;
+  server.hold(dentry);
+  const opened = f.open(dentry, 0);
+  server.read(dentry, opened, 0, page, owner);
+  f.close(dentry, opened);
+  server.drop(dentry);
 });
 Deno.bench("read 4 KiB", () => void server.read(file, handle, 0, page, owner));
 Deno.bench("read 64 KiB", () => void server.read(file, handle, 0, block, owner));
 Deno.bench("write 4 KiB", () => void server.write(file, handle, 0, page, owner));
 Deno.bench("create, close, remove", () => {
-  const place = f.create(root, "new");
-  server.remove(place, owner);
-  server.drop(place);
+  const dentry = f.create(root, "new");
+  server.remove(dentry, owner);
+  server.drop(dentry);
 });
 Deno.bench("list 10,000 names again", () => listAll(false));
 Deno.bench("list 10,000 names, changed since", () => {

@@ -16,7 +16,7 @@ import { evictOldest } from "../../../lib/evict_oldest.ts";
 import type { Handle } from "../handle.ts";
 import type { Connect } from "../link.ts";
 import type { OpenFiles } from "../open_files.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 import { openFilesOf, type Remote, remote, type RemoteOptions } from "../remote.ts";
 import { type Clock, WALL_CLOCK } from "./leases.ts";
 import { ListingPage } from "./listing_page.ts";
@@ -58,24 +58,25 @@ function metadata(lookups: Lookups): Partial<Server> {
   return {
     walk: (dir, name, call) => lookups.walk(dir, name, call),
     getattr(node, handle, call) {
-      const place = handle?.place ?? node;
-      const file = lookups.cached(place, call);
+      const dentry = handle?.place ?? node;
+      const file = lookups.cached(dentry, call);
       // A reader in a volume may still have the version that it opened.
       if (file && (!handle || canWrite(handle.flags) || handle.file.qid.version === file.qid.version)) {
-        place.qid = { ...file.qid };
+        dentry.qid = { ...file.qid };
         return lookups.leasesOf()!.attrOf(file)!;
       }
-      return !handle && lookups.canLookAt(place)
-        ? lookups.getattr(place, call)
-        : plain.getattr(place, handle, call);
+      return !handle && lookups.canLookAt(dentry)
+        ? lookups.getattr(dentry, call)
+        : plain.getattr(dentry, handle, call);
     },
-    readlink: (place, call) => lookups.cached(place, call)?.target || plain.readlink!(place, call),
-    listxattr: (place, call) => lookups.cached(place, call)?.lacksXattrs ? [] : plain.listxattr!(place, call),
-    getxattr(place, name, call) {
-      if (!name.startsWith("user.") && name !== IDENTITY_XATTR && lookups.canLookAt(place)) {
+    readlink: (dentry, call) => lookups.cached(dentry, call)?.target || plain.readlink!(dentry, call),
+    listxattr: (dentry, call) =>
+      lookups.cached(dentry, call)?.lacksXattrs ? [] : plain.listxattr!(dentry, call),
+    getxattr(dentry, name, call) {
+      if (!name.startsWith("user.") && name !== IDENTITY_XATTR && lookups.canLookAt(dentry)) {
         throw NO_SUCH_XATTR;
       }
-      return plain.getxattr!(place, name, call);
+      return plain.getxattr!(dentry, name, call);
     },
   };
 }
@@ -94,7 +95,7 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
     return page;
   }
 
-  async function open(node: Place, flags: number, call: RequestContext): Promise<Handle> {
+  async function open(node: Dentry, flags: number, call: RequestContext): Promise<Handle> {
     const bytes = canWrite(flags) ? 0 : LOOK_BYTES_MAX;
     const count = node.qid.type & Qt.DIR ? LOOK_ENTRIES_MAX : bytes;
     const looked = await lookups.open(node, { steps: Step.OPEN, flags, count }, call);
@@ -108,18 +109,18 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
     return handle;
   }
 
-  async function openVerified(place: Place, flags: number, call: RequestContext): Promise<Handle> {
-    const directories = lookups.remembered.leadingTo(place).filter(isDirectory);
-    const canLook = lookups.canLookAt(place);
+  async function openVerified(dentry: Dentry, flags: number, call: RequestContext): Promise<Handle> {
+    const directories = lookups.remembered.leadingTo(dentry).filter(isDirectory);
+    const canLook = lookups.canLookAt(dentry);
     const isReader = !canWrite(flags);
     if (!canLook && !isReader) await lookups.verifyNames(directories, "asking", call);
     // A reader is checked too, since `mv` may copy a file and then remove its name.
     const check = isReader ? lookups.beginCheck(directories, call) : undefined;
-    const handle = await (canLook ? open(place, flags, call) : plain.open!(place, flags, call));
+    const handle = await (canLook ? open(dentry, flags, call) : plain.open!(dentry, flags, call));
     try {
-      if (handle.place !== place) {
+      if (handle.place !== dentry) {
         // A client would look for the new directory's names in the old one, and `find -delete` would remove them there.
-        if (!isDirectory(place) && (!call.needsSameFile || flags & O.TRUNC)) return handle;
+        if (!isDirectory(dentry) && (!call.needsSameFile || flags & O.TRUNC)) return handle;
         throw new NineError("ESTALE", "The other node has just replaced the file");
       }
       await check?.();
@@ -127,7 +128,7 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
     } catch (thrown) {
       pages.delete(handle);
       readAheads.get(handle)?.close();
-      await plain.close!(place, handle, call);
+      await plain.close!(dentry, handle, call);
       throw thrown;
     }
   }
@@ -149,8 +150,8 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
   }
 
   return {
-    open: (place, flags, call) =>
-      looksStored(place.qid) ? openVerified(place, flags, call) : plain.open!(place, flags, call),
+    open: (dentry, flags, call) =>
+      looksStored(dentry.qid) ? openVerified(dentry, flags, call) : plain.open!(dentry, flags, call),
     list(dir, handle, cookie, max, withAttr, call) {
       const entries = pages.get(handle)?.read(cookie, max, call);
       if (entries) return entries;
@@ -158,10 +159,10 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
       if (withAttr && lookups.canLookAt(dir)) return listWithAttributes(handle, cookie, max, call);
       return plain.list!(dir, handle, cookie, max, withAttr, call);
     },
-    read: (place, handle, offset, into, call) =>
+    read: (dentry, handle, offset, into, call) =>
       readAheads.get(handle)?.read(offset, into, call, lookups.leasesOf(handle.life)) ??
-        plain.read!(place, handle, offset, into, call),
-    async close(place, handle, call) {
+        plain.read!(dentry, handle, offset, into, call),
+    async close(dentry, handle, call) {
       readAheads.get(handle)?.close();
       const isStored = pages.delete(handle) || readAheads.delete(handle);
       const holdsNothing = handle.locks.length === 0 && !(handle.file.qid.type & Qt.EXCL);
@@ -170,12 +171,12 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
         Promise.allSettled([files.close(handle, files.link.closing)]);
         return;
       }
-      await plain.close!(place, handle, call);
+      await plain.close!(dentry, handle, call);
       // An editable computed file is saved into its source at this moment.
       if (canWrite(handle.flags) && !looksStored(handle.file.qid)) lookups.leasesOf()?.expectNews();
     },
-    locks(place, handle) {
-      const locks = plain.locks!(place, handle);
+    locks(dentry, handle) {
+      const locks = plain.locks!(dentry, handle);
       return locks && {
         getlock: locks.getlock,
         async lock(lock, call) {
@@ -194,34 +195,34 @@ function changes(lookups: Lookups): Partial<Server> {
   const { plain } = lookups;
 
   function change<T>(
-    place: Place,
+    dentry: Dentry,
     call: RequestContext,
     act: (chained: CachingContext) => MaybePromise<T>,
   ): MaybePromise<T> {
-    const leases = looksStored(place.qid) ? lookups.leasesOf() : undefined;
+    const leases = looksStored(dentry.qid) ? lookups.leasesOf() : undefined;
     if (!leases) return act(call);
     // With `seen`, the walk to a new name is sent behind its creation.
     return leases.follow(call.signal, () => act({ user: call.user, signal: call.signal, seen: new Map() }));
   }
 
   /** A change that destroys data is worth a round trip for "asking". A new name follows a walk, which has brought the news. */
-  function verify(place: Place, by: "asking" | "leases", call: RequestContext): Promise<unknown> {
+  function verify(dentry: Dentry, by: "asking" | "leases", call: RequestContext): Promise<unknown> {
     return Promise.all([
-      lookups.verify(place, call),
-      lookups.verifyNames(lookups.uncheckedNames(place, call), by, call),
+      lookups.verify(dentry, call),
+      lookups.verifyNames(lookups.uncheckedNames(dentry, call), by, call),
     ]);
   }
 
   return {
-    write(place, handle, offset, data, call) {
-      const write = () => plain.write!(place, handle, offset, data, call);
+    write(dentry, handle, offset, data, call) {
+      const write = () => plain.write!(dentry, handle, offset, data, call);
       // Whole pages in the middle of a file are usually followed by more writes, not by a stat.
-      return offset > 0 && data.length % PAGE_BYTES === 0 ? write() : change(place, call, write);
+      return offset > 0 && data.length % PAGE_BYTES === 0 ? write() : change(dentry, call, write);
     },
-    async setattr(place, wanted, handle, call) {
-      const isHarmless = wanted.size === undefined && (wanted.mode === undefined || place.qid.type & Qt.DIR);
-      if (!handle) await verify(place, isHarmless ? "leases" : "asking", call);
-      await change(place, call, () => plain.setattr!(place, wanted, handle, call));
+    async setattr(dentry, wanted, handle, call) {
+      const isHarmless = wanted.size === undefined && (wanted.mode === undefined || dentry.qid.type & Qt.DIR);
+      if (!handle) await verify(dentry, isHarmless ? "leases" : "asking", call);
+      await change(dentry, call, () => plain.setattr!(dentry, wanted, handle, call));
     },
     async create(dir, name, what, flags, call) {
       await verify(dir, "leases", call);
@@ -236,29 +237,29 @@ function changes(lookups: Lookups): Partial<Server> {
       await verify(dir, "leases", call);
       return await change(dir, call, (chained) => plain.make!(dir, name, what, chained));
     },
-    async link(place, dir, name, call) {
-      await Promise.all([verify(place, "asking", call), verify(dir, "asking", call)]);
-      await change(dir, call, () => plain.link!(place, dir, name, call));
+    async link(dentry, dir, name, call) {
+      await Promise.all([verify(dentry, "asking", call), verify(dir, "asking", call)]);
+      await change(dir, call, () => plain.link!(dentry, dir, name, call));
     },
-    async remove(place, call) {
+    async remove(dentry, call) {
       // A fid that has lost its name must not remove the file that has it now.
-      const hasName = lookups.cached(place, call) !== undefined;
-      // Those who hold the place need a fid to go on using the file.
-      if (hasName && place.holds > 0) lookups.bind(place, call);
-      await verify(hasName ? place.parent! : place, "asking", call);
-      await change(place, call, () => hasName ? plain.unlink(place, call) : plain.remove!(place, call));
-      lookups.remembered.forget(place);
+      const hasName = lookups.cached(dentry, call) !== undefined;
+      // Those who hold the dentry need a fid to go on using the file.
+      if (hasName && dentry.holds > 0) lookups.bind(dentry, call);
+      await verify(hasName ? dentry.parent! : dentry, "asking", call);
+      await change(dentry, call, () => hasName ? plain.unlink(dentry, call) : plain.remove!(dentry, call));
+      lookups.remembered.forget(dentry);
     },
-    async rename(place, dir, name, noReplace, call) {
+    async rename(dentry, dir, name, noReplace, call) {
       const replaced = dir.children.get(name);
       if (replaced?.holds) lookups.bind(replaced, call);
-      await Promise.all([verify(place, "asking", call), verify(dir, "asking", call)]);
-      await change(dir, call, () => plain.rename!(place, dir, name, noReplace, call));
+      await Promise.all([verify(dentry, "asking", call), verify(dir, "asking", call)]);
+      await change(dir, call, () => plain.rename!(dentry, dir, name, noReplace, call));
       if (replaced) lookups.remembered.forget(replaced);
     },
-    async setxattr(place, name, value, flags, call) {
-      await verify(place, "leases", call);
-      await plain.setxattr!(place, name, value, flags, call);
+    async setxattr(dentry, name, value, flags, call) {
+      await verify(dentry, "leases", call);
+      await plain.setxattr!(dentry, name, value, flags, call);
       lookups.leasesOf()?.expectNews();
     },
   };

@@ -23,7 +23,7 @@ import {
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
 import type { Life } from "../link.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 import type { Requester } from "../requester.ts";
 import type { Remote } from "../remote.ts";
 import { type Clock, isRecent, Leases } from "./leases.ts";
@@ -38,9 +38,9 @@ export interface Looked {
   readonly file: RemoteFile | undefined;
 }
 
-/** A way to a file: names below a place that has a fid. */
+/** A way to a file: names below a dentry that has a fid. */
 interface Route {
-  readonly from: Place;
+  readonly from: Dentry;
   readonly wname: string[];
 }
 
@@ -52,11 +52,11 @@ export class Lookups {
   readonly remembered: RememberedNames;
   readonly #leases = new WeakMap<Life, Leases>();
   readonly #walks: CachedWalks;
-  readonly #unsteadyMs = new WeakMap<Place, number>();
+  readonly #unsteadyMs = new WeakMap<Dentry, number>();
   /** The opens under way. A mount sends a walk and a stat along with its open, and needs them to be as fresh as that. */
-  readonly #opening = new Map<Place | undefined, number>();
+  readonly #opening = new Map<Dentry | undefined, number>();
   /** The recipe that was reported missing together with a name. It is good for the next walk of the same request only. */
-  readonly #missingRecipe = new WeakMap<RequestContext, { readonly dir: Place; readonly name: string }>();
+  readonly #missingRecipe = new WeakMap<RequestContext, { readonly dir: Dentry; readonly name: string }>();
 
   constructor(
     readonly plain: Remote["server"],
@@ -74,33 +74,33 @@ export class Lookups {
     return this.#leases.getOrInsertComputed(life, () =>
       new Leases(life.client, this.clock, {
         onDoubt: this.onDoubt,
-        onNews: (sentMs) => this.#walks.judge(sentMs, (place) => this.#isLeased(place)),
+        onNews: (sentMs) => this.#walks.judge(sentMs, (dentry) => this.#isLeased(dentry)),
       }));
   }
 
-  /** Whether a Tlook is worth sending for the place. */
-  canLookAt(place: Place): boolean {
-    return place.parent !== undefined && looksStored(place.qid) && !this.#isUnsteady(place.parent) &&
+  /** Whether a Tlook is worth sending for the dentry. */
+  canLookAt(dentry: Dentry): boolean {
+    return dentry.parent !== undefined && looksStored(dentry.qid) && !this.#isUnsteady(dentry.parent) &&
       this.leasesOf() !== undefined;
   }
 
-  /** The description of a place, if the cache may answer for it. */
-  cached(place: Place, call: RequestContext): Description | undefined {
-    const file = place.parent && !place.isDetached
-      ? this.#cachedChild(place.parent, place.name, call)
+  /** The description of a dentry, if the cache may answer for it. */
+  cached(dentry: Dentry, call: RequestContext): Description | undefined {
+    const file = dentry.parent && !dentry.isDetached
+      ? this.#cachedChild(dentry.parent, dentry.name, call)
       : undefined;
-    return file?.qid.path === place.qid.path ? file : undefined;
+    return file?.qid.path === dentry.qid.path ? file : undefined;
   }
 
   /** Other users' rights depend on permission bits, which the guard reads through this server. So they always get fresh ones. */
-  #cachedChild(dir: Place, name: string, { user }: RequestContext): Description | undefined {
+  #cachedChild(dir: Dentry, name: string, { user }: RequestContext): Description | undefined {
     if (user.standing !== "owner" || !this.leasesOf()?.isTrusted()) return undefined;
     if (this.#isUnsteady(dir) || this.#opening.has(dir.children.get(name))) return undefined;
     this.requester.link.watch();
     return this.#leasedChild(dir, name);
   }
 
-  #leasedChild(dir: Place, name: string): Description | undefined {
+  #leasedChild(dir: Dentry, name: string): Description | undefined {
     const life = this.requester.link.current;
     const names = dir.path();
     if (!names || !life) return undefined;
@@ -108,33 +108,33 @@ export class Lookups {
     return this.leasesOf(life)?.files.get(["", ...names, name].join("/"), path);
   }
 
-  #isLeased({ parent, name, qid }: Place): boolean {
+  #isLeased({ parent, name, qid }: Dentry): boolean {
     return parent !== undefined && this.#leasedChild(parent, name)?.qid.path === qid.path;
   }
 
-  walk(dir: Place, name: string, call: RequestContext): MaybePromise<Place> {
+  walk(dir: Dentry, name: string, call: RequestContext): MaybePromise<Dentry> {
     const recipe = this.#missingRecipe.get(call);
     this.#missingRecipe.delete(call);
     if (recipe?.dir === dir && recipe.name === name) throw missing();
     const file = this.#cachedChild(dir, name, call);
     if (!file) return this.#walkVerified(dir, name, call);
-    const place = this.requester.places().named(dir, name, { ...file.qid });
-    this.#walks.add(place);
-    this.remembered.add(place, true);
+    const dentry = this.requester.dentries().named(dir, name, { ...file.qid });
+    this.#walks.add(dentry);
+    this.remembered.add(dentry, true);
     // With a fid, a working directory survives a rename on the other node.
-    if (place.qid.type & Qt.DIR) this.bind(place, call);
-    return place;
+    if (dentry.qid.type & Qt.DIR) this.bind(dentry, call);
+    return dentry;
   }
 
   /** A name that is missing in a moved directory may exist under the path that the client means, so that gives ESTALE. */
-  async #walkVerified(dir: Place, name: string, call: RequestContext): Promise<Place> {
+  async #walkVerified(dir: Dentry, name: string, call: RequestContext): Promise<Dentry> {
     const directories = this.uncheckedNames(dir, call);
     // A name that was there before is seldom missing, so its check can wait.
     const early = dir.children.has(name) ? undefined : this.beginCheck(directories, call);
     try {
-      const place = await this.#walkThere(dir, name, call);
-      this.remembered.add(place, this.#isLeased(place));
-      return place;
+      const dentry = await this.#walkThere(dir, name, call);
+      this.remembered.add(dentry, this.#isLeased(dentry));
+      return dentry;
     } catch (thrown) {
       if (errnoOf(thrown) === Errno.ENOENT) await (early ?? this.beginCheck(directories, call))();
       throw thrown;
@@ -145,11 +145,11 @@ export class Lookups {
    * `verifyNames` without a round trip of its own: call it before a request, and call its result afterwards. With leases, that
    * request brings the news. Without them, the question travels beside it.
    */
-  beginCheck(places: readonly Place[], call: RequestContext): () => Promise<void> {
-    if (places.every((place) => this.remembered.wasLeased(place))) {
-      return () => this.verifyNames(places, "leases", call);
+  beginCheck(dentries: readonly Dentry[], call: RequestContext): () => Promise<void> {
+    if (dentries.every((dentry) => this.remembered.wasLeased(dentry))) {
+      return () => this.verifyNames(dentries, "leases", call);
     }
-    const asking = this.verifyNames(places, "asking", {
+    const asking = this.verifyNames(dentries, "asking", {
       user: call.user,
       signal: this.requester.link.closing,
     });
@@ -158,20 +158,20 @@ export class Lookups {
     return () => orAborted(asking, call.signal);
   }
 
-  async #walkThere(dir: Place, name: string, call: RequestContext): Promise<Place> {
-    const places = this.requester.places();
+  async #walkThere(dir: Dentry, name: string, call: RequestContext): Promise<Dentry> {
+    const dentries = this.requester.dentries();
     const before = dir.children.get(name);
     const mayLook = !dir.parent || looksStored(dir.qid);
     const { from, wname } = this.#freshRouteTo(dir, call);
     const looked = mayLook ? await this.#look({ from, wname: [...wname, name] }, {}, call) : undefined;
     if (!looked) return await this.plain.walk(dir, name, call);
     const { file, life, reply } = looked;
-    if (file) return places.arrived(dir, name, file, { life, file });
+    if (file) return dentries.arrived(dir, name, file, { life, file });
     // The directory itself may be missing, since it can have been moved with a program inside it.
     if (wname.length > 0 && !(reply.found & Found.NO_RECIPE) && !this.cached(dir, call)) {
       return await this.plain.walk(dir, name, call);
     }
-    if (before && dir.children.get(name) === before) places.detach(before);
+    if (before && dir.children.get(name) === before) dentries.detach(before);
     // Only the request of a client has a tag. The node's own calls last for ever.
     if (reply.found & Found.NO_RECIPE && call.tag !== undefined) {
       this.#missingRecipe.set(call, { dir, name: `${name}.fn` });
@@ -179,9 +179,9 @@ export class Lookups {
     throw missing();
   }
 
-  /** Asks for the attributes of a place that the cache has no answer for. */
-  async getattr(place: Place, call: RequestContext): Promise<Attr> {
-    const { from, wname } = this.#routeTo(place);
+  /** Asks for the attributes of a dentry that the cache has no answer for. */
+  async getattr(dentry: Dentry, call: RequestContext): Promise<Attr> {
+    const { from, wname } = this.#routeTo(dentry);
     const attr = wname.length > LOOK_NAMES_MAX ? undefined : await ignoreErrno(
       ["ENOTDIR"],
       this.requester.by(from, call, async ({ life, file: { fid } }) => {
@@ -190,46 +190,48 @@ export class Lookups {
         return described && leases!.attrOf(described);
       }),
     );
-    if (attr?.qid.path !== place.qid.path) return await this.plain.getattr(place, undefined, call);
-    place.qid = { ...attr.qid };
+    if (attr?.qid.path !== dentry.qid.path) return await this.plain.getattr(dentry, undefined, call);
+    dentry.qid = { ...attr.qid };
     return attr;
   }
 
   /**
-   * Opens a place, and returns the place of the file that was opened. Names that the cache has just answered are walked again
+   * Opens a dentry, and returns the dentry of the file that was opened. Names that the cache has just answered are walked again
    * by the other node, so the open is as fresh as without a cache. Undefined if the standard requests have to do it.
    */
   async open(
-    place: Place,
+    dentry: Dentry,
     fields: Partial<Body<"Tlook">>,
     call: RequestContext,
-  ): Promise<Looked & { place: Place; file: RemoteFile } | undefined> {
-    const route = this.#freshRouteTo(place, call);
-    this.bind(place, call);
-    this.#opening.set(place, (this.#opening.get(place) ?? 0) + 1);
+  ): Promise<Looked & { place: Dentry; file: RemoteFile } | undefined> {
+    const route = this.#freshRouteTo(dentry, call);
+    this.bind(dentry, call);
+    this.#opening.set(dentry, (this.#opening.get(dentry) ?? 0) + 1);
     try {
       // The route was chosen first, because news that arrive meanwhile could confirm a walk that inotify has yet to refute.
       if (canWrite(fields.flags ?? 0)) {
-        await this.verifyNames(this.uncheckedNames(place, call).filter(isDirectory), "asking", call);
+        await this.verifyNames(this.uncheckedNames(dentry, call).filter(isDirectory), "asking", call);
       }
       const looked = await this.#look(route, fields, call);
       const file = looked?.file;
-      if (file && this.requester.places().identify(place, { ...file.qid })) return { ...looked, place, file };
+      if (file && this.requester.dentries().identify(dentry, { ...file.qid })) {
+        return { ...looked, place: dentry, file };
+      }
       // A file that is replaced all the time would outdate each cached walk again, and a mount tries only twice.
-      this.#unsteadyMs.set(place.parent!, this.clock.nowMs());
+      this.#unsteadyMs.set(dentry.parent!, this.clock.nowMs());
       if (file) {
         return {
           ...looked,
           file,
-          place: this.requester.places().named(place.parent!, place.name, { ...file.qid }),
+          place: this.requester.dentries().named(dentry.parent!, dentry.name, { ...file.qid }),
         };
       }
-      if (looked && !(place.qid.type & Qt.DIR)) throw missing();
+      if (looked && !(dentry.qid.type & Qt.DIR)) throw missing();
       return undefined;
     } finally {
-      const others = this.#opening.get(place)! - 1;
-      if (others > 0) this.#opening.set(place, others);
-      else this.#opening.delete(place);
+      const others = this.#opening.get(dentry)! - 1;
+      if (others > 0) this.#opening.set(dentry, others);
+      else this.#opening.delete(dentry);
     }
   }
 
@@ -237,31 +239,35 @@ export class Lookups {
    * Before a change: throws ESTALE if the cache has led to a file that no longer has this path. Otherwise `rm new/log` just after
    * `mv new old` on the other node would remove `old/log`.
    */
-  async verify(place: Place, call: RequestContext): Promise<void> {
-    const route = this.#freshRouteTo(place, call);
+  async verify(dentry: Dentry, call: RequestContext): Promise<void> {
+    const route = this.#freshRouteTo(dentry, call);
     const looked = route.wname.length > 0 ? await this.#look(route, {}, call) : undefined;
     if (!looked) return;
     const { life, file } = looked;
-    if (file?.qid.path !== place.qid.path) {
+    if (file?.qid.path !== dentry.qid.path) {
       file?.letGo();
-      throw moved(place);
+      throw moved(dentry);
     }
-    this.requester.places().arrived(place.parent!, place.name, file, { life, file });
-    for (let at: Place | undefined = place; at; at = at.parent) this.#walks.confirm(at);
+    this.requester.dentries().arrived(dentry.parent!, dentry.name, file, { life, file });
+    for (let at: Dentry | undefined = dentry; at; at = at.parent) this.#walks.confirm(at);
   }
 
   /**
-   * Throws ESTALE if a kernel may have reached one of the places by a name that it no longer has. The kernel then resolves
+   * Throws ESTALE if a kernel may have reached one of the dentries by a name that it no longer has. The kernel then resolves
    * the path again. With "leases", the other node is asked only if a lease is gone, which misses news that are on their way.
    */
-  async verifyNames(places: readonly Place[], by: "asking" | "leases", call: RequestContext): Promise<void> {
-    const detached = places.find((place) => place.isDetached);
+  async verifyNames(
+    dentries: readonly Dentry[],
+    by: "asking" | "leases",
+    call: RequestContext,
+  ): Promise<void> {
+    const detached = dentries.find((dentry) => dentry.isDetached);
     if (detached) throw moved(detached);
-    const needsAsking = (place: Place) =>
-      by === "asking" || this.remembered.wasLeased(place) && !this.#isLeased(place);
-    if (!places.some(needsAsking)) return;
-    const [deepest] = places;
-    const above = places.at(-1)!.parent!;
+    const needsAsking = (dentry: Dentry) =>
+      by === "asking" || this.remembered.wasLeased(dentry) && !this.#isLeased(dentry);
+    if (!dentries.some(needsAsking)) return;
+    const [deepest] = dentries;
+    const above = dentries.at(-1)!.parent!;
     const below: string[] = [];
     for (let at = deepest; at !== above && at.parent; at = at.parent) below.unshift(at.name);
     const { from, wname } = this.#routeTo(above);
@@ -270,7 +276,7 @@ export class Lookups {
       this.#fileAt({ from, wname: [...wname, ...below] }, call),
     );
     found?.letGo();
-    if (!found || !this.requester.places().identify(deepest, { ...found.qid })) throw moved(deepest);
+    if (!found || !this.requester.dentries().identify(deepest, { ...found.qid })) throw moved(deepest);
   }
 
   async #fileAt(route: Route, call: RequestContext): Promise<RemoteFile | undefined> {
@@ -279,18 +285,18 @@ export class Lookups {
     return await this.requester.by(route.from, call, ({ file }) => file.walk(route.wname, call.signal));
   }
 
-  /** The remembered places on the way to a place, without those that `open` and `verify` walk again themselves. */
-  uncheckedNames(place: Place, { user }: RequestContext): Place[] {
-    const places = this.remembered.leadingTo(place);
-    if (user.standing !== "owner" || !this.canLookAt(place) || !place.path()) return places;
-    return places.slice(places.findLastIndex((each) => this.#walks.isDoubtful(each)) + 1);
+  /** The remembered dentries on the way to a dentry, without those that `open` and `verify` walk again themselves. */
+  uncheckedNames(dentry: Dentry, { user }: RequestContext): Dentry[] {
+    const dentries = this.remembered.leadingTo(dentry);
+    if (user.standing !== "owner" || !this.canLookAt(dentry) || !dentry.path()) return dentries;
+    return dentries.slice(dentries.findLastIndex((each) => this.#walks.isDoubtful(each)) + 1);
   }
 
-  /** Gets a fid for a place, so that it follows its file from now on. If that fails, the next request on the place says why. */
-  async bind(place: Place, { user }: RequestContext): Promise<void> {
-    if (this.#hasFid(place) || place.requests > 0) return;
+  /** Gets a fid for a dentry, so that it follows its file from now on. If that fails, the next request on the dentry says why. */
+  async bind(dentry: Dentry, { user }: RequestContext): Promise<void> {
+    if (this.#hasFid(dentry) || dentry.requests > 0) return;
     const call = { user, signal: this.requester.link.closing };
-    await Promise.allSettled([this.requester.once(place, call, () => Promise.resolve())]);
+    await Promise.allSettled([this.requester.once(dentry, call, () => Promise.resolve())]);
   }
 
   async #look(
@@ -309,10 +315,10 @@ export class Lookups {
     });
   }
 
-  /** Starts at the nearest place that has a fid, as getting one would take a round trip. */
-  #routeTo(place: Place): Route {
+  /** Starts at the nearest dentry that has a fid, as getting one would take a round trip. */
+  #routeTo(dentry: Dentry): Route {
     const wname: string[] = [];
-    let from = place;
+    let from = dentry;
     for (; from.parent && !from.isDetached && !this.#hasFid(from); from = from.parent) {
       wname.unshift(from.name);
     }
@@ -320,12 +326,12 @@ export class Lookups {
   }
 
   /** Starts above the highest name that was just answered from the cache, so that the other node checks those names. */
-  #freshRouteTo(place: Place, { user }: RequestContext): Route {
-    let route: Route = { from: place, wname: [] };
+  #freshRouteTo(dentry: Dentry, { user }: RequestContext): Route {
+    let route: Route = { from: dentry, wname: [] };
     if (user.standing !== "owner") return route;
-    if (!this.#hasFid(place) && this.#isLeased(place)) route = this.#routeTo(place);
+    if (!this.#hasFid(dentry) && this.#isLeased(dentry)) route = this.#routeTo(dentry);
     const below: string[] = [];
-    for (let at = place; at.parent && !at.isDetached; at = at.parent) {
+    for (let at = dentry; at.parent && !at.isDetached; at = at.parent) {
       below.unshift(at.name);
       if (!this.#walks.isDoubtful(at)) continue;
       const { from, wname } = this.#routeTo(at.parent);
@@ -334,16 +340,16 @@ export class Lookups {
     return route;
   }
 
-  #hasFid(place: Place): boolean {
-    return place.bound !== undefined && place.bound.life === this.requester.link.current;
+  #hasFid(dentry: Dentry): boolean {
+    return dentry.bound !== undefined && dentry.bound.life === this.requester.link.current;
   }
 
-  #isUnsteady(dir: Place): boolean {
+  #isUnsteady(dir: Dentry): boolean {
     return isRecent(this.clock, this.#unsteadyMs.get(dir), UNSTEADY_MS);
   }
 }
 
-export function isDirectory({ qid }: Place): boolean {
+export function isDirectory({ qid }: Dentry): boolean {
   return (qid.type & Qt.DIR) !== 0;
 }
 
@@ -351,7 +357,7 @@ function missing(): NineError {
   return withoutStack(Errno.ENOENT, phraseOf(Errno.ENOENT));
 }
 
-function moved({ name }: Place): NineError {
+function moved({ name }: Dentry): NineError {
   return new NineError(
     "ESTALE",
     `${JSON.stringify(name)} has just been moved or replaced on the other node: try again`,

@@ -1,5 +1,5 @@
 import { looksStored } from "../../../9p/leases/mod.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 import { type Clock, isRecent } from "./leases.ts";
 
 /** Both FUSE clients let the kernel keep a name for a second. The rest allows for the way to the kernel and back. */
@@ -10,32 +10,32 @@ const REMEMBERED_MS = 1200;
  * such a file may mean its path, even if the other node has moved the file or one of its directories since.
  */
 export class RememberedNames {
-  readonly #walks = new WeakMap<Place, { readonly atMs: number; readonly isLeased: boolean }>();
+  readonly #walks = new WeakMap<Dentry, { readonly atMs: number; readonly isLeased: boolean }>();
 
   constructor(readonly clock: Clock) {}
 
-  add(place: Place, isLeased: boolean): void {
+  add(dentry: Dentry, isLeased: boolean): void {
     // The names in a node's root are mount points, which nobody can move.
-    const isMovable = isLeased || place.parent?.parent !== undefined && looksStored(place.qid);
-    if (isMovable) this.#walks.set(place, { atMs: this.clock.nowMs(), isLeased });
+    const isMovable = isLeased || dentry.parent?.parent !== undefined && looksStored(dentry.qid);
+    if (isMovable) this.#walks.set(dentry, { atMs: this.clock.nowMs(), isLeased });
   }
 
   /** For a name that was removed through this node, which its client knows. */
-  forget(place: Place): void {
-    this.#walks.delete(place);
+  forget(dentry: Dentry): void {
+    this.#walks.delete(dentry);
   }
 
-  /** Whether the other node reports a move of the place. An older node never does. */
-  wasLeased(place: Place): boolean {
-    return this.#walks.get(place)?.isLeased === true;
+  /** Whether the other node reports a move of the dentry. An older node never does. */
+  wasLeased(dentry: Dentry): boolean {
+    return this.#walks.get(dentry)?.isLeased === true;
   }
 
-  /** The remembered places on the way to a place, including the place itself, the deepest first. */
-  leadingTo(place: Place): Place[] {
-    const places: Place[] = [];
-    for (let at = place; at.parent; at = at.parent) {
-      if (isRecent(this.clock, this.#walks.get(at)?.atMs, REMEMBERED_MS)) places.push(at);
+  /** The remembered dentries on the way to a dentry, including the dentry itself, the deepest first. */
+  leadingTo(dentry: Dentry): Dentry[] {
+    const dentries: Dentry[] = [];
+    for (let at = dentry; at.parent; at = at.parent) {
+      if (isRecent(this.clock, this.#walks.get(at)?.atMs, REMEMBERED_MS)) dentries.push(at);
     }
-    return places;
+    return dentries;
   }
 }

@@ -2,7 +2,7 @@ import { type CachingContext, type MountedServer, RECALLED } from "../../../9p/m
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { withCopy } from "../../../lib/pages/spare_page.ts";
 import type { Handle } from "../handle.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 
 /** Counts the requests under way, and holds new ones while it is shut. A recalled request comes back to it. */
 export class Gate {
@@ -50,7 +50,7 @@ export class Gate {
   }
 }
 
-type Server = MountedServer<Place, Handle>;
+type Server = MountedServer<Dentry, Handle>;
 
 /** Requests whose arguments stay valid while they are held. The last is the call. */
 const PLAIN = [
@@ -87,14 +87,14 @@ export function gated(inner: Server, gate: Gate): Server {
   return {
     ...inner,
     ...Object.fromEntries(plain) as Partial<Server>,
-    write(place, handle, offset, data, { user, signal, keepsData }: CachingContext) {
+    write(dentry, handle, offset, data, { user, signal, keepsData }: CachingContext) {
       const call: CachingContext = { user, signal, keepsData: true };
       const write = (bytes: Uint8Array) =>
-        gate.pass(signal, () => inner.write!(place, handle, offset, bytes, call));
+        gate.pass(signal, () => inner.write!(dentry, handle, offset, bytes, call));
       return keepsData ? write(data) : withCopy(data, write);
     },
     // The file is closed also if its caller does not wait.
-    close: (place, handle, call) => gate.pass(undefined, () => inner.close!(place, handle, call)),
+    close: (dentry, handle, call) => gate.pass(undefined, () => inner.close!(dentry, handle, call)),
     // The engine in front keeps the locks, so they outlast any process behind.
     locks: undefined,
   };

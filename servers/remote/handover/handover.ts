@@ -12,7 +12,7 @@ import {
 import { finishListing, type Handle } from "../handle.ts";
 import type { Life } from "../link.ts";
 import type { OpenFiles } from "../open_files.ts";
-import type { Place } from "../place.ts";
+import type { Dentry } from "../dentry.ts";
 import { openFilesOf, type Remote } from "../remote.ts";
 import { Gate, gated } from "./gate.ts";
 import { KeptQids } from "./kept_qids.ts";
@@ -49,7 +49,7 @@ export interface SwitchOptions {
  */
 export class Handover {
   /** Mount this instead of the remote's own. */
-  readonly server: MountedServer<Place, Handle>;
+  readonly server: MountedServer<Dentry, Handle>;
   readonly #gate = new Gate();
   readonly #qids = new KeptQids();
   readonly #files: OpenFiles;
@@ -133,7 +133,7 @@ export class Handover {
     for (const [handle, failure] of failures) handle.failure = failure;
     for (const [handle, file] of opened) {
       Object.assign(handle, { life, file });
-      requester.places().identify(handle.place, file.qid);
+      requester.dentries().identify(handle.place, file.qid);
     }
     requester.link.switchTo(life);
   }
@@ -145,8 +145,8 @@ export class Handover {
 
   /** Another version serves the next connection. Its files are found by name, whatever qids it gives them. */
   renumber(): void {
-    const places = this.#files.requester.places();
-    if (places) places.numbering++;
+    const dentries = this.#files.requester.dentries();
+    if (dentries) dentries.numbering++;
     this.#qids.keep([]);
   }
 

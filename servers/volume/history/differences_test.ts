@@ -5,11 +5,11 @@ import type { VolumeStore } from "../../../state/volume/mod.ts";
 import {
   call,
   change,
+  type Dentry,
   dump,
   mkdir,
   now,
   numbers,
-  type Place,
   put,
   rewrite,
   type Server,
@@ -91,16 +91,16 @@ interface Seen {
 }
 
 /** Describes each path by walking the tree. */
-function see(server: Server, root: Place): Map<string, Seen> {
+function see(server: Server, root: Dentry): Map<string, Seen> {
   const seen = new Map<string, Seen>();
   for (const line of dump(server, root)) {
     const path = line.slice(0, line.indexOf(" "));
-    const place = walk(server, root, path);
-    const { inode } = place;
+    const dentry = walk(server, root, path);
+    const { inode } = dentry;
     // Ignore a directory's mtime and size, and a file's link count: the names imply them.
     const about = line.slice(path.length).replace(/ #\d*/, "").replace(/^( \S+ \S+ \d+) \d+ \d+/, "$1")
       .replace(inode.isDirectory ? /^( \S+ \S+) \d+ \S+/ : /$^/, "$1");
-    seen.set(path, { ino: inode.ino, parent: place.parent.inode.ino, about });
+    seen.set(path, { ino: inode.ino, parent: dentry.parent.inode.ino, about });
   }
   return seen;
 }
@@ -110,7 +110,7 @@ Deno.test("differences after random changes match a comparison of the two trees"
   console.log(`seed ${seed}`);
   const below = numbers(seed);
   await withVolume(async (server, root, store) => {
-    const held: Place[] = [];
+    const held: Dentry[] = [];
     const act = async () => {
       // Changes must wait if the Worker is far behind.
       await store.behind();
@@ -131,7 +131,7 @@ Deno.test("differences after random changes match a comparison of the two trees"
       const found = await diff(store, `a ${round}`, `b ${round}`);
       check(a, b, found, what);
     }
-    for (const place of held) server.drop(place);
+    for (const dentry of held) server.drop(dentry);
   });
 });
 

@@ -8,7 +8,7 @@ import {
   type PastReader,
   ROOT_INO,
 } from "../../../state/store/mod.ts";
-import type { Place } from "../tree/place.ts";
+import type { Dentry } from "../tree/dentry.ts";
 import type { Tree } from "../tree/tree.ts";
 import { filesOf, lineageOf } from "./lineage.ts";
 import { Slice } from "../../../lib/async/turns.ts";
@@ -76,46 +76,46 @@ export function parseHistoryXattr(name: string): { before: number; path: string 
  */
 export function historyOf(
   tree: Tree,
-  place: Place,
+  dentry: Dentry,
   before: number,
   call: RequestContext,
 ): MaybePromise<Uint8Array> {
   const { user } = call;
-  const { inode } = place;
+  const { inode } = dentry;
   if (user.standing !== "owner" && user.name !== inode.uid) {
     throw new NineError("EACCES", `Only ${inode.uid} may read the history of file ${inode.ino}`);
   }
   // Only the index knows versions, and it may lag behind acknowledged changes.
   const lag = tree.store.lag();
-  if (lag !== undefined) return lag.then(() => shownHistory(tree, place, before, call));
-  return shownHistory(tree, place, before, call);
+  if (lag !== undefined) return lag.then(() => shownHistory(tree, dentry, before, call));
+  return shownHistory(tree, dentry, before, call);
 }
 
 function shownHistory(
   tree: Tree,
-  place: Place,
+  dentry: Dentry,
   before: number,
   { user }: RequestContext,
 ): MaybePromise<Uint8Array> {
-  const { inode } = place;
-  const files = place.removed ? new Map() : filesFor(tree.store.index, namesTo(place), user);
+  const { inode } = dentry;
+  const files = dentry.removed ? new Map() : filesFor(tree.store.index, namesTo(dentry), user);
   // Include all versions of this file, whatever names it had.
   files.set(inode.ino, Infinity);
   const mayRead = ({ uid }: NodeRow) => user.standing === "owner" || user.name === uid;
   const found = versionsOf(tree, files, before, mayRead);
   if (found.versions.length === 0 && inode.isDirectory) {
-    throw new NineError("ENODATA", `${place.path} is a directory, which has no versions`);
+    throw new NineError("ENODATA", `${dentry.path} is a directory, which has no versions`);
   }
   return encodeVersions(tree, found);
 }
 
 /**
- * Like `historyOf`, for a path relative to `place` that may no longer exist. Only the node's owner may read
+ * Like `historyOf`, for a path relative to `dentry` that may no longer exist. Only the node's owner may read
  * it.
  */
 export async function historyBelow(
   tree: Tree,
-  place: Place,
+  dentry: Dentry,
   path: string,
   before: number,
   { user }: RequestContext,
@@ -125,11 +125,11 @@ export async function historyBelow(
   }
   // A recent removal may not be in the index yet.
   await tree.store.lag();
-  const names = [...namesTo(place), ...path.split("/")];
-  const files = place.removed ? new Map() : filesFor(tree.store.index, names, user);
+  const names = [...namesTo(dentry), ...path.split("/")];
+  const files = dentry.removed ? new Map() : filesFor(tree.store.index, names, user);
   const found = versionsOf(tree, files, before, () => true);
   if (found.versions.length === 0 && !found.more) {
-    throw new NineError("ENODATA", `There are no versions of a file at ${place.pathTo(path)}`);
+    throw new NineError("ENODATA", `There are no versions of a file at ${dentry.pathTo(path)}`);
   }
   return encodeVersions(tree, found);
 }
@@ -165,9 +165,9 @@ async function markAbsent(store: Tree["store"], versions: readonly FileVersion[]
   return marked;
 }
 
-export function namesTo(place: Place): string[] {
+export function namesTo(dentry: Dentry): string[] {
   const names: string[] = [];
-  for (let at = place; !at.isRoot; at = at.parent) names.unshift(at.name);
+  for (let at = dentry; !at.isRoot; at = at.parent) names.unshift(at.name);
   return names;
 }
 

@@ -2,7 +2,7 @@ import { NineError, type RequestContext, type User } from "../../../9p/mod.ts";
 import { isDirectory, ROOT_INO } from "../../../state/store/mod.ts";
 import { Slice } from "../../../lib/async/turns.ts";
 import { filesAt, followsRenames, namesTo } from "./history.ts";
-import type { Place } from "../tree/place.ts";
+import type { Dentry } from "../tree/dentry.ts";
 import type { Tree } from "../tree/tree.ts";
 import { inoAfter, lineageOf, namesAt, type PastName } from "./lineage.ts";
 import type { VolumeStore } from "../store.ts";
@@ -36,11 +36,13 @@ interface Moment {
 }
 
 /** EACCES for all but the node's owner and the file's, as with versions. */
-export async function momentsOf(tree: Tree, place: Place, { user }: RequestContext): Promise<Uint8Array> {
-  const { uid, isDirectory } = place.inode;
-  if (!mayRead(user, uid)) throw new NineError("EACCES", `Only ${uid} may read the history of ${place.path}`);
+export async function momentsOf(tree: Tree, dentry: Dentry, { user }: RequestContext): Promise<Uint8Array> {
+  const { uid, isDirectory } = dentry.inode;
+  if (!mayRead(user, uid)) {
+    throw new NineError("EACCES", `Only ${uid} may read the history of ${dentry.path}`);
+  }
   await tree.store.lag();
-  const names = namesTo(place);
+  const names = namesTo(dentry);
   const found = await momentsAt(tree.store, names, user, { isFolder: isDirectory, max: MOMENTS_MAX });
   const all: Moments = { volume: tree.name, path: insideOf(names), ...found };
   return new TextEncoder().encode(JSON.stringify(all));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { VolumeStore } from "../../../state/volume/mod.ts";
 import { verify } from "../../../state/worker/mod.ts";
-import { call, now, numbers, type Place, type Server } from "../testing/fixture.ts";
+import { call, type Dentry, now, numbers, type Server } from "../testing/fixture.ts";
 import {
   checkRestored,
   exactly,
@@ -31,9 +31,9 @@ interface Named {
   readonly past: readonly string[];
 }
 
-/** A place that somebody holds, and what is in its file. */
+/** A dentry that somebody holds, and what is in its file. */
 interface Seen {
-  readonly place: Place;
+  readonly place: Dentry;
   readonly ino: number;
   readonly text: string;
 }
@@ -44,7 +44,7 @@ class Run {
   readonly #snapshots: Named[] = [];
   #store!: VolumeStore;
   #server!: Server;
-  #root!: Place;
+  #root!: Dentry;
   #walker!: RandomClient;
   #count = 0;
   #what = "";
@@ -268,10 +268,10 @@ class Run {
   /** Each held file, as its holder sees it. */
   #opened(): Seen[] {
     const held = [...this.#walker.held, ...this.#walker.opened.map(({ place }) => place)];
-    return held.map((place) => ({
-      place,
-      ino: Number(this.#server.qid(place).path),
-      text: this.#text(place),
+    return held.map((dentry) => ({
+      place: dentry,
+      ino: Number(this.#server.qid(dentry).path),
+      text: this.#text(dentry),
     }));
   }
 
@@ -295,14 +295,14 @@ class Run {
     }
   }
 
-  #walk(path: string): Place {
+  #walk(path: string): Dentry {
     return namesOf(path).reduce((dir, name) => now(this.#server.walk(dir, name, call)), this.#root);
   }
 
-  #text(place: Place): string {
-    if (!place.inode.contents) return "";
-    const into = new Uint8Array(place.inode.size);
-    place.inode.contents.read(this.#store, 0, into);
+  #text(dentry: Dentry): string {
+    if (!dentry.inode.contents) return "";
+    const into = new Uint8Array(dentry.inode.size);
+    dentry.inode.contents.read(this.#store, 0, into);
     return new TextDecoder().decode(into);
   }
 }

@@ -3,12 +3,12 @@ import { O } from "../../../9p/mod.ts";
 import { until } from "../../../tests/support/slowness.ts";
 import {
   call,
+  type Dentry,
   dump,
   file,
   get,
   mkdir,
   now,
-  type Place,
   put,
   rewrite,
   type Server,
@@ -43,7 +43,7 @@ Deno.test("restore: the tree is reset, open files keep working, and the restore 
     const late = dump(server, root);
     await store.restore("monday", [], "before monday", "me");
     assert.deepEqual(dump(server, root), then);
-    // The held place has followed its file.
+    // The held dentry has followed its file.
     assert.equal(kept.path, "/docs/kept");
     assert.equal(get(server, kept), "first");
     now(server.write(kept, open, 0, new TextEncoder().encode("F"), call));
@@ -52,7 +52,7 @@ Deno.test("restore: the tree is reset, open files keep working, and the restore 
     assert.throws(() => server.walk(root, "made", call), { code: "ENOENT" });
     assert.throws(() => server.rename(since, root, "again", false, call), { code: "ENOENT" });
     now(server.close(kept, open, call));
-    for (const place of [since, kept]) server.drop(place);
+    for (const dentry of [since, kept]) server.drop(dentry);
     await store.restore("before monday", [], "after all", "me");
     later = dump(server, root);
     assert.deepEqual(later, late);
@@ -68,7 +68,7 @@ Deno.test("restore of a folder or a file leaves alone what is outside of it", as
     server.link(put(server, docs, "shared", "shared"), root, "outside", call);
     const then = dump(server, docs);
     await store.snapshot("then", "me");
-    // A folder that was moved out stays there, and a copy takes its old place.
+    // A folder that was moved out stays there, and a copy takes its old dentry.
     server.rename(sub, root, "moved out", false, call);
     rewrite(server, walk(server, root, "moved out/deep"), "changed outside");
     server.remove(walk(server, root, "docs/shared"), call);
@@ -164,9 +164,9 @@ Deno.test("restore of a folder whose parent was renamed recreates both, and leav
 });
 
 Deno.test("restore: hard links share one file again, wherever their folders moved", async () => {
-  const inodeAt = (server: Server, root: Place, path: string) => walk(server, root, path).inode.ino;
+  const inodeAt = (server: Server, root: Dentry, path: string) => walk(server, root, path).inode.ino;
   /** `docs/p` and `docs/q` each hold a link to one file, and `act` moves them around. */
-  const check = (names: string[], act: (server: Server, root: Place) => void) =>
+  const check = (names: string[], act: (server: Server, root: Dentry) => void) =>
     withVolume(async (server, root, store) => {
       const docs = mkdir(server, root, "docs");
       const [first, second] = names.map((name) => mkdir(server, docs, name));
@@ -285,7 +285,7 @@ Deno.test("a file that stays open across a snapshot is read from its new version
       assert.equal(get(server, node), "first");
       now(server.write(node, handle, 5, new TextEncoder().encode(" second"), call));
       assert.equal(get(server, node), "first second");
-      for (const place of [node, other.node]) server.drop(place);
+      for (const dentry of [node, other.node]) server.drop(dentry);
     },
     undefined,
     { checkpointOperations: 10 },

@@ -12,7 +12,7 @@ export const call: RequestContext = { user: owner, signal: new AbortController()
 export const file: Creation = { mode: S.IFREG | 0o644, uid: "me" };
 
 export type Server = ReturnType<typeof volume>;
-export type Place = Parameters<Server["getattr"]>[0];
+export type Dentry = Parameters<Server["getattr"]>[0];
 
 export const now = <T>(value: T | Promise<T>): T => {
   assert.ok(!(value instanceof Promise), "the volume answers at once");
@@ -24,8 +24,8 @@ const fail = (message: string) => {
 
 /** Runs `act` on a volume, reopens it, and runs `then`. The volume must pass verification after each. */
 export async function withVolume(
-  act: (server: Server, root: Place, store: VolumeStore) => Promise<void>,
-  then: (server: Server, root: Place, store: VolumeStore) => void = () => {},
+  act: (server: Server, root: Dentry, store: VolumeStore) => Promise<void>,
+  then: (server: Server, root: Dentry, store: VolumeStore) => void = () => {},
   options: VolumeStoreOptions = {},
 ): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "lux9-restore-" });
@@ -45,16 +45,16 @@ export async function withVolume(
   }
 }
 
-export function walk(server: Server, root: Place, path: string): Place {
+export function walk(server: Server, root: Dentry, path: string): Dentry {
   return path.split("/").filter((name) => name !== "")
     .reduce((dir, name) => now(server.walk(dir, name, call)), root);
 }
 
-export function mkdir(server: Server, dir: Place, name: string): Place {
+export function mkdir(server: Server, dir: Dentry, name: string): Dentry {
   return now(server.make(dir, name, { mode: S.IFDIR | 0o755, uid: "me" }, call));
 }
 
-export function put(server: Server, dir: Place, name: string, text: string): Place {
+export function put(server: Server, dir: Dentry, name: string, text: string): Dentry {
   const { node, handle } = now(server.create(dir, name, file, O.WRONLY, call));
   server.hold(node);
   now(server.write(node, handle, 0, new TextEncoder().encode(text), call));
@@ -63,20 +63,20 @@ export function put(server: Server, dir: Place, name: string, text: string): Pla
   return node;
 }
 
-export function rewrite(server: Server, node: Place, text: string): void {
+export function rewrite(server: Server, node: Dentry, text: string): void {
   const handle = now(server.open(node, O.WRONLY | O.TRUNC, call));
   now(server.write(node, handle, 0, new TextEncoder().encode(text), call));
   now(server.close(node, handle, call));
 }
 
-export function get(server: Server, node: Place): string {
+export function get(server: Server, node: Dentry): string {
   const into = new Uint8Array(100_000);
   const count = server.read(node, now(server.open(node, O.RDONLY, call)), 0, into, call) as number;
   return new TextDecoder().decode(into.subarray(0, count));
 }
 
 /** One line per name, with everything that a restore brings back. Hard links share one number. */
-export function dump(server: Server, dir: Place, path = "", numbers = new Map<unknown, number>()): string[] {
+export function dump(server: Server, dir: Dentry, path = "", numbers = new Map<unknown, number>()): string[] {
   const lines: string[] = [];
   const handle = now(server.open(dir, O.RDONLY, call));
   const entries = now(server.list(dir, handle, 0, 10_000, true, call));
@@ -113,7 +113,7 @@ export function numbers(seed: number): (n: number) => number {
   };
 }
 
-export function places(server: Server, root: Place): Place[] {
+export function dentries(server: Server, root: Dentry): Dentry[] {
   const found = [root];
   for (const dir of found) {
     if ((now(server.getattr(dir, undefined, call)).mode & S.IFMT) !== S.IFDIR) continue;
@@ -123,8 +123,8 @@ export function places(server: Server, root: Place): Place[] {
   return found;
 }
 
-export function change(server: Server, root: Place, below: (n: number) => number, held: Place[]): void {
-  const all = places(server, root);
+export function change(server: Server, root: Dentry, below: (n: number) => number, held: Dentry[]): void {
+  const all = dentries(server, root);
   const dirs = all.filter(({ inode }) => inode.isDirectory);
   const dir = dirs[below(dirs.length)];
   const any = all[below(all.length)];

@@ -4,12 +4,12 @@ import { join } from "node:path";
 import { VolumeStore } from "../../../state/volume/mod.ts";
 import { copyFolder, newsFrom } from "../../../state/testing/folder_exchange.ts";
 import { verify } from "../../../state/worker/mod.ts";
-import { call, now, type Place, type Server } from "./fixture.ts";
+import { call, type Dentry, now, type Server } from "./fixture.ts";
 import { volume } from "../mod.ts";
 
 export interface Side {
   readonly server: Server;
-  readonly root: Place;
+  readonly root: Dentry;
   readonly store: VolumeStore;
 }
 

@@ -1,7 +1,7 @@
 import { type Attr, type Principal, type Qid, qidType, S, type Timestamp } from "../../../9p/mod.ts";
 import type { NodeRow } from "../../../state/store/mod.ts";
 import { Contents } from "../contents.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 
 /**
  * Bit 52 of a qid's path is set for stored files, so that outputs computed from them can have lower numbers.
@@ -9,7 +9,7 @@ import type { Place } from "./place.ts";
 const STORED = 0x10_0000_0000_0000;
 
 /** Shared empty collections for everything that is not a directory. */
-const NO_PLACES = new Set<Place>();
+const NO_DENTRIES = new Set<Dentry>();
 const NO_NAMES = new Map<string, number>();
 
 /** A file in memory, with all local operations applied. Its hard links share one Inode. */
@@ -31,9 +31,9 @@ export class Inode {
   readonly btime: Timestamp;
   readonly contents: Contents | undefined;
   #size: number;
-  /** The number of fids and other references, through any of its places. */
+  /** The number of fids and other references, through any of its dentries. */
   holds = 0;
-  /** The number of its places in the table. */
+  /** The number of its dentries in the table. */
   places = 0;
   /** Caches whether the file has `security.capability`. */
   isCapable: boolean | undefined;
@@ -41,7 +41,7 @@ export class Inode {
   isForgotten = false;
 
   /** For a directory: the names that the index does not have yet, oldest first. */
-  readonly fresh: Set<Place>;
+  readonly fresh: Set<Dentry>;
   /**
    * For a directory: removed names that the index may still have, each with the operation that removed it.
    */
@@ -66,7 +66,7 @@ export class Inode {
     this.btime = row.btime;
     this.#size = row.size;
     // Tens of thousands of inodes are in memory, and most are not directories.
-    this.fresh = this.isDirectory ? new Set() : NO_PLACES;
+    this.fresh = this.isDirectory ? new Set() : NO_DENTRIES;
     this.gone = this.isDirectory ? new Map() : NO_NAMES;
     this.contents = this.type === S.IFREG ? new Contents(row.ino, row.content, row.size) : undefined;
   }

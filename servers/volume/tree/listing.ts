@@ -1,18 +1,18 @@
 import { type Entry, NineError } from "../../../9p/mod.ts";
 import type { IndexReader } from "../../../state/store/mod.ts";
 import { attrOf, qidOf } from "./inode.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 import type { Tree } from "./tree.ts";
 
 type Row = ReturnType<IndexReader["list" | "listHeads"]>[number];
 
 /**
- * The start of a listing of a directory that was wholly in memory: its places, oldest first, and their entry
+ * The start of a listing of a directory that was wholly in memory: its dentries, oldest first, and their entry
  * numbers then.
  */
 interface CachedListing {
-  readonly dir: Place;
-  readonly places: readonly Place[];
+  readonly dir: Dentry;
+  readonly places: readonly Dentry[];
   readonly eids: readonly number[];
 }
 
@@ -23,7 +23,7 @@ const lastListing = new WeakMap<Tree, CachedListing>();
  * Lists the names after entry number `cookie`, oldest first. A name keeps its number, so a listing resumes
  * correctly whatever is added or removed meanwhile (rule R29).
  */
-export function list(tree: Tree, dir: Place, cookie: number, max: number, withAttr: boolean): Entry[] {
+export function list(tree: Tree, dir: Dentry, cookie: number, max: number, withAttr: boolean): Entry[] {
   if (!dir.inode.isDirectory) throw new NineError("ENOTDIR", `${dir.path} is not a directory`);
   if (dir.removed) return [];
   const { isAhead } = tree.store;
@@ -38,9 +38,9 @@ export function list(tree: Tree, dir: Place, cookie: number, max: number, withAt
   return fromIndex(tree, dir, cookie, max, withAttr);
 }
 
-function cacheListing(dir: Place): CachedListing {
-  const places = [...dir.children?.values() ?? []].sort((a, b) => a.eid - b.eid);
-  return { dir, places, eids: places.map(({ eid }) => eid) };
+function cacheListing(dir: Dentry): CachedListing {
+  const dentries = [...dir.children?.values() ?? []].sort((a, b) => a.eid - b.eid);
+  return { dir, places: dentries, eids: dentries.map(({ eid }) => eid) };
 }
 
 /** Stops before the first name that has changed or was evicted from memory. */
@@ -52,9 +52,9 @@ function fromMemory(
 ): Entry[] {
   const entries: Entry[] = [];
   for (let at = firstAbove(eids, cookie); at < places.length && entries.length < max; at++) {
-    const place = places[at];
-    if (!place.inTable || place.parent !== dir || place.eid !== eids[at]) break;
-    entries.push(placeEntry(place, withAttr));
+    const dentry = places[at];
+    if (!dentry.inTable || dentry.parent !== dir || dentry.eid !== eids[at]) break;
+    entries.push(placeEntry(dentry, withAttr));
   }
   return entries;
 }
@@ -71,7 +71,7 @@ function firstAbove(sorted: readonly number[], value: number): number {
 }
 
 /** Merges the index's names that still exist with those that it does not have yet. */
-function fromIndex(tree: Tree, dir: Place, cookie: number, max: number, withAttr: boolean): Entry[] {
+function fromIndex(tree: Tree, dir: Dentry, cookie: number, max: number, withAttr: boolean): Entry[] {
   for (let after = cookie;;) {
     const rows = tree.store.index[withAttr ? "list" : "listHeads"](dir.inode.ino, after, max);
     const isEnd = rows.length < max;
@@ -80,8 +80,8 @@ function fromIndex(tree: Tree, dir: Place, cookie: number, max: number, withAttr
       entry !== undefined
     );
     const stored = entries.length;
-    for (const place of dir.inode.fresh) {
-      if (place.eid > after && place.eid <= last) entries.push(placeEntry(place, withAttr));
+    for (const dentry of dir.inode.fresh) {
+      if (dentry.eid > after && dentry.eid <= last) entries.push(placeEntry(dentry, withAttr));
     }
     if (stored > 0 && stored < entries.length) entries.sort((a, b) => Number(a.cookie) - Number(b.cookie));
     if (entries.length > 0 || isEnd) return entries.slice(0, max);
@@ -92,7 +92,7 @@ function fromIndex(tree: Tree, dir: Place, cookie: number, max: number, withAttr
 /**
  * The current entry for a row of the index. Undefined if the name was removed, or now leads to another file.
  */
-function entryOf(tree: Tree, dir: Place, row: Row, withAttr: boolean): Entry | undefined {
+function entryOf(tree: Tree, dir: Dentry, row: Row, withAttr: boolean): Entry | undefined {
   const known = dir.children?.get(row.name);
   if (known !== undefined) return known.eid === row.eid ? placeEntry(known, withAttr) : undefined;
   if (dir.inode.gone.has(row.name)) return undefined;
@@ -102,7 +102,7 @@ function entryOf(tree: Tree, dir: Place, row: Row, withAttr: boolean): Entry | u
   return { name: row.name, cookie: row.eid, qid: qidOf(node), mode: node.mode, attr };
 }
 
-function placeEntry({ name, eid, inode }: Place, withAttr: boolean): Entry {
+function placeEntry({ name, eid, inode }: Dentry, withAttr: boolean): Entry {
   const attr = withAttr ? attrOf(inode) : undefined;
   return { name, cookie: eid, qid: inode.qid(), mode: inode.mode, attr };
 }

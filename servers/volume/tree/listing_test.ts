@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { O } from "../../../9p/mod.ts";
-import { call, mkdir, now, type Place, put, type Server, walk, withVolume } from "../testing/fixture.ts";
+import { call, type Dentry, mkdir, now, put, type Server, walk, withVolume } from "../testing/fixture.ts";
 import { volume } from "../mod.ts";
 
 const NAMES = Array.from({ length: 30 }, (_, i) => `f${i}`);
@@ -9,7 +9,7 @@ const NAMES = Array.from({ length: 30 }, (_, i) => `f${i}`);
  * Lists a directory that was just filled, and so is wholly in memory. `change` runs after the first ten
  * names.
  */
-async function listedAround(change: (server: Server, dir: Place, root: Place) => void): Promise<string[]> {
+async function listedAround(change: (server: Server, dir: Dentry, root: Dentry) => void): Promise<string[]> {
   const seen: string[] = [];
   await withVolume(async (_server, _root, store) => {
     const server = volume(store, { placesMax: 40 });
@@ -34,7 +34,7 @@ async function listedAround(change: (server: Server, dir: Place, root: Place) =>
 const without = (name: string) => NAMES.filter((other) => other !== name);
 
 Deno.test("a listing from memory reflects changes to the names that it has not reached yet", async () => {
-  const at = (server: Server, dir: Place) => walk(server, dir, "f15");
+  const at = (server: Server, dir: Dentry) => walk(server, dir, "f15");
   assert.deepEqual(await listedAround((server, dir) => server.remove(at(server, dir), call)), without("f15"));
   assert.deepEqual(
     await listedAround((server, dir, root) => server.rename(at(server, dir), root, "f15", false, call)),
@@ -47,7 +47,7 @@ Deno.test("a listing from memory reflects changes to the names that it has not r
 });
 
 Deno.test("a listing from memory continues in the index when its names are evicted", async () => {
-  const crowd = (server: Server, _dir: Place, root: Place) => {
+  const crowd = (server: Server, _dir: Dentry, root: Dentry) => {
     for (let i = 0; i < 100; i++) put(server, root, `other ${i}`, "");
   };
   assert.deepEqual(await listedAround(crowd), NAMES);

@@ -8,7 +8,7 @@ import {
   splitCompanion,
 } from "../../../state/store/mod.ts";
 import type { Inode } from "./inode.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 import { headOf, isInRemoteTransaction, LOCKED_REMOTELY } from "./remote_transaction.ts";
 import type { Tree } from "./tree.ts";
 
@@ -19,8 +19,8 @@ interface Descriptor {
 
 /** A file that is open for writing, or on which locks were requested. */
 interface Open {
-  /** Each descriptor, with the place through which it was opened. */
-  readonly descriptors: Map<Descriptor, Place>;
+  /** Each descriptor, with the dentry through which it was opened. */
+  readonly descriptors: Map<Descriptor, Dentry>;
   isWritten: boolean;
   /** Set by the first request for a lock. */
   isLocked?: () => boolean;
@@ -31,7 +31,7 @@ interface Open {
 }
 
 interface Name {
-  readonly dir: Place;
+  readonly dir: Dentry;
   readonly name: string;
 }
 
@@ -57,17 +57,17 @@ export class OpenFiles {
    * Throws ESTALE for a file that a merge has unlinked and that no client has open: writes to it would be
    * lost.
    */
-  checkCurrent(place: Place, wasNamed: boolean): void {
-    const { inode } = place;
+  checkCurrent(dentry: Dentry, wasNamed: boolean): void {
+    const { inode } = dentry;
     if (inode.nlink > 0 || this.#open.has(inode) || !wasNamed && !this.#replaced.has(inode)) return;
-    throw new NineError("ESTALE", `${place.path} was removed or replaced just now: open it again`);
+    throw new NineError("ESTALE", `${dentry.path} was removed or replaced just now: open it again`);
   }
 
-  opened(place: Place, descriptor: Descriptor): void {
-    if (descriptor.writes) this.#track(place, descriptor);
+  opened(dentry: Dentry, descriptor: Descriptor): void {
+    if (descriptor.writes) this.#track(dentry, descriptor);
   }
 
-  closed({ inode }: Place, descriptor: Descriptor): void {
+  closed({ inode }: Dentry, descriptor: Descriptor): void {
     const open = this.#open.get(inode);
     if (!open?.descriptors.delete(descriptor) || open.descriptors.size > 0) return;
     this.#open.delete(inode);
@@ -75,12 +75,12 @@ export class OpenFiles {
   }
 
   /** A lock on the file is about to be taken or released. Returns the answers if the engine must not grant it. */
-  locking(place: Place, descriptor: Descriptor, isLocked: () => boolean): FileLocks | undefined {
-    if (place.inode.contents === undefined) return undefined;
-    this.#track(place, descriptor).isLocked = isLocked;
+  locking(dentry: Dentry, descriptor: Descriptor, isLocked: () => boolean): FileLocks | undefined {
+    if (dentry.inode.contents === undefined) return undefined;
+    this.#track(dentry, descriptor).isLocked = isLocked;
     if (isLocked()) return undefined;
-    this.#tree.store.openWrites?.unlocked(place.inode.ino);
-    return !place.removed && isInRemoteTransaction(this.#tree, place.parent, place.name)
+    this.#tree.store.openWrites?.unlocked(dentry.inode.ino);
+    return !dentry.removed && isInRemoteTransaction(this.#tree, dentry.parent, dentry.name)
       ? LOCKED_REMOTELY
       : undefined;
   }
@@ -89,7 +89,7 @@ export class OpenFiles {
    * Call before a file is opened for writing. Stops the rollback of another replica's transaction by a program whose
    * mount sends no locks, or that got its lock during the merge.
    */
-  checkRollback({ parent, name }: Place): void {
+  checkRollback({ parent, name }: Dentry): void {
     const { database, suffix } = splitCompanion(name);
     const inode = suffix === "-journal" && this.#tree.child(parent, database)?.inode;
     if (!inode || !this.hasWriter(inode) || !isInRemoteTransaction(this.#tree, parent, database)) return;
@@ -105,7 +105,7 @@ export class OpenFiles {
    * A promise that the holder of a lock must wait for before reading, because a merge may be about to change
    * the file.
    */
-  beforeReading({ inode }: Place): Promise<void> | undefined {
+  beforeReading({ inode }: Dentry): Promise<void> | undefined {
     return this.#open.get(inode)?.isLocked?.() ? this.#tree.store.paused?.() : undefined;
   }
 
@@ -113,7 +113,7 @@ export class OpenFiles {
    * Call when a client has removed or replaced a name. The user who tidies up a conflict file cannot know that a program has
    * followed its file to that name, so the file comes back at the next write. A database is of no use without its other files.
    */
-  unlinked({ inode, parent, name }: Place): void {
+  unlinked({ inode, parent, name }: Dentry): void {
     const open = this.#open.get(inode);
     if (!open || inode.nlink > 0 || open.isLocked || lostName(name) === undefined) return;
     if (splitCompanion(name).suffix !== "") return;
@@ -122,11 +122,11 @@ export class OpenFiles {
   }
 
   /** Call before the file is written or truncated. */
-  beforeWriting(place: Place, by: Principal): void {
-    const open = this.#open.get(place.inode);
+  beforeWriting(dentry: Dentry, by: Principal): void {
+    const open = this.#open.get(dentry.inode);
     if (open === undefined) return;
     // A mount may have reopened the journal before it took the database's lock again.
-    if (!place.removed && place.name.endsWith("-journal")) this.checkJournal(place.parent, place.name);
+    if (!dentry.removed && dentry.name.endsWith("-journal")) this.checkJournal(dentry.parent, dentry.name);
     open.isWritten = true;
     // SQLite writes its shared memory for reading too.
     if (open.stranded && splitCompanion(open.former!.name).suffix !== "-shm") this.#rescue(open.stranded, by);
@@ -138,7 +138,7 @@ export class OpenFiles {
    * that version's journal to its own file, and then remove it. Such a caller is recognised only by its lock:
    * the displaced database is locked, and the new one is not.
    */
-  checkJournal(dir: Place, name: string, isRemoval = false): void {
+  checkJournal(dir: Dentry, name: string, isRemoval = false): void {
     // A connection in WAL mode always holds its lock, and does not remove the WAL once its database has
     // moved.
     if (!name.endsWith("-journal") && (isRemoval || !name.endsWith("-wal"))) return;
@@ -161,7 +161,7 @@ export class OpenFiles {
    * database: its own journal has moved with it, and will undo the commit.
    */
   #hasClosedJournal(database: Open): boolean {
-    const { parent, name, removed } = placeOf(database);
+    const { parent, name, removed } = dentryOf(database);
     const journal = removed ? undefined : this.#tree.child(parent, `${name}-journal`);
     return journal !== undefined && !this.hasWriter(journal.inode);
   }
@@ -177,7 +177,7 @@ export class OpenFiles {
 
   databases(): string[] {
     return [...this.#open.values()].flatMap((open) =>
-      this.#useOf(open) === "database" ? [placeOf(open).path] : []
+      this.#useOf(open) === "database" ? [dentryOf(open).path] : []
     );
   }
 
@@ -187,15 +187,15 @@ export class OpenFiles {
 
   inTransaction(): number[] {
     return [...this.#open].flatMap(([{ ino }, open]) =>
-      open.isLocked?.() && this.#journalModeOf(placeOf(open)) === "rollback" ? [ino] : []
+      open.isLocked?.() && this.#journalModeOf(dentryOf(open)) === "rollback" ? [ino] : []
     );
   }
 
   /** Runs `reload`, which shows a merge, and records its effect on the names of open files. */
   during(reload: () => void): void {
     const named = [...this.#open.values()].flatMap((open) => {
-      const place = placeOf(open);
-      return place.inode.nlink === 0 ? [] : [{ open, place, dir: place.parent, name: place.name }];
+      const dentry = dentryOf(open);
+      return dentry.inode.nlink === 0 ? [] : [{ open, place: dentry, dir: dentry.parent, name: dentry.name }];
     });
     reload();
     const moved = named.filter(({ place, dir, name }) =>
@@ -214,15 +214,15 @@ export class OpenFiles {
     }
   }
 
-  #track(place: Place, descriptor: Descriptor): Open {
-    const open = this.#open.getOrInsert(place.inode, { descriptors: new Map(), isWritten: false });
-    open.descriptors.set(descriptor, place);
+  #track(dentry: Dentry, descriptor: Descriptor): Open {
+    const open = this.#open.getOrInsert(dentry.inode, { descriptors: new Map(), isWritten: false });
+    open.descriptors.set(descriptor, dentry);
     return open;
   }
 
   #useOf(open: Open): FileUse | undefined {
     const isLocked = open.isLocked?.();
-    if (isLocked && this.#journalModeOf(placeOf(open))) return "database";
+    if (isLocked && this.#journalModeOf(dentryOf(open))) return "database";
     const writers = [...open.descriptors.keys()].filter(({ writes }) => writes);
     if (writers.length === 0) return undefined;
     if (isLocked === false || writers.every(({ append }) => append)) return "shared";
@@ -230,7 +230,7 @@ export class OpenFiles {
   }
 
   /** A new or encrypted database is recognised by its companion file. */
-  #journalModeOf({ inode, parent, name, removed }: Place): "wal" | "rollback" | undefined {
+  #journalModeOf({ inode, parent, name, removed }: Dentry): "wal" | "rollback" | undefined {
     if (removed) return undefined;
     if (parent.children?.has(`${name}-wal`)) return "wal";
     if (parent.children?.has(`${name}-journal`)) return "rollback";
@@ -251,47 +251,47 @@ export class OpenFiles {
     const base = isBack ? name : this.#conflictName(dir, database);
     for (const open of files) {
       const { suffix } = splitCompanion(open.former!.name);
-      this.#link(placeOf(open), dir, base + suffix, by);
+      this.#link(dentryOf(open), dir, base + suffix, by);
       open.stranded = undefined;
       if (isBack) open.former = undefined;
     }
   }
 
-  /** Looks the directory up again, because its old place may have been evicted from the table. */
-  #find(dir: Place): Place | undefined {
+  /** Looks the directory up again, because its old dentry may have been evicted from the table. */
+  #find(dir: Dentry): Dentry | undefined {
     if (dir.isRoot || dir.inTable) return dir;
     const above = dir.removed ? undefined : this.#find(dir.parent);
     const found = above && this.#tree.child(above, dir.name);
     return found?.inode.isDirectory ? found : undefined;
   }
 
-  #conflictName(dir: Place, name: string): string {
+  #conflictName(dir: Dentry, name: string): string {
     for (;;) {
       const free = newConflictName(this.#tree.store.index, name);
       if (["", ...COMPANIONS].every((suffix) => !this.#tree.child(dir, free + suffix))) return free;
     }
   }
 
-  #link(place: Place, dir: Place, name: string, by: Principal): void {
+  #link(dentry: Dentry, dir: Dentry, name: string, by: Principal): void {
     const tree = this.#tree;
     const now = tree.now();
     const eid = tree.store.nextEid();
-    const logged = tree.log("link", by, now, { ino: place.inode.ino, parent: dir.inode.ino, eid, name });
-    place.removed = false;
-    tree.places.move(place, dir, name, eid);
-    tree.entered(place, logged, by, now);
-    place.inode.ctime = now;
+    const logged = tree.log("link", by, now, { ino: dentry.inode.ino, parent: dir.inode.ino, eid, name });
+    dentry.removed = false;
+    tree.places.move(dentry, dir, name, eid);
+    tree.entered(dentry, logged, by, now);
+    dentry.inode.ctime = now;
   }
 }
 
-/** A place of the file, preferably one that still has its name. */
-function placeOf({ descriptors }: Open): Place {
+/** A dentry of the file, preferably one that still has its name. */
+function dentryOf({ descriptors }: Open): Dentry {
   return descriptors.values().find(({ removed }) => !removed) ?? descriptors.values().next().value!;
 }
 
 /** After a restart of the node, only its conflict name shows which name an open file had. */
-function hadName(open: Open, dir: Place, name: string): boolean {
+function hadName(open: Open, dir: Dentry, name: string): boolean {
   if (open.former?.dir === dir && open.former.name === name) return true;
-  const place = placeOf(open);
-  return !place.removed && place.parent === dir && lostName(place.name) === name;
+  const dentry = dentryOf(open);
+  return !dentry.removed && dentry.parent === dir && lostName(dentry.name) === name;
 }

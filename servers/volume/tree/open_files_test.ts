@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { O, OTHERS_CHANGE_XATTR } from "../../../9p/mod.ts";
-import { call, dump, file, get, mkdir, now, type Place, put, rewrite, walk } from "../testing/fixture.ts";
+import { call, type Dentry, dump, file, get, mkdir, now, put, rewrite, walk } from "../testing/fixture.ts";
 import { type Pair, type Side, withPair } from "../testing/pair.ts";
 import type { Handle } from "../volume.ts";
 
@@ -13,7 +13,7 @@ const WAL = "\x37\x7f\x06w";
 /** A file as a program has it open. */
 class Descriptor {
   readonly #server;
-  readonly #place: Place;
+  readonly #dentry: Dentry;
   readonly #handle: Handle;
   #offset = 0;
   #isLocked = false;
@@ -21,34 +21,34 @@ class Descriptor {
   constructor({ server, root }: Side, path: string, flags: number = O.RDWR, creates = false) {
     this.#server = server;
     if (creates) {
-      ({ node: this.#place, handle: this.#handle } = now(server.create(root, path, file, flags, call)));
-    } else this.#handle = now(server.open(this.#place = walk(server, root, path), flags, call));
-    server.hold(this.#place);
+      ({ node: this.#dentry, handle: this.#handle } = now(server.create(root, path, file, flags, call)));
+    } else this.#handle = now(server.open(this.#dentry = walk(server, root, path), flags, call));
+    server.hold(this.#dentry);
   }
 
   write(text: string, offset = this.#offset): this {
     const bytes = new TextEncoder().encode(text);
-    this.#offset = offset + now(this.#server.write(this.#place, this.#handle, offset, bytes, call));
+    this.#offset = offset + now(this.#server.write(this.#dentry, this.#handle, offset, bytes, call));
     return this;
   }
 
   get path(): string {
-    return this.#place.path.slice(1);
+    return this.#dentry.path.slice(1);
   }
 
   read(): string {
-    return get(this.#server, this.#place);
+    return get(this.#server, this.#dentry);
   }
 
   lock(isLocked = true): this {
-    this.#server.locks(this.#place, this.#handle, () => this.#isLocked);
+    this.#server.locks(this.#dentry, this.#handle, () => this.#isLocked);
     this.#isLocked = isLocked;
     return this;
   }
 
   close(): void {
-    now(this.#server.close(this.#place, this.#handle, call));
-    this.#server.drop(this.#place);
+    now(this.#server.close(this.#dentry, this.#handle, call));
+    this.#server.drop(this.#dentry);
   }
 }
 
@@ -64,8 +64,8 @@ function remove({ server, root }: Side, ...paths: string[]): void {
 function filesOf({ server, root }: Side): string[] {
   const entries = now(server.list(root, now(server.open(root, O.RDONLY, call)), 0, 100, false, call));
   return entries.map(({ name }) => {
-    const place = walk(server, root, name);
-    const text = place.inode.isDirectory ? "/" : get(server, place);
+    const dentry = walk(server, root, name);
+    const text = dentry.inode.isDirectory ? "/" : get(server, dentry);
     const shown = [ROLLBACK, WAL_MODE, WAL].reduce((text, header) => text.replace(header, ""), text);
     return `${name.replace(/-[0-9a-f]{8}-[0-9a-f]{8}/, "")} = ${shown}`;
   }).sort();
@@ -134,14 +134,14 @@ Deno.test("open files: all writes through a descriptor end up in one file, and n
 Deno.test("open files: a descriptor that writes no more causes no conflict, and its file cannot be opened for writing again", () =>
   withPair(({ server, root }) => put(server, root, "f", "old"), async (pair) => {
     const { a, b } = pair;
-    const place = walk(a.server, a.root, "f");
-    a.server.hold(place);
+    const dentry = walk(a.server, a.root, "f");
+    a.server.hold(dentry);
     const idle = new Descriptor(a, "f");
     overwrite(b, "f", "new");
     await meet(pair);
     idle.close();
-    assert.throws(() => a.server.open(place, O.WRONLY, call), { code: "ESTALE" });
-    a.server.drop(place);
+    assert.throws(() => a.server.open(dentry, O.WRONLY, call), { code: "ESTALE" });
+    a.server.drop(dentry);
     assert.deepEqual(await meet(pair), ["f = new"]);
   }));
 
@@ -214,10 +214,10 @@ Deno.test("open files: a reconnected client learns how other replicas changed it
     async (pair) => {
       const { a, b } = pair;
       const files = ["own", "longer", "other"].map((name) => {
-        const place = walk(a.server, a.root, name);
-        const { version } = a.server.qid(place);
-        rewrite(a.server, place, "0a");
-        return { place, version };
+        const dentry = walk(a.server, a.root, name);
+        const { version } = a.server.qid(dentry);
+        rewrite(a.server, dentry, "0a");
+        return { place: dentry, version };
       });
       await meet(pair);
       now(b.server.setattr(walk(b.server, b.root, "own"), { mode: 0o600 }, undefined, call));

@@ -1,25 +1,25 @@
 import { type Named, ROOT_INO } from "../../../state/store/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { Inode } from "./inode.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 import type { Tree } from "./tree.ts";
 
 const DEPTH_MAX = 10_000;
 
 /**
  * Updates the tree in memory after a restore or a merge has changed the index. No operation is pending, apart
- * from contents that are settled anyway. A held place follows its file to its new name. `changed` has the
+ * from contents that are settled anyway. A held dentry follows its file to its new name. `changed` has the
  * changed files, and the directories whose names changed. Without it, everything is reloaded.
  */
 export function reload(tree: Tree, changed?: ReadonlySet<number>): void {
   const { index } = tree.store;
-  const displaced: Place[] = [];
+  const displaced: Dentry[] = [];
   const isChanged = ({ ino }: Inode) => changed === undefined || changed.has(ino);
-  for (const place of placesBelow(tree.root)) {
-    if (!isChanged(place.inode) && !isChanged(place.parent.inode)) continue;
-    const edge = index.edge(place.parent.inode.ino, place.name);
-    if (edge?.ino === place.inode.ino) place.eid = edge.eid;
-    else displaced.push(place);
+  for (const dentry of dentriesBelow(tree.root)) {
+    if (!isChanged(dentry.inode) && !isChanged(dentry.parent.inode)) continue;
+    const edge = index.edge(dentry.parent.inode.ino, dentry.name);
+    if (edge?.ino === dentry.inode.ino) dentry.eid = edge.eid;
+    else displaced.push(dentry);
   }
   for (const inode of tree.places.inodes()) {
     if (!isChanged(inode)) continue;
@@ -36,16 +36,16 @@ export function reload(tree: Tree, changed?: ReadonlySet<number>): void {
     }
   }
   // Take all out before moving any, since two may have swapped names.
-  for (const place of displaced) tree.places.displace(place);
-  const following = new PlaceFollower(tree, displaced);
-  for (const place of displaced) following.follow(place);
-  for (const place of displaced) {
-    if (place.inTable) continue;
-    place.removed = true;
-    tree.places.detach(place);
+  for (const dentry of displaced) tree.places.displace(dentry);
+  const following = new DentryFollower(tree, displaced);
+  for (const dentry of displaced) following.follow(dentry);
+  for (const dentry of displaced) {
+    if (dentry.inTable) continue;
+    dentry.removed = true;
+    tree.places.detach(dentry);
     // The file was held when the Worker unlinked it, but may have been dropped since.
     try {
-      tree.forgetIfUnused(place);
+      tree.forgetIfUnused(dentry);
     } catch (thrown) {
       // If the log refuses the operation, the orphan is deleted at the next start.
       if (!(thrown instanceof NineError)) throw thrown;
@@ -53,40 +53,40 @@ export function reload(tree: Tree, changed?: ReadonlySet<number>): void {
   }
 }
 
-function* placesBelow(top: Place): Generator<Place> {
-  for (const place of top.children?.values() ?? []) {
-    yield place;
-    yield* placesBelow(place);
+function* dentriesBelow(top: Dentry): Generator<Dentry> {
+  for (const dentry of top.children?.values() ?? []) {
+    yield dentry;
+    yield* dentriesBelow(dentry);
   }
 }
 
 /**
- * Moves displaced places that are still needed to a free name of their file, directories before their
+ * Moves displaced dentries that are still needed to a free name of their file, directories before their
  * children.
  */
-class PlaceFollower {
+class DentryFollower {
   readonly #tree: Tree;
-  readonly #directories = new Map<number, Place>();
+  readonly #directories = new Map<number, Dentry>();
 
-  constructor(tree: Tree, displaced: readonly Place[]) {
+  constructor(tree: Tree, displaced: readonly Dentry[]) {
     this.#tree = tree;
-    for (const place of displaced) {
-      if (place.inode.isDirectory && isNeeded(place)) this.#directories.set(place.inode.ino, place);
+    for (const dentry of displaced) {
+      if (dentry.inode.isDirectory && isNeeded(dentry)) this.#directories.set(dentry.inode.ino, dentry);
     }
   }
 
-  follow(place: Place): void {
-    if (place.inTable || !isNeeded(place)) return;
-    this.#directories.delete(place.inode.ino);
-    for (const { parent, name, eid } of this.#namesOf(place.inode.ino)) {
-      const dir = this.#placeOf(parent, 0);
+  follow(dentry: Dentry): void {
+    if (dentry.inTable || !isNeeded(dentry)) return;
+    this.#directories.delete(dentry.inode.ino);
+    for (const { parent, name, eid } of this.#namesOf(dentry.inode.ino)) {
+      const dir = this.#dentryOf(parent, 0);
       if (dir === undefined || dir.children?.has(name)) continue;
-      return this.#tree.places.move(place, dir, name, eid);
+      return this.#tree.places.move(dentry, dir, name, eid);
     }
   }
 
-  /** Finds a directory's place, and enters it into the table. */
-  #placeOf(ino: number, depth: number): Place | undefined {
+  /** Finds a directory's dentry, and enters it into the table. */
+  #dentryOf(ino: number, depth: number): Dentry | undefined {
     if (ino === ROOT_INO) return this.#tree.root;
     const own = this.#directories.get(ino);
     if (own !== undefined) {
@@ -95,7 +95,7 @@ class PlaceFollower {
     }
     const [edge] = this.#namesOf(ino);
     if (edge === undefined || depth > DEPTH_MAX) return undefined;
-    const above = this.#placeOf(edge.parent, depth + 1);
+    const above = this.#dentryOf(edge.parent, depth + 1);
     return above && this.#tree.child(above, edge.name);
   }
 
@@ -105,6 +105,6 @@ class PlaceFollower {
   }
 }
 
-function isNeeded(place: Place): boolean {
-  return place.holds > 0 || place.pins > 0 || (place.children?.size ?? 0) > 0;
+function isNeeded(dentry: Dentry): boolean {
+  return dentry.holds > 0 || dentry.pins > 0 || (dentry.children?.size ?? 0) > 0;
 }

@@ -1,7 +1,7 @@
 import { type FileLocks, NineError } from "../../../9p/mod.ts";
 import { HEAD_BYTES, isHot, ownAuthor } from "../../../state/store/mod.ts";
 import type { Inode } from "./inode.ts";
-import type { Place } from "./place.ts";
+import type { Dentry } from "./dentry.ts";
 import type { Tree } from "./tree.ts";
 
 /** A transaction that goes on writing makes a version at least every 30 seconds. */
@@ -17,7 +17,7 @@ export const LOCKED_REMOTELY: FileLocks = {
  * Whether a program on another replica seems to be in a transaction of this SQLite database. Its lock does not reach
  * here, so a local program would take it for dead, and roll it back. A wrong clock only shifts the time of protection.
  */
-export function isInRemoteTransaction(tree: Tree, dir: Place, database: string): boolean {
+export function isInRemoteTransaction(tree: Tree, dir: Dentry, database: string): boolean {
   const journal = tree.child(dir, `${database}-journal`)?.inode;
   if (!journal?.contents || journal.size === 0) return false;
   const { index } = tree.store;

@@ -4,7 +4,7 @@ import { wallTime } from "../../../lib/time/wall_clock.ts";
 import { ROOT_INO } from "../../../state/store/mod.ts";
 import { Inode } from "./inode.ts";
 import { OpenFiles } from "./open_files.ts";
-import { type Place, Places } from "./place.ts";
+import { Dentries, type Dentry } from "./dentry.ts";
 import { reload } from "./reload.ts";
 import type { VolumeStore } from "../store.ts";
 import type { Usage } from "./usage.ts";
@@ -16,7 +16,7 @@ export interface VolumeOptions {
   readonly clock?: () => Timestamp;
   /** When a change becomes durable without fsync. With `clunk`, before the close of its file returns. */
   readonly durable?: "clunk";
-  /** The most unheld places that are cached. The default is 32,768. */
+  /** The most unheld dentries that are cached. The default is 32,768. */
   readonly placesMax?: number;
   /**
    * A file is settled once this many bytes were logged after its first unsettled write, because the log is
@@ -39,8 +39,8 @@ type Kind = Operation["kind"];
 /** A change that the index does not have yet, with the number of its operation. */
 interface Pending {
   readonly number: number;
-  readonly place: Place;
-  /** A name that was removed from the directory `place`. */
+  readonly dentry: Dentry;
+  /** A name that was removed from the directory `dentry`. */
   readonly gone?: string;
   /** The name of a changed extended attribute. */
   readonly xattr?: string;
@@ -50,24 +50,24 @@ interface Pending {
 
 /** A file with unsettled writes. */
 interface Written {
-  readonly place: Place;
+  readonly dentry: Dentry;
   /** The value of `#loggedBytes` at its first unsettled write. */
   readonly since: number;
 }
 
 /**
  * The tree after all local operations: the index, overlaid with the changes that it does not have yet. The
- * places of pending changes are pinned in the table until a renewed index has them.
+ * dentries of pending changes are pinned in the table until a renewed index has them.
  */
 export class Tree {
-  readonly places: Places;
-  readonly root: Place;
+  readonly places: Dentries;
+  readonly root: Dentry;
   readonly name: string;
   readonly open: OpenFiles = new OpenFiles(this);
   readonly #usage: Usage | undefined;
   readonly #clock: () => Timestamp;
   #pending: Pending[] = [];
-  /** The files with writes for which no `settle` is logged yet, oldest first. Their places are pinned. */
+  /** The files with writes for which no `settle` is logged yet, oldest first. Their dentries are pinned. */
   readonly #written = new Map<Inode, Written>();
   /** The files whose last settling failed. */
   readonly #stuck = new Set<Inode>();
@@ -79,7 +79,7 @@ export class Tree {
   constructor(readonly store: VolumeStore, options: VolumeOptions) {
     this.name = options.name ?? "";
     this.#clock = options.clock ?? wallTime;
-    this.places = new Places(options.placesMax ?? 32_768);
+    this.places = new Dentries(options.placesMax ?? 32_768);
     this.#heldBytesMax = options.heldBytesMax ?? HELD_BYTES_MAX;
     const row = store.index.node(ROOT_INO);
     if (row === undefined) {
@@ -89,7 +89,7 @@ export class Tree {
     if (store.openWrites) {
       store.openWrites.files = {
         settle: (inos) => {
-          for (const ino of inos) this.settle(this.#written.get(this.places.inode(ino)!)!.place);
+          for (const ino of inos) this.settle(this.#written.get(this.places.inode(ino)!)!.dentry);
         },
         inTransaction: () => this.open.inTransaction(),
         databases: () => this.open.databases(),
@@ -138,7 +138,7 @@ export class Tree {
     const oldest = this.#written.values().next().value;
     // Settling one file per operation is enough, since an operation adds at most one.
     if (oldest !== undefined && this.#loggedBytes - oldest.since > this.#heldBytesMax) {
-      this.settle(oldest.place);
+      this.settle(oldest.dentry);
     }
     return this.#append({ kind, by, time, ...fields } as unknown as Operation);
   }
@@ -157,21 +157,21 @@ export class Tree {
   }
 
   /** Call after a write or truncation. The index gets those only when the file is settled. */
-  wrote(place: Place): void {
-    if (this.#written.has(place.inode)) return;
-    this.places.pin(place);
-    this.#written.set(place.inode, { place, since: this.#loggedBytes });
-    this.store.openWrites?.wrote(place.inode.ino);
+  wrote(dentry: Dentry): void {
+    if (this.#written.has(dentry.inode)) return;
+    this.places.pin(dentry);
+    this.#written.set(dentry.inode, { dentry, since: this.#loggedBytes });
+    this.store.openWrites?.wrote(dentry.inode.ino);
   }
 
-  /** Pins a place until the index has operation `number`. */
-  pend(number: number, place: Place, more: Omit<Pending, "number" | "place"> = {}): void {
-    this.places.pin(place);
-    this.#pending.push({ number, place, ...more });
+  /** Pins a dentry until the index has operation `number`. */
+  pend(number: number, dentry: Dentry, more: Omit<Pending, "number" | "dentry"> = {}): void {
+    this.places.pin(dentry);
+    this.#pending.push({ number, dentry, ...more });
   }
 
   /** The child of that name, undefined where there is none. */
-  child(dir: Place, name: string): Place | undefined {
+  child(dir: Dentry, name: string): Dentry | undefined {
     const { inode } = dir;
     if (!inode.isDirectory) throw new NineError("ENOTDIR", `${dir.path} is not a directory`);
     const known = dir.children?.get(name);
@@ -198,52 +198,52 @@ export class Tree {
   }
 
   /** Throws unless the name can be added to the directory. */
-  checkFree(dir: Place, name: string): void {
+  checkFree(dir: Dentry, name: string): void {
     if (this.child(dir, name)) throw new NineError("EEXIST", `${dir.pathTo(name)} already exists`);
     if (dir.removed) {
       throw new NineError("ENOENT", `The directory ${dir.path} was removed: nothing can be made in it`);
     }
   }
 
-  /** Records that the place's name was added to its directory. */
-  entered(place: Place, { number }: Logged, by: Principal, time: Timestamp): void {
-    const { parent, inode } = place;
+  /** Records that the dentry's name was added to its directory. */
+  entered(dentry: Dentry, { number }: Logged, by: Principal, time: Timestamp): void {
+    const { parent, inode } = dentry;
     inode.nlink++;
-    place.namedBy = number;
-    parent.inode.fresh.add(place);
+    dentry.namedBy = number;
+    parent.inode.fresh.add(dentry);
     parent.inode.grow(1, Number(inode.isDirectory));
     parent.inode.touched(number, by, time);
-    this.pend(number, place);
+    this.pend(number, dentry);
   }
 
-  /** Records that the place's name is removed from its directory, before the place moves or is detached. */
-  leaving(place: Place, { number }: Logged, by: Principal, time: Timestamp): void {
-    const { parent, inode } = place;
+  /** Records that the dentry's name is removed from its directory, before the dentry moves or is detached. */
+  leaving(dentry: Dentry, { number }: Logged, by: Principal, time: Timestamp): void {
+    const { parent, inode } = dentry;
     inode.nlink--;
     // Hide the name even if the index does not have it yet: it may get the name before it gets the removal.
-    parent.inode.fresh.delete(place);
-    parent.inode.gone.set(place.name, number);
+    parent.inode.fresh.delete(dentry);
+    parent.inode.gone.set(dentry.name, number);
     parent.inode.grow(-1, -Number(inode.isDirectory));
     parent.inode.touched(number, by, time);
-    this.pend(number, parent, { gone: place.name });
-    this.pend(number, place);
+    this.pend(number, parent, { gone: dentry.name });
+    this.pend(number, dentry);
   }
 
   /**
    * Turns a file's writes into a version. If that cannot be logged, the file stays unsettled until a later
    * attempt.
    */
-  settle({ inode }: Place, by: Principal = inode.muid): void {
+  settle({ inode }: Dentry, by: Principal = inode.muid): void {
     const written = this.#written.get(inode);
     if (written === undefined) return;
     const { number } = this.#append({ kind: "settle", by, time: this.now(), ino: inode.ino });
     inode.contents!.versionAsked();
-    this.pend(number, written.place, { settles: true });
+    this.pend(number, written.dentry, { settles: true });
     this.#unwritten(inode);
   }
 
   /** Deletes an orphan after its last holder has gone. */
-  forgetIfUnused({ inode }: Place): void {
+  forgetIfUnused({ inode }: Dentry): void {
     if (inode.nlink > 0 || inode.holds > 0 || inode.isForgotten) return;
     this.log("forget", inode.uid, this.now(), { ino: inode.ino });
     this.forgotten(inode);
@@ -260,22 +260,22 @@ export class Tree {
   /** Makes the unsettled writes from before this start visible again. */
   #resumeUnsettled({ ino, version, by, time, spans }: LeftFile): void {
     // Skip a file that was deleted as an orphan, or that has been settled since.
-    const place = this.store.index.unsettledFrom(ino) === undefined ? undefined : this.#placeOf(ino, 0);
-    if (place?.inode.contents === undefined) return;
-    const { inode } = place;
+    const dentry = this.store.index.unsettledFrom(ino) === undefined ? undefined : this.#dentryOf(ino, 0);
+    if (dentry?.inode.contents === undefined) return;
+    const { inode } = dentry;
     for (const span of spans) inode.contents!.add(span);
     Object.assign(inode, { version, muid: by, ...(time ? { mtime: time, ctime: time } : {}) });
     this.#stuck.add(inode);
-    this.wrote(place);
+    this.wrote(dentry);
   }
 
-  /** A place of the file, by the names that the index has. */
-  #placeOf(ino: number, depth: number): Place | undefined {
+  /** A dentry of the file, by the names that the index has. */
+  #dentryOf(ino: number, depth: number): Dentry | undefined {
     if (ino === ROOT_INO) return this.root;
     const { index } = this.store;
     const [edge] = index.changes.namesOf(ino, index.seq);
     if (edge === undefined || depth > DEPTH_MAX) return undefined;
-    const dir = this.#placeOf(edge.parent, depth + 1);
+    const dir = this.#dentryOf(edge.parent, depth + 1);
     return dir && this.child(dir, edge.name);
   }
 
@@ -284,12 +284,12 @@ export class Tree {
     if (written === undefined) return;
     this.#written.delete(inode);
     this.store.openWrites?.settled(inode.ino);
-    this.places.unpin(written.place);
+    this.places.unpin(written.dentry);
   }
 
   /** A snapshot includes all earlier writes, also to files that are still open. */
   #settleAll(): void {
-    for (const { place } of [...this.#written.values()]) this.settle(place);
+    for (const { dentry } of [...this.#written.values()]) this.settle(dentry);
   }
 
   /**
@@ -298,7 +298,7 @@ export class Tree {
    */
   #unrecorded(): { files: number; bytes: number } {
     const inodes = new Set(this.#written.keys());
-    for (let i = this.#pendingFrom; i < this.#pending.length; i++) inodes.add(this.#pending[i].place.inode);
+    for (let i = this.#pendingFrom; i < this.#pending.length; i++) inodes.add(this.#pending[i].dentry.inode);
     const files = [...inodes].filter(({ nlink, isDirectory }) => nlink > 0 && !isDirectory);
     const bytes = files.reduce((sum, { contents }) => sum + (contents?.changedBytes ?? 0), 0);
     // A removal or a new folder shows as a change of a directory, or of a name in one.
@@ -313,9 +313,9 @@ export class Tree {
     // A file may have been settled thousands of times since the last renewal, and only the last one matters.
     const settled = new Map<Inode, Pending>();
     for (let i = at; i < pending.length && pending[i].number <= applied; i++) {
-      if (pending[i].settles) settled.set(pending[i].place.inode, pending[i]);
+      if (pending[i].settles) settled.set(pending[i].dentry.inode, pending[i]);
     }
-    for (const { place, number } of settled.values()) this.#settled(place, number);
+    for (const { dentry, number } of settled.values()) this.#settled(dentry, number);
     for (; at < pending.length && pending[at].number <= applied; at++) this.#release(pending[at]);
     this.#pendingFrom = at;
     if (at === pending.length || at > 65_536) {
@@ -324,27 +324,27 @@ export class Tree {
     }
   }
 
-  #release({ number, place, gone, xattr }: Pending): void {
-    const { inode } = place;
+  #release({ number, dentry, gone, xattr }: Pending): void {
+    const { inode } = dentry;
     if (gone !== undefined) {
       if (inode.gone.get(gone) === number) inode.gone.delete(gone);
-    } else if (place.namedBy === number) place.parent.inode.fresh.delete(place);
+    } else if (dentry.namedBy === number) dentry.parent.inode.fresh.delete(dentry);
     if (xattr !== undefined && inode.xattrs.get(xattr)?.number === number) inode.xattrs.delete(xattr);
-    this.places.unpin(place);
+    this.places.unpin(dentry);
   }
 
   /**
    * If settling failed because the previous content is damaged, the writes stay visible and are settled again
    * later.
    */
-  #settled(place: Place, number: number): void {
-    const { contents, ino } = place.inode;
+  #settled(dentry: Dentry, number: number): void {
+    const { contents, ino } = dentry.inode;
     const first = this.store.index.unsettledFrom(ino);
-    this.#stuck.delete(place.inode);
+    this.#stuck.delete(dentry.inode);
     if (first === undefined || first > number) contents!.settled(number);
-    else if (!place.inode.isForgotten) {
-      this.#stuck.add(place.inode);
-      this.wrote(place);
+    else if (!dentry.inode.isForgotten) {
+      this.#stuck.add(dentry.inode);
+      this.wrote(dentry);
     }
   }
 }

@@ -39,7 +39,7 @@ export interface FolderSpec {
    */
   readonly isSingle?: boolean;
   readonly backup?: BackupSettings;
-  placeInVolume?(): Promise<VolumePlace | undefined>;
+  placeInVolume?(): Promise<VolumeLocation | undefined>;
   coverage?(): Promise<Coverage>;
   /** Asked before each change to the folder. After false the change waits, and `scan` asks again. */
   admit?(change: IncomingChange): boolean | Promise<boolean>;
@@ -111,7 +111,7 @@ export interface FolderProgress extends Pick<FolderStatus, "state" | "reason" | 
 }
 
 /** The directory of a folder's volume in the home, and the folder's path from the volume's root. */
-export interface VolumePlace {
+export interface VolumeLocation {
   readonly volumeFolder: string;
   readonly top: string;
 }

@@ -8,7 +8,7 @@ import { claimOf, LACKING_MAX, upgradeRefusal } from "../head/mod.ts";
 import { incarnationOf, runJob, type UpdateJob, volumeFacts } from "../job/mod.ts";
 import { lockWhenFree } from "../store/mod.ts";
 import { type BackupFile, backupName, writeBackup } from "../backup_file.ts";
-import { connect, nameOf, shareOf } from "../places.ts";
+import { connect, nameOf, shareOf } from "../locations.ts";
 import type { VaultRow } from "../vault_row.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import { VaultReader } from "./vault_reader.ts";

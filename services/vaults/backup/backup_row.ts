@@ -2,7 +2,7 @@ import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { FORMAT, paperName } from "../head/mod.ts";
 import type { BackupFile } from "../backup_file.ts";
-import { nameOf } from "../places.ts";
+import { nameOf } from "../locations.ts";
 import type { VaultRow } from "../vault_row.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import { readinessOf, upgradeAdvice } from "../format_upgrade.ts";

@@ -2,7 +2,7 @@ import { shellWord } from "../../../lib/text/shell_word.ts";
 import { accessTo } from "../../../mesh/membership/mod.ts";
 import type { BackupFile } from "../backup_file.ts";
 import { paperName } from "../head/mod.ts";
-import { nameOf, shareOf } from "../places.ts";
+import { nameOf, shareOf } from "../locations.ts";
 import type { VaultRisk } from "../vault_row.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 

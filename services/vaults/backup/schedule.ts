@@ -1,6 +1,6 @@
 import { pause } from "../../../lib/async/pause.ts";
 import { backOffMs } from "../../../os/mod.ts";
-import type { Place } from "../places.ts";
+import type { VaultLocation } from "../locations.ts";
 
 /** How often a backup looks for a new head, or for a disk that has come back. */
 const POLL_MS = { path: 10_000, node: 60_000, bucket: 15 * 60_000 };
@@ -20,7 +20,7 @@ export class Schedule {
 
   /** Calls `update` until the signal aborts. */
   async run(
-    place: Place,
+    place: VaultLocation,
     update: () => Promise<"done" | "unreachable" | "failed">,
     signal: AbortSignal,
   ): Promise<void> {

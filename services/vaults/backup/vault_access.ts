@@ -7,7 +7,7 @@ import { peekSignedHead } from "../peek_head.ts";
 import { runJob, type UpdateJob } from "../job/mod.ts";
 import { folderName, type VaultStore } from "../store/mod.ts";
 import type { BackupFile } from "../backup_file.ts";
-import { connect, membersOf, nameOf, peekMode, shareOf } from "../places.ts";
+import { connect, membersOf, nameOf, peekMode, shareOf } from "../locations.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import type { VaultReaderOptions } from "./vault_reader.ts";
 import { explainAbsence } from "./vault_disk.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-export type { Folders } from "./places.ts";
+export type { Folders } from "./browse_nodes.ts";
 export { pointTree } from "./point_tree.ts";
 export { PointsWorker } from "./points_worker.ts";
 export { sealedFiles } from "./sealed_files.ts";

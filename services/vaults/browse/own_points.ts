@@ -3,7 +3,7 @@ import { ignoreErrno, joinPath } from "../../../os/mod.ts";
 import type { Backup } from "../backup/backup.ts";
 import { backupName } from "../backup_file.ts";
 import type { Backups } from "../backups.ts";
-import type { Folders } from "./places.ts";
+import type { Folders } from "./browse_nodes.ts";
 import { pointTree, type PointTreeOptions } from "./point_tree.ts";
 import { PointsWorker } from "./points_worker.ts";
 import { sealedFiles } from "./sealed_files.ts";

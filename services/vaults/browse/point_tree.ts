@@ -11,7 +11,7 @@ import {
   S,
 } from "../../../9p/mod.ts";
 import { Serial } from "../../../lib/async/serial.ts";
-import { type Folders, Group, type Place, Stored } from "./places.ts";
+import { type BrowseNode, type Folders, Group, Stored } from "./browse_nodes.ts";
 import { POINT_XATTR } from "../../../faces/client/history/mod.ts";
 import { Access } from "../../../policies/mod.ts";
 import { isFolder } from "../archive/entry.ts";
@@ -26,7 +26,7 @@ export interface PointTreeOptions {
 /** The entries that an open directory has fetched. A cookie counts them. */
 interface Listing {
   readonly turn: Serial;
-  places: Place[];
+  places: BrowseNode[];
 }
 
 /** A read-only file server with a directory for each volume, and in that one for each restore point. */
@@ -35,15 +35,15 @@ export function pointTree(
   { owned, accessTo = () => Access.READ }: PointTreeOptions,
 ): FileServer<object> {
   const root = new Group(undefined, "/", folders);
-  const attrOf = (place: Place): Attr =>
-    place instanceof Stored
-      ? storedAttr(place)
+  const attrOf = (node: BrowseNode): Attr =>
+    node instanceof Stored
+      ? storedAttr(node)
       // With more links, find(1) would conclude how many subdirectories there are.
-      : { ...plainAttr(place.qid, S.IFDIR | 0o500, owned.uid, owned.gid), nlink: 1 };
+      : { ...plainAttr(node.qid, S.IFDIR | 0o500, owned.uid, owned.gid), nlink: 1 };
 
   /** A directory on the way to a token's scope shows only that way. */
-  const toSee = (place: Place) =>
-    place instanceof Stored && !isFolder(place.item.entry) ? Access.READ : Access.PASS;
+  const toSee = (node: BrowseNode) =>
+    node instanceof Stored && !isFolder(node.item.entry) ? Access.READ : Access.PASS;
 
   function need(wanted: number, path: string, call: RequestContext): void {
     if (accessTo(path, call) >= wanted) return;
@@ -53,16 +53,16 @@ export function pointTree(
     );
   }
 
-  function entryOf(place: Place, call: RequestContext) {
-    if (place !== root) need(Access.READ, place.path, call);
-    return place instanceof Stored ? place.item.entry : undefined;
+  function entryOf(node: BrowseNode, call: RequestContext) {
+    if (node !== root) need(Access.READ, node.path, call);
+    return node instanceof Stored ? node.item.entry : undefined;
   }
 
-  const server: FileServer<Place, Listing> = {
+  const server: FileServer<BrowseNode, Listing> = {
     attach: () => root,
-    qid: (place) => place.qid,
-    name: (place) => place.name,
-    parent: (place) => place.parent ?? root,
+    qid: (node) => node.qid,
+    name: (node) => node.name,
+    parent: (node) => node.parent ?? root,
     async walk(dir, name, call) {
       need(Access.PASS, `${dir.path}/${name}`, call);
       const child = await dir.child(name, call);
@@ -70,20 +70,20 @@ export function pointTree(
       need(toSee(child), child.path, call);
       return child;
     },
-    getattr(place, _listing, call) {
-      if (place !== root) need(toSee(place), place.path, call);
-      return attrOf(place);
+    getattr(node, _listing, call) {
+      if (node !== root) need(toSee(node), node.path, call);
+      return attrOf(node);
     },
-    open(place, flags, call) {
-      need(toSee(place), place.path, call);
+    open(node, flags, call) {
+      need(toSee(node), node.path, call);
       if (canWrite(flags) || flags & O.TRUNC) {
         throw new NineError("EROFS", "A restore point cannot be changed");
       }
       return { turn: new Serial(), places: [] };
     },
-    read(place, _listing, offset, into, call) {
-      if (!(place instanceof Stored)) throw new NineError("EISDIR", "It is a directory");
-      return place.read(offset, into.length, call);
+    read(node, _listing, offset, into, call) {
+      if (!(node instanceof Stored)) throw new NineError("EISDIR", "It is a directory");
+      return node.read(offset, into.length, call);
     },
     list: (dir, listing, cookie, max, _withAttr, call) =>
       listing.turn.run(async () => {
@@ -94,26 +94,26 @@ export function pointTree(
           const page = await dir.children(after, call);
           if (page.length === 0) break;
           after = page.at(-1)!.name;
-          places.push(...page.filter((place) => accessTo(place.path, call) >= toSee(place)));
+          places.push(...page.filter((node) => accessTo(node.path, call) >= toSee(node)));
         }
-        return places.slice(first, first + max).map((place, i) => {
-          const attr = attrOf(place);
-          return { name: place.name, qid: attr.qid, cookie: first + i + 1, mode: attr.mode, attr };
+        return places.slice(first, first + max).map((node, i) => {
+          const attr = attrOf(node);
+          return { name: node.name, qid: attr.qid, cookie: first + i + 1, mode: attr.mode, attr };
         });
       }),
-    readlink(place, call) {
-      const target = entryOf(place, call)?.target;
+    readlink(node, call) {
+      const target = entryOf(node, call)?.target;
       if (!target) throw new NineError("EINVAL", "Not a symbolic link");
       return target;
     },
-    listxattr: (place, call) => [...entryOf(place, call)?.xattrs.keys() ?? []],
-    getxattr(place, name, call) {
-      if (name === POINT_XATTR && place instanceof Stored && place.item.facts) {
-        need(Access.PASS, place.path, call);
-        const hidden = accessTo(place.path, call) < Access.READ && { files: undefined, size: undefined };
-        return new TextEncoder().encode(JSON.stringify({ ...place.item.facts, ...hidden }));
+    listxattr: (node, call) => [...entryOf(node, call)?.xattrs.keys() ?? []],
+    getxattr(node, name, call) {
+      if (name === POINT_XATTR && node instanceof Stored && node.item.facts) {
+        need(Access.PASS, node.path, call);
+        const hidden = accessTo(node.path, call) < Access.READ && { files: undefined, size: undefined };
+        return new TextEncoder().encode(JSON.stringify({ ...node.item.facts, ...hidden }));
       }
-      const entry = entryOf(place, call);
+      const entry = entryOf(node, call);
       if (name === CONTENT_XATTR && entry?.content) return new TextEncoder().encode(entry.content.toHex());
       const value = entry?.xattrs.get(name);
       if (value === undefined) throw new NineError("ENODATA", `No attribute ${JSON.stringify(name)}`);

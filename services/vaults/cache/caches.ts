@@ -4,7 +4,7 @@ import { NineError, reasonOf } from "../../../os/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import type { Backup } from "../backup/backup.ts";
 import { backupName } from "../backup_file.ts";
-import { isSamePlace, nameOf, type Place, shareOf } from "../places.ts";
+import { isSameLocation, nameOf, shareOf, type VaultLocation } from "../locations.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import { type Destination, Evictor } from "./evictor.ts";
 import { checkKeepsSyncing } from "./check_keeps_syncing.ts";
@@ -18,7 +18,7 @@ const PINS_MAX = 1000;
 export interface BoundRequest {
   readonly volume: string;
   readonly bytes: number;
-  readonly place?: Place;
+  readonly place?: VaultLocation;
   /** The user accepts that history depends on another copy. */
   readonly isConfirmed?: boolean;
   readonly isPreview?: boolean;
@@ -298,17 +298,17 @@ export class Caches {
   }
 
   /** By default the kind of vault that is likeliest to be there: a folder may be on a disk that gets unplugged. */
-  #vaultFor(volume: string, place: Place | undefined): Backup | undefined {
+  #vaultFor(volume: string, place: VaultLocation | undefined): Backup | undefined {
     const backups = this.#backupsOf(volume).filter((backup) => backup.access.mayWrite());
     if (place === undefined) {
       return ["bucket", "node", "path"].flatMap((kind) =>
         backups.filter(({ file }) => kind in file.place)
       )[0];
     }
-    const backup = backups.find(({ file }) => isSamePlace(file.place, place));
+    const backup = backups.find(({ file }) => isSameLocation(file.place, place));
     if (backup) return backup;
     const asGuest = this.#backupsOf(volume).find(({ file, access }) =>
-      access.isGuestOfNode && isSamePlace(file.place, place)
+      access.isGuestOfNode && isSameLocation(file.place, place)
     );
     if (asGuest?.isClaimed) return asGuest;
     if (asGuest) {

@@ -5,7 +5,7 @@ import { ignoreErrno, NineError } from "../../../os/mod.ts";
 import { folderName } from "../store/mod.ts";
 import type { Backup } from "../backup/backup.ts";
 import type { BackupFile } from "../backup_file.ts";
-import { connect, placeOf, shareOf } from "../places.ts";
+import { connect, locationOf, shareOf } from "../locations.ts";
 import { type VaultRow, withGaps } from "../vault_row.ts";
 import { checkNotSynced } from "../check_not_synced.ts";
 import type { Command, VaultArgument } from "./commands.ts";
@@ -227,7 +227,7 @@ async function fileFor(
   vault: VaultArgument,
   paperKey?: string,
 ): Promise<BackupFile> {
-  const place = placeOf(vaults.host, vault);
+  const place = locationOf(vaults.host, vault);
   const id = String((await vaults.host.volumes.store(volume)).index.meta("volume"));
   const share = shareOf(vaults.host.mesh(), volume);
   if ("node" in place && share === undefined) {

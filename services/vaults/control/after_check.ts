@@ -3,7 +3,7 @@ import { shellWord } from "../../../lib/text/shell_word.ts";
 import type { Backup } from "../backup/backup.ts";
 import type { Head } from "../head/mod.ts";
 import { peekHead } from "../peek_head.ts";
-import { isSamePlace, type Place } from "../places.ts";
+import { isSameLocation, type VaultLocation } from "../locations.ts";
 import type { RestoreRow } from "../restores.ts";
 
 /**
@@ -13,11 +13,11 @@ import type { RestoreRow } from "../restores.ts";
 export async function afterCheck(
   rows: readonly RestoreRow[],
   backups: readonly Backup[],
-  { place, paperKey, signal }: { place: Place; paperKey: string; signal: AbortSignal },
+  { place, paperKey, signal }: { place: VaultLocation; paperKey: string; signal: AbortSignal },
 ): Promise<RestoreRow[]> {
   const results = [...rows];
   for (const [folder, related] of Map.groupBy(backups, ({ file }) => file.folder)) {
-    const own = related.find(({ file }) => !file.isRemoved && isSamePlace(file.place, place));
+    const own = related.find(({ file }) => !file.isRemoved && isSameLocation(file.place, place));
     const backup = own ?? related[0];
     const { volume } = backup.file;
     // A vault that fails just now must not cost the result of a long check.

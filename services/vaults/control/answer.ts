@@ -1,7 +1,7 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { NineError } from "../../../os/mod.ts";
 import { guestRefusal } from "../head/mod.ts";
-import { isSamePlace, placeOf } from "../places.ts";
+import { isSameLocation, locationOf } from "../locations.ts";
 import { COMMAND, type Command } from "./commands.ts";
 import { afterCheck } from "./after_check.ts";
 import { readSealed } from "./read_sealed.ts";
@@ -27,7 +27,7 @@ export async function answer(vaults: VaultParts, line: string, by: AbortSignal):
       : "check";
     await vaults.host.buckets.learn(bucket, settings, {
       use,
-      volumes: vaults.backups.active.filter(({ file }) => isSamePlace(file.place, { bucket }))
+      volumes: vaults.backups.active.filter(({ file }) => isSameLocation(file.place, { bucket }))
         .map(({ file }) => ({ folder: file.folder, headName: file.memory.headName })),
       signal,
     });
@@ -53,7 +53,7 @@ export async function answer(vaults: VaultParts, line: string, by: AbortSignal):
     case "preview-prune":
       return await prunedPoints(vaults, command, signal);
     case "read":
-      return await readSealed(vaults.host, placeOf(vaults.host, command.vault), command, signal);
+      return await readSealed(vaults.host, locationOf(vaults.host, command.vault), command, signal);
     case "losses":
       if (isRefusedToGuest(vaults, command.change)) {
         return [{ text: guestRefusal().message, isRefused: true }];
@@ -72,7 +72,7 @@ export async function answer(vaults: VaultParts, line: string, by: AbortSignal):
       return {};
     case "bound":
       return await orAborted(
-        vaults.caches.bound({ ...command, place: command.to && placeOf(vaults.host, command.to) }),
+        vaults.caches.bound({ ...command, place: command.to && locationOf(vaults.host, command.to) }),
         signal,
       );
     case "unbound":
@@ -82,15 +82,15 @@ export async function answer(vaults: VaultParts, line: string, by: AbortSignal):
     case "restore-bounded":
       return await restoreBounded(vaults, command, signal);
     default: {
-      const place = placeOf(vaults.host, command.vault);
+      const place = locationOf(vaults.host, command.vault);
       const isCheck = command.do === "check";
       const own = vaults.backups.active.find(({ file }) =>
-        file.volume === command.volume && isSamePlace(file.place, place)
+        file.volume === command.volume && isSameLocation(file.place, place)
       );
       // A node that was started for this command has not compared its folders yet. The rows of /vaults have the gaps.
       if (isCheck && !vaults.host.isLasting) {
         for (const { file } of vaults.backups.active) {
-          if (isSamePlace(file.place, place)) await vaults.host.flush(file.volume, signal);
+          if (isSameLocation(file.place, place)) await vaults.host.flush(file.volume, signal);
         }
       }
       const rows = await vaults.restores.run({

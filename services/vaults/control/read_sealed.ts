@@ -1,13 +1,13 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import type { Command } from "./commands.ts";
-import { connect, peekMode, type Place } from "../places.ts";
+import { connect, peekMode, type VaultLocation } from "../locations.ts";
 import { HEADS, lockWhenFree } from "../store/mod.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 
 /** For a command that cannot reach a vault node itself: the vault's folders, a folder's heads, or one sealed file in base64. */
 export async function readSealed(
   host: VaultsHost,
-  place: Place,
+  place: VaultLocation,
   { folder, name, isPeek }: Command<"read">,
   signal: AbortSignal,
 ): Promise<{ names?: string[]; bytes?: string }> {

@@ -1,7 +1,7 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { lockWhenFree } from "../store/mod.ts";
 import type { Backup } from "../backup/backup.ts";
-import { connect, isSamePlace } from "../places.ts";
+import { connect, isSameLocation } from "../locations.ts";
 import type { Command } from "./commands.ts";
 import type { VaultParts } from "./vault_parts.ts";
 
@@ -47,7 +47,7 @@ export async function dropVault(vaults: VaultParts, backup: Backup, signal: Abor
   const { place, folder } = backup.file;
   if (!("bucket" in place)) return [];
   const warnings = await vaults.host.buckets.deleteVersions(place, folder, "drop", signal);
-  if (!vaults.backups.all.some(({ file }) => isSamePlace(file.place, place))) {
+  if (!vaults.backups.all.some(({ file }) => isSameLocation(file.place, place))) {
     await vaults.host.buckets.forget(place);
   }
   return warnings;

@@ -2,7 +2,7 @@ import { NineError } from "../../../os/mod.ts";
 import { backupName } from "../backup_file.ts";
 import { checkNoOtherSource } from "../head/mod.ts";
 import { peekHead } from "../peek_head.ts";
-import { placeOf } from "../places.ts";
+import { locationOf } from "../locations.ts";
 import type { RestoreRow } from "../restores.ts";
 import type { Command } from "./commands.ts";
 import type { VaultParts } from "./vault_parts.ts";
@@ -14,7 +14,7 @@ export async function restoreBounded(
   command: Command<"restore-bounded">,
   signal: AbortSignal,
 ): Promise<RestoreRow[]> {
-  const place = placeOf(vaults.host, command.vault);
+  const place = locationOf(vaults.host, command.vault);
   if ("node" in place) {
     throw new NineError(
       "EINVAL",

@@ -1,7 +1,7 @@
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { authorOf } from "../../../state/tree/mod.ts";
 import type { Backup } from "../backup/backup.ts";
-import { shareOf } from "../places.ts";
+import { shareOf } from "../locations.ts";
 
 /**
  * Call before a vault is added. The result gives a warning if the vault has changed the volume's files since. Outside a mesh that may

@@ -104,16 +104,16 @@ export class CheckpointChunks {
     const { live, chunks } = this.#options;
     const { id, depth, size } = piece;
     if (depth > 0 ? !live.enter(piece) : live.find(id)) return;
-    const [place] = chunks.placesOf(id);
-    const isStored = place !== undefined || chunks.catalog.placesOf(id).length > 0;
+    const [location] = chunks.placesOf(id);
+    const isStored = location !== undefined || chunks.catalog.placesOf(id).length > 0;
     if (!isStored && !live.find(id)) return;
-    if (depth === 0) return live.add({ id, length: size, root: ARCHIVED }, place);
+    if (depth === 0) return live.add({ id, length: size, root: ARCHIVED }, location);
     const bytes = await this.#list(id);
     if (bytes === undefined) {
       this.#isUncertain ||= isStored;
       return;
     }
-    live.add({ id, length: bytes.length, root: ARCHIVED }, place);
+    live.add({ id, length: bytes.length, root: ARCHIVED }, location);
     for (const part of partsOf(bytes, piece)) await this.#keepArchived(part);
   }
 

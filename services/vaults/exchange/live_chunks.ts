@@ -5,7 +5,7 @@ import { CLONED, EXCHANGED_COLUMNS } from "../../../state/copies/mod.ts";
 import { roomAt } from "../../../state/disk/mod.ts";
 import { packRows, PURGED, rowsOf, statementsOf } from "../../../state/store/mod.ts";
 import type { Piece } from "../../../state/sync/mod.ts";
-import type { Place } from "../objects/mod.ts";
+import type { PackLocation } from "../objects/mod.ts";
 
 /** On a fuller disk the tables stay in memory. */
 const FREE_BYTES_MIN = 64 * 1024 * 1024;
@@ -42,7 +42,7 @@ export class LiveChunks implements Disposable {
   /** `stored` is its place in the vault. */
   add(
     { id, length, pack = null, offset = null, sum = null, root = null }: LiveChunk,
-    stored: Place | undefined,
+    stored: PackLocation | undefined,
   ): void {
     const rank = stored ? stored.pack.number * 2 ** 24 + stored.offset : null;
     const { changes } = this.#sql.add.run(id, length, pack, offset, sum, root, rank, stored ? 1 : 0);
@@ -85,7 +85,7 @@ export class LiveChunks implements Disposable {
   }
 
   /** Counts a chunk's bytes in its pack as being in use. */
-  credit({ pack: { name }, length }: Place): void {
+  credit({ pack: { name }, length }: PackLocation): void {
     this.liveBytes.set(name, (this.liveBytes.get(name) ?? 0) + length);
   }
 

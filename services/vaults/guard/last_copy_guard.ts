@@ -7,7 +7,7 @@ import { hasCurrentFiles } from "../cache/pins.ts";
 import { isUnusable, successorOf } from "../cache/successor.ts";
 import type { Claim } from "../head/mod.ts";
 import { compareStores } from "../identity/compare_stores.ts";
-import { shareOf } from "../places.ts";
+import { shareOf } from "../locations.ts";
 import { folderName } from "../store/mod.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import type { HolderChange, Loss } from "./changes.ts";

@@ -1,6 +1,6 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import type { Backup } from "../backup/backup.ts";
-import { connect } from "../places.ts";
+import { connect } from "../locations.ts";
 import { lockWhenFree, type VaultStore } from "../store/mod.ts";
 
 /** Bounds the wait for a disk that hangs, or for another node's lock. */

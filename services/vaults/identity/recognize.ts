@@ -1,7 +1,7 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
 import type { BackupFile } from "../backup_file.ts";
-import { connect, isSamePlace, shareOf } from "../places.ts";
+import { connect, isSameLocation, shareOf } from "../locations.ts";
 import { folderName } from "../store/mod.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import { peekHead } from "../peek_head.ts";
@@ -18,7 +18,7 @@ export async function recognize(
   const { place } = file;
   if ("node" in place) return file;
   const related = known.filter(({ id }) => id === file.id);
-  const inUse = related.find((one) => !one.isRemoved && isSamePlace(one.place, place));
+  const inUse = related.find((one) => !one.isRemoved && isSameLocation(one.place, place));
   if (inUse) return { ...file, folder: inUse.folder };
   const store = await connect(host, place, signal);
   try {

@@ -12,7 +12,7 @@ const PART_STEP = 2 ** 32;
 /** The last part is written again with the new packs while it is smaller than this. */
 const TAIL_BYTES = 128 * 1024;
 
-export interface Place extends ChunkLengths {
+export interface PackLocation extends ChunkLengths {
   readonly pack: NumberedPack;
   readonly offset: number;
 }
@@ -71,7 +71,7 @@ export class Catalog implements Disposable {
   }
 
   /** Newest first, damaged packs included. */
-  placesOf(id: Uint8Array): Place[] {
+  placesOf(id: Uint8Array): PackLocation[] {
     if (this.#parts.length === 0) return [];
     try {
       return this.index.placesOf(id).flatMap(({ pack: number, offset, length, plainLength }) => {

@@ -19,7 +19,7 @@ const ENTRY_BYTES = 56;
 const PLAIN_STEP = 2 ** 32;
 
 /** `plainLength` is 0 unless the chunk is compressed. */
-type PlaceRow = Record<"pack" | "offset" | "length" | "plainLength", number>;
+type LocationRow = Record<"pack" | "offset" | "length" | "plainLength", number>;
 
 export interface NumberedPack {
   /** Grows in the order in which this node has learnt of the packs. */
@@ -108,8 +108,8 @@ export class CatalogIndex implements Disposable {
   }
 
   /** Newest first. */
-  placesOf(id: Uint8Array): PlaceRow[] {
-    return this.#sql.places.all(id.subarray(0, ID_BYTES)) as PlaceRow[];
+  placesOf(id: Uint8Array): LocationRow[] {
+    return this.#sql.places.all(id.subarray(0, ID_BYTES)) as LocationRow[];
   }
 
   /** The bytes that compression has saved in all packs. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-export { Catalog, type Place } from "./catalog.ts";
+export { Catalog, type PackLocation } from "./catalog.ts";
 export { CatalogIndex } from "./catalog_index.ts";
 export { Damaged, FULL_BYTES, type LockedStore, Objects } from "./objects.ts";
 export { OpenPacks } from "./open_packs.ts";

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { CHUNK_MIN, List } from "../../../state/chunks/mod.ts";
 import { compressChunk, expandChunk, freeFrame, type Pack } from "../format/mod.ts";
-import type { Catalog, Place } from "./catalog.ts";
+import type { Catalog, PackLocation } from "./catalog.ts";
 import { FULL_BYTES } from "./objects.ts";
 import { OpenPacks } from "./open_packs.ts";
 
@@ -33,7 +33,7 @@ export function partsOf(
 
 /** Chunks that wait to fill a pack. */
 class Waiting {
-  readonly chunks = new Map<string, Omit<Place, "pack">>();
+  readonly chunks = new Map<string, Omit<PackLocation, "pack">>();
   buffer = new Uint8Array();
   bytes = 0;
 
@@ -50,9 +50,12 @@ class Waiting {
   }
 
   get(key: string): Uint8Array | undefined {
-    const place = this.chunks.get(key);
-    return place &&
-      expandChunk(this.buffer.slice(place.offset, place.offset + place.length), place.plainLength);
+    const location = this.chunks.get(key);
+    return location &&
+      expandChunk(
+        this.buffer.slice(location.offset, location.offset + location.length),
+        location.plainLength,
+      );
   }
 
   moveTo(other: Waiting): void {
@@ -78,7 +81,7 @@ export class StoredChunks {
   readonly #spareLists = new Waiting();
   /** Packs that are in no part of the catalog yet, and their chunks. */
   readonly #unlisted: Pack[] = [];
-  readonly #fresh = new Map<string, Place>();
+  readonly #fresh = new Map<string, PackLocation>();
   /** The bytes of the packs that were written since the last `save`. */
   unsavedBytes = 0;
   /** The packs on which `has` has relied. */
@@ -96,17 +99,17 @@ export class StoredChunks {
   has(id: Uint8Array): boolean {
     const key = keyOf(id);
     if (this.#small.chunks.has(key) || this.#large.chunks.has(key)) return true;
-    const [place] = this.placesOf(id);
-    if (place) this.used.add(place.pack.name);
-    return place !== undefined;
+    const [location] = this.placesOf(id);
+    if (location) this.used.add(location.pack.name);
+    return location !== undefined;
   }
 
   /** The packs with the chunk that are not known to be damaged, newest first. */
-  placesOf(id: Uint8Array): Place[] {
+  placesOf(id: Uint8Array): PackLocation[] {
     const { damage } = this.catalog.objects;
     const fresh = this.#fresh.get(keyOf(id));
-    const places = fresh ? [fresh] : this.catalog.placesOf(id);
-    return damage.size === 0 ? places : places.filter(({ pack }) => !damage.has(pack.name));
+    const locations = fresh ? [fresh] : this.catalog.placesOf(id);
+    return damage.size === 0 ? locations : locations.filter(({ pack }) => !damage.has(pack.name));
   }
 
   /** Undefined if the vault lacks it, or its packs are damaged. The bytes are valid until the next call. */

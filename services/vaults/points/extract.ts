@@ -81,9 +81,10 @@ class Extraction {
     for (const [path, packed] of entries) {
       const entry = unpackEntry(packed);
       const { id } = descriptorOf(entry);
-      const place = id && chunks.placesOf(id)[0];
-      if (!isFolder(entry)) files.push({ path, pack: place?.pack.number ?? 0, offset: place?.offset ?? 0 });
-      else if (path !== "") folders.push(path);
+      const location = id && chunks.placesOf(id)[0];
+      if (!isFolder(entry)) {
+        files.push({ path, pack: location?.pack.number ?? 0, offset: location?.offset ?? 0 });
+      } else if (path !== "") folders.push(path);
       this.#bytesAll += entry.size;
     }
     const entryAt = (path: string) =>

@@ -2,8 +2,8 @@ import { existsSync, mkdirSync } from "node:fs";
 import { readdir, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { type Entry, O, type Principals, type RequestContext, type U64 } from "../../../9p/mod.ts";
-import { type Handle, host, type HostServer, type Place as HostPlace } from "../../../servers/host/mod.ts";
-import type { Place, VolumeServer } from "../../../servers/volume/mod.ts";
+import { type Dentry as HostDentry, type Handle, host, type HostServer } from "../../../servers/host/mod.ts";
+import type { Dentry, VolumeServer } from "../../../servers/volume/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { isPresent } from "../../../os/mod.ts";
 
@@ -22,8 +22,8 @@ export class Annexes implements Disposable {
   /** The names in `local`. */
   readonly #names = new Set<string>();
   /** Annexes in use, and their directories. Both are held, so that each stays one object. */
-  readonly #open = new Map<number, HostPlace>();
-  readonly #directories = new WeakMap<HostPlace, Place>();
+  readonly #open = new Map<number, HostDentry>();
+  readonly #directories = new WeakMap<HostDentry, Dentry>();
   #server: HostServer | undefined;
 
   private constructor(
@@ -59,14 +59,14 @@ export class Annexes implements Disposable {
   }
 
   /** The annex of a directory, if it has one. */
-  of(dir: Place, call: RequestContext): HostPlace | undefined {
+  of(dir: Dentry, call: RequestContext): HostDentry | undefined {
     const { ino } = dir.inode;
     if (this.isEmpty || dir.removed || !this.#names.has(String(ino))) return undefined;
     let annex = this.#open.get(ino);
     if (annex === undefined) {
       // Somebody may have deleted it by hand.
       mkdirSync(join(this.#folder, String(ino)), { recursive: true, mode: 0o700 });
-      annex = this.server.walk(this.server.attach("", call) as HostPlace, String(ino), call) as HostPlace;
+      annex = this.server.walk(this.server.attach("", call) as HostDentry, String(ino), call) as HostDentry;
       this.server.hold(annex);
       this.#open.set(ino, annex);
     }
@@ -80,7 +80,7 @@ export class Annexes implements Disposable {
   }
 
   /** The annex of a directory that was not removed; a new one if it has none. */
-  ensure(dir: Place, call: RequestContext): HostPlace {
+  ensure(dir: Dentry, call: RequestContext): HostDentry {
     const name = String(dir.inode.ino);
     if (!this.#names.has(name)) mkdirSync(join(this.#folder, name), { recursive: true, mode: 0o700 });
     this.#names.add(name);
@@ -88,11 +88,11 @@ export class Annexes implements Disposable {
   }
 
   /** The directory whose annex this is; undefined for anything that is no annex. */
-  directoryOf(place: HostPlace): Place | undefined {
-    return this.#directories.get(place);
+  directoryOf(dentry: HostDentry): Dentry | undefined {
+    return this.#directories.get(dentry);
   }
 
-  entries(annex: HostPlace, withAttr: boolean, call: RequestContext): Entry[] {
+  entries(annex: HostDentry, withAttr: boolean, call: RequestContext): Entry[] {
     const { server } = this;
     const handle = server.open(annex, O.RDONLY, call) as Handle;
     try {
@@ -108,7 +108,7 @@ export class Annexes implements Disposable {
   }
 
   /** Removes the annex of a directory, if it has one. ENOTEMPTY while there are local entries. */
-  remove(dir: Place, call: RequestContext): void {
+  remove(dir: Dentry, call: RequestContext): void {
     const annex = this.of(dir, call);
     if (annex === undefined) return;
     this.server.remove(annex, call);

@@ -12,8 +12,8 @@ import {
   then,
   type U64,
 } from "../../../9p/mod.ts";
-import type { Place as HostPlace } from "../../../servers/host/mod.ts";
-import { Place } from "../../../servers/volume/mod.ts";
+import type { Dentry as HostDentry } from "../../../servers/host/mod.ts";
+import { Dentry } from "../../../servers/volume/mod.ts";
 import { filteredPage } from "../../../lib/pages/filtered_page.ts";
 import type { Annexes } from "./annexes.ts";
 import type { LocalRule } from "./local_rule.ts";
@@ -22,7 +22,7 @@ import type { LocalRule } from "./local_rule.ts";
 const FILE_BYTES = 4096;
 
 /** A file of the volume, or a local one. */
-type Node = Place | HostPlace;
+type Node = Dentry | HostDentry;
 type Server = Required<
   Omit<
     FileServer<Node, object>,
@@ -39,11 +39,11 @@ type Server = Required<
  */
 export function withAnnexes(annexes: Annexes, rule: () => LocalRule | undefined): Server {
   const volume = annexes.volume as unknown as Server;
-  const of = (node: Node) => node instanceof Place ? volume : annexes.server as unknown as Server;
+  const of = (node: Node) => node instanceof Dentry ? volume : annexes.server as unknown as Server;
   const annexOf = (node: Node, call: RequestContext) =>
-    node instanceof Place ? annexes.of(node, call) : undefined;
+    node instanceof Dentry ? annexes.of(node, call) : undefined;
   /** Local files are on the volume's disk, and leave its reserve alone. */
-  const admit = (node: Node, bytes: number) => node instanceof Place || annexes.store.admitBeside(bytes);
+  const admit = (node: Node, bytes: number) => node instanceof Dentry || annexes.store.admitBeside(bytes);
   /** By the handle of the open directory. */
   const listings = new WeakMap<object, SplicedListing>();
 
@@ -57,45 +57,45 @@ export function withAnnexes(annexes: Annexes, rule: () => LocalRule | undefined)
     }
   }
 
-  function isLocal(dir: Place, name: string, isDirectory: boolean): boolean {
+  function isLocal(dir: Dentry, name: string, isDirectory: boolean): boolean {
     return !dir.removed && (rule()?.(isDirectory ? dir.pathTo(name) : dir.path) ?? false);
   }
 
   /** The directory that gets a new name: `dir` or its annex. EEXIST where the other one has the name. */
   function holderOf(dir: Node, name: string, isDirectory: boolean, call: RequestContext): Node {
-    if (!(dir instanceof Place)) return dir;
+    if (!(dir instanceof Dentry)) return dir;
     const local = isLocal(dir, name, isDirectory);
     if (find(local ? dir : annexes.of(dir, call), name, call)) throw exists(dir, name);
     return local ? annexes.ensure(dir, call) : dir;
   }
 
   function renameShared(
-    node: Place,
+    node: Dentry,
     dir: Node,
     name: string,
     noReplace: boolean,
     call: RequestContext,
   ): MaybePromise<void> {
-    if (!(dir instanceof Place)) throw crossing(node);
+    if (!(dir instanceof Dentry)) throw crossing(node);
     if (find(annexes.of(dir, call), name, call)) throw noReplace ? exists(dir, name) : crossing(node);
     // A folder may get a local name, as cargo's `target` does. What is made in it from then on is local.
     if (isLocal(dir, name, false) && !isLocal(node.parent, node.name, false)) throw crossing(node);
     if (node.inode.isDirectory && !noReplace && !annexes.isEmpty) {
       const replaced = find(dir, name, call);
-      if (replaced instanceof Place && replaced !== node) annexes.remove(replaced, call);
+      if (replaced instanceof Dentry && replaced !== node) annexes.remove(replaced, call);
     }
     return volume.rename(node, dir, name, noReplace, call);
   }
 
   function renameLocal(
-    node: HostPlace,
+    node: HostDentry,
     dir: Node,
     name: string,
     noReplace: boolean,
     call: RequestContext,
   ): MaybePromise<void> {
-    if (!(dir instanceof Place)) return of(node).rename(node, dir, name, noReplace, call);
-    const hidden = find(dir, name, call) as Place | undefined;
+    if (!(dir instanceof Dentry)) return of(node).rename(node, dir, name, noReplace, call);
+    const hidden = find(dir, name, call) as Dentry | undefined;
     if (hidden && noReplace) throw exists(dir, name);
     const { isDir } = node.inode;
     if (!isLocal(dir, name, isDir) || hidden && (isDir || hidden.inode.isDirectory)) throw crossing(node);
@@ -104,7 +104,7 @@ export function withAnnexes(annexes: Annexes, rule: () => LocalRule | undefined)
 
   function listing(
     dir: Node,
-    annex: HostPlace,
+    annex: HostDentry,
     handle: object,
     withAttr: boolean,
     call: RequestContext,
@@ -122,7 +122,7 @@ export function withAnnexes(annexes: Annexes, rule: () => LocalRule | undefined)
 
   return {
     attach: volume.attach,
-    parent: (node) => node instanceof Place ? node.parent : annexes.directoryOf(node.parent) ?? node.parent,
+    parent: (node) => node instanceof Dentry ? node.parent : annexes.directoryOf(node.parent) ?? node.parent,
     walk: (dir, name, call) => find(annexOf(dir, call), name, call) ?? of(dir).walk(dir, name, call),
     getattr(node, handle, call) {
       const attr = of(node).getattr(node, handle, call);
@@ -159,19 +159,19 @@ export function withAnnexes(annexes: Annexes, rule: () => LocalRule | undefined)
       return of(node).link(node, holder, name, call);
     },
     remove(node, call) {
-      if (node instanceof Place && !node.isRoot) annexes.remove(node, call);
+      if (node instanceof Dentry && !node.isRoot) annexes.remove(node, call);
       return of(node).remove(node, call);
     },
     rename: (node, dir, name, noReplace, call) =>
-      node instanceof Place
+      node instanceof Dentry
         ? renameShared(node, dir, name, noReplace, call)
         : renameLocal(node, dir, name, noReplace, call),
     locks: (node, handle, isLocked) =>
-      node instanceof Place ? volume.locks?.(node, handle, isLocked) : undefined,
+      node instanceof Dentry ? volume.locks?.(node, handle, isLocked) : undefined,
     fsync(node, handle, dataOnly, call) {
       const synced = of(node).fsync(node, handle, dataOnly, call);
       // A local file is found through directories of the volume, and a directory may have local entries.
-      if (!(node instanceof Place)) return then(synced, () => annexes.store.sync());
+      if (!(node instanceof Dentry)) return then(synced, () => annexes.store.sync());
       const hasLocal = handle ? annexOf(node, call) : node.inode.isDirectory && !annexes.isEmpty;
       return hasLocal ? then(synced, () => annexes.server.sync()) : synced;
     },
@@ -204,7 +204,7 @@ function joined(attr: Attr, annex: Attr): Attr {
   return { ...attr, mtimeSec, mtimeNsec, nlink: annex.nlink < 2 ? 1 : attr.nlink + annex.nlink - 2 };
 }
 
-function exists(dir: Place, name: string): NineError {
+function exists(dir: Dentry, name: string): NineError {
   return new NineError("EEXIST", `${dir.pathTo(name)} already exists`);
 }
 

@@ -1,6 +1,6 @@
 import { type Disk, type Random, seeded, SimulatedDisk } from "../../disk/mod.ts";
 import {
-  type ChunkPlace,
+  type ChunkLocation,
   ChunkReader,
   ChunkStore,
   type PackContents,
@@ -22,8 +22,8 @@ export class MemoryIndex implements PackContents {
     return this.chunks.get(id.toHex());
   }
 
-  add(id: Uint8Array, place: ChunkPlace): void {
-    this.chunks.set(id.toHex(), { ...place, id: id.slice() });
+  add(id: Uint8Array, location: ChunkLocation): void {
+    this.chunks.set(id.toHex(), { ...location, id: id.slice() });
   }
 
   *inPack(pack: number): Generator<PlacedChunk> {

@@ -55,8 +55,12 @@ export class LogWriter {
     this.#space.admit(operation, head.byteLength + (isSpooled ? 0 : length), isSpooled ? length : 0);
     this.#written.set(ino, { bytes: total, end: offset + length });
     if (isSpooled) return this.#log.appendSpooled(type, head, bytes, ino);
-    const place = this.#log.append(type, head, bytes);
-    return { number: place.number, segment: place.segment, position: place.offset + head.byteLength };
+    const location = this.#log.append(type, head, bytes);
+    return {
+      number: location.number,
+      segment: location.segment,
+      position: location.offset + head.byteLength,
+    };
   }
 
   #appendSmall(type: number, payload: Uint8Array): ReturnType<Log["append"]> {

@@ -2,7 +2,7 @@ import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
 import { isExternal } from "../../chunks/chunk_index.ts";
-import { type ChunkPlace, type ChunkReader, decodeDescriptor } from "../../chunks/mod.ts";
+import { type ChunkLocation, type ChunkReader, decodeDescriptor } from "../../chunks/mod.ts";
 import { type Leaf, leavesOf } from "../../external/leaves.ts";
 
 const BLOCK_BYTES = 1 << 20;
@@ -22,7 +22,7 @@ const RETRY_MS = [50, 150, 400, 1400];
 export interface ThinReadsOptions {
   readonly reader: ChunkReader;
   readonly signal: AbortSignal;
-  find(id: Uint8Array): ChunkPlace | undefined;
+  find(id: Uint8Array): ChunkLocation | undefined;
   /** Has the state Worker read chunks, since the folder's disk may be asleep. */
   readHere(ids: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]>;
   /** Gets chunks from peers and vaults. */
@@ -240,8 +240,8 @@ export class ThinReads {
   }
 
   #isInPack(id: Uint8Array): boolean {
-    const place = this.#options.find(id);
-    return place !== undefined && !isExternal(place);
+    const location = this.#options.find(id);
+    return location !== undefined && !isExternal(location);
   }
 
   #leaves(content: Uint8Array, start: number, end: number): Generator<Leaf> {

@@ -1,7 +1,7 @@
 /** Reads and writes of 1 MiB by a C client on the loopback: an isolated server with pages and without, and the same server in the node. */
 import { join } from "node:path";
 import { PAGE_BYTES } from "../../../lib/pages/page.ts";
-import { buildLoad9p, load9p, type Place } from "../load9p.ts";
+import { buildLoad9p, load9p, type TreeAddress } from "../load9p.ts";
 import { median } from "../report.ts";
 import { startNode, type Subject } from "../subjects.ts";
 import type { Row } from "./row.ts";
@@ -23,7 +23,7 @@ export async function measure({ rounds }: { readonly rounds: number }): Promise<
   const plain = await start("plain", "0");
   const rows: Row[] = [];
   for (const server of ["mem", "host"]) {
-    const at = (node: Subject, aname: string): Place => ({ ...node.place("host"), aname });
+    const at = (node: Subject, aname: string): TreeAddress => ({ ...node.place("host"), aname });
     const places = [
       at(paged, `/isolated-${server}`),
       at(plain, `/isolated-${server}`),

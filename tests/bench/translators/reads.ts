@@ -1,6 +1,6 @@
 /** Computed files through a whole node, next to stored ones: what a client of 9P2000.L over loopback TCP waits for. */
 import { join } from "node:path";
-import { load9p, type Place } from "../load9p.ts";
+import { load9p, type TreeAddress } from "../load9p.ts";
 import { median } from "../report.ts";
 import type { Subject } from "../subjects.ts";
 
@@ -33,7 +33,7 @@ interface Trio extends Pair {
 
 export class ReadsBench {
   readonly #program: string;
-  readonly #place: Place;
+  readonly #place: TreeAddress;
   #round = 0;
 
   /** `folder` is what the node serves as `/bench`. */

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { load9p, type Place } from "../load9p.ts";
+import { load9p, type TreeAddress } from "../load9p.ts";
 
 export const BLOCK = 65_512;
 const BIG_BYTES = 32 << 20;
@@ -25,7 +25,7 @@ export interface Case {
 /** A tree of the node under test. */
 export interface Subject {
   readonly name: "host" | "volume";
-  readonly place: Place;
+  readonly place: TreeAddress;
   readonly program: string;
   /** Where lists of paths are kept. */
   readonly lists: string;

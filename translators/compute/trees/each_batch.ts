@@ -6,7 +6,7 @@ import { readBytes } from "../../../lib/io/read_bytes.ts";
 import type { Evaluation } from "../evaluation.ts";
 import { type Input, SHORT_BYTES } from "../inputs/input.ts";
 import type { Made, Request } from "../output.ts";
-import { folderOf, type NamedPlace } from "../places.ts";
+import { folderOf, type NamedLocation } from "../input_locations.ts";
 import type { RecipeFile } from "../recipe_file.ts";
 import { withLabels } from "../runs/labels.ts";
 import { type Step, stepsOf } from "../runs/steps.ts";
@@ -44,11 +44,11 @@ export async function makeBatch(
   async function outputFor(path: readonly string[], { files, directory }: Claims): Promise<EachOutput> {
     const [{ folder, name }] = files.values();
     // An evaluation of its own reports a collision or an error, depends on links, and can send a chain of recipes to another node.
-    const place = files.size === 1 && directory === undefined &&
+    const location = files.size === 1 && directory === undefined &&
       await folder.file(name).catch(() => undefined);
-    const isLink = place && place.path !== folderOf(inputs.search.server, folder.node) + name;
-    return common && place && !isLink && !inputs.search.isComputed(place.node)
-      ? new BatchOutput(file, path, place, common)
+    const isLink = location && location.path !== folderOf(inputs.search.server, folder.node) + name;
+    return common && location && !isLink && !inputs.search.isComputed(location.node)
+      ? new BatchOutput(file, path, location, common)
       : new EachOutput(file, path);
   }
 
@@ -81,11 +81,11 @@ async function commonOf(
   const { compute, peers } = outputs.options;
   const steps = await stepsOf(compute.library, recipe.stages);
   let hasNotes = false;
-  const places = await file.findFurther(recipe, { ...search, onLeftOut: () => void (hasNotes = true) });
-  if (hasNotes || places.some(({ node }) => search.isComputed(node))) return undefined;
+  const locations = await file.findFurther(recipe, { ...search, onLeftOut: () => void (hasNotes = true) });
+  if (hasNotes || locations.some(({ node }) => search.isComputed(node))) return undefined;
   const further: Input[] = [];
   let bytesLeft = SHORT_BYTES;
-  for (const { node, path } of places) {
+  for (const { node, path } of locations) {
     await search.breathe();
     const input =
       (await outputs.openStored({ node, path, call: search.call, start: true, pins: { bytesLeft }, peers }))!;
@@ -99,7 +99,7 @@ async function commonOf(
       input.close();
     }
   }
-  return { steps, further, using: places.map(({ label }) => label), depends: [...depends] };
+  return { steps, further, using: locations.map(({ label }) => label), depends: [...depends] };
 }
 
 function inMemory({ path, hash, size, version, mtimeSec, origin, stamp }: Input, bytes: Uint8Array): Input {
@@ -123,7 +123,7 @@ class BatchOutput extends EachOutput {
   constructor(
     file: RecipeFile,
     names: readonly string[],
-    readonly place: NamedPlace,
+    readonly place: NamedLocation,
     readonly common: Common,
   ) {
     super(file, names);

@@ -9,7 +9,7 @@ import { type Claims, EachInputs } from "./each_inputs.ts";
 import { EachOutput } from "./each_output.ts";
 import { Buffer } from "node:buffer";
 import type { InputName } from "../inputs/input.ts";
-import { folderOf, reachable } from "../places.ts";
+import { folderOf, reachable } from "../input_locations.ts";
 import { withLabels } from "../runs/labels.ts";
 import { makeBatch } from "./each_batch.ts";
 
@@ -113,10 +113,10 @@ export class EachDirectory extends Output {
         if (files.size !== 1 || directory !== undefined) continue;
         await search.breathe();
         const [{ folder, name }] = files.values();
-        const place = await folder.file(name);
-        const input = place && await knownInput(outputs, place.node, call);
+        const location = await folder.file(name);
+        const input = location && await knownInput(outputs, location.node, call);
         if (!input) continue;
-        const steps = withLabels(unlabelled, { names: [place.name], using });
+        const steps = withLabels(unlabelled, { names: [location.name], using });
         const about = compute.peek(steps, [input, ...further]);
         if (!about || about.notes || steps.some(({ report }) => report.about?.notes)) continue;
         cached.push([output, about.size]);

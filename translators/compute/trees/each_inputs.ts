@@ -3,7 +3,7 @@ import { ignoreErrno, isWithin } from "../../../os/mod.ts";
 import { Naming } from "../../recipe/naming.ts";
 import { noMatchText } from "../../recipe/glob.ts";
 import type { Request } from "../output.ts";
-import { findPlaces, type NamedPlace, nameIn, type Search } from "../places.ts";
+import { findLocations, type NamedLocation, nameIn, type Search } from "../input_locations.ts";
 import type { ReadRecipe, RecipeFile } from "../recipe_file.ts";
 import { EachPattern } from "./each_pattern.ts";
 import { InputFolder } from "./input_folder.ts";
@@ -48,7 +48,7 @@ export class EachInputs {
     const bases: InputFolder[] = [];
     for (const glob of [recipe.each].flat()) {
       const pattern = new EachPattern(file.inputPath(recipe.path, glob));
-      const [{ node, name, path }] = await findPlaces(search, file.folder, pattern.base);
+      const [{ node, name, path }] = await findLocations(search, file.folder, pattern.base);
       if (!(search.server.qid(node).type & Qt.DIR)) {
         throw new NineError("ENOTDIR", `${path} is not a directory, so ${noMatchText(glob)}`);
       }
@@ -66,7 +66,7 @@ export class EachInputs {
   }
 
   /** The input of the output at a path. EINVAL if there are several. */
-  async inputOf(path: readonly string[]): Promise<NamedPlace> {
+  async inputOf(path: readonly string[]): Promise<NamedLocation> {
     const claims = await this.#claimsOn(path);
     if (this.recipe.as !== undefined || this.bases.length > 1) {
       for (const folder of await this.mirroredBy(path)) {
@@ -83,9 +83,9 @@ export class EachInputs {
       );
     }
     const match = claims.files.get(first);
-    const place = await match?.folder.file(match.name);
-    if (!place) throw this.#noInput(path);
-    return place;
+    const location = await match?.folder.file(match.name);
+    if (!location) throw this.#noInput(path);
+    return location;
   }
 
   /** The names in a directory of outputs. */

@@ -40,11 +40,11 @@ export class EachOutput extends PipelineOutput {
         outputOf(node)?.origin ?? path,
       ])
     );
-    const places = [{ node, path }, ...further];
+    const locations = [{ node, path }, ...further];
     const open: Plan["open"] = async (companions) => {
       // The output and its inputs count as one, so that a recipe can reduce as many outputs as a glob can find.
-      request.asking.count(-places.length);
-      for (const { node, path } of places) {
+      request.asking.count(-locations.length);
+      for (const { node, path } of locations) {
         if (!await this.outputs.add(request, node, path, companions)) return false;
       }
       return true;
@@ -53,7 +53,7 @@ export class EachOutput extends PipelineOutput {
       stages: recipe.stages,
       mtimeSec: recipe.mtimeSec,
       labels: { names: [name], using: further.map(({ label }) => label) },
-      nodes: places.map(({ node }) => node),
+      nodes: locations.map(({ node }) => node),
       open,
     };
   }
@@ -68,11 +68,11 @@ export class EachOutput extends PipelineOutput {
       try {
         const inputs = await EachInputs.of(this.file, request);
         const { path, stages } = inputs.recipe;
-        const places = [
+        const locations = [
           await inputs.inputOf(this.names),
           ...await this.file.findFurther(inputs.recipe, inputs.search),
         ];
-        return { recipe: path, ...await sourcesOf(this.outputs, stages, places) };
+        return { recipe: path, ...await sourcesOf(this.outputs, stages, locations) };
       } finally {
         request.inputs.release();
       }

@@ -5,13 +5,13 @@ import {
   entriesIn,
   folderOf,
   isCopy,
-  type NamedPlace,
+  type NamedLocation,
   nameIn,
   reachable,
   type Search,
   step,
   subfolder,
-} from "../places.ts";
+} from "../input_locations.ts";
 import type { EachPattern } from "./each_pattern.ts";
 import { COPIES_RECORD } from "../dot_files.ts";
 
@@ -31,7 +31,7 @@ export class InputFolder {
   ) {}
 
   /** The input of that name, if there is one. */
-  async file(name: string): Promise<NamedPlace | undefined> {
+  async file(name: string): Promise<NamedLocation | undefined> {
     if (!this.#matches(name, false) || isCopy(this.search, this.node, name)) return undefined;
     const node = await step(this.search, this.node, name, true);
     if (!node || this.search.server.qid(node).type & Qt.DIR) return undefined;

@@ -10,7 +10,7 @@ import {
 import { Serial } from "../../../lib/async/serial.ts";
 import { type Input, type Readable, SHORT_BYTES } from "../inputs/input.ts";
 import type { Outputs } from "../outputs.ts";
-import { pathOf } from "../places.ts";
+import { pathOf } from "../input_locations.ts";
 import type { Stage } from "../../pipeline/mod.ts";
 import { Draft } from "./draft.ts";
 import { Lens } from "./lens.ts";
@@ -25,7 +25,7 @@ const LIMITS = { views: 64, bytes: 4 * 1024 ** 3 };
 const RESTORE_MS = 10_000;
 
 /** A file below `/x` that is to be written. */
-export interface ViewPlace {
+export interface ViewLocation {
   readonly pipeline: string;
   /** The source's directory, and its name there. */
   readonly dir: object;
@@ -71,10 +71,10 @@ export class Views {
   }
 
   /** EROFS unless `isWritable`; EACCES unless the caller may read, compute with and write the source. */
-  async open(place: ViewPlace, flags: number, call: RequestContext): Promise<OpenView> {
+  async open(location: ViewLocation, flags: number, call: RequestContext): Promise<OpenView> {
     const { files } = this.outputs.options;
-    const { dir, name, names, path } = place;
-    const stages = this.outputs.pipeline(place.pipeline);
+    const { dir, name, names, path } = location;
+    const stages = this.outputs.pipeline(location.pipeline);
     const obstacle = await this.#obstacle(stages);
     if (obstacle) {
       throw new NineError("EROFS", `${path} is read-only, as ${obstacle}: change its source instead`);

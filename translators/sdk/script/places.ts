@@ -1,9 +1,9 @@
-import type { Places } from "../../script/mod.ts";
+import type { SourceLocations } from "../../script/mod.ts";
 
 export const BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 /** The lines of a source map (ECMA-426), without the columns of the sources and without the segments that stay in a line. */
-export function placesOf(files: readonly string[], mappings: string): Places {
+export function placesOf(files: readonly string[], mappings: string): SourceLocations {
   let file = 0;
   let line = 1;
   const lines = mappings.split(";").map((segments) => {

@@ -18,7 +18,7 @@ import { now } from "../now.ts";
 import { FILE_MODE } from "./path_operations.ts";
 import { lastOf } from "./path_functions.ts";
 import type { WasiProcess } from "../process.ts";
-import { type Last, type Place, resolve } from "./resolve.ts";
+import { type Last, resolve, type ResolvedPath } from "./resolve.ts";
 import { DIRECTORY_RIGHTS, FILE_RIGHTS, Right, rightsOf, TREE_RIGHTS } from "../rights.ts";
 
 /** How often a file that comes and goes is looked for. */
@@ -82,10 +82,10 @@ function openOrCreate(
   wanted: Wanted,
 ): OpenFile | OpenDirectory {
   for (let tries = 1;; tries++) {
-    const place = resolve(directory, path, last);
-    if (place.node !== undefined) return open(place, wanted);
+    const resolved = resolve(directory, path, last);
+    if (resolved.node !== undefined) return open(resolved, wanted);
     try {
-      return create(place, wanted);
+      return create(resolved, wanted);
     } catch (thrown) {
       // Another client created it after the lookup. Open that file, unless O_EXCL was given.
       const isThere = thrown instanceof NineError && thrown.errno === LinuxErrno.EEXIST;
@@ -120,8 +120,8 @@ function checkWanted({ oflags, base, inheriting, fdflags }: Wanted, directory: O
   }
 }
 
-function create(place: Place, { oflags, base, inheriting, fdflags }: Wanted): OpenFile {
-  const { mount, dir, name, slash } = place;
+function create(resolved: ResolvedPath, { oflags, base, inheriting, fdflags }: Wanted): OpenFile {
+  const { mount, dir, name, slash } = resolved;
   if (!(oflags & Oflag.CREAT)) throw new WasiError("NOENT", `There is no ${JSON.stringify(name)}`);
   if (slash) {
     throw new WasiError("ISDIR", `A slash behind ${JSON.stringify(name)}: path_open cannot make directories`);
@@ -134,7 +134,7 @@ function create(place: Place, { oflags, base, inheriting, fdflags }: Wanted): Op
   return new OpenFile(mount, made.node, made, base & FILE_RIGHTS, inheriting, fdflags);
 }
 
-function open({ mount, node, name }: Place, wanted: Wanted): OpenFile | OpenDirectory {
+function open({ mount, node, name }: ResolvedPath, wanted: Wanted): OpenFile | OpenDirectory {
   const { oflags, base, inheriting, fdflags } = wanted;
   if (oflags & Oflag.CREAT && oflags & Oflag.EXCL) {
     throw new WasiError("EXIST", `${JSON.stringify(name)} already exists`);

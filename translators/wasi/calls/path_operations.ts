@@ -3,7 +3,7 @@ import { S } from "../../../9p/mod.ts";
 import { checkWritable, isDirectory, isSymlink, type OpenDirectory } from "../descriptor.ts";
 import { WasiError } from "../errno.ts";
 import { now } from "../now.ts";
-import { existing, isDots, type Last, type Place, resolve, vacant } from "./resolve.ts";
+import { existing, isDots, type Last, resolve, type ResolvedPath, vacant } from "./resolve.ts";
 
 /** WASI knows no permission bits; these are what a umask of 022 leaves. */
 export const FILE_MODE: number = S.IFREG | 0o644;
@@ -31,21 +31,21 @@ export function link(
 }
 
 export function removeDirectory(directory: OpenDirectory, path: string): void {
-  const place = existing(directory, path, "entry");
-  if (place.name === ".") throw new WasiError("INVAL", "A directory is removed by its name, not by .");
-  if (place.name === "..") throw new WasiError("NOTEMPTY", "The directory above is not empty");
-  if (!isDirectory(place.mount, place.node)) {
-    throw new WasiError("NOTDIR", `${JSON.stringify(place.name)} is not a directory`);
+  const resolved = existing(directory, path, "entry");
+  if (resolved.name === ".") throw new WasiError("INVAL", "A directory is removed by its name, not by .");
+  if (resolved.name === "..") throw new WasiError("NOTEMPTY", "The directory above is not empty");
+  if (!isDirectory(resolved.mount, resolved.node)) {
+    throw new WasiError("NOTDIR", `${JSON.stringify(resolved.name)} is not a directory`);
   }
-  remove(place);
+  remove(resolved);
 }
 
 export function unlinkFile(directory: OpenDirectory, path: string): void {
-  const place = existing(directory, path, "entry");
-  if (isDirectory(place.mount, place.node)) {
-    throw new WasiError("ISDIR", `${JSON.stringify(place.name)} is a directory`);
+  const resolved = existing(directory, path, "entry");
+  if (isDirectory(resolved.mount, resolved.node)) {
+    throw new WasiError("ISDIR", `${JSON.stringify(resolved.name)} is a directory`);
   }
-  remove(place);
+  remove(resolved);
 }
 
 export function rename(source: OpenDirectory, oldPath: string, target: OpenDirectory, newPath: string): void {
@@ -71,8 +71,8 @@ export function symlink(text: string, directory: OpenDirectory, path: string): v
   if (text.startsWith("/")) {
     throw new WasiError("NOTCAPABLE", `The target ${JSON.stringify(text)} is absolute`);
   }
-  const place = nameFor(vacant(directory, path));
-  make(directory, place, SYMLINK_MODE, text);
+  const resolved = nameFor(vacant(directory, path));
+  make(directory, resolved, SYMLINK_MODE, text);
 }
 
 export function readlink(directory: OpenDirectory, path: string): string {
@@ -85,7 +85,7 @@ export function readlink(directory: OpenDirectory, path: string): string {
 }
 
 /** Anything but a regular file. */
-function make(directory: OpenDirectory, { dir, name }: Place, mode: number, target?: string): void {
+function make(directory: OpenDirectory, { dir, name }: ResolvedPath, mode: number, target?: string): void {
   const { mount } = directory;
   checkWritable(mount);
   const { server, call } = mount;
@@ -94,11 +94,11 @@ function make(directory: OpenDirectory, { dir, name }: Place, mode: number, targ
 }
 
 /** Refuses a trailing slash on the new name of a non-directory. */
-function nameFor(place: Place): Place {
-  if (place.slash) {
-    throw new WasiError("NOENT", `A slash behind ${JSON.stringify(place.name)}, which is not there`);
+function nameFor(resolved: ResolvedPath): ResolvedPath {
+  if (resolved.slash) {
+    throw new WasiError("NOENT", `A slash behind ${JSON.stringify(resolved.name)}, which is not there`);
   }
-  return place;
+  return resolved;
 }
 
 /** Both in one server, and both to be written to. */
@@ -110,7 +110,7 @@ function checkSame(source: OpenDirectory, target: OpenDirectory): void {
   checkWritable(target.mount);
 }
 
-function remove({ mount, node }: Place): void {
+function remove({ mount, node }: ResolvedPath): void {
   checkWritable(mount);
   const { server, call } = mount;
   if (!server.remove) throw new WasiError("PERM", "The file server cannot remove files");
@@ -118,7 +118,7 @@ function remove({ mount, node }: Place): void {
 }
 
 /** A directory must not go below itself: a file server relies on that. */
-function checkNotBelow({ mount: { server }, node }: Place, dir: unknown): void {
+function checkNotBelow({ mount: { server }, node }: ResolvedPath, dir: unknown): void {
   for (let at = dir;;) {
     if (at === node) throw new WasiError("INVAL", "A directory cannot move below itself");
     const above = server.parent(at);

@@ -11,7 +11,7 @@ const SYMLINKS_MAX = 40;
 const COMPONENTS_MAX = 4096;
 
 /** Where a path leads. */
-export interface Place {
+export interface ResolvedPath {
   readonly mount: Mount;
   /** The directory that the last component is in; for `.` and `..`, the directory meant. */
   readonly dir: unknown;
@@ -33,7 +33,7 @@ export type Last = "follow" | "nofollow" | "entry";
  * Walks the path from the directory. Symlinks are followed here, within the directory: one that leads out of it, by `..`
  * or by an absolute target, is NOTCAPABLE, as is such a path itself.
  */
-export function resolve({ mount, node: start }: OpenDirectory, path: string, last: Last): Place {
+export function resolve({ mount, node: start }: OpenDirectory, path: string, last: Last): ResolvedPath {
   checkRelative(path);
   /** The directories on the way, so that `..` needs no server and stops at the start. */
   const above = [start];
@@ -91,23 +91,23 @@ export function resolve({ mount, node: start }: OpenDirectory, path: string, las
 }
 
 /** The file at the path, or NOENT. */
-export function existing(directory: OpenDirectory, path: string, last: Last): Place {
-  const place = resolve(directory, path, last);
-  if (place.node === undefined) throw new WasiError("NOENT", `Nothing is at ${JSON.stringify(path)}`);
-  return place;
+export function existing(directory: OpenDirectory, path: string, last: Last): ResolvedPath {
+  const resolved = resolve(directory, path, last);
+  if (resolved.node === undefined) throw new WasiError("NOENT", `Nothing is at ${JSON.stringify(path)}`);
+  return resolved;
 }
 
 /** A place for a new name, or EXIST. `slash` says what a slash behind it is. */
-export function vacant(directory: OpenDirectory, path: string): Place {
-  const place = resolve(directory, path, "entry");
-  if (place.node !== undefined) {
+export function vacant(directory: OpenDirectory, path: string): ResolvedPath {
+  const resolved = resolve(directory, path, "entry");
+  if (resolved.node !== undefined) {
     throw new WasiError("EXIST", `Something is at ${JSON.stringify(path)} already`);
   }
-  return place;
+  return resolved;
 }
 
 /** Whether the path's last component is no name that could be removed or moved. */
-export function isDots({ name }: Place): boolean {
+export function isDots({ name }: ResolvedPath): boolean {
   return name === "." || name === "..";
 }
 

@@ -4,7 +4,7 @@ import { Filetype, Oflag } from "../abi.ts";
 import { sizeOf } from "../calls/descriptor_functions.ts";
 import { openAt } from "../calls/path_open.ts";
 import * as paths from "../calls/path_operations.ts";
-import { existing, type Last, type Place } from "../calls/resolve.ts";
+import { existing, type Last, type ResolvedPath } from "../calls/resolve.ts";
 import { attrOf, changeAttr, filetypeOf } from "../descriptor.ts";
 import { directoryOf } from "../process.ts";
 import { Right, TREE_RIGHTS } from "../rights.ts";
@@ -142,7 +142,7 @@ function read({ files }: ComponentProcess, args: CallArguments): Value {
 }
 
 /** For the methods whose arguments begin with a descriptor, `path-flags` and a path. */
-function placeOf({ files }: ComponentProcess, args: CallArguments): Place {
+function placeOf({ files }: ComponentProcess, args: CallArguments): ResolvedPath {
   return existing(files.directory(args.id(0)), args.path(2), lastOf(args));
 }
 
@@ -175,10 +175,10 @@ function statOf(attr: Attr): Value {
 }
 
 /** The C library takes `lower` as the inode number, and gives all files the same device. */
-function hashOf(place: Pick<Place, "mount" | "node">): Value {
-  return { record: { lower: identityOf(place), upper: 0n } };
+function hashOf(resolved: Pick<ResolvedPath, "mount" | "node">): Value {
+  return { record: { lower: identityOf(resolved), upper: 0n } };
 }
 
-function identityOf({ mount, node }: Pick<Place, "mount" | "node">): bigint {
+function identityOf({ mount, node }: Pick<ResolvedPath, "mount" | "node">): bigint {
   return BigInt(mount.server.qid(node).path) ^ (mount.device << 56n);
 }

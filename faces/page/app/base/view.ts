@@ -1,6 +1,6 @@
 import type { Child } from "./dom.ts";
 
-export interface Place {
+export interface ViewContext {
   readonly path: string;
   readonly query: URLSearchParams;
   readonly user: string;
@@ -13,7 +13,7 @@ export interface Place {
   readonly signal: AbortSignal;
 }
 
-export type View = (place: Place) => Promise<Child>;
+export type View = (context: ViewContext) => Promise<Child>;
 
 /** Each call gives a new signal and aborts the one before, so that a late answer cannot replace a newer one. */
 export function latest(parent?: AbortSignal): () => AbortSignal {

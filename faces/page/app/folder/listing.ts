@@ -3,7 +3,7 @@ import { onChange } from "../base/changes.ts";
 import { type Child, div, fill, h } from "../base/dom.ts";
 import { rewriteAddress } from "../base/history.ts";
 import { join } from "../base/paths.ts";
-import { latest, type Place } from "../base/view.ts";
+import { latest, type ViewContext } from "../base/view.ts";
 import { plural } from "../base/words.ts";
 import { button, empty, failure, iconButton, note } from "../parts/controls.ts";
 import { type Entries, ENTRIES_STEP, lastListing, readFolder } from "./entries.ts";
@@ -27,7 +27,7 @@ interface ListingOptions {
 
 /** A folder's entries, kept current, with a search below it. The address holds the search. */
 export async function listing(
-  { path, query, isReturn, signal }: Place,
+  { path, query, isReturn, signal }: ViewContext,
   { linkTo, actions, selectionActions }: ListingOptions,
 ): Promise<{ element: HTMLElement; refresh(focusedPath?: string): Promise<void> }> {
   const next = latest(signal);

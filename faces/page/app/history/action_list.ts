@@ -3,7 +3,7 @@ import { onChange, poll } from "../base/changes.ts";
 import { type Child, div, fill, h } from "../base/dom.ts";
 import { readOverview } from "../base/overview.ts";
 import { isWithin, join, link } from "../base/paths.ts";
-import type { Place } from "../base/view.ts";
+import type { ViewContext } from "../base/view.ts";
 import { plural, sizeText, timeText, visible } from "../base/words.ts";
 import { empty, note } from "../parts/controls.ts";
 import { pagedList } from "./paged_list.ts";
@@ -38,8 +38,8 @@ const KINDS = {
 const NAMED_MAX = 3;
 
 /** What was done in a folder, or only the deletions whose files are still missing. */
-export function actionList(place: Place, onlyDeleted: boolean): Child {
-  const { path, signal } = place;
+export function actionList(context: ViewContext, onlyDeleted: boolean): Child {
+  const { path, signal } = context;
   const { element, refresh } = pagedList<Action>({
     async read(cursor) {
       const query = { path, ...onlyDeleted && { only: "deleted" }, ...cursor && { cursor } };
@@ -50,7 +50,7 @@ export function actionList(place: Place, onlyDeleted: boolean): Child {
       );
       return { entries: actions, next };
     },
-    draw: (action) => actionRow(action, place, onlyDeleted),
+    draw: (action) => actionRow(action, context, onlyDeleted),
     select: onlyDeleted ? withoutRepeats : undefined,
     empty: () =>
       empty(
@@ -61,7 +61,7 @@ export function actionList(place: Place, onlyDeleted: boolean): Child {
     moreLabel: "Show older",
   });
   onChange(path, signal, refresh);
-  return [place.isOwner && folderWarnings(place), element];
+  return [context.isOwner && folderWarnings(context), element];
 }
 
 /** A name that was deleted several times is offered as it last was. */
@@ -75,7 +75,7 @@ function withoutRepeats(actions: Action[]): Action[] {
 }
 
 /** Files that vanished from a disk are not in this list while their folder is missing or holds the deletion back. */
-function folderWarnings({ path, signal }: Place): HTMLElement {
+function folderWarnings({ path, signal }: ViewContext): HTMLElement {
   const element = div("");
   async function refresh(): Promise<void> {
     const failing = (await readOverview(signal)).lines.filter(({ level, folder }) =>
@@ -98,9 +98,9 @@ function folderWarnings({ path, signal }: Place): HTMLElement {
   return element;
 }
 
-function actionRow(action: Action, place: Place, onlyDeleted: boolean): HTMLElement {
+function actionRow(action: Action, context: ViewContext, onlyDeleted: boolean): HTMLElement {
   const { kind, node, before, files, size, itemCount, items } = action;
-  const { path, mayChange } = place;
+  const { path, mayChange } = context;
   const time = timeText(action.time);
   const state = `As it was ${kind === "removed" ? "before the deletion" : "after the change"} of ${time}`;
   const shortName = (item: Item) => visible(item.path.slice(join(path, "").length));

@@ -1,7 +1,7 @@
 import { get, hasStatus } from "../base/api.ts";
 import { type Child, div, fill, h, span } from "../base/dom.ts";
 import { link, nameOf } from "../base/paths.ts";
-import type { Place } from "../base/view.ts";
+import type { ViewContext } from "../base/view.ts";
 import { plural, sizeText, timeText, visible } from "../base/words.ts";
 import { empty, failure } from "../parts/controls.ts";
 import { pagedList } from "./paged_list.ts";
@@ -27,8 +27,8 @@ interface Page {
 }
 
 /** The restore points of the node's vaults that have a file or folder. */
-export function backupList(place: Place): Child {
-  const { path, signal, isOwner } = place;
+export function backupList(context: ViewContext): Child {
+  const { path, signal, isOwner } = context;
   const errors = div("stack");
   const { element } = pagedList<Point>({
     async read(cursor) {
@@ -47,7 +47,7 @@ export function backupList(place: Place): Child {
       );
       return { entries: points, next };
     },
-    draw: (point) => pointRow(point, place),
+    draw: (point) => pointRow(point, context),
     empty: () =>
       empty(
         "time",
@@ -61,7 +61,7 @@ export function backupList(place: Place): Child {
 
 function pointRow(
   { time, vault, source, type, node, files, size, snapshot, isUntrusted, isIncomplete }: Point,
-  { path, mayChange }: Place,
+  { path, mayChange }: ViewContext,
 ): HTMLElement {
   const when = timeText(time, { withSeconds: true });
   const label = `the ${isUntrusted ? "untrusted " : ""}backup of ${when}`;

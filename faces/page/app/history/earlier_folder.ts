@@ -1,7 +1,7 @@
 import { type FileInfo, get } from "../base/api.ts";
 import { type Child, div, h, span } from "../base/dom.ts";
 import { join, nameOf } from "../base/paths.ts";
-import type { Place } from "../base/view.ts";
+import type { ViewContext } from "../base/view.ts";
 import { sizeText, timeText, visible } from "../base/words.ts";
 import { empty, failure } from "../parts/controls.ts";
 import { preview } from "../parts/preview.ts";
@@ -9,7 +9,11 @@ import { pagedList } from "./paged_list.ts";
 import { downloadLink, earlierLink, expander, restoreButton, row } from "./rows.ts";
 
 /** Browses a folder in history or in a restore point. `state` says which one that is. */
-export function earlierFolder({ path, mayChange, signal }: Place, source: string, state: string): Child {
+export function earlierFolder(
+  { path, mayChange, signal }: ViewContext,
+  source: string,
+  state: string,
+): Child {
   function controlsOf(item: { path: string; source: string; type: string }): Child {
     const what = visible(nameOf(item.path));
     return [

@@ -2,7 +2,7 @@ import { find, get } from "../base/api.ts";
 import { onChange } from "../base/changes.ts";
 import { type Child, div, span } from "../base/dom.ts";
 import { nameOf } from "../base/paths.ts";
-import type { Place } from "../base/view.ts";
+import type { ViewContext } from "../base/view.ts";
 import { sizeText, timeText, visible } from "../base/words.ts";
 import { comparison, readVersion } from "../parts/comparison.ts";
 import { empty, failure } from "../parts/controls.ts";
@@ -29,8 +29,8 @@ interface Entry extends Version {
 const PAGE = 50;
 
 /** The versions of a file, also of a deleted one. */
-export function versionList(place: Place): Child {
-  const { path, signal } = place;
+export function versionList(context: ViewContext): Child {
+  const { path, signal } = context;
   let all: Entry[] = [];
   const { element, refresh } = pagedList<Entry>({
     async read(cursor) {
@@ -38,7 +38,7 @@ export function versionList(place: Place): Child {
       const end = Number(cursor ?? 0) + PAGE;
       return { entries: all.slice(end - PAGE, end), next: end < all.length ? end : undefined };
     },
-    draw: (entry) => versionRow(entry, place),
+    draw: (entry) => versionRow(entry, context),
     empty: () => empty("time", "No version of this file is kept yet"),
     moreLabel: "Show older",
   });
@@ -72,7 +72,7 @@ async function readEntries(path: string, signal: AbortSignal): Promise<Entry[]> 
 
 function versionRow(
   { title, tag, isOpen, time, source, by, node, size, isAbsent }: Entry,
-  { path, user, mayChange, signal }: Place,
+  { path, user, mayChange, signal }: ViewContext,
 ): HTMLElement {
   const when = timeText(time, { withSeconds: true });
   const label = title.toLowerCase();

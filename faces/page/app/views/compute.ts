@@ -4,7 +4,7 @@ import { type Child, div, fill, h, span } from "../base/dom.ts";
 import { rewriteAddress } from "../base/history.ts";
 import { extensionOf, join, link, nameOf, parentOf } from "../base/paths.ts";
 import { recipeText, type Stage, stageText } from "../base/pipeline.ts";
-import { latest, type Place, type View } from "../base/view.ts";
+import { latest, type View, type ViewContext } from "../base/view.ts";
 import { shellWord, visible } from "../base/words.ts";
 import { listing } from "../folder/listing.ts";
 import { button, copyable, iconButton, lastingToast, linkButton, pathHeading } from "../parts/controls.ts";
@@ -41,16 +41,16 @@ const TYPES = new Map(
   }),
 );
 
-export const view: View = async (place) => {
-  const { path, query, signal } = place;
+export const view: View = async (context) => {
+  const { path, query, signal } = context;
   if ((await get<FileInfo>("stat", { path }, signal)).type !== "directory") {
     return builder(
-      place,
+      context,
       (await get<{ translators: Translator[] }>("translators", undefined, signal)).translators,
     );
   }
   const stages = new URLSearchParams({ stages: query.get("stages") ?? "[]" });
-  const { element } = await listing(place, { linkTo: (path) => `${link("compute", path)}?${stages}` });
+  const { element } = await listing(context, { linkTo: (path) => `${link("compute", path)}?${stages}` });
   return [
     pathHeading("compute", path),
     div(
@@ -66,7 +66,7 @@ export const view: View = async (place) => {
   ];
 };
 
-function builder({ path, query, signal }: Place, translators: Translator[]): Child {
+function builder({ path, query, signal }: ViewContext, translators: Translator[]): Child {
   const next = latest(signal);
   const source = output("Input", path);
   const flow = h("ol", { class: "flow" });

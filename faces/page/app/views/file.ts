@@ -2,7 +2,7 @@ import { type FileInfo, fileUrl, get } from "../base/api.ts";
 import { onChange } from "../base/changes.ts";
 import { type Child, div, fill, span } from "../base/dom.ts";
 import { link, parentOf } from "../base/paths.ts";
-import { latest, mayLeave, type Place } from "../base/view.ts";
+import { latest, mayLeave, type ViewContext } from "../base/view.ts";
 import { sizeText, timeText } from "../base/words.ts";
 import { neighbours } from "../folder/neighbours.ts";
 import { share } from "../folder/share.ts";
@@ -16,7 +16,7 @@ import { remove } from "../folder/actions.ts";
 import { lastListing } from "../folder/entries.ts";
 import { replaceView } from "../base/history.ts";
 
-export function file(info: FileInfo, { path, mayChange, signal }: Place): Child {
+export function file(info: FileInfo, { path, mayChange, signal }: ViewContext): Child {
   const { name, mode, etag } = info;
   const next = latest(signal);
   const facts = span("grow");

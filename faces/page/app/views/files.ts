@@ -1,7 +1,7 @@
 import { apiUrl, type FileInfo, get } from "../base/api.ts";
 import { type Child, div, h } from "../base/dom.ts";
 import { link, nameOf, parentOf } from "../base/paths.ts";
-import type { Place, View } from "../base/view.ts";
+import type { View, ViewContext } from "../base/view.ts";
 import { visible } from "../base/words.ts";
 import { listing } from "../folder/listing.ts";
 import { pinButton } from "../offline/pin_button.ts";
@@ -17,10 +17,10 @@ type Actions = Awaited<ReturnType<typeof loadActions>>;
 
 addEventListener("hashchange", () => lastListing.isPrevious &&= location.hash.startsWith("#/files/"));
 
-export const view: View = async (place) => {
-  const { path, signal } = place;
+export const view: View = async (context) => {
+  const { path, signal } = context;
   const info = await get<FileInfo>("stat", { path }, signal);
-  return info.type === "directory" ? await folder(place) : (await loadFileView()).file(info, place);
+  return info.type === "directory" ? await folder(context) : (await loadFileView()).file(info, context);
 };
 
 /** For a page without a service worker: a browser does not repeat an import that failed while the node was away. */
@@ -34,9 +34,9 @@ export function preload(): Promise<unknown> {
   ]);
 }
 
-async function folder(place: Place): Promise<Child> {
-  const { path, user, mayChange, signal } = place;
-  const { element, refresh } = await listing(place, {
+async function folder(context: ViewContext): Promise<Child> {
+  const { path, user, mayChange, signal } = context;
+  const { element, refresh } = await listing(context, {
     linkTo: (path) => link("files", path),
     actions: (entry): Child =>
       mayChange && [

@@ -18,12 +18,12 @@ const styled = new Promise((onload) =>
   )
 );
 
-export const view: View = async (place) => {
-  const { path, query, signal } = place;
+export const view: View = async (context) => {
+  const { path, query, signal } = context;
   const [present] = await Promise.all([find(path, signal), styled]);
   const top = pathHeading("time", path, present && linkButton("files", "Open", link("files", path)));
   const source = query.get("source");
-  if (source) return [top, earlierFolder(place, source, query.get("title") ?? "")];
+  if (source) return [top, earlierFolder(context, source, query.get("title") ?? "")];
 
   const isFile = present ? present.type !== "directory" : await hasVersions(path, signal);
   const tabs = Object.entries(isFile ? FILE_TABS : FOLDER_TABS);
@@ -35,8 +35,8 @@ export const view: View = async (place) => {
       h("a", { href: `${link("time", path)}?show=${name}`, "aria-current": name === shown && "page" }, title)
     ),
   );
-  if (shown === "backups") return [top, nav, backupList(place)];
-  return [top, nav, isFile ? versionList(place) : actionList(place, shown === "deleted")];
+  if (shown === "backups") return [top, nav, backupList(context)];
+  return [top, nav, isFile ? versionList(context) : actionList(context, shown === "deleted")];
 };
 
 /** Tells a deleted file from a deleted folder. */

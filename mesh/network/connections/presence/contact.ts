@@ -17,7 +17,7 @@ export interface ContactOptions extends Omit<RediallerOptions, "onFail"> {
 }
 
 /** A member's place in the plan of the overlay. */
-export interface Place {
+export interface OverlayPosition {
   readonly isReached: boolean;
   readonly isWanted: boolean;
 }
@@ -182,7 +182,7 @@ export class Contact {
   }
 
   /** Applies a new plan. Returns whether the member has come, gone, or is reached another way. */
-  place({ isReached, isWanted }: Place): boolean {
+  place({ isReached, isWanted }: OverlayPosition): boolean {
     const before = this.#state;
     const isLegacy = !this.#link && this.#options.held() !== undefined;
     const isLinked = this.isEdge || isLegacy;

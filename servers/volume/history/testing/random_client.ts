@@ -1,12 +1,12 @@
 /** A test client that makes random requests of every kind to a volume. */
 import { canWrite, Errno, errnoOf, O, Qt, S } from "../../../../9p/mod.ts";
-import { call, file, now, type Place, places, put, rewrite, type Server } from "../../testing/fixture.ts";
+import { call, dentries, type Dentry, file, now, put, rewrite, type Server } from "../../testing/fixture.ts";
 
 type Below = (n: number) => number;
 type Handle = ReturnType<Server["open"]> extends infer H ? Awaited<H> : never;
 
 export interface Opened {
-  readonly place: Place;
+  readonly place: Dentry;
   readonly handle: Handle;
 }
 
@@ -29,9 +29,9 @@ const REFUSALS = new Set<number>([
 
 export class RandomClient {
   readonly opened: Opened[] = [];
-  readonly held: Place[] = [];
+  readonly held: Dentry[] = [];
 
-  constructor(readonly server: Server, readonly root: Place, readonly below: Below) {}
+  constructor(readonly server: Server, readonly root: Dentry, readonly below: Below) {}
 
   act(): void {
     try {
@@ -41,9 +41,9 @@ export class RandomClient {
     }
   }
 
-  /** Writes to a random writable file, if one is open, and returns the text and its place. */
+  /** Writes to a random writable file, if one is open, and returns the text and its dentry. */
   write():
-    | { readonly place: Place; readonly offset: number; readonly text: string; written: unknown }
+    | { readonly place: Dentry; readonly offset: number; readonly text: string; written: unknown }
     | undefined {
     const { server, below } = this;
     const writable = this.opened.filter(({ handle }) => handle.writes);
@@ -61,7 +61,7 @@ export class RandomClient {
 
   #act(): void {
     const { server, below, root } = this;
-    const all = places(server, root);
+    const all = dentries(server, root);
     const dirs = all.filter(({ inode }) => inode.isDirectory);
     const dir = dirs[below(dirs.length)];
     const any = all[below(all.length)];
@@ -123,7 +123,7 @@ export class RandomClient {
     }
   }
 
-  #setattr(any: Place): void {
+  #setattr(any: Dentry): void {
     const { server, below } = this;
     const time = () => ({ sec: below(1e9), nsec: below(1e9) });
     const changes = [
@@ -136,7 +136,7 @@ export class RandomClient {
     now(server.setattr(any, changes[below(changes.length)], undefined, call));
   }
 
-  #open(any: Place, dir: Place, name: string): void {
+  #open(any: Dentry, dir: Dentry, name: string): void {
     const { server, below, opened } = this;
     if (opened.length > OPEN_MAX) this.#close();
     const flags = [O.RDONLY, O.WRONLY, O.RDWR, O.RDWR | O.APPEND, O.RDWR | O.TRUNC][below(5)];
@@ -160,9 +160,9 @@ export class RandomClient {
     server.drop(one.place);
   }
 
-  #removeAll(any: Place): void {
+  #removeAll(any: Dentry): void {
     if (any.isRoot) return;
-    for (const place of places(this.server, any).reverse()) now(this.server.remove(place, call));
+    for (const dentry of dentries(this.server, any).reverse()) now(this.server.remove(dentry, call));
   }
 }
 

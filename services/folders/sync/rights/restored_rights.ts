@@ -20,7 +20,7 @@ import { attribute, EMPTY, procfd } from "../../../../servers/host/libc/mod.ts";
 import { attempt, type Disk } from "../disk/disk.ts";
 import type { LocalFile } from "../disk/local_file.ts";
 import { parseTime } from "../entry.ts";
-import type { Entry, VolumePlace } from "../types.ts";
+import type { Entry, VolumeLocation } from "../types.ts";
 import { openPath, readXattr } from "./read_rights.ts";
 
 const FILE = "restored-rights.sqlite";
@@ -74,11 +74,11 @@ export class RestoredRights {
   #incomplete = 0;
 
   /** Does nothing unless the volume came from a vault. */
-  open(place: VolumePlace | undefined): void {
+  open(location: VolumeLocation | undefined): void {
     this.close();
-    if (place === undefined || !isPresent(`${place.volumeFolder}/${FILE}`)) return;
-    const db = new DatabaseSync(`${place.volumeFolder}/${FILE}`, { readOnly: true });
-    this.#source = { db, top: place.top };
+    if (location === undefined || !isPresent(`${location.volumeFolder}/${FILE}`)) return;
+    const db = new DatabaseSync(`${location.volumeFolder}/${FILE}`, { readOnly: true });
+    this.#source = { db, top: location.top };
   }
 
   close(): void {

@@ -6,7 +6,7 @@ import type { Piece } from "../block_hashes.ts";
 import type { Author } from "../../../../state/entries/mod.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import { BLOCK_BYTES, changedMeanwhile, childOf, hashOf, split } from "../entry.ts";
-import type { Coverage, Entry, FolderSpec, IncomingChange, Loaded, VolumePlace } from "../types.ts";
+import type { Coverage, Entry, FolderSpec, IncomingChange, Loaded, VolumeLocation } from "../types.ts";
 import type { ChunkAt, Original, TreeAccess, VolumeAccess } from "./tree_access.ts";
 import { CONFIRMED_XATTR, entryOf, type Held, TreeFiles } from "./tree_files.ts";
 import { type TreeChange, TreeWriter } from "./tree_writer.ts";
@@ -403,7 +403,7 @@ export class TreeSide {
     return { ...await this.#spec.coverage?.(), path: this.#spec.path };
   }
 
-  async placeInVolume(): Promise<VolumePlace | undefined> {
+  async placeInVolume(): Promise<VolumeLocation | undefined> {
     return await this.#spec.placeInVolume?.();
   }
 

@@ -2,10 +2,10 @@
 import { O } from "../../../../9p/mod.ts";
 import {
   call,
+  type Dentry,
   dump,
   file,
   now,
-  type Place,
   type Server,
 } from "../../../../servers/volume/testing/fixture.ts";
 import { volume } from "../../../../servers/volume/mod.ts";
@@ -83,7 +83,7 @@ export class Copy {
   /** The incidents that its updates have reported. */
   readonly notices: string[] = [];
   readonly server: Server;
-  readonly root: Place;
+  readonly root: Dentry;
   #isOpen = true;
 
   constructor(readonly world: World, readonly store: VolumeStore) {

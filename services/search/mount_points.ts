@@ -3,23 +3,23 @@ import { type Attr, Qt } from "../../9p/mod.ts";
 import { isWithin } from "../../os/mod.ts";
 
 /** A mount point. Volumes and folders of the machine or of memory are stored; other nodes, servers and views are not. */
-export interface Place {
+export interface MountPoint {
   readonly path: string;
   readonly isStored: boolean;
 }
 
 /** The nearest mount decides. */
-export function isStored(places: readonly Place[], path: string): boolean {
-  let nearest: Place | undefined;
-  for (const place of places) {
-    if (isWithin(path, place.path) && place.path.length > (nearest?.path.length ?? 0)) nearest = place;
+export function isStored(mounts: readonly MountPoint[], path: string): boolean {
+  let nearest: MountPoint | undefined;
+  for (const mount of mounts) {
+    if (isWithin(path, mount.path) && mount.path.length > (nearest?.path.length ?? 0)) nearest = mount;
   }
   return nearest?.isStored ?? false;
 }
 
 /** The names in a folder that lead to stored mounts. */
-export function namesToStored(places: readonly Place[], dir: string): string[] {
-  const below = places.filter(({ path, isStored }) => isStored && path !== dir && isWithin(path, dir));
+export function namesToStored(mounts: readonly MountPoint[], dir: string): string[] {
+  const below = mounts.filter(({ path, isStored }) => isStored && path !== dir && isWithin(path, dir));
   return [...new Set(below.map(({ path }) => path.slice(dir === "/" ? 1 : dir.length + 1).split("/")[0]))];
 }
 

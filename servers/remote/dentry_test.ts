@@ -3,7 +3,7 @@ import { served } from "../../9p/client/testing/served.ts";
 import { Tree } from "../../9p/mod.ts";
 import { mem } from "../mem/mod.ts";
 import { Link } from "./link.ts";
-import { Places } from "./place.ts";
+import { Dentries } from "./dentry.ts";
 
 Deno.test("an idle place does not keep a connection that has ended, and is found again on the next", async () => {
   await using there = await served(mem());
@@ -11,12 +11,12 @@ Deno.test("an idle place does not keep a connection that has ended, and is found
   await tree.writeFile("/file", "text");
   await using link = new Link(there.address, {});
   const life = await link.first(new AbortController().signal);
-  const places = new Places(link, life.root.qid);
-  const root = await places.bound(places.root);
-  const place = places.arrived(places.root, "file", await root.file.walk(["file"]), root);
+  const dentries = new Dentries(link, life.root.qid);
+  const root = await dentries.bound(dentries.root);
+  const dentry = dentries.arrived(dentries.root, "file", await root.file.walk(["file"]), root);
 
   await life.client[Symbol.asyncDispose]();
   await life.client.ended;
-  assert.ok(place.bound === undefined, "it still has its fid");
-  assert.ok((await places.bound(place, undefined, 60_000)).life !== life);
+  assert.ok(dentry.bound === undefined, "it still has its fid");
+  assert.ok((await dentries.bound(dentry, undefined, 60_000)).life !== life);
 });

@@ -9,13 +9,13 @@ const READERS_MAX = 256;
 const CONNECT_MS = 15_000;
 
 /** Where a vault is: a folder of this machine, a member, or a bucket. */
-export type Place = { readonly path: string } | { readonly node: Key } | { readonly bucket: string };
+export type VaultLocation = { readonly path: string } | { readonly node: Key } | { readonly bucket: string };
 
-export function isSamePlace(one: Place, other: Place): boolean {
+export function isSameLocation(one: VaultLocation, other: VaultLocation): boolean {
   return JSON.stringify(one) === JSON.stringify(other);
 }
 
-export function nameOf(host: VaultsHost, place: Place): string {
+export function nameOf(host: VaultsHost, place: VaultLocation): string {
   if ("bucket" in place) return place.bucket;
   return "path" in place ? place.path : host.mesh()?.nameOf(place.node) ?? place.node;
 }
@@ -29,7 +29,11 @@ export function vaultsThere(mesh: RunningMesh | undefined): Key[] {
 }
 
 /** Throws EHOSTUNREACH while a node is away. */
-export async function connect(host: VaultsHost, place: Place, signal: AbortSignal): Promise<VaultStore> {
+export async function connect(
+  host: VaultsHost,
+  place: VaultLocation,
+  signal: AbortSignal,
+): Promise<VaultStore> {
   if ("path" in place) return new FolderStore(place.path);
   if ("bucket" in place) return await host.buckets.connect(place, signal);
   const mesh = host.mesh();
@@ -54,7 +58,7 @@ export async function connect(host: VaultsHost, place: Place, signal: AbortSigna
 }
 
 /** The lock for reading without keeping writers out. An older vault node has none. */
-export function peekMode(host: VaultsHost, place: Place): "peek" | "read" {
+export function peekMode(host: VaultsHost, place: VaultLocation): "peek" | "read" {
   const isOlder = "node" in place && !host.mesh()?.about(place.node)?.abilities?.includes("claims");
   return isOlder ? "read" : "peek";
 }
@@ -88,7 +92,7 @@ export function membersOf(
 }
 
 /** The place that an argument of a command names. A bucket has no `path`. */
-export function placeOf(host: VaultsHost, { name, path }: { name: string; path?: string }): Place {
+export function locationOf(host: VaultsHost, { name, path }: { name: string; path?: string }): VaultLocation {
   if (path === undefined) return { bucket: name };
   const mesh = host.mesh();
   const member = mesh?.kept.members.find((one) => one.name === name);

@@ -1,27 +1,27 @@
 import { NineError, Qt } from "../../9p/mod.ts";
 import { isGlob, literal, partsOf } from "../recipe/glob.ts";
-import { findPlaces, type Place, type Search } from "./places.ts";
+import { findLocations, type InputLocation, type Search } from "./input_locations.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 
 /** One file of a recipe's `using`. */
-export interface FurtherPlace extends Place {
+export interface FurtherLocation extends InputLocation {
   /** `KEY` for a single file, and `KEY/PATH` for a file of a folder or pattern. */
   readonly label: string;
 }
 
 /** The files of one entry of `using`. Their labels leave out the folder, or the folders before a pattern's first wildcard. */
-export async function furtherPlaces(
+export async function furtherLocations(
   search: Search,
   dir: object,
   key: string,
   text: string,
-): Promise<FurtherPlace[]> {
-  const isFolder = ({ node }: Place) => (search.server.qid(node).type & Qt.DIR) !== 0;
+): Promise<FurtherLocation[]> {
+  const isFolder = ({ node }: InputLocation) => (search.server.qid(node).type & Qt.DIR) !== 0;
   const parts = partsOf(text);
-  const findBelow = () => findPlaces(search, dir, `${text.replace(/\/$/, "")}/**`);
+  const findBelow = () => findLocations(search, dir, `${text.replace(/\/$/, "")}/**`);
   // A glob's last name matches only files, and a folder such as `theme [old]` looks like a glob.
   const mayBeFolder = isGlob(parts.at(-1) ?? "") && (text.endsWith("/") || !/[*?]/.test(text));
-  const matches = await ignoreErrno(mayBeFolder ? ["ENOENT"] : [], findPlaces(search, dir, text));
+  const matches = await ignoreErrno(mayBeFolder ? ["ENOENT"] : [], findLocations(search, dir, text));
   const named = matches ?? await findBelow();
   // Brackets may have matched themselves, as in `Report [final].csv`.
   const firstMatch = partsOf(named[0].name);

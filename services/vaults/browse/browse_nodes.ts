@@ -13,12 +13,12 @@ export type Folders = () => ReadonlyMap<string, Folders | PointCalls>;
 /** The qid.path of the root, as `mountOnDemand` expects it. */
 const ROOT_PATH = 1;
 
-export abstract class Place {
-  #children: Children<Place> | undefined;
+export abstract class BrowseNode {
+  #children: Children<BrowseNode> | undefined;
   /** Its path in the tree. */
   readonly path: string;
 
-  constructor(readonly parent: Place | undefined, readonly name: string) {
+  constructor(readonly parent: BrowseNode | undefined, readonly name: string) {
     this.path = parent ? `${parent.path}/${name}` : "";
   }
 
@@ -26,34 +26,34 @@ export abstract class Place {
     return { type: Qt.DIR, version: 0, path: this.parent ? storedPath(this.path) : ROOT_PATH };
   }
 
-  protected get known(): Children<Place> {
+  protected get known(): Children<BrowseNode> {
     return this.#children ??= new Children();
   }
 
-  abstract child(name: string, call: RequestContext): Promise<Place | undefined>;
+  abstract child(name: string, call: RequestContext): Promise<BrowseNode | undefined>;
 
   /** A page of the names that sort after `after`. */
-  abstract children(after: string, call: RequestContext): Promise<Place[]>;
+  abstract children(after: string, call: RequestContext): Promise<BrowseNode[]>;
 }
 
 /** A directory of vaults or of volumes. */
-export class Group extends Place {
-  constructor(parent: Place | undefined, name: string, readonly folders: Folders) {
+export class Group extends BrowseNode {
+  constructor(parent: BrowseNode | undefined, name: string, readonly folders: Folders) {
     super(parent, name);
   }
 
-  child(name: string): Promise<Place | undefined> {
+  child(name: string): Promise<BrowseNode | undefined> {
     const found = this.folders().get(name);
     return Promise.resolve(found && this.#placeOf(name, found));
   }
 
-  children(after: string): Promise<Place[]> {
+  children(after: string): Promise<BrowseNode[]> {
     const folders = this.folders();
     const names = [...folders.keys()].filter((name) => name > after).sort();
     return Promise.resolve(names.map((name) => this.#placeOf(name, folders.get(name)!)));
   }
 
-  #placeOf(name: string, found: Folders | PointCalls): Place {
+  #placeOf(name: string, found: Folders | PointCalls): BrowseNode {
     const known = this.known.get(name);
     if (typeof found === "function") return known ?? this.known.set(name, new Group(this, name, found));
     if (known instanceof Volume && known.points === found) return known;
@@ -62,17 +62,17 @@ export class Group extends Place {
 }
 
 /** A place whose names come from the vault. */
-abstract class InVault extends Place {
+abstract class InVault extends BrowseNode {
   abstract readonly volume: Volume;
 
   protected abstract location(call: RequestContext): Promise<Location>;
 
-  async child(name: string, call: RequestContext): Promise<Place | undefined> {
+  async child(name: string, call: RequestContext): Promise<BrowseNode | undefined> {
     const item = await this.volume.points.child(await this.location(call), name, call.signal);
     return item && this.placeOf(item);
   }
 
-  async children(after: string, call: RequestContext): Promise<Place[]> {
+  async children(after: string, call: RequestContext): Promise<BrowseNode[]> {
     const items = await this.volume.points.children(await this.location(call), after, call.signal);
     return items.map((item) => this.placeOf(item));
   }
@@ -80,9 +80,9 @@ abstract class InVault extends Place {
   /** A changed file is a new node, so that an open one keeps its contents. A directory stays, as it may be a working directory. */
   protected placeOf(item: Item): Stored {
     const key = isFolder(item.entry) ? item.name : `${item.name}/${item.identity}`;
-    const place = (this.known.get(key) ?? this.known.set(key, new Stored(this, this.volume, item))) as Stored;
-    place.item = item;
-    return place;
+    const node = (this.known.get(key) ?? this.known.set(key, new Stored(this, this.volume, item))) as Stored;
+    node.item = item;
+    return node;
   }
 }
 
@@ -91,11 +91,11 @@ class Volume extends InVault {
   readonly volume: Volume = this;
   readonly #holds = new WeakMap<object, LatestHold>();
 
-  constructor(parent: Place, name: string, readonly points: PointCalls) {
+  constructor(parent: BrowseNode, name: string, readonly points: PointCalls) {
     super(parent, name);
   }
 
-  override async child(name: string, call: RequestContext): Promise<Place | undefined> {
+  override async child(name: string, call: RequestContext): Promise<BrowseNode | undefined> {
     if (name !== LATEST) return await super.child(name, call);
     const top = await this.latest(call);
     return top && this.placeOf(top);
@@ -127,7 +127,7 @@ export class Stored extends InVault {
   readonly #isInLatest: boolean;
   readonly #qidPath: number;
 
-  constructor(parent: Place, readonly volume: Volume, public item: Item) {
+  constructor(parent: BrowseNode, readonly volume: Volume, public item: Item) {
     super(parent, item.name);
     this.#isInLatest = parent instanceof Stored ? parent.#isInLatest : item.name === LATEST;
     // An unchanged file has one inode in all points, so diff(1) skips it without a download.
@@ -143,7 +143,7 @@ export class Stored extends InVault {
     };
   }
 
-  override async children(after: string, call: RequestContext): Promise<Place[]> {
+  override async children(after: string, call: RequestContext): Promise<BrowseNode[]> {
     const page = await super.children(after, call);
     this.#progress(after, call);
     return page;

@@ -3,13 +3,13 @@ import type { Pending } from "./agreement.ts";
 import type { Draft } from "./draft.ts";
 
 /** A name in `/agreed`, as fids hold it. */
-export interface Place {
+export interface Dentry {
   /** Its qid.path, and its position in a listing. */
   readonly id: number;
   readonly isDirectory: boolean;
   path: string;
-  parent: Place | undefined;
-  readonly children: Map<string, Place> | undefined;
+  parent: Dentry | undefined;
+  readonly children: Map<string, Dentry> | undefined;
   isRemoved: boolean;
   /** The newest draft that is open, and the serial of the newest that was submitted. */
   draft: Draft | undefined;
@@ -21,7 +21,7 @@ export interface Place {
 }
 
 /** The ledger's paths as a tree of objects, together with new files that are only drafts so far. */
-export class Places {
+export class Dentries {
   #nextId = 0;
   readonly root = this.detached("", true);
   readonly #byPath = new Map([["", this.root]]);
@@ -34,16 +34,16 @@ export class Places {
     this.#shown = ledger;
     for (const path of paths) {
       const file = ledger.get("files", path);
-      const place = this.#byPath.get(path);
+      const dentry = this.#byPath.get(path);
       const isDirectory = file?.data === undefined;
-      if (place && file && place.isDirectory === isDirectory) continue;
-      if (place) this.drop(place);
+      if (dentry && file && dentry.isDirectory === isDirectory) continue;
+      if (dentry) this.drop(dentry);
       if (file) this.add(path, isDirectory);
     }
   }
 
-  /** A place that is in no listing. */
-  detached(path: string, isDirectory: boolean): Place {
+  /** A dentry that is in no listing. */
+  detached(path: string, isDirectory: boolean): Dentry {
     return {
       id: this.#nextId++,
       isDirectory,
@@ -58,31 +58,31 @@ export class Places {
     };
   }
 
-  add(path: string, isDirectory: boolean): Place {
+  add(path: string, isDirectory: boolean): Dentry {
     return this.move(this.detached(path, isDirectory), path);
   }
 
-  move(place: Place, path: string): Place {
-    this.drop(place);
-    place.path = path;
-    place.parent = this.#byPath.get(parentOf(path));
-    place.parent?.children?.set(nameOf(place), place);
-    this.#byPath.set(path, place);
-    return place;
+  move(dentry: Dentry, path: string): Dentry {
+    this.drop(dentry);
+    dentry.path = path;
+    dentry.parent = this.#byPath.get(parentOf(path));
+    dentry.parent?.children?.set(nameOf(dentry), dentry);
+    this.#byPath.set(path, dentry);
+    return dentry;
   }
 
-  drop(place: Place): void {
-    if (this.#byPath.get(place.path) !== place) return;
-    for (const child of place.children?.values() ?? []) this.drop(child);
-    this.#byPath.delete(place.path);
-    place.parent?.children?.delete(nameOf(place));
+  drop(dentry: Dentry): void {
+    if (this.#byPath.get(dentry.path) !== dentry) return;
+    for (const child of dentry.children?.values() ?? []) this.drop(child);
+    this.#byPath.delete(dentry.path);
+    dentry.parent?.children?.delete(nameOf(dentry));
   }
 }
 
-export function nameOf({ path }: Place): string {
+export function nameOf({ path }: Dentry): string {
   return path.slice(path.lastIndexOf("/") + 1) || "/";
 }
 
-export function pathIn(dir: Place, name: string): string {
+export function pathIn(dir: Dentry, name: string): string {
   return dir.path === "" ? name : `${dir.path}/${name}`;
 }

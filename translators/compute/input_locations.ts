@@ -8,7 +8,7 @@ import { COPIES_RECORD, type DotFiles } from "./dot_files.ts";
 type Server = FileServer<object, unknown>;
 
 /** A file of the tree that a recipe names. */
-export interface Place {
+export interface InputLocation {
   readonly node: object;
   readonly path: string;
 }
@@ -19,7 +19,7 @@ interface Named {
   readonly name: string;
 }
 
-export type NamedPlace = Place & Named;
+export type NamedLocation = InputLocation & Named;
 
 /** The spelled path of a file in a folder. The recipe's own folder is spelled as the empty text. */
 export function nameIn(folder: string, name: string): string {
@@ -73,7 +73,7 @@ export function pathOf(server: Server, node: object): string {
  * The files that a path or glob stands for, as the user who asks sees them, in the order of their names. A
  * relative path starts at `dir`. ENOENT where there is none, EPERM for what recipes do not reach.
  */
-export async function findPlaces(search: Search, dir: object, text: string): Promise<NamedPlace[]> {
+export async function findLocations(search: Search, dir: object, text: string): Promise<NamedLocation[]> {
   const { root, breathe } = search;
   const isAbsolute = text.startsWith("/");
   const names = partsOf(text);
@@ -114,12 +114,12 @@ export async function findPlaces(search: Search, dir: object, text: string): Pro
     if (nodes.length === 1) reachable(search, nodes[0].node);
   }
   if (nodes.length === 0) throw new NineError("ENOENT", noMatchText(text));
-  const places: NamedPlace[] = [];
+  const locations: NamedLocation[] = [];
   for (const { node, name } of nodes) {
     await breathe();
-    places.push({ node, name, path: reachable(search, node) });
+    locations.push({ node, name, path: reachable(search, node) });
   }
-  return places;
+  return locations;
 }
 
 /** The path of a directory with `/` at its end. */
