@@ -91,13 +91,13 @@ async function borrow(given: string | undefined, words: string[], options: Optio
   const { paths: [path], connectOptions } = await locate([given!], options, { prefersHere: true });
   const key = crypto.randomUUID();
   const keys = [...borrowKeysIn(Deno.env.get(BORROW_VARIABLE)), key].join(" ");
-  // For the keeper, in which a mount finds the keys of a command that has emptied its environment.
+  // For the subreaper, in which a mount finds the keys of a command that has emptied its environment.
   Deno.env.set(BORROW_VARIABLE, keys);
   using job = new Job(words, "borrow");
   const open = await OpenBorrow.open(await connectToNode({ ...connectOptions, aname: undefined }));
   const ttlMs = (options.ttl ?? TTL_SECONDS) * 1000;
   const whole = cleanPath(`${connectOptions.aname ?? ""}/${cleanPath(path)}`);
-  // The borrow's time must not pass while the keeper starts.
+  // The borrow's time must not pass while the subreaper starts.
   await job.ready;
   await open.say(options.shared ? "shared" : "exclusive", whole, ...settings(options, key, words[0]));
   if (!await open.granted((reason) => progress.tell(visible(reason)))) giveUp(open.trouble);

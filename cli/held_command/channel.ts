@@ -1,4 +1,4 @@
-/** The messages between `lux9` and its keeper: lines of JSON on a socket pair. */
+/** The messages between `lux9` and its subreaper: lines of JSON on a socket pair. */
 import { Socket } from "node:net";
 import type { Caller } from "./caller.ts";
 import type { Process } from "./descendants.ts";

@@ -22,7 +22,7 @@ export type Outcome = number | "unstarted" | "lost";
 export class Job implements Disposable {
   readonly #words: readonly string[];
   readonly #caller = callerOf();
-  readonly #keeper: Deno.ChildProcess;
+  readonly #subreaper: Deno.ChildProcess;
   readonly #channel: Channel<Report, Order>;
   readonly #reports: AsyncGenerator<Report, undefined>;
   readonly #listeners = new DisposableStack();
@@ -30,7 +30,7 @@ export class Job implements Disposable {
   /** Resolves when `run` would start the command without delay. */
   readonly ready: Promise<unknown>;
 
-  /** `words` are the last arguments of this process. Starts the keeper, and not the command yet. */
+  /** `words` are the last arguments of this process. Starts the subreaper, and not the command yet. */
   constructor(words: readonly string[], readonly holds: "lock" | "borrow" = "lock") {
     this.#words = words;
     // Deno has put its own handlers in their place, which would end this process and so the command.
@@ -43,8 +43,8 @@ export class Job implements Disposable {
       throw new NineError("EMFILE", "No socket pair could be made to run the command");
     }
     closeOnExec(pair[0]);
-    this.#keeper = new Deno.Command(Deno.execPath(), {
-      args: ["run", ...FLAGS, import.meta.resolve("./keeper.ts"), `${pair[1]}`],
+    this.#subreaper = new Deno.Command(Deno.execPath(), {
+      args: ["run", ...FLAGS, import.meta.resolve("./subreaper.ts"), `${pair[1]}`],
     }).spawn();
     c.close(pair[1]);
     this.#channel = new Channel(pair[0]);
@@ -75,7 +75,7 @@ export class Job implements Disposable {
     if (!sharesTerminal) listen("SIGTSTP", () => {});
     adoptOrphans();
     // The caller's children, where it became this process by exec.
-    const strangers = new Set(descendants(({ pid }) => pid === this.#keeper.pid).map(({ pid }) => pid));
+    const strangers = new Set(descendants(({ pid }) => pid === this.#subreaper.pid).map(({ pid }) => pid));
     const words = lastArguments(this.#words.length);
     this.tell({ kind: "run", words, caller: { ...caller, environment }, sharesTerminal, lease });
 
@@ -99,8 +99,8 @@ export class Job implements Disposable {
         return "lost";
       }
     }
-    // The keeper was killed, and its children are this process's now.
-    const { code } = await this.#keeper.status;
+    // The subreaper was killed, and its children are this process's now.
+    const { code } = await this.#subreaper.status;
     killDescendants(({ pid }) => strangers.has(pid));
     return code;
   }

@@ -5,9 +5,9 @@ import { Errno, errnoOf, LAUNCHER, NineError } from "../../os/mod.ts";
 import {
   COUNTS_STARTS_VARIABLE,
   CRASH_LOOP,
-  Keeper,
   retreat,
   Starts,
+  UpdateSupervisor,
   VersionsFolder,
   wayBack,
 } from "../../node/releases/versions/mod.ts";
@@ -20,14 +20,14 @@ import type { UpOptions } from "./up.ts";
 /** As in state/store, which a keeper does not load. */
 const HELD_FORMAT_VARIABLE = "LUX9_HELD_FORMAT";
 
-export type OwnKeeper = ReturnType<Keeper["adopt"]>;
+export type OwnKeeper = ReturnType<UpdateSupervisor["adopt"]>;
 
 /** Runs the home's version until it stops, and exits with its code. */
 export async function keep(options: UpOptions): Promise<never> {
   const home = homeOf(options.home);
   prepareHome(home);
   if (options.detach) await detach(home);
-  Deno.exit(await newKeeper(home, options.detach === true).run());
+  Deno.exit(await newSupervisor(home, options.detach === true).run());
 }
 
 /** Runs the node in a keeper's child. */
@@ -56,10 +56,10 @@ async function countOwnStart(home: string): Promise<void> {
 
 /** Before a home's first update, its node is its own keeper. The process stays when that node has left. */
 export function becomeKeeper(home: string, isDetached: boolean, stopped: Promise<void>): OwnKeeper {
-  return newKeeper(home, isDetached).adopt(stopped);
+  return newSupervisor(home, isDetached).adopt(stopped);
 }
 
-function newKeeper(home: string, isDetached: boolean): Keeper {
+function newSupervisor(home: string, isDetached: boolean): UpdateSupervisor {
   Deno.mkdirSync(versionsFolder(home), { recursive: true, mode: 0o700 });
   const lock = lockHome(versionsFolder(home), "choose another home with --home DIR");
   if (lock === undefined) {
@@ -73,7 +73,7 @@ function newKeeper(home: string, isDetached: boolean): Keeper {
   // The listener also keeps the lock's file from being collected.
   addEventListener("unload", () => lock.release());
   prepareSocketFolder(home);
-  const keeper = new Keeper({
+  const supervisor = new UpdateSupervisor({
     versions: new VersionsFolder(home),
     installed: { version: VERSION, folder: dirname(LAUNCHER) },
     args: Deno.args,
@@ -87,6 +87,8 @@ function newKeeper(home: string, isDetached: boolean): Keeper {
       } catch { /* The log's disk is full. */ }
     },
   });
-  for (const signal of ["SIGINT", "SIGTERM"] as const) Deno.addSignalListener(signal, () => keeper.stop());
-  return keeper;
+  for (const signal of ["SIGINT", "SIGTERM"] as const) {
+    Deno.addSignalListener(signal, () => supervisor.stop());
+  }
+  return supervisor;
 }

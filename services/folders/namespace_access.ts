@@ -250,7 +250,7 @@ function volumeAccess(host: FolderHost, store: VolumeStore, inoOf: (id: number) 
   };
 }
 
-/** Reads the note that `startNewIncarnation` leaves in a copied volume, and the Keeper after a fork. It is void after a further change of author. */
+/** Reads the note that `startNewIncarnation` leaves in a copied volume, and the VolumeWriter after a fork. It is void after a further change of author. */
 function originalOf({ index }: VolumeStore): VolumeAccess["original"] {
   const [author, lastOperation, successor] = String(index.meta("copied") ?? "").split(" ");
   return successor === ownAuthor(index) ? { author, lastOperation: Number(lastOperation) } : undefined;

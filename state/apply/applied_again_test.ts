@@ -12,7 +12,7 @@ import { DatabaseGuard } from "../guard/mod.ts";
 import { IndexReader } from "../store/mod.ts";
 import { DATABASE, VolumeStore } from "../volume/mod.ts";
 import { durableOf, takeBack } from "../testing/rolled_back_database.ts";
-import { Keeper } from "../worker/keeper.ts";
+import { VolumeWriter } from "../worker/volume_writer.ts";
 import { verify } from "../worker/mod.ts";
 import { amount } from "../../tests/support/amount.ts";
 
@@ -258,14 +258,14 @@ function applyAgain(
   guard.open(Infinity);
   const damage: string[] = [];
   for (let applied = 0; applied < last;) {
-    using keeper = new Keeper(realDisk(folder), folder, OPTIONS, guard);
-    keeper.resume(damage);
+    using writer = new VolumeWriter(realDisk(folder), folder, OPTIONS, guard);
+    writer.resume(damage);
     do {
-      keeper.apply(Math.min(last, keeper.applied + 1 + random.below(most)), damage);
-      if (random.once(5)) keeper.garbage.tidy(true);
-      if (random.once(10)) keeper.garbage.removePacks(keeper.garbage.collect(RETENTION).packs);
-      if (random.once(10)) keeper.checkpoint();
-      applied = keeper.applied;
+      writer.apply(Math.min(last, writer.applied + 1 + random.below(most)), damage);
+      if (random.once(5)) writer.garbage.tidy(true);
+      if (random.once(10)) writer.garbage.removePacks(writer.garbage.collect(RETENTION).packs);
+      if (random.once(10)) writer.checkpoint();
+      applied = writer.applied;
     } while (applied < last && !random.once(10));
   }
   assert.deepEqual(damage, []);

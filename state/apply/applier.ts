@@ -14,7 +14,7 @@ import type {
   Unlink,
 } from "../operation/mod.ts";
 import { type IndexWriter, isDirectory, isHot, newNode, type NodeRow, PAGE_BYTES_MIN } from "../store/mod.ts";
-import type { DocumentKeeper } from "../documents/mod.ts";
+import type { DocumentManager } from "../documents/mod.ts";
 import type { UnsettledWrites } from "./unsettled_writes.ts";
 
 const NAME_BYTES_MAX = 255;
@@ -23,7 +23,7 @@ const MONTH_SEC = 30 * 24 * 3600;
 export interface ApplierOptions {
   readonly index: IndexWriter;
   readonly unsettled: UnsettledWrites;
-  readonly documents: DocumentKeeper;
+  readonly documents: DocumentManager;
   /** Builds a file's new content from its last version and the writes since then, in order. */
   readonly contents: (base: NodeRow, spans: readonly Span[]) => { content: Uint8Array | null; size: number };
   /** A file's first bytes; undefined if they are not on this replica. */

@@ -11,9 +11,9 @@ import {
 } from "../store/mod.ts";
 import type { NodeId } from "../tree/mod.ts";
 import { COPY_DAYS } from "../volume/for_worker.ts";
-import type { KeeperOptions, Rights } from "../volume/mod.ts";
+import type { Rights, VolumeWriterOptions } from "../volume/mod.ts";
 import { Applier } from "./applier.ts";
-import { ConflictFiles, DocumentKeeper, keepOpenFiles, nodeOf, reconcile } from "../documents/mod.ts";
+import { ConflictFiles, DocumentManager, keepOpenFiles, nodeOf, reconcile } from "../documents/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import { restore } from "./restore.ts";
 import { databasesAmong } from "./sqlite_database.ts";
@@ -21,7 +21,7 @@ import type { UnsettledWrites } from "./unsettled_writes.ts";
 
 const DAY_SEC = 24 * 3600;
 
-export interface IncarnationOptions extends Pick<KeeperOptions, "journal" | "merge" | "copyDays"> {
+export interface IncarnationOptions extends Pick<VolumeWriterOptions, "journal" | "merge" | "copyDays"> {
   readonly db: DatabaseSync;
   readonly index: IndexWriter;
   readonly contents: ContentWriter;
@@ -43,7 +43,7 @@ export interface IncarnationOptions extends Pick<KeeperOptions, "journal" | "mer
  */
 export class Incarnation {
   readonly #options: IncarnationOptions;
-  readonly documents: DocumentKeeper;
+  readonly documents: DocumentManager;
   readonly applier: Applier;
   /** The files that are shown under a conflict name. */
   readonly conflicts: ConflictFiles;
@@ -51,7 +51,7 @@ export class Incarnation {
   constructor(options: IncarnationOptions) {
     this.#options = options;
     const { db, index, contents, copies, unsettled, journal, merge, copyDays, onDamage } = options;
-    const documents = this.documents = new DocumentKeeper(db, index, contents, {
+    const documents = this.documents = new DocumentManager(db, index, contents, {
       copies,
       retentionSec: (copyDays ?? COPY_DAYS) * DAY_SEC,
       journal,
@@ -80,7 +80,7 @@ export class Incarnation {
     });
   }
 
-  configure({ merge, copyDays }: Pick<KeeperOptions, "merge" | "copyDays">): void {
+  configure({ merge, copyDays }: Pick<VolumeWriterOptions, "merge" | "copyDays">): void {
     this.documents.configure({ merge, retentionSec: (copyDays ?? COPY_DAYS) * DAY_SEC });
   }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { Keeper } from "../worker/keeper.ts";
+import { VolumeWriter } from "../worker/volume_writer.ts";
 import { DATABASE, VolumeStore } from "../volume/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
 import { realDisk } from "../disk/mod.ts";
@@ -102,8 +102,8 @@ Deno.test("a volume that lost WAL frames starts as a new incarnation, since peer
     {
       using guard = new DatabaseGuard(realDisk(home));
       assert.match(guard.open(Infinity).join(), /index.sqlite-wal was good up to frame \d of/);
-      using keeper = new Keeper(realDisk(home), home, OPTIONS, guard);
-      keeper.recover(4);
+      using writer = new VolumeWriter(realDisk(home), home, OPTIONS, guard);
+      writer.recover(4);
     }
     assert.notEqual(await incarnationOf(home, "e"), first);
   } finally {

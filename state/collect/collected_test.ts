@@ -8,20 +8,20 @@ import { type Copy, meet, World } from "../testing/copies.ts";
 const NOTHING = { everything: 0, hourly: 0, daily: 0 };
 
 function collect(copy: Copy): void {
-  const { packs } = copy.keeper.garbage.collect(NOTHING);
+  const { packs } = copy.writer.garbage.collect(NOTHING);
   copy.index.renew();
-  copy.keeper.garbage.removePacks(packs);
+  copy.writer.garbage.removePacks(packs);
 }
 
 function storeOf(copy: Copy, beforeTake = () => {}): SyncStore & Disposable {
-  return copy.keeper.copy.store({
+  return copy.writer.copy.store({
     name: "",
     heals: false,
     take: (records, absent) => {
       beforeTake();
       const { number } = copy.log("receive", {});
       copy.apply();
-      const refused = copy.keeper.copy.receive({ records, chunks: [], absent }, number, new Set());
+      const refused = copy.writer.copy.receive({ records, chunks: [], absent }, number, new Set());
       copy.index.renew();
       return Promise.resolve(refused);
     },
@@ -29,7 +29,7 @@ function storeOf(copy: Copy, beforeTake = () => {}): SyncStore & Disposable {
 }
 
 const begun = (first: Copy) => {
-  first.keeper.copy.letIn(copyKey(newCopyKey()).publicKey);
+  first.writer.copy.letIn(copyKey(newCopyKey()).publicKey);
   first.write("file", "begun");
 };
 

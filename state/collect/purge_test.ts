@@ -6,16 +6,16 @@ import { type Copy, meet, World } from "../testing/copies.ts";
 import { type PurgeReport, RETENTION, type Retention, type UsageReport } from "../volume/mod.ts";
 
 function collect(copy: Copy, retention: Retention, purged?: string): void {
-  const { packs } = copy.keeper.garbage.collect(retention, purged?.split("/"));
+  const { packs } = copy.writer.garbage.collect(retention, purged?.split("/"));
   copy.index.renew();
-  assert.ok(copy.keeper.garbage.removePacks(packs));
+  assert.ok(copy.writer.garbage.removePacks(packs));
 }
 
 const purge = (copy: Copy, path: string) => collect(copy, RETENTION, path);
 const reportOf = (copy: Copy, path: string) =>
-  copy.keeper.garbage.report({ about: "purge", path: path.split("/") }) as PurgeReport;
+  copy.writer.garbage.report({ about: "purge", path: path.split("/") }) as PurgeReport;
 const usageOf = (copy: Copy, ...path: string[]) =>
-  copy.keeper.garbage.report({ about: "usage", path }) as UsageReport;
+  copy.writer.garbage.report({ about: "usage", path }) as UsageReport;
 
 function isInPacks({ folder }: Copy, text: string): boolean {
   return Array.from(Deno.readDirSync(`${folder}/packs`))
@@ -81,7 +81,7 @@ Deno.test("purge does not wait for other copies to see a removal, and contents c
     b.mv("file", "name");
     assert.deepEqual(meet([a, b]), ["name = a secret"]);
   }, (first) => {
-    first.keeper.copy.letIn(copyKey(newCopyKey()).publicKey);
+    first.writer.copy.letIn(copyKey(newCopyKey()).publicKey);
     first.write("file", "a secret");
   }));
 
@@ -153,7 +153,7 @@ Deno.test("a volume that collected a removed file while it was alone still colle
     copy.write("large", randomBytes(200_000).toString("hex"));
     copy.rm("large");
     purge(copy, "large");
-    copy.keeper.copy.letIn(copyKey(newCopyKey()).publicKey);
+    copy.writer.copy.letIn(copyKey(newCopyKey()).publicKey);
     copy.write("other", "a secret");
     copy.rm("other");
     assert.equal(usageOf(copy).history, "a secret".length);
@@ -173,7 +173,7 @@ Deno.test("a failed upload is not kept for other copies", () =>
     assert.deepEqual([usageOf(a).forCopies, a.index.lacking()], [0, 0]);
     a.check();
     assert.deepEqual(meet([a, b]), ["twin = also a file"]);
-  }, (first) => first.keeper.copy.letIn(copyKey(newCopyKey()).publicKey)));
+  }, (first) => first.writer.copy.letIn(copyKey(newCopyKey()).publicKey)));
 
 Deno.test("a removed file that is larger than the bound of history does not end earlier history", () =>
   World.with(1, ([copy]) => {
@@ -204,6 +204,6 @@ Deno.test("purge erases a file that arrived together with its removal", () =>
     ]);
     b.check();
   }, (first) => {
-    first.keeper.copy.letIn(copyKey(newCopyKey()).publicKey);
+    first.writer.copy.letIn(copyKey(newCopyKey()).publicKey);
     first.mkdir("keys");
   }));

@@ -335,7 +335,7 @@ Deno.test("when the winner of a name goes, the loser keeps its conflict name", (
   }));
 
 /** A replica's conflicts without author and hash, each with the path that it lost against. */
-const listed = (copy: Copy, conflicts = copy.keeper.conflicts.withNamed()) =>
+const listed = (copy: Copy, conflicts = copy.writer.conflicts.withNamed()) =>
   conflicts.map(({ path, of, lost, size }) =>
     [...plain([path]), of, lost, copy.read(path)].join(" ") +
     (size === copy.row(path).size ? "" : " of another size")
@@ -359,15 +359,15 @@ for (
       ["d/", "d/f = yours", "d/f.conflict-A-H = mine"],
       ([a, b]) => {
         const lost = "/d/f.conflict-A-H /d/f name mine";
-        const [{ by, sec }] = a.keeper.conflicts.all();
+        const [{ by, sec }] = a.writer.conflicts.all();
         assert.deepEqual(listed(a), [lost]);
         act(a);
         assert.deepEqual(listed(a), [lost]);
         // An exchange lists only the conflicts in the tree's rows.
-        assert.deepEqual(a.keeper.conflicts.all().length, isNamed ? 0 : 1);
+        assert.deepEqual(a.writer.conflicts.all().length, isNamed ? 0 : 1);
         meet([a, b]);
         assert.deepEqual(listed(b), [lost]);
-        const [there] = b.keeper.conflicts.withNamed();
+        const [there] = b.writer.conflicts.withNamed();
         assert.deepEqual([there.by, there.sec], [by, sec]);
         b.mv(there.path.slice(1), "d/f");
         for (const copy of [b, a]) {
@@ -387,7 +387,7 @@ Deno.test("directories and near misses of conflict names are not listed as confl
     }
     copy.mkdir("d.conflict-01234567-01234567");
     copy.write("d.conflict-01234567-01234567/f.conflict-x.conflict-01234567-01234567", "x");
-    assert.deepEqual(copy.keeper.conflicts.withNamed().map(({ path, of }) => [path, of]), [[
+    assert.deepEqual(copy.writer.conflicts.withNamed().map(({ path, of }) => [path, of]), [[
       "/d.conflict-01234567-01234567/f.conflict-x.conflict-01234567-01234567",
       "/d.conflict-01234567-01234567/f.conflict-x",
     ]]);

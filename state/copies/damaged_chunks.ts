@@ -2,13 +2,13 @@ import { ChunkReader, decodeDescriptor } from "../chunks/mod.ts";
 import type { IndexWriter } from "../store/mod.ts";
 import type { Piece } from "../sync/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
-import type { DocumentKeeper } from "../documents/mod.ts";
+import type { DocumentManager } from "../documents/mod.ts";
 import { isExternal } from "../external/mod.ts";
 
 export interface DamagedPiecesOptions {
   readonly index: IndexWriter;
   readonly contents: ContentWriter;
-  readonly documents: DocumentKeeper;
+  readonly documents: DocumentManager;
 }
 
 /**

@@ -17,7 +17,7 @@ import { FRAME, LEFT_EXCHANGE } from "../volume/for_worker.ts";
 import type { FromWorker, ToWorker } from "../volume/mod.ts";
 import type { Conflict, RemoteState } from "../documents/mod.ts";
 import type { Rejoin } from "./rejoin.ts";
-import type { CopyOptions } from "./replica_keeper.ts";
+import type { CopyOptions } from "./replica_writer.ts";
 import { type PackPosition, parseFrom, STATE, stateMessage } from "./state_messages.ts";
 import type { StateSource } from "./state_source.ts";
 import { type Next, parseWish, type Told, type VaultRejoin, type Wish } from "./exchange_messages.ts";

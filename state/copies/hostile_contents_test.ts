@@ -20,7 +20,7 @@ interface Named {
 
 /** The faulty replica's records that `to` lacks, with every content replaced by `content`. */
 function forged(liar: Copy, to: Copy, content: Named): SignedRecord[] {
-  liar.keeper.share();
+  liar.writer.share();
   const key = copyKey(meta(liar, "secret"));
   let before: Uint8Array | undefined;
   return newsFrom(liar.folder, to.folder).records.map(({ record }) => {
@@ -65,10 +65,10 @@ async function meetsLiar(
     const news = { records, chunks: chunks(idOf), absent: isAbsent ? [{ ...content, isNeeded: true }] : [] };
     const { number } = honest.log("receive", {});
     honest.apply();
-    const refused = honest.keeper.copy.receive(news, number, new Set());
+    const refused = honest.writer.copy.receive(news, number, new Set());
     reasons = refused.map(({ reason }) => reason);
-    honest.keeper.garbage.collect({ everything: 0, hourly: 0, daily: 0 });
-    void [...honest.keeper.copy.store({ name: "", heals: true, take: () => Promise.resolve([]) }).lacking()];
+    honest.writer.garbage.collect({ everything: 0, hourly: 0, daily: 0 });
+    void [...honest.writer.copy.store({ name: "", heals: true, take: () => Promise.resolve([]) }).lacking()];
     // An accepted forgery is unreadable, and does no other harm.
     honest.write("mine", "still here");
     assert.equal(honest.read("mine"), "still here");
@@ -142,7 +142,7 @@ Deno.test("a write into such a content stays in the log, and everything else con
     honest.log("write", { ino, offset: 5, bytes: new Uint8Array(9) });
     const { number } = honest.log("settle", { ino });
     const damage: string[] = [];
-    honest.keeper.apply(number, damage);
+    honest.writer.apply(number, damage);
     assert.match(damage.join(), /stays in the log: .* more than 8388608 pieces/);
     honest.write("mine", "still here, too");
     assert.equal(honest.read("mine"), "still here, too");

@@ -4,7 +4,7 @@
  *
  * @module
  */
-export { CHOICE, ReplicaKeeper } from "./replica_keeper.ts";
+export { CHOICE, ReplicaWriter } from "./replica_writer.ts";
 export {
   CONTENTS,
   type ContentsChoice,

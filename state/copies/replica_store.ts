@@ -27,7 +27,7 @@ import { STATEMENT_SEC } from "../volume/for_worker.ts";
 import { EXCHANGE_FORMAT } from "./exchange_format.ts";
 import { whyRefused } from "./rights.ts";
 import type { ContentWriter, FetchedChunks, FolderChunks } from "../contents/mod.ts";
-import { type DocumentKeeper, numbersOf } from "../documents/mod.ts";
+import { type DocumentManager, numbersOf } from "../documents/mod.ts";
 import type { ArrivingContents } from "./arriving_contents.ts";
 import { damagedPieces } from "./damaged_chunks.ts";
 import type { PutOffContents } from "./put_off_contents.ts";
@@ -64,7 +64,7 @@ export interface ReplicaParts {
 }
 
 export interface ReplicaStoreOptions extends ReplicaParts {
-  readonly documents: DocumentKeeper;
+  readonly documents: DocumentManager;
   /** The member at the other end, if the connection has authenticated one. */
   readonly peer?: string;
   /** This replica's display name. */

@@ -67,7 +67,7 @@ interface Row {
  * the same files and versions, not duplicates.
  *
  * Runs in the open transaction, which must have done nothing else, and takes time in proportion to the
- * journal. Returns the new values of keys, for `DocumentKeeper.rename`.
+ * journal. Returns the new values of keys, for `DocumentManager.rename`.
  */
 export function yieldBranch(options: BranchOptions, author: Author, number: number): RenamedKey[] {
   const { index, journal, self } = options;

@@ -14,21 +14,21 @@ function since(copy: Copy, key: Uint8Array): number {
 
 Deno.test("a replica that yields a branch waits for the others as long as before, although their statements are dropped", async () => {
   await World.with(1, ([copy]) => {
-    const { keeper } = copy;
+    const { writer } = copy;
     const other = copyKey(newCopyKey());
-    keeper.copy.letIn(other.publicKey);
+    writer.copy.letIn(other.publicKey);
     const now = since(copy, other.publicKey);
     const hour = 3600;
     using db = new DatabaseSync(`${copy.folder}/${DATABASE}`);
     db.exec(`UPDATE copy SET since = since - ${hour}`);
-    using store = keeper.copy.store({ name: "", heals: false, take: () => Promise.resolve([]) });
+    using store = writer.copy.store({ name: "", heals: false, take: () => Promise.resolve([]) });
     const author = authorOf(new Uint8Array(8).fill(9));
     store.learn(sign({ author, numbers: new Map(), time: now }, other));
     assert.equal(store.statements().length, 2);
     copy.write("file", "written twice");
-    const self = keeper.author;
-    keeper.yieldBranch(self, keeper.numberOf(self), keeper.applied, new Set());
-    assert.notEqual(keeper.author, self);
+    const self = writer.author;
+    writer.yieldBranch(self, writer.numberOf(self), writer.applied, new Set());
+    assert.notEqual(writer.author, self);
     assert.ok(since(copy, other.publicKey) >= now, "It is waited for since it was last heard of");
   });
 });
@@ -36,10 +36,10 @@ Deno.test("a replica that yields a branch waits for the others as long as before
 Deno.test("a yielded branch gives new ids to the files that it created, and to no others", async () => {
   for (const isCreatedInBranch of [true, false]) {
     await World.with(1, ([copy]) => {
-      const { keeper } = copy;
-      const self = keeper.author;
+      const { writer } = copy;
+      const self = writer.author;
       const old = copy.write("old", "before the fork");
-      const first = keeper.numberOf(self) + 1;
+      const first = writer.numberOf(self) + 1;
       let ino = old;
       // The rename overwrites the edge that created the file, as when a synced folder sends an edit.
       copy.batch(() => {
@@ -52,7 +52,7 @@ Deno.test("a yielded branch gives new ids to the files that it created, and to n
       using db = new DatabaseSync(`${copy.folder}/${DATABASE}`, { readOnly: true });
       const idOf = (ino: number) => db.prepare("SELECT id FROM node WHERE ino = ?").get(ino)!.id;
       const [oldId, id] = [old, ino].map(idOf);
-      keeper.yieldBranch(self, first, keeper.applied, new Set());
+      writer.yieldBranch(self, first, writer.applied, new Set());
       assert.equal(idOf(ino) !== id, isCreatedInBranch);
       assert.equal(idOf(old), oldId);
     });

@@ -8,7 +8,7 @@ export { FLAGS_XATTR, flagsOf } from "./attributes.ts";
 export { yieldBranch } from "./author_fork.ts";
 export { type Conflict, ConflictFiles } from "./conflict_files.ts";
 export { numbersOf } from "./replica_progress.ts";
-export { DocumentKeeper } from "./document_keeper.ts";
+export { DocumentManager } from "./document_manager.ts";
 export { fileId, nodeOf } from "./file_id.ts";
 export { MergedFiles } from "./merged_files.ts";
 export { RemoteState } from "./remote_state.ts";

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 
-/** The clock and randomness that a Keeper uses. A simulation supplies its own. */
+/** The clock and randomness that a VolumeWriter uses. A simulation supplies its own. */
 export interface ClockAndRandom {
   /** Seconds since 1970. */
   nowSec(): number;

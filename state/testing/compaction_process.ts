@@ -2,7 +2,7 @@
 import { realDisk } from "../disk/mod.ts";
 import { RETENTION } from "../volume/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
-import { Keeper } from "../worker/keeper.ts";
+import { VolumeWriter } from "../worker/volume_writer.ts";
 
 const [folder] = Deno.args;
 const guard = new DatabaseGuard(realDisk(folder));
@@ -12,13 +12,13 @@ const options = {
   checkpointOperations: 1,
   journal: { records: 20, bytes: 1 << 20 },
 };
-const keeper = new Keeper(realDisk(folder), folder, options, guard);
-keeper.recover(keeper.applied);
-keeper.garbage.collect(RETENTION);
+const writer = new VolumeWriter(realDisk(folder), folder, options, guard);
+writer.recover(writer.applied);
+writer.garbage.collect(RETENTION);
 const say = (text: string) => Deno.stdout.writeSync(new TextEncoder().encode(`${text}\n`));
 say("begins");
-while (keeper.garbage.tidy(true)) {
+while (writer.garbage.tidy(true)) {
   say("step");
-  keeper.checkpoint();
+  writer.checkpoint();
 }
 say("done");

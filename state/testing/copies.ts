@@ -1,4 +1,4 @@
-/** Replicas of one volume as Keepers on real folders, with shell-like operations, for tests. */
+/** Replicas of one volume as VolumeWriters on real folders, with shell-like operations, for tests. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ import { type FileUse, type HeldFiles, IndexReader, type NodeRow } from "../stor
 import { DATABASE, LOG, type News, PACKS } from "../volume/mod.ts";
 import { copyFolder, newsFrom } from "./folder_exchange.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
-import { Keeper } from "../worker/keeper.ts";
+import { VolumeWriter } from "../worker/volume_writer.ts";
 import { verify } from "../verify/verify.ts";
 
 export const ROOT_INO = 1;
@@ -32,7 +32,7 @@ export interface Clock {
 export interface Parts {
   readonly disk: Disk;
   readonly guard: DatabaseGuard;
-  readonly keeper: Keeper;
+  readonly writer: VolumeWriter;
   readonly log: Log;
 }
 
@@ -63,7 +63,7 @@ export class World implements Clock {
     try {
       const first = new Copy(world, join(world.folder, "0"));
       before(first);
-      first.keeper.share();
+      first.writer.share();
       first.close();
       for (let i = 1; i < count; i++) copyFolder(first.folder, join(world.folder, String(i)));
       for (let i = 0; i < count; i++) world.copies.push(new Copy(world, join(world.folder, String(i))));
@@ -97,7 +97,7 @@ export function cross(a: Copy, b: Copy, meanwhile: () => void): void {
 
 export class Copy {
   protected readonly parts: Parts;
-  readonly keeper: Keeper;
+  readonly writer: VolumeWriter;
   readonly index: IndexReader;
   #nextIno: number;
   #nextEid: number;
@@ -108,7 +108,7 @@ export class Copy {
 
   constructor(readonly clock: Clock, readonly folder: string, parts = openParts(folder)) {
     this.parts = parts;
-    this.keeper = parts.keeper;
+    this.writer = parts.writer;
     this.index = new IndexReader(join(folder, DATABASE));
     const even = (last: number) => last + last % 2;
     this.#nextIno = even(this.index.lastIno());
@@ -123,8 +123,8 @@ export class Copy {
     if (!this.#isOpen) return;
     this.#isOpen = false;
     this.index[Symbol.dispose]();
-    this.keeper.checkpoint();
-    this.keeper[Symbol.dispose]();
+    this.writer.checkpoint();
+    this.writer[Symbol.dispose]();
     this.parts.guard[Symbol.dispose]();
     this.parts.log.close();
   }
@@ -139,7 +139,7 @@ export class Copy {
   }
 
   newsFor(to: Copy): News {
-    this.keeper.share();
+    this.writer.share();
     return newsFrom(this.folder, to.folder);
   }
 
@@ -147,9 +147,9 @@ export class Copy {
   take(news: News): readonly number[] {
     const { number } = this.log("receive", {});
     this.apply();
-    assert.deepEqual(this.keeper.copy.receive(news, number, this.heldFiles()), []);
+    assert.deepEqual(this.writer.copy.receive(news, number, this.heldFiles()), []);
     this.index.renew();
-    return this.keeper.takeChanged();
+    return this.writer.takeChanged();
   }
 
   protected heldFiles(): HeldFiles {
@@ -173,7 +173,7 @@ export class Copy {
   /** Applies the logged operations. */
   apply(): void {
     const damage: string[] = [];
-    while (this.keeper.applied < this.parts.log.last) this.keeper.apply(this.parts.log.last, damage);
+    while (this.writer.applied < this.parts.log.last) this.writer.apply(this.parts.log.last, damage);
     assert.deepEqual(damage, []);
     this.index.renew();
   }
@@ -432,10 +432,10 @@ function openParts(folder: string): Parts {
   const disk = realDisk(folder);
   const guard = new DatabaseGuard(disk);
   guard.open(Infinity);
-  const keeper = new Keeper(disk, folder, OPTIONS, guard);
-  const log = new Log(disk, LOG, { after: keeper.applied });
-  keeper.recover(log.last);
-  return { disk, guard, keeper, log };
+  const writer = new VolumeWriter(disk, folder, OPTIONS, guard);
+  const log = new Log(disk, LOG, { after: writer.applied });
+  writer.recover(log.last);
+  return { disk, guard, writer, log };
 }
 
 /** Replaces the author and hash in conflict names with placeholders. */

@@ -56,7 +56,7 @@ Deno.test("contents fetched for a cancelled read are entered once the replica be
     // Sync twice, so that no records or statements are left to exchange.
     for (let round = 0; round < 2; round++) await meetings.quiet([1, 0]);
     const [id] = copy.lacking(copy.row("e"));
-    assert.ok(copy.keeper.copy.demandStore.putChunk(id, whole.keeper.copy.demandStore.chunk(id)!));
+    assert.ok(copy.writer.copy.demandStore.putChunk(id, whole.writer.copy.demandStore.chunk(id)!));
     await meetings.quiet([1, 0], "whole");
     assert.equal(copy.read("e"), "later\n");
   });

@@ -13,8 +13,8 @@ import type { Negligence, PowerLossDisk } from "./power_loss_disk.ts";
 import type { SteppingClock } from "./stepping_clock.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
 import type { ContentsChoice } from "../copies/exchange_messages.ts";
-import { CHOICE } from "../copies/replica_keeper.ts";
-import { Keeper } from "../worker/keeper.ts";
+import { CHOICE } from "../copies/replica_writer.ts";
+import { VolumeWriter } from "../worker/volume_writer.ts";
 import { verify } from "../verify/verify.ts";
 
 const OPTIONS = { owned: { uid: "me", gid: "us" }, checkpointOperations: 50_000 };
@@ -63,7 +63,7 @@ export class PowerLossCopy extends Copy {
     this.disk = parts.disk;
     this.#log = parts.log;
     this.promised = promised;
-    this.demands = new Demands(this.keeper.copy.demandStore, (id, unmet) => this.waiting.get(id)?.(unmet));
+    this.demands = new Demands(this.writer.copy.demandStore, (id, unmet) => this.waiting.get(id)?.(unmet));
     this.isBatching = true;
   }
 
@@ -155,7 +155,7 @@ export class PowerLossCopy extends Copy {
   async catchUp(): Promise<void> {
     await this.#log.sync();
     this.apply();
-    if (this.keeper.isCheckpointDue) this.checkpoint();
+    if (this.writer.isCheckpointDue) this.checkpoint();
   }
 
   async sync(): Promise<void> {
@@ -165,7 +165,7 @@ export class PowerLossCopy extends Copy {
   /** Applies the logged operations. */
   override apply(): void {
     super.apply();
-    this.keeper.takeChanged();
+    this.writer.takeChanged();
   }
 
   /** After a power loss, the WAL's tail stays damaged until SQLite restarts it. */
@@ -176,16 +176,16 @@ export class PowerLossCopy extends Copy {
 
   checkpoint(): void {
     this.index.renew();
-    this.keeper.checkpoint();
-    this.#log.drop(this.keeper.needless);
+    this.writer.checkpoint();
+    this.#log.drop(this.writer.needless);
   }
 
   /** Does what `lux9 volume gc` and an idle Worker do. */
   collect(): void {
-    const { packs } = this.keeper.garbage.collect(RETAIN_NOTHING);
+    const { packs } = this.writer.garbage.collect(RETAIN_NOTHING);
     this.index.renew();
-    this.keeper.garbage.removePacks(packs);
-    for (let steps = 0; steps < 20 && this.keeper.garbage.tidy(true); steps++);
+    this.writer.garbage.removePacks(packs);
+    for (let steps = 0; steps < 20 && this.writer.garbage.tidy(true); steps++);
     this.index.renew();
   }
 
@@ -210,7 +210,7 @@ export class PowerLossCopy extends Copy {
 
   /** This replica as a SyncStore. `contents` changes its choice permanently. */
   store(contents?: ContentsChoice): SyncStore {
-    const store = this.keeper.copy.store({
+    const store = this.writer.copy.store({
       contents,
       name: `copy ${this.wiring.number}`,
       heals: false,
@@ -236,9 +236,9 @@ export class PowerLossCopy extends Copy {
     const writers = [...this.uses].flatMap(([ino, use]) =>
       use === "private" ? this.index.node(ino) ?? [] : []
     );
-    const refused = this.keeper.copy.receive({ records, chunks: [], absent }, number, this.heldFiles());
+    const refused = this.writer.copy.receive({ records, chunks: [], absent }, number, this.heldFiles());
     this.index.renew();
-    this.keeper.takeChanged();
+    this.writer.takeChanged();
     for (const before of writers) {
       const after = this.index.node(before.ino);
       assert.ok(after && sameContents(before, after), `File ${before.ino} changed under its writer`);
@@ -250,26 +250,26 @@ export class PowerLossCopy extends Copy {
 async function openParts(wiring: Wiring, disk: PowerLossDisk): Promise<PowerLossParts> {
   const { folder, clock, number, neglects } = wiring;
   const guard = new DatabaseGuard(disk);
-  let keeper: Keeper | undefined;
+  let writer: VolumeWriter | undefined;
   let log: Log | undefined;
   try {
     guard.open(Infinity);
-    keeper = new Keeper(disk, folder, OPTIONS, guard, {
+    writer = new VolumeWriter(disk, folder, OPTIONS, guard, {
       nowSec: () => clock.time().sec,
       randomBytes: (size) => new Uint8Array(Buffer.alloc(size, `${number}.${wiring.draws++}.`)),
     });
-    if (neglects === "shared") keeper.share = () => {};
-    log = openLog(wiring, disk, keeper.replayAfter, keeper.needless);
+    if (neglects === "shared") writer.share = () => {};
+    log = openLog(wiring, disk, writer.replayAfter, writer.needless);
     await log.sync();
-    assert.deepEqual(keeper.recover(log.last), []);
-    if (log.last < keeper.applied) {
+    assert.deepEqual(writer.recover(log.last), []);
+    if (log.last < writer.applied) {
       log.close();
-      log = openLog(wiring, disk, keeper.applied);
+      log = openLog(wiring, disk, writer.applied);
     }
-    keeper.takeChanged();
-    return { disk, guard, keeper, log };
+    writer.takeChanged();
+    return { disk, guard, writer, log };
   } catch (thrown) {
-    closeAll({ guard, keeper, log });
+    closeAll({ guard, writer, log });
     throw thrown;
   }
 }
@@ -280,8 +280,8 @@ function openLog(wiring: Wiring, disk: PowerLossDisk, after: number, needless = 
 }
 
 /** Closing fails after a power loss, which is expected. The database is closed first. */
-function closeAll({ keeper, guard, log }: Partial<Parts>): void {
-  for (const part of [keeper, guard, log]) {
+function closeAll({ writer, guard, log }: Partial<Parts>): void {
+  for (const part of [writer, guard, log]) {
     try {
       part?.[Symbol.dispose]();
     } catch (thrown) {

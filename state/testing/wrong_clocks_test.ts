@@ -55,7 +55,7 @@ Deno.test("a clock that is ten years ahead while history is thinned takes none o
     for (const skewSec of [10 * YEAR_SEC, -20 * YEAR_SEC, 0]) {
       clock.skewSec = skewSec;
       await write(copy, "other", `by a clock that is wrong by ${skewSec}`);
-      copy.keeper.garbage.collect(RETENTION);
+      copy.writer.garbage.collect(RETENTION);
       copy.index.renew();
       assert.equal(history(), before);
     }

@@ -4,4 +4,4 @@
  *
  * @module
  */
-export { ThinKeeper } from "./thin_keeper.ts";
+export { ThinJobRunner } from "./thin_job_runner.ts";

@@ -30,10 +30,10 @@ Deno.test("the log keeps the writes of a file that is closed during verify, unti
     }, copy.disk);
     assert.deepEqual(problems, []);
     assert.equal(copy.read("open"), "A".repeat(10_000));
-    assert.equal(copy.keeper.needless, firstWrite - 1);
+    assert.equal(copy.writer.needless, firstWrite - 1);
 
     copy.checkpoint();
-    assert.equal(copy.keeper.needless, copy.last);
+    assert.equal(copy.writer.needless, copy.last);
   } finally {
     copy.abandon();
     Deno.removeSync(folder, { recursive: true });

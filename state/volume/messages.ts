@@ -31,7 +31,7 @@ export interface Rights {
   readonly counts?: ReadonlyMap<string, number>;
 }
 
-export interface KeeperOptions {
+export interface VolumeWriterOptions {
   /** By default, every admitted replica may write. */
   readonly rights?: Rights;
   readonly owned: Owned;
@@ -136,7 +136,7 @@ export type ToWorker =
     readonly folder: string;
     readonly isWaking: boolean;
     readonly isSuccessor?: boolean;
-  } & KeeperOptions)
+  } & VolumeWriterOptions)
   /** The log is open and durable up to `last`. Apply it, and settle all files. */
   | { readonly kind: "recover"; readonly last: number }
   /** The operations up to `last` are durable in the log. */
@@ -166,7 +166,7 @@ export type ToWorker =
   /** These options have changed. */
   | {
     readonly kind: "settings";
-    readonly settings: Pick<KeeperOptions, "merge" | "copyDays" | "cacheBytes" | "syncedFolders">;
+    readonly settings: Pick<VolumeWriterOptions, "merge" | "copyDays" | "cacheBytes" | "syncedFolders">;
   }
   /** Merge these changes, once the main isolate has blocked local ones. */
   | { readonly kind: "receive"; readonly news: News }

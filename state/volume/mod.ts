@@ -23,7 +23,6 @@ export {
   type EvictionResults,
   type EvictionStep,
   type FromWorker,
-  type KeeperOptions,
   type LostWrite,
   type News,
   type Owned,
@@ -33,6 +32,7 @@ export {
   STATEMENT_SEC,
   type Together,
   type ToWorker,
+  type VolumeWriterOptions,
 } from "./messages.ts";
 export { now } from "./now.ts";
 export type { VolumeStoreOptions } from "./options.ts";
@@ -41,3 +41,8 @@ export { VolumeStore } from "./volume_store.ts";
 export type { FetchSearch } from "./copies/on_demand.ts";
 
 export type { CacheStatus } from "./cache/content_cache.ts";
+
+export type {
+  /** @deprecated Use `VolumeWriterOptions`. */
+  VolumeWriterOptions as KeeperOptions,
+} from "./messages.ts";

@@ -1,7 +1,7 @@
 import type { HeldFiles } from "../store/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import type { FromWorker, ToWorker } from "../volume/mod.ts";
-import type { Keeper } from "./keeper.ts";
+import type { VolumeWriter } from "./volume_writer.ts";
 
 /**
  * A job that runs while local changes are blocked and after all of them are applied, such as merging other
@@ -13,7 +13,7 @@ export interface Incoming {
    * commits must be durable on return, because later operations may refer to files that only the database
    * knows. The returned function is called after the main isolate was notified.
    */
-  act(keeper: Keeper, last: number, held: HeldFiles): () => void;
+  act(writer: VolumeWriter, last: number, held: HeldFiles): () => void;
   failed(thrown: unknown): void;
   /** It brings other replicas' changes into the tree. */
   readonly merges?: boolean;
@@ -62,11 +62,14 @@ export class ExclusiveWork {
   }
 
   /** Adds a job, and resolves with its result after the main isolate was notified. See `Incoming`. */
-  run<T>(act: (keeper: Keeper, last: number, held: HeldFiles) => T, { merges = false } = {}): Promise<T> {
+  run<T>(
+    act: (writer: VolumeWriter, last: number, held: HeldFiles) => T,
+    { merges = false } = {},
+  ): Promise<T> {
     return new Promise((done, failed) =>
       this.add({
-        act(keeper, last, held) {
-          const result = act(keeper, last, held);
+        act(writer, last, held) {
+          const result = act(writer, last, held);
           return () => done(result);
         },
         failed,
@@ -96,7 +99,7 @@ export class ExclusiveWork {
    * Runs the next job. All logged operations are applied, and no new one arrives until the changed files are
    * reported. If the job fails, this reports the failure and rethrows it.
    */
-  take(keeper: Keeper): void {
+  take(writer: VolumeWriter): void {
     const { post, onFailed } = this.#options;
     const { last, files, uses, mergeRefusal } = this.#held!;
     this.#held = undefined;
@@ -106,10 +109,10 @@ export class ExclusiveWork {
       batch.failed(new NineError("EBUSY", mergeRefusal));
     }
     try {
-      const mergedFrom = keeper.seq;
-      const done = batch?.act(keeper, last, Object.assign(new Set(files), { uses }));
-      this.noteChanged(keeper);
-      if (done === undefined) keeper.makeDurable();
+      const mergedFrom = writer.seq;
+      const done = batch?.act(writer, last, Object.assign(new Set(files), { uses }));
+      this.noteChanged(writer);
+      if (done === undefined) writer.makeDurable();
       post({ kind: "received", changed: [...this.#changed], from: this.#changedFrom, mergedFrom });
       this.#changed = new Set();
       this.#changedFrom = undefined;
@@ -123,10 +126,10 @@ export class ExclusiveWork {
   }
 
   /** Collects the files that the Worker itself changed, and reports new and resolved conflicts. */
-  noteChanged(keeper: Keeper): void {
-    for (const ino of keeper.takeChanged()) this.#changed.add(ino);
-    if (this.#changed.size > 0) this.#changedFrom ??= keeper.seq - 1;
-    const { came, went } = keeper.conflicts.changes();
+  noteChanged(writer: VolumeWriter): void {
+    for (const ino of writer.takeChanged()) this.#changed.add(ino);
+    if (this.#changed.size > 0) this.#changedFrom ??= writer.seq - 1;
+    const { came, went } = writer.conflicts.changes();
     if (came.length + went.length > 0) this.#options.post({ kind: "conflicts", came, went });
   }
 }

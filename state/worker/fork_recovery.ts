@@ -1,7 +1,7 @@
 import type { VaultRejoin } from "../copies/mod.ts";
 import type { Ending } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
-import type { Keeper } from "./keeper.ts";
+import type { VolumeWriter } from "./volume_writer.ts";
 import type { RemoteState } from "../documents/mod.ts";
 
 /**
@@ -14,21 +14,21 @@ import type { RemoteState } from "../documents/mod.ts";
  *     One branch keeps the author. The other's records from 6 on move to a new author, so none is lost.
  */
 export function recoveryAfter(
-  keeper: Keeper,
+  writer: VolumeWriter,
   ending: Ending,
   self: Author,
 ): ((last: number, held: ReadonlySet<number>) => void) | undefined {
-  const isSelf = keeper.author === self;
+  const isSelf = writer.author === self;
   if (ending.kind === "older" && ending.whose === "mine") {
-    return isSelf && keeper.numberOf(self) < ending.number ? () => keeper.becomeNewAuthor() : undefined;
+    return isSelf && writer.numberOf(self) < ending.number ? () => writer.becomeNewAuthor() : undefined;
   }
   if (ending.kind !== "fork" || !ending.isExact) return undefined;
   const { author, number, lower, isProven } = ending;
   // This replica has written nothing since the fork, so a new incarnation is enough.
-  if (author === self && isSelf && keeper.numberOf(self) < number) return () => keeper.becomeNewAuthor();
+  if (author === self && isSelf && writer.numberOf(self) < number) return () => writer.becomeNewAuthor();
   // Yield only to a proven fork: anyone can make up a hash.
-  if (!isProven || lower !== "theirs" || !keeper.hasRecord(author, number)) return undefined;
-  return (last, held) => keeper.yieldBranch(author, number, last, held);
+  if (!isProven || lower !== "theirs" || !writer.hasRecord(author, number)) return undefined;
+  return (last, held) => writer.yieldBranch(author, number, last, held);
 }
 
 /** Whether the peer has shown signed records of this replica's author that this replica does not have. */
@@ -40,9 +40,9 @@ export function showsRollback(ending: Ending): boolean {
  * Whether this replica must fetch the peer's state: it lacks pruned records, or the peer has pruned the start of a fork.
  * Only a replica that still has its branch can yield it, so the one whose journal reaches further back tries.
  */
-export function needsState(keeper: Keeper, ending: Ending): boolean {
+export function needsState(writer: VolumeWriter, ending: Ending): boolean {
   if (ending.kind === "gone") return ending.whose === "mine";
-  return ending.kind === "fork" && !ending.isExact && keeper.hasRecord(ending.author, ending.number - 1);
+  return ending.kind === "fork" && !ending.isExact && writer.hasRecord(ending.author, ending.number - 1);
 }
 
 /** What to do with a received state. */
@@ -57,32 +57,32 @@ type MergeStep = "merge" | "fetch again" | "refuse";
  * lost records. Only its confirmation counts, since any other replica may have confirmed writes made after the rollback.
  */
 export function recoverBeforeMerge(
-  keeper: Keeper,
+  writer: VolumeWriter,
   state: RemoteState,
   witness: Uint8Array | undefined,
   last: number,
   held: ReadonlySet<number>,
 ): MergeStep {
-  const self = keeper.author;
-  const hasLostRecords = (state.journal.authors.get(self)?.number ?? 0) > keeper.numberOf(self);
-  if (hasLostRecords) keeper.copy.noteRollback();
+  const self = writer.author;
+  const hasLostRecords = (state.journal.authors.get(self)?.number ?? 0) > writer.numberOf(self);
+  if (hasLostRecords) writer.copy.noteRollback();
 
-  for (const { author, lastCommon, firstDifferent, contradictions } of keeper.copy.compareWith(state)) {
+  for (const { author, lastCommon, firstDifferent, contradictions } of writer.copy.compareWith(state)) {
     const isOwn = author === self;
     const mayBeForked = contradictions > 0 || isOwn && hasLostRecords;
     if (!mayBeForked) continue;
-    if (isOwn) keeper.copy.noteRollback();
+    if (isOwn) writer.copy.noteRollback();
 
-    const number = keeper.numberOf(author);
-    const confirmed = isOwn && witness ? keeper.copy.lastConfirmed(witness) ?? 0 : 0;
+    const number = writer.numberOf(author);
+    const confirmed = isOwn && witness ? writer.copy.lastConfirmed(witness) ?? 0 : 0;
     const isCredible = confirmed <= number && confirmed < firstDifferent;
     const common = Math.max(lastCommon, isCredible ? confirmed : 0);
     if (common === number && contradictions === 0) continue;
-    if (!keeper.hasRecord(author, common + 1)) return "refuse";
-    keeper.yieldBranch(author, common + 1, last, held);
+    if (!writer.hasRecord(author, common + 1)) return "refuse";
+    writer.yieldBranch(author, common + 1, last, held);
     return "fetch again";
   }
-  if (hasLostRecords) keeper.becomeNewAuthor();
+  if (hasLostRecords) writer.becomeNewAuthor();
   return "merge";
 }
 
@@ -91,16 +91,16 @@ export function recoverBeforeMerge(
  * rollback move to a new author. Refuses if they are pruned, since a merge would then mix the two branches.
  */
 export function recoverBeforeVaultMerge(
-  keeper: Keeper,
+  writer: VolumeWriter,
   { journal }: RemoteState,
   vault: VaultRejoin,
   last: number,
   held: ReadonlySet<number>,
 ): MergeStep {
-  const { author } = keeper;
-  const own = keeper.numberOf(author);
+  const { author } = writer;
+  const own = writer.numberOf(author);
   const stored = journal.authors.get(author)?.number ?? 0;
-  const ownHash = (number: number) => keeper.hashOf(author, number)?.toHex();
+  const ownHash = (number: number) => writer.hashOf(author, number)?.toHex();
   const isCommon = (number: number) => {
     const hash = journal.hashOf(author, number)?.toHex() ??
       (number === vault.confirmed ? vault.hash : undefined);
@@ -111,15 +111,15 @@ export function recoverBeforeVaultMerge(
   const hasLostRecords = vault.isRolledBack && stored > vault.confirmed;
   if (stored < own && ownHash(stored) === undefined && !hasLostRecords) return "merge";
 
-  keeper.copy.noteRollback();
+  writer.copy.noteRollback();
   // A peer may have synced since the rollback, so its word counts only where the vault's hashes cannot be compared.
-  const ofPeers = keeper.copy.lastConfirmed() ?? 0;
+  const ofPeers = writer.copy.lastConfirmed() ?? 0;
   const confirmed = ofPeers < stored && journal.hashOf(author, ofPeers) === undefined ? ofPeers : 0;
   let common = own;
   for (; common > confirmed && !isCommon(common); common--) {
-    if (!keeper.hasRecord(author, common)) return "refuse";
+    if (!writer.hasRecord(author, common)) return "refuse";
   }
-  if (common === own) keeper.becomeNewAuthor();
-  else keeper.yieldBranch(author, common + 1, last, held);
+  if (common === own) writer.becomeNewAuthor();
+  else writer.yieldBranch(author, common + 1, last, held);
   return common === own ? "merge" : "fetch again";
 }

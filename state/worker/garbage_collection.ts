@@ -3,7 +3,7 @@ import type { Disk } from "../disk/mod.ts";
 import type { DatabaseGuard } from "../guard/mod.ts";
 import { type IndexWriter, mayBeBehind, type ReplicaRows } from "../store/mod.ts";
 import type { PurgeReport, Question, Retention, UsageReport } from "../volume/mod.ts";
-import type { DocumentKeeper } from "../documents/mod.ts";
+import type { DocumentManager } from "../documents/mod.ts";
 import type { Checkpoints, Transactions } from "../apply/mod.ts";
 import { type Collector, FreePages } from "../collect/mod.ts";
 import type { FetchedChunks } from "../contents/mod.ts";
@@ -31,7 +31,7 @@ export interface GarbageCollectionOptions {
   readonly collector: Collector;
   readonly transactions: Transactions;
   /** The current documents. They are replaced when the replica changes its author. */
-  documents(): Pick<DocumentKeeper, "compaction">;
+  documents(): Pick<DocumentManager, "compaction">;
   /** The number of the last applied operation. */
   applied(): number;
   nowSec(): number;

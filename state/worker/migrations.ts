@@ -1,7 +1,7 @@
 /** Finishes the migration of an older volume, with the steps that need its documents to be loaded. */
 import type { IndexWriter } from "../store/mod.ts";
 import type { NodeId } from "../tree/mod.ts";
-import type { DocumentKeeper } from "../documents/mod.ts";
+import type { DocumentManager } from "../documents/mod.ts";
 
 /** Nodes per transaction when migrating an older volume. */
 const RECONCILED_AT_ONCE = 1000;
@@ -10,7 +10,7 @@ const IS_OF_FORMAT_5 = "isOfFormat5";
 
 export interface MigratingVolume {
   readonly index: Pick<IndexWriter, "meta" | "removeMeta">;
-  readonly documents: DocumentKeeper;
+  readonly documents: DocumentManager;
   /** Runs changes of the documents as one transaction and one journal record. */
   commit(act: () => void): void;
   /** Runs a transaction that adds nothing to the journal. */

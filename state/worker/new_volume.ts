@@ -4,7 +4,7 @@ import { type IndexWriter, newNode, ROOT_INO, run } from "../store/mod.ts";
 import { ROOT } from "../tree/mod.ts";
 import { now } from "../volume/for_worker.ts";
 import type { Owned } from "../volume/mod.ts";
-import type { DocumentKeeper } from "../documents/mod.ts";
+import type { DocumentManager } from "../documents/mod.ts";
 import { type ClockAndRandom, secretIn } from "../identity/mod.ts";
 
 /** Gives a new volume its id, incarnation and keys. `keyFile` is the home's key file. */
@@ -22,7 +22,7 @@ export function nameVolume(
   run(db, "COMMIT");
 }
 
-export function addRoot(index: IndexWriter, documents: DocumentKeeper, { uid, gid }: Owned): void {
+export function addRoot(index: IndexWriter, documents: DocumentManager, { uid, gid }: Owned): void {
   index.begin();
   const time = now();
   const fields = { ino: ROOT_INO, mode: S.IFDIR | 0o755, uid, gid, flags: 0, rdev: 0, target: "" };

@@ -22,14 +22,14 @@ Deno.test("a replica's statements are limited to a few incarnations, and timed b
       time: now + 2 * DAY,
     }, honest);
     const left = [5, ...said.slice(-16).map(({ time }) => time), late.time];
-    const known = copies.map(({ keeper, index }, i) => {
-      for (const { publicKey } of [member, honest]) keeper.copy.letIn(publicKey);
-      using store = keeper.copy.store({ name: "", heals: false, take: () => Promise.resolve([]) });
+    const known = copies.map(({ writer, index }, i) => {
+      for (const { publicKey } of [member, honest]) writer.copy.letIn(publicKey);
+      using store = writer.copy.store({ name: "", heals: false, take: () => Promise.resolve([]) });
       // The same statements are kept, whatever their order, and whether they come at once.
       if (i === 0) store.learn(other, ...said, late);
       else for (const each of [other, ...said.toReversed(), late]) store.learn(each);
       const times = store.statements().slice(1).map(({ time }) => time);
-      using brief = keeper.copy.store({
+      using brief = writer.copy.store({
         name: "",
         heals: false,
         isBrief: true,

@@ -6,8 +6,8 @@ import { realDisk, roomAt } from "../disk/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
 import { ExclusiveWork } from "./exclusive_work.ts";
 import type { CollectionResult } from "./garbage_collection.ts";
-import { Keeper } from "./keeper.ts";
-import { keeperExchanges } from "./keeper_exchanges.ts";
+import { VolumeWriter } from "./volume_writer.ts";
+import { writerExchanges } from "./writer_exchanges.ts";
 import { PageChecks } from "./page_checks.ts";
 import { removeRejoin } from "../copies/mod.ts";
 import { errorMessage } from "./error_message.ts";
@@ -32,7 +32,7 @@ let checks: PageChecks;
 /** Set to check and repair the documents and tree rows when the database is next opened. */
 let isMendDue = false;
 /** Undefined after a failure. */
-let keeper: Keeper | undefined;
+let writer: VolumeWriter | undefined;
 /** The last operation that may be applied. */
 let logged = 0;
 let together: Together[] = [];
@@ -45,10 +45,10 @@ let whenRenewed: (() => void) | undefined;
 let isClosing = false;
 const exclusiveWork = new ExclusiveWork({
   post: (message) => scope.postMessage(message),
-  onFailed: discardKeeper,
+  onFailed: discardWriter,
 });
-const exchanges = keeperExchanges({
-  keeper: currentKeeper,
+const exchanges = writerExchanges({
+  writer: currentWriter,
   folder: () => volume.folder,
   exclusiveWork,
   post: (message) => {
@@ -63,17 +63,17 @@ const exchanges = keeperExchanges({
   },
 });
 const calls: StateCalls = {
-  report: (question) => currentKeeper().garbage.report(question),
-  runEvictionStep: (step) => runEvictionStep(step, currentKeeper(), exclusiveWork),
+  report: (question) => currentWriter().garbage.report(question),
+  runEvictionStep: (step) => runEvictionStep(step, currentWriter(), exclusiveWork),
   runThinStep(step) {
-    const current = currentKeeper();
+    const current = currentWriter();
     const wasThin = current.thin.isOn;
     const result = current.thin.run(step);
     // Running exchanges would go on fetching large contents into the packs.
     if (current.thin.isOn && !wasThin) exchanges.end();
     return { ...result, isCheckpointDue: current.isCheckpointDue };
   },
-  readChunks: (ids) => ids.map((id) => currentKeeper().copy.demandStore.chunk(id)),
+  readChunks: (ids) => ids.map((id) => currentWriter().copy.demandStore.chunk(id)),
 };
 const channel = new CallChannel({
   post: (message, transfer) => scope.postMessage(message, transfer),
@@ -109,7 +109,7 @@ scope.onmessage = ({ data }) => {
     take(data);
   } catch (thrown) {
     scope.postMessage({ kind: "failed", ...errorMessage(thrown) });
-    discardKeeper();
+    discardWriter();
     if (isClosing) end();
   }
 };
@@ -131,13 +131,13 @@ function take(message: ToWorker): void {
       });
       damage.push(...checks.open(message.isSuccessor));
       removeRejoin(volume.folder);
-      keeper = message.isWaking ? currentKeeper() : open();
-      logged = keeper.applied;
+      writer = message.isWaking ? currentWriter() : open();
+      logged = writer.applied;
       checks.continueLater();
       scope.postMessage({
         kind: "opened",
-        needless: keeper.needless,
-        replayAfter: keeper.replayAfter,
+        needless: writer.needless,
+        replayAfter: writer.replayAfter,
         applied: logged,
         damage,
       });
@@ -145,11 +145,11 @@ function take(message: ToWorker): void {
       return;
     case "recover":
       logged = Math.max(logged, message.last);
-      damage = keeper!.recover(message.last);
+      damage = writer!.recover(message.last);
       // No client has seen any state yet, so discard the changes instead of reporting them.
-      keeper!.takeChanged();
-      keeper!.conflicts.changes();
-      scope.postMessage({ kind: "recovered", damage, left: keeper!.left(), waiting: keeper!.waiting() });
+      writer!.takeChanged();
+      writer!.conflicts.changes();
+      scope.postMessage({ kind: "recovered", damage, left: writer!.left(), waiting: writer!.waiting() });
       damage = [];
       return;
     case "logged":
@@ -162,31 +162,31 @@ function take(message: ToWorker): void {
       return resume();
     case "collect":
       // Collect even while applying fails: it may make the room that applying needs.
-      beginRound(() => currentKeeper().garbage.collect(message.retention, message.purged));
+      beginRound(() => currentWriter().garbage.collect(message.retention, message.purged));
       // Disks also corrupt data while a node runs.
       return checks.again();
     case "call":
       return channel.receive(message);
     case "compact":
-      return beginRound(() => currentKeeper().evictor.compact());
+      return beginRound(() => currentWriter().evictor.compact());
     case "shrink":
       isShrinkDue = true;
       return applySome();
     case "dropped":
-      return keeper?.forgetDropped();
+      return writer?.forgetDropped();
     case "forgotten":
       return endRound(message.packs);
     case "rights":
       volume = { ...volume, rights: message.rights };
-      return keeper?.allow(message.rights);
+      return writer?.allow(message.rights);
     case "settings":
       volume = { ...volume, ...message.settings };
-      return keeper?.configure(message.settings);
+      return writer?.configure(message.settings);
     case "receive":
       return exclusiveWork.add({
         merges: true,
-        act(keeper, last, held) {
-          const refused = keeper.copy.receive(message.news, last, held).map(({ reason }) => reason);
+        act(writer, last, held) {
+          const refused = writer.copy.receive(message.news, last, held).map(({ reason }) => reason);
           return () => scope.postMessage({ kind: "taken", refused });
         },
         failed: (thrown) => scope.postMessage({ kind: "untaken", ...errorMessage(thrown) }),
@@ -226,7 +226,7 @@ function take(message: ToWorker): void {
 function fillFromFolders(
   { id, descriptor, start, end, withLists }: Extract<ToWorker, { kind: "demand" }>,
 ): void {
-  const isComplete = currentKeeper().folderChunks.fill(descriptor, start, end, withLists);
+  const isComplete = currentWriter().folderChunks.fill(descriptor, start, end, withLists);
   scope.postMessage({ kind: "demanded", id, unmet: isComplete ? undefined : "nowhere" });
 }
 
@@ -246,17 +246,17 @@ function beginRound(move: () => CollectionResult): void {
   };
   if (retry === undefined) return run();
   retryAfter(RETRY_AFTER_ROUND_MS);
-  currentKeeper().makeDurable();
+  currentWriter().makeDurable();
   // The WAL restarts only if its reader moves on both before and after the checkpoint.
   askRenewal(() => {
-    currentKeeper().checkpoint();
+    currentWriter().checkpoint();
     askRenewal(run);
   });
 }
 
 function endRound(packs: readonly number[]): void {
   // A running clone still reads the packs, so they wait for the next collection.
-  isFreed = !exchanges.needsPacks && currentKeeper().garbage.removePacks(packs);
+  isFreed = !exchanges.needsPacks && currentWriter().garbage.removePacks(packs);
   if (retry !== undefined && isMoreToFree && roomAt(volume.folder).free === 0) {
     retryAfter(RETRY_AFTER_ROUND_MS);
     return scope.postMessage({ kind: "collected", isFreed });
@@ -268,8 +268,8 @@ function endRound(packs: readonly number[]): void {
 
 /** A Worker that never rests would grow with its database, and malloc would keep each page that a burst has used. */
 function freeMemory(): void {
-  freedAt = keeper?.applied;
-  keeper?.freeCache();
+  freedAt = writer?.applied;
+  writer?.freeCache();
   c.malloc_trim(0n);
 }
 
@@ -279,7 +279,7 @@ function resume(): void {
   next?.();
 }
 
-function runExclusive(current: Keeper): void {
+function runExclusive(current: VolumeWriter): void {
   isApplying = true;
   try {
     exclusiveWork.take(current);
@@ -293,19 +293,19 @@ function runExclusive(current: Keeper): void {
 /** Runs one transaction per turn of the event loop, so that messages are handled in between. */
 function applySome(): void {
   if (isApplying) return;
-  if (keeper && keeper.applied >= logged) {
-    return isClosing ? end() : exclusiveWork.isHeld ? runExclusive(keeper) : tidySome(keeper);
+  if (writer && writer.applied >= logged) {
+    return isClosing ? end() : exclusiveWork.isHeld ? runExclusive(writer) : tidySome(writer);
   }
   isApplying = true;
   try {
-    const current = currentKeeper();
+    const current = currentWriter();
     current.apply(logged, damage, together);
     const done = current.applied;
     together = together.filter(({ to }) => to > done);
     exclusiveWork.noteChanged(current);
     exclusiveWork.ask();
     current.garbage.tidy(false);
-    if (current.isCheckpointDue) return afterRenewal(() => checkpoint(currentKeeper()));
+    if (current.isCheckpointDue) return afterRenewal(() => checkpoint(currentWriter()));
     postApplied(current, false);
     setTimeout(continueWork, 0);
   } catch (thrown) {
@@ -314,12 +314,12 @@ function applySome(): void {
 }
 
 /** With nothing left to apply, compacts the documents and the journal, also one transaction per turn. */
-function tidySome(current: Keeper): void {
+function tidySome(current: VolumeWriter): void {
   isApplying = true;
   try {
-    if (isShrinkDue) return afterRenewal(() => checkpoint(currentKeeper(), emptyWal));
+    if (isShrinkDue) return afterRenewal(() => checkpoint(currentWriter(), emptyWal));
     if (current.garbage.tidy(true)) {
-      if (current.isCheckpointDue) afterRenewal(() => checkpoint(currentKeeper()));
+      if (current.isCheckpointDue) afterRenewal(() => checkpoint(currentWriter()));
       else setTimeout(continueWork, 0);
       return;
     }
@@ -337,7 +337,7 @@ function tidySome(current: Keeper): void {
 /** Truncates the WAL. By now the main isolate reads the newest state, which is fully checkpointed. */
 function emptyWal(): void {
   try {
-    currentKeeper().truncateWal();
+    currentWriter().truncateWal();
     isShrinkDue = false;
     scope.postMessage({ kind: "shrunk" });
     continueWork();
@@ -347,13 +347,13 @@ function emptyWal(): void {
 }
 
 /** Exits with the database fully checkpointed, while the main isolate keeps reading it. */
-function rest(current: Keeper): void {
+function rest(current: VolumeWriter): void {
   // The page check and exclusive jobs both lead back here when they finish.
   if (!guard.isChecked || !exclusiveWork.isIdle) return;
   isApplying = true;
   if (!isCheckpointed) {
     isCheckpointed = true;
-    return afterRenewal(() => checkpoint(currentKeeper()));
+    return afterRenewal(() => checkpoint(currentWriter()));
   }
   if (!current.truncateWal()) {
     isApplying = false;
@@ -377,7 +377,7 @@ function fail(thrown: unknown): void {
   if (isCollecting) scope.postMessage({ kind: "collected", isFreed });
   isCollecting = isShrinkDue = false;
   if (isResting) stay();
-  discardKeeper();
+  discardWriter();
   mend(thrown);
   isApplying = true;
   if (isClosing) end();
@@ -395,13 +395,13 @@ function retryAfter(ms: number): void {
 }
 
 /**
- * Discards the Keeper, whose caches may be wrong after a failure. The next one finds the same damage again.
+ * Discards the VolumeWriter, whose caches may be wrong after a failure. The next one finds the same damage again.
  */
-function discardKeeper(): void {
+function discardWriter(): void {
   // The exchanges' view of this replica may be stale.
   exchanges.end();
-  const failed = keeper;
-  keeper = undefined;
+  const failed = writer;
+  writer = undefined;
   damage = [];
   failed?.[Symbol.dispose]();
 }
@@ -420,7 +420,7 @@ function continueWork(): void {
  * Calls `next` once the main isolate has renewed its view. While the volume closes, it has no view to renew.
  */
 function afterRenewal(next: () => void): void {
-  postApplied(keeper!, true);
+  postApplied(writer!, true);
   if (isClosing) next();
   else whenRenewed = next;
 }
@@ -432,7 +432,7 @@ function askRenewal(next: () => void): void {
   else whenRenewed = next;
 }
 
-function postApplied(of: Keeper, waits: boolean): void {
+function postApplied(of: VolumeWriter, waits: boolean): void {
   const { needless, pinned } = of;
   const lost = of.takeLost();
   const waiting = of.waiting();
@@ -440,11 +440,11 @@ function postApplied(of: Keeper, waits: boolean): void {
   damage = [];
 }
 
-function checkpoint(of: Keeper, next = continueWork): void {
+function checkpoint(of: VolumeWriter, next = continueWork): void {
   try {
     of.checkpoint();
     afterRenewal(() => {
-      keeper?.forgetDropped();
+      writer?.forgetDropped();
       next();
     });
   } catch (thrown) {
@@ -452,9 +452,9 @@ function checkpoint(of: Keeper, next = continueWork): void {
   }
 }
 
-/** The current Keeper, or a new one after a failure. */
-function currentKeeper(): Keeper {
-  if (keeper !== undefined) return keeper;
+/** The current VolumeWriter, or a new one after a failure. */
+function currentWriter(): VolumeWriter {
+  if (writer !== undefined) return writer;
   const fresh = open();
   try {
     fresh.resume(damage);
@@ -463,11 +463,11 @@ function currentKeeper(): Keeper {
     fresh[Symbol.dispose]();
     throw thrown;
   }
-  return keeper = fresh;
+  return writer = fresh;
 }
 
 /** Damage beyond repair fails only the operations that touch it. */
-function mendTree(of: Keeper): void {
+function mendTree(of: VolumeWriter): void {
   isMendDue = false;
   try {
     of.mend(damage);
@@ -476,8 +476,8 @@ function mendTree(of: Keeper): void {
   }
 }
 
-function open(): Keeper {
-  return new Keeper(realDisk(volume.folder), volume.folder, volume, guard);
+function open(): VolumeWriter {
+  return new VolumeWriter(realDisk(volume.folder), volume.folder, volume, guard);
 }
 
 /**
@@ -492,9 +492,9 @@ function mend(thrown: unknown): void {
 function end(): void {
   let needless = 0;
   try {
-    keeper?.checkpoint();
-    needless = keeper?.needless ?? 0;
-    keeper?.[Symbol.dispose]();
+    writer?.checkpoint();
+    needless = writer?.needless ?? 0;
+    writer?.[Symbol.dispose]();
     guard[Symbol.dispose]();
   } catch (thrown) {
     scope.postMessage({ kind: "failed", ...errorMessage(thrown) });

@@ -4,7 +4,7 @@ import { errnoOf, NineError, reasonOf, startWorker } from "../../os/mod.ts";
 import { Clockwork, CLOCKWORK_BYTES } from "./protocol/clockwork.ts";
 import { CANCELLED, EngineError, failedResult, failure, resultOf } from "./failure.ts";
 import { findLibrary, MEMORY_BYTES_MAX, runsThatFit, TABLE_ELEMENTS_MAX } from "../wasmtime/mod.ts";
-import type { Engines, FromKeeper, KeeperStart } from "./protocol/messages.ts";
+import type { EngineOwnerStart, Engines, FromEngineOwner } from "./protocol/messages.ts";
 import { ModuleStore, type Pin } from "./modules/module_store.ts";
 import { Pool } from "./pool/pool.ts";
 import { Processes } from "./process/processes.ts";
@@ -219,7 +219,7 @@ export class WasmEngine {
       const { callerQueueMax, queueMax, terms, workerProgram, folder, landlockAbiMax, processProgram } =
         this.#options;
       const workersMax = this.#options.workersMax ?? runsThatFit(this.#capacity.runsMax);
-      const engines = await startKeeper(library, folder, memory);
+      const engines = await startEngineOwner(library, folder, memory);
       const clockwork = new Clockwork(memory);
       const pool = new Pool({
         library,
@@ -244,28 +244,28 @@ function isTrustedBuiltIn(module: ModuleSource): boolean {
   return "path" in module && TRUSTED.has(module.path);
 }
 
-/** The keeper's isolate lives as long as the clockwork is not ended. */
-function startKeeper(library: string, folder: string, clockwork: SharedArrayBuffer): Promise<Engines> {
+/** The engine owner's isolate lives as long as the clockwork is not ended. */
+function startEngineOwner(library: string, folder: string, clockwork: SharedArrayBuffer): Promise<Engines> {
   const { promise, resolve, reject } = Promise.withResolvers<Engines>();
-  const keeper = startWorker(new URL("./keeper.ts", import.meta.url), "wasm clock");
-  keeper.onmessage = ({ data }: MessageEvent<FromKeeper>) => {
+  const engineOwner = startWorker(new URL("./engine_owner.ts", import.meta.url), "wasm clock");
+  engineOwner.onmessage = ({ data }: MessageEvent<FromEngineOwner>) => {
     if ("failed" in data) return reject(new NineError(data.errno, data.failed));
     engines.set(library, data.engines);
     resolve(data.engines);
   };
-  keeper.onerror = (event) => {
+  engineOwner.onerror = (event) => {
     event.preventDefault();
     reject(new NineError("EIO", `The isolate that keeps the engines died: ${event.message}`));
   };
   const known = engines.get(library);
-  const start: KeeperStart = {
+  const start: EngineOwnerStart = {
     library,
     folder,
     clockwork,
     ...(known && { engines: known }),
     storesMax: STORES_MAX,
   };
-  keeper.postMessage(start);
+  engineOwner.postMessage(start);
   return promise;
 }
 

@@ -8,7 +8,7 @@
  * 3. `ExchangePort`, `ExchangePorts` (state/volume): the main isolate's ends of the exchanges.
  * 4. `ExchangeSessions` (state/copies): the Worker's ends, each with a `Session` of state/sync.
  * 5. `ReplicaStore` (state/copies): the replica as one session sees it.
- * 6. `ReplicaKeeper` (state/copies): takes the received records into documents and index.
+ * 6. `ReplicaWriter` (state/copies): takes the received records into documents and index.
  * 7. `ReplicaRows` (state/store): the database's rows about the other replicas.
  *
  * Above them, `MeshVolumes` and `MeshVolume` (mesh/replication/shares) decide which volumes are replicated with whom. Each open volume

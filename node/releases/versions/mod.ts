@@ -3,7 +3,7 @@
  *
  * @module
  */
-export { Keeper } from "./keeper.ts";
+export { UpdateSupervisor } from "./update_supervisor.ts";
 export { KeeperLink } from "./keeper_link.ts";
 export { launchCommand } from "./launch_command.ts";
 export { COUNTS_STARTS_VARIABLE } from "./messages.ts";

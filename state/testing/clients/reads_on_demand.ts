@@ -174,7 +174,7 @@ export class ReadsOnDemand {
       copy.lacking(row, start, end, withLists)
     );
     const isThere = (id: Uint8Array) =>
-      others.some((other) => copies[other].keeper.copy.demandStore.chunk(id) !== undefined);
+      others.some((other) => copies[other].writer.copy.demandStore.chunk(id) !== undefined);
     assert.ok(others.length === 0 || !lacking.every(isThere), "What a copy has that was asked comes");
   }
 }

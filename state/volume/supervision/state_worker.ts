@@ -1,7 +1,7 @@
 import { basename } from "node:path";
 import { Child, type Instance, type Run, WorkerThread } from "../../../lib/supervisor/mod.ts";
 import { errnoOf, NineError, reasonOf, Subscribers } from "../../../os/mod.ts";
-import type { FromWorker, KeeperOptions, Rights, ToWorker } from "../messages.ts";
+import type { FromWorker, Rights, ToWorker, VolumeWriterOptions } from "../messages.ts";
 import { type Limited, WorkerLimit } from "./worker_limit.ts";
 
 /** The limit for all volumes of this process. Eight Workers take about 320 MB. */
@@ -9,7 +9,7 @@ const limit = new WorkerLimit(8, 3000);
 
 type Answer<Kind extends FromWorker["kind"]> = Extract<FromWorker, { kind: Kind }>;
 
-export interface StateWorkerOptions extends Omit<KeeperOptions, "rights"> {
+export interface StateWorkerOptions extends Omit<VolumeWriterOptions, "rights"> {
   readonly folder: string;
   /** The current rights: the next Worker begins with them. */
   rights?: Rights;

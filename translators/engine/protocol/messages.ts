@@ -77,8 +77,8 @@ export interface Outcome {
   loaded?: bigint;
 }
 
-/** The main isolate to the keeper of the engines, and back. */
-export interface KeeperStart {
+/** The main isolate to the engine owner, and back. */
+export interface EngineOwnerStart {
   library: string;
   /** The folder of compiled modules. */
   folder: string;
@@ -90,4 +90,4 @@ export interface KeeperStart {
 }
 /** Addresses of the engines, not metered and metered. */
 export type Engines = readonly [bigint, bigint];
-export type FromKeeper = { engines: Engines } | { failed: string; errno: number };
+export type FromEngineOwner = { engines: Engines } | { failed: string; errno: number };

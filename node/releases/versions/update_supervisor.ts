@@ -20,7 +20,7 @@ const SILENT_MS_MIN = 5000;
 const WRITE_RETRY_MS = 2000;
 const STOPPED: TrialEnd = { kind: "interrupted", reason: "the node was stopped during the trial" };
 
-export interface KeeperOptions {
+export interface UpdateSupervisorOptions {
   readonly versions: VersionsFolder;
   /** The program of this process. */
   readonly installed: { readonly version: string; readonly folder: string };
@@ -36,8 +36,8 @@ export interface KeeperOptions {
  * the old one leave, and brings it back unless the new one reports health in time. It is the only writer of that state, so the
  * caller must exclude other keepers.
  */
-export class Keeper {
-  readonly #options: KeeperOptions;
+export class UpdateSupervisor {
+  readonly #options: UpdateSupervisorOptions;
   readonly #starts: Starts;
   readonly #nodes = new Set<KeptNode>();
   readonly #stop = new AbortController();
@@ -45,7 +45,7 @@ export class Keeper {
   /** Whether the disk lacks `#state`. */
   #isUnwritten = false;
 
-  constructor(options: KeeperOptions) {
+  constructor(options: UpdateSupervisorOptions) {
     this.#options = options;
     this.#starts = new Starts(options.versions.home);
   }

@@ -6,7 +6,7 @@ import type { News } from "../volume/mod.ts";
 import { type ReplicaParts, ReplicaStore, type ReplicaStoreOptions } from "./replica_store.ts";
 import {
   type ChainComparison,
-  type DocumentKeeper,
+  type DocumentManager,
   MergedFiles,
   type RemoteState,
 } from "../documents/mod.ts";
@@ -32,11 +32,11 @@ export type CopyOptions =
   >
   & { readonly contents?: ContentsChoice };
 
-/** The parts of the Keeper that this class uses. The Keeper owns all transactions. */
-export interface ReplicaKeeperOptions extends ReplicaParts {
+/** The parts of the VolumeWriter that this class uses. The VolumeWriter owns all transactions. */
+export interface ReplicaWriterOptions extends ReplicaParts {
   readonly times: RecordTimes;
-  /** A function, since the Keeper replaces the object when the replica takes a new author. */
-  documents(): DocumentKeeper;
+  /** A function, since the VolumeWriter replaces the object when the replica takes a new author. */
+  documents(): DocumentManager;
   /** Turns pending writes into versions, in a transaction of its own. */
   settleAll(): void;
   isBounded(): boolean;
@@ -50,15 +50,15 @@ export interface ReplicaKeeperOptions extends ReplicaParts {
   beShared(): void;
 }
 
-/** The Keeper's replication side: it presents this replica to peers, and applies their records and states. */
-export class ReplicaKeeper {
+/** The VolumeWriter's replication side: it presents this replica to peers, and applies their records and states. */
+export class ReplicaWriter {
   #replayClock: ReplayClock | undefined;
-  readonly #options: ReplicaKeeperOptions;
+  readonly #options: ReplicaWriterOptions;
   readonly #putOff: PutOffContents;
   readonly #arriving: ArrivingContents;
   readonly merged = new MergedFiles();
 
-  constructor(options: ReplicaKeeperOptions) {
+  constructor(options: ReplicaWriterOptions) {
     this.#options = options;
     this.#putOff = new PutOffContents(options.contents.reader);
     this.#arriving = new ArrivingContents(
@@ -74,7 +74,7 @@ export class ReplicaKeeper {
     return this.merged.since(count, this.#options.index);
   }
 
-  /** This replica as a SyncStore for one exchange. Valid until an operation of the Keeper fails. */
+  /** This replica as a SyncStore for one exchange. Valid until an operation of the VolumeWriter fails. */
   store({ contents: choice, ...options }: CopyOptions): SyncStore & Disposable {
     const { index, contents, copies, absent, fetched, nowSec, beShared, write, rights } = this.#options;
     const before = index.meta(CHOICE) ?? "whole";
@@ -296,7 +296,7 @@ export class ReplicaKeeper {
 
   /**
    * Fetched chunks can be gone by the time their records are applied: an exchange that ends spares them no longer, and
-   * a Keeper that fails forgets the unindexed ones. As absent chunks, they are fetched again.
+   * a VolumeWriter that fails forgets the unindexed ones. As absent chunks, they are fetched again.
    */
   #noteVanished(contents: readonly Stored[]): void {
     const store = this.#localStore();

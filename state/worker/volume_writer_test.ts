@@ -5,7 +5,7 @@ import { type Disk, realDisk } from "../disk/mod.ts";
 import { DATABASE, GUARD, VolumeStore } from "../volume/mod.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
 import { durableOf, takeBack } from "../testing/rolled_back_database.ts";
-import { Keeper } from "./keeper.ts";
+import { VolumeWriter } from "./volume_writer.ts";
 import { verify } from "./mod.ts";
 import { flip } from "../../tests/support/flip.ts";
 import { inFolder } from "../../tests/support/lux9_command.ts";
@@ -68,8 +68,8 @@ Deno.test("a killed process's commits are synced before the log drops their oper
     const synced: string[] = [];
     using guard = new DatabaseGuard(realDisk(folder));
     guard.open(Infinity);
-    using keeper = new Keeper(watched(folder, (path) => synced.push(path)), folder, OPTIONS, guard);
-    assert.equal(keeper.needless, 1);
+    using writer = new VolumeWriter(watched(folder, (path) => synced.push(path)), folder, OPTIONS, guard);
+    assert.equal(writer.needless, 1);
     assert.ok(synced.includes(`${DATABASE}-wal`), `Only ${synced} was synced`);
   });
 });
@@ -87,7 +87,7 @@ Deno.test("a start without a checkpoint keeps the writes that the database file 
       // The database file lists the file as unsettled.
       using guard = new DatabaseGuard(realDisk(folder));
       guard.open(Infinity);
-      using _keeper = new Keeper(realDisk(folder), folder, OPTIONS, guard);
+      using _writer = new VolumeWriter(realDisk(folder), folder, OPTIONS, guard);
     }
     const durable = durableOf(folder);
     // A reader holds checkpoints back, as a full disk does. So only the WAL says that the next start settled the file.
@@ -119,8 +119,8 @@ Deno.test("settling at start is synced before later operations, since the log do
       for (const name of [DATABASE, path]) Deno.copyFileSync(`${folder}/${name}`, `${left}/${name}`);
     });
     using guard = new DatabaseGuard(realDisk(folder));
-    using keeper = new Keeper(disk, folder, OPTIONS, guard);
-    assert.deepEqual(keeper.recover(2), []);
+    using writer = new VolumeWriter(disk, folder, OPTIONS, guard);
+    assert.deepEqual(writer.recover(2), []);
     // Otherwise a new snapshot would lack the writes when the log is replayed after a power loss.
     const db = new DatabaseSync(`${left}/${DATABASE}`);
     assert.deepEqual(db.prepare("SELECT * FROM unsettled").all(), []);
@@ -181,8 +181,8 @@ Deno.test("a restore is durable before operations refer to the files that it num
     });
     using guard = new DatabaseGuard(realDisk(back));
     guard.open(Infinity);
-    using keeper = new Keeper(disk, back, OPTIONS, guard);
-    while (keeper.applied < last) keeper.apply(last, []);
+    using writer = new VolumeWriter(disk, back, OPTIONS, guard);
+    while (writer.applied < last) writer.apply(last, []);
     const db = new DatabaseSync(`${left}/${DATABASE}`);
     assert.deepEqual({ ...db.prepare("SELECT value FROM meta WHERE key = 'applied'").get() }, {
       value: last,
@@ -215,14 +215,17 @@ Deno.test("a database that cannot be synced is not reported as durable, and is c
     });
     using guard = new DatabaseGuard(realDisk(folder));
     guard.open(Infinity);
-    assert.throws(() => new Keeper(failing, folder, OPTIONS, guard), /index.sqlite-wal cannot be synced/);
+    assert.throws(
+      () => new VolumeWriter(failing, folder, OPTIONS, guard),
+      /index.sqlite-wal cannot be synced/,
+    );
     const unlisted: Disk = Object.assign(realDisk(folder), {
       list: (path: string) => {
         if (path === "packs") throw new NineError("EIO", "packs cannot be listed");
         return realDisk(folder).list(path);
       },
     });
-    assert.throws(() => new Keeper(unlisted, folder, OPTIONS, guard), /packs cannot be listed/);
+    assert.throws(() => new VolumeWriter(unlisted, folder, OPTIONS, guard), /packs cannot be listed/);
     guard[Symbol.dispose]();
     const open = [...Deno.readDirSync("/proc/self/fd")].flatMap(({ name }) => {
       try {

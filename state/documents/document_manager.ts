@@ -43,7 +43,7 @@ import { numbersOf, ReplicaProgress } from "./replica_progress.ts";
 import { Compaction } from "./compaction.ts";
 import { AffectedNodes } from "./affected_nodes.ts";
 
-export interface DocumentKeeperOptions {
+export interface DocumentManagerOptions {
   readonly copies: ReplicaRows;
   /** A replica that is silent for this long is no longer waited for. */
   readonly retentionSec: number;
@@ -62,7 +62,7 @@ export interface DocumentKeeperOptions {
  *
  * In all methods, `seq` is the open transaction's number and `sec` its time in seconds since 1970.
  */
-export class DocumentKeeper {
+export class DocumentManager {
   readonly key: CopyKey;
   readonly #index: IndexWriter;
   readonly author: Author;
@@ -85,7 +85,7 @@ export class DocumentKeeper {
     db: DatabaseSync,
     index: IndexWriter,
     contents: ContentWriter,
-    { copies, retentionSec, nowSec, isReader, journal, merge }: DocumentKeeperOptions,
+    { copies, retentionSec, nowSec, isReader, journal, merge }: DocumentManagerOptions,
   ) {
     this.#index = index;
     this.author = authorOf(index.meta("incarnation") as Uint8Array);
@@ -141,7 +141,7 @@ export class DocumentKeeper {
     });
   }
 
-  configure({ merge, retentionSec }: Pick<DocumentKeeperOptions, "merge" | "retentionSec">): void {
+  configure({ merge, retentionSec }: Pick<DocumentManagerOptions, "merge" | "retentionSec">): void {
     this.#texts.rules = new MergeRules(merge);
     this.#progress.retain(retentionSec);
   }

@@ -3,7 +3,7 @@ import { cpSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { NineError } from "../../../os/mod.ts";
-import { Keeper } from "./keeper.ts";
+import { UpdateSupervisor } from "./update_supervisor.ts";
 import type { VersionsState } from "./state.ts";
 import { VersionsFolder } from "./versions_folder.ts";
 
@@ -42,7 +42,7 @@ function newHome(base: string): string {
 /** The major version and the configuration that the home ends with. */
 async function keep(versions: VersionsFolder, goal = ""): Promise<string> {
   const { home } = versions;
-  const code = await new Keeper({
+  const code = await new UpdateSupervisor({
     versions,
     installed: { version: "1.0.0", folder: "/opt/1.0.0" },
     args: [goal],

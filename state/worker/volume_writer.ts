@@ -12,7 +12,7 @@ import {
   ROOT_INO,
 } from "../store/mod.ts";
 import type { Author, NodeId } from "../tree/mod.ts";
-import type { KeeperOptions, LeftFile, LostWrite, Rights, Together } from "../volume/mod.ts";
+import type { LeftFile, LostWrite, Rights, Together, VolumeWriterOptions } from "../volume/mod.ts";
 import { type ClockAndRandom, MACHINE, startNewIncarnation } from "../identity/mod.ts";
 import { type ConflictFiles, migrateFromFormat3, yieldBranch } from "../documents/mod.ts";
 import {
@@ -25,20 +25,20 @@ import {
 } from "../apply/mod.ts";
 import { Collector } from "../collect/mod.ts";
 import { ContentWriter, FetchedChunks, FolderChunks } from "../contents/mod.ts";
-import { ReplicaKeeper } from "../copies/mod.ts";
+import { ReplicaWriter } from "../copies/mod.ts";
 import { Evictor } from "./evictor.ts";
 import { GarbageCollection } from "./garbage_collection.ts";
 import { finishMigration } from "./migrations.ts";
 import { addRoot, nameVolume } from "./new_volume.ts";
 import { ExternalReader, ExternalRows } from "../external/mod.ts";
-import { ThinKeeper } from "../thin/mod.ts";
+import { ThinJobRunner } from "../thin/mod.ts";
 
 /**
  * Applies logged operations to the database, and moves their contents into packs. It is the only writer of
  * both. It blocks, so it runs in a Worker. Its parts `copy`, `garbage` and `evictor` write through its
  * transactions.
  */
-export class Keeper implements Disposable {
+export class VolumeWriter implements Disposable {
   readonly #surroundings: ClockAndRandom;
   readonly #db: DatabaseSync;
   readonly #index: IndexWriter;
@@ -48,14 +48,14 @@ export class Keeper implements Disposable {
   readonly #contents: ContentWriter;
   readonly #transactions: Transactions;
   #incarnation: Incarnation;
-  #options: KeeperOptions;
+  #options: VolumeWriterOptions;
   readonly #copies: ReplicaRows;
   /** This replica's exchange with its peers. */
-  readonly copy: ReplicaKeeper;
+  readonly copy: ReplicaWriter;
   readonly folderChunks: FolderChunks;
   readonly garbage: GarbageCollection;
   readonly evictor: Evictor;
-  readonly thin: ThinKeeper;
+  readonly thin: ThinJobRunner;
   readonly #fetched: FetchedChunks;
   readonly #collector: Collector;
   readonly #checkpoints: Checkpoints;
@@ -72,12 +72,12 @@ export class Keeper implements Disposable {
 
   /**
    * `folder` is the volume's folder, and `disk` gives access to it. `guard` must be open, and must outlive
-   * the Keeper.
+   * the VolumeWriter.
    */
   constructor(
     disk: Disk,
     folder: string,
-    options: KeeperOptions,
+    options: VolumeWriterOptions,
     guard: DatabaseGuard,
     surroundings: ClockAndRandom = MACHINE,
   ) {
@@ -143,7 +143,7 @@ export class Keeper implements Disposable {
       idOf: (bytes) => this.#contents.store.idOf(bytes),
       folders: () => this.#options.syncedFolders ?? [],
     });
-    this.copy = new ReplicaKeeper({
+    this.copy = new ReplicaWriter({
       folderChunks: this.folderChunks,
       times: new RecordTimes(this.#db),
       copies: this.#copies,
@@ -170,7 +170,7 @@ export class Keeper implements Disposable {
       },
     });
     chunks.found.subscribe((row) => this.copy.noteFound(row));
-    this.thin = new ThinKeeper({
+    this.thin = new ThinJobRunner({
       ...thin,
       db: this.#db,
       index: this.#index,
@@ -316,7 +316,7 @@ export class Keeper implements Disposable {
 
   /**
    * Applies a batch of operations, up to `last`, in one transaction, and adds any damage in the log to
-   * `damage`. If it throws, nothing is committed, but this Keeper's caches are wrong: replace it with a new
+   * `damage`. If it throws, nothing is committed, but this VolumeWriter's caches are wrong: replace it with a new
    * one.
    */
   apply(last: number, damage: string[], together: readonly Together[] = []): void {
@@ -359,7 +359,9 @@ export class Keeper implements Disposable {
     this.#rights = rights;
   }
 
-  configure(settings: Pick<KeeperOptions, "merge" | "copyDays" | "cacheBytes" | "syncedFolders">): void {
+  configure(
+    settings: Pick<VolumeWriterOptions, "merge" | "copyDays" | "cacheBytes" | "syncedFolders">,
+  ): void {
     this.#options = { ...this.#options, ...settings };
     this.#incarnation.configure(settings);
     this.#contents.store.packs.fit(this.#options.cacheBytes);

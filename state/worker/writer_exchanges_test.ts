@@ -4,8 +4,8 @@ import { DATABASE_LOG, DatabaseGuard } from "../guard/mod.ts";
 import { FRAME, type FromWorker } from "../volume/mod.ts";
 import type { ExchangeSessions } from "../copies/exchange_sessions.ts";
 import { ExclusiveWork } from "./exclusive_work.ts";
-import { Keeper } from "./keeper.ts";
-import { keeperExchanges } from "./keeper_exchanges.ts";
+import { VolumeWriter } from "./volume_writer.ts";
+import { writerExchanges } from "./writer_exchanges.ts";
 
 const OPTIONS = { owned: { uid: "me", gid: "us" }, checkpointOperations: 50_000 };
 const SETTLES = { do: "sync", settles: true };
@@ -13,7 +13,7 @@ const SETTLES = { do: "sync", settles: true };
 interface Side {
   readonly exchanges: ExchangeSessions;
   readonly exclusiveWork: ExclusiveWork;
-  readonly keeper: Keeper;
+  readonly writer: VolumeWriter;
   /** The messages to the main isolate, with `durable` for each sync of the database. */
   readonly events: string[];
 }
@@ -37,16 +37,16 @@ async function withSide(act: (side: Side) => Promise<void>): Promise<void> {
   };
   const guard = new DatabaseGuard(disk);
   guard.open(0);
-  const keeper = new Keeper(disk, folder, OPTIONS, guard);
+  const writer = new VolumeWriter(disk, folder, OPTIONS, guard);
   const post = ({ kind }: FromWorker) => void events.push(kind);
   const exclusiveWork = new ExclusiveWork({ post, onFailed: () => {} });
-  const exchanges = keeperExchanges({ keeper: () => keeper, folder: () => folder, exclusiveWork, post });
+  const exchanges = writerExchanges({ writer: () => writer, folder: () => folder, exclusiveWork, post });
   try {
     events.length = 0;
-    await act({ exchanges, exclusiveWork, keeper, events });
+    await act({ exchanges, exclusiveWork, writer, events });
   } finally {
     exchanges.end();
-    keeper[Symbol.dispose]();
+    writer[Symbol.dispose]();
     guard[Symbol.dispose]();
     await Deno.remove(folder, { recursive: true });
   }
@@ -59,12 +59,12 @@ const wish = (value: unknown) => ({
 const turn = () => new Promise((next) => setTimeout(next, 0));
 
 Deno.test("changes are durable before they are reported, even if an exchange only waits for local changes", async () => {
-  await withSide(async ({ exchanges, exclusiveWork, keeper, events }) => {
+  await withSide(async ({ exchanges, exclusiveWork, writer, events }) => {
     exchanges.frame({ kind: "exchange", id: 1, frame: wish(SETTLES) });
     await turn();
     assert.deepEqual(events, ["holds"]);
     exclusiveWork.held({ kind: "held", last: 0, files: [] });
-    exclusiveWork.take(keeper);
+    exclusiveWork.take(writer);
     assert.deepEqual(events.slice(1, 3), ["durable", "received"]);
     await turn();
     assert.ok(events.includes("exchange"), "it goes on");

@@ -31,7 +31,7 @@ const JOBS: Jobs = {
 };
 
 /** Runs the jobs for thin folders, one step for each call of the main isolate. Each job can be repeated after a crash. */
-export class ThinKeeper {
+export class ThinJobRunner {
   readonly #running = new Map<number, Steps<unknown>>();
 
   constructor(readonly parts: ThinParts) {}

@@ -5,10 +5,10 @@
 import { Clockwork } from "./protocol/clockwork.ts";
 import { errnoOf, reasonOf, type WorkerScope } from "../../os/mod.ts";
 import { checkLibrary, type Native, newEngine, openLibrary } from "../wasmtime/mod.ts";
-import type { Engines, FromKeeper, KeeperStart } from "./protocol/messages.ts";
+import type { EngineOwnerStart, Engines, FromEngineOwner } from "./protocol/messages.ts";
 import { requireWorkingLibrary } from "./library_trial.ts";
 
-const scope = self as unknown as WorkerScope<KeeperStart, FromKeeper>;
+const scope = self as unknown as WorkerScope<EngineOwnerStart, FromEngineOwner>;
 
 scope.onmessage = async ({ data }) => {
   try {
