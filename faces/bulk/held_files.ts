@@ -70,15 +70,15 @@ export class HeldFiles {
     }
   }
 
-  /** All names of a directory. `breathe` is awaited between pages. */
-  names(path: string, breathe: () => MaybePromise<void>): Promise<Pick<Entry, "name" | "qid">[]> {
+  /** All names of a directory. `yieldIfDue` is awaited between pages. */
+  names(path: string, yieldIfDue: () => MaybePromise<void>): Promise<Pick<Entry, "name" | "qid">[]> {
     return this.at(path, (dir) => {
       if (!(this.server.qid(dir).type & Qt.DIR)) {
         throw new NineError("ENOTDIR", `${JSON.stringify(path)} is not a directory`);
       }
       return this.#reading(dir, async (handle) => {
         const names = new Map<string, Entry>();
-        for (let cookie: Entry["cookie"] = 0;; await breathe()) {
+        for (let cookie: Entry["cookie"] = 0;; await yieldIfDue()) {
           const page: Entry[] = await this.server.list!(
             dir,
             handle,

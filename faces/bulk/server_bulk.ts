@@ -27,9 +27,9 @@ export function serverBulk(
   const slice = new Slice(sliceMs);
   let queued = 0;
 
-  function breathe(): MaybePromise<void> {
+  function yieldIfDue(): MaybePromise<void> {
     if (call.signal.aborted) throw new NineError("EINTR", "The work was cancelled");
-    const turn = slice.breathe();
+    const turn = slice.yieldIfDue();
     if (turn) files.forget();
     return turn;
   }
@@ -39,7 +39,7 @@ export function serverBulk(
     return serial.run(async () => {
       try {
         checkPath(path);
-        await breathe();
+        await yieldIfDue();
         return await step();
       } finally {
         if (--queued === 0) files.forget();
@@ -50,9 +50,9 @@ export function serverBulk(
   return {
     create: (path, entry) => run(path, () => files.create(below(path), entry)),
     change: (path, attributes) => run(path, () => files.change(path, attributes)),
-    removeTree: (path) => run(path, () => removeTree(files, below(path), breathe)),
+    removeTree: (path) => run(path, () => removeTree(files, below(path), yieldIfDue)),
     async *list(path) {
-      const pages = listTree(files, path, breathe);
+      const pages = listTree(files, path, yieldIfDue);
       for (let next; !(next = await run(path, () => pages.next())).done;) yield next.value;
     },
     room: () => queued < QUEUED_MAX ? undefined : serial.idle.then(() => {}),

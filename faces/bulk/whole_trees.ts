@@ -13,7 +13,7 @@ const ENTRY_BYTES = 64;
 const DIRECTORY_CHARS_MAX = 32 * 1024 * 1024;
 
 /** Lets other clients have a turn if that is due, and throws once the work is cancelled. */
-type Breathe = () => MaybePromise<void>;
+type YieldIfDue = () => MaybePromise<void>;
 
 interface Directory {
   readonly path: string;
@@ -25,7 +25,7 @@ interface Directory {
 export async function* listTree(
   files: HeldFiles,
   top: string,
-  breathe: Breathe,
+  yieldIfDue: YieldIfDue,
 ): AsyncGenerator<Listed[], void> {
   let page: Listed[] = [];
   let bytes = 0;
@@ -43,13 +43,13 @@ export async function* listTree(
       if (errnoOf(thrown) !== Errno.ENOENT) fail(path, thrown);
     }
   };
-  for (const { path, failure } of await directoriesOf(files, top, breathe)) {
+  for (const { path, failure } of await directoriesOf(files, top, yieldIfDue)) {
     let paths = [path];
     try {
       if (failure) throw failure;
-      paths = paths.concat(await filesIn(files, path, breathe));
+      paths = paths.concat(await filesIn(files, path, yieldIfDue));
     } catch (thrown) {
-      await breathe();
+      await yieldIfDue();
       fail(path, thrown);
       paths = [];
     }
@@ -60,7 +60,7 @@ export async function* listTree(
         bytes = 0;
       }
       if (at === paths.length) break;
-      await breathe();
+      await yieldIfDue();
       await add(paths[at]);
     }
   }
@@ -68,10 +68,10 @@ export async function* listTree(
 }
 
 /** Returns whether all of the tree is gone. */
-export async function removeTree(files: HeldFiles, top: string, breathe: Breathe): Promise<boolean> {
+export async function removeTree(files: HeldFiles, top: string, yieldIfDue: YieldIfDue): Promise<boolean> {
   const { server, call } = files;
   const remove = async (path: string) => {
-    await breathe();
+    await yieldIfDue();
     try {
       await files.at(path, (node) => server.remove!(node, call));
       return true;
@@ -81,8 +81,8 @@ export async function removeTree(files: HeldFiles, top: string, breathe: Breathe
     }
   };
   const kept = new Set<Directory | undefined>();
-  for (const dir of (await directoriesOf(files, top, breathe)).reverse()) {
-    const paths = dir.failure ? undefined : await filesIn(files, dir.path, breathe).catch(() => undefined);
+  for (const dir of (await directoriesOf(files, top, yieldIfDue)).reverse()) {
+    const paths = dir.failure ? undefined : await filesIn(files, dir.path, yieldIfDue).catch(() => undefined);
     let isEmpty = paths !== undefined && !kept.has(dir);
     for (const path of paths ?? []) isEmpty = await remove(path) && isEmpty;
     files.forget();
@@ -91,20 +91,20 @@ export async function removeTree(files: HeldFiles, top: string, breathe: Breathe
   return kept.size === 0;
 }
 
-async function filesIn(files: HeldFiles, dir: string, breathe: Breathe): Promise<string[]> {
-  const names = await files.names(dir, breathe);
+async function filesIn(files: HeldFiles, dir: string, yieldIfDue: YieldIfDue): Promise<string[]> {
+  const names = await files.names(dir, yieldIfDue);
   return names.filter(({ qid }) => !(qid.type & Qt.DIR)).map(({ name }) => join(dir, name));
 }
 
 /** The directories of a tree, each before those in it. */
-async function directoriesOf(files: HeldFiles, top: string, breathe: Breathe): Promise<Directory[]> {
+async function directoriesOf(files: HeldFiles, top: string, yieldIfDue: YieldIfDue): Promise<Directory[]> {
   const id = files.server.qid(await files.directory(top)).path;
   const found: Directory[] = [{ path: top, id }];
   let chars = 0;
   for (const above of found) {
-    await breathe();
+    await yieldIfDue();
     if (above.failure) continue;
-    const names = await files.names(above.path, breathe).catch((thrown) => {
+    const names = await files.names(above.path, yieldIfDue).catch((thrown) => {
       above.failure = asNineError(thrown);
       return [];
     });

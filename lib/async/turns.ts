@@ -53,10 +53,15 @@ export class Slice {
   }
 
   /** Resolves when it is this one's turn again; undefined where it is still. */
-  breathe(): Promise<void> | undefined {
+  yieldIfDue(): Promise<void> | undefined {
     if (performance.now() <= this.#endMs) return undefined;
     return turns.next().then(() => {
       this.#endMs = performance.now() + this.lengthMs;
     });
+  }
+
+  /** @deprecated Use `yieldIfDue`. */
+  breathe(): Promise<void> | undefined {
+    return this.yieldIfDue();
   }
 }

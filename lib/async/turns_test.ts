@@ -6,12 +6,12 @@ const REQUESTS = 21;
 /** A slice has five pieces. Without a nap between slices, a request waits for hundreds. */
 const PIECES_MAX = 50;
 
-Deno.test("Slice.breathe and turns.next let sockets have their turn between pieces of work", async (t) => {
+Deno.test("Slice.yieldIfDue and turns.next let sockets have their turn between pieces of work", async (t) => {
   await t.step("of 1 ms and more", async () => {
     const slice = new Slice();
     await assertRequestsArrive(async () => {
       spin(0.2);
-      await slice.breathe();
+      await slice.yieldIfDue();
     });
   });
   await t.step("of 0.2 ms, two at a time", () =>
@@ -24,8 +24,8 @@ Deno.test("Slice.breathe and turns.next let sockets have their turn between piec
     }));
 });
 
-Deno.test("Slice.breathe is undefined as long as nothing has taken long", () => {
-  assert.equal(new Slice().breathe(), undefined);
+Deno.test("Slice.yieldIfDue is undefined as long as nothing has taken long", () => {
+  assert.equal(new Slice().yieldIfDue(), undefined);
 });
 
 /** Counts the pieces of work between the sending of a request and its arrival. */

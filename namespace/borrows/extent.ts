@@ -63,7 +63,7 @@ export async function filesIn(
     const handle = await server.open?.(dir, O.RDONLY, call);
     try {
       for (let cookie: Entry["cookie"] = 0; files.size <= FILES_MAX;) {
-        await slice.breathe();
+        await slice.yieldIfDue();
         call.signal.throwIfAborted();
         const page: Entry[] = await server.list!(dir, handle, cookie, PAGE_ENTRIES, false, call);
         if (page.length === 0) return folders;

@@ -139,7 +139,7 @@ export class OutputListing<N extends object = object> {
           return recipes;
         }
         const next = entries[entries.length - 1].cookie;
-        const turn = slice.breathe();
+        const turn = slice.yieldIfDue();
         return turn ? turn.then(() => from(next)) : from(next);
       });
     return from(0);
@@ -159,7 +159,7 @@ export class OutputListing<N extends object = object> {
     const entries: Entry[] = [];
     const slice = new Slice();
     for (const recipeName of recipes) {
-      const turn = slice.breathe();
+      const turn = slice.yieldIfDue();
       if (turn) await turn;
       const name = outputName(recipeName)!;
       if (await this.#walk(name, call)) {

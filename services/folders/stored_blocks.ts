@@ -62,7 +62,7 @@ export async function dataBytes(
     let bytes = 0;
     for (let block = 0; block * BLOCK_BYTES < descriptor.size; block++) {
       if (leavesOf(store, descriptor, block).some(({ id }) => id)) bytes += BLOCK_BYTES;
-      await slice.breathe();
+      await slice.yieldIfDue();
       signal.throwIfAborted();
     }
     return bytes;
@@ -159,7 +159,7 @@ export async function sameBlocks(before: Content, after: Content, blockBytes: nu
       differ(start, start + length);
     }
     start += length;
-    await slice.breathe();
+    await slice.yieldIfDue();
   }
   if (start < size) differ(start, size);
   // The last block of the shorter one has another length, and so another hash.

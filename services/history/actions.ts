@@ -61,7 +61,7 @@ class ActionReader {
         break;
       }
       for await (const change of this.#changesOf(step)) groups.add(change);
-      await this.#slice.breathe();
+      await this.#slice.yieldIfDue();
     }
     /** Only the last removal of a name is offered. */
     const offered = new Set<string>();
@@ -129,7 +129,7 @@ class ActionReader {
         changes.delete(path);
       }
       offered.add(path);
-      await this.#slice.breathe();
+      await this.#slice.yieldIfDue();
     }
   }
 
@@ -138,7 +138,7 @@ class ActionReader {
     const items = new Map<Change, ActionItem>();
     const totals = { files: 0, size: 0 };
     for (const change of changes.values()) {
-      await this.#slice.breathe();
+      await this.#slice.yieldIfDue();
       const top = outermost(change.path, changes)!;
       if (isHousekeeping(top.path)) continue;
       const { path, type, formerName } = top;

@@ -69,7 +69,7 @@ async function fill(store: Indexed, steps: readonly Step[]): Promise<void> {
       if (since <= step.from) step.written.add(ino);
       parents.add(ino);
     }
-    await slice.breathe();
+    await slice.yieldIfDue();
   }
   for (const parent of parents) {
     for (const names of store.index.changes.begunNames(parent, span)) {
@@ -78,7 +78,7 @@ async function fill(store: Indexed, steps: readonly Step[]): Promise<void> {
         if (name.until === null || name.until > step.to) step.begun.push(name);
         parents.add(name.ino);
       }
-      await slice.breathe();
+      await slice.yieldIfDue();
     }
   }
 }
@@ -98,10 +98,10 @@ export async function* changesIn(store: Indexed, step: Step): AsyncGenerator<Nam
       gone.set(keyOf(name), name);
       goneByFile.set(name.ino, name);
     }
-    await slice.breathe();
+    await slice.yieldIfDue();
   }
   for (const name of step.begun) {
-    await slice.breathe();
+    await slice.yieldIfDue();
     const row = store.index.past.node(name.ino, to);
     if (!row || isPartName(name.name)) continue;
     const replaced = store.index.past.edge(name.parent, name.name, from);
@@ -112,12 +112,12 @@ export async function* changesIn(store: Indexed, step: Step): AsyncGenerator<Nam
     else if (replaced.ino !== name.ino && !isDirectory(row)) yield { kind: "changed", name, row };
   }
   for (const name of gone.values()) {
-    await slice.breathe();
+    await slice.yieldIfDue();
     const row = store.index.past.node(name.ino, from);
     if (row) yield { kind: "removed", name, row };
   }
   for (const ino of step.written) {
-    await slice.breathe();
+    await slice.yieldIfDue();
     const [before, row] = [from, to].map((seq) => store.index.past.node(ino, seq));
     if (!before || !row || sameContents(before, row)) continue;
     for (const name of store.index.changes.namesOf(ino, to)) {

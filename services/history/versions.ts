@@ -37,7 +37,7 @@ export async function droppedVersions({ store, volume, names, user, reaches }: S
       DROPPED_MAX,
     )
   ) {
-    await slice.breathe();
+    await slice.yieldIfDue();
     const { past, changes } = store.index;
     const seq = past.lastKept(until - 1)?.seq ?? 0;
     const wasKept = changes.namesOf(ino, until).length > 0;

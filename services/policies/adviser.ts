@@ -135,7 +135,7 @@ export class Adviser {
     const slice = new Slice();
     for (const some of differences(policies.policy, this.#with(drafts).policy, known, this.#surroundings)) {
       found.push(...some);
-      await slice.breathe();
+      await slice.yieldIfDue();
     }
     return found;
   }
@@ -172,7 +172,7 @@ export class Adviser {
         found.push(this.#beyond(rule, glob), linked ?? await this.#missing(glob, signal));
       }
       for (const text of found) if (text !== undefined) warnings.add(`${rule.place}: ${text}`);
-      await slice.breathe();
+      await slice.yieldIfDue();
     }
     return [...warnings];
   }

@@ -200,7 +200,7 @@ export class Search {
       const { rows, next } = await this.#worker.call("candidates", terms, folders, cursor);
       for (const row of rows) {
         if (found.size === count || (isLate = performance.now() > endMs)) break;
-        await slice.breathe();
+        await slice.yieldIfDue();
         call.signal.throwIfAborted();
         const attr = await check.attr(row.path);
         if (attr === "refused") continue;

@@ -72,7 +72,7 @@ class DistinctCount {
     } finally {
       closeSync(fd);
     }
-    await this.#slice.breathe();
+    await this.#slice.yieldIfDue();
   }
 
   /** The samples are away from the very ends, where headers and padding can be equal in different files. */
@@ -100,7 +100,7 @@ class DistinctCount {
       offset += count;
       this.#readBytes += count;
       this.options.onProgress?.(this.#readBytes);
-      await this.#slice.breathe();
+      await this.#slice.yieldIfDue();
     }
     cutter.finish();
   }

@@ -82,12 +82,12 @@ async function forEachFile(
         const isIgnored = dir.isIgnored || rules?.ignores(path, type === S.IFDIR) === true;
         if (type === S.IFDIR) pending.push({ ino, path, isIgnored, rules });
         else if (type === S.IFREG) visit(path, node, isIgnored);
-        await slice.breathe();
+        await slice.yieldIfDue();
       }
       if (page.length < NAMES_AT_ONCE) break;
       after = page[page.length - 1].eid;
     }
-    await slice.breathe();
+    await slice.yieldIfDue();
   }
 }
 

@@ -65,7 +65,7 @@ export class OutputEvents implements Disposable {
       for (const path of paths) {
         if (this.#held.disposed) return;
         // Where the folder above is gone or unreadable, there is nothing left to watch.
-        await Promise.allSettled([this.#report(path), slice.breathe()]);
+        await Promise.allSettled([this.#report(path), slice.yieldIfDue()]);
       }
       restMs = REST_FACTOR * (performance.now() - beganMs);
     }

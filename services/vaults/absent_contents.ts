@@ -50,7 +50,7 @@ export async function lacksOnlyHistory(store: VolumeStore, lacking: Head["lackin
     const rows = store.index.nodesAfter(after, FILES_AT_ONCE);
     for (const { nlink, content, size } of rows) {
       if (nlink > 0 && content !== null && isLacking(content, size)) return false;
-      await slice.breathe();
+      await slice.yieldIfDue();
     }
     if (rows.length < FILES_AT_ONCE) return true;
     after = rows.at(-1)!.ino;

@@ -24,7 +24,7 @@ export async function receivedChanges(
   for (;;) {
     const { done, value } = steps.next();
     if (done) return value;
-    await slice.breathe();
+    await slice.yieldIfDue();
   }
 }
 

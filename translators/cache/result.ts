@@ -60,7 +60,7 @@ export class Result {
     if (this.bytes) return this.bytes;
     const bytes = new Uint8Array(this.size);
     const slice = new Slice();
-    for (let at = 0; at < this.size; await slice.breathe()) {
+    for (let at = 0; at < this.size; await slice.yieldIfDue()) {
       const count = this.read(at, bytes.subarray(at, at + PIECE_BYTES));
       if (count === 0) throw new NineError("EIO", `The cached result ${this.path} was truncated`);
       at += count;

@@ -49,7 +49,7 @@ export async function sealOf(path: string, bytesMax = Infinity): Promise<Pick<Ab
       if (count === 0) break;
       digest.update(piece.subarray(0, count));
       size += count;
-      const turn = slice.breathe();
+      const turn = slice.yieldIfDue();
       if (turn) await turn;
     }
     return { hash: digest.digest("hex"), size };

@@ -122,8 +122,8 @@ export class Asking {
   }
 
   /** Yields to the event loop if this has run long. Throws the signal's reason if it is aborted. */
-  async breathe(signal: AbortSignal): Promise<void> {
-    const turn = this.shared.slice.breathe();
+  async yieldIfDue(signal: AbortSignal): Promise<void> {
+    const turn = this.shared.slice.yieldIfDue();
     if (turn) await turn;
     signal.throwIfAborted();
   }

@@ -75,7 +75,7 @@ export class ChainJob {
   async #nameAll({ nodes = [] }: Chain, request: Request): Promise<Named[] | undefined> {
     const all: Named[] = [];
     for (const node of nodes) {
-      await request.asking.breathe(request.call.signal);
+      await request.asking.yieldIfDue(request.call.signal);
       const output = this.outputs.options.outputOf(node);
       const named = await (output ? this.#computed(node, output, request) : this.#stored(node, request.call));
       if (!named || ++this.#named > NAMED_MAX) return undefined;

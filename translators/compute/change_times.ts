@@ -52,7 +52,7 @@ export class ChangeTimes {
     for (const [, key, version, timeMs] of text?.matchAll(LINE) ?? []) {
       this.#set(key, { version: Number(version), timeMs: Number(timeMs) });
       this.#linesInFile++;
-      await slice.breathe();
+      await slice.yieldIfDue();
     }
   }
 
@@ -111,7 +111,7 @@ export class ChangeTimes {
     for (const key of keys) {
       const seen = this.#seen.get(key);
       if (seen) text += `${key} ${seen.version} ${seen.timeMs};\n`;
-      await slice.breathe();
+      await slice.yieldIfDue();
     }
     await Deno.writeTextFile(append ? file : `${file}.new`, text, { append, mode: 0o600 });
     if (!append) await Deno.rename(`${file}.new`, file);

@@ -388,7 +388,7 @@ export class Compute {
     try {
       const slice = new Slice();
       for (const source of sources) {
-        const waits = source.verify() ?? slice.breathe();
+        const waits = source.verify() ?? slice.yieldIfDue();
         if (waits) await waits;
       }
       const seal = sealed(ran.output);

@@ -43,7 +43,7 @@ export interface Search {
   readonly copies?: ReadonlySet<string>;
   readonly call: RequestContext;
   /** Yields between walks, and throws if the result is no longer wanted. */
-  breathe(): Promise<void>;
+  yieldIfDue(): Promise<void>;
   /** Called with the answer's other dependencies: listed folders (ending in `/`), links and missing names. */
   onLook(path: string): void;
   /** Called with a warning for a match of a glob that gives no input: a broken link, or an archive without the wanted member. */
@@ -74,7 +74,7 @@ export function pathOf(server: Server, node: object): string {
  * relative path starts at `dir`. ENOENT where there is none, EPERM for what recipes do not reach.
  */
 export async function findLocations(search: Search, dir: object, text: string): Promise<NamedLocation[]> {
-  const { root, breathe } = search;
+  const { root, yieldIfDue } = search;
   const isAbsolute = text.startsWith("/");
   const names = partsOf(text);
   if (names.at(-1) === ANY_DEPTH) names.push("*");
@@ -83,7 +83,7 @@ export async function findLocations(search: Search, dir: object, text: string): 
     const next: Named[] = [];
     for (const folder of nodes) {
       const { node } = folder;
-      await breathe();
+      await yieldIfDue();
       const before = next.length;
       if (name === ANY_DEPTH) await addFolders(search, folder, next);
       else if (isGlob(name)) {
@@ -116,7 +116,7 @@ export async function findLocations(search: Search, dir: object, text: string): 
   if (nodes.length === 0) throw new NineError("ENOENT", noMatchText(text));
   const locations: NamedLocation[] = [];
   for (const { node, name } of nodes) {
-    await breathe();
+    await yieldIfDue();
     locations.push({ node, name, path: reachable(search, node) });
   }
   return locations;
@@ -202,13 +202,13 @@ async function matching(
   pattern: string,
   wantsDirectories: boolean,
 ): Promise<Named[]> {
-  const { server, breathe, onLook } = search;
+  const { server, yieldIfDue, onLook } = search;
   if (!(server.qid(dir).type & Qt.DIR)) return [];
   onLook(folderOf(server, dir));
   const names = await namesIn(search, { node: dir, name: folder }, pattern, wantsDirectories);
   const found: Named[] = [];
   for (const name of names) {
-    await breathe();
+    await yieldIfDue();
     const spelled = nameIn(folder, name);
     if (search.exclusion?.covers(spelled)) continue;
     const node = await step(search, dir, name, true);
@@ -253,7 +253,7 @@ async function namesIn(
     if (!name.startsWith(".") || fits(pattern, name)) names.push(name);
     else if (!pattern.startsWith(".")) search.dotFiles?.add(nameIn(folder, name));
   }
-  return await sorted(names, search.breathe);
+  return await sorted(names, search.yieldIfDue);
 }
 
 /** The entries with a wanted name. A folder below `/x` lists nothing, so its names come from the folder that it mirrors. */
@@ -288,7 +288,7 @@ function listedFor(search: Search, dir: object): object {
 }
 
 async function* listing(search: Search, dir: object): AsyncGenerator<Entry> {
-  const { server, call, breathe } = search;
+  const { server, call, yieldIfDue } = search;
   if (!server.list) return;
   let looked = 0;
   server.hold?.(dir);
@@ -299,7 +299,7 @@ async function* listing(search: Search, dir: object): AsyncGenerator<Entry> {
       let cookie: Entry["cookie"] = 0;
       while ((entries = await server.list(dir, handle, cookie, LISTED_AT_ONCE, false, call)).length > 0) {
         for (const entry of entries) {
-          await breathe();
+          await yieldIfDue();
           yield entry;
         }
         looked += entries.length;
@@ -350,15 +350,17 @@ export async function subfolder(search: Search, dir: object, name: string): Prom
 }
 
 /** Parts are sorted at once, and merged pair by pair. */
-async function sorted(names: readonly string[], breathe: () => Promise<void>): Promise<string[]> {
+async function sorted(names: readonly string[], yieldIfDue: () => Promise<void>): Promise<string[]> {
   let parts: string[][] = [];
   for (let at = 0; at < names.length; at += SORTED_AT_ONCE) {
-    await breathe();
+    await yieldIfDue();
     parts.push(names.slice(at, at + SORTED_AT_ONCE).sort());
   }
   while (parts.length > 1) {
     const merged: string[][] = [];
-    for (let i = 0; i < parts.length; i += 2) merged.push(await merge(parts[i], parts[i + 1] ?? [], breathe));
+    for (let i = 0; i < parts.length; i += 2) {
+      merged.push(await merge(parts[i], parts[i + 1] ?? [], yieldIfDue));
+    }
     parts = merged;
   }
   return parts[0] ?? [];
@@ -367,17 +369,17 @@ async function sorted(names: readonly string[], breathe: () => Promise<void>): P
 async function merge(
   left: readonly string[],
   right: readonly string[],
-  breathe: () => Promise<void>,
+  yieldIfDue: () => Promise<void>,
 ): Promise<string[]> {
   const merged: string[] = [];
   let at = 0;
   for (const name of right) {
     while (at < left.length && left[at] <= name) {
       merged.push(left[at++]);
-      await breathe();
+      await yieldIfDue();
     }
     merged.push(name);
-    await breathe();
+    await yieldIfDue();
   }
   for (; at < left.length; at++) merged.push(left[at]);
   return merged;

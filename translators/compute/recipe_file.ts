@@ -100,7 +100,7 @@ export class RecipeFile {
       dotFiles: new DotFiles(exclusion),
       copies: this.outputs.copies.of(call),
       call,
-      breathe: () => asking.breathe(call.signal),
+      yieldIfDue: () => asking.yieldIfDue(call.signal),
       onLook: (path) => void (depends.length < LOOKED_MAX && depends.push(path)),
       onLeftOut: (note) => void inputs.notes.push(note),
     };

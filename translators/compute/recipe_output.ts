@@ -96,7 +96,7 @@ export class RecipeOutput extends PipelineOutput {
     const open: Plan["open"] = async (companions) => {
       if (text !== undefined) inputs.list.push(textInput(text, path, mtimeSec));
       for (const { node, path } of locations) {
-        await asking.breathe(call.signal);
+        await asking.yieldIfDue(call.signal);
         // Several inputs are the parts of one file, which has no companions.
         const beside = companions && locations.length > 1 ? [] : companions;
         if (!await this.outputs.add(request, node, path, beside)) return false;
@@ -137,7 +137,7 @@ export class RecipeOutput extends PipelineOutput {
     const { options: { outputOf }, dependents } = this.outputs;
     const { from = [], path: recipePath } = recipe;
     const { search, depends } = this.file.searchFor(recipe, request);
-    const { call, breathe } = search;
+    const { call, yieldIfDue } = search;
     const locations: NamedLocation[] = [];
     const origins = new Set<string>();
     try {
@@ -165,7 +165,7 @@ export class RecipeOutput extends PipelineOutput {
             depends.push(location.path);
           }
           if (output && output.origin !== location.path) origins.add(output.origin);
-          await breathe();
+          await yieldIfDue();
         }
         if (locations.length === before && !missing) {
           if (recipe.using) throw new NineError("ENOENT", noMatchText(one));

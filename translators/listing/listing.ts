@@ -74,7 +74,7 @@ export class Listing {
           `Line ${number} of the listing is invalid: ${reasonOf(thrown).slice(0, 200)}`,
         );
       }
-      const turn = number % 32 === 0 || end - offset > 1024 ? slice.breathe() : undefined;
+      const turn = number % 32 === 0 || end - offset > 1024 ? slice.yieldIfDue() : undefined;
       if (turn) await turn;
       offset = end + 1;
     }

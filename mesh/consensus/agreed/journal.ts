@@ -82,7 +82,7 @@ export class Journal {
         if (!isLast && text.length < WRITE_LENGTH) continue;
         this.#write(text);
         text = "";
-        if (!isLast) await slice.breathe();
+        if (!isLast) await slice.yieldIfDue();
       }
       if (!canWait) await file.sync();
     } catch (thrown) {
@@ -138,7 +138,7 @@ async function parse(bytes: Buffer, start: number) {
       end = stop + 1;
       count = entries.length;
     }
-    await slice.breathe();
+    await slice.yieldIfDue();
   }
   // The first write is never cut short: it is on disk before the file gets its name.
   return {

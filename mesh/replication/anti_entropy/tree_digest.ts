@@ -28,13 +28,13 @@ export async function treeDigest({ index }: VolumeStore): Promise<TreeDigest> {
     for (let eid = 0;;) {
       const page = past.list(ino, seq, eid, NAMES_AT_ONCE);
       names.push(...page);
-      await slice.breathe();
+      await slice.yieldIfDue();
       if (page.length < NAMES_AT_ONCE) break;
       eid = page[page.length - 1].eid;
     }
     hash.update(`${names.length}/`);
     for (const entry of names.sort((a, b) => a.name < b.name ? -1 : 1)) {
-      await slice.breathe();
+      await slice.yieldIfDue();
       text(entry.name);
       if (file(entry.ino)) await directory(entry.ino);
     }

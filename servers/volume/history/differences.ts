@@ -58,7 +58,7 @@ export function withDifferences<N extends object, H>(
     const steps = differences(index.past, index.changes, { from: a, to: b });
     for (;;) {
       const step = steps.next();
-      await slice.breathe();
+      await slice.yieldIfDue();
       if (step.done) {
         return new Lines(new TextEncoder().encode(step.value.map((one) => `${escapeJson(one)}\n`).join("")));
       }

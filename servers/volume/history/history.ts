@@ -158,7 +158,7 @@ async function markAbsent(store: Tree["store"], versions: readonly FileVersion[]
     let isAbsent = false;
     for (let start = 0; content && start < size && !isAbsent; start += step) {
       isAbsent = store.lacks(content, start, start + step);
-      await slice.breathe();
+      await slice.yieldIfDue();
     }
     marked.push(isAbsent ? { ...one, isAbsent } : one);
   }

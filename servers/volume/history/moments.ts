@@ -125,7 +125,7 @@ export async function momentsNamed(
   const slice = new Slice();
   const moments: (Moment | null)[] = [];
   for (const state of states) {
-    await slice.breathe();
+    await slice.yieldIfDue();
     const { index } = store;
     const seq = index.past.recordNamed(state);
     const kept = seq === undefined ? undefined : index.past.keptUpTo(seq);
@@ -152,7 +152,7 @@ export function insideOf(names: readonly string[]): string {
 async function* keptAmong(store: VolumeStore, records: readonly number[]): AsyncGenerator<KeptRecord> {
   const slice = new Slice();
   for (const [i, seq] of records.entries()) {
-    await slice.breathe();
+    await slice.yieldIfDue();
     const { past, seq: last } = store.index;
     const kept = [seq, i === 0 ? last : records[i - 1] - 1].map((one) => past.lastKept(one))
       .find((one) => one !== undefined && one.seq >= seq);
@@ -188,7 +188,7 @@ async function changingRecords(
     }
     for (const child of inside) files.add(child);
     for (const record of changes.recordsOf(ino, max)) records.add(record);
-    await slice.breathe();
+    await slice.yieldIfDue();
   }
   return [...records].sort((a, b) => b - a);
 }

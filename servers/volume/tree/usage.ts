@@ -136,7 +136,7 @@ export class Usage {
     const unseen = new Set(charged.keys());
     const slice = new Slice();
     for (const { ino } of this.#tree.places.inodes()) this.#recount(ino);
-    for (let after = 0; this.#charged === charged; await slice.breathe()) {
+    for (let after = 0; this.#charged === charged; await slice.yieldIfDue()) {
       const rows = this.#tree.store.index.nodesAfter(after, PAGE);
       if (rows.length === 0) break;
       for (const row of rows) {
@@ -146,7 +146,7 @@ export class Usage {
     }
     for (const ino of unseen) {
       if (this.#charged === charged) this.#recount(ino);
-      await slice.breathe();
+      await slice.yieldIfDue();
     }
   }
 

@@ -126,7 +126,7 @@ async function* lackingSteps(
     signal.throwIfAborted();
     if (store.lacks(content!, at, at + STEP_BYTES)) yield at;
     else at = Math.max(at, nextData(store, content!, at) - STEP_BYTES);
-    await slice.breathe();
+    await slice.yieldIfDue();
   }
 }
 
@@ -160,7 +160,7 @@ async function* lackingBelow(
     for (const node of nodes) {
       if (isDirectory(node)) folders.push({ ino: node.ino, after: 0 });
       else if (node.content && store.lacks(node.content, 0, node.size)) lacking.push(node);
-      await slice.breathe();
+      await slice.yieldIfDue();
       signal.throwIfAborted();
     }
     yield lacking;

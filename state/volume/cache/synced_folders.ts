@@ -81,7 +81,7 @@ export class SyncedFolders {
         const path = `${directory.path}/${name}`;
         if (isDirectory(node)) left.push({ ino: node.ino, path, after: 0 });
         else if (lacks(node) && !await this.#have(path, node)) return false;
-        await slice.breathe();
+        await slice.yieldIfDue();
         if (this.#isClosed) return false;
       }
     }

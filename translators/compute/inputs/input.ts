@@ -115,7 +115,7 @@ async function closeAll(inputs: readonly Input[]): Promise<void> {
     try {
       input.close();
     } catch { /* Nothing was written, so nothing that could be lost is lost. */ }
-    const turn = slice.breathe();
+    const turn = slice.yieldIfDue();
     if (turn) await turn;
   }
 }
@@ -171,7 +171,7 @@ export type Readable = Pick<Input, "size" | "read">;
 export async function* piecesOf(from: Readable): AsyncGenerator<Uint8Array> {
   const buffer = new Uint8Array(Math.min(from.size, PIECE_BYTES));
   const slice = new Slice();
-  for (let at = 0; at < from.size; await slice.breathe()) {
+  for (let at = 0; at < from.size; await slice.yieldIfDue()) {
     const count = await from.read(at, buffer.subarray(0, from.size - at));
     if (count === 0) throw new NineError("EIO", `An input of ${from.size} bytes ended after ${at}`);
     at += count;
@@ -228,7 +228,7 @@ async function joined(inputs: readonly Input[]): Promise<Uint8Array | undefined>
     const part = await input.whole();
     if (!part) return undefined;
     parts.push(part);
-    const turn = slice.breathe();
+    const turn = slice.yieldIfDue();
     if (turn) await turn;
   }
   return concatenate(parts);

@@ -33,7 +33,7 @@ async function joinFiles(inputs: readonly Input[], endsLines: boolean): Promise<
       parts.push(LINE_END);
       offset += LINE_END.size;
     }
-    await slice.breathe();
+    await slice.yieldIfDue();
   }
   return { ...await concatenated(parts), env: [["LUX9_INPUTS", ranges.join(",")]] };
 }

@@ -52,7 +52,7 @@ export class JobOutput extends Output {
     for (const input of this.question.inputs) {
       const address = INPUT.parse(input);
       if (!address) asking.count();
-      await asking.breathe(call.signal);
+      await asking.yieldIfDue(call.signal);
       if (address && "stages" in address) {
         await new JobOutput(this.outputs, address, this).addTo(request, this.path);
       } else if (address) await this.#add(request, address);

@@ -58,7 +58,7 @@ export async function makeBatch(
     ) {
       const [name, claims] = entries[next++];
       if (claims.files.size === 0) continue;
-      await inputs.search.breathe();
+      await inputs.search.yieldIfDue();
       const result = await (await outputFor([...names, name], claims)).make(call, { withContents });
       isOverQuota ||= result.isOverQuota === true;
       const { contents = "", ...rest } = result;
@@ -86,7 +86,7 @@ async function commonOf(
   const further: Input[] = [];
   let bytesLeft = SHORT_BYTES;
   for (const { node, path } of locations) {
-    await search.breathe();
+    await search.yieldIfDue();
     const input =
       (await outputs.openStored({ node, path, call: search.call, start: true, pins: { bytesLeft }, peers }))!;
     try {

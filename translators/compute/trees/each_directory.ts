@@ -70,7 +70,7 @@ export class EachDirectory extends Output {
       if (files.size === 0 || dependents.has(`${path}/${output}`)) continue;
       const own = files.values().map(({ folder, name }) => folderOf(search.server, folder.node) + name);
       dependents.set(`${path}/${output}`, [...common, ...own]);
-      await search.breathe();
+      await search.yieldIfDue();
     }
     return found;
   }
@@ -111,7 +111,7 @@ export class EachDirectory extends Output {
       ) {
         if (bytes > ANSWER_BYTES_MAX) return { cached, hashes, next: index };
         if (files.size !== 1 || directory !== undefined) continue;
-        await search.breathe();
+        await search.yieldIfDue();
         const [{ folder, name }] = files.values();
         const location = await folder.file(name);
         const input = location && await knownInput(outputs, location.node, call);

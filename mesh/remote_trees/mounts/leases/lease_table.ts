@@ -154,7 +154,7 @@ export class LeaseTable {
       const lease = this.#leases.get(path);
       const isTooOld = grantedMs < oldestMs && this.#rechecked.size > RECHECKED.lasting;
       if (lease && (isTooOld || !await this.#isUnchanged(lease, owner))) this.revoke(path);
-      const turn = slice.breathe();
+      const turn = slice.yieldIfDue();
       if (turn) await turn;
     }
   }

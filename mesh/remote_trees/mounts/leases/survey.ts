@@ -181,7 +181,7 @@ export class Survey {
     const slice = new Slice();
     for (let at = 0; at < entries.length; at += DESCRIBED_AT_ONCE) {
       descriptions.push(...await Promise.all(entries.slice(at, at + DESCRIBED_AT_ONCE).map(describe)));
-      await slice.breathe();
+      await slice.yieldIfDue();
     }
     return descriptions;
   }

@@ -67,7 +67,7 @@ export class OwnHolding {
         unseen.files++;
         unseen.bytes += size;
       }
-      await slice.breathe();
+      await slice.yieldIfDue();
       // The store closes its view of the index when its Worker exits.
       if (this.#isClosed || this.#store.index !== index) break;
     }
@@ -89,7 +89,7 @@ export class OwnHolding {
           missing.files++;
           missing.bytes += size;
         }
-        await slice.breathe();
+        await slice.yieldIfDue();
         if (this.#isClosed) return;
       }
       if (rows.length < FILES_AT_ONCE) break;

@@ -74,7 +74,7 @@ export class SealedHeads {
         pad?.map((byte, at) => at < MARK_BYTES ? byte : byte ^ cipherKey[at - MARK_BYTES]) ??
           randomBytes(SLOT_BYTES),
       );
-      await slice.breathe();
+      await slice.yieldIfDue();
     }
     const body = Buffer.concat([head, sealed, ...slots.sort(Buffer.compare)]);
     return new Uint8Array(Buffer.concat([body, this.#signer.sign(Buffer.concat([this.#context, body]))]));

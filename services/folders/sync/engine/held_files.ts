@@ -74,7 +74,7 @@ export async function holdIgnored(pass: Pass, top: string, movedTo = top): Promi
       return await visit(end < 0 ? top : top.slice(0, end), rules, syncthing);
     }
     for (const name of names) {
-      await pass.breathe();
+      await pass.yieldIfDue();
       const path = childOf(dir, name);
       const isDirectory = disk.find(path)?.kind === "directory";
       const isIgnored = [rules, exclusions.patterns].some((one) =>

@@ -198,7 +198,7 @@ export async function* blocksOfFile(pass: Pass, path: string, entry: Entry): Asy
       const bytes = file.readBlock(block, entry.size, buffer);
       if (file.stat().stamp !== entry.stamp) throw changedMeanwhile(path);
       yield bytes;
-      await pass.breathe(bytes.length);
+      await pass.yieldIfDue(bytes.length);
     }
   } finally {
     spareBuffers[0] = buffer;

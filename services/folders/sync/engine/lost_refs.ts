@@ -53,7 +53,7 @@ export async function keepLostRefs(pass: Pass, name: Name): Promise<void> {
       ["EEXIST", "ESTALE", "ENAMETOOLONG", "EINVAL"],
       () => writeRef(pass, childOf(dir, kept.has(ref) ? ref + own.slice(PACKED.length) : ref), id),
     );
-    await pass.breathe();
+    await pass.yieldIfDue();
   }
 }
 

@@ -105,7 +105,7 @@ export class Pass {
   #cacheAllowance: number | "unknown" | "spent" = "unknown";
   #cacheFull: NineError | undefined;
   #commitDueMs = performance.now() + COMMIT_MS;
-  #breathedMs = performance.now();
+  #yieldedMs = performance.now();
 
   constructor(readonly options: PassOptions) {}
 
@@ -256,17 +256,17 @@ export class Pass {
   }
 
   /** Call between blocks of work. Other folders and inotify have their turn here. */
-  breathe(bytes = 0): Promise<void> | undefined {
+  yieldIfDue(bytes = 0): Promise<void> | undefined {
     this.options.signal.throwIfAborted();
     this.options.onStep(bytes);
-    if (performance.now() < this.#breathedMs + SLICE_MS) return undefined;
+    if (performance.now() < this.#yieldedMs + SLICE_MS) return undefined;
     killPoint();
-    return setImmediate().then(() => void (this.#breathedMs = performance.now()));
+    return setImmediate().then(() => void (this.#yieldedMs = performance.now()));
   }
 
   /** Call between names. Finishes the batches that are full. */
   async pace(): Promise<void> {
-    await this.breathe();
+    await this.yieldIfDue();
     if (
       this.#sends.length >= BATCH_FILES || this.#sendBytes >= BATCH_BYTES ||
       (this.#spool?.bytes ?? 0) + this.#chunkBytes >= SPOOL_BYTES

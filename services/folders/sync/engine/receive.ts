@@ -268,7 +268,7 @@ async function writeBlocks(
     if ((block + 1) % WRITEBACK_BLOCKS === 0) {
       file.startWriteback(start - (WRITEBACK_BLOCKS - 1) * BLOCK_BYTES, WRITEBACK_BLOCKS * BLOCK_BYTES);
     }
-    await pass.breathe(BLOCK_BYTES);
+    await pass.yieldIfDue(BLOCK_BYTES);
   }
   return { hashes, content };
 }

@@ -65,14 +65,14 @@ export function noteSigns(disk: Disk, index: BaseIndex): void {
 export async function fitToCopy(
   disk: Disk,
   index: BaseIndex,
-  breathe: () => Promise<void> | undefined,
+  yieldIfDue: () => Promise<void> | undefined,
 ): Promise<void> {
   const newer: string[] = [];
   let isCurrent = true;
   const dirs = [""];
   for (let dir = dirs.pop(); dir !== undefined; dir = dirs.pop()) {
     for (const [name] of index.children(dir)) {
-      await breathe();
+      await yieldIfDue();
       const path = childOf(dir, name);
       const found = attempt(() => disk.find(path));
       const base = index.get(path)!;

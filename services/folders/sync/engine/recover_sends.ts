@@ -13,7 +13,7 @@ export async function recoverSends(pass: Pass): Promise<void> {
       // A file that cannot be checked keeps its old base. EBADF: the volume is closed, so the next pass tries again.
       if (!(thrown instanceof NineError) || thrown.errno === Errno.EBADF) throw thrown;
     });
-    await pass.breathe();
+    await pass.yieldIfDue();
   }
   if (notes.length > 0) await pass.commit();
   removeSendNotes(index);

@@ -187,7 +187,7 @@ export async function treeHashes(pass: Pass, name: Name, seen: Seen): Promise<st
     hashes += same[block]
       ? before[block]
       : hashLike(before[block], block, (await treeBlock(pass, name, seen, block))[0], pass.options.keys.idOf);
-    await pass.breathe(BLOCK_BYTES);
+    await pass.yieldIfDue(BLOCK_BYTES);
   }
   return hashes;
 }

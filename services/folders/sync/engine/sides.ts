@@ -109,7 +109,7 @@ export class Sides {
     else if (verdict === "copy") {
       this.notice = COPIED_FOLDER;
       removeSendNotes(index);
-      await fitToCopy(disk, index, () => (signal.throwIfAborted(), onStep(), slice.breathe()));
+      await fitToCopy(disk, index, () => (signal.throwIfAborted(), onStep(), slice.yieldIfDue()));
     } else {
       throw new Missing(
         `${root} is not the folder that was synced: is its disk mounted? Nothing is deleted. ` +

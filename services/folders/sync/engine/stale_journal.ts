@@ -47,7 +47,7 @@ async function isCheckpoint(pass: Pass, { path, tree }: DatabaseFile, log: Datab
       const was = at < before.length ? before.subarray(at, at + pageBytes) : new Uint8Array(pageBytes);
       if (Buffer.compare(page, was) !== 0 && !frames.has(`${number} ${hashOf(page)}`)) return false;
     }
-    await pass.breathe();
+    await pass.yieldIfDue();
   }
   return true;
 }
@@ -69,7 +69,7 @@ async function readLog(
     for (const length = FRAME_HEADER_BYTES + pageBytes; rest.length >= length; rest = rest.subarray(length)) {
       frames.add(`${rest.readUInt32BE(0)} ${hashOf(rest.subarray(FRAME_HEADER_BYTES, length))}`);
     }
-    await pass.breathe();
+    await pass.yieldIfDue();
   }
   return { pageBytes, frames };
 }

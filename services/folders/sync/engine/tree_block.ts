@@ -53,7 +53,7 @@ export async function equalBlocks(
     const found = attempt(() => partial.readBlock(block, entry.size));
     if (!right || !found || Buffer.compare(right, found) !== 0) break;
     hashes.push(hashOf(right));
-    await pass.breathe(BLOCK_BYTES);
+    await pass.yieldIfDue(BLOCK_BYTES);
   }
   return hashes;
 }
@@ -65,7 +65,7 @@ export async function isInFolder(pass: Pass, path: string, entry: Entry): Promis
   for (let block = 0; block < blockCount(entry.size); block++) {
     const read = await ignoreErrno(["EIO"], treeBlock(pass, { path, folder: file.entry }, lacking, block));
     if (!read || Buffer.compare(read[0], file.readBlock(block, entry.size)) !== 0) return false;
-    await pass.breathe();
+    await pass.yieldIfDue();
   }
   return true;
 }

@@ -296,7 +296,7 @@ class Visit {
         pass.failed(path, thrown);
       }
     }
-    await pass.breathe();
+    await pass.yieldIfDue();
     if (ignoredToLookUp.length > 0) await this.#noteLeftovers(ignoredToLookUp);
     if (open.length === 0) return;
     const found = this.#listed ? [] : await tree.stat(dir, open.map(({ name }) => name));

@@ -93,7 +93,7 @@ export class ThinSide {
     for (const path of paths) {
       found.files.push(...this.#files.volume.thinRows().filesAt(root, path));
       if (this.filesBelow(root, path, 1).length > 0) found.directories.push(path);
-      await slice.breathe();
+      await slice.yieldIfDue();
     }
     return found;
   }

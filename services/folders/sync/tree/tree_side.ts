@@ -110,7 +110,7 @@ export class TreeSide {
             if (found) entries.set(name, this.#files.entryOf(found));
           }
         }
-        await slice.breathe();
+        await slice.yieldIfDue();
         page = await server.list!(held.node, handle, page.at(-1)!.cookie, LISTED_MAX, true, call);
       }
     } finally {
@@ -129,7 +129,7 @@ export class TreeSide {
     for (const name of names) {
       const found = await this.#files.find(held.node, this.#files.nameOf(dir, name));
       entries.push(found && this.#files.entryOf(found));
-      await slice.breathe();
+      await slice.yieldIfDue();
     }
     return entries;
   }
@@ -149,7 +149,7 @@ export class TreeSide {
         return this.#load(path, node, attr, fetches);
       };
       all.push(await this.#files.using(held.node, path, load).catch(failureOf));
-      await slice.breathe();
+      await slice.yieldIfDue();
     }
     for (const contents of Object.values(expected)) volume.thin.reads.expect(contents);
     return all;
@@ -276,7 +276,7 @@ export class TreeSide {
           results.push(failureOf(thrown));
           if (change.op === "put" && "part" in change.source) await this.dropPart(change.source.part);
         }
-        await slice.breathe();
+        await slice.yieldIfDue();
       }
     } finally {
       last?.held[Symbol.dispose]();
