@@ -358,7 +358,7 @@ export class Client implements AsyncDisposable {
     const done = this.#frames.duplex.absence ? this.#clunkUnlessSuspended(fid) : this.#clunk(fid);
     if (!signal || this.#flushMs === undefined) return done;
     done.catch(() => {});
-    return this.#patiently(done, signal, this.#flushMs);
+    return this.#waitWithTimeout(done, signal, this.#flushMs);
   }
 
   /** Resolves when the server is done with the page, if an abandoned request has it. */
@@ -396,7 +396,7 @@ export class Client implements AsyncDisposable {
     }
   }
 
-  async #patiently(done: Promise<void>, signal: AbortSignal, ms: number): Promise<void> {
+  async #waitWithTimeout(done: Promise<void>, signal: AbortSignal, ms: number): Promise<void> {
     let timer: ReturnType<typeof setTimeout> | undefined;
     const { promise: late, reject } = Promise.withResolvers<never>();
     const abort = () => timer = setTimeout(() => reject(unknownEnd("Tclunk", ms)), ms);

@@ -15,7 +15,7 @@ export { namesOf, pathOf, splitPath } from "./path.ts";
 export { type QueueMessage, QueueReader } from "./queue_reader.ts";
 export { pieces, readInto, type ReadOptions } from "./reading.ts";
 export { move, rename } from "./rename.ts";
-export { attemptFailed, type Away, connectionLost, patienceMs, SUCCESSOR_MS } from "./reconnect/away.ts";
+export { attemptFailed, type Away, connectionLost, remainingWaitMs, SUCCESSOR_MS } from "./reconnect/away.ts";
 export { reopening, type WasOpen, withLock } from "./reconnect/reopen.ts";
 export { decide, type Found, namesToLookAt, type Unanswered } from "./reconnect/unanswered.ts";
 export { untilAnswered } from "./reconnect/until_answered.ts";
@@ -38,3 +38,7 @@ export type {
   /** @deprecated Use `CopyLocation`. */
   CopyLocation as Place,
 } from "./copy/same.ts";
+export {
+  /** @deprecated Use `remainingWaitMs`. */
+  remainingWaitMs as patienceMs,
+} from "./reconnect/away.ts";

@@ -41,12 +41,12 @@ export class HeldLease {
 
   /**
    * `code` is how a job ended. Without one a claim is given back. For a node that does not answer the end is left in its home.
-   * Where that cannot be done, it is tried again for `patienceMs`. Says what is not recorded, and never throws.
+   * Where that cannot be done, it is tried again for `timeoutMs`. Says what is not recorded, and never throws.
    */
-  async release(patienceMs: number, code?: number): Promise<void> {
+  async release(timeoutMs: number, code?: number): Promise<void> {
     this.#stop.abort();
     const end = { ...this.lease, code };
-    const endMs = uptimeMs() + patienceMs;
+    const endMs = uptimeMs() + timeoutMs;
     const what = `The end of ${end.name.replace(/^once\//, "job ").replace(/^lock\//, "lock ")}`;
     for (let isFirst = true;; isFirst = false) {
       try {

@@ -10,7 +10,7 @@ import { uptimeMs } from "../held_command/mod.ts";
 
 /** A command starts only before this part of the ttl has passed. */
 const START_AGE = 1 / 3;
-/** However short the patience is, the voters get this long to grant a free lock. `--nonblock` waits for their answer. */
+/** However short the timeout is, the voters get this long to grant a free lock. `--nonblock` waits for their answer. */
 const FIRST_ANSWER_MS = 3000;
 const LOOK_MS = 50;
 const RETRY_MS = 1000;
@@ -30,14 +30,14 @@ export class LockWaiter {
   lastHolder: string | undefined;
   #hasWarned = false;
 
-  constructor(readonly connectOptions: ConnectOptions, readonly lock: string, readonly patienceMs: number) {
+  constructor(readonly connectOptions: ConnectOptions, readonly lock: string, readonly timeoutMs: number) {
     this.#name = `lock/${lock}`;
-    this.#endMs = uptimeMs() + patienceMs;
+    this.#endMs = uptimeMs() + timeoutMs;
   }
 
-  /** Undefined when the patience has run out. Resolves only after `ready`, with a lease that is fresh then. */
+  /** Undefined when the timeout has run out. Resolves only after `ready`, with a lease that is fresh then. */
   async take(ttlMs: number, ready: Promise<unknown>): Promise<Taken | undefined> {
-    const firstMs = this.patienceMs === 0 ? Infinity : Math.max(this.#leftMs, FIRST_ANSWER_MS);
+    const firstMs = this.timeoutMs === 0 ? Infinity : Math.max(this.#leftMs, FIRST_ANSWER_MS);
     for (let withinMs = firstMs; withinMs > 0; withinMs = this.#leftMs) {
       const sentMs = uptimeMs();
       try {
@@ -54,7 +54,7 @@ export class LockWaiter {
           throw new Error(`The voters answer too slowly for this --ttl: ${held.trouble}`);
         }
         this.#heldBy(lease);
-        // The holder has left since. That is worth one more request, even without patience.
+        // The holder has left since. That is worth one more request, even with no time left.
         if (!lease && this.#leftMs <= 0) return await this.take(ttlMs, ready);
       } catch (thrown) {
         await this.#bear(thrown);
@@ -63,7 +63,7 @@ export class LockWaiter {
     }
   }
 
-  /** "renewed" if the holder shows that it is alive, undefined when the patience has run out. */
+  /** "renewed" if the holder shows that it is alive, undefined when the timeout has run out. */
   async outlast({ fence, renewal }: LeaseStatus): Promise<"gone" | "renewed" | undefined> {
     while (this.#leftMs > 0) {
       try {
@@ -112,7 +112,7 @@ export class LockWaiter {
   }
 
   async #bear(thrown: unknown): Promise<void> {
-    if (this.patienceMs === 0 || !isPassing(thrown)) throw thrown;
+    if (this.timeoutMs === 0 || !isPassing(thrown)) throw thrown;
     if (thrown instanceof Unanswered && this.#leftMs <= LOOK_MS && this.obstacle) return;
     this.obstacle = reasonOf(thrown);
     if (this.#leftMs <= 0) return;

@@ -69,10 +69,10 @@ export class OpenBorrow {
   }
 
   /** Gives the borrow back. Returns whether the node confirms that it has held until now. */
-  async release(patienceMs: number): Promise<boolean> {
+  async release(timeoutMs: number): Promise<boolean> {
     this.#stop.abort();
     const released = this.#write("release").then(() => true, () => false);
-    return await Promise.race([released, sleep(patienceMs, false)]);
+    return await Promise.race([released, sleep(timeoutMs, false)]);
   }
 
   async #write(line: string): Promise<void> {

@@ -23,7 +23,7 @@ import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { localOption } from "../volumes/local_globs.ts";
 import { announceLosses } from "../../services/jobs/announce_losses.ts";
-import { onDemandAdvice, PATIENCE_MS, pausedError, watch } from "../../services/jobs/sharing/arrival.ts";
+import { EXPLAIN_AFTER_MS, onDemandAdvice, pausedError, watch } from "../../services/jobs/sharing/arrival.ts";
 import { subscribeOn, type SubscribeOptions } from "../../services/jobs/sharing/subscribe.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
@@ -128,7 +128,7 @@ async function switchContents(tree: Tree, volume: string, contents: string, { ye
     if (now !== left || copies.some(({ state }) => state === "exchanging")) movedMs = performance.now();
     progress.tell(`${left = now} to fetch`);
     const isOffered = copies.some((copy) => copy.state !== "away" && !copy.missing?.files);
-    if (performance.now() < movedMs + (isOffered ? OFFERED_MS : PATIENCE_MS)) return undefined;
+    if (performance.now() < movedMs + (isOffered ? OFFERED_MS : EXPLAIN_AFTER_MS)) return undefined;
     throw new Exit(
       "failed",
       `The contents of ${left} have not come yet. The node goes on asking: see lux9 mesh status`,

@@ -11,7 +11,7 @@ import {
   lockWhenFree,
   Outage,
   outlastOutage,
-  patientReader,
+  retryingReader,
   type VaultStore,
 } from "../../services/vaults/store/mod.ts";
 import { homeOf } from "../home.ts";
@@ -142,7 +142,7 @@ export async function openVolumes(
       const store = await open();
       await outlastOutage(() => lockWhenFree(store, folder, mode, signal), signal, onOutage);
       const points = stack.use(
-        await RestorePoints.open(patientReader(store, signal, onOutage), paperKey, scratch),
+        await RestorePoints.open(retryingReader(store, signal, onOutage), paperKey, scratch),
       );
       if (points && [undefined, folder, points.head.name].includes(volume)) chosen.push({ folder, points });
       else store.close();

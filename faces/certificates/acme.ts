@@ -61,7 +61,7 @@ export async function orderCertificate(
 ): Promise<CertifiedKey> {
   const signal = AbortSignal.timeout(ORDER_MS_MAX);
   const init = { signal, client };
-  const listed = await patiently(directory, () => request(directory, init));
+  const listed = await withRetries(directory, () => request(directory, init));
   const { newNonce, newAccount, newOrder } = JSON.parse(listed.text);
   const account = new Account(accountKey, newNonce, init);
   const contact = email === undefined ? [] : [`mailto:${email}`];
@@ -103,9 +103,9 @@ class Account {
   async post(url: string, payload?: object): Promise<Answer & { location: string }> {
     const { init, newNonce } = this;
     const headers = { "content-type": "application/jose+json" };
-    const answer = await patiently(url, async () => {
+    const answer = await withRetries(url, async () => {
       for (let tries = 1;; tries++) {
-        this.#nonce ??= (await patiently(newNonce, () => request(newNonce, { ...init, method: "HEAD" })))
+        this.#nonce ??= (await withRetries(newNonce, () => request(newNonce, { ...init, method: "HEAD" })))
           .headers.get("replay-nonce");
         const answer = await request(url, {
           ...init,
@@ -157,7 +157,7 @@ class Account {
 }
 
 /** Retries a request while the authority says that it is busy (6.6). Throws any other refusal. */
-async function patiently(url: string, send: () => Promise<Answer>): Promise<Answer> {
+async function withRetries(url: string, send: () => Promise<Answer>): Promise<Answer> {
   for (let tries = 1;; tries++) {
     const answer = await send();
     const { status, retryAfterMs } = answer;

@@ -2,7 +2,7 @@ import { concatenate } from "../../lib/concatenate.ts";
 import { HttpError } from "./errors.ts";
 
 /** How long a client may keep the node waiting. */
-export const PATIENCE_MS = Number(Deno.env.get("LUX9_HTTP_PATIENCE_MS")) || 60_000;
+export const CLIENT_TIMEOUT_MS = Number(Deno.env.get("LUX9_HTTP_PATIENCE_MS")) || 60_000;
 /** The least that a body must deliver in that time. */
 const PROGRESS_BYTES_MIN = 1024;
 /** Just below what a 9P connection of the node holds without asking its budget. */
@@ -35,7 +35,7 @@ export async function* bodyOf(
     if (bytes < bytesDue) waiting?.(tooSlow());
     // Time in which the node did not read is not the client's fault.
     bytesDue = bytes + (waiting ? PROGRESS_BYTES_MIN : 0);
-  }, PATIENCE_MS);
+  }, CLIENT_TIMEOUT_MS);
   const abort = () => waiting?.(signal.reason);
   signal.addEventListener("abort", abort);
   try {
@@ -88,7 +88,7 @@ function tooSlow(): HttpError {
   return new HttpError(
     408,
     "ETIMEDOUT",
-    `Less than ${PROGRESS_BYTES_MIN} bytes of the body came in ${PATIENCE_MS / 1000} s`,
+    `Less than ${PROGRESS_BYTES_MIN} bytes of the body came in ${CLIENT_TIMEOUT_MS / 1000} s`,
     { connection: "close" },
   );
 }

@@ -4,7 +4,7 @@
  * @module
  */
 export { withoutBase } from "./base.ts";
-export { bodyOf, PATIENCE_MS, readBody } from "./body.ts";
+export { bodyOf, CLIENT_TIMEOUT_MS, readBody } from "./body.ts";
 export { Callers } from "./callers.ts";
 export { conditionOf } from "./conditions.ts";
 export { errorResponse, HttpError, logFault, statusOf } from "./errors.ts";

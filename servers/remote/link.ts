@@ -13,8 +13,8 @@ import {
   formatAddress,
   isLost,
   NineError,
-  patienceMs,
   reasonOf,
+  remainingWaitMs,
   type RemoteFile,
   SUCCESSOR_MS,
   Tree,
@@ -238,7 +238,7 @@ export class Link implements AsyncDisposable {
     if (!life && !this.#away && this.#options.onDemand) return this.#wake(signal, waitMs);
     if (!this.#away) this.#lose(life?.client.end?.message ?? "there was no connection yet");
     if (this.#away!.hasSuccessor && this.#options.waitMs === undefined && waitMs > 0) waitMs = SUCCESSOR_MS;
-    const ms = this.#connect ? patienceMs(this.#away!, performance.now(), waitMs) : 0;
+    const ms = this.#connect ? remainingWaitMs(this.#away!, performance.now(), waitMs) : 0;
     if (ms === 0) throw this.absent();
     return this.#within(ms, signal);
   }

@@ -1,5 +1,5 @@
 /** Bounds a listener's connections. Deno waits for the rest of a request for ever, and cannot be told to hang up. */
-import { PATIENCE_MS } from "../../faces/http/mod.ts";
+import { CLIENT_TIMEOUT_MS } from "../../faces/http/mod.ts";
 import {
   c,
   endpointOf,
@@ -12,7 +12,7 @@ import {
 
 /** The limit for each token, and for all connections without one together. */
 const CONNECTIONS_MAX = Math.min(512, c.getdtablesize() >> 2);
-const SWEEP_MS = PATIENCE_MS / 4;
+const SWEEP_MS = CLIENT_TIMEOUT_MS / 4;
 
 interface Connection {
   readonly fd: number;
@@ -54,7 +54,7 @@ export class Connections {
       // A token keeps its running transfers. Among strangers, the newest may be about to sign in.
       tokenId
         ? group.slice(0, -CONNECTIONS_MAX)
-        : group.filter(({ sinceMs }, i) => i >= CONNECTIONS_MAX || nowMs - sinceMs > PATIENCE_MS)
+        : group.filter(({ sinceMs }, i) => i >= CONNECTIONS_MAX || nowMs - sinceMs > CLIENT_TIMEOUT_MS)
     );
     for (const { fd } of surplus) c.shutdown(fd, SHUT_RDWR);
     this.#unswept = 0;

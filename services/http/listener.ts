@@ -1,4 +1,4 @@
-import { errorResponse, type Gate, logFault, PATIENCE_MS, type Site } from "../../faces/http/mod.ts";
+import { CLIENT_TIMEOUT_MS, errorResponse, type Gate, logFault, type Site } from "../../faces/http/mod.ts";
 import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { CertificateSource } from "./certificates/mod.ts";
 import type { HttpListen } from "../../node/config/mod.ts";
@@ -223,7 +223,7 @@ export class Listener implements Site {
     this.#socket?.close();
     this.#socket = undefined;
     for (let tries = 1; !this.#socket && !this.waiting; tries++) {
-      await pause(backOffMs({ firstMs: RETRY_MS, lastMs: PATIENCE_MS }, tries));
+      await pause(backOffMs({ firstMs: RETRY_MS, lastMs: CLIENT_TIMEOUT_MS }, tries));
       if (this.#isClosed) return;
       try {
         await this.#listenOrWait();
@@ -235,7 +235,7 @@ export class Listener implements Site {
 
   async #keepRenewing(source: CertificateSource, onError: OnError): Promise<void> {
     // The first certificate may have been an old one.
-    for (let ms = 0; !this.#isClosed; ms = Math.min(this.#lastError ? ASK_MS : Infinity, PATIENCE_MS)) {
+    for (let ms = 0; !this.#isClosed; ms = Math.min(this.#lastError ? ASK_MS : Infinity, CLIENT_TIMEOUT_MS)) {
       await pause(ms);
       await this.#renew(source, onError);
     }

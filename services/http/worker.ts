@@ -2,7 +2,7 @@
 import { errnoOf, reasonOf, Tree } from "../../9p/mod.ts";
 import { type Grant, SetupRights, Tokens } from "../../faces/access/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
-import { Callers, Gate, logFault, PartNotes, PATIENCE_MS } from "../../faces/http/mod.ts";
+import { Callers, CLIENT_TIMEOUT_MS, Gate, logFault, PartNotes } from "../../faces/http/mod.ts";
 import { supervised } from "../../lib/supervisor/mod.ts";
 import { delegatedUname, hasUser, loadUsers } from "../../node/users/mod.ts";
 import { within } from "../../lib/async/pause.ts";
@@ -67,7 +67,7 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
     const authority = await authorityIn(folder);
     return authority && fingerprintOf(authority.cert);
   }
-  const sweep = (): Promise<void> => parts.sweep(connect).finally(() => setTimeout(sweep, PATIENCE_MS));
+  const sweep = (): Promise<void> => parts.sweep(connect).finally(() => setTimeout(sweep, CLIENT_TIMEOUT_MS));
   sweep();
   const callers = new Callers(new Tokens(folder), owner.name, connect, isUser);
   const visitors = new Callers(new Tokens(folder, "links"), owner.name, connect, isUser);

@@ -30,12 +30,12 @@ export async function* askPieces(
   question: Question,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const patience = () => AbortSignal.any([signal, AbortSignal.timeout(SILENCE_MS_MAX)]);
-  const stream = new FrameStream(await mesh.connect(key, "translators", patience()), FRAME_BYTES_MAX);
+  const timeout = () => AbortSignal.any([signal, AbortSignal.timeout(SILENCE_MS_MAX)]);
+  const stream = new FrameStream(await mesh.connect(key, "translators", timeout()), FRAME_BYTES_MAX);
   try {
     await stream.send(FRAME.question, jsonBytes(question));
     for (;;) {
-      const { kind, payload } = await stream.next(patience());
+      const { kind, payload } = await stream.next(timeout());
       if (kind === FRAME.missing) {
         throw new NineError("ENOENT", `${mesh.nameOf(key)} has not published this file`);
       }

@@ -13,7 +13,7 @@ import {
   lockWhenFree,
   Outage,
   outlastOutage,
-  patientReader,
+  retryingReader,
   type VaultStore,
 } from "./store/mod.ts";
 import { connect, nameOf, type VaultLocation, vaultsThere } from "./locations.ts";
@@ -301,7 +301,7 @@ export class Restores {
         ...boundedWork && { isOnDemand: true },
       };
       return runJob("restore", job, {
-        store: patientReader(store, signal, (reason) => this.outage = reason),
+        store: retryingReader(store, signal, (reason) => this.outage = reason),
         signal,
         spare: this.host.spare,
         onBytes: (bytes) => this.bytes = (this.bytes ?? 0) + bytes,

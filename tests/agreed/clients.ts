@@ -4,7 +4,7 @@ import type { Operation } from "./history.ts";
 import type { SimulatedNode, World } from "./world.ts";
 
 const TTL_MS = 1000;
-const PATIENCE_MS = 3000;
+const TIMEOUT_MS = 3000;
 /** Longer than any schedule. */
 export const KEEP_MS = 86_400_000;
 const FILE = { kind: "write", path: "file", mode: 0o644, time: 0 } as const;
@@ -95,7 +95,7 @@ export class Clients {
       if (!refusal) onDone?.(operation, ledger, change.id);
     });
     if (!isConditional(change)) return;
-    world.after(PATIENCE_MS, () => {
+    world.after(TIMEOUT_MS, () => {
       if (isWaiting && node.replica === replica) node.act(() => replica.withdraw(change));
       isWaiting = false;
     });

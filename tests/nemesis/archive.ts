@@ -17,7 +17,7 @@ const SIZES = [30_000, 700_000, 2e6, 3e6];
 const WORDS = 30;
 const WORK = { save: 10, read: 6, purge: 1, sync: 1, killWorker: 1 };
 /** A writer may wait for the bucket until the round ends, so it hangs up. */
-const PATIENCE_MS = 15_000;
+const TIMEOUT_MS = 15_000;
 
 export class Archive {
   /** The digests that each file may have: the acknowledged one, and those of saves that failed since. */
@@ -69,7 +69,7 @@ export class Archive {
       killWorker: () => tree.writeFile("/proc/state-archive/ctl", "kill"),
     };
     return `${kind} ${name} ${word} ${size}: ${
-      await within(PATIENCE_MS, acts[kind]().then(() => "done", reasonOf)) ?? "given up"
+      await within(TIMEOUT_MS, acts[kind]().then(() => "done", reasonOf)) ?? "given up"
     }`;
   }
 

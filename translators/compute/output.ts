@@ -214,12 +214,12 @@ export abstract class Output {
   }
 
   async #look(call: RequestContext): Promise<Look> {
-    const { patience, attempts } = this.outputs;
+    const { waitBudget, attempts } = this.outputs;
     let evaluation: Evaluation | undefined;
     try {
       evaluation = await this.evaluate(call, false);
       if (evaluation) evaluation.release();
-      else if (patience.isLeft) {
+      else if (waitBudget.isLeft) {
         const attempt = attempts.begin(async (signal) => {
           evaluation = (await this.ask((asking) => {
             asking.shared.isForListing = true;
@@ -231,7 +231,7 @@ export abstract class Output {
             evaluation.release();
           }
         });
-        await patience.wait(attempt.ended);
+        await waitBudget.wait(attempt.ended);
         attempt.leave();
       }
     } catch { /* Why is told to who opens it. */ }

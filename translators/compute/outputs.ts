@@ -16,8 +16,8 @@ import { Dependents } from "./dependents.ts";
 import { type Input, textInput } from "./inputs/input.ts";
 import { HashJobs } from "./inputs/hash_jobs.ts";
 import type { Output, Request } from "./output.ts";
-import { Patience } from "./patience.ts";
-import { PatientWait } from "./patient_wait.ts";
+import { WaitBudget } from "./wait_budget.ts";
+import { SharedTimeout } from "./shared_timeout.ts";
 import { InputOutput, PathOutput } from "./pipeline_output.ts";
 import { RecipeOutput } from "./recipe_output.ts";
 import { HashCache } from "./inputs/hash_cache.ts";
@@ -72,10 +72,10 @@ export class Outputs {
   readonly copies = new PublishedCopies();
   readonly jobs = new HashJobs();
   /** Waits for up to 100 ms at once and half a second in a row, and a tenth of the time in the long run. */
-  readonly patience = new Patience(500, 100, 0.1);
+  readonly waitBudget = new WaitBudget(500, 100, 0.1);
   readonly attempts = new Attempts();
   /** How long an open waits for the size, so that a quickly computed file behaves like an ordinary one. */
-  readonly opening = new PatientWait(50);
+  readonly opening = new SharedTimeout(50);
   /** Recipes by the hash of their text. An error names the path, so its key includes the path too. */
   readonly #parsed = new Map<string, { recipe: Recipe | NineError; bytes: number }>();
   #parsedBytes = 0;

@@ -12,7 +12,7 @@ const FOLDER = new URL("./testdata/hostile/", import.meta.url);
 /** Of a run that is to be late, ms. */
 const WALL_MS = 150;
 /** Of all others: a machine may be busy, and collecting garbage all the time (LUX9_GC=1) is slow. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 /** How much later than that it may be over, ms: a machine may be busy. */
 const LATE_MS = 2000;
 
@@ -37,7 +37,7 @@ engineTest({
     for (const name of files) {
       await t.step(name, async () => {
         const { module, reason, says, limits } = read(name);
-        const wallMs = reason === "deadline" ? WALL_MS : PATIENCE_MS;
+        const wallMs = reason === "deadline" ? WALL_MS : TIMEOUT_MS;
         for (isInWorker of [false, true]) {
           const { wallUs, failure, output } = await run(module, { wallMs, ...limits });
           assert.equal(failure?.reason, reason, failure?.error.message);
@@ -50,7 +50,7 @@ engineTest({
     }
     await t.step("bad pointers to every function", async () => {
       for (const value of [-1, 0x7fffffff, -65536, 131071]) {
-        const { failure } = await run(callsOfAll(value), { wallMs: PATIENCE_MS });
+        const { failure } = await run(callsOfAll(value), { wallMs: TIMEOUT_MS });
         assert.equal(failure, undefined, failure?.error.message);
       }
       await stillRuns();

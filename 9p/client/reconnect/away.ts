@@ -33,6 +33,6 @@ export function attemptFailed(away: Away, reason: string, nowMs: number, random:
 }
 
 /** How long a request that may take `waitMs` from the loss on still waits for the other side, ms. 0: it fails now. */
-export function patienceMs({ sinceMs }: Away, nowMs: number, waitMs: number): number {
+export function remainingWaitMs({ sinceMs }: Away, nowMs: number, waitMs: number): number {
   return Math.max(0, sinceMs + waitMs - nowMs);
 }

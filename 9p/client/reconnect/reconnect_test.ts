@@ -4,7 +4,7 @@ import { type Random, seeded } from "../../../state/disk/mod.ts";
 import { amount } from "../../../tests/support/amount.ts";
 import { O, Qt } from "../../qid.ts";
 import { ConnectionLost } from "../connection_lost.ts";
-import { attemptFailed, connectionLost, patienceMs } from "./away.ts";
+import { attemptFailed, connectionLost, remainingWaitMs } from "./away.ts";
 import { reopening, withLock } from "./reopen.ts";
 import type { Unanswered } from "./unanswered.ts";
 import { untilAnswered } from "./until_answered.ts";
@@ -139,7 +139,7 @@ Deno.test("attempts to connect come less and less often, and requests wait from 
   }
   assert.deepEqual(pauses, [100, 200, 400, 800, 1600, 3200, 6400, 10_000, 10_000, 10_000]);
   assert.equal(attemptFailed(connectionLost("", 0), "", 0, 0).nextMs, 50);
-  assert.deepEqual([0, 1500, 2500].map((ms) => patienceMs(away, 1000 + ms, 2000)), [2000, 500, 0]);
+  assert.deepEqual([0, 1500, 2500].map((ms) => remainingWaitMs(away, 1000 + ms, 2000)), [2000, 500, 0]);
 });
 
 Deno.test("an open file comes back as it was opened, with its locks, and a stream does not", () => {

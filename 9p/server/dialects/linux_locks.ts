@@ -115,15 +115,15 @@ async function lockElsewhere(
   waits: boolean,
   request: Request,
 ): Promise<void> {
-  const isPatient = waits && session.lockWaits < WAITING_MAX;
-  if (isPatient) {
+  const mayWait = waits && session.lockWaits < WAITING_MAX;
+  if (mayWait) {
     session.lockWaits++;
     request.onDone(() => session.lockWaits--);
   }
-  const wanted = { ...requestOf(session, message), waits: isPatient };
+  const wanted = { ...requestOf(session, message), waits: mayWait };
   const until = performance.now() + session.engine.lockWaitMs;
   while (!await locks.lock(wanted, request)) {
-    if (!isPatient || performance.now() >= until) {
+    if (!mayWait || performance.now() >= until) {
       return request.reply("Rlock", { status: LockStatus.BLOCKED });
     }
     await new Promise((wake) => setTimeout(wake, POLL_MS));

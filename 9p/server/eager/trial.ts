@@ -5,8 +5,8 @@ const SILENCE_MS = 20;
 /** Polling is kept where turns are as many times faster with it. */
 const GAIN_MIN = 1.1;
 /** Epochs until the other way is tried again; more after every trial that failed. */
-const PATIENCE_MIN = 8;
-const PATIENCE_MAX = 256;
+const RETRY_EPOCHS_MIN = 8;
+const RETRY_EPOCHS_MAX = 256;
 
 /**
  * Finds out whether turns are faster with polling, by trying both in turn. They are not when the processor is
@@ -19,7 +19,7 @@ export class Trial {
   /** Bytes of requests per ms in the epoch before the trial. */
   #before = 0;
   #left = 1;
-  #patience = PATIENCE_MIN;
+  #retryEpochs = RETRY_EPOCHS_MIN;
   #since = -Infinity;
   #lastAt = -Infinity;
   #bytes = 0;
@@ -47,7 +47,7 @@ export class Trial {
   /** Another client: how often trials failed with the one before says nothing of it. */
   renew(now: number): void {
     this.restart(now);
-    this.#patience = PATIENCE_MIN;
+    this.#retryEpochs = RETRY_EPOCHS_MIN;
     this.#left = 1;
   }
 
@@ -65,8 +65,8 @@ export class Trial {
   #judge(rate: number): void {
     const isBetter = this.polls ? rate >= this.#before * GAIN_MIN : rate * GAIN_MIN > this.#before;
     if (!isBetter) this.polls = !this.polls;
-    this.#patience = isBetter ? PATIENCE_MIN : Math.min(this.#patience * 2, PATIENCE_MAX);
+    this.#retryEpochs = isBetter ? RETRY_EPOCHS_MIN : Math.min(this.#retryEpochs * 2, RETRY_EPOCHS_MAX);
     this.#isTrying = false;
-    this.#left = this.#patience;
+    this.#left = this.#retryEpochs;
   }
 }

@@ -2,7 +2,7 @@
 const CACHE = "lux9-app";
 /** Where the page is: `/`, or the path below which a proxy shows the node. */
 const ROOT = new URL("..", location.href).pathname;
-const PATIENCE_MS = 3000;
+const TIMEOUT_MS = 3000;
 const SILENT_MS = 30_000;
 /** Until then the node is not asked for the page's files. */
 let silentUntilMs = 0;
@@ -34,7 +34,7 @@ async function answer(event: WorkerEvent, path: string): Promise<Response> {
   // Away from home, a request to the node's address gets no answer at all, for minutes.
   const response = await Promise.race([
     fetch(event.request).catch(() => undefined),
-    new Promise<undefined>((wake) => setTimeout(wake, PATIENCE_MS)),
+    new Promise<undefined>((wake) => setTimeout(wake, TIMEOUT_MS)),
   ]);
   // A proxy answers for a node that is down.
   if (!response || response.status >= 502) {

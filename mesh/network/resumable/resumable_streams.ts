@@ -22,13 +22,13 @@ const SILENT_MS = 2500;
 /** The member's other streams vouch for a silent one for so many times as long. */
 const VOUCHED_TIMES = 4;
 /** A minute without a network, and time to find the member again. */
-export const PATIENCE_MS = 100_000;
+export const RESUME_TIMEOUT_MS = 100_000;
 /** The kinds that are resumable, and the silence that ends each. A detached job waits for a laptop that is closed. */
-const KINDS = new Map([["9p", PATIENCE_MS], ["net", PATIENCE_MS], ["cpu", 7 * 24 * 3600_000], [
+const KINDS = new Map([["9p", RESUME_TIMEOUT_MS], ["net", RESUME_TIMEOUT_MS], ["cpu", 7 * 24 * 3600_000], [
   "sync",
   15_000,
 ]]);
-/** The patience after the other machine has closed the carrier for a process that died. A proxy's restart looks the same. */
+/** The timeout after the other machine has closed the carrier for a process that died. A proxy's restart looks the same. */
 const ORPHANED_MS = 1500;
 const REDIAL_MS_MAX = 30_000;
 /** For each member. */
@@ -42,7 +42,7 @@ interface Entry {
   readonly key: Key;
   readonly id: string;
   readonly stream: ResumableStream;
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
   isOrphaned: boolean;
   closedBeats: number;
   /** Beats until the next dial. */
@@ -134,8 +134,8 @@ export class ResumableStreams {
       if (stream.carrier && stream.silentBeats === 0) entry.isOrphaned = false;
       stream.beat();
       const silentMs = stream.silentBeats * BEAT_MS;
-      const isOver = silentMs > (entry.isOrphaned ? ORPHANED_MS : entry.patienceMs) ||
-        stream.isClosed && ++entry.closedBeats * BEAT_MS > PATIENCE_MS;
+      const isOver = silentMs > (entry.isOrphaned ? ORPHANED_MS : entry.timeoutMs) ||
+        stream.isClosed && ++entry.closedBeats * BEAT_MS > RESUME_TIMEOUT_MS;
       if (isOver) stream.destroy();
       entry.restBeats--;
       if (isOver || !isSilent(stream)) continue;
@@ -152,8 +152,8 @@ export class ResumableStreams {
 
   #add(key: Key, id: string, kind: Kind, isDialler: boolean, carrier: Duplex): ResumableStream {
     const stream = new ResumableStream(isDialler);
-    const patienceMs = KINDS.get(kind.split(" ")[0])!;
-    const entry: Entry = { key, id, stream, patienceMs, isOrphaned: false, closedBeats: 0, restBeats: 0 };
+    const timeoutMs = KINDS.get(kind.split(" ")[0])!;
+    const entry: Entry = { key, id, stream, timeoutMs, isOrphaned: false, closedBeats: 0, restBeats: 0 };
     this.#entries.add(entry);
     this.#beating ??= setInterval(() => this.beat(), BEAT_MS);
     stream.lost.subscribe((carrier: Partial<MemberStream>) => {

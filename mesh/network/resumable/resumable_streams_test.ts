@@ -4,7 +4,7 @@ import { type Duplex, NineError } from "../../../9p/mod.ts";
 import { duplexPair } from "../../../lib/io/duplex_pair.ts";
 import { readExactly } from "../tls/mod.ts";
 import { ResumableStream } from "./resumable_stream.ts";
-import { BEAT_MS, PATIENCE_MS, ResumableStreams } from "./resumable_streams.ts";
+import { BEAT_MS, ResumableStreams, RESUME_TIMEOUT_MS } from "./resumable_streams.ts";
 
 /** Two nodes, whose time the test advances. */
 class Pair implements Disposable {
@@ -60,12 +60,12 @@ Deno.test("a stream outlasts a minute's cut, and only a job's files a much longe
   const tree = await pair.open();
   const absences: boolean[] = [];
   tree.absence.subscribe((isAbsent) => absences.push(isAbsent));
-  await pair.pass(2 * PATIENCE_MS);
+  await pair.pass(2 * RESUME_TIMEOUT_MS);
   await pair.pass(60_000, true);
   await tree.write(Uint8Array.of(7));
   await pair.pass(5000);
   assert.deepEqual([absences, await readExactly(pair.served!, 1)], [[true, false], Uint8Array.of(7)]);
-  await pair.pass(PATIENCE_MS + 1000, true);
+  await pair.pass(RESUME_TIMEOUT_MS + 1000, true);
   assert.deepEqual([files.hasEnded, tree.hasEnded], [false, true]);
   pair.here.allow(new Set(["other"]));
   assert.ok(files.hasEnded, "a removed member's streams end at once");

@@ -10,7 +10,7 @@ export interface LeadOptions {
   /** The request to the peer, with the current heads, and the command for this node's Worker. */
   next(): { readonly open: PeerOpen; readonly wish: Partial<Wish> };
   /** When a session counts as stalled. */
-  readonly limits: Pick<ExchangePart, "silentMs" | "patienceMs">;
+  readonly limits: Pick<ExchangePart, "silentMs" | "stallTimeoutMs">;
   /** Whether this replica may take the peer's state. */
   readonly mayRejoin: boolean;
   /** Called after a state transfer in either direction, even a failed one. */

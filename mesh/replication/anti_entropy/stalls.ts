@@ -32,10 +32,10 @@ export class Stalls implements Disposable {
     this.#stallMs = options.stallMs ?? STALL_MS;
   }
 
-  limitsFor({ key }: PeerIdentity): Required<Pick<ExchangePart, "silentMs" | "patienceMs">> {
+  limitsFor({ key }: PeerIdentity): Required<Pick<ExchangePart, "silentMs" | "stallTimeoutMs">> {
     const stalls = this.#stalled.get(key)?.times ?? 0;
     const ms = backOffMs({ firstMs: this.#stallMs, lastMs: this.#stallMs * 2 ** DOUBLINGS_MAX }, stalls + 1);
-    return { silentMs: ms, patienceMs: ms };
+    return { silentMs: ms, stallTimeoutMs: ms };
   }
 
   /** Why this node closed the last connection to that peer. */

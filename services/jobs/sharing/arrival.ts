@@ -16,7 +16,7 @@ export const LOOK_MS = 100;
 const COUNTING_LOOK_MS = 1000;
 
 /** After so long a reason for waiting is printed, also where there is no terminal. */
-export const PATIENCE_MS = 5000;
+export const EXPLAIN_AFTER_MS = 5000;
 
 interface ArrivalOptions {
   readonly namesFirst?: boolean;
@@ -44,9 +44,9 @@ export function arrived(
     const isOpen = contents !== undefined;
     if (state === "whole" || namesFirst && isOpen) return here;
     // A copy that is here already is `arriving` while it is being opened.
-    if (isPaused && performance.now() > startMs + PATIENCE_MS) throw pausedError(volume);
+    if (isPaused && performance.now() > startMs + EXPLAIN_AFTER_MS) throw pausedError(volume);
     ui.progress.tell(reason === undefined ? pace.text(bytes, bytesAll) : visible(reason));
-    if (reason !== undefined && !told.has(reason) && performance.now() > startMs + PATIENCE_MS) {
+    if (reason !== undefined && !told.has(reason) && performance.now() > startMs + EXPLAIN_AFTER_MS) {
       told.add(reason);
       ui.note(`${visible(reason)}. The node goes on trying`);
     }

@@ -39,7 +39,7 @@ export async function outlastOutage<T>(
 }
 
 /** A store for a restore: its reads outlast outages, and it changes nothing. */
-export function patientReader(
+export function retryingReader(
   store: Pick<VaultStore, "list" | "get">,
   signal: AbortSignal,
   report: (reason: string | undefined) => void,

@@ -4,7 +4,7 @@ import { type Chunks, type Want, WANT_MAX } from "../protocol/messages.ts";
 import type { Piece, SyncStore } from "../protocol/sync_store.ts";
 
 /** With `SyncStore.nowMs`: the time after which the rest of the large contents is left to later sessions. */
-const PATIENCE_MS = 3000;
+const TIMEOUT_MS = 3000;
 const ASKED_MIN = 16;
 
 /** Fetches the missing chunks of some contents from the peer. */
@@ -25,7 +25,7 @@ export class Fetching {
     store: Pick<SyncStore, "hasChunk" | "piecesOf" | "putChunk" | "nowMs">,
     roots: readonly (Piece | undefined)[],
     mayWait: (root: Piece) => boolean = () => false,
-    readonly patienceMs: number = PATIENCE_MS,
+    readonly patienceMs: number = TIMEOUT_MS,
   ) {
     this.#mayWait = roots.flatMap((root, i) => root && mayWait(root) ? [i] : []);
     if (this.#mayWait.length > 0) this.#beganMs = store.nowMs?.();

@@ -10,7 +10,7 @@ export interface Limited {
 
 /**
  * Bounds how many state Workers run at once. A volume that waits for its turn loses nothing: its changes are in its log.
- * Busy Workers may be waiting for that volume, as in an exchange, so one more is let in whenever none has ended for `patienceMs`.
+ * Busy Workers may be waiting for that volume, as in an exchange, so one more is let in whenever none has ended for `timeoutMs`.
  */
 export class WorkerLimit {
   readonly #running = new Set<Limited>();
@@ -18,7 +18,7 @@ export class WorkerLimit {
   #timer: ReturnType<typeof setTimeout> | undefined;
   #movedMs = 0;
 
-  constructor(readonly most: number, readonly patienceMs: number) {}
+  constructor(readonly most: number, readonly timeoutMs: number) {}
 
   /** Waits for a free slot. Undefined if the Worker may start at once. */
   enter(worker: Limited): Promise<void> | undefined {
@@ -55,7 +55,7 @@ export class WorkerLimit {
     const [oldest] = [...this.#running].filter((worker) => worker.idleSinceMs() !== undefined)
       .sort((a, b) => a.idleSinceMs()! - b.idleSinceMs()!);
     oldest?.rest();
-    if (performance.now() - this.#movedMs >= this.patienceMs) this.#admit();
+    if (performance.now() - this.#movedMs >= this.timeoutMs) this.#admit();
     this.#timer = setTimeout(() => this.#look(), LOOK_MS);
   }
 }

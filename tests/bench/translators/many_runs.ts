@@ -9,7 +9,7 @@ import { openDescriptors } from "../../support/process.ts";
 const IN_FLIGHT = 8;
 const SAMPLES = 40;
 /** How long a reader waits for what never ends, ms. */
-const PATIENCE_MS = 20;
+const TIMEOUT_MS = 20;
 /** The modules that it needs, by name. */
 export const modules = (): Record<string, Uint8Array<ArrayBuffer>> => ({
   cat: command(CAT).bytes,
@@ -132,7 +132,7 @@ async function codeOf(tree: Tree, path: string): Promise<string> {
 /** Begins to read what never ends, and flushes the request. */
 async function giveUp(tree: Tree, path: string, wrong: (what: string) => void): Promise<void> {
   try {
-    await tree.readFile(path, 1000, AbortSignal.timeout(PATIENCE_MS));
+    await tree.readFile(path, 1000, AbortSignal.timeout(TIMEOUT_MS));
     wrong(`${path} ended`);
   } catch (thrown) {
     const { code, name } = thrown as { code?: string; name?: string };

@@ -24,7 +24,7 @@ const LOOK_MS = 250;
 /** How long a Worker may take to start, ms: a machine may be busy. */
 const START_MS_MAX = 60_000;
 /** A caller with no running job waits at most this long for other callers' runs. */
-const PATIENCE_MS = 500;
+const QUEUED_MS_MAX = 500;
 /** Workers beyond the usual ones, for callers who waited that long. */
 const EXTRA_MAX = 2;
 /** Idle time before an extra Worker exits. */
@@ -198,7 +198,7 @@ export class Pool {
     const { workersMax } = this.#options;
     if (this.busy < workersMax) return this.#queue.next(() => true);
     if (this.busy >= workersMax + EXTRA_MAX) return undefined;
-    const latest = performance.now() - PATIENCE_MS;
+    const latest = performance.now() - QUEUED_MS_MAX;
     return this.#queue.next(({ askedAt }, caller) => askedAt <= latest && !this.#isServed(caller));
   }
 

@@ -37,7 +37,7 @@ const WATCH_MS = 500;
 /** The interval of keep-alives. */
 const ALIVE_MS = 10_000;
 /** How long keep-alives alone can keep an exchange open. */
-const PATIENCE_MS = 10 * 60_000;
+const STALL_TIMEOUT_MS = 10 * 60_000;
 /** The rate at which a peer may open channels, and the size of a burst. */
 const OPENS_PER_SEC = 20;
 const OPENS_AT_ONCE = 100;
@@ -63,7 +63,7 @@ export interface ExchangePart {
   /** The time without a message after which the exchange is aborted; 60 s by default. */
   readonly silentMs?: number;
   /** How far the peer's keep-alives can extend `silentMs`; 10 min by default. */
-  readonly patienceMs?: number;
+  readonly stallTimeoutMs?: number;
 }
 
 interface Channel {
@@ -272,7 +272,7 @@ export class PeerConnection {
 
   async #carry(
     channel: number,
-    { wish, onBegun, onIdle, silentMs = SILENT_MS, patienceMs = PATIENCE_MS }: ExchangePart,
+    { wish, onBegun, onIdle, silentMs = SILENT_MS, stallTimeoutMs = STALL_TIMEOUT_MS }: ExchangePart,
     over: Promise<void>,
   ): Promise<Outcome> {
     const { link, store, has } = this.#options;
@@ -291,7 +291,7 @@ export class PeerConnection {
         movedMs = performance.now();
         await (await begun.catch(() => undefined))?.take(message);
       },
-      isAlive: () => void (aliveMs = Math.min(performance.now(), movedMs + patienceMs - silentMs)),
+      isAlive: () => void (aliveMs = Math.min(performance.now(), movedMs + stallTimeoutMs - silentMs)),
       closed: closed.resolve,
       over,
     });

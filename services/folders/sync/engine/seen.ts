@@ -37,7 +37,7 @@ export interface Seen extends Loaded {
 const PATCH_BLOCKS_MAX = 8;
 /** A file that a program has open is read when it has rested, or after a longer time anyway. */
 export const REST_MS = 2000;
-const PATIENCE_MS = 30_000;
+const WAIT_MS_MAX = 30_000;
 
 const encoder = new TextEncoder();
 
@@ -87,7 +87,7 @@ export async function seeLocal(
 /** Postpones `path` if a program has written this open file lately. */
 export function waitsForRest(pass: Pass, path: string, { mtime }: Entry): boolean {
   const ageMs = Date.now() - parseTime(mtime).sec * 1000;
-  const waits = Math.abs(ageMs) < REST_MS && pass.options.backlog.waitedMs(path) < PATIENCE_MS;
+  const waits = Math.abs(ageMs) < REST_MS && pass.options.backlog.waitedMs(path) < WAIT_MS_MAX;
   if (waits) waitForWriter(pass, path);
   return waits;
 }

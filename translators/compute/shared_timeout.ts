@@ -4,7 +4,7 @@ interface Waiting {
 }
 
 /** Waits for promises with a fixed timeout. They share one timer, which costs more than most waits take. */
-export class PatientWait {
+export class SharedTimeout {
   /** In the order of their ends, as all wait equally long. */
   readonly #waiting = new Set<Waiting>();
   #timer: ReturnType<typeof setTimeout> | undefined;

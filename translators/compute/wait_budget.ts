@@ -4,7 +4,7 @@ import { within } from "../../lib/async/pause.ts";
  * How long listings may wait for results: a share of the time that goes by, saved up to a bound. So `ls -l` shows the
  * lengths of what is quickly computed, and a folder of slow recipes is listed all the same.
  */
-export class Patience {
+export class WaitBudget {
   #leftMs: number;
   #at: number;
 
@@ -19,7 +19,7 @@ export class Patience {
     this.#at = now();
   }
 
-  /** Waits for a promise as long as there is patience; undefined where it ran out first. */
+  /** Waits for a promise as long as the budget lasts; undefined where it ran out first. */
   async wait<T>(promise: Promise<T>): Promise<T | undefined> {
     const start = this.#refill();
     const limitMs = Math.min(this.onceMsMax, this.#leftMs);

@@ -1,14 +1,14 @@
 import { ok, strictEqual } from "node:assert/strict";
-import { PatientWait } from "./patient_wait.ts";
+import { SharedTimeout } from "./shared_timeout.ts";
 import { sleep } from "../../tests/support/process.ts";
 
-Deno.test("PatientWait waits until the promise is settled, or the time is over", async () => {
-  const patient = new PatientWait(60);
+Deno.test("SharedTimeout waits until the promise is settled, or the time is over", async () => {
+  const timeout = new SharedTimeout(60);
   const never = new Promise(() => {});
   const ends: string[] = [];
   const begun = performance.now();
   const since = async (name: string, promise: Promise<unknown>) => {
-    await patient.wait(promise);
+    await timeout.wait(promise);
     ends.push(name);
     return performance.now() - begun;
   };
