@@ -2,7 +2,7 @@ import type { Attr, Entry, MaybePromise, Principal, Qid, RequestContext } from "
 import { pathOfText, plainAttr, Qt, S, VIEW_CTIME_NSEC } from "../../9p/mod.ts";
 
 /** A computed file's attributes. */
-export interface Look {
+export interface ComputedStat {
   /** Exact once it was evaluated for its present inputs; else 0, with version 0 (rule R20). */
   readonly size: number;
   readonly version: number;
@@ -15,7 +15,7 @@ export interface Look {
 
 /** An open computed file: all reads of it belong together, whatever becomes of its inputs. */
 export interface Opened {
-  look(): Look;
+  look(): ComputedStat;
   /** At once where the bytes are there. 0 at the end. */
   read(offset: number, into: Uint8Array, call: RequestContext): number | Promise<Uint8Array>;
   close(): void;
@@ -46,7 +46,7 @@ export type ComputedType = "file" | "directory" | "symlink";
 export type Members = (
   cookie: number,
   max: number,
-) => { name: string; type: ComputedType; cookie: number; look?: Look }[];
+) => { name: string; type: ComputedType; cookie: number; look?: ComputedStat }[];
 
 /** The output of a pipeline. Its modules and its recipe may change, so each walk asks what it is now. */
 export interface Resolvable {
@@ -64,7 +64,7 @@ export interface Computed {
   /** Of a link. */
   readlink?(call: RequestContext): MaybePromise<string>;
   /** Fails only for a member whose tree cannot be listed, or no longer has it. */
-  look(call: RequestContext): MaybePromise<Look>;
+  look(call: RequestContext): MaybePromise<ComputedStat>;
   open(call: RequestContext): MaybePromise<Opened>;
   /** How its contents come about, for people. */
   explain(call: RequestContext): Promise<unknown>;
@@ -87,22 +87,22 @@ const MODE_TYPES: Readonly<Record<number, number>> = {
 };
 
 /** Attributes of a computed file: read-only, with the owner and the readers of its source file. */
-export function computedAttr(qid: Qid, from: Attr, look: Look): Attr {
-  const { changedMs = (look.mtimeSec ?? from.mtimeSec) * 1000 } = look;
+export function computedAttr(qid: Qid, from: Attr, stat: ComputedStat): Attr {
+  const { changedMs = (stat.mtimeSec ?? from.mtimeSec) * 1000 } = stat;
   const mtimeSec = Math.floor(changedMs / 1000);
   const read = from.mode & 0o444;
-  const mode = modeType(qid) | read | (qid.type !== Qt.FILE || look.executable ? read >> 2 : 0);
+  const mode = modeType(qid) | read | (qid.type !== Qt.FILE || stat.executable ? read >> 2 : 0);
   return {
     ...plainAttr(qid, mode, from.uid as Principal, from.gid as Principal, mtimeSec),
     mtimeNsec: (changedMs - mtimeSec * 1000) * 1e6,
-    size: look.size,
-    blocks: Math.ceil(look.size / 512),
+    size: stat.size,
+    blocks: Math.ceil(stat.size / 512),
   };
 }
 
 /** The same below a source that its views can write. It has the source's writers, and a file its time in full, for editors. */
-export function viewAttr(qid: Qid, from: Attr, look: Look): Attr {
-  const attr = computedAttr(qid, from, { ...look, changedMs: undefined });
+export function viewAttr(qid: Qid, from: Attr, stat: ComputedStat): Attr {
+  const attr = computedAttr(qid, from, { ...stat, changedMs: undefined });
   if (qid.type !== Qt.FILE) return { ...attr, mode: attr.mode | from.mode & 0o222 };
   const mtimeNsec = attr.mtimeSec === from.mtimeSec ? from.mtimeNsec : 0;
   return { ...attr, mode: attr.mode | from.mode & 0o222, mtimeNsec, ctimeNsec: VIEW_CTIME_NSEC };
@@ -116,7 +116,7 @@ export function computedPath(from: Qid["path"], salt: string): number {
   return pathOfText(`${salt}\0${from}`) % 2 ** 52;
 }
 
-export function computedQid(path: number, { version }: Look, type: ComputedType = "file"): Qid {
+export function computedQid(path: number, { version }: ComputedStat, type: ComputedType = "file"): Qid {
   return { type: QID_TYPES[type], version, path };
 }
 
@@ -144,4 +144,4 @@ export class OpenDirectory {
   }
 }
 
-export const UNKNOWN: Look = { size: 0, version: 0, mtimeSec: undefined };
+export const UNKNOWN: ComputedStat = { size: 0, version: 0, mtimeSec: undefined };

@@ -23,7 +23,7 @@ import {
   computedAttr,
   computedPath,
   computedQid,
-  type Look,
+  type ComputedStat,
   OpenDirectory,
   type Opened,
   type Resolvable,
@@ -71,7 +71,7 @@ type MemberAction = "walk" | "read" | "compute";
 
 /** A recipe's output, or a member of it. It exists while the recipe does, unless a stored file has its name. */
 class OutputNode {
-  looked: Look = UNKNOWN;
+  looked: ComputedStat = UNKNOWN;
   children: Children<OutputNode> | undefined;
 
   constructor(
@@ -233,11 +233,11 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
 
   function getattr(node: OutputNode, handle: unknown, call: RequestContext): MaybePromise<Attr> {
     const opened = handle instanceof OpenDirectory ? undefined : handle as Opened | undefined;
-    return then(opened?.look() ?? node.computed.look(call), (look) => {
-      node.looked = look;
+    return then(opened?.look() ?? node.computed.look(call), (stat) => {
+      node.looked = stat;
       return then(
         inner.getattr(node.recipe, undefined, call),
-        (from) => computedAttr(qidOf(node), from, look),
+        (from) => computedAttr(qidOf(node), from, stat),
       );
     });
   }

@@ -23,9 +23,9 @@ import {
   computedAttr,
   computedPath,
   computedQid,
+  type ComputedStat,
   type Edited,
   JOB_NAME,
-  type Look,
   OpenDirectory,
   type Opened,
   type Pipe,
@@ -100,7 +100,7 @@ interface Node {
   children?: Children<Node>;
   /** Stable while the target exists. */
   readonly qidPath: number;
-  looked: Look;
+  looked: ComputedStat;
   /** The sessions whose last stat of this view gave 0 for an unknown length. */
   toldEmpty?: WeakSet<object>;
   /** The handles that are open for writing, each with its user's name and connection. */
@@ -271,13 +271,13 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
       }
       return then(
         opened && !(opened instanceof OpenDirectory) ? opened.look() : at.computed.look(call),
-        (look) => {
-          at.looked = look;
+        (stat) => {
+          at.looked = stat;
           if (call.session && at.target!.isWritable) {
-            if (!opened && look.version === 0) (at.toldEmpty ??= new WeakSet()).add(call.session);
+            if (!opened && stat.version === 0) (at.toldEmpty ??= new WeakSet()).add(call.session);
             else at.toldEmpty?.delete(call.session);
           }
-          return attrOf(at)(qid(at), from, look);
+          return attrOf(at)(qid(at), from, stat);
         },
       );
     });

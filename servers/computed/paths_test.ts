@@ -6,14 +6,14 @@ import { paths, type PathsOptions } from "./paths.ts";
 Deno.test("a view refuses an append at its unknown length, and takes other writes", async () => {
   const qid = ({ type = Qt.FILE }: { type?: number }) => ({ type, version: 1, path: 1 });
   const source = {};
-  let look = UNKNOWN;
+  let stat = UNKNOWN;
   const server = paths({
     files: { qid, walk: () => source, getattr: () => plainAttr(qid(source), S.IFREG | 0o644, "ann", "ann") },
     root: () => ({ type: Qt.DIR }),
     check() {},
     isBeyond: () => false,
     isWritable: () => true,
-    make: () => ({ resolve: () => ({ type: "file", look: () => look }) }),
+    make: () => ({ resolve: () => ({ type: "file", look: () => stat }) }),
     edit: (_place: unknown, flags: number) => ({
       look: () => ({ size: flags & O.TRUNC ? 0 : 5 }),
       write: () => 1,
@@ -37,6 +37,6 @@ Deno.test("a view refuses an append at its unknown length, and takes other write
   }
   await assert.rejects(write(0), /length was unknown/);
   assert.deepEqual([await write(O.APPEND), await write(O.TRUNC)], [1, 1]);
-  look = { ...UNKNOWN, size: 5, version: 1 };
+  stat = { ...UNKNOWN, size: 5, version: 1 };
   assert.equal(await write(0), 1);
 });

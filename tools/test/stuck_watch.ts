@@ -1,5 +1,5 @@
 /** A look at a running job. */
-export interface Look {
+export interface JobSample {
   /** Since it began. */
   readonly ms: number;
   /** Processor time of its processes that live, and of those that they waited for. */
@@ -24,7 +24,7 @@ export class StuckWatch {
   #last = { ms: 0, cpuMs: 0, ended: 0 };
 
   /** Why the job is stuck; undefined where it is not. */
-  look({ ms, cpuMs, output }: Look): string | undefined {
+  look({ ms, cpuMs, output }: JobSample): string | undefined {
     const ended = output.match(TEST_ENDED)?.length ?? 0;
     const hasWorked = cpuMs - this.#last.cpuMs > (ms - this.#last.ms) * IDLE_CPU_PART;
     if (ended > this.#last.ended || hasWorked) this.#movedMs = ms;

@@ -16,10 +16,10 @@ import type { Outputs } from "./outputs.ts";
 import { ModuleFailure } from "./runs/module_failure.ts";
 import type { Sources } from "./sources.ts";
 import { Blocked } from "../library/mod.ts";
-import { readsEverything } from "./cached_look.ts";
+import { readsEverything } from "./cached_stat.ts";
 
 /** A computed file's attributes. */
-export interface Look {
+export interface ComputedStat {
   /** Exact once it was evaluated for the present inputs; else 0, with version 0. */
   readonly size: number;
   readonly version: number;
@@ -33,14 +33,14 @@ export interface Look {
 export type Members = (
   cookie: number,
   max: number,
-) => { name: string; type: Member["type"]; cookie: number; look?: Look }[];
+) => { name: string; type: Member["type"]; cookie: number; look?: ComputedStat }[];
 
 /** Ends a search for inputs that would need a new listing, where only cached results are wanted. */
 export const NOT_LISTED = new NineError("EAGAIN", "The tree has not been listed yet");
 
 /** An open computed file: its inputs are pinned. */
 export interface Opened {
-  look(): Look;
+  look(): ComputedStat;
   read(offset: number, into: Uint8Array, call: RequestContext): number | Promise<Uint8Array>;
   close(): void;
 }
@@ -193,27 +193,27 @@ export abstract class Output {
   }
 
   /** The attributes for a listing: cached, or computed within a small time budget. Never fails. */
-  look(call: RequestContext): MaybePromise<Look> {
+  look(call: RequestContext): MaybePromise<ComputedStat> {
     // An evaluation that passes by has no use for the size, and might be this one's own.
     if (Asking.of(call)) return lookOf(undefined);
     const quick = recover(() => this.quickLook(call), () => undefined);
-    return then(then(quick, (look) => look ?? this.#look(call)), (look) => {
-      const dated = this.#dated(look);
+    return then(then(quick, (stat) => stat ?? this.#look(call)), (stat) => {
+      const dated = this.#dated(stat);
       return then(this.outputs.times.urgentSave, () => dated);
     });
   }
 
-  #dated(look: Look): Look {
-    const changedMs = this.outputs.times.changedMs(this.path, look);
-    return changedMs === undefined ? look : { ...look, changedMs };
+  #dated(stat: ComputedStat): ComputedStat {
+    const changedMs = this.outputs.times.changedMs(this.path, stat);
+    return changedMs === undefined ? stat : { ...stat, changedMs };
   }
 
   /** The attributes of a cached result, where they can be found without an evaluation. */
-  protected quickLook(_call: RequestContext): MaybePromise<Look | undefined> {
+  protected quickLook(_call: RequestContext): MaybePromise<ComputedStat | undefined> {
     return undefined;
   }
 
-  async #look(call: RequestContext): Promise<Look> {
+  async #look(call: RequestContext): Promise<ComputedStat> {
     const { waitBudget, attempts } = this.outputs;
     let evaluation: Evaluation | undefined;
     try {
@@ -249,7 +249,7 @@ export abstract class Output {
       throw UNWANTED;
     }
     // It is dated only once, or an old result that is still open would count as another change.
-    let dated: Look | undefined;
+    let dated: ComputedStat | undefined;
     const look = () =>
       evaluation.version === 0 ? lookOf(evaluation) : dated ??= this.#dated(lookOf(evaluation));
     const opened: Opened = {
@@ -345,6 +345,6 @@ function failureOf(
   return { failure: reasonOf(thrown), code };
 }
 
-function lookOf(evaluation: Evaluation | undefined): Look {
+function lookOf(evaluation: Evaluation | undefined): ComputedStat {
   return { size: evaluation?.size ?? 0, version: evaluation?.version ?? 0, mtimeSec: evaluation?.mtimeSec };
 }

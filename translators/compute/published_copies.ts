@@ -1,5 +1,5 @@
 import { NineError, type RequestContext } from "../../9p/mod.ts";
-import { readsEverything } from "./cached_look.ts";
+import { readsEverything } from "./cached_stat.ts";
 
 const CHARS_MAX = 32 * 1024 * 1024;
 

@@ -8,7 +8,7 @@ import { identityOf } from "./inputs/stored_input.ts";
 import type { Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
 import { pathOf, type Search } from "./input_locations.ts";
-import { readsEverything } from "./cached_look.ts";
+import { readsEverything } from "./cached_stat.ts";
 import { type FurtherLocation, furtherLocations } from "./further_locations.ts";
 import { USING_FILES_MAX } from "../manifest/manifest.ts";
 import { DotFiles } from "./dot_files.ts";

@@ -2,13 +2,13 @@ import { type MaybePromise, namesOf, NineError, Qt, type RequestContext, then } 
 import type { Stage } from "../pipeline/mod.ts";
 import { FILES_MAX } from "../recipe/mod.ts";
 import { noMatchText, partsOf } from "../recipe/glob.ts";
-import { cachedLook, readsEverything } from "./cached_look.ts";
+import { cachedStat, readsEverything } from "./cached_stat.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import { stepsOf } from "./runs/steps.ts";
 import { EachDirectory } from "./trees/each_directory.ts";
 import type { Evaluation } from "./evaluation.ts";
 import { textInput } from "./inputs/input.ts";
-import type { Look, Output, Request } from "./output.ts";
+import type { ComputedStat, Output, Request } from "./output.ts";
 import { PipelineOutput, type Plan } from "./pipeline_output.ts";
 import { findLocations, type NamedLocation, pathOf } from "./input_locations.ts";
 import { ownDependencies, type ReadRecipe, type RecipeFile } from "./recipe_file.ts";
@@ -49,7 +49,7 @@ export class RecipeOutput extends PipelineOutput {
     return this.file.stages(call);
   }
 
-  protected override quickLook(call: RequestContext): MaybePromise<Look | undefined> {
+  protected override quickLook(call: RequestContext): MaybePromise<ComputedStat | undefined> {
     if (!readsEverything(call)) return undefined;
     const { outputs, file } = this;
     const { files, root, compute, outputOf, isBeyond } = outputs.options;
@@ -73,12 +73,12 @@ export class RecipeOutput extends PipelineOutput {
         const name = (from.startsWith("/") ? "/" : "") + partsOf(from).join("/");
         const cached = then(
           stepsOf(compute.library, recipe.stages, { names: [name], using: [] }),
-          (steps) => cachedLook(outputs, steps, node, call),
+          (steps) => cachedStat(outputs, steps, node, call),
         );
-        return then(cached, (look) => {
-          if (!look) return undefined;
+        return then(cached, (stat) => {
+          if (!stat) return undefined;
           outputs.dependents.set(this.path, [...ownDependencies(path, recipe.stages), inputPath]);
-          return { ...look, mtimeSec: Math.max(look.mtimeSec!, attr.mtimeSec) };
+          return { ...stat, mtimeSec: Math.max(stat.mtimeSec!, attr.mtimeSec) };
         });
       });
     });

@@ -11,7 +11,10 @@ const COUNT_MS_MAX = 2000;
 const PATHS_AT_ONCE = 16;
 
 /** The size of a file, or the entries of a folder. */
-type Look = (path: string, signal: AbortSignal) => Promise<number | AsyncIterable<{ readonly name: string }>>;
+type InspectPath = (
+  path: string,
+  signal: AbortSignal,
+) => Promise<number | AsyncIterable<{ readonly name: string }>>;
 
 /** A sentence for each operand that exists: a path of the tree or of this machine, or a volume. */
 export async function extentOf(
@@ -35,7 +38,7 @@ export async function extentOf(
   return sentences.filter((sentence) => sentence !== undefined);
 }
 
-async function count(top: string, look: Look): Promise<string | undefined> {
+async function count(top: string, inspect: InspectPath): Promise<string | undefined> {
   const signal = AbortSignal.timeout(COUNT_MS_MAX);
   const waiting = [top];
   let files = 0;
@@ -45,7 +48,7 @@ async function count(top: string, look: Look): Promise<string | undefined> {
   while (waiting.length > 0 && !signal.aborted) {
     await mapConcurrently(waiting.splice(-PATHS_AT_ONCE), PATHS_AT_ONCE, async (path) => {
       try {
-        const found = await look(path, signal);
+        const found = await inspect(path, signal);
         if (typeof found === "number") {
           files = files + 1;
           bytes = bytes + found;
@@ -69,14 +72,14 @@ async function count(top: string, look: Look): Promise<string | undefined> {
     : undefined;
 }
 
-function inTree(tree: Tree): Look {
+function inTree(tree: Tree): InspectPath {
   return async (path, signal) => {
     const { qid, size } = await tree.stat(path, { follow: false }, signal);
     return qid.type & Qt.DIR ? tree.list(path, signal) : size;
   };
 }
 
-const onMachine: Look = async (path) => {
+const onMachine: InspectPath = async (path) => {
   const { isDirectory, size } = await Deno.lstat(path);
   return isDirectory ? Deno.readDir(path) : size;
 };

@@ -1,4 +1,4 @@
-import { forgetLooks } from "./folder/looks.ts";
+import { forgetDisplays } from "./folder/display.ts";
 import { forgetCopies } from "./offline/users.ts";
 import { apiUrl, get, hasStatus, post, request } from "./base/api.ts";
 import { forgetSpots } from "./base/history.ts";
@@ -39,7 +39,7 @@ export async function currentSession(): Promise<Session | undefined> {
 
 /** Deletes the files and names that the browser has kept, except for offline edits. */
 export async function forgetSession(): Promise<void> {
-  forgetLooks();
+  forgetDisplays();
   forgetSpots();
   await Promise.all([forgetAll(), forgetCopies()]);
 }

@@ -1,9 +1,9 @@
 import { NineError, type RequestContext } from "../../../9p/mod.ts";
 import { Asking } from "../asking.ts";
-import { type Look, type Made, type MakeOptions, type Members, Output } from "../output.ts";
+import { type ComputedStat, type Made, type MakeOptions, type Members, Output } from "../output.ts";
 import type { RecipeFile } from "../recipe_file.ts";
 import { type Sources, sourcesOf } from "../sources.ts";
-import { knownInput, readsEverything } from "../cached_look.ts";
+import { knownInput, readsEverything } from "../cached_stat.ts";
 import { stepsOf } from "../runs/steps.ts";
 import { type Claims, EachInputs } from "./each_inputs.ts";
 import { EachOutput } from "./each_output.ts";
@@ -34,7 +34,7 @@ export class EachDirectory extends Output {
     return [this.file.outputPath, ...this.names].join("/");
   }
 
-  override look(): Look {
+  override look(): ComputedStat {
     return { size: 0, version: 0, mtimeSec: undefined };
   }
 

@@ -4,8 +4,8 @@ import type { Asking } from "../asking.ts";
 import type { Evaluation } from "../evaluation.ts";
 import { type Input, Inputs, resultInput } from "../inputs/input.ts";
 import {
+  type ComputedStat,
   type Explanation,
-  type Look,
   type Making,
   type Members,
   type Opened,
@@ -42,11 +42,11 @@ export class MemberOutput extends Output {
   }
 
   /** The top directory shows without a listing, so that a bad archive does not fail `ls -l` of its folder. */
-  override look(call: RequestContext): MaybePromise<Look> {
+  override look(call: RequestContext): MaybePromise<ComputedStat> {
     if (this.names.length === 0) return { size: 0, version: 0, mtimeSec: undefined };
     return then(this.tree.listed(call), (listed) => {
       const member = this.#memberOf(listed);
-      return lookOf(member, listed) ?? then(super.look(call), (look) => withListed(look, member, listed));
+      return lookOf(member, listed) ?? then(super.look(call), (stat) => withListed(stat, member, listed));
     });
   }
 
@@ -105,9 +105,9 @@ export class MemberOutput extends Output {
   #openIn({ listed, key, bytes }: Block): Opened | undefined {
     const member = this.#memberOf(listed);
     if (member.block !== key || member.at! + member.size! > bytes.length) return undefined;
-    const look = lookOf(member, listed)!;
+    const stat = lookOf(member, listed)!;
     const own = bytes.slice(member.at, member.at! + member.size!);
-    return { look: () => look, read: (offset, into) => readBytes(own, offset, into), close() {} };
+    return { look: () => stat, read: (offset, into) => readBytes(own, offset, into), close() {} };
   }
 
   /** One bad member fails its whole block. Members that have a key are then read one by one. */
@@ -119,15 +119,15 @@ export class MemberOutput extends Output {
   #open(call: RequestContext): Promise<Opened> {
     return this.tree.use(call, async (open, asking) => {
       const member = this.#memberOf(open);
-      const look = lookOf(member, open);
-      if (member.at !== undefined) return openedInput((await this.#range(open, asking, call, true))!, look!);
+      const stat = lookOf(member, open);
+      if (member.at !== undefined) return openedInput((await this.#range(open, asking, call, true))!, stat!);
       const evaluation = (await this.evaluateFor(asking, call, true))!;
       const opened = await this.opened(evaluation, call);
       return {
-        look: () => look ?? withListed(opened.look(), member, open),
+        look: () => stat ?? withListed(opened.look(), member, open),
         read(offset, into, call) {
           const { byteLength } = into;
-          if (!look || evaluation.isEnded || offset + byteLength < look.size) {
+          if (!stat || evaluation.isEnded || offset + byteLength < stat.size) {
             return opened.read(offset, into, call);
           }
           // A reader that knows the size stops there, so the last bytes wait for the module's verdict, such as a CRC.
@@ -267,13 +267,17 @@ function isSeparable({ block, key }: Member): boolean {
 }
 
 /** Undefined for a file whose size is not listed. */
-function lookOf(member: Member, listed: Listed): Look | undefined {
+function lookOf(member: Member, listed: Listed): ComputedStat | undefined {
   const { type, target } = member;
   const size = type === "file" ? member.size : new TextEncoder().encode(target).byteLength;
   return size === undefined ? undefined : withListed({ size, version: listed.version }, member, listed);
 }
 
-function withListed({ size, version }: Omit<Look, "mtimeSec">, member: Member, listed: Listed): Look {
+function withListed(
+  { size, version }: Omit<ComputedStat, "mtimeSec">,
+  member: Member,
+  listed: Listed,
+): ComputedStat {
   const { mtimeSec, executable } = member;
   if (mtimeSec !== undefined) return { size, version, mtimeSec, executable };
   return { size, version, mtimeSec: listed.mtimeSec, changedMs: listed.changedMs, executable };

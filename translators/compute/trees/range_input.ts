@@ -3,7 +3,7 @@ import { type MaybePromise, NineError, then } from "../../../9p/mod.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import type { Member } from "../../listing/mod.ts";
 import { concatenated, type Input, type Inputs } from "../inputs/input.ts";
-import type { Look, Opened } from "../output.ts";
+import type { ComputedStat, Opened } from "../output.ts";
 
 /** A member that is a range of a tree's input, or of a block. It holds `source` until it is closed. */
 export async function rangeInput(
@@ -39,9 +39,9 @@ export async function rangeInput(
 }
 
 /** An input as an open file. A read fails with ESTALE once the input has changed, so no reader gets a mix. */
-export function openedInput(input: Input, look: Look): Opened {
+export function openedInput(input: Input, stat: ComputedStat): Opened {
   return {
-    look: () => look,
+    look: () => stat,
     read(offset, into, call) {
       // The input may answer later, when `into` is no longer valid.
       const bytes = new Uint8Array(Math.max(0, Math.min(into.byteLength, input.size - offset)));

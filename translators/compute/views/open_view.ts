@@ -1,7 +1,7 @@
 import { errnoOf, type MaybePromise, NineError, reasonOf, type RequestContext } from "../../../9p/mod.ts";
 import { Serial } from "../../../lib/async/serial.ts";
 import type { Input } from "../inputs/input.ts";
-import type { Look } from "../output.ts";
+import type { ComputedStat } from "../output.ts";
 import type { Draft } from "./draft.ts";
 
 /** The node's operations for an open view. */
@@ -39,7 +39,7 @@ export class OpenView {
   }
 
   /** Version 0 tells an import that the file is a draft, which ends with its connection. */
-  look(): Look {
+  look(): ComputedStat {
     return { size: this.draft.size, version: 0, mtimeSec: undefined };
   }
 

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { NineError, type RequestContext } from "../../../9p/mod.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
 import { piecesOf, type Readable } from "../inputs/input.ts";
-import { type Look, type Members, type Opened, Output } from "../output.ts";
+import { type ComputedStat, type Members, type Opened, Output } from "../output.ts";
 import type { Outputs } from "../outputs.ts";
 
 /** The limit for one user. Older texts make room, and the newest stays in any case. */
@@ -55,7 +55,7 @@ export class RefusedTexts extends Kept {
     return `${this.path}/${name}`;
   }
 
-  override look(): Look {
+  override look(): ComputedStat {
     return { size: 0, version: 0, mtimeSec: undefined };
   }
 
@@ -83,7 +83,7 @@ class RefusedText extends Kept {
     super(outputs);
   }
 
-  override async look(): Promise<Look> {
+  override async look(): Promise<ComputedStat> {
     return this.#lookOf(await stat(this.file));
   }
 
@@ -100,7 +100,7 @@ class RefusedText extends Kept {
     return Promise.resolve([]);
   }
 
-  #lookOf({ size, mtimeMs }: { size: number; mtimeMs: number }): Look {
+  #lookOf({ size, mtimeMs }: { size: number; mtimeMs: number }): ComputedStat {
     return { size, version: 1, mtimeSec: Math.floor(mtimeMs / 1000) };
   }
 }

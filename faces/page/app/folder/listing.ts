@@ -9,7 +9,7 @@ import { button, empty, failure, iconButton, note } from "../parts/controls.ts";
 import { type Entries, ENTRIES_STEP, lastListing, readFolder } from "./entries.ts";
 import { entryRow, isPhoto } from "./entry_row.ts";
 import { longList } from "./long_list.ts";
-import { changeLook, type Look, lookOf } from "./looks.ts";
+import { changeDisplay, displayOf, type FolderDisplay } from "./display.ts";
 import { type Order, ORDERS, sorted } from "./order.ts";
 import { selection, type SelectionActions } from "./selection.ts";
 
@@ -52,7 +52,7 @@ export async function listing(
   const order = h(
     "select",
     { "aria-label": "Order", onchange: (): void => restyle({ order: order.value as Order }) },
-    Object.keys(ORDERS).map((name) => h("option", { selected: name === lookOf(path).order }, name)),
+    Object.keys(ORDERS).map((name) => h("option", { selected: name === displayOf(path).order }, name)),
   );
   const listingKey = () => JSON.stringify([path, search.value]);
   let shown: Entries | undefined;
@@ -77,16 +77,16 @@ export async function listing(
     });
   }
 
-  function restyle(change: Partial<Look>): void {
-    changeLook(path, change);
+  function restyle(change: Partial<FolderDisplay>): void {
+    changeDisplay(path, change);
     if (shown) draw(shown);
   }
 
   function draw({ entries: all, isComplete }: Entries): void {
-    const look = lookOf(path);
-    const entries = sorted(all, look.order);
+    const display = displayOf(path);
+    const entries = sorted(all, display.order);
     const photos = entries.filter(isPhoto).length;
-    hasTiles = look.hasTiles ?? (photos >= ALBUM_PHOTOS_MIN && photos > entries.length / 2);
+    hasTiles = display.hasTiles ?? (photos >= ALBUM_PHOTOS_MIN && photos > entries.length / 2);
     paths = new Set(entries.map((entry) => entry.path));
     lastListing.key = listingKey();
     lastListing.shown = shown = { entries, isComplete };

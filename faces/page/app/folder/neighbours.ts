@@ -3,7 +3,7 @@ import { replaceView } from "../base/history.ts";
 import { link, parentOf } from "../base/paths.ts";
 import { icon } from "../parts/icon.ts";
 import { lastListing, readFolder } from "./entries.ts";
-import { lookOf } from "./looks.ts";
+import { displayOf } from "./display.ts";
 import { sorted } from "./order.ts";
 
 const SWIPE_PX = 60;
@@ -18,7 +18,7 @@ export function neighbours(path: string, signal: AbortSignal): HTMLElement {
       const folder = parentOf(path);
       const { entries, isComplete } = await readFolder(folder, signal);
       lastListing.key = undefined;
-      lastListing.shown = { entries: sorted(entries, lookOf(folder).order), isComplete };
+      lastListing.shown = { entries: sorted(entries, displayOf(folder).order), isComplete };
     }
     const files = lastListing.shown.entries.filter(({ type }) => type === "file");
     const index = files.findIndex((file) => file.path === path);

@@ -1,7 +1,7 @@
 import { type MaybePromise, Qt, type RequestContext, then } from "../../9p/mod.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import { versionOf } from "./key.ts";
-import type { Look } from "./output.ts";
+import type { ComputedStat } from "./output.ts";
 import type { Outputs } from "./outputs.ts";
 import type { Step } from "./runs/steps.ts";
 import type { InputName } from "./inputs/input.ts";
@@ -26,12 +26,12 @@ export function knownInput(
  * The attributes of a cached result for one stored input. It spares listings a whole evaluation for each name.
  * Undefined where one is needed.
  */
-export function cachedLook(
+export function cachedStat(
   outputs: Outputs,
   steps: readonly Step[],
   node: object,
   call: RequestContext,
-): MaybePromise<Look | undefined> {
+): MaybePromise<ComputedStat | undefined> {
   return then(knownInput(outputs, node, call), (input) => {
     const about = input && outputs.options.compute.peek(steps, [input]);
     return about && { size: about.size, version: versionOf(about.hash), mtimeSec: input!.mtimeSec };
