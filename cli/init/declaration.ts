@@ -6,7 +6,7 @@ import { contentsOf } from "../configuration/request.ts";
 import { Exit } from "../exit.ts";
 import { checkRemovalHolds, meshOf, unusedText, usesInvitation } from "../mesh/joining.ts";
 import { usualNodeName } from "../../services/jobs/mesh/node_name.ts";
-import { NAME, type Wishes, wishesOf } from "./questions.ts";
+import { choicesOf, type InitChoices, NAME } from "./questions.ts";
 import type { Report } from "./steps.ts";
 import type { Survey } from "./survey.ts";
 
@@ -61,24 +61,24 @@ export async function configIn(file: string): Promise<string> {
 }
 
 /** The parts that are missing. A server gets no folder and no page that its configuration does not name. */
-export function declaredWishes(found: Survey, declaration: Declaration, report: Report): Wishes {
+export function declaredChoices(found: Survey, declaration: Declaration, report: Report): InitChoices {
   const { yaml } = declaration;
   return {
     serve: [],
     sync: [],
     page: false,
     phone: false,
-    login: wishesOf(found, () => "").login,
-    mesh: meshWish(found, declaration, report),
+    login: choicesOf(found, () => "").login,
+    mesh: meshChoice(found, declaration, report),
     config: yaml !== found.yaml || found.isEdited ? yaml : undefined,
   };
 }
 
-function meshWish(
+function meshChoice(
   { home, standing }: Survey,
   { name, found, invitation, wait = WAIT_SEC }: Declaration,
   report: Report,
-): Wishes["mesh"] {
+): InitChoices["mesh"] {
   const node = name ?? usualNodeName();
   if (invitation !== undefined) {
     checkRemovalHolds(home, standing, invitation);

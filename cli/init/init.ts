@@ -3,10 +3,10 @@ import type { Command } from "../command_line/command.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { homeOf, isHome, USUAL_HOME } from "../home.ts";
-import { agrees, askAtTerminal, wishesOf } from "./questions.ts";
+import { agrees, askAtTerminal, choicesOf } from "./questions.ts";
 import { secondsOf } from "../command_line/option_values.ts";
 import { standingIn } from "../mesh/joining.ts";
-import { declarationOf, declaredWishes, type Flags } from "./declaration.ts";
+import { declarationOf, declaredChoices, type Flags } from "./declaration.ts";
 import { homeFiles, recordDeclared, repeatedConfig } from "./repeated_config.ts";
 import { shortPath } from "./short_path.ts";
 import { plannedChanges, type Report, type Step, stepsFor } from "./steps.ts";
@@ -70,13 +70,13 @@ async function init({ home: option, yes, json, ...flags }: Options): Promise<voi
     print("Press Enter to take the answer in brackets.\n");
   }
   const report: Report = { steps: [], notes: [...repeated?.notes ?? []], withheld: repeated?.withheld };
-  const wishes = declaration
-    ? declaredWishes(found, { ...declaration, yaml }, report)
-    : wishesOf(found, isAsking ? askAtTerminal : () => "", isAsking ? "sync" : "serve");
+  const choices = declaration
+    ? declaredChoices(found, { ...declaration, yaml }, report)
+    : choicesOf(found, isAsking ? askAtTerminal : () => "", isAsking ? "sync" : "serve");
   const record = () => repeated && recordDeclared(homeFiles(home), declaration!.yaml!);
-  const steps = stepsFor(found, wishes, report, json, record);
-  if (yes && wishes.config === undefined) await record();
-  if (!yes && wishes.config !== undefined) report.notes.push(...await plannedChanges(home, wishes.config));
+  const steps = stepsFor(found, choices, report, json, record);
+  if (yes && choices.config === undefined) await record();
+  if (!yes && choices.config !== undefined) report.notes.push(...await plannedChanges(home, choices.config));
   if (json) return await applyForJson(found, steps, report, yes);
   const printNotes = () => printLines(report.notes.splice(0).map((line) => visible(line)));
   printNotes();
@@ -87,12 +87,12 @@ async function init({ home: option, yes, json, ...flags }: Options): Promise<voi
   if (!yes && !isAsking) throw new Exit("usage", UNCONFIRMED);
   if (isAsking && !agrees(askAtTerminal, "Apply it?", true)) throw new Exit("failed", "Nothing was changed");
   for (const [i, step] of steps.entries()) {
-    if (wishes.phone && i === steps.length - 1) printNext(home, wishes.page || found.listeners.length > 0);
+    if (choices.phone && i === steps.length - 1) printNext(home, choices.page || found.listeners.length > 0);
     await apply(step, i, steps.length);
     printNotes();
     if (isAsking && step.pause) prompt(step.pause);
   }
-  if (!wishes.phone) printNext(home, wishes.page || found.listeners.length > 0);
+  if (!choices.phone) printNext(home, choices.page || found.listeners.length > 0);
 }
 
 /** Prints the report after a failure too, since it may hold the only copy of the recovery key. */

@@ -7,7 +7,7 @@ import { print, visible } from "../output.ts";
 import { shortPath } from "./short_path.ts";
 import type { Survey } from "./survey.ts";
 
-export interface Wishes {
+export interface InitChoices {
   readonly serve: readonly string[];
   readonly sync: readonly string[];
   /** The folder in which the synced folders are backed up. */
@@ -36,7 +36,7 @@ export function askAtTerminal(question: string): string {
 }
 
 /** Leaves out the questions that the survey has answered. With an `ask` that answers "", this gives the defaults. */
-export function wishesOf(found: Survey, ask: Ask, defaultUse: FolderUse = "serve"): Wishes {
+export function choicesOf(found: Survey, ask: Ask, defaultUse: FolderUse = "serve"): InitChoices {
   const folders = askFolders(found, ask, defaultUse);
   const vault = folders.sync.length > 0 ? askVault(found, folders.sync, ask) : undefined;
   const mesh = found.isInMesh ? undefined : askMesh(ask);
@@ -60,7 +60,7 @@ function askFolders(
   { folders, knownFolders, home }: Survey,
   ask: Ask,
   defaultUse: FolderUse,
-): Pick<Wishes, "serve" | "sync"> {
+): Pick<InitChoices, "serve" | "sync"> {
   const chosen = { serve: [] as string[], sync: [] as string[], skip: [] as string[] };
   const askUse = (folder: string) =>
     chosen[choose(ask, `${visible(shortPath(folder))}:`, ["serve", "sync", "skip"], defaultUse)].push(folder);
@@ -89,7 +89,7 @@ function askVault({ home }: Survey, synced: readonly string[], ask: Ask): string
   }
 }
 
-function askMesh(ask: Ask): Wishes["mesh"] {
+function askMesh(ask: Ask): InitChoices["mesh"] {
   // The flag for this is --found, so that word is accepted too.
   const askHow: Ask = (question) => ask(question).replace(/^f(ound)?$/i, "create");
   const how = choose(askHow, "A mesh with your other machines:", ["create", "join", "none"], "none");

@@ -17,7 +17,7 @@ import { startUnit } from "./start_unit.ts";
 import { connectToNode } from "../connect.ts";
 import { childFolder } from "../system_tools.ts";
 import { printPhoneLink } from "./phone.ts";
-import type { Wishes } from "./questions.ts";
+import type { InitChoices } from "./questions.ts";
 import { shortPath } from "./short_path.ts";
 import type { Survey } from "./survey.ts";
 import { enableLinger, installUnit } from "./unit.ts";
@@ -53,7 +53,7 @@ const FINAL_ERRORS = ["EACCES", "EBUSY", "EEXIST", "EINVAL", "ENOSPC", "EROFS"];
 /** The steps that work on a home without a node come first. Most run the command that a user would. */
 export function stepsFor(
   found: Survey,
-  wishes: Wishes,
+  choices: InitChoices,
   report: Report,
   isJson = false,
   onConfigured: () => Promise<void> | void = () => {},
@@ -62,38 +62,38 @@ export function stepsFor(
   const steps: Step[] = [];
   const add = (text: string, run: Step["run"]) => steps.push({ text, run });
   const paths = [...found.takenPaths];
-  const starter = wishes.login || unit?.isEnabled ? unit : undefined;
+  const starter = choices.login || unit?.isEnabled ? unit : undefined;
   const start = () => starter ? startUnit(home, starter) : lux9(home, ["up", "--detach"]);
   if (starter) report.startsAt = found.needsLinger ? "login" : "boot";
 
-  if (wishes.config !== undefined) {
+  if (choices.config !== undefined) {
     add("Apply the configuration", async () => {
-      const { changes, warnings } = await declare(home, "apply", wishes.config!);
+      const { changes, warnings } = await declare(home, "apply", choices.config!);
       await onConfigured();
       report.notes.push(...changeLines(changes), ...warnings);
       if (!changes.some(({ needsRestart }) => needsRestart)) return;
       report.notes.push("A change needs a restart of the node: see lux9 plan");
     });
   }
-  for (const folder of wishes.serve) {
+  for (const folder of choices.serve) {
     const at = freePath(`/files/${basename(folder)}`, paths);
     add(`Serve ${shortPath(folder)} at ${at}`, () => lux9(home, ["serve", folder, at]));
   }
-  if (wishes.page) {
+  if (choices.page) {
     const listener = `127.0.0.1:${freePort("127.0.0.1", PAGE_PORT)}`;
     add(`Serve the web page at http://${listener}`, () => addListener(home, listener));
   }
   let phonePort = listeners.find(({ tls, hostname, port }) =>
     tls.by === "mesh" && port > 0 && ["0.0.0.0", "::", address].includes(hostname)
   )?.port;
-  if (wishes.phone && phonePort === undefined) {
+  if (choices.phone && phonePort === undefined) {
     const listener = `0.0.0.0:${phonePort = freePort("0.0.0.0", PHONE_PORT)},mesh-ca`;
     add(
       `Serve the page by HTTPS on port ${phonePort} in all networks; it needs a token`,
       () => addListener(home, listener),
     );
   }
-  const { mesh } = wishes;
+  const { mesh } = choices;
   if (mesh && "found" in mesh) {
     const words = ["mesh", "init", mesh.found, "--name", mesh.node];
     steps.push({
@@ -120,7 +120,7 @@ export function stepsFor(
       if (node !== mesh.node) report.notes.push(`Joined as ${node}. ${otherNameText(mesh.node, node)}`);
     });
   }
-  if (wishes.login && unit) {
+  if (choices.login && unit) {
     add(
       unit.text === undefined
         ? `Enable ${shortPath(unit.path)} as it is`
@@ -145,10 +145,10 @@ export function stepsFor(
     });
   }
   if (!found.isRunning) add(`Start the node ${starter ? "by systemd" : "in the background"}`, start);
-  else if (wishes.login) {
+  else if (choices.login) {
     report.notes.push("The unit takes effect at the next start: lux9 down, then lux9 up --detach");
   }
-  for (const folder of wishes.sync) {
+  for (const folder of choices.sync) {
     const name = basename(folder);
     if (found.isInMesh || mesh) {
       add(
@@ -160,15 +160,15 @@ export function stepsFor(
       add(`Keep ${shortPath(folder)} in sync with ${at}`, () => lux9(home, ["folder", "add", folder, at]));
     }
   }
-  const { vault } = wishes;
+  const { vault } = choices;
   if (vault !== undefined) {
     steps.push({
       text: `Back up the synced folders to ${shortPath(vault)}`,
-      run: () => backUp(home, wishes.sync, vault),
+      run: () => backUp(home, choices.sync, vault),
       pause: "Press Enter when you have written the paper key down.",
     });
   }
-  if (wishes.phone) {
+  if (choices.phone) {
     add("Show the QR code for the phone", () => printPhoneLink(home, `https://${address}:${phonePort}`));
   }
   return steps;

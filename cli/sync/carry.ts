@@ -1,5 +1,5 @@
 import { FRAME } from "../../state/volume/mod.ts";
-import type { Told, Wish } from "../../state/worker/mod.ts";
+import type { ExchangeRequest, Told } from "../../state/worker/mod.ts";
 import { type End, wordOf } from "../../faces/client/conflicts/mod.ts";
 
 /** The final report of each copy; undefined for a copy that ended without one. */
@@ -15,12 +15,12 @@ export interface Carried {
 export async function carry(
   own: End,
   other: End,
-  wishes: readonly [Partial<Wish>, Partial<Wish>],
+  requests: readonly [Partial<ExchangeRequest>, Partial<ExchangeRequest>],
   signal: AbortSignal,
   onProgress: (told: Told) => void = () => {},
 ): Promise<Carried> {
-  await own.write(wordOf(wishes[0]));
-  await other.write(wordOf(wishes[1]));
+  await own.write(wordOf(requests[0]));
+  await other.write(wordOf(requests[1]));
   const told: { own?: Told; other?: Told } = {};
   const stopped = new AbortController();
   // A signal for each exchange, because a signal retains its listeners.

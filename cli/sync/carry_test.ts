@@ -16,8 +16,8 @@ Deno.test("an exchange that one copy ends in the middle, as on a full disk, ends
       for (const which of [0, 1]) {
         const ends = [await storeEnd(stores[0]), await storeEnd(stores[1])];
         // A copy cannot tell a state to nobody, and so it ends before the other one has heard anything of it.
-        const wishes = [{ do: "sync" }, { do: "clone" }] as const;
-        const [own, other] = which === 0 ? wishes : wishes.toReversed();
+        const requests = [{ do: "sync" }, { do: "clone" }] as const;
+        const [own, other] = which === 0 ? requests : requests.toReversed();
         const told = await carry(ends[0], ends[1], [own, other], AbortSignal.timeout(HANG_MS));
         const failed = which === 0 ? told.other : told.own;
         assert.ok(failed && "failed" in failed, JSON.stringify(told));

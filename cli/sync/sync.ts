@@ -271,10 +271,10 @@ async function carriedThrough(
       } was offline for longer than records are kept, ` +
         "so it takes the other copy's state and merges its own changes into it",
     );
-    const wishes = isOwn
+    const requests = isOwn
       ? [{ do: "rejoin" as const }, { do: "state" as const }] as const
       : [{ do: "state" as const }, { do: "rejoin" as const }] as const;
-    const rejoined = await exchanged(pair, mine, theirs, wishes, signal);
+    const rejoined = await exchanged(pair, mine, theirs, requests, signal);
     for (const told of [rejoined.own, rejoined.other]) {
       if (told === undefined || "failed" in told) return rejoined;
     }
@@ -285,14 +285,14 @@ async function exchanged(
   { here, there }: Pair,
   mine: Side,
   theirs: Side,
-  wishes: Parameters<typeof carry>[2],
+  requests: Parameters<typeof carry>[2],
   signal: AbortSignal,
 ): Promise<Carried> {
   return await withEnds(
     mine.end(here),
     theirs.end(there),
     (own, other) =>
-      carry(own, other, wishes, signal, (told) => {
+      carry(own, other, requests, signal, (told) => {
         if ("progress" in told) progress.tell(`${visible(here)}: ${progressText(told.progress)}`);
       }),
   );

@@ -10,7 +10,7 @@ import {
 } from "../../state/volume/mod.ts";
 import { carry } from "../../state/testing/carry_exchange.ts";
 import { Volume } from "../../state/testing/volume_client.ts";
-import { receiveClone, type Told, verify, type Wish } from "../../state/worker/mod.ts";
+import { type ExchangeRequest, receiveClone, type Told, verify } from "../../state/worker/mod.ts";
 import { call, now, walk } from "./testing/fixture.ts";
 import { volume } from "./mod.ts";
 import { noise } from "../../tests/support/noise.ts";
@@ -100,7 +100,11 @@ async function stand(
   return carried;
 }
 
-async function sync(a: Side, b: Side, wishes: { wish?: Partial<Wish>; other?: Partial<Wish> } = {}) {
+async function sync(
+  a: Side,
+  b: Side,
+  wishes: { request?: Partial<ExchangeRequest>; other?: Partial<ExchangeRequest> } = {},
+) {
   const { a: told } = await carry(await a.volume.store.exchange(), await b.volume.store.exchange(), wishes);
   assert.ok("ended" in told && told.ended?.kind === "done", JSON.stringify(told));
   return told as Extract<Told, { ended: unknown }>;
@@ -176,7 +180,7 @@ Deno.test("later contents are deferred too, and fetching everything resumes afte
     assert.equal((await sync(b, a)).summary.received.chunks, 0);
     // Interrupted midway: the lists have arrived, but not their chunks.
     await carry(await b.volume.store.exchange(), await a.volume.store.exchange(), {
-      wish: { contents: "whole" },
+      request: { contents: "whole" },
       other: {},
       cutAfter: 14,
     });

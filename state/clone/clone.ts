@@ -18,6 +18,7 @@ import {
   CLONED,
   CLONED_META,
   type ContentsChoice,
+  type ExchangeRequest,
   type Head,
   packFrom,
   type PackPosition,
@@ -27,7 +28,6 @@ import {
   STATE,
   type Told,
   versionsToReserve,
-  type Wish,
 } from "../copies/mod.ts";
 import { isKeyInUse, secretIn } from "../identity/mod.ts";
 import { RowsCheck } from "./rows_check.ts";
@@ -134,8 +134,8 @@ export async function receiveClone(
 ): Promise<Cloned> {
   using clone = new Clone(folder, contents, keyFile, checkPort);
   clone.mayDeferContents = namesFirst;
-  const wish: Partial<Wish> = { do: "clone", key: clone.key, contents };
-  await source.write({ kind: FRAME.word, payload: new TextEncoder().encode(JSON.stringify(wish)) });
+  const request: Partial<ExchangeRequest> = { do: "clone", key: clone.key, contents };
+  await source.write({ kind: FRAME.word, payload: new TextEncoder().encode(JSON.stringify(request)) });
   let told: Told | undefined;
   while (!clone.isWhole) {
     const frames = await source.read(signal);

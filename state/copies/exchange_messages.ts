@@ -16,7 +16,7 @@ const KINDS = ["sync", "conflicts", "clone", "state", "rejoin", "fetch", "choose
  * The request in an exchange's first frame. It comes from the carrier: the client that relays frames between
  * the two replicas.
  */
-export type Wish = {
+export type ExchangeRequest = {
   /**
    * The kind of exchange:
    *
@@ -85,7 +85,7 @@ export const UNMERGEABLE_FORK: string =
   "On that machine, save the volume's files in a folder. Then run lux9 unsubscribe VOLUME --drop --yes and lux9 subscribe VOLUME there " +
   "(without a mesh, clone the volume anew), and copy the files that you changed back into the volume";
 
-const wish = object<Wish>({
+const request = object<ExchangeRequest>({
   do: oneOf(KINDS),
   all: optional(flag, false),
   key: optional(hexKey),
@@ -156,13 +156,13 @@ export function nextStep(own: Told | undefined, other: Told | undefined): Step |
   return theirs?.ended?.kind === "gone" ? "own rejoins" : undefined;
 }
 
-const WISH_BYTES_MAX = 1024;
+const REQUEST_BYTES_MAX = 1024;
 
 /** Throws EINVAL for an invalid request. */
-export function parseWish(payload: Uint8Array): Wish {
-  const isShort = payload.byteLength <= WISH_BYTES_MAX;
+export function parseExchangeRequest(payload: Uint8Array): ExchangeRequest {
+  const isShort = payload.byteLength <= REQUEST_BYTES_MAX;
   try {
-    return wish(isShort ? JSON.parse(new TextDecoder().decode(payload)) : undefined, "request");
+    return request(isShort ? JSON.parse(new TextDecoder().decode(payload)) : undefined, "request");
   } catch (thrown) {
     throw new NineError(
       "EINVAL",

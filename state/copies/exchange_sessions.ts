@@ -20,7 +20,13 @@ import type { Rejoin } from "./rejoin.ts";
 import type { CopyOptions } from "./replica_writer.ts";
 import { type PackPosition, parseFrom, STATE, stateMessage } from "./state_messages.ts";
 import type { StateSource } from "./state_source.ts";
-import { type Next, parseWish, type Told, type VaultRejoin, type Wish } from "./exchange_messages.ts";
+import {
+  type ExchangeRequest,
+  type Next,
+  parseExchangeRequest,
+  type Told,
+  type VaultRejoin,
+} from "./exchange_messages.ts";
 
 export interface ExchangeSessionsOptions {
   /** Opens this replica's store for one exchange. */
@@ -108,7 +114,7 @@ export class ExchangeSessions {
     exchange.turn = exchange.turn.then(async () => {
       if (!this.#open.has(id)) return;
       if (kind === FRAME.message) await (exchange.session?.receive(payload) ?? exchange.hears?.(payload));
-      else await this.#wish(exchange, payload);
+      else await this.#handleRequest(exchange, payload);
       // End a dry run here, since it may have no further message to send.
       this.#endDryRun(exchange);
       this.#options.post({ kind: "exchangeTook", id, bytes: payload.byteLength });
@@ -146,10 +152,10 @@ export class ExchangeSessions {
     }
   }
 
-  async #wish(exchange: ExchangeSession, payload: Uint8Array): Promise<void> {
-    const wish = parseWish(payload);
-    if (wish.do === "conflicts") {
-      const conflicts = this.#options.conflicts(wish.all);
+  async #handleRequest(exchange: ExchangeSession, payload: Uint8Array): Promise<void> {
+    const request = parseExchangeRequest(payload);
+    if (request.do === "conflicts") {
+      const conflicts = this.#options.conflicts(request.all);
       for (let at = 0; at + TOLD_AT_ONCE < conflicts.length; at += TOLD_AT_ONCE) {
         this.#tell(exchange, { conflicts: conflicts.slice(at, at + TOLD_AT_ONCE) });
       }
@@ -159,20 +165,20 @@ export class ExchangeSessions {
     if (exchange.session !== undefined || exchange.source !== undefined || exchange.hears !== undefined) {
       throw new NineError("EINVAL", "An exchange has already begun");
     }
-    if (wish.do === "clone") {
-      exchange.source = this.#options.clone(keyIn(wish));
-      const isWhole = wish.contents !== "on-demand";
+    if (request.do === "clone") {
+      exchange.source = this.#options.clone(keyIn(request));
+      const isWhole = request.contents !== "on-demand";
       const from = isWhole ? this.#awaitStart(exchange) : Promise.resolve(BEFORE_ALL_PACKS);
       exchange.source.then((source) => this.#sendClone(exchange, source, isWhole, from)).catch(
         this.#failing(exchange),
       );
       return;
     }
-    if (wish.do === "choose") return await this.#choose(exchange, wish);
-    if (wish.do === "state") return this.#sendState(exchange);
-    if (wish.do === "rejoin") return this.#rejoin(exchange, wish);
-    if (wish.do === "fetch") return this.#serveDemands(exchange, wish.isVault);
-    const { name, peer, heals, isBrief, isDry, contents, settles, yields } = wish;
+    if (request.do === "choose") return await this.#choose(exchange, request);
+    if (request.do === "state") return this.#sendState(exchange);
+    if (request.do === "rejoin") return this.#rejoin(exchange, request);
+    if (request.do === "fetch") return this.#serveDemands(exchange, request.isVault);
+    const { name, peer, heals, isBrief, isDry, contents, settles, yields } = request;
     // If that fails, as on a full disk, exchange the versions that exist.
     if (settles) await this.#options.settle().catch(() => {});
     // The exchange may have ended during the wait.
@@ -183,9 +189,9 @@ export class ExchangeSessions {
       heals,
       isBrief,
       yields,
-      isOrdered: wish.isVault,
-      fetchesLarge: peer === undefined && !wish.isVault,
-      take: (records, absent) => this.#options.take(records, absent, wish.replays),
+      isOrdered: request.isVault,
+      fetchesLarge: peer === undefined && !request.isVault,
+      take: (records, absent) => this.#options.take(records, absent, request.replays),
       ...isDry ? {} : { contents },
     });
     exchange.session = new Session(store);
@@ -194,7 +200,7 @@ export class ExchangeSessions {
     this.#run(exchange, exchange.session, store).catch(this.#failing(exchange));
   }
 
-  async #choose(exchange: ExchangeSession, { contents, evictsUpTo }: Wish): Promise<void> {
+  async #choose(exchange: ExchangeSession, { contents, evictsUpTo }: ExchangeRequest): Promise<void> {
     if (contents === undefined || contents === "whole" && evictsUpTo !== undefined) {
       throw new NineError("EINVAL", "choose needs contents, and evicts only with on-demand");
     }
@@ -338,7 +344,7 @@ export class ExchangeSessions {
     }).catch(this.#failing(exchange));
   }
 
-  #rejoin(exchange: ExchangeSession, { vault }: Wish): void {
+  #rejoin(exchange: ExchangeSession, { vault }: ExchangeRequest): void {
     const rejoin = this.#options.rejoin(vault);
     exchange.whenForgotten = () => rejoin[Symbol.dispose]();
     let bytes = 0;
@@ -393,7 +399,7 @@ export class ExchangeSessions {
   }
 }
 
-function keyIn({ key }: Wish): Uint8Array {
+function keyIn({ key }: ExchangeRequest): Uint8Array {
   if (key === undefined) {
     throw new NineError("EINVAL", "A clone was requested without the key of the new copy");
   }

@@ -120,7 +120,7 @@ Deno.test("a dry run reports the amounts and transfers nothing", async () => {
   await withCopies(async (a, b) => {
     put(a, "new", noise(10, 1));
     await a.caughtUp();
-    const { a: told } = await carry(await a.exchange(), await b.exchange(), { wish: { isDry: true } });
+    const { a: told } = await carry(await a.exchange(), await b.exchange(), { request: { isDry: true } });
     // The record to receive is the one that admits the copied folder's new key.
     assert.ok("dry" in told && told.dry.toSend === 1 && told.dry.toReceive === 1, JSON.stringify(told));
     assert.equal(get(b, "new"), undefined);
@@ -136,7 +136,7 @@ Deno.test("a damaged chunk is healed from the other copy", async () => {
     assertBytes(get(b, "file")!, bytes);
     flipStored(folders[1], bytes);
     assert.match(verify(folders[1]).problems.join(), /is damaged/);
-    const { b: told } = await carry(await a.exchange(), await b.exchange(), { wish: { heals: true } });
+    const { b: told } = await carry(await a.exchange(), await b.exchange(), { request: { heals: true } });
     assert.ok("summary" in told && told.summary.received.chunks === 1, JSON.stringify(told));
     assert.equal(told.summary.absent, 0);
     assert.deepEqual(verify(folders[1]).problems, []);
@@ -151,7 +151,7 @@ Deno.test("damage that no replica can heal is reported", async () => {
     await a.caughtUp();
     await carry(await a.exchange(), await b.exchange());
     for (const folder of folders) flipStored(folder, bytes);
-    const { b: told } = await carry(await a.exchange(), await b.exchange(), { wish: { heals: true } });
+    const { b: told } = await carry(await a.exchange(), await b.exchange(), { request: { heals: true } });
     assert.ok("summary" in told && told.summary.absent === 1, JSON.stringify(told));
     for (const folder of folders) flipStored(folder, bytes);
   });

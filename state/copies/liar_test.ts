@@ -5,7 +5,7 @@ import { copyKey, hashOf, newCopyKey, packRecord, type SignedRecord } from "../r
 import { type Message, packMessage, unpackMessage } from "../sync/protocol/messages.ts";
 import { authorBytes, authorOf } from "../tree/mod.ts";
 import { DATABASE, FRAME, FrameReader, packFrame } from "../volume/mod.ts";
-import type { Told, Wish } from "./exchange_messages.ts";
+import type { ExchangeRequest, Told } from "./exchange_messages.ts";
 import { Volume } from "../testing/volume_client.ts";
 
 type Hello = Message & { kind: "hello" };
@@ -15,10 +15,10 @@ type Said = Parameters<typeof packMessage>[0];
 async function speak(
   volume: Volume,
   answer: (heard: Message) => readonly Said[],
-  wish: Partial<Wish> = {},
+  request: Partial<ExchangeRequest> = {},
 ): Promise<Told | undefined> {
   const exchange = await volume.store.exchange();
-  const payload = new TextEncoder().encode(JSON.stringify({ do: "sync", ...wish }));
+  const payload = new TextEncoder().encode(JSON.stringify({ do: "sync", ...request }));
   await exchange.write(packFrame({ kind: FRAME.word, payload }));
   const reader = new FrameReader();
   let told: Told | undefined;

@@ -8,6 +8,7 @@ export { CHOICE, ReplicaWriter } from "./replica_writer.ts";
 export {
   CONTENTS,
   type ContentsChoice,
+  type ExchangeRequest,
   type Next,
   nextStep,
   type Step,
@@ -15,7 +16,6 @@ export {
   UNMERGEABLE_FORK,
   UNMERGEABLE_ROLLBACK,
   type VaultRejoin,
-  type Wish,
 } from "./exchange_messages.ts";
 export { Eviction } from "./eviction.ts";
 export { ExchangeSessions } from "./exchange_sessions.ts";

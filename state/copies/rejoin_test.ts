@@ -248,11 +248,11 @@ Deno.test("a rejoin that is cut anywhere leaves the replica unchanged, and the n
       await shortened(a);
       await change(b, "b");
       const before = b.tree();
-      const wishes = { wish: { do: "rejoin" }, other: { do: "state" } } as const;
+      const requests = { request: { do: "rejoin" }, other: { do: "state" } } as const;
       let cuts = 0;
       for (let cutAfter = 0;; cutAfter++) {
         const { a: told } = await carry(await b.store.exchange(), await a.store.exchange(), {
-          ...wishes,
+          ...requests,
           cutAfter,
         });
         if (told !== undefined && "rejoined" in told) break;
@@ -364,8 +364,8 @@ Deno.test("a replica that is killed while it yields a branch or merges a state h
         const a = await Volume.open(folders[0], SHORT);
         await a.put("of the copy", "x");
         const ends = [await a.store.exchange(), await b.store.exchange()];
-        const wishes = { wish: { do: "rejoin" }, other: { do: "state" } } as const;
-        const carried = carry(ends[0], ends[1], wishes).catch(() => {});
+        const requests = { request: { do: "rejoin" }, other: { do: "state" } } as const;
+        const carried = carry(ends[0], ends[1], requests).catch(() => {});
         await new Promise((wake) => setTimeout(wake, afterMs));
         a.store.abandon();
         for (const end of ends) end.close();

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { parseWish } from "./exchange_messages.ts";
+import { parseExchangeRequest } from "./exchange_messages.ts";
 import { type Head, packHead, parseHead } from "./state_messages.ts";
 
-const wishOf = (value: unknown) => parseWish(new TextEncoder().encode(JSON.stringify(value)));
+const wishOf = (value: unknown) => parseExchangeRequest(new TextEncoder().encode(JSON.stringify(value)));
 
 Deno.test("a request gets its defaults, and a wrong field is refused by name", () => {
   const defaults = { all: false, name: "", isDry: false, settles: false, heals: false };

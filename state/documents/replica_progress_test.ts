@@ -235,7 +235,7 @@ Deno.test("an unregistered copy of a home must rejoin if it lacks records that t
 
 Deno.test("a peer is known by the name that it gave", async () => {
   await withCopies(2, {}, async ([a, b]) => {
-    await carry(await a.store.exchange(), await b.store.exchange(), { wish: { name: "the stick" } });
+    await carry(await a.store.exchange(), await b.store.exchange(), { request: { name: "the stick" } });
     assert.deepEqual(copiesOf(a).map(({ name, behind }) => [name, behind]), [[undefined, 0], [
       "the stick",
       0,

@@ -1,5 +1,5 @@
 import { type ExchangePort, FRAME, FrameReader, packFrame } from "../volume/mod.ts";
-import type { Told, Wish } from "../copies/exchange_messages.ts";
+import type { ExchangeRequest, Told } from "../copies/exchange_messages.ts";
 
 const READ_BYTES = 65_536;
 
@@ -10,16 +10,16 @@ const READ_BYTES = 65_536;
 export async function carry(
   a: ExchangePort,
   b: ExchangePort,
-  { wish = {}, other = wish, cutAfter = Infinity }: {
-    wish?: Partial<Wish>;
+  { request = {}, other = request, cutAfter = Infinity }: {
+    request?: Partial<ExchangeRequest>;
     /** The request for the second replica, if it differs. */
-    other?: Partial<Wish>;
+    other?: Partial<ExchangeRequest>;
     cutAfter?: number;
   } = {},
 ): Promise<{ a: Told; b: Told }> {
   let messages = 0;
   const told: Told[] = [];
-  for (const [end, wanted] of [[a, wish], [b, other]] as const) {
+  for (const [end, wanted] of [[a, request], [b, other]] as const) {
     const payload = new TextEncoder().encode(JSON.stringify({ do: "sync", ...wanted }));
     await end.write(packFrame({ kind: FRAME.word, payload }));
   }
@@ -32,7 +32,7 @@ export async function carry(
         if (frame.kind === FRAME.word) {
           told[side] = JSON.parse(new TextDecoder().decode(frame.payload));
           // The other side would wait for its answer for ever.
-          if (wish.do === "rejoin" && "failed" in told[side]) to.close();
+          if (request.do === "rejoin" && "failed" in told[side]) to.close();
         } else if (++messages <= cutAfter) {
           try {
             await to.write(packFrame(frame));

@@ -29,8 +29,8 @@ export async function meet(a: Volume, b: Volume): Promise<string[]> {
 }
 
 async function rejoin(a: Volume, b: Volume): Promise<void> {
-  const wishes = { wish: { do: "rejoin" }, other: { do: "state" } } as const;
-  const { a: taken, b: told } = await carry(await a.store.exchange(), await b.store.exchange(), wishes);
+  const requests = { request: { do: "rejoin" }, other: { do: "state" } } as const;
+  const { a: taken, b: told } = await carry(await a.store.exchange(), await b.store.exchange(), requests);
   assert.ok("rejoined" in taken && taken.rejoined.absent === 0, JSON.stringify(taken));
   assert.ok("stated" in told, JSON.stringify(told));
 }

@@ -17,12 +17,17 @@ export type { Conflict } from "../documents/mod.ts";
 export {
   CONTENTS,
   type ContentsChoice,
+  type ExchangeRequest,
   type Next,
   nextStep,
   STATE,
   type Step,
   type Told,
-  type Wish,
 } from "../copies/mod.ts";
 export { errorMessage } from "./error_message.ts";
 export { type Verified, verify } from "../verify/mod.ts";
+
+export type {
+  /** @deprecated Use `ExchangeRequest`. */
+  ExchangeRequest as Wish,
+} from "../copies/mod.ts";

@@ -52,7 +52,7 @@ async function withSide(act: (side: Side) => Promise<void>): Promise<void> {
   }
 }
 
-const wish = (value: unknown) => ({
+const request = (value: unknown) => ({
   kind: FRAME.word,
   payload: new TextEncoder().encode(JSON.stringify(value)),
 });
@@ -60,7 +60,7 @@ const turn = () => new Promise((next) => setTimeout(next, 0));
 
 Deno.test("changes are durable before they are reported, even if an exchange only waits for local changes", async () => {
   await withSide(async ({ exchanges, exclusiveWork, writer, events }) => {
-    exchanges.frame({ kind: "exchange", id: 1, frame: wish(SETTLES) });
+    exchanges.frame({ kind: "exchange", id: 1, frame: request(SETTLES) });
     await turn();
     assert.deepEqual(events, ["holds"]);
     exclusiveWork.held({ kind: "held", last: 0, files: [] });
@@ -73,7 +73,7 @@ Deno.test("changes are durable before they are reported, even if an exchange onl
 
 Deno.test("an exchange that ended while it waited for local changes does not begin on later frames", async () => {
   await withSide(async ({ exchanges, exclusiveWork, events }) => {
-    exchanges.frame({ kind: "exchange", id: 1, frame: wish(SETTLES) });
+    exchanges.frame({ kind: "exchange", id: 1, frame: request(SETTLES) });
     await turn();
     exchanges.end();
     // The main isolate does not know yet that the exchange has ended.

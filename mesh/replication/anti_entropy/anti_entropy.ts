@@ -1,7 +1,7 @@
 import { type Duplex, Errno, errnoOf, reasonOf } from "../../../9p/mod.ts";
 import type { FolderFacts } from "../../../lib/stages/mod.ts";
 import type { Rights, VolumeStore } from "../../../state/volume/mod.ts";
-import type { Wish } from "../../../state/worker/mod.ts";
+import type { ExchangeRequest } from "../../../state/worker/mod.ts";
 import { type Hint, StreamSchedule } from "./schedule/stream_schedule.ts";
 import type { Overlay } from "./schedule/ties.ts";
 import type { Refusal } from "./holding/dials.ts";
@@ -139,7 +139,7 @@ export class AntiEntropy implements Disposable {
     });
     this.#requests = new PeerRequests({
       sync: (met, open) => this.#follow(met, open),
-      rejoin: (met, wish) => this.#rejoins(met, wish),
+      rejoin: (met, request) => this.#rejoins(met, request),
       isTrusted: (peer) => this.#isTrusted(peer),
       // Admitting a replica writes a record. A reader does so only for a writer, which can pass the record on: a lost sharer's
       // successor.
@@ -424,18 +424,18 @@ export class AntiEntropy implements Disposable {
     if (this.#schedule.declines(met.peer.key, has, performance.now())) return undefined;
     const turn = this.#began(met);
     return {
-      wish: this.#sync(met),
+      request: this.#sync(met),
       ...this.#stalls.limitsFor(met.peer),
       onIdle: () => this.#idled(met),
       onDone: (outcome) => this.#ended(met, outcome, turn),
     };
   }
 
-  #rejoins(met: ConnectedPeer, wish: "rejoin" | "state"): ExchangePart {
+  #rejoins(met: ConnectedPeer, request: "rejoin" | "state"): ExchangePart {
     met.needsStateTransfer = false;
     const turn = this.#began(met);
     return {
-      wish: { do: wish },
+      request: { do: request },
       onDone: (outcome) => {
         this.#rejoined(met, outcome);
         this.#ended(met, outcome, turn);
@@ -469,7 +469,7 @@ export class AntiEntropy implements Disposable {
    * The command for an ordinary exchange. It settles no open files, or a file that is written continuously would get a
    * version every second.
    */
-  #sync(met: ConnectedPeer): Partial<Wish> {
+  #sync(met: ConnectedPeer): Partial<ExchangeRequest> {
     met.isHealing = this.#healing.isWanted;
     const isBrief = !this.#schedule.relaysStatements(met.peer.key, performance.now());
     // A folder keeps its old file until the new one is whole. A mount would show a file that cannot be read offline.
@@ -534,7 +534,7 @@ export class AntiEntropy implements Disposable {
   async #exchange(met: ConnectedPeer, connection: PeerConnection): Promise<void> {
     const turn = this.#began(met);
     const outcome = await leadExchange(connection, {
-      next: () => ({ open: { do: "sync", ...this.#hint(met.peer.key) }, wish: this.#sync(met) }),
+      next: () => ({ open: { do: "sync", ...this.#hint(met.peer.key) }, request: this.#sync(met) }),
       limits: this.#stalls.limitsFor(met.peer),
       mayRejoin: this.#isTrusted(met.peer),
       onRejoined: (outcome) => this.#rejoined(met, outcome),

@@ -5,7 +5,7 @@ import {
   packFrame,
   type VolumeStore,
 } from "../../../state/volume/mod.ts";
-import type { Told, Wish } from "../../../state/worker/mod.ts";
+import type { ExchangeRequest, Told } from "../../../state/worker/mod.ts";
 
 /** Drives this node's end of an exchange. The command comes from this node; only messages pass to and from the peer. */
 export class ExchangeDriver {
@@ -17,9 +17,9 @@ export class ExchangeDriver {
     this.#exchange = exchange;
   }
 
-  static async begin(store: VolumeStore, wish: Partial<Wish>): Promise<ExchangeDriver> {
+  static async begin(store: VolumeStore, request: Partial<ExchangeRequest>): Promise<ExchangeDriver> {
     const own = new ExchangeDriver(await store.exchange());
-    const payload = new TextEncoder().encode(JSON.stringify(wish));
+    const payload = new TextEncoder().encode(JSON.stringify(request));
     await own.#exchange.write(packFrame({ kind: FRAME.word, payload }));
     return own;
   }

@@ -1,4 +1,4 @@
-import type { Told, Wish } from "../../../state/worker/mod.ts";
+import type { ExchangeRequest, Told } from "../../../state/worker/mod.ts";
 import { isDone } from "./outcome.ts";
 import type { ExchangePart, Outcome, PeerConnection } from "./wire/peer_connection.ts";
 import type { PeerOpen } from "./wire/peer_frames.ts";
@@ -8,7 +8,7 @@ const STEPS_MAX = 6;
 
 export interface LeadOptions {
   /** The request to the peer, with the current heads, and the command for this node's Worker. */
-  next(): { readonly open: PeerOpen; readonly wish: Partial<Wish> };
+  next(): { readonly open: PeerOpen; readonly request: Partial<ExchangeRequest> };
   /** When a session counts as stalled. */
   readonly limits: Pick<ExchangePart, "silentMs" | "stallTimeoutMs">;
   /** Whether this replica may take the peer's state. */
@@ -25,8 +25,8 @@ export async function leadExchange(
   { next, limits, mayRejoin, onRejoined, onIdle }: LeadOptions,
 ): Promise<Outcome> {
   for (let steps = 1;; steps++) {
-    const { open, wish } = next();
-    const outcome = await connection.exchange(open, { wish, onIdle, ...limits });
+    const { open, request } = next();
+    const outcome = await connection.exchange(open, { request, onIdle, ...limits });
     if (isDone(outcome) || steps >= STEPS_MAX || outcome.peer.failed || connection.isGone) return outcome;
     // Loaded on demand: most exchanges need no next step.
     const { nextStep }: typeof import("../../../state/worker/mod.ts") = await import(
@@ -36,7 +36,7 @@ export async function leadExchange(
     if (step === "again") continue;
     if (step === undefined || step === "own rejoins" && !mayRejoin) return outcome;
     const what = step === "own rejoins" ? "rejoin" : "state";
-    const rejoined = await connection.exchange({ do: what }, { wish: { do: what }, onIdle });
+    const rejoined = await connection.exchange({ do: what }, { request: { do: what }, onIdle });
     onRejoined(rejoined);
     if (rejoined.own === undefined || "failed" in rejoined.own || rejoined.peer.failed) return rejoined;
   }

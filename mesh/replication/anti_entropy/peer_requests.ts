@@ -12,7 +12,7 @@ export interface PeerRequestsOptions {
   /** Accepts an exchange that the peer begins; undefined if another exchange is bringing the same records. */
   sync(met: ConnectedPeer, open: Extract<PeerOpen, { do: "sync" }>): ExchangePart | undefined;
   /** Accepts a state transfer: `rejoin` takes the peer's state, `state` sends this one. */
-  rejoin(met: ConnectedPeer, wish: "rejoin" | "state"): ExchangePart;
+  rejoin(met: ConnectedPeer, request: "rejoin" | "state"): ExchangePart;
   /** Whether this replica may take that peer's state. */
   isTrusted(peer: PeerIdentity): boolean;
   /** Whether that peer may make a clone that signs with this key. */
@@ -42,7 +42,7 @@ export class PeerRequests {
         // Without `isTrusted`, any peer could force its state on this side by claiming that records were deleted.
         return isPeersTurn && met.needsStateTransfer && isTrusted(met.peer) ? rejoin(met, "rejoin") : "busy";
       case "fetch":
-        return { wish: { do: "fetch" } };
+        return { request: { do: "fetch" } };
       case "clone":
         return this.#clone(met, open);
     }
@@ -54,7 +54,7 @@ export class PeerRequests {
     this.#clones++;
     met.isCloning = true;
     return {
-      wish: { do: "clone", key, contents },
+      request: { do: "clone", key, contents },
       silentMs: CLONE_MS,
       onDone: () => {
         this.#clones--;

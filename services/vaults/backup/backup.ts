@@ -429,7 +429,7 @@ export class Backup {
     }
   }
 
-  async #job(store: VolumeStore, { creates: _, ...wishes }: Request): Promise<UpdateJob> {
+  async #job(store: VolumeStore, { creates: _, ...requests }: Request): Promise<UpdateJob> {
     const { signal } = this.#stop;
     this.#isFolderChanged = false;
     // First, so that the index has all changes that the folders do not report as gaps.
@@ -448,7 +448,7 @@ export class Backup {
     }
     const secrets = await this.access.secrets();
     const members = this.access.members();
-    this.#isClaiming ||= typeof wishes.claim === "object";
+    this.#isClaiming ||= typeof requests.claim === "object";
     return {
       node: this.#nodeName,
       readiness: readinessOf(this.host, this.file.volume, store),
@@ -462,7 +462,7 @@ export class Backup {
       papers: await knownPapers(this.host.folder),
       secrets,
       claim: this.#claimFor(store),
-      ...wishes,
+      ...requests,
     };
   }
 

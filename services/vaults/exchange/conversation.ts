@@ -1,6 +1,6 @@
 import { NineError } from "../../../os/mod.ts";
 import { FRAME, type Frame, type VolumeStore } from "../../../state/volume/mod.ts";
-import type { Told, Wish } from "../../../state/worker/mod.ts";
+import type { ExchangeRequest, Told } from "../../../state/worker/mod.ts";
 
 /** An exchange with a replica's state Worker. */
 export interface Port {
@@ -33,9 +33,12 @@ export class Conversation implements Disposable {
 
   private constructor(readonly port: Port) {}
 
-  static async begin(replica: Replica, wish: Partial<Wish>): Promise<Conversation> {
+  static async begin(replica: Replica, request: Partial<ExchangeRequest>): Promise<Conversation> {
     const conversation = new Conversation(await replica());
-    await conversation.#write({ kind: FRAME.word, payload: new TextEncoder().encode(JSON.stringify(wish)) });
+    await conversation.#write({
+      kind: FRAME.word,
+      payload: new TextEncoder().encode(JSON.stringify(request)),
+    });
     return conversation;
   }
 

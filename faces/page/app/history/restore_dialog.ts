@@ -9,7 +9,7 @@ import { button, failure, scroller } from "../parts/controls.ts";
 import { dialog } from "../parts/dialog.ts";
 import { type Report, type Request, restore } from "../parts/restore.ts";
 
-export interface Wish extends Pick<Request, "items"> {
+export interface RestoreChoice extends Pick<Request, "items"> {
   /** As in "Restore plan.md?" and "As it was on 3 May". */
   readonly what: string;
   readonly state: string;
@@ -29,9 +29,9 @@ const ACTIONS = {
 };
 
 /** Shows what a restore would change, and makes it if the user agrees. */
-export async function askRestore(wish: Wish): Promise<void> {
-  const { what, state, isVersion } = wish;
-  const items = wish.items.map(({ path, source }) => ({ path, source }));
+export async function askRestore(choice: RestoreChoice): Promise<void> {
+  const { what, state, isVersion } = choice;
+  const items = choice.items.map(({ path, source }) => ({ path, source }));
   const effects = h("div", { class: "stack", role: "status" });
   const hasChoice = !isVersion && items.length === 1 && await find(items[0].path) !== undefined;
   const choices = hasChoice &&
@@ -56,7 +56,7 @@ export async function askRestore(wish: Wish): Promise<void> {
     "",
     button("Put a copy elsewhere…", () => {
       effects.closest("dialog")!.close();
-      return askCopy(wish);
+      return askCopy(choice);
     }),
   );
   const isAgreed = dialog(`Restore ${what}?`, [
@@ -88,7 +88,7 @@ export async function askRestore(wish: Wish): Promise<void> {
   if (await isAgreed) await restore(previewed!, what);
 }
 
-async function askCopy({ what, state, items: [{ path, source }] }: Wish): Promise<void> {
+async function askCopy({ what, state, items: [{ path, source }] }: RestoreChoice): Promise<void> {
   let start = parentOf(path);
   while (!await find(start)) start = parentOf(start);
   const folder = await chooseFolder(`Put a copy of ${what}`, "Copy here", start, []);

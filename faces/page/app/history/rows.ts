@@ -5,7 +5,7 @@ import { link, nameOf } from "../base/paths.ts";
 import { visible } from "../base/words.ts";
 import { button } from "../parts/controls.ts";
 import { icon, type IconName } from "../parts/icon.ts";
-import { askRestore, type Wish } from "./restore_dialog.ts";
+import { askRestore, type RestoreChoice } from "./restore_dialog.ts";
 
 export function row(
   symbol: IconName,
@@ -41,8 +41,8 @@ export function downloadLink(
   }, icon("download"));
 }
 
-export function restoreButton(wish: Wish, what = wish.what): HTMLElement {
-  return Object.assign(button("Restore", () => askRestore(wish)), { ariaLabel: `Restore ${what}` });
+export function restoreButton(choice: RestoreChoice, what = choice.what): HTMLElement {
+  return Object.assign(button("Restore", () => askRestore(choice)), { ariaLabel: `Restore ${what}` });
 }
 
 /** The address of a folder in an earlier state. */

@@ -24,10 +24,10 @@ export function standInFor(store: Store, onEdit: (paths: string[]) => void): Sta
     const pins = (await store.pins()).filter(({ copiedAt }) => copiedAt);
     const translators = pins[0]?.translators;
     if (route === "translators") return translators && Response.json({ translators });
-    const wish = method === "POST" && typeof body === "string" ? JSON.parse(body) : {};
+    const fields = method === "POST" && typeof body === "string" ? JSON.parse(body) : {};
     const path: string = route === "files"
       ? decodeURIComponent(rest)
-      : query.get("path") ?? wish.path ?? wish.from ?? "";
+      : query.get("path") ?? fields.path ?? fields.from ?? "";
     const isPinned = (path: string) => pins.some((pin) => isWithin(path, pin.path));
     // A pinned folder itself stays where it is, and so do the folders between two pinned ones.
     const mayChange = (path: string) => isPinned(path) && !pins.some((pin) => isWithin(pin.path, path));
@@ -72,11 +72,11 @@ export function standInFor(store: Store, onEdit: (paths: string[]) => void): Sta
       case "DELETE files":
         return await edit([path], (tables) => remove(tables, path));
       case "POST mkdir":
-        return await edit([path], (tables) => mkdir(tables, path, wish.parents));
+        return await edit([path], (tables) => mkdir(tables, path, fields.parents));
       case "POST move":
       case "POST copy":
-        if (!mayChange(wish.to)) return undefined;
-        return await edit([path, wish.to], (tables) => transfer(tables, route as "move" | "copy", wish));
+        if (!mayChange(fields.to)) return undefined;
+        return await edit([path, fields.to], (tables) => transfer(tables, route as "move" | "copy", fields));
     }
   };
 }

@@ -3,12 +3,12 @@ import { type ErrnoName, errnoName, NineError } from "../../../../9p/mod.ts";
 import { cloningFolder, FRAME, type Frame } from "../../../../state/volume/mod.ts";
 import {
   errorMessage,
+  type ExchangeRequest,
   type Holder,
   type Holders,
   receiveClone,
   type Source,
   STATE,
-  type Wish,
 } from "../../../../state/worker/mod.ts";
 import { within } from "../../../../lib/async/pause.ts";
 import type { WorkerScope } from "../../../../os/mod.ts";
@@ -46,7 +46,7 @@ const source: Source = {
   write({ kind, payload }) {
     if (kind === FRAME.message) scope.postMessage({ kind: "message", payload });
     else {
-      const { key } = JSON.parse(new TextDecoder().decode(payload)) as Wish;
+      const { key } = JSON.parse(new TextDecoder().decode(payload)) as ExchangeRequest;
       scope.postMessage({ kind: "begin", key: key! });
     }
     return Promise.resolve();

@@ -42,7 +42,7 @@ async function openChannel({ met: peers, holders }: FetchChannelsOptions, key: s
   if (met === undefined || connection === undefined) return false;
   return await (met.fetching ??= new Promise<boolean>((ready) => {
     connection.exchange({ do: "fetch" }, {
-      wish: { do: "fetch" },
+      request: { do: "fetch" },
       onBegun: () => ready(true),
       silentMs: FETCH_MS,
     })

@@ -2,7 +2,7 @@ import { Rate } from "../../../../lib/time/rate.ts";
 import type { VolumeStore } from "../../../../state/volume/mod.ts";
 import { TimeBudget } from "../../../../lib/time/time_budget.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../../os/mod.ts";
-import type { Told, Wish } from "../../../../state/worker/mod.ts";
+import type { ExchangeRequest, Told } from "../../../../state/worker/mod.ts";
 import { HoldingQuestions } from "./holding_questions.ts";
 import { ExchangeDriver } from "../exchange_driver.ts";
 import {
@@ -54,7 +54,7 @@ export interface Outcome {
 
 /** This side's part in an exchange: what the Worker is asked to do, callbacks and timeouts. */
 export interface ExchangePart {
-  readonly wish: Partial<Wish>;
+  readonly request: Partial<ExchangeRequest>;
   /** Called when the Worker has begun its side. */
   onBegun?(): void;
   /** Called once if no message has passed for `IDLE_MS`. */
@@ -272,12 +272,12 @@ export class PeerConnection {
 
   async #carry(
     channel: number,
-    { wish, onBegun, onIdle, silentMs = SILENT_MS, stallTimeoutMs = STALL_TIMEOUT_MS }: ExchangePart,
+    { request, onBegun, onIdle, silentMs = SILENT_MS, stallTimeoutMs = STALL_TIMEOUT_MS }: ExchangePart,
     over: Promise<void>,
   ): Promise<Outcome> {
     const { link, store, has } = this.#options;
     const closed = Promise.withResolvers<PeerClose>();
-    const beginning = ExchangeDriver.begin(store, wish);
+    const beginning = ExchangeDriver.begin(store, request);
     // A store that never becomes ready must not block the channel, and the frames behind it, for ever.
     const givenUp = Promise.withResolvers<never>();
     const begun = Promise.race([beginning, givenUp.promise]);
@@ -310,7 +310,7 @@ export class PeerConnection {
         isIdle = true;
         onIdle?.();
       }
-      if (wish.do === "fetch" || nowMs - saidMs < ALIVE_MS) return;
+      if (request.do === "fetch" || nowMs - saidMs < ALIVE_MS) return;
       saidMs = nowMs;
       // The loop that reads the link notices a broken connection.
       link.send({ kind: PEER.alive, channel, payload: new Uint8Array() }).catch(() => {});

@@ -1,7 +1,7 @@
 import { NineError, reasonOf } from "../../../../os/mod.ts";
 import { UNMERGEABLE_ROLLBACK } from "../../../../state/copies/mod.ts";
 import { copyKey } from "../../../../state/record/mod.ts";
-import type { Told, Wish } from "../../../../state/worker/mod.ts";
+import type { ExchangeRequest, Told } from "../../../../state/worker/mod.ts";
 import { admit, Conversation, type Replica, replicaOf } from "../conversation.ts";
 import { materialize, removeReplica } from "../materialize.ts";
 import type { OpenVault } from "../../objects/mod.ts";
@@ -65,10 +65,10 @@ export async function mergeState(
 /** Passes messages between two replicas until both have ended, and returns their reports. */
 async function carry(
   replicas: readonly Replica[],
-  wishes: readonly Partial<Wish>[],
+  requests: readonly Partial<ExchangeRequest>[],
 ): Promise<(Told | undefined)[]> {
-  using one = await Conversation.begin(replicas[0], wishes[0]);
-  using other = await Conversation.begin(replicas[1], wishes[1]);
+  using one = await Conversation.begin(replicas[0], requests[0]);
+  using other = await Conversation.begin(replicas[1], requests[1]);
   const pass = async (from: Conversation, to: Conversation) => {
     for (let message = await from.receive(); message; message = await from.receive()) await to.send(message);
   };
