@@ -1,11 +1,11 @@
 import { FRAME } from "../../state/volume/mod.ts";
-import type { ExchangeRequest, Told } from "../../state/worker/mod.ts";
+import type { ExchangeEvent, ExchangeRequest } from "../../state/worker/mod.ts";
 import { type End, wordOf } from "../../faces/client/conflicts/mod.ts";
 
 /** The final report of each copy; undefined for a copy that ended without one. */
 export interface Carried {
-  readonly own: Told | undefined;
-  readonly other: Told | undefined;
+  readonly own: ExchangeEvent | undefined;
+  readonly other: ExchangeEvent | undefined;
 }
 
 /**
@@ -17,11 +17,11 @@ export async function carry(
   other: End,
   requests: readonly [Partial<ExchangeRequest>, Partial<ExchangeRequest>],
   signal: AbortSignal,
-  onProgress: (told: Told) => void = () => {},
+  onProgress: (event: ExchangeEvent) => void = () => {},
 ): Promise<Carried> {
   await own.write(wordOf(requests[0]));
   await other.write(wordOf(requests[1]));
-  const told: { own?: Told; other?: Told } = {};
+  const told: { own?: ExchangeEvent; other?: ExchangeEvent } = {};
   const stopped = new AbortController();
   // A signal for each exchange, because a signal retains its listeners.
   const either = AbortSignal.any([signal, stopped.signal]);
@@ -37,7 +37,7 @@ export async function carry(
       }
       for (const frame of frames) {
         if (frame.kind === FRAME.word) {
-          told[who] = JSON.parse(new TextDecoder().decode(frame.payload)) as Told;
+          told[who] = JSON.parse(new TextDecoder().decode(frame.payload)) as ExchangeEvent;
           if (who === "own") onProgress(told[who]);
         } else {
           // A copy that has ended accepts no more frames, and has reported why.

@@ -166,23 +166,23 @@ async function one(
   }
   const before = dryRun ? [] : await conflictsOf(mine, volume, signal);
   const carried = await carriedThrough(pair, mine, theirs, { dryRun, heal, watch, contents }, signal);
-  const told = carried.own;
-  if (told === undefined || "failed" in told || "progress" in told) {
-    const failed = [told, carried.other].find((each) => each !== undefined && "failed" in each) as
+  const event = carried.own;
+  if (event === undefined || "failed" in event || "progress" in event) {
+    const failed = [event, carried.other].find((each) => each !== undefined && "failed" in each) as
       | { readonly failed: string }
       | undefined;
     return hasFailed(volume, failed?.failed ?? "the exchange ended without a reason", { json });
   }
-  if ("dry" in told) {
-    const { toSend, toReceive } = told.dry;
+  if ("dry" in event) {
+    const { toSend, toReceive } = event.dry;
     if (json) printJsonLine({ volume, toSend, toReceive });
     else print(`${visible(volume)}: ${plural(toSend, "record")} to send, ${toReceive} to receive`);
     return true;
   }
-  if (!("ended" in told)) return false;
+  if (!("ended" in event)) return false;
   const known = new Set(before.map(({ path }) => path));
   const conflicts = (await conflictsOf(mine, volume, signal)).filter(({ path }) => !known.has(path));
-  const { summary, ended, merged = [] } = told;
+  const { summary, ended, merged = [] } = event;
   const isMoved = summary.sent.records + summary.received.records + summary.received.chunks > 0;
   if (json) printJsonLine({ volume, ended: ended?.kind, ...summary, merged, conflicts });
   else if (isMoved || isTold && ended?.kind === "done") {
@@ -255,8 +255,8 @@ async function carriedThrough(
       [{ do: "sync", ...own }, { do: "sync", ...other }],
       signal,
     );
-    const isDone = [carried.own, carried.other].every((told) =>
-      told === undefined || !("ended" in told) || told.ended?.kind === "done" && told.next === undefined
+    const isDone = [carried.own, carried.other].every((event) =>
+      event === undefined || !("ended" in event) || event.ended?.kind === "done" && event.next === undefined
     );
     if (isDone || steps >= STEPS_MAX) return carried;
     // Loaded here, as most exchanges need no recovery.
@@ -275,8 +275,8 @@ async function carriedThrough(
       ? [{ do: "rejoin" as const }, { do: "state" as const }] as const
       : [{ do: "state" as const }, { do: "rejoin" as const }] as const;
     const rejoined = await exchanged(pair, mine, theirs, requests, signal);
-    for (const told of [rejoined.own, rejoined.other]) {
-      if (told === undefined || "failed" in told) return rejoined;
+    for (const event of [rejoined.own, rejoined.other]) {
+      if (event === undefined || "failed" in event) return rejoined;
     }
   }
 }
@@ -292,8 +292,8 @@ async function exchanged(
     mine.end(here),
     theirs.end(there),
     (own, other) =>
-      carry(own, other, requests, signal, (told) => {
-        if ("progress" in told) progress.tell(`${visible(here)}: ${progressText(told.progress)}`);
+      carry(own, other, requests, signal, (event) => {
+        if ("progress" in event) progress.tell(`${visible(here)}: ${progressText(event.progress)}`);
       }),
   );
 }

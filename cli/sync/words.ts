@@ -1,5 +1,5 @@
 import type { Ending, Summary } from "../../state/sync/mod.ts";
-import type { LackingFiles, Told } from "../../state/worker/mod.ts";
+import type { ExchangeEvent, LackingFiles } from "../../state/worker/mod.ts";
 import { plural, visible } from "../output.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 
@@ -26,7 +26,7 @@ export function movedText({ sent, received }: Summary): string {
 }
 
 /** Describes the progress of an exchange. */
-export function progressText(progress: Extract<Told, { progress: unknown }>["progress"]): string {
+export function progressText(progress: Extract<ExchangeEvent, { progress: unknown }>["progress"]): string {
   return "bytes" in progress ? `${bytesText(progress.bytes)} of a copy's state` : movedText(progress);
 }
 

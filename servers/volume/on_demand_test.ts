@@ -10,7 +10,7 @@ import {
 } from "../../state/volume/mod.ts";
 import { carry } from "../../state/testing/carry_exchange.ts";
 import { Volume } from "../../state/testing/volume_client.ts";
-import { type ExchangeRequest, receiveClone, type Told, verify } from "../../state/worker/mod.ts";
+import { type ExchangeEvent, type ExchangeRequest, receiveClone, verify } from "../../state/worker/mod.ts";
 import { call, now, walk } from "./testing/fixture.ts";
 import { volume } from "./mod.ts";
 import { noise } from "../../tests/support/noise.ts";
@@ -105,9 +105,9 @@ async function sync(
   b: Side,
   wishes: { request?: Partial<ExchangeRequest>; other?: Partial<ExchangeRequest> } = {},
 ) {
-  const { a: told } = await carry(await a.volume.store.exchange(), await b.volume.store.exchange(), wishes);
-  assert.ok("ended" in told && told.ended?.kind === "done", JSON.stringify(told));
-  return told as Extract<Told, { ended: unknown }>;
+  const { a: event } = await carry(await a.volume.store.exchange(), await b.volume.store.exchange(), wishes);
+  assert.ok("ended" in event && event.ended?.kind === "done", JSON.stringify(event));
+  return event as Extract<ExchangeEvent, { ended: unknown }>;
 }
 
 /** A replica `a`, and an on-demand clone `b` that has had its first exchange. */

@@ -33,9 +33,9 @@ Deno.test("contents that no replica has are absent, not damaged, and arrive from
     {
       await using a = await Volume.open(`${folder}/a`);
       await using b = await Volume.open(`${folder}/b`);
-      const { b: told } = await carry(await a.store.exchange(), await b.store.exchange());
-      assert.ok("ended" in told && told.ended?.kind === "done", JSON.stringify(told));
-      assert.equal(told.summary.absent, 3);
+      const { b: event } = await carry(await a.store.exchange(), await b.store.exchange());
+      assert.ok("ended" in event && event.ended?.kind === "done", JSON.stringify(event));
+      assert.equal(event.summary.absent, 3);
       const { index } = b.store;
       for (const name of ["small", "large", "larger"]) {
         const { size, content } = index.node(index.edge(1, name)!.ino)!;
@@ -58,8 +58,8 @@ Deno.test("contents that no replica has are absent, not damaged, and arrive from
     flip(`${folder}/a`);
     await using a = await Volume.open(`${folder}/a`);
     await using b = await Volume.open(`${folder}/b`);
-    const { b: told } = await carry(await a.store.exchange(), await b.store.exchange());
-    assert.ok("summary" in told && told.summary.received.chunks >= absent, JSON.stringify(told));
+    const { b: event } = await carry(await a.store.exchange(), await b.store.exchange());
+    assert.ok("summary" in event && event.summary.received.chunks >= absent, JSON.stringify(event));
     assert.deepEqual(b.tree(), a.tree());
     assert.deepEqual(verify(`${folder}/b`), { ...verify(`${folder}/a`), absent: 0 });
   } finally {

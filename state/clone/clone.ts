@@ -18,6 +18,7 @@ import {
   CLONED,
   CLONED_META,
   type ContentsChoice,
+  type ExchangeEvent,
   type ExchangeRequest,
   type Head,
   packFrom,
@@ -26,7 +27,6 @@ import {
   parsePack,
   REPLAYED_VERSION,
   STATE,
-  type Told,
   versionsToReserve,
 } from "../copies/mod.ts";
 import { isKeyInUse, secretIn } from "../identity/mod.ts";
@@ -136,15 +136,15 @@ export async function receiveClone(
   clone.mayDeferContents = namesFirst;
   const request: Partial<ExchangeRequest> = { do: "clone", key: clone.key, contents };
   await source.write({ kind: FRAME.word, payload: new TextEncoder().encode(JSON.stringify(request)) });
-  let told: Told | undefined;
+  let event: ExchangeEvent | undefined;
   while (!clone.isWhole) {
     const frames = await source.read(signal);
     if (frames.length === 0) {
-      const reason = told !== undefined && "failed" in told ? told.failed : "the other copy disconnected";
+      const reason = event !== undefined && "failed" in event ? event.failed : "the other copy disconnected";
       throw new NineError("EIO", `The clone is incomplete: ${reason}`);
     }
     for (const { kind, payload } of frames) {
-      if (kind === FRAME.word) told = JSON.parse(new TextDecoder().decode(payload)) as Told;
+      if (kind === FRAME.word) event = JSON.parse(new TextDecoder().decode(payload)) as ExchangeEvent;
       else clone.take(payload);
     }
     onProgress(clone.progress(false));

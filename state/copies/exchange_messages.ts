@@ -113,7 +113,7 @@ const request = object<ExchangeRequest>({
 export type Next = "again" | "rejoin";
 
 /** An exchange's reports to its carrier. */
-export type Told =
+export type ExchangeEvent =
   /** Still running. A state transfer reports its bytes so far. */
   | { readonly progress: Summary | { readonly bytes: number } }
   | {
@@ -143,8 +143,10 @@ export type Told =
 export type Step = "again" | "own rejoins" | "other rejoins";
 
 /** Undefined if they are done, or if no step would help. */
-export function nextStep(own: Told | undefined, other: Told | undefined): Step | undefined {
-  const [mine, theirs] = [own, other].map((told) => told !== undefined && "ended" in told ? told : undefined);
+export function nextStep(own: ExchangeEvent | undefined, other: ExchangeEvent | undefined): Step | undefined {
+  const [mine, theirs] = [own, other].map((event) =>
+    event !== undefined && "ended" in event ? event : undefined
+  );
   if (mine?.next === "rejoin") return "own rejoins";
   if (theirs?.next === "rejoin") return "other rejoins";
   if (mine?.next === "again" || theirs?.next === "again") return "again";

@@ -21,10 +21,10 @@ import type { CopyOptions } from "./replica_writer.ts";
 import { type PackPosition, parseFrom, STATE, stateMessage } from "./state_messages.ts";
 import type { StateSource } from "./state_source.ts";
 import {
+  type ExchangeEvent,
   type ExchangeRequest,
   type Next,
   parseExchangeRequest,
-  type Told,
   type VaultRejoin,
 } from "./exchange_messages.ts";
 
@@ -212,7 +212,7 @@ export class ExchangeSessions {
 
   #tellProgress(
     exchange: ExchangeSession,
-    progress: () => Extract<Told, { progress: unknown }>["progress"],
+    progress: () => Extract<ExchangeEvent, { progress: unknown }>["progress"],
   ): void {
     exchange.progress = setInterval(
       // The carrier may have stopped reading.
@@ -374,9 +374,9 @@ export class ExchangeSessions {
   }
 
   /** Sends the final report and ends the exchange. */
-  #end(exchange: ExchangeSession, told: Told): void {
+  #end(exchange: ExchangeSession, event: ExchangeEvent): void {
     if (!this.#open.has(exchange.id)) return;
-    this.#tell(exchange, told);
+    this.#tell(exchange, event);
     this.#forget(exchange.id);
     this.#options.post({ kind: "exchangeEnded", id: exchange.id });
   }
@@ -389,8 +389,8 @@ export class ExchangeSessions {
     exchange?.whenForgotten?.();
   }
 
-  #tell(exchange: ExchangeSession, told: Told): void {
-    this.#post(exchange, FRAME.word, new TextEncoder().encode(JSON.stringify(told)));
+  #tell(exchange: ExchangeSession, event: ExchangeEvent): void {
+    this.#post(exchange, FRAME.word, new TextEncoder().encode(JSON.stringify(event)));
   }
 
   #post(exchange: ExchangeSession, kind: number, payload: Uint8Array): void {

@@ -104,8 +104,8 @@ Deno.test("an interrupted exchange resumes", async () => {
     }
     let cuts = 0;
     for (let after = 3;; after += 5) {
-      const { a: told } = await carry(await a.exchange(), await b.exchange(), { cutAfter: after });
-      if (told !== undefined && "ended" in told && told.ended?.kind === "done") break;
+      const { a: event } = await carry(await a.exchange(), await b.exchange(), { cutAfter: after });
+      if (event !== undefined && "ended" in event && event.ended?.kind === "done") break;
       cuts++;
       assert.ok(cuts < 100, "it never ends");
     }
@@ -120,9 +120,9 @@ Deno.test("a dry run reports the amounts and transfers nothing", async () => {
   await withCopies(async (a, b) => {
     put(a, "new", noise(10, 1));
     await a.caughtUp();
-    const { a: told } = await carry(await a.exchange(), await b.exchange(), { request: { isDry: true } });
+    const { a: event } = await carry(await a.exchange(), await b.exchange(), { request: { isDry: true } });
     // The record to receive is the one that admits the copied folder's new key.
-    assert.ok("dry" in told && told.dry.toSend === 1 && told.dry.toReceive === 1, JSON.stringify(told));
+    assert.ok("dry" in event && event.dry.toSend === 1 && event.dry.toReceive === 1, JSON.stringify(event));
     assert.equal(get(b, "new"), undefined);
   });
 });
@@ -136,9 +136,9 @@ Deno.test("a damaged chunk is healed from the other copy", async () => {
     assertBytes(get(b, "file")!, bytes);
     flipStored(folders[1], bytes);
     assert.match(verify(folders[1]).problems.join(), /is damaged/);
-    const { b: told } = await carry(await a.exchange(), await b.exchange(), { request: { heals: true } });
-    assert.ok("summary" in told && told.summary.received.chunks === 1, JSON.stringify(told));
-    assert.equal(told.summary.absent, 0);
+    const { b: event } = await carry(await a.exchange(), await b.exchange(), { request: { heals: true } });
+    assert.ok("summary" in event && event.summary.received.chunks === 1, JSON.stringify(event));
+    assert.equal(event.summary.absent, 0);
     assert.deepEqual(verify(folders[1]).problems, []);
     assertBytes(get(b, "file")!, bytes);
   });
@@ -151,8 +151,8 @@ Deno.test("damage that no replica can heal is reported", async () => {
     await a.caughtUp();
     await carry(await a.exchange(), await b.exchange());
     for (const folder of folders) flipStored(folder, bytes);
-    const { b: told } = await carry(await a.exchange(), await b.exchange(), { request: { heals: true } });
-    assert.ok("summary" in told && told.summary.absent === 1, JSON.stringify(told));
+    const { b: event } = await carry(await a.exchange(), await b.exchange(), { request: { heals: true } });
+    assert.ok("summary" in event && event.summary.absent === 1, JSON.stringify(event));
     for (const folder of folders) flipStored(folder, bytes);
   });
 });

@@ -5,7 +5,7 @@ import { copyKey, hashOf, newCopyKey, packRecord, type SignedRecord } from "../r
 import { type Message, packMessage, unpackMessage } from "../sync/protocol/messages.ts";
 import { authorBytes, authorOf } from "../tree/mod.ts";
 import { DATABASE, FRAME, FrameReader, packFrame } from "../volume/mod.ts";
-import type { ExchangeRequest, Told } from "./exchange_messages.ts";
+import type { ExchangeEvent, ExchangeRequest } from "./exchange_messages.ts";
 import { Volume } from "../testing/volume_client.ts";
 
 type Hello = Message & { kind: "hello" };
@@ -16,18 +16,18 @@ async function speak(
   volume: Volume,
   answer: (heard: Message) => readonly Said[],
   request: Partial<ExchangeRequest> = {},
-): Promise<Told | undefined> {
+): Promise<ExchangeEvent | undefined> {
   const exchange = await volume.store.exchange();
   const payload = new TextEncoder().encode(JSON.stringify({ do: "sync", ...request }));
   await exchange.write(packFrame({ kind: FRAME.word, payload }));
   const reader = new FrameReader();
-  let told: Told | undefined;
+  let event: ExchangeEvent | undefined;
   for (;;) {
     const bytes = await exchange.read(65_536, new AbortController().signal);
     if (bytes.byteLength === 0) break;
     for (const { kind, payload } of reader.add(bytes)) {
       if (kind === FRAME.word) {
-        told = JSON.parse(new TextDecoder().decode(payload));
+        event = JSON.parse(new TextDecoder().decode(payload));
         continue;
       }
       for (const message of answer(unpackMessage(payload))) {
@@ -40,7 +40,7 @@ async function speak(
     }
   }
   exchange.close();
-  return told;
+  return event;
 }
 
 for (
@@ -74,7 +74,7 @@ for (
       const tree = volume.tree();
       let own: Hello | undefined;
       let isFound = false;
-      const told = await speak(volume, (heard) => {
+      const event = await speak(volume, (heard) => {
         if (heard.kind === "hello") {
           own = heard;
           const vector = new Map(heard.vector);
@@ -94,8 +94,8 @@ for (
         const samples = [{ number: number - 1, hash }, { number, hash: new Uint8Array(32) }];
         return [{ kind: "probe", author, samples }, last(own!, hash, number)];
       });
-      assert.ok(isFound && told && "ended" in told && told.ended?.kind === "fork", JSON.stringify(told));
-      assert.deepEqual([told.ended.isExact, told.ended.isProven, told.next], [true, false, undefined]);
+      assert.ok(isFound && event && "ended" in event && event.ended?.kind === "fork", JSON.stringify(event));
+      assert.deepEqual([event.ended.isExact, event.ended.isProven, event.next], [true, false, undefined]);
       assert.equal(volume.store.status().incarnation, incarnation);
       assert.deepEqual(volume.tree(), tree);
     } finally {
@@ -110,7 +110,7 @@ Deno.test("a dry run ends even with nothing to send, when the peer has records t
     await using volume = await Volume.open(folder);
     await volume.put("file", "text");
     let timer: ReturnType<typeof setTimeout> | undefined;
-    const told = await Promise.race([
+    const event = await Promise.race([
       speak(volume, (heard) => {
         if (heard.kind !== "hello") return [];
         const author = authorOf(new Uint8Array(8).fill(9));
@@ -120,8 +120,8 @@ Deno.test("a dry run ends even with nothing to send, when the peer has records t
       new Promise<undefined>((done) => timer = setTimeout(() => done(undefined), 5000)),
     ]);
     clearTimeout(timer);
-    assert.ok(told && "dry" in told, JSON.stringify(told));
-    assert.deepEqual([told.dry.toSend, told.dry.toReceive], [0, 5]);
+    assert.ok(event && "dry" in event, JSON.stringify(event));
+    assert.deepEqual([event.dry.toSend, event.dry.toReceive], [0, 5]);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

@@ -8,11 +8,11 @@ export { CHOICE, ReplicaWriter } from "./replica_writer.ts";
 export {
   CONTENTS,
   type ContentsChoice,
+  type ExchangeEvent,
   type ExchangeRequest,
   type Next,
   nextStep,
   type Step,
-  type Told,
   UNMERGEABLE_FORK,
   UNMERGEABLE_ROLLBACK,
   type VaultRejoin,

@@ -251,13 +251,13 @@ Deno.test("a rejoin that is cut anywhere leaves the replica unchanged, and the n
       const requests = { request: { do: "rejoin" }, other: { do: "state" } } as const;
       let cuts = 0;
       for (let cutAfter = 0;; cutAfter++) {
-        const { a: told } = await carry(await b.store.exchange(), await a.store.exchange(), {
+        const { a: event } = await carry(await b.store.exchange(), await a.store.exchange(), {
           ...requests,
           cutAfter,
         });
-        if (told !== undefined && "rejoined" in told) break;
+        if (event !== undefined && "rejoined" in event) break;
         assert.deepEqual(b.tree(), before);
-        assert.ok(++cuts < 30, JSON.stringify(told));
+        assert.ok(++cuts < 30, JSON.stringify(event));
       }
       assert.ok(cuts > 3);
       await meet(a, b);

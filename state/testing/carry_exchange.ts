@@ -1,5 +1,5 @@
 import { type ExchangePort, FRAME, FrameReader, packFrame } from "../volume/mod.ts";
-import type { ExchangeRequest, Told } from "../copies/exchange_messages.ts";
+import type { ExchangeEvent, ExchangeRequest } from "../copies/exchange_messages.ts";
 
 const READ_BYTES = 65_536;
 
@@ -16,9 +16,9 @@ export async function carry(
     other?: Partial<ExchangeRequest>;
     cutAfter?: number;
   } = {},
-): Promise<{ a: Told; b: Told }> {
+): Promise<{ a: ExchangeEvent; b: ExchangeEvent }> {
   let messages = 0;
-  const told: Told[] = [];
+  const events: ExchangeEvent[] = [];
   for (const [end, wanted] of [[a, request], [b, other]] as const) {
     const payload = new TextEncoder().encode(JSON.stringify({ do: "sync", ...wanted }));
     await end.write(packFrame({ kind: FRAME.word, payload }));
@@ -30,9 +30,9 @@ export async function carry(
       if (bytes.byteLength === 0) return;
       for (const frame of reader.add(bytes)) {
         if (frame.kind === FRAME.word) {
-          told[side] = JSON.parse(new TextDecoder().decode(frame.payload));
+          events[side] = JSON.parse(new TextDecoder().decode(frame.payload));
           // The other side would wait for its answer for ever.
-          if (request.do === "rejoin" && "failed" in told[side]) to.close();
+          if (request.do === "rejoin" && "failed" in events[side]) to.close();
         } else if (++messages <= cutAfter) {
           try {
             await to.write(packFrame(frame));
@@ -50,5 +50,5 @@ export async function carry(
   await Promise.all([pump(a, b, 0), pump(b, a, 1)]);
   a.close();
   b.close();
-  return { a: told[0], b: told[1] };
+  return { a: events[0], b: events[1] };
 }

@@ -30,9 +30,9 @@ export async function meet(a: Volume, b: Volume): Promise<string[]> {
 
 async function rejoin(a: Volume, b: Volume): Promise<void> {
   const requests = { request: { do: "rejoin" }, other: { do: "state" } } as const;
-  const { a: taken, b: told } = await carry(await a.store.exchange(), await b.store.exchange(), requests);
+  const { a: taken, b: event } = await carry(await a.store.exchange(), await b.store.exchange(), requests);
   assert.ok("rejoined" in taken && taken.rejoined.absent === 0, JSON.stringify(taken));
-  assert.ok("stated" in told, JSON.stringify(told));
+  assert.ok("stated" in event, JSON.stringify(event));
 }
 
 /** Hides that a folder is a copy, as a block-level copy or a restored disk image would. */

@@ -17,12 +17,12 @@ export type { Conflict } from "../documents/mod.ts";
 export {
   CONTENTS,
   type ContentsChoice,
+  type ExchangeEvent,
   type ExchangeRequest,
   type Next,
   nextStep,
   STATE,
   type Step,
-  type Told,
 } from "../copies/mod.ts";
 export { errorMessage } from "./error_message.ts";
 export { type Verified, verify } from "../verify/mod.ts";
@@ -30,4 +30,8 @@ export { type Verified, verify } from "../verify/mod.ts";
 export type {
   /** @deprecated Use `ExchangeRequest`. */
   ExchangeRequest as Wish,
+} from "../copies/mod.ts";
+export type {
+  /** @deprecated Use `ExchangeEvent`. */
+  ExchangeEvent as Told,
 } from "../copies/mod.ts";

@@ -1,6 +1,6 @@
 import { FRAME } from "../../../state/volume/mod.ts";
 import { NineError } from "../../../os/mod.ts";
-import type { Conflict, Told } from "../../../state/worker/mod.ts";
+import type { Conflict, ExchangeEvent } from "../../../state/worker/mod.ts";
 import { type End, wordOf } from "./end.ts";
 
 /**
@@ -25,9 +25,9 @@ export async function conflictsOf(
       }
       for (const { kind, payload } of frames) {
         if (kind !== FRAME.word) continue;
-        const told = JSON.parse(new TextDecoder().decode(payload)) as Told;
-        if ("conflicts" in told) found = (found ?? []).concat(told.conflicts);
-        if ("failed" in told) throw new NineError("EIO", told.failed);
+        const event = JSON.parse(new TextDecoder().decode(payload)) as ExchangeEvent;
+        if ("conflicts" in event) found = (found ?? []).concat(event.conflicts);
+        if ("failed" in event) throw new NineError("EIO", event.failed);
       }
     }
   } finally {

@@ -5,13 +5,13 @@ import {
   packFrame,
   type VolumeStore,
 } from "../../../state/volume/mod.ts";
-import type { ExchangeRequest, Told } from "../../../state/worker/mod.ts";
+import type { ExchangeEvent, ExchangeRequest } from "../../../state/worker/mod.ts";
 
 /** Drives this node's end of an exchange. The command comes from this node; only messages pass to and from the peer. */
 export class ExchangeDriver {
   readonly #exchange: ExchangePort;
   readonly #aborter = new AbortController();
-  #told: Told | undefined;
+  #told: ExchangeEvent | undefined;
 
   private constructor(exchange: ExchangePort) {
     this.#exchange = exchange;
@@ -25,7 +25,7 @@ export class ExchangeDriver {
   }
 
   /** The Worker's latest report of progress or result. */
-  get told(): Told | undefined {
+  get told(): ExchangeEvent | undefined {
     return this.#told;
   }
 
@@ -42,7 +42,7 @@ export class ExchangeDriver {
       }
       if (frame === undefined) return;
       if (frame.kind === FRAME.message) yield frame.payload;
-      else this.#told = JSON.parse(new TextDecoder().decode(frame.payload)) as Told;
+      else this.#told = JSON.parse(new TextDecoder().decode(frame.payload)) as ExchangeEvent;
     }
   }
 

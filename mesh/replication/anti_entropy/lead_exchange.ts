@@ -1,4 +1,4 @@
-import type { ExchangeRequest, Told } from "../../../state/worker/mod.ts";
+import type { ExchangeEvent, ExchangeRequest } from "../../../state/worker/mod.ts";
 import { isDone } from "./outcome.ts";
 import type { ExchangePart, Outcome, PeerConnection } from "./wire/peer_connection.ts";
 import type { PeerOpen } from "./wire/peer_frames.ts";
@@ -32,7 +32,7 @@ export async function leadExchange(
     const { nextStep }: typeof import("../../../state/worker/mod.ts") = await import(
       import.meta.resolve("../../../state/worker/mod.ts")
     );
-    const step = nextStep(outcome.own, outcome.peer as unknown as Told);
+    const step = nextStep(outcome.own, outcome.peer as unknown as ExchangeEvent);
     if (step === "again") continue;
     if (step === undefined || step === "own rejoins" && !mayRejoin) return outcome;
     const what = step === "own rejoins" ? "rejoin" : "state";

@@ -1,6 +1,6 @@
 import { NineError } from "../../../os/mod.ts";
 import { FRAME, type Frame, type VolumeStore } from "../../../state/volume/mod.ts";
-import type { ExchangeRequest, Told } from "../../../state/worker/mod.ts";
+import type { ExchangeEvent, ExchangeRequest } from "../../../state/worker/mod.ts";
 
 /** An exchange with a replica's state Worker. */
 export interface Port {
@@ -29,7 +29,7 @@ export function replicaOf(store: VolumeStore, signal: AbortSignal = new AbortCon
 /** The messages of one exchange. */
 export class Conversation implements Disposable {
   /** The replica's latest report of progress or result. */
-  told: Told | undefined;
+  told: ExchangeEvent | undefined;
 
   private constructor(readonly port: Port) {}
 
@@ -46,8 +46,8 @@ export class Conversation implements Disposable {
   async receive(): Promise<Uint8Array | undefined> {
     for (let frame = await this.port.next(); frame !== undefined; frame = await this.port.next()) {
       if (frame.kind === FRAME.message) return frame.payload;
-      const told = this.told = JSON.parse(new TextDecoder().decode(frame.payload)) as Told;
-      if ("failed" in told) throw new NineError("EIO", told.failed);
+      const event = this.told = JSON.parse(new TextDecoder().decode(frame.payload)) as ExchangeEvent;
+      if ("failed" in event) throw new NineError("EIO", event.failed);
     }
   }
 

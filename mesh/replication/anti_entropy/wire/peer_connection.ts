@@ -2,7 +2,7 @@ import { Rate } from "../../../../lib/time/rate.ts";
 import type { VolumeStore } from "../../../../state/volume/mod.ts";
 import { TimeBudget } from "../../../../lib/time/time_budget.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../../os/mod.ts";
-import type { ExchangeRequest, Told } from "../../../../state/worker/mod.ts";
+import type { ExchangeEvent, ExchangeRequest } from "../../../../state/worker/mod.ts";
 import { HoldingQuestions } from "./holding_questions.ts";
 import { ExchangeDriver } from "../exchange_driver.ts";
 import {
@@ -46,7 +46,7 @@ const CHANNELS_MAX = 8;
 
 /** How an exchange ended on both sides. */
 export interface Outcome {
-  readonly own: Told | undefined;
+  readonly own: ExchangeEvent | undefined;
   readonly peer: PeerClose;
   /** Set if this side aborted it: the time without a message. */
   readonly stalledMs?: number;
@@ -317,7 +317,7 @@ export class PeerConnection {
     }, WATCH_MS);
     // After the peer has failed, this side would wait for messages that never come.
     closed.promise.then(({ failed }) => failed && end());
-    let own: Told | undefined;
+    let own: ExchangeEvent | undefined;
     try {
       const exchange = await begun;
       onBegun?.();
@@ -346,9 +346,9 @@ export class PeerConnection {
 }
 
 /** This side's result as the peer gets it: without error messages, which may name local paths. */
-function closeOf(told: Told | undefined, has: string): PeerClose {
-  if (told === undefined || "failed" in told || "progress" in told) return { failed: "error" };
-  if (!("ended" in told)) return { has };
-  const { ended, next } = told;
+function closeOf(event: ExchangeEvent | undefined, has: string): PeerClose {
+  if (event === undefined || "failed" in event || "progress" in event) return { failed: "error" };
+  if (!("ended" in event)) return { has };
+  const { ended, next } = event;
   return { has, ...ended && { ended: { kind: ended.kind } }, ...next && { next } };
 }

@@ -1,7 +1,7 @@
 import { NineError, reasonOf } from "../../../../os/mod.ts";
 import { UNMERGEABLE_ROLLBACK } from "../../../../state/copies/mod.ts";
 import { copyKey } from "../../../../state/record/mod.ts";
-import type { ExchangeRequest, Told } from "../../../../state/worker/mod.ts";
+import type { ExchangeEvent, ExchangeRequest } from "../../../../state/worker/mod.ts";
 import { admit, Conversation, type Replica, replicaOf } from "../conversation.ts";
 import { materialize, removeReplica } from "../materialize.ts";
 import type { OpenVault } from "../../objects/mod.ts";
@@ -49,7 +49,8 @@ export async function mergeState(
     if ((await ownChain(replica)).author !== author) continue;
     // A merge of states refuses a fork, which a session resolves.
     const [own, other] = await carry([replica, stored], [{ do: "sync" }, { do: "sync" }]);
-    const isAgain = (told: Told | undefined) => told !== undefined && "next" in told && told.next === "again";
+    const isAgain = (event: ExchangeEvent | undefined) =>
+      event !== undefined && "next" in event && event.next === "again";
     if (!isAgain(own) && !isAgain(other)) {
       const isFork = own !== undefined && "ended" in own && own.ended?.kind === "fork";
       if (yieldsFork || !isFork) throw failure;
@@ -66,7 +67,7 @@ export async function mergeState(
 async function carry(
   replicas: readonly Replica[],
   requests: readonly Partial<ExchangeRequest>[],
-): Promise<(Told | undefined)[]> {
+): Promise<(ExchangeEvent | undefined)[]> {
   using one = await Conversation.begin(replicas[0], requests[0]);
   using other = await Conversation.begin(replicas[1], requests[1]);
   const pass = async (from: Conversation, to: Conversation) => {
