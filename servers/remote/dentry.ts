@@ -1,12 +1,12 @@
 import { Errno, errnoOf, NineError, type Qid, Qt, type RemoteFile, type User } from "../../9p/mod.ts";
-import type { Life, Link } from "./link.ts";
+import type { Link, LinkConnection } from "./link.ts";
 
 /** Unheld dentries whose fids are kept, so that a path that is used again and again costs no new walk. */
 const IDLE_MAX = 256;
 
 /** A fid, and the connection that it belongs to. */
 export interface Bound {
-  readonly life: Life;
+  readonly life: LinkConnection;
   readonly file: RemoteFile;
   /** The user whose attach the fid comes from, unless that is the link's own. */
   readonly uname?: string | undefined;
@@ -61,7 +61,7 @@ export class Dentries {
   /** Counts the versions of the server. Each may give its files other qids, so the first walk after a change goes by name alone. */
   numbering = 0;
   readonly #idle = new Set<Dentry>();
-  #life: Life | undefined;
+  #connection: LinkConnection | undefined;
 
   /** `keepsQid`: the root's own, whatever it is on the other side. */
   constructor(readonly link: Link, qid: Qid, readonly keepsQid = false) {
@@ -73,25 +73,25 @@ export class Dentries {
    * ESTALE where another file is there now, or none. So it is when the fid is another user's.
    */
   async bound(dentry: Dentry, signal?: AbortSignal, waitMs?: number, user?: User): Promise<Bound> {
-    const life = await this.link.life(signal, waitMs);
-    if (life !== this.#life) this.#follow(life);
+    const connection = await this.link.life(signal, waitMs);
+    if (connection !== this.#connection) this.#follow(connection);
     const claim = this.link.claimOf(user);
     const uname = claim?.uname;
-    if (dentry.bound?.life === life && dentry.bound.uname === uname) return dentry.bound;
+    if (dentry.bound?.life === connection && dentry.bound.uname === uname) return dentry.bound;
     // No walk reaches a detached dentry, but its fid on the old connection may still work.
     if (dentry.isDetached && dentry.bound && dentry.bound.uname === uname && !dentry.bound.life.client.end) {
       return dentry.bound;
     }
-    const root = claim ? await this.link.rootOf(life, claim, signal) : life.root;
+    const root = claim ? await this.link.rootOf(connection, claim, signal) : connection.root;
     if (dentry === this.root) {
-      if (claim) return { life, file: root, uname };
-      if (!this.keepsQid) dentry.qid = life.root.qid;
-      return dentry.bound = { life, file: life.root };
+      if (claim) return { life: connection, file: root, uname };
+      if (!this.keepsQid) dentry.qid = connection.root.qid;
+      return dentry.bound = { life: connection, file: connection.root };
     }
     const names = dentry.path();
     if (!names) throw stale(dentry, "its name was removed");
-    const file = await this.#walk(dentry, { life, file: root }, names, signal);
-    if (dentry.bound?.life === life && dentry.bound.uname === uname) {
+    const file = await this.#walk(dentry, { life: connection, file: root }, names, signal);
+    if (dentry.bound?.life === connection && dentry.bound.uname === uname) {
       // A concurrent request has bound the dentry.
       file.letGo();
       return dentry.bound;
@@ -100,17 +100,17 @@ export class Dentries {
       file.letGo();
       throw stale(dentry, "another file has its name");
     }
-    const bound = { life, file, uname };
+    const bound = { life: connection, file, uname };
     dentry.rebind(bound);
     this.#touch(dentry);
     return bound;
   }
 
   /** Drops the idle fids of a connection when it ends. Each would keep it in memory, with its buffers. */
-  #follow(life: Life): void {
-    this.#life = life;
-    life.client.ended.then(() => {
-      for (const dentry of this.#idle) if (dentry.bound?.life === life) dentry.rebind(undefined);
+  #follow(connection: LinkConnection): void {
+    this.#connection = connection;
+    connection.client.ended.then(() => {
+      for (const dentry of this.#idle) if (dentry.bound?.life === connection) dentry.rebind(undefined);
     });
   }
 

@@ -10,13 +10,13 @@ Deno.test("an idle place does not keep a connection that has ended, and is found
   await using tree = await Tree.dial(there.address);
   await tree.writeFile("/file", "text");
   await using link = new Link(there.address, {});
-  const life = await link.first(new AbortController().signal);
-  const dentries = new Dentries(link, life.root.qid);
+  const connection = await link.first(new AbortController().signal);
+  const dentries = new Dentries(link, connection.root.qid);
   const root = await dentries.bound(dentries.root);
   const dentry = dentries.arrived(dentries.root, "file", await root.file.walk(["file"]), root);
 
-  await life.client[Symbol.asyncDispose]();
-  await life.client.ended;
+  await connection.client[Symbol.asyncDispose]();
+  await connection.client.ended;
   assert.ok(dentry.bound === undefined, "it still has its fid");
-  assert.ok((await dentries.bound(dentry, undefined, 60_000)).life !== life);
+  assert.ok((await dentries.bound(dentry, undefined, 60_000)).life !== connection);
 });

@@ -9,7 +9,7 @@ import {
   type U64,
   type User,
 } from "../../9p/mod.ts";
-import type { Life } from "./link.ts";
+import type { LinkConnection } from "./link.ts";
 import type { Dentry } from "./dentry.ts";
 import type { LateRead } from "../../9p/outcomes/mod.ts";
 
@@ -21,14 +21,14 @@ export interface Handle {
   readonly user: User;
   /** The link has only plain files. */
   readonly isPlain: boolean;
-  life: Life;
+  life: LinkConnection;
   file: RemoteFile;
   /** The locks that it holds. */
   locks: readonly LockRequest[];
   /** The first write that no fsync has followed: its era, and when it was answered, by `Date` and by `performance`. */
   unsynced?: { readonly era: number; readonly wallMs: number; readonly monotonicMs: number } | undefined;
   /** The connection on which the current listing began. */
-  listedIn?: Life;
+  listedIn?: LinkConnection;
   /** In 9P2000.L: the last page that was listed. After `finishListing`, all entries from there on. */
   page?: Listing & { readonly cookie: U64 };
   /** A read or write was sent since the file was opened, or since a read from its start. */

@@ -25,7 +25,7 @@ import { within } from "../../lib/async/pause.ts";
 import { Pulse } from "./pulse.ts";
 
 /** One connection of the link. Its fids die with it. */
-export interface Life {
+export interface LinkConnection {
   readonly client: Client;
   readonly root: RemoteFile;
   /** Equal to the previous connection's if the server stayed reachable in between. */
@@ -94,25 +94,25 @@ export class Link implements AsyncDisposable {
   readonly #connect: Connect | undefined;
   readonly #options: LinkOptions;
   #given: Client | undefined;
-  #life: Life | undefined;
+  #connection: LinkConnection | undefined;
   /** Why there is no connection, after the first attempt. */
   #away: Away | undefined;
-  #dialling: Promise<Life> | undefined;
+  #dialling: Promise<LinkConnection> | undefined;
   /** Resolves with the next connection. */
-  #next = Promise.withResolvers<Life>();
+  #next = Promise.withResolvers<LinkConnection>();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #era = 0;
   #sinceMs = Date.now();
   /** Replaced connections that are still draining. */
-  readonly #old = new Map<Life, ReturnType<typeof setTimeout>>();
+  readonly #old = new Map<LinkConnection, ReturnType<typeof setTimeout>>();
   #pulse: Pulse | undefined;
   /** The roots of the users that `claimOf` names, by uname, the least recently used first. */
-  readonly #roots = new WeakMap<Life, Map<string, Promise<RemoteFile>>>();
+  readonly #roots = new WeakMap<LinkConnection, Map<string, Promise<RemoteFile>>>();
   readonly #closing = new AbortController();
   /** Keeps a link with `onDemand` from resting. */
   hasOpenFiles = () => false;
   /** The fids whose requests wait for a server that is absent from a resumable stream. */
-  waitingFids = (_life: Life): Set<number> => new Set();
+  waitingFids = (_connection: LinkConnection): Set<number> => new Set();
   #waitingFids: Set<number> | undefined;
   #isResumable = false;
   /** While the server is absent: resolves when it is back, or the stream has ended. */
@@ -136,12 +136,12 @@ export class Link implements AsyncDisposable {
   }
 
   get isConnected(): boolean {
-    return this.#life !== undefined && this.#life.client.end === undefined;
+    return this.#connection !== undefined && this.#connection.client.end === undefined;
   }
 
   /** The connection, while there is one. */
-  get current(): Life | undefined {
-    return this.isConnected ? this.#life : undefined;
+  get current(): LinkConnection | undefined {
+    return this.isConnected ? this.#connection : undefined;
   }
 
   /** When the connection began; while there is none, when the last one ended, else when the link was created. In ms since 1970. */
@@ -150,8 +150,8 @@ export class Link implements AsyncDisposable {
   }
 
   /** The first connection. Throws if it cannot be made. */
-  first(signal: AbortSignal): Life | Promise<Life> {
-    if (this.#life || this.#away) return this.life(signal);
+  first(signal: AbortSignal): LinkConnection | Promise<LinkConnection> {
+    if (this.#connection || this.#away) return this.life(signal);
     return orAborted(this.#begin(), signal);
   }
 
@@ -168,13 +168,13 @@ export class Link implements AsyncDisposable {
   }
 
   /** The root of a user on a connection. The first call attaches. */
-  rootOf(life: Life, claim: Claim, signal?: AbortSignal): Promise<RemoteFile> {
-    const roots = this.#roots.get(life) ?? new Map<string, Promise<RemoteFile>>();
-    this.#roots.set(life, roots);
+  rootOf(connection: LinkConnection, claim: Claim, signal?: AbortSignal): Promise<RemoteFile> {
+    const roots = this.#roots.get(connection) ?? new Map<string, Promise<RemoteFile>>();
+    this.#roots.set(connection, roots);
     const root = roots.get(claim.uname) ??
-      Tree.attach(life.client, { ...this.#options, ...claim }).then(({ root }) => root, (thrown) => {
+      Tree.attach(connection.client, { ...this.#options, ...claim }).then(({ root }) => root, (thrown) => {
         roots.delete(claim.uname);
-        throw this.explain(life, thrown);
+        throw this.explain(connection, thrown);
       });
     roots.delete(claim.uname);
     roots.set(claim.uname, root);
@@ -188,7 +188,9 @@ export class Link implements AsyncDisposable {
 
   /** Starts connecting in the background. */
   start(): void {
-    if (!this.#life && !this.#away && !this.#options.onDemand) this.#lose("there was no connection yet");
+    if (!this.#connection && !this.#away && !this.#options.onDemand) {
+      this.#lose("there was no connection yet");
+    }
   }
 
   /** Skips the back-off delay, as the server may be back. */
@@ -200,8 +202,8 @@ export class Link implements AsyncDisposable {
    * Switches to a new connection, which may have a better route. The old one closes once it is idle and
    * `isNeeded` is false. If connecting fails, nothing changes.
    */
-  async renew(isNeeded: (life: Life) => boolean): Promise<void> {
-    const before = this.#life;
+  async renew(isNeeded: (connection: LinkConnection) => boolean): Promise<void> {
+    const before = this.#connection;
     if (!before || !this.isConnected) {
       return this.#options.redials === false ? void await this.#begin() : this.retry();
     }
@@ -225,18 +227,21 @@ export class Link implements AsyncDisposable {
   }
 
   /** The current connection, or the next if it begins within `waitMs` of the last one's end. Otherwise ENOTCONN. */
-  life(signal?: AbortSignal, waitMs = this.#options.waitMs ?? WAIT_MS): Life | Promise<Life> {
-    const life = this.#life;
-    if (life && !life.client.end) {
+  life(
+    signal?: AbortSignal,
+    waitMs = this.#options.waitMs ?? WAIT_MS,
+  ): LinkConnection | Promise<LinkConnection> {
+    const connection = this.#connection;
+    if (connection && !connection.client.end) {
       this.watch();
-      return this.#resumed ? this.#afterAbsence(life, signal, waitMs) : life;
+      return this.#resumed ? this.#afterAbsence(connection, signal, waitMs) : connection;
     }
     if (this.#closing.signal.aborted) {
       throw new NineError("ENOTCONN", `The connection to ${this.name} was closed: it was unmounted`);
     }
     this.#wasUsed = true;
-    if (!life && !this.#away && this.#options.onDemand) return this.#wake(signal, waitMs);
-    if (!this.#away) this.#lose(life?.client.end?.message ?? "there was no connection yet");
+    if (!connection && !this.#away && this.#options.onDemand) return this.#wake(signal, waitMs);
+    if (!this.#away) this.#lose(connection?.client.end?.message ?? "there was no connection yet");
     if (this.#away!.hasSuccessor && this.#options.waitMs === undefined && waitMs > 0) waitMs = SUCCESSOR_MS;
     const ms = this.#connect ? remainingWaitMs(this.#away!, performance.now(), waitMs) : 0;
     if (ms === 0) throw this.absent();
@@ -244,27 +249,31 @@ export class Link implements AsyncDisposable {
   }
 
   /** A server that has just come back gets a moment for its stream to resume. */
-  async #afterAbsence(life: Life, signal: AbortSignal | undefined, waitMs: number): Promise<Life> {
+  async #afterAbsence(
+    connection: LinkConnection,
+    signal: AbortSignal | undefined,
+    waitMs: number,
+  ): Promise<LinkConnection> {
     const presence = this.#options.onDemand?.presence();
     if (presence?.isThere) await within(waitMs, orAborted(this.#resumed!.promise, signal));
-    return life.client.end ? await this.life(signal, waitMs) : life;
+    return connection.client.end ? await this.life(signal, waitMs) : connection;
   }
 
   /** Open files wait for an absent server. Without any, nothing is worth the wait. */
-  #setAbsent(life: Life, isAbsent: boolean): void {
-    if (life !== this.#life) return;
+  #setAbsent(connection: LinkConnection, isAbsent: boolean): void {
+    if (connection !== this.#connection) return;
     this.#resumed?.resolve();
     this.#resumed = undefined;
-    if (!isAbsent || life.client.end) return life.client.suspend(undefined);
-    const fids = this.#waitingFids = this.waitingFids(life);
+    if (!isAbsent || connection.client.end) return connection.client.suspend(undefined);
+    const fids = this.#waitingFids = this.waitingFids(connection);
     const silence = new NineError("ETIMEDOUT", "Nothing has come from it for seconds");
     if (fids.size === 0) {
-      life.client.breakOff(silence);
+      connection.client.breakOff(silence);
       return this.#lose(silence.message, performance.now() - WAIT_MS);
     }
     this.#resumed = Promise.withResolvers();
     const reason = new NineError("ENOTCONN", `${this.name} is disconnected (${silence.message})`);
-    life.client.suspend({ reason, waits: (fid) => fids.has(fid) });
+    connection.client.suspend({ reason, waits: (fid) => fids.has(fid) });
   }
 
   /** The file is being closed, which need not wait for an absent server. */
@@ -279,13 +288,13 @@ export class Link implements AsyncDisposable {
   }
 
   /** The first request after a rest waits for the whole attempt, as nothing has been lost yet. */
-  async #wake(signal: AbortSignal | undefined, waitMs: number): Promise<Life> {
+  async #wake(signal: AbortSignal | undefined, waitMs: number): Promise<LinkConnection> {
     const startedMs = performance.now();
     try {
       await orAborted(this.#begin(), signal);
     } catch (thrown) {
       signal?.throwIfAborted();
-      if (!this.#life && !this.#away && !this.#closing.signal.aborted) {
+      if (!this.#connection && !this.#away && !this.#closing.signal.aborted) {
         const { isThere, sinceMs } = this.#options.onDemand!.presence();
         const goneMs = isThere ? Infinity : performance.now() - (Date.now() - sinceMs);
         this.#lose(reasonOf(thrown), Math.min(startedMs, goneMs));
@@ -305,7 +314,7 @@ export class Link implements AsyncDisposable {
       clearInterval(this.#idleChecks);
       clearTimeout(this.#timer);
       this.#pulse?.stop();
-      this.#life =
+      this.#connection =
         this.#away =
         this.#idleChecks =
         this.#pulse =
@@ -314,7 +323,7 @@ export class Link implements AsyncDisposable {
     }, onDemand.idleMs);
   }
 
-  async #within(ms: number, signal: AbortSignal | undefined): Promise<Life> {
+  async #within(ms: number, signal: AbortSignal | undefined): Promise<LinkConnection> {
     const late = Promise.withResolvers<never>();
     using _timer = setTimeout(() => late.reject(this.absent()), ms);
     return await orAborted(Promise.race([this.#next.promise, late.promise]), signal);
@@ -341,8 +350,11 @@ export class Link implements AsyncDisposable {
 
   #lose(reason: string, sinceMs = performance.now()): void {
     if (!this.#options.keepsWrites) this.#era++;
-    if (this.#life) this.#sinceMs = Date.now() - (performance.now() - sinceMs);
-    this.#away = { ...connectionLost(reason, sinceMs), hasSuccessor: this.#life?.client.end === FAREWELL };
+    if (this.#connection) this.#sinceMs = Date.now() - (performance.now() - sinceMs);
+    this.#away = {
+      ...connectionLost(reason, sinceMs),
+      hasSuccessor: this.#connection?.client.end === FAREWELL,
+    };
     this.#checkForIdle();
     if (this.#connect && this.#options.redials !== false) this.#come(0);
   }
@@ -358,11 +370,11 @@ export class Link implements AsyncDisposable {
   }
 
   /** Starts an attempt to connect, or joins the running one. */
-  #begin(): Promise<Life> {
+  #begin(): Promise<LinkConnection> {
     return this.#dialling ??= this.#attempt().finally(() => this.#dialling = undefined);
   }
 
-  async #attempt(): Promise<Life> {
+  async #attempt(): Promise<LinkConnection> {
     const signal = AbortSignal.any([AbortSignal.timeout(DIAL_MS_MAX), this.#closing.signal]);
     try {
       const to = this.#given ?? await this.#connect!(signal);
@@ -390,47 +402,47 @@ export class Link implements AsyncDisposable {
   }
 
   /** Attaches on a connection to the server's successor. The link does not use it until `switchTo`. */
-  async attach(client: Client, signal: AbortSignal): Promise<Life> {
+  async attach(client: Client, signal: AbortSignal): Promise<LinkConnection> {
     const { root } = await Tree.attach(client, { ...this.#options, signal });
-    return { client, root, era: this.#life?.era ?? this.#era };
+    return { client, root, era: this.#connection?.era ?? this.#era };
   }
 
   /** Goes on with the successor's connection as if none had been lost. The caller ends the previous one. */
-  switchTo(life: Life): void {
+  switchTo(connection: LinkConnection): void {
     clearTimeout(this.#timer);
     this.#pulse?.stop();
-    this.#era = life.era;
-    this.#live(life);
+    this.#era = connection.era;
+    this.#live(connection);
   }
 
-  #live(life: Life, absence?: Duplex["absence"]): Life {
+  #live(connection: LinkConnection, absence?: Duplex["absence"]): LinkConnection {
     // Switching routes does not reset the time.
     if (!this.isConnected) this.#sinceMs = Date.now();
-    this.#life = life;
+    this.#connection = connection;
     this.#away = undefined;
     this.#checkForIdle();
     this.#isResumable = absence !== undefined;
-    this.#setAbsent(life, false);
-    absence?.subscribe((isAbsent) => this.#setAbsent(life, isAbsent));
+    this.#setAbsent(connection, false);
+    absence?.subscribe((isAbsent) => this.#setAbsent(connection, isAbsent));
     const pulse = this.#pulse = absence
       ? undefined
-      : new Pulse(life.client, this.#options.silentMs ?? SILENT_MS);
-    this.#next.resolve(life);
+      : new Pulse(connection.client, this.#options.silentMs ?? SILENT_MS);
+    this.#next.resolve(connection);
     this.#next = Promise.withResolvers();
-    life.client.ended.then((end) => {
+    connection.client.ended.then((end) => {
       pulse?.stop();
-      this.#setAbsent(life, false);
-      if (this.#life === life && !this.#away && !this.#closing.signal.aborted) {
+      this.#setAbsent(connection, false);
+      if (this.#connection === connection && !this.#away && !this.#closing.signal.aborted) {
         this.#lose(end.message, pulse?.askedAtMs);
       }
     });
     this.#options.onConnected?.();
-    return life;
+    return connection;
   }
 
   /** Gives `ConnectionLost` for a request whose connection died: it may or may not have taken effect. */
-  explain(life: Life, thrown: unknown): unknown {
-    return isLost(life.client, thrown) ? new ConnectionLost(this.name, life.client.end!) : thrown;
+  explain(connection: LinkConnection, thrown: unknown): unknown {
+    return isLost(connection.client, thrown) ? new ConnectionLost(this.name, connection.client.end!) : thrown;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -444,7 +456,7 @@ export class Link implements AsyncDisposable {
       clearTimeout(timer);
       await client[Symbol.asyncDispose]();
     }
-    await (this.#life?.client ?? this.#given)?.[Symbol.asyncDispose]();
+    await (this.#connection?.client ?? this.#given)?.[Symbol.asyncDispose]();
     await this.#dialling?.catch(() => {});
   }
 }

@@ -30,7 +30,7 @@ import { Drafts } from "./drafts.ts";
 import { appendsHere, type Handle, listFrom } from "./handle.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { withCopy } from "../../lib/pages/spare_page.ts";
-import type { Life, Link } from "./link.ts";
+import type { Link, LinkConnection } from "./link.ts";
 import { nowhere, type Requester, SAME } from "./requester.ts";
 import type { LockedFiles } from "./locked_files.ts";
 import { discardDraft, keepLateRead, readAfterLate } from "../../9p/outcomes/mod.ts";
@@ -53,11 +53,12 @@ export class OpenFiles {
   constructor(readonly requester: Requester) {
     this.link = requester.link;
     this.#drafts = new Drafts(requester);
-    this.link.waitingFids = (life) =>
+    this.link.waitingFids = (connection) =>
       new Set(
-        [...this.handles, ...this.#saving].filter((one) => one.life === life && !one.file.isDirectory).map((
-          { file },
-        ) => file.fid),
+        [...this.handles, ...this.#saving].filter((one) => one.life === connection && !one.file.isDirectory)
+          .map((
+            { file },
+          ) => file.fid),
       );
   }
 
@@ -94,9 +95,9 @@ export class OpenFiles {
   }
 
   /** Whether this connection has an open file that another one could not restore exactly. */
-  needs(life: Life): boolean {
+  needs(connection: LinkConnection): boolean {
     return [...this.handles].some((one) =>
-      one.life === life && (one.locks.length > 0 || one.place.isDetached || inPlace(one) === ONCE)
+      one.life === connection && (one.locks.length > 0 || one.place.isDetached || inPlace(one) === ONCE)
     );
   }
 

@@ -378,7 +378,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     get isConnected() {
       return link.isConnected;
     },
-    renew: () => link.renew((life) => files.needs(life)),
+    renew: () => link.renew((connection) => files.needs(connection)),
     close: () => link[Symbol.asyncDispose](),
     [Symbol.asyncDispose]: () => link[Symbol.asyncDispose](),
   };

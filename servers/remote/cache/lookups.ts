@@ -22,7 +22,7 @@ import {
 } from "../../../9p/leases/mod.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
-import type { Life } from "../link.ts";
+import type { LinkConnection } from "../link.ts";
 import type { Dentry } from "../dentry.ts";
 import type { Requester } from "../requester.ts";
 import type { Remote } from "../remote.ts";
@@ -32,7 +32,7 @@ import { RememberedNames } from "./remembered_names.ts";
 
 /** The result of a Tlook with a new fid. `file` is undefined if a name was missing. */
 export interface Looked {
-  readonly life: Life;
+  readonly life: LinkConnection;
   readonly leases: Leases;
   readonly reply: Message<"Rlook">;
   readonly file: RemoteFile | undefined;
@@ -50,7 +50,7 @@ const UNSTEADY_MS = 3000;
 /** Answers walks and stats from the leases, or else with one Tlook. */
 export class Lookups {
   readonly remembered: RememberedNames;
-  readonly #leases = new WeakMap<Life, Leases>();
+  readonly #leases = new WeakMap<LinkConnection, Leases>();
   readonly #walks: CachedWalks;
   readonly #unsteadyMs = new WeakMap<Dentry, number>();
   /** The opens under way. A mount sends a walk and a stat along with its open, and needs them to be as fresh as that. */
@@ -69,10 +69,10 @@ export class Lookups {
   }
 
   /** Undefined while there is no connection, and for a node that grants no leases. */
-  leasesOf(life = this.requester.link.current): Leases | undefined {
-    if (!life?.client.hasLeases || life.client.end) return undefined;
-    return this.#leases.getOrInsertComputed(life, () =>
-      new Leases(life.client, this.clock, {
+  leasesOf(connection = this.requester.link.current): Leases | undefined {
+    if (!connection?.client.hasLeases || connection.client.end) return undefined;
+    return this.#leases.getOrInsertComputed(connection, () =>
+      new Leases(connection.client, this.clock, {
         onDoubt: this.onDoubt,
         onNews: (sentMs) => this.#walks.judge(sentMs, (dentry) => this.#isLeased(dentry)),
       }));
@@ -101,11 +101,11 @@ export class Lookups {
   }
 
   #leasedChild(dir: Dentry, name: string): Description | undefined {
-    const life = this.requester.link.current;
+    const connection = this.requester.link.current;
     const names = dir.path();
-    if (!names || !life) return undefined;
-    const { path } = dir.parent ? dir.qid : life.root.qid;
-    return this.leasesOf(life)?.files.get(["", ...names, name].join("/"), path);
+    if (!names || !connection) return undefined;
+    const { path } = dir.parent ? dir.qid : connection.root.qid;
+    return this.leasesOf(connection)?.files.get(["", ...names, name].join("/"), path);
   }
 
   #isLeased({ parent, name, qid }: Dentry): boolean {

@@ -10,7 +10,7 @@ import {
   type RemoteFile,
 } from "../../../9p/mod.ts";
 import { finishListing, type Handle } from "../handle.ts";
-import type { Life } from "../link.ts";
+import type { LinkConnection } from "../link.ts";
 import type { OpenFiles } from "../open_files.ts";
 import type { Dentry } from "../dentry.ts";
 import { openFilesOf, type Remote } from "../remote.ts";
@@ -78,9 +78,9 @@ export class Handover {
     ) {
       this.#gate.shut();
       await this.#drain(signal);
-      const life = link.current;
-      if (!life) throw link.absent();
-      this.#carried = [...handles].filter((handle) => handle.life === life);
+      const connection = link.current;
+      if (!connection) throw link.absent();
+      this.#carried = [...handles].filter((handle) => handle.life === connection);
       const nameless: Handle[] = [];
       await inBatches(this.#carried, async (handle) => {
         const [isNamed] = await Promise.all([this.#isNamed(handle, signal), finishListing(handle, signal)]);
@@ -104,12 +104,12 @@ export class Handover {
   /** Opens the clients' files on another connection, and makes that the remote's. If it throws, nothing has changed. */
   async switchTo(client: Client, { signal, adopt, isForced }: SwitchOptions): Promise<void> {
     const { requester } = this.#files;
-    const life = await requester.link.attach(client, signal);
+    const connection = await requester.link.attach(client, signal);
     const opened = new Map<Handle, RemoteFile>();
     const failures = new Map<Handle, NineError>();
     await inBatches(this.#carried, async (handle) => {
       try {
-        opened.set(handle, await this.#open(handle, life, signal));
+        opened.set(handle, await this.#open(handle, connection, signal));
       } catch (thrown) {
         const path = JSON.stringify(handle.place.path()?.join("/"));
         const failure = new NineError(
@@ -132,10 +132,10 @@ export class Handover {
     this.#qids.keep(kept);
     for (const [handle, failure] of failures) handle.failure = failure;
     for (const [handle, file] of opened) {
-      Object.assign(handle, { life, file });
+      Object.assign(handle, { life: connection, file });
       requester.dentries().identify(handle.place, file.qid);
     }
-    requester.link.switchTo(life);
+    requester.link.switchTo(connection);
   }
 
   release(): void {
@@ -175,8 +175,8 @@ export class Handover {
     return [handle.place.qid.path, handle.file.qid.path].some((path) => path === found?.qid.path);
   }
 
-  async #open(handle: Handle, life: Life, signal: AbortSignal): Promise<RemoteFile> {
-    const file = await this.#walk(handle, life, signal);
+  async #open(handle: Handle, connection: LinkConnection, signal: AbortSignal): Promise<RemoteFile> {
+    const file = await this.#walk(handle, connection, signal);
     try {
       if ((file.qid.type ^ handle.file.qid.type) & Qt.DIR) {
         throw new NineError("EINVAL", file.isDirectory ? "it is a directory now" : "it is no directory now");
@@ -189,12 +189,12 @@ export class Handover {
     }
   }
 
-  async #walk({ place, user }: Handle, life: Life, signal: AbortSignal): Promise<RemoteFile> {
+  async #walk({ place, user }: Handle, connection: LinkConnection, signal: AbortSignal): Promise<RemoteFile> {
     const { link } = this.#files;
     const names = place.path();
     const claim = link.claimOf(user);
     if (!names) throw new NineError("ENOENT", "its name was removed");
-    const root = claim ? await link.rootOf(life, claim, signal) : life.root;
+    const root = claim ? await link.rootOf(connection, claim, signal) : connection.root;
     return await root.walk(names, signal);
   }
 }

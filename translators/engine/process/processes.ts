@@ -40,7 +40,7 @@ export class Processes {
       const how = `echo start | lux9 put - /proc/${stopped.name}/ctl`;
       throw new EngineError("unavailable", `The process ${stopped.name} was stopped: ${how}`);
     }
-    const lifeOf = (child: Child) => child.instance as Life | undefined;
+    const lifeOf = (child: Child) => child.instance as ProcessInstance | undefined;
     const children = this.#children.map(({ child }) => child);
     const child = children.find((one) => lifeOf(one)?.isFree) ?? children.find((one) => !lifeOf(one)) ??
       this.#add();
@@ -54,14 +54,14 @@ export class Processes {
   }
 
   #add(): Child {
-    const child = new Child({ spawn: (run) => new Life(this.#options, run) });
+    const child = new Child({ spawn: (run) => new ProcessInstance(this.#options, run) });
     this.#children.push({ name: child.list(NAME), child });
     return child;
   }
 }
 
 /** One process, from its start to its end. */
-class Life implements Instance {
+class ProcessInstance implements Instance {
   readonly #run: Run;
   readonly #unused = setTimeout(() => this.kill(), UNUSED_MS).unref();
   #process: EngineProcess | undefined;
