@@ -12,7 +12,7 @@ import { createHash } from "node:crypto";
 import { until } from "../../../tests/support/slowness.ts";
 import { type TestPeer, testPeer } from "./testing/peers.ts";
 import { GOSSIP_BYTES_MAX } from "./mod.ts";
-import { INVALID, MESSAGES } from "./worker/conduct.ts";
+import { INVALID, MESSAGES } from "./worker/peer_score.ts";
 
 const bytesOf = (text: string) => new TextEncoder().encode(text);
 

@@ -1,31 +1,31 @@
 /** Each rate of the manual is allowed, and a little more is not. */
 import assert from "node:assert/strict";
-import { Conduct } from "../../../mesh/network/libp2p/worker/conduct.ts";
+import { PeerScore } from "../../../mesh/network/libp2p/worker/peer_score.ts";
 import { AuditLog } from "../../../node/audit/audit_log.ts";
 import { inFolder } from "../../support/lux9_command.ts";
 
 const GOSSIP: Record<
   string,
-  [burst: number, perMinute: number, isTaken: (conduct: Conduct, ms: number) => boolean]
+  [burst: number, perMinute: number, isTaken: (score: PeerScore, ms: number) => boolean]
 > = {
-  "messages": [2000, 200 * 60, (conduct, ms) => conduct.admit("news", 1, ms)],
-  "MiB": [16, 2 * 60, (conduct, ms) => conduct.admit("news", 1 << 20, ms)],
+  "messages": [2000, 200 * 60, (score, ms) => score.admit("news", 1, ms)],
+  "MiB": [16, 2 * 60, (score, ms) => score.admit("news", 1 << 20, ms)],
   "messages with the dropped ones": [
     12_000,
     2200 * 60,
-    (conduct, ms) => conduct.admit("news", 1, ms) || !conduct.isMuted(ms),
+    (score, ms) => score.admit("news", 1, ms) || !score.isMuted(ms),
   ],
-  "invalid messages": [10, 6, (conduct, ms) => {
-    conduct.noteInvalid(ms);
-    return !conduct.isMuted(ms);
+  "invalid messages": [10, 6, (score, ms) => {
+    score.noteInvalid(ms);
+    return !score.isMuted(ms);
   }],
 };
 
 for (const [name, [burst, perMinute, isTaken]] of Object.entries(GOSSIP)) {
   Deno.test(`gossip takes ${burst} ${name} at once, and ${perMinute} a minute`, () => {
     function takesAll(count: number, withinMs: number) {
-      const conduct = new Conduct();
-      for (let i = 0; i < count; i++) if (!isTaken(conduct, i * withinMs / count)) return false;
+      const score = new PeerScore();
+      for (let i = 0; i < count; i++) if (!isTaken(score, i * withinMs / count)) return false;
       return true;
     }
     assert.deepEqual([takesAll(burst, 0), takesAll(burst + 1, 0)], [true, false]);

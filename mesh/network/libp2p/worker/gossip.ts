@@ -10,7 +10,7 @@ import { createHash } from "node:crypto";
 import type { MainCalls, Post } from "../messages.ts";
 import { GOSSIP_BYTES_MAX, type Verdict } from "../types.ts";
 import type { Components } from "./components.ts";
-import { Conduct } from "./conduct.ts";
+import { PeerScore } from "./peer_score.ts";
 import { keyOf } from "./peer_ids.ts";
 import { batchWindowUpdates } from "./window_updates.ts";
 
@@ -53,14 +53,14 @@ interface Router extends GossipSub {
 }
 
 interface Neighbour {
-  readonly conduct: Conduct;
+  readonly score: PeerScore;
   readonly waiting: { messages: number; bytes: number };
   reportedAt: number;
 }
 
 /**
  * Gossipsub among members. Nodes are each other's explicit peers: the overlay is bounded already, so they forward to all
- * neighbours and never wait for a GRAFT. Explicit peers are exempt from gossipsub's scores, so `Conduct` keeps them.
+ * neighbours and never wait for a GRAFT. Explicit peers are exempt from gossipsub's scores, so `PeerScore` keeps them.
  */
 export class Gossip {
   readonly #router: Router;
@@ -179,7 +179,7 @@ export class Gossip {
 
   #hear(stream: Stream, connection: Connection): void {
     const peer = connection.remotePeer;
-    if (connection.status !== "open" || this.#neighbour(peer).conduct.isMuted(performance.now())) {
+    if (connection.status !== "open" || this.#neighbour(peer).score.isMuted(performance.now())) {
       return stream.abort(new Error("The peer is muted"));
     }
     this.#add(connection);
@@ -205,11 +205,11 @@ export class Gossip {
   #screen(from: PeerId, rpc: Rpc): boolean {
     const key = this.#keys.get(from.toString());
     if (key === undefined) return false;
-    const { conduct } = this.#neighbour(from);
+    const { score } = this.#neighbour(from);
     const now = performance.now();
     const admit = (topic: string | undefined, bytes: number) => {
-      if (conduct.isMuted(now)) return false;
-      if (conduct.admit(topic, bytes, now)) return true;
+      if (score.isMuted(now)) return false;
+      if (score.admit(topic, bytes, now)) return true;
       this.#report("flood", from, topic);
       return false;
     };
@@ -249,16 +249,16 @@ export class Gossip {
   }
 
   #noteInvalid(peer: PeerId, topic: string | undefined): void {
-    const { conduct } = this.#neighbour(peer);
-    if (conduct.isMuted(performance.now())) return;
-    conduct.noteInvalid(performance.now());
+    const { score } = this.#neighbour(peer);
+    if (score.isMuted(performance.now())) return;
+    score.noteInvalid(performance.now());
     this.#report("invalid", peer, topic);
   }
 
   #report(kind: "flood" | "invalid", peer: PeerId, topic: string | undefined): void {
     const neighbour = this.#neighbour(peer);
     const now = performance.now();
-    const isMuted = neighbour.conduct.isMuted(now);
+    const isMuted = neighbour.score.isMuted(now);
     if (isMuted) this.#stopHearing(peer);
     else if (now - neighbour.reportedAt < REPORT_MS) return;
     neighbour.reportedAt = now;
@@ -268,7 +268,7 @@ export class Gossip {
   #neighbour(peer: PeerId): Neighbour {
     return this.#neighbours.getOrInsertComputed(
       keyOf(peer)!,
-      () => ({ conduct: new Conduct(), waiting: { messages: 0, bytes: 0 }, reportedAt: -Infinity }),
+      () => ({ score: new PeerScore(), waiting: { messages: 0, bytes: 0 }, reportedAt: -Infinity }),
     );
   }
 }

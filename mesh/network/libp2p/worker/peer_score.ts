@@ -12,7 +12,7 @@ export const INVALID = { rate: 0.1, burst: 10 };
 const EXCESS = { rate: 10 * MESSAGES.rate, burst: 5 * MESSAGES.burst };
 
 /** The score of one neighbour's gossip, in token buckets. It outlasts connections. Times are in milliseconds. */
-export class Conduct {
+export class PeerScore {
   readonly #topics = new Map<string | undefined, { messages: Rate; bytes: Rate }>();
   readonly #invalid = Rate.perSecond(INVALID);
   readonly #excess = Rate.perSecond(EXCESS);
