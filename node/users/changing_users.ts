@@ -1,6 +1,6 @@
 import { NONUNAME } from "../../9p/client_only.ts";
 import type { Principal, Principals, User } from "../../9p/mod.ts";
-import type { Believes, Users } from "./users.ts";
+import type { AuthMode, Users } from "./users.ts";
 
 /** The users of a running node. `principals`, `owner` and the groups of attached sessions follow each change. */
 export class ChangingUsers implements Users {
@@ -16,8 +16,8 @@ export class ChangingUsers implements Users {
     this.owner = first.owner;
   }
 
-  identify(believes: Believes, uname: string, nUname: number): User {
-    const user = this.#current.identify(believes, uname, nUname);
+  identify(authMode: AuthMode, uname: string, nUname: number): User {
+    const user = this.#current.identify(authMode, uname, nUname);
     const { name, standing } = user;
     if (standing === "owner") return this.owner;
     if (standing === "none" || name.startsWith("uid:")) return user;

@@ -16,7 +16,7 @@ export {
 export { processClaim, processUser } from "./process_user.ts";
 export { userFolder, withUserFolder } from "./user_folder.ts";
 export {
-  type Believes,
+  type AuthMode,
   hasUser,
   loadUsers,
   machinePrincipals,

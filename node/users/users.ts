@@ -3,7 +3,7 @@ import type { Principal, User } from "../../9p/mod.ts";
 import { ignoreErrnoSync, NineError } from "../../os/mod.ts";
 
 /** Which names of users a listener believes: "Who is asking" in docs/design/security.md. */
-export type Believes = "owner" | "none" | "trust";
+export type AuthMode = "owner" | "none" | "trust";
 
 /** The users and groups that a node knows. */
 export interface Users {
@@ -11,7 +11,7 @@ export interface Users {
   /** The user that the node's own process runs as. */
   readonly owner: User;
   /** The user of a session that claims this name and number. */
-  identify(believes: Believes, uname: string, nUname: number): User;
+  identify(authMode: AuthMode, uname: string, nUname: number): User;
 }
 
 const NONE: User = { name: "none", groups: new Set(), standing: "none" };
@@ -69,15 +69,15 @@ export function loadUsers(config: UsersConfig, files = machineFiles()): Users {
   return {
     principals,
     owner,
-    identify(believes, uname, nUname) {
+    identify(authMode, uname, nUname) {
       if (new TextEncoder().encode(uname).byteLength > UNAME_BYTES_MAX) {
         throw new NineError(
           "EINVAL",
           `A uname of ${uname.length} characters; the limit is ${UNAME_BYTES_MAX} bytes`,
         );
       }
-      if (believes === "owner") return owner;
-      return believes === "none" ? NONE : claimed(uname, nUname);
+      if (authMode === "owner") return owner;
+      return authMode === "none" ? NONE : claimed(uname, nUname);
     },
   };
 }

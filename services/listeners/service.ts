@@ -56,11 +56,11 @@ export const listeners = declareService({
         waiting ? [{ address: formatAddress(listen.address), reason: waiting.reason }] : []
       );
 
-    function start({ address, users: believes, strict }: Listen): Address {
+    function start({ address, users: authMode, strict }: Listen): Address {
       return service.listen(address, {
         strict,
         identify: (uname, nUname) =>
-          believes === "owner" && delegatedUser(uname, users) || users.identify(believes, uname, nUname),
+          authMode === "owner" && delegatedUser(uname, users) || users.identify(authMode, uname, nUname),
       });
     }
 

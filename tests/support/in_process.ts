@@ -1,7 +1,7 @@
 import { Engine, type EngineOptions, type FileServer, Service } from "../../9p/mod.ts";
 import { parseConfig } from "../../node/config/mod.ts";
 import { buildTree, SERVICE_KEYS } from "../../services/mod.ts";
-import { type Believes, loadUsers } from "../../node/users/mod.ts";
+import { type AuthMode, loadUsers } from "../../node/users/mod.ts";
 import { makeDataFolder, makeHome } from "./node.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 
@@ -21,11 +21,11 @@ export interface ServedOptions extends Omit<EngineOptions, "principals" | "onErr
   /** What lux9.yaml says. */
   readonly config?: string;
   /** As of a listener; by default all are the owner. */
-  readonly users?: Believes;
+  readonly users?: AuthMode;
 }
 
 export async function serveHere(
-  { wrap = (tree) => tree, users: believes = "owner", config = "", ...options }: ServedOptions = {},
+  { wrap = (tree) => tree, users: authMode = "owner", config = "", ...options }: ServedOptions = {},
 ): Promise<Served> {
   const home = await makeHome();
   await makeDataFolder(home);
@@ -39,7 +39,7 @@ export async function serveHere(
   const service = new Service(engine);
   const who = {
     strict: false,
-    identify: (uname: string, nUname: number) => users.identify(believes, uname, nUname),
+    identify: (uname: string, nUname: number) => users.identify(authMode, uname, nUname),
   };
   const path = `${home}/9p`;
   const port = freePort();

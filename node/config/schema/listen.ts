@@ -1,15 +1,15 @@
 import { type Address, formatAddress, NineError, parseAddress } from "../../../9p/mod.ts";
-import { type Believes, withUserFolder } from "../../users/mod.ts";
+import { type AuthMode, withUserFolder } from "../../users/mod.ts";
 
 /** A listening address, and how it identifies its clients. */
 export interface Listen {
   readonly address: Address;
-  readonly users: Believes;
+  readonly users: AuthMode;
   /** A rename by wstat never replaces a file. */
   readonly strict: boolean;
 }
 
-const BELIEVES: readonly Believes[] = ["owner", "none", "trust"];
+const AUTH_MODES: readonly AuthMode[] = ["owner", "none", "trust"];
 export const LOOPBACK = /^(localhost|127(\.\d{1,3}){3}|::1)$/;
 
 /** The word that lets a listener be reached from other machines. */
@@ -23,12 +23,12 @@ const BEYOND = "beyond-loopback";
 export function parseListen(text: string): Listen {
   const [dial, ...options] = splitListen(text);
   const address = parseAddress(withUserFolder(dial));
-  let users: Believes = address.net === "unix" ? "owner" : "none";
+  let users: AuthMode = address.net === "unix" ? "owner" : "none";
   let strict = false;
   let beyond = false;
   for (const option of options) {
     const [key, value] = option.split("=");
-    if (key === "users" && BELIEVES.includes(value as Believes)) users = value as Believes;
+    if (key === "users" && AUTH_MODES.includes(value as AuthMode)) users = value as AuthMode;
     else if (option === "strict") strict = true;
     else if (option === BEYOND) beyond = true;
     else {
@@ -73,7 +73,7 @@ function splitListen(text: string): string[] {
   return [dial.replace(/\\(.)/g, "$1"), ...rest.split(",").slice(1)];
 }
 
-const WHO: Record<Believes, string> = {
+const WHO: Record<AuthMode, string> = {
   owner: "anyone who connects can do everything that you can",
   none: "anyone who connects can read what permission bits allow to others",
   trust: "anyone who connects can claim to be any user, including root",
