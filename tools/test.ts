@@ -18,13 +18,13 @@ import { idleCores, runInLanes } from "./test/lanes.ts";
 import { partOf, plan } from "./test/plan.ts";
 import {
   printJobs,
+  printLatestResults,
   printLeftOut,
   printOutcome,
-  printStanding,
   printTimes,
   printTotals,
 } from "./test/report.ts";
-import { hasPassed, readResults, saveResult, standingOf } from "./test/results.ts";
+import { hasPassed, latestResultsOf, readResults, saveResult } from "./test/results.ts";
 import { runJob } from "./test/run_job.ts";
 import { Surroundings } from "./test/surroundings.ts";
 import { ALL, NAMED, QUICK, SHORT } from "./test/tiers.ts";
@@ -61,11 +61,11 @@ const { version } = history;
 const resultsFile = `${root}/.lux9/test-results.jsonl`;
 const keepsResults = tier === ALL && values.filter === undefined && version !== "";
 const standing = (of = plan(sources, { tier, paths: [], history }).jobs) =>
-  standingOf(of.map(({ name }) => name), readResults(resultsFile), version);
+  latestResultsOf(of.map(({ name }) => name), readResults(resultsFile), version);
 if (values.summary) {
   const all = standing();
   for (const line of all.notRun) console.log(`NOT RUN ${line}`);
-  printStanding(all, version);
+  printLatestResults(all, version);
   Deno.exit(printTotals(all.results) && all.notRun.length === 0 ? 0 : 1);
 }
 const earlier = keepsResults && !values.again ? standing(jobs).results.filter(hasPassed) : [];
@@ -103,5 +103,5 @@ if (outcomes.some(({ wasStopped }) => wasStopped)) problems.forEach((problem) =>
 else outcomes.push({ name: "left behind", passed: 0, skips: [], failures: problems, output: "" });
 printLeftOut(planned.leftOut);
 printTimes(outcomes, Date.now() - started);
-if (keepsResults) printStanding(standing(), version);
+if (keepsResults) printLatestResults(standing(), version);
 Deno.exit(printTotals([...earlier, ...outcomes]) ? 0 : 1);

@@ -5,7 +5,7 @@ import { Exit } from "../exit.ts";
 import { homeOf, isHome, USUAL_HOME } from "../home.ts";
 import { agrees, askAtTerminal, choicesOf } from "./questions.ts";
 import { secondsOf } from "../command_line/option_values.ts";
-import { standingIn } from "../mesh/joining.ts";
+import { meshIdentityIn } from "../mesh/joining.ts";
 import { declarationOf, declaredChoices, type Flags } from "./declaration.ts";
 import { homeFiles, recordDeclared, repeatedConfig } from "./repeated_config.ts";
 import { shortPath } from "./short_path.ts";
@@ -111,7 +111,12 @@ async function applyForJson(
     }
   } finally {
     const changed = report.steps.length > 0;
-    printJson({ changed, ...report, pending, ...changed ? await standingIn(found.home) : found.standing });
+    printJson({
+      changed,
+      ...report,
+      pending,
+      ...changed ? await meshIdentityIn(found.home) : found.standing,
+    });
   }
 }
 

@@ -3,8 +3,8 @@ import { dirname, join, resolve } from "node:path";
 import { localAddress } from "../../lib/io/reachable.ts";
 import { isPermitted } from "../../faces/certificates/mod.ts";
 import { type HttpListen, parseConfig, parseHttpListen } from "../../node/config/mod.ts";
-import type { Standing } from "../../mesh/runtime/mod.ts";
-import { standingIn } from "../mesh/joining.ts";
+import type { MeshIdentity } from "../../mesh/runtime/mod.ts";
+import { meshIdentityIn } from "../mesh/joining.ts";
 import { SERVICE_KEYS } from "../../services/mod.ts";
 import { userFolder, withUserFolder } from "../../node/users/mod.ts";
 import { exists, ignoreErrno, statIfThere } from "../../os/mod.ts";
@@ -20,7 +20,7 @@ export interface Survey {
   readonly home: string;
   readonly isRunning: boolean;
   readonly isInMesh: boolean;
-  readonly standing?: Standing;
+  readonly standing?: MeshIdentity;
   /** `lux9.yaml` differs from the running configuration. */
   readonly isEdited: boolean;
   /** The unit would end at logout. */
@@ -61,7 +61,7 @@ export async function survey(home: string, next?: string): Promise<Survey> {
     ...config.mounts.flatMap((mount) => "host" in mount ? [mount.host] : []),
     ...synced.map(({ folder }) => folder),
   ].map((folder) => resolve(home, withUserFolder(folder)));
-  const standing = await standingIn(home, tree);
+  const identity = await meshIdentityIn(home, tree);
   let above = home;
   while (!exists(above)) above = dirname(above);
   return {
@@ -69,9 +69,9 @@ export async function survey(home: string, next?: string): Promise<Survey> {
     yaml,
     knownFolders,
     isRunning: tree !== undefined,
-    standing,
+    standing: identity,
     unit,
-    isInMesh: standing?.isExpelled === false,
+    isInMesh: identity?.isExpelled === false,
     isEdited: Boolean(error),
     freeBytes: roomAt(above).available,
     folders: usualFolders().filter((folder) => !knownFolders.includes(folder)),

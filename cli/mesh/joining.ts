@@ -3,8 +3,8 @@ import { existsSync, rmSync } from "node:fs";
 import { invitationSigner, parseInvitation } from "../../mesh/membership/mod.ts";
 import {
   MeshFolder,
-  type Standing,
-  standingOf,
+  type MeshIdentity,
+  meshIdentityOf,
   StoredMembership,
   takesNewIdentity,
 } from "../../mesh/runtime/mod.ts";
@@ -29,7 +29,9 @@ export function joinMesh(options: ConnectOptions, invitation: string, name: stri
     const { readConfig } = await import("../../node/config/mod.ts");
     const { joinWithoutNode } = await loadMesh();
     const folder = MeshFolder.of(home);
-    if (folder.exists && folder.copiedAs === "disk" && usesInvitation(standingOf(folder), invitation, name)) {
+    if (
+      folder.exists && folder.copiedAs === "disk" && usesInvitation(meshIdentityOf(folder), invitation, name)
+    ) {
       await renewVolumeKeys(home);
     }
     return {
@@ -59,7 +61,7 @@ export async function joinAtStart(
   invitation: string,
   name = usualNodeName(),
 ): Promise<void> {
-  const now = await standingIn(home, tree);
+  const now = await meshIdentityIn(home, tree);
   try {
     if (now && !usesInvitation(now, invitation, name)) return note(unusedText(now, invitation));
     checkRemovalHolds(home, now, invitation);
@@ -77,7 +79,7 @@ export async function joinAtStart(
 }
 
 /** A script or a service passes the same invitation at every run, which must not undo `mesh revoke`. Throws EACCES. */
-export function checkRemovalHolds(home: string, now: Standing | undefined, invitation: string): void {
+export function checkRemovalHolds(home: string, now: MeshIdentity | undefined, invitation: string): void {
   if (!now?.isExpelled) return;
   const { membership, self } = new StoredMembership(MeshFolder.of(home));
   if (self?.isForked && !self.removed) return;
@@ -91,8 +93,8 @@ export function checkRemovalHolds(home: string, now: Standing | undefined, invit
 }
 
 /** A running node knows of a twin, and knows of its removal before the files do. */
-export async function standingIn(home: string, tree?: Tree): Promise<Standing | undefined> {
-  const stored = isInMesh(home) ? standingOf(MeshFolder.of(home)) : undefined;
+export async function meshIdentityIn(home: string, tree?: Tree): Promise<MeshIdentity | undefined> {
+  const stored = isInMesh(home) ? meshIdentityOf(MeshFolder.of(home)) : undefined;
   if (!stored || !tree) return stored;
   const { isCopy = false, state } = await meshStatusOf(tree);
   return { ...stored, isCopy, isExpelled: stored.isExpelled || state === "removed" };
@@ -103,11 +105,11 @@ export function meshOf(invitation: string): string {
   return parseInvitation(invitation, 0).mesh;
 }
 
-export function usesInvitation(now: Standing | undefined, invitation: string, name: string): boolean {
+export function usesInvitation(now: MeshIdentity | undefined, invitation: string, name: string): boolean {
   return now === undefined || takesNewIdentity(now, meshOf(invitation), name);
 }
 
-export function unusedText({ id, mesh, node }: Standing, invitation: string): string {
+export function unusedText({ id, mesh, node }: MeshIdentity, invitation: string): string {
   const other = id === meshOf(invitation)
     ? ""
     : ". The invitation is for another mesh: run lux9 mesh leave first";

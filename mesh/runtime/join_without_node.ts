@@ -1,6 +1,6 @@
 import { parseInvitation } from "../membership/mod.ts";
 import { checkInNoMesh } from "./founding.ts";
-import { standingOf, takesNewIdentity } from "./standing.ts";
+import { meshIdentityOf, takesNewIdentity } from "./mesh_identity.ts";
 import { StoredMembership } from "./stored_membership.ts";
 import { MeshFolder } from "./mesh_folder.ts";
 import type { MeshConfig } from "./mesh_config.ts";
@@ -16,7 +16,7 @@ export async function joinWithoutNode(
 ): Promise<{ mesh: string; node: string }> {
   const invitation = parseInvitation(line, Math.floor(Date.now() / 1000));
   const own = MeshFolder.of(home);
-  const before = standingOf(own);
+  const before = meshIdentityOf(own);
   if (before && !takesNewIdentity(before, invitation.mesh, name)) checkInNoMesh(home, invitation.mesh);
   // The old identity stays until the mesh has admitted the new one.
   const folder = before ? new MeshFolder(`${own.path}/next`) : own;

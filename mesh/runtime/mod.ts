@@ -15,4 +15,4 @@ export { MeshFolder } from "./mesh_folder.ts";
 export { type MeshConfig, pinOf } from "./mesh_config.ts";
 export type { MeshPart } from "./mesh_part.ts";
 export { type MeshEvent, RunningMesh } from "./running_mesh.ts";
-export { type Standing, standingOf, takesNewIdentity } from "./standing.ts";
+export { type MeshIdentity, meshIdentityOf, takesNewIdentity } from "./mesh_identity.ts";

@@ -28,7 +28,7 @@ import { type MeshConfig, pinOf } from "./mesh_config.ts";
 import { RefusalPoller } from "./refusal_poller.ts";
 import { StoredSettings } from "./stored_settings.ts";
 import { Dispatcher } from "./streams/dispatcher.ts";
-import { MemberStandings } from "./member_standings.ts";
+import { MemberChanges } from "./member_changes.ts";
 
 /** The default port for connections of members. */
 const MESH_PORT = 5641;
@@ -99,7 +99,7 @@ export class RunningMesh {
   readonly #stored: StoredSettings;
   /** The other members as of the last `#renew`. */
   #known = new Set<Key>();
-  readonly #standings: MemberStandings;
+  readonly #memberChanges: MemberChanges;
   #announcedVersion = "";
   #isClosed = false;
   /** Keeps the connections open until the others have received this node's `leave`. */
@@ -123,7 +123,7 @@ export class RunningMesh {
       remembered: () => this.settings.ruleSets ?? {},
       remember: (ruleSets) => this.#stored.remember({ ruleSets }),
     });
-    this.#standings = new MemberStandings(this.versions, options.onError);
+    this.#memberChanges = new MemberChanges(this.versions, options.onError);
     this.#streams = new MemberStreams({
       isOutdated: (key) => this.versions.admits(key) === false,
       kept,
@@ -191,13 +191,13 @@ export class RunningMesh {
 
   /** The other members and how each is reached; empty while paused. */
   get peers(): readonly Peer[] {
-    return this.#net?.peers().map((peer) => this.#standings.shown(peer)) ?? [];
+    return this.#net?.peers().map((peer) => this.#memberChanges.shown(peer)) ?? [];
   }
 
   /** Another member, as in `peers`. */
   peer(key: Key): Peer | undefined {
     const peer = this.#net?.peer(key);
-    return peer && this.#standings.shown(peer);
+    return peer && this.#memberChanges.shown(peer);
   }
 
   /** Tries a direct route to the members that are `isUnchecked`, so that `peers` can say more of them. */
@@ -413,7 +413,7 @@ export class RunningMesh {
     if (version !== this.#announcedVersion) this.#net?.aboutChanged();
     this.#announcedVersion = version;
     if (this.versions.ruleSet === 1) return this.versions.noteVersions();
-    if (this.#standings.isStale) {
+    if (this.#memberChanges.isStale) {
       this.#renew();
     }
   }
@@ -489,7 +489,7 @@ export class RunningMesh {
     this.#net?.allow(self.removed ? [] : others.map(({ key }) => key));
     this.#held.renew();
     this.#tellOfMembers(self.removed ? [] : others);
-    const { cut, upgraded } = this.#standings.renew(others);
+    const { cut, upgraded } = this.#memberChanges.renew(others);
     this.#resumable.allow(this.#known.difference(cut));
     for (const key of cut) this.#net?.closeStreams(key);
     for (const member of upgraded) for (const part of this.#parts) part.met?.(member);

@@ -24,9 +24,9 @@ import {
   foundMesh,
   joinWithoutNode,
   MeshFolder,
+  meshIdentityOf,
   pinOf,
   RunningMesh,
-  standingOf,
   StoredMembership,
   takesNewIdentity,
 } from "../../mesh/runtime/mod.ts";
@@ -224,7 +224,7 @@ export class NodeMesh {
     const invitation = parseInvitation(line.at(0), Math.floor(Date.now() / 1000));
     await this.#closeIfExpelled();
     const folder = MeshFolder.of(home);
-    const now = standingOf(folder);
+    const now = meshIdentityOf(folder);
     if (now && takesNewIdentity({ ...now, isCopy: this.#isCopy }, invitation.mesh, line.at(1))) {
       if (!now.isExpelled && folder.copiedAs !== "files") {
         folder.noteClonedDisk();

@@ -1,7 +1,7 @@
 /** The lines that a run prints. */
 import { dirname, relative } from "node:path";
 import type { Job } from "./plan.ts";
-import { hasPassed, type Standing } from "./results.ts";
+import { hasPassed, type LatestResults } from "./results.ts";
 import type { Judgement, Outcome } from "./run_job.ts";
 
 export function printJobs(jobs: readonly Job[]): void {
@@ -35,7 +35,7 @@ export function printTimes(outcomes: readonly Outcome[], elapsedMs: number): voi
   console.log(`\n${seconds(elapsedMs)} in all, ${seconds(cpuMs)} of processor time`);
 }
 
-export function printStanding({ results, notRun }: Standing, version: string): void {
+export function printLatestResults({ results, notRun }: LatestResults, version: string): void {
   const passed = results.filter(hasPassed).length;
   console.log(
     `Jobs of --all at ${version}: ${passed} have passed, ${

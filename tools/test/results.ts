@@ -27,14 +27,18 @@ export function readResults(file: string): Result[] {
   });
 }
 
-export interface Standing {
+export interface LatestResults {
   /** The newest result of each job that has run at this version. */
   readonly results: readonly Result[];
   /** A line for each job that has not. */
   readonly notRun: readonly string[];
 }
 
-export function standingOf(names: readonly string[], saved: readonly Result[], version: string): Standing {
+export function latestResultsOf(
+  names: readonly string[],
+  saved: readonly Result[],
+  version: string,
+): LatestResults {
   const byName = Map.groupBy(saved, ({ name }) => name);
   const results: Result[] = [];
   const notRun: string[] = [];

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { inFolder } from "../../tests/support/lux9_command.ts";
-import { hasPassed, readResults, saveResult, standingOf } from "./results.ts";
+import { hasPassed, latestResultsOf, readResults, saveResult } from "./results.ts";
 
-Deno.test("standingOf: only a job's newest result at this version counts, also after a line that was cut short", () =>
+Deno.test("latestResultsOf: only a job's newest result at this version counts, also after a line that was cut short", () =>
   inFolder(async (folder) => {
     const file = `${folder}/new/results`;
     const save = (name: string, version: string, ...failures: string[]) =>
@@ -13,7 +13,11 @@ Deno.test("standingOf: only a job's newest result at this version counts, also a
     await Deno.writeTextFile(file, '\n{"name":"cut","vers', { append: true });
     save("mended", "b");
     save("broken", "b", "wrong");
-    const { results, notRun } = standingOf(["earlier", "mended", "broken", "cut"], readResults(file), "b");
+    const { results, notRun } = latestResultsOf(
+      ["earlier", "mended", "broken", "cut"],
+      readResults(file),
+      "b",
+    );
     assert.deepEqual(results.map((one) => [one.name, hasPassed(one)]), [["mended", true], ["broken", false]]);
     assert.deepEqual(notRun, ["earlier (passed at a)", "cut"]);
   }));

@@ -25,7 +25,7 @@ export interface AttestedMembersOptions {
 }
 
 /** A member's attestation since it last connected, restarted or was pinned. */
-interface Standing {
+interface AttestationState {
   readonly pinnedKey: string | undefined;
   /** Why it does not meet each level; undefined before the first result. */
   shortfalls?: Readonly<Record<AttestationLevel, string | undefined>>;
@@ -40,7 +40,7 @@ export class AttestedMembers implements MeshPart {
   /** The answers of `meets` may have changed. */
   readonly judged = new Subscribers();
   readonly #options: AttestedMembersOptions;
-  readonly #standings = new Map<Key, Standing>();
+  readonly #states = new Map<Key, AttestationState>();
   #isClosed = false;
 
   constructor(options: AttestedMembersOptions) {
@@ -48,37 +48,37 @@ export class AttestedMembers implements MeshPart {
   }
 
   meets(key: Key, level: AttestationLevel): boolean {
-    const shortfalls = this.#standings.get(key)?.shortfalls;
+    const shortfalls = this.#states.get(key)?.shortfalls;
     return shortfalls !== undefined && shortfalls[level] === undefined;
   }
 
   get unmet(): Required<MeshStatus>["unattested"] {
     return this.#requirements().flatMap(({ member, level, of }) => {
-      const reason = this.#standings.get(member.key)?.shortfalls?.[level];
+      const reason = this.#states.get(member.key)?.shortfalls?.[level];
       return reason === undefined ? [] : [{ node: member.name, level, of, reason }];
     });
   }
 
   /** Sends a new challenge. Its result also counts for the requirements. */
   async attest(member: Member, wantsFiles: boolean): Promise<Attestation> {
-    const standing = this.#standings.get(member.key);
+    const state = this.#states.get(member.key);
     const attester = await this.#options.attester();
     try {
       const attestation = await attester.attest(member, wantsFiles);
-      if (standing) standing.misses = 0;
-      this.#record(member, standing, (level) => attester.shortfall(attestation, level));
+      if (state) state.misses = 0;
+      this.#record(member, state, (level) => attester.shortfall(attestation, level));
       return attestation;
     } catch (thrown) {
-      const isForgiven = standing?.shortfalls && errnoOf(thrown) !== Errno.EPROTO &&
-        ++standing.misses <= MISSES_MAX;
-      this.#record(member, standing, (level) => isForgiven ? standing.shortfalls![level] : reasonOf(thrown));
+      const isForgiven = state?.shortfalls && errnoOf(thrown) !== Errno.EPROTO &&
+        ++state.misses <= MISSES_MAX;
+      this.#record(member, state, (level) => isForgiven ? state.shortfalls![level] : reasonOf(thrown));
       throw thrown;
     }
   }
 
   /** Resolves when a member that has just come was attested, or after some seconds. Undefined if nothing is to wait for. */
   pending(key: Key): Promise<unknown> | undefined {
-    const { first, shortfalls } = this.#standings.get(key) ?? {};
+    const { first, shortfalls } = this.#states.get(key) ?? {};
     return first && !shortfalls ? within(FIRST_MS, first) : undefined;
   }
 
@@ -95,14 +95,14 @@ export class AttestedMembers implements MeshPart {
       this.#requirements().filter(({ member }) => (mesh.peer(member.key)?.way ?? "away") !== "away")
         .map(({ member }) => [member.key, member]),
     );
-    for (const [key, { pinnedKey }] of this.#standings) {
+    for (const [key, { pinnedKey }] of this.#states) {
       if (!wanted.has(key) || wanted.get(key)!.tpm?.key !== pinnedKey) this.#forget(key);
     }
     for (const [key, member] of wanted) {
-      if (this.#standings.has(key)) continue;
-      const standing: Standing = { pinnedKey: member.tpm?.key, failures: 0, misses: 0 };
-      this.#standings.set(key, standing);
-      standing.first = this.#renew(key);
+      if (this.#states.has(key)) continue;
+      const state: AttestationState = { pinnedKey: member.tpm?.key, failures: 0, misses: 0 };
+      this.#states.set(key, state);
+      state.first = this.#renew(key);
     }
   }
 
@@ -129,7 +129,7 @@ export class AttestedMembers implements MeshPart {
 
   close(): void {
     this.#isClosed = true;
-    for (const key of this.#standings.keys()) this.#forget(key);
+    for (const key of this.#states.keys()) this.#forget(key);
   }
 
   async #renew(key: Key): Promise<void> {
@@ -140,19 +140,19 @@ export class AttestedMembers implements MeshPart {
 
   #record(
     member: Member,
-    standing: Standing | undefined,
+    state: AttestationState | undefined,
     shortfall: (level: AttestationLevel) => string | undefined,
   ) {
     // An answer from before a restart or a new pin says nothing about the member as it is now.
-    if (standing === undefined || this.#standings.get(member.key) !== standing) return;
-    const before = JSON.stringify(standing.shortfalls);
-    standing.shortfalls = { "self-reported": shortfall("self-reported"), tpm: shortfall("tpm") };
+    if (state === undefined || this.#states.get(member.key) !== state) return;
+    const before = JSON.stringify(state.shortfalls);
+    state.shortfalls = { "self-reported": shortfall("self-reported"), tpm: shortfall("tpm") };
     const unmet = this.unmet.filter(({ node }) => node === member.name);
-    standing.failures = unmet.length > 0 || standing.misses > 0 ? standing.failures + 1 : 0;
-    clearTimeout(standing.timer);
-    const waitMs = standing.failures > 0 ? backOffMs(RETRY, standing.failures) : RENEW_MS;
-    standing.timer = setTimeout(() => void this.#renew(member.key), waitMs);
-    if (before === JSON.stringify(standing.shortfalls)) return;
+    state.failures = unmet.length > 0 || state.misses > 0 ? state.failures + 1 : 0;
+    clearTimeout(state.timer);
+    const waitMs = state.failures > 0 ? backOffMs(RETRY, state.failures) : RENEW_MS;
+    state.timer = setTimeout(() => void this.#renew(member.key), waitMs);
+    if (before === JSON.stringify(state.shortfalls)) return;
     for (const { node, of, level, reason } of unmet) {
       this.#options.onError(
         node,
@@ -163,8 +163,8 @@ export class AttestedMembers implements MeshPart {
   }
 
   #forget(key: Key): void {
-    clearTimeout(this.#standings.get(key)?.timer);
-    if (this.#standings.delete(key)) this.judged.emit();
+    clearTimeout(this.#states.get(key)?.timer);
+    if (this.#states.delete(key)) this.judged.emit();
   }
 
   #requirements(): { member: Member; level: AttestationLevel; of: string }[] {

@@ -2,7 +2,7 @@ import type { MeshFolder } from "./mesh_folder.ts";
 import { StoredMembership } from "./stored_membership.ts";
 
 /** A home's identity in its mesh. */
-export interface Standing {
+export interface MeshIdentity {
   readonly mesh: string;
   readonly id: string;
   readonly node: string;
@@ -14,7 +14,7 @@ export interface Standing {
 }
 
 /** Undefined if the home is in no mesh. */
-export function standingOf(folder: MeshFolder): Standing | undefined {
+export function meshIdentityOf(folder: MeshFolder): MeshIdentity | undefined {
   if (!folder.exists) return undefined;
   const { membership: { name, id }, self, key } = new StoredMembership(folder);
   const isExpelled = Boolean(self?.removed || self?.isForked);
@@ -22,6 +22,6 @@ export function standingOf(folder: MeshFolder): Standing | undefined {
 }
 
 /** Whether a member may join the mesh `id` as a new node. A copy that keeps its name is a restored or moved home. */
-export function takesNewIdentity(now: Standing, id: string, name: string): boolean {
+export function takesNewIdentity(now: MeshIdentity, id: string, name: string): boolean {
   return now.isExpelled || now.isCopy && now.id === id && now.node !== name;
 }

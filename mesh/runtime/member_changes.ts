@@ -3,7 +3,7 @@ import type { Peer } from "../network/connections/mod.ts";
 import { OUTDATED, type VersionGate } from "./version_gate.ts";
 
 /** Notices when a member's name or the verdict on its version changes, since a session acts under those with which it began. */
-export class MemberStandings {
+export class MemberChanges {
   readonly #versions: VersionGate;
   readonly #onRefused: (name: string, reason: string) => void;
   #known = new Map<Key, { readonly name: string; readonly isAdmitted: boolean | undefined }>();
