@@ -1,7 +1,7 @@
 import type { FileServer } from "../9p/mod.ts";
 import type { Mount } from "./mount.ts";
 import type { Node } from "./node.ts";
-import { namesOf, type Tree } from "./tree.ts";
+import { type MountTree, namesOf } from "./tree.ts";
 import { ANY_NAME } from "../policies/mod.ts";
 
 type Names = readonly string[];
@@ -32,7 +32,7 @@ export class Aliases {
   /** The mounts of each store, with the names of their points. */
   readonly #mounts = new Map<unknown, Map<Mount, Names>>();
 
-  constructor(readonly tree: Tree) {
+  constructor(readonly tree: MountTree) {
     for (const { members } of tree.root.mounted()) {
       for (const member of members) {
         // A bind keeps the rules of its source, also after that was unmounted.

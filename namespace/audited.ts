@@ -14,13 +14,13 @@ import type { Auditor } from "./auditor.ts";
 import { actionOf, type Guard } from "./guard.ts";
 import type { Node } from "./node.ts";
 import type { Handle } from "./handle.ts";
-import type { Tree } from "./tree.ts";
+import type { MountTree } from "./tree.ts";
 import { attempt } from "../lib/async/maybe_promise.ts";
 
 type Server = FileServer<Node, Handle>;
 
 /** Reports each change that was made or refused. An open for writing stands for all writes through it. */
-export function audited(server: Server, tree: Tree, guard: Guard, auditor: Auditor): Server {
+export function audited(server: Server, tree: MountTree, guard: Guard, auditor: Auditor): Server {
   const { positions } = guard;
 
   /** Does something to a node, or to a name in it. `source` is the file that is renamed or linked to there. */

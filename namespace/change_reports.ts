@@ -2,14 +2,14 @@ import { type Invalidation, type MaybePromise, NineError, Qt, type RequestContex
 import type { ChangeEvent, Events } from "./events.ts";
 import type { Node } from "./node.ts";
 import type { Sight } from "./sight.ts";
-import type { Tree } from "./tree.ts";
+import type { MountTree } from "./tree.ts";
 
 /** Interval between the events of a long write. */
 const WRITE_EVENT_MS = 1000;
 
 /** Reports the changes made through the tree: as invalidations to caches, and as events to the users who may see them. */
 export class ChangeReports {
-  constructor(readonly tree: Tree, readonly sight: Sight, readonly events: Events) {}
+  constructor(readonly tree: MountTree, readonly sight: Sight, readonly events: Events) {}
 
   /** Tells caches of a changed file or, with a name, of a changed entry in a member. */
   invalidate(node: Node, name: string | undefined, call: RequestContext, how?: Invalidation): void {

@@ -24,7 +24,7 @@ import type { Handle } from "./handle.ts";
 import { serve } from "./serve.ts";
 import { scoped } from "./scoped.ts";
 import { Sight } from "./sight.ts";
-import { namesOf, type Owner, Tree } from "./tree.ts";
+import { MountTree, namesOf, type Owner } from "./tree.ts";
 import { withNewDirectories } from "./new_directories.ts";
 
 /** Where a mount goes among what is there already: bind(1). */
@@ -63,7 +63,7 @@ export class Namespace {
   readonly policyChanged = new Subscribers<[]>();
   /** File servers that every scope of a token may use, since they check scopes themselves. */
   readonly openToScopes = new WeakSet<FileServer<object>>();
-  readonly #tree: Tree;
+  readonly #tree: MountTree;
   readonly #sight: Sight;
   readonly #guard: Guard;
   readonly #positions: Positions;
@@ -83,7 +83,7 @@ export class Namespace {
     readonly name = "",
     auditor: Auditor | null = null,
   ) {
-    this.#tree = new Tree(owner);
+    this.#tree = new MountTree(owner);
     this.#positions = new Positions(this.#tree);
     this.#sight = new Sight(this.#tree, this.#positions);
     this.#guard = new Guard(this.#tree, this.#positions, auditor ?? undefined);

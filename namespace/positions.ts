@@ -2,7 +2,7 @@ import type { FileServer } from "../9p/mod.ts";
 import { type Policy, type Position, Zone } from "../policies/mod.ts";
 import { Aliases, namesIn } from "./aliases.ts";
 import type { Node } from "./node.ts";
-import type { Tree } from "./tree.ts";
+import type { MountTree } from "./tree.ts";
 
 /** Where the files of a tree stand in the policy that is in force. */
 export class Positions {
@@ -13,7 +13,7 @@ export class Positions {
   /** Whether any rule asks for reads to be recorded. */
   auditsReads = false;
 
-  constructor(readonly tree: Tree) {}
+  constructor(readonly tree: MountTree) {}
 
   get aliases(): Aliases {
     return this.#aliases ??= new Aliases(this.tree);

@@ -14,7 +14,7 @@ import { Access, accessAt } from "../policies/mod.ts";
 import type { Guard } from "./guard.ts";
 import { passing } from "./members.ts";
 import type { Node } from "./node.ts";
-import type { Tree } from "./tree.ts";
+import type { MountTree } from "./tree.ts";
 
 /**
  * Decides whether a user could find a file by listing folders from `top` down, and then read it. It opens nothing, so it waits
@@ -25,7 +25,7 @@ export class ReadCheck {
 
   /** `guard` has no auditor: the user has not asked for the files that it refuses. */
   constructor(
-    readonly tree: Tree,
+    readonly tree: MountTree,
     readonly guard: Guard,
     readonly getattr: (node: Node) => MaybePromise<Attr>,
     readonly top: string,

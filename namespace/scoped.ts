@@ -15,7 +15,7 @@ import { namesIn } from "./aliases.ts";
 import type { Node } from "./node.ts";
 import type { Positions } from "./positions.ts";
 import type { Handle } from "./handle.ts";
-import type { Tree } from "./tree.ts";
+import type { MountTree } from "./tree.ts";
 
 type Server = FileServer<Node, Handle>;
 
@@ -31,7 +31,7 @@ const ALWAYS_PASS = /^\/(log|snap)$/;
  */
 export function scoped(
   server: Server,
-  tree: Tree,
+  tree: MountTree,
   positions: Positions,
   openToScopes: WeakSet<FileServer<object>>,
 ): Server {

@@ -5,7 +5,7 @@ import type { Guard } from "./guard.ts";
 import { passing } from "./members.ts";
 import type { Node } from "./node.ts";
 import type { Sight } from "./sight.ts";
-import { namesOf, type Tree } from "./tree.ts";
+import { type MountTree, namesOf } from "./tree.ts";
 import { ChangeReports } from "./change_reports.ts";
 import type { Handle } from "./handle.ts";
 import { openCloseOperations } from "./operations/open_close.ts";
@@ -19,7 +19,7 @@ import { entryOperations } from "./operations/entries.ts";
  * operation returns a promise only if it has to wait.
  */
 export function serve(
-  tree: Tree,
+  tree: MountTree,
   guard: Guard,
   gate: BorrowGate,
   sight: Sight,

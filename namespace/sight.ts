@@ -3,7 +3,7 @@ import { Guard } from "./guard.ts";
 import { passing } from "./members.ts";
 import type { Node } from "./node.ts";
 import type { Positions } from "./positions.ts";
-import type { Tree } from "./tree.ts";
+import type { MountTree } from "./tree.ts";
 
 /** Directories further down are not looked at. */
 const DEPTH_MAX = 64;
@@ -24,7 +24,7 @@ export class Sight {
   readonly #answers = new Map<Node, Map<User, boolean>>();
   #since = 0;
 
-  constructor(readonly tree: Tree, positions: Positions) {
+  constructor(readonly tree: MountTree, positions: Positions) {
     this.#guard = new Guard({
       getattr: (node) => this.#attr(node),
       holder: (node) => tree.holder(node),

@@ -28,7 +28,7 @@ export interface Owner {
 }
 
 /** The mount table: resolves names to files of the servers, and files back to paths. */
-export class Tree {
+export class MountTree {
   readonly root = new Point("/", undefined);
 
   /** The store name for files that only this tree has. It is random, as a restart may reuse their numbers. */

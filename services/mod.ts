@@ -6,4 +6,4 @@
 export { type RunningNode, startNode } from "./node.ts";
 export { loadMesh } from "./mesh/load_mesh.ts";
 export { SERVICE_KEYS } from "./declared.ts";
-export { buildTree, type Tree } from "./tree.ts";
+export { buildTree, type NodeTree } from "./tree.ts";

@@ -21,7 +21,7 @@ import type { Server, ServiceContext } from "../node/service/declaration.ts";
 import { ChangingUsers, type Users } from "../node/users/mod.ts";
 import { DECLARED, SERVICES } from "./declared.ts";
 
-export interface Tree {
+export interface NodeTree {
   /** The tree that clients see. */
   readonly server: FileServer<object, unknown>;
   /** The rules that are in force in it. */
@@ -38,7 +38,7 @@ export type TreeOptions =
   & { readonly users: Users };
 
 /** Puts the tree of a node together from its services. */
-export async function buildTree(options: TreeOptions): Promise<Tree> {
+export async function buildTree(options: TreeOptions): Promise<NodeTree> {
   const users = new ChangingUsers(options.users);
   const { owner } = users;
   const owned = { uid: owner.name, gid: [...owner.groups][0] ?? owner.name };

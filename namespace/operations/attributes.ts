@@ -15,13 +15,13 @@ import { afterwards } from "../events.ts";
 import type { Guard } from "../guard.ts";
 import type { Backing, Node } from "../node.ts";
 import { Want } from "../permission.ts";
-import type { Tree } from "../tree.ts";
+import type { MountTree } from "../tree.ts";
 import type { ChangeReports } from "../change_reports.ts";
 import { type Handle, innerHandle } from "../handle.ts";
 
 /** Reads and changes the attributes of files, including the extended ones that the tree itself provides. */
 export function attributeOperations(
-  tree: Tree,
+  tree: MountTree,
   guard: Guard,
   gate: BorrowGate,
   reports: ChangeReports,

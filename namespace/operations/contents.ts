@@ -12,7 +12,7 @@ import { afterwards, type Events } from "../events.ts";
 import type { Guard } from "../guard.ts";
 import { storeDraft } from "./held_drafts.ts";
 import type { Backing, Node } from "../node.ts";
-import type { Tree } from "../tree.ts";
+import type { MountTree } from "../tree.ts";
 import type { ChangeReports } from "../change_reports.ts";
 import { type Handle, innerHandle } from "../handle.ts";
 
@@ -21,7 +21,7 @@ import { type Handle, innerHandle } from "../handle.ts";
  * was opened, so only policies and borrows are checked here.
  */
 export function contentOperations(
-  tree: Tree,
+  tree: MountTree,
   guard: Guard,
   gate: BorrowGate,
   events: Events,

@@ -11,7 +11,7 @@ import type { BorrowGate } from "../borrow_gate.ts";
 import { afterwards, type Events } from "../events.ts";
 import type { Guard } from "../guard.ts";
 import type { Backing, Node } from "../node.ts";
-import type { Tree } from "../tree.ts";
+import type { MountTree } from "../tree.ts";
 import type { ChangeReports } from "../change_reports.ts";
 import type { Handle } from "../handle.ts";
 import { newHandle } from "./open_close.ts";
@@ -21,7 +21,7 @@ import { newHandle } from "./open_close.ts";
  * It refuses to change a mount point, and to make a name that a mount or an earlier member would hide.
  */
 export function entryOperations(
-  tree: Tree,
+  tree: MountTree,
   guard: Guard,
   gate: BorrowGate,
   events: Events,

@@ -7,14 +7,14 @@ import { type Part, UnionListing } from "../union_listing.ts";
 import { passing } from "../members.ts";
 import type { Backing, Node } from "../node.ts";
 import type { Point } from "../point.ts";
-import type { Tree } from "../tree.ts";
+import type { MountTree } from "../tree.ts";
 import type { ChangeReports } from "../change_reports.ts";
 import { attempt } from "../../lib/async/maybe_promise.ts";
 import type { Handle } from "../handle.ts";
 
 /** Opens and closes files. Opening a union opens each member that the user may open. */
 export function openCloseOperations(
-  tree: Tree,
+  tree: MountTree,
   guard: Guard,
   gate: BorrowGate,
   events: Events,

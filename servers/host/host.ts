@@ -10,7 +10,7 @@ import { list } from "./operations/listing.ts";
 import { link, readlink, remove, rename, walk } from "./operations/names.ts";
 import { closeHandle, open } from "./operations/open.ts";
 import type { Dentry } from "./dentry.ts";
-import { type HostOptions, Tree } from "./tree.ts";
+import { type HostOptions, HostTree } from "./tree.ts";
 import { type Name, Watches, watchesMax } from "./watches.ts";
 import { getxattr, listxattr, setxattr } from "./operations/xattr.ts";
 
@@ -42,12 +42,12 @@ export type HostServer =
 export function host(folder: string, options: HostOptions): HostServer {
   // A write beyond RLIMIT_FSIZE is to be EFBIG for that client, not the end of the process.
   c.signal(SIGXFSZ, SIG_IGN);
-  const tree = new Tree(folder, options);
+  const tree = new HostTree(folder, options);
   const { descriptors, dentries } = tree;
 
   /** Wraps each operation: the descriptors that it opens stay open until the next one. */
   const begin =
-    <A extends unknown[], R>(operation: (tree: Tree, ...args: A) => R | Promise<R>) =>
+    <A extends unknown[], R>(operation: (tree: HostTree, ...args: A) => R | Promise<R>) =>
     (...args: A): R | Promise<R> => {
       const settling = options.ownMounts?.settle();
       if (settling !== undefined) return settling.then(() => begin(operation)(...args));
@@ -57,16 +57,16 @@ export function host(folder: string, options: HostOptions): HostServer {
 
   /** `names`: all that the operation changes, which are not reported as changes by others. */
   const changing = <A extends unknown[], R>(
-    operation: (tree: Tree, ...args: A) => R,
+    operation: (tree: HostTree, ...args: A) => R,
     names: NoInfer<(...args: A) => Name[]>,
   ) =>
-  (tree: Tree, ...args: A): R => {
+  (tree: HostTree, ...args: A): R => {
     const own = tree.watches && names(...args);
     return own?.length ? tree.watches!.own(own, () => operation(tree, ...args)) : operation(tree, ...args);
   };
   const ownWrite = changing(write, eventNamesOf);
 
-  function watch(tree: Tree, dir: Dentry, watcher: Watcher): number | undefined {
+  function watch(tree: HostTree, dir: Dentry, watcher: Watcher): number | undefined {
     const fd = tree.directory(dir);
     if (watcher.signal.aborted) return undefined;
     if (!tree.watches) {
@@ -143,7 +143,7 @@ function eventNamesOf(dentry: Dentry): Name[] {
 }
 
 /** Undefined where the folder has gone. syncfs(2) refuses the O_PATH descriptors that dentries have. */
-function folderToSync(tree: Tree): number | undefined {
+function folderToSync(tree: HostTree): number | undefined {
   try {
     return tree.openAnew(tree.root, OPEN.DIRECTORY);
   } catch (thrown) {
@@ -156,7 +156,7 @@ function folderToSync(tree: Tree): number | undefined {
 const statfsWords = new BigUint64Array(new ArrayBuffer(120));
 const statfsBytes = new Uint8Array(statfsWords.buffer);
 
-function statfs(tree: Tree, dentry: Dentry): StatFs {
+function statfs(tree: HostTree, dentry: Dentry): StatFs {
   if (c.fstatfs(tree.descriptors.of(dentry), statfsBytes) < 0) {
     throw failure(errno(), `Ask for the filesystem of ${tree.pathOf(dentry)}`);
   }

@@ -35,7 +35,7 @@ export interface HostOptions {
 const folderPath = new Uint8Array(new ArrayBuffer(PATH_MAX));
 
 /** The state of one served folder. */
-export class Tree {
+export class HostTree {
   /** The folder, as given. */
   readonly folder: string;
   readonly principals: Principals;

@@ -2,13 +2,13 @@
 import { NineError } from "../../9p/mod.ts";
 import { isPartName } from "../../state/store/mod.ts";
 import type { Dentry } from "./tree/dentry.ts";
-import type { Tree } from "./tree/tree.ts";
+import type { VolumeTree } from "./tree/tree.ts";
 
 /** A guard lasts as long as its client keeps a fid on the part, which holds the dentry in memory. */
 const guards = new WeakMap<Dentry, { readonly name: string; readonly state: string }>();
 
 /** Notes the file that `name` leads to in the part's directory. */
-export function guardRename(tree: Tree, part: Dentry, name: string): void {
+export function guardRename(tree: VolumeTree, part: Dentry, name: string): void {
   if (!isPartName(part.name)) throw new NineError("ENODATA", `${part.path} is not an unfinished upload`);
   guards.set(part, { name, state: stateOf(tree.child(part.parent, name)) });
 }

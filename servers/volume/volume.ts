@@ -27,7 +27,7 @@ import { attrOf, Inode } from "./tree/inode.ts";
 import { list } from "./tree/listing.ts";
 import { type Dentry, isWithin } from "./tree/dentry.ts";
 import type { VolumeStore } from "./store.ts";
-import { Tree, type VolumeOptions } from "./tree/tree.ts";
+import { type VolumeOptions, VolumeTree } from "./tree/tree.ts";
 import { dropCapability, getxattr, listxattr, setxattr } from "./xattr.ts";
 import { checkGuard } from "./rename_guard.ts";
 import { awaitVersion, readThin } from "./thin_contents.ts";
@@ -65,7 +65,7 @@ export function volume(
   store: VolumeStore,
   options: VolumeOptions = {},
 ): VolumeServer {
-  const tree = new Tree(store, options);
+  const tree = new VolumeTree(store, options);
 
   function make(dir: Dentry, name: string, what: Creation, call: RequestContext): Dentry {
     tree.checkFree(dir, name);
@@ -365,7 +365,7 @@ function checkedTarget(target = ""): string {
   return target;
 }
 
-function remove(tree: Tree, dentry: Dentry, call: RequestContext): void {
+function remove(tree: VolumeTree, dentry: Dentry, call: RequestContext): void {
   checkNamed(dentry, "removed");
   const { inode, parent, name } = dentry;
   if (inode.isDirectory && inode.size > 0) {
@@ -380,7 +380,7 @@ function remove(tree: Tree, dentry: Dentry, call: RequestContext): void {
 }
 
 function rename(
-  tree: Tree,
+  tree: VolumeTree,
   dentry: Dentry,
   dir: Dentry,
   name: string,
@@ -415,7 +415,7 @@ function rename(
   dentry.inode.ctime = now;
 }
 
-function link(tree: Tree, dentry: Dentry, dir: Dentry, name: string, { user }: RequestContext): void {
+function link(tree: VolumeTree, dentry: Dentry, dir: Dentry, name: string, { user }: RequestContext): void {
   const { inode } = dentry;
   if (inode.isDirectory) throw new NineError("EPERM", `${dentry.path} is a directory, which has one name`);
   if (inode.nlink === 0) throw new NineError("ENOENT", `${dentry.path} was removed, and cannot be linked to`);
@@ -429,7 +429,7 @@ function link(tree: Tree, dentry: Dentry, dir: Dentry, name: string, { user }: R
 }
 
 /** Records the removal of a name. With its last name the file is deleted, unless a client holds it. */
-function end(tree: Tree, dentry: Dentry, logged: Logged, by: string, now: Timestamp): void {
+function end(tree: VolumeTree, dentry: Dentry, logged: Logged, by: string, now: Timestamp): void {
   tree.leaving(dentry, logged, by, now);
   dentry.inode.ctime = now;
   dentry.removed = true;
@@ -455,7 +455,7 @@ function checkReplaceable(from: Dentry, onto: Dentry): void {
   }
 }
 
-function setattr(tree: Tree, dentry: Dentry, change: Change, call: RequestContext): void {
+function setattr(tree: VolumeTree, dentry: Dentry, change: Change, call: RequestContext): void {
   const { inode } = dentry;
   if (Object.values(change).every((value) => value === undefined)) return;
   if (change.size !== undefined && !inode.contents) {
@@ -493,7 +493,7 @@ function checkTime(dentry: Dentry, time: Change["mtime"]): void {
 }
 
 /** Truncates or extends the file, and applies the rest of `change`. */
-function cut(tree: Tree, dentry: Dentry, size: number, change: Change, call: RequestContext): void {
+function cut(tree: VolumeTree, dentry: Dentry, size: number, change: Change, call: RequestContext): void {
   tree.open.beforeWriting(dentry, call.user.name);
   dropCapability(tree, dentry, call);
   const now = tree.now();
@@ -506,7 +506,7 @@ function cut(tree: Tree, dentry: Dentry, size: number, change: Change, call: Req
 }
 
 function setAttributes(
-  tree: Tree,
+  tree: VolumeTree,
   dentry: Dentry,
   change: Change,
   size: number | undefined,
@@ -540,7 +540,7 @@ function within(time: Timestamp | undefined): Timestamp | undefined {
 }
 
 function write(
-  tree: Tree,
+  tree: VolumeTree,
   dentry: Dentry,
   handle: Handle,
   offset: number,

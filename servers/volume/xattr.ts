@@ -18,7 +18,7 @@ import { historyBelow, historyOf, parseHistoryXattr } from "./history/history.ts
 import type { Inode } from "./tree/inode.ts";
 import { MOMENTS_XATTR, momentsOf } from "./history/moments.ts";
 import type { Dentry } from "./tree/dentry.ts";
-import type { Tree } from "./tree/tree.ts";
+import type { VolumeTree } from "./tree/tree.ts";
 import { guardRename } from "./rename_guard.ts";
 
 /** The prefix of the volume's own attributes: those that it computes, and those that its documents hold. */
@@ -33,7 +33,7 @@ const VALUE_BYTES_MAX = 64 * 1024;
 const XATTRS_BYTES_MAX = 256 * 1024;
 
 export function getxattr(
-  tree: Tree,
+  tree: VolumeTree,
   dentry: Dentry,
   name: string,
   call: RequestContext,
@@ -77,7 +77,7 @@ export function getxattr(
   return value;
 }
 
-export function listxattr(tree: Tree, inode: Inode, call: RequestContext): string[] {
+export function listxattr(tree: VolumeTree, inode: Inode, call: RequestContext): string[] {
   return namesOf(tree, inode).filter((name) => isShown(name, call));
 }
 
@@ -86,7 +86,7 @@ function isShown(name: string, { user }: RequestContext): boolean {
   return user.standing === "owner" || !name.startsWith("trusted.");
 }
 
-function namesOf(tree: Tree, inode: Inode): string[] {
+function namesOf(tree: VolumeTree, inode: Inode): string[] {
   const names = new Set(tree.store.index.xattrNames(inode.ino));
   for (const [name, { value }] of inode.xattrs) {
     if (value === null) names.delete(name);
@@ -96,7 +96,7 @@ function namesOf(tree: Tree, inode: Inode): string[] {
 }
 
 export function setxattr(
-  tree: Tree,
+  tree: VolumeTree,
   dentry: Dentry,
   name: string,
   value: Uint8Array | null,
@@ -141,13 +141,13 @@ export function setxattr(
 }
 
 /** Removes a file's capabilities before its contents or its owner change, as Linux does. */
-export function dropCapability(tree: Tree, dentry: Dentry, call: RequestContext): void {
+export function dropCapability(tree: VolumeTree, dentry: Dentry, call: RequestContext): void {
   const { inode } = dentry;
   inode.isCapable ??= find(tree, inode, CAPABILITY) !== undefined;
   if (inode.isCapable) setxattr(tree, dentry, CAPABILITY, null, 0, call);
 }
 
-function checkRoom(tree: Tree, inode: Inode, name: string, value: Uint8Array): void {
+function checkRoom(tree: VolumeTree, inode: Inode, name: string, value: Uint8Array): void {
   if (value.byteLength > VALUE_BYTES_MAX) {
     throw new NineError(
       "E2BIG",
@@ -165,7 +165,7 @@ function checkRoom(tree: Tree, inode: Inode, name: string, value: Uint8Array): v
   }
 }
 
-function find(tree: Tree, inode: Inode, name: string): Uint8Array | undefined {
+function find(tree: VolumeTree, inode: Inode, name: string): Uint8Array | undefined {
   const pending = inode.xattrs.get(name);
   return pending === undefined ? tree.store.index.xattr(inode.ino, name) : pending.value ?? undefined;
 }

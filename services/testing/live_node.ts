@@ -1,13 +1,13 @@
 import { Tree as Client } from "../../9p/mod.ts";
 import { type Change, type Config, parseConfig } from "../../node/config/mod.ts";
 import { prepareHome, socketOf } from "../../node/home/mod.ts";
-import { buildTree, type Tree } from "../tree.ts";
+import { buildTree, type NodeTree } from "../tree.ts";
 import { loadUsers } from "../../node/users/mod.ts";
 import { SERVICE_KEYS } from "../declared.ts";
 
 export interface LiveNode extends AsyncDisposable {
   readonly home: string;
-  readonly tree: Tree;
+  readonly tree: NodeTree;
   readonly client: Client;
   read(path: string): Promise<string>;
   write(path: string, text: string): Promise<unknown>;

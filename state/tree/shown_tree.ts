@@ -71,7 +71,7 @@ export function shownTree(
   const problems: Problem[] = [];
   const readers = new Map<NodeId, FactsReader>();
   const touched = new Map<NodeId, Touch>();
-  const tree = new Tree(touched, merge, streaming);
+  const tree = new ShownTreeBuilder(touched, merge, streaming);
   for (const document of documents) {
     const { id: doc } = document;
     const begun: NodeId[] = [];
@@ -118,7 +118,7 @@ function touch(
   }
 }
 
-class Tree {
+class ShownTreeBuilder {
   readonly #facts = new Map<NodeId, Facts>();
   /** The nodes that `Streaming.isWhole` confirmed, each with its one document. */
   readonly #whole = new Map<NodeId, DocId>();

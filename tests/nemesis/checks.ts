@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Network } from "../mesh/network.ts";
 import { until } from "../support/slowness.ts";
-import { type Ledger, stateOf, type Tree } from "./ledger.ts";
+import { type FilesByPath, type Ledger, stateOf } from "./ledger.ts";
 import type { Machine } from "./machine.ts";
 
 const CONVERGE_MS = 90_000;
@@ -72,7 +72,7 @@ async function equalCopies({ node }: Machine): Promise<number> {
   return copies.filter(({ state }) => state === "equal").length;
 }
 
-function differences(one: Tree, other: Tree): string[] {
+function differences(one: FilesByPath, other: FilesByPath): string[] {
   return comparedPaths(new Map([...one, ...other])).flatMap((path) => {
     const states = [one, other].map((tree) => stateOf(tree.get(path)));
     return states[0] === states[1] ? [] : [`${path}: ${states.join(" and ")}`];
@@ -80,7 +80,7 @@ function differences(one: Tree, other: Tree): string[] {
 }
 
 /** SQLite never syncs its shared memory: the kernel writes that back when it likes. */
-function comparedPaths(tree: Tree): string[] {
+function comparedPaths(tree: FilesByPath): string[] {
   return [...tree.keys()].filter((path) => !path.includes("-shm"));
 }
 

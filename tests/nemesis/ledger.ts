@@ -5,7 +5,7 @@ import { DatabaseSync } from "node:sqlite";
 import { digestOf } from "./contents.ts";
 
 /** Files by path. An error stands for contents that could not be read. */
-export type Tree = ReadonlyMap<string, Uint8Array | Error>;
+export type FilesByPath = ReadonlyMap<string, Uint8Array | Error>;
 
 export const ABSENT = "absent";
 /** After a write in place that failed, the file may hold any part of it. */
@@ -48,7 +48,7 @@ export class Ledger {
   }
 
   /** Acknowledged writes, of all users or of one, that the tree lacks: an explanation by the name of each. */
-  lost(tree: Tree, by?: string): Map<string, string> {
+  lost(tree: FilesByPath, by?: string): Map<string, string> {
     const lost = new Map<string, string>();
     for (const [path, { author, states }] of this.#files) {
       const state = stateOf(tree.get(path));
@@ -76,7 +76,7 @@ export class Ledger {
   }
 
   /** Unreadable files, lines that nobody wrote or that landed twice, and corrupt databases. */
-  damage(tree: Tree): string[] {
+  damage(tree: FilesByPath): string[] {
     const found = [...tree].flatMap(([path, bytes]) =>
       bytes instanceof Error ? [`${path}: ${bytes.message}`] : []
     );
@@ -102,7 +102,7 @@ export class Ledger {
 }
 
 /** The regular files below a folder of the machine. */
-export function treeIn(folder: string): Tree {
+export function treeIn(folder: string): FilesByPath {
   const paths = existsSync(folder) ? readdirSync(folder, { recursive: true, encoding: "utf8" }) : [];
   return new Map(
     paths.filter((path) => Deno.lstatSync(join(folder, path)).isFile).map((
@@ -126,13 +126,13 @@ interface Version {
 }
 
 /** A file, its conflict files, and a database's journals. */
-function namedAfter(tree: Tree, path: string): [string, Uint8Array][] {
+function namedAfter(tree: FilesByPath, path: string): [string, Uint8Array][] {
   return [...tree].filter((file): file is [string, Uint8Array] =>
     file[0].startsWith(path) && dirname(file[0]) === dirname(path) && !(file[1] instanceof Error)
   );
 }
 
-function logsIn(tree: Tree, path: string): Version[] {
+function logsIn(tree: FilesByPath, path: string): Version[] {
   return namedAfter(tree, path).map(([name, bytes]) => ({
     name,
     words: new TextDecoder().decode(bytes).split("\n").filter((line) => line !== ""),
@@ -140,7 +140,7 @@ function logsIn(tree: Tree, path: string): Version[] {
 }
 
 /** Opens each version as SQLite would on that node: with the journal that lies beside it. */
-function databasesIn(tree: Tree, path: string): Version[] {
+function databasesIn(tree: FilesByPath, path: string): Version[] {
   const files = namedAfter(tree, path).filter(([name]) => !name.includes("-shm"));
   const folder = Deno.makeTempDirSync({ prefix: "lux9-nemesis-" });
   try {

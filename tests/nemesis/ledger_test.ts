@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { digestOf } from "./contents.ts";
-import { Ledger, type Tree } from "./ledger.ts";
+import { type FilesByPath, Ledger } from "./ledger.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
-const treeOf = (files: Record<string, string>): Tree =>
+const treeOf = (files: Record<string, string>): FilesByPath =>
   new Map(Object.entries(files).map(([path, text]) => [path, bytes(text)]));
 
 Deno.test("Ledger: a file may have the contents of a failed save, but not older ones than the last acknowledged", () => {

@@ -12,7 +12,7 @@ import { guard } from "../interop/guard.ts";
 import { eachOf } from "../mesh/files.ts";
 import type { Lab, LabNode } from "../mesh/lab.ts";
 import { until, within } from "../support/slowness.ts";
-import type { Tree } from "./ledger.ts";
+import type { FilesByPath } from "./ledger.ts";
 import type { Answer, Call } from "./user_process.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 
@@ -146,7 +146,7 @@ export class Machine implements AsyncDisposable {
   }
 
   /** Every file of the volume, as the node serves it. */
-  async tree(): Promise<Tree> {
+  async tree(): Promise<FilesByPath> {
     const tree = new Map<string, Uint8Array | Error>();
     await this.node.node.asOwner(async function visit(client, names: string[] = []) {
       const folder = await client.walk(client.root, "data", ...names);

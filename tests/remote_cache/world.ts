@@ -19,7 +19,7 @@ import { FileServers } from "../../node/mounts/file_servers.ts";
 import type { Clock } from "../../servers/remote/cache/mod.ts";
 import { exported } from "../../services/exported/service.ts";
 import { listeners } from "../../services/listeners/service.ts";
-import { buildTree, type Tree as NodeTree } from "../../services/tree.ts";
+import { buildTree, type NodeTree } from "../../services/tree.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 
 export const ROUND_TRIP_MS = 50;

@@ -6,7 +6,7 @@ import type { Handle } from "../handle.ts";
 import { EMPTY } from "../libc/cstring.ts";
 import { stat } from "../libc/statx.ts";
 import type { Dentry } from "../dentry.ts";
-import type { Tree } from "../tree.ts";
+import type { HostTree } from "../tree.ts";
 
 /** -1 for chown(2): leave this one. */
 const KEEP_ID = 0xffffffff;
@@ -21,7 +21,7 @@ interface Changed {
  * Changes attributes, all or none. Truncation cannot be undone, so it comes after every step that may fail;
  * the owner comes before the mode, because chown(2) takes setuid and setgid away.
  */
-export function setattr(tree: Tree, dentry: Dentry, change: Change, handle: Handle | undefined): void {
+export function setattr(tree: HostTree, dentry: Dentry, change: Change, handle: Handle | undefined): void {
   const { inode } = dentry;
   const path = tree.pathOf(dentry);
   if (change.mode !== undefined && inode.isSymlink) {
@@ -101,14 +101,14 @@ export function setattr(tree: Tree, dentry: Dentry, change: Change, handle: Hand
   tree.look(dentry, handle);
 }
 
-function uidOf(tree: Tree, user: Principal | undefined): number {
+function uidOf(tree: HostTree, user: Principal | undefined): number {
   if (user === undefined) return KEEP_ID;
   const uid = tree.principals.uid(user);
   if (uid === NOBODY && tree.principals.user(uid) !== user) throw unnumbered(user);
   return uid;
 }
 
-function gidOf(tree: Tree, group: Principal | undefined): number {
+function gidOf(tree: HostTree, group: Principal | undefined): number {
   if (group === undefined) return KEEP_ID;
   const gid = tree.principals.gid(group);
   if (gid === NOBODY && tree.principals.group(gid) !== group) throw unnumbered(group);
@@ -128,7 +128,7 @@ function chown(fd: number, uid: number, gid: number, path: string): void {
   }
 }
 
-function chmod(tree: Tree, { fd, isOpen }: Changed, mode: number, path: string): void {
+function chmod(tree: HostTree, { fd, isOpen }: Changed, mode: number, path: string): void {
   const isDone = isOpen ? c.fchmod(fd, mode) === 0 : tree.chmod(fd, mode);
   if (!isDone) throw failure(errno(), `Set the mode of ${path} to 0o${mode.toString(8)}`);
 }
@@ -138,7 +138,7 @@ const times = new BigInt64Array(new ArrayBuffer(32));
 const timesBytes = new Uint8Array(times.buffer);
 
 function utimens(
-  tree: Tree,
+  tree: HostTree,
   { fd, isOpen }: Changed,
   atime: Change["atime"],
   mtime: Change["mtime"],
@@ -156,7 +156,7 @@ function put(at: number, time: Timestamp | "now" | undefined): void {
   times[at + 1] = BigInt(isTime ? time.nsec : time === "now" ? UTIME_NOW : UTIME_OMIT);
 }
 
-function cut(tree: Tree, dentry: Dentry, size: number, handle: Handle | undefined): void {
+function cut(tree: HostTree, dentry: Dentry, size: number, handle: Handle | undefined): void {
   const isWritable = handle?.kind === "regular" && canWrite(handle.flags) && handle.fd >= 0;
   const fd = isWritable ? handle.fd : tree.openAnew(dentry, O.WRONLY);
   let result;

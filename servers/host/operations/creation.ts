@@ -8,11 +8,11 @@ import { component, EMPTY, path } from "../libc/cstring.ts";
 import { stat, statAt, statFd } from "../libc/statx.ts";
 import { keep, systemFlags } from "./open.ts";
 import type { Dentry } from "../dentry.ts";
-import type { Tree } from "../tree.ts";
+import type { HostTree } from "../tree.ts";
 
 /** Makes a regular file and opens it. */
 export function create(
-  tree: Tree,
+  tree: HostTree,
   dir: Dentry,
   name: string,
   what: Creation,
@@ -38,7 +38,13 @@ export function create(
 }
 
 /** Makes a directory, symlink, device, fifo or socket. */
-export function make(tree: Tree, dir: Dentry, name: string, what: Creation, call: RequestContext): Dentry {
+export function make(
+  tree: HostTree,
+  dir: Dentry,
+  name: string,
+  what: Creation,
+  call: RequestContext,
+): Dentry {
   const dirfd = tree.directory(dir);
   const type = what.mode & S.IFMT;
   const path = tree.pathOf(dir, name);
@@ -94,7 +100,7 @@ interface Made {
  * and setgid) and its flags. `stat` then shows it.
  */
 function endow(
-  tree: Tree,
+  tree: HostTree,
   made: Made,
   what: Creation,
   wantedGid: number | undefined,
@@ -136,7 +142,7 @@ function givesGroup(dirfd: number): boolean {
 }
 
 /** The group that the maker wants for a new file, or undefined for what the kernel gives it. */
-function groupOf(tree: Tree, what: Creation, call: RequestContext): number | undefined {
+function groupOf(tree: HostTree, what: Creation, call: RequestContext): number | undefined {
   if (what.gid !== undefined) return tree.principals.gid(what.gid);
   if (call.user.standing === "owner") return undefined;
   for (const group of call.user.groups) return tree.principals.gid(group);
@@ -144,7 +150,7 @@ function groupOf(tree: Tree, what: Creation, call: RequestContext): number | und
 }
 
 /** Registers the new file, which `stat` holds. */
-function settle(tree: Tree, dir: Dentry, dirfd: number, name: string, flags: number): Dentry {
+function settle(tree: HostTree, dir: Dentry, dirfd: number, name: string, flags: number): Dentry {
   const before = dir.children?.get(name);
   if (before !== undefined) tree.dentries.detach(before);
   tree.listings.drop(dir.inode.path);

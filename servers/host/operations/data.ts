@@ -5,11 +5,11 @@ import type { Handle } from "../handle.ts";
 import { stat, statFd } from "../libc/statx.ts";
 import type { Dentry } from "../dentry.ts";
 import { descriptorOf, isHungUp, WaitQueue } from "../stream.ts";
-import type { Tree } from "../tree.ts";
+import type { HostTree } from "../tree.ts";
 
 /** Reads at once from files; from streams, as soon as they have something. */
 export function read(
-  tree: Tree,
+  tree: HostTree,
   dentry: Dentry,
   handle: Handle,
   offset: number,
@@ -43,7 +43,7 @@ const waited = new Uint8Array(64 * 1024);
 
 /** Writes what the file takes: all, or less where it is full. */
 export function write(
-  tree: Tree,
+  tree: HostTree,
   dentry: Dentry,
   handle: Handle,
   offset: number,
@@ -68,7 +68,7 @@ export function write(
  * errno to itself: whatever went wrong is EIO. A directory that is not open stands for everything in it, by syncfs(2).
  */
 export async function fsync(
-  tree: Tree,
+  tree: HostTree,
   dentry: Dentry,
   handle: Handle | undefined,
   dataOnly: boolean,
@@ -89,7 +89,7 @@ export async function fsync(
  * A descriptor of our own to make durable, as the client may close its file meanwhile: the handle's, or of the file,
  * or, for what has no content of its own (symlinks, fifos, devices, sockets), of the directory that holds it.
  */
-function durable(tree: Tree, dentry: Dentry, handle: Handle | undefined): number {
+function durable(tree: HostTree, dentry: Dentry, handle: Handle | undefined): number {
   if (handle !== undefined && handle.fd >= 0 && handle.kind !== "stream") {
     const fd = c.fcntl(handle.fd, F_DUPFD_CLOEXEC, 0);
     if (fd < 0) throw failure(errno(), `Make ${tree.pathOf(dentry)} durable`);
@@ -106,7 +106,7 @@ function durable(tree: Tree, dentry: Dentry, handle: Handle | undefined): number
 }
 
 function readOnce(
-  tree: Tree,
+  tree: HostTree,
   dentry: Dentry,
   handle: Handle,
   offset: number,
@@ -128,7 +128,7 @@ function readOnce(
 }
 
 function writeOnce(
-  tree: Tree,
+  tree: HostTree,
   dentry: Dentry,
   handle: Handle,
   offset: number,
@@ -152,7 +152,7 @@ function writeOnce(
 }
 
 /** Clears setuid and setgid, as the kernel does when an unprivileged user writes. The node's process may be privileged. */
-function clearSetid(tree: Tree, dentry: Dentry, handle: Handle): void {
+function clearSetid(tree: HostTree, dentry: Dentry, handle: Handle): void {
   handle.clearSetid = false;
   if (!statFd(handle.fd) || c.fchmod(handle.fd, stat.mode & 0o7777 & ~(S.ISUID | S.ISGID)) < 0) {
     throw failure(errno(), `Take setuid and setgid from ${tree.pathOf(dentry)} before writing to it`);

@@ -8,7 +8,7 @@ import { DIRENTS, eachDirent } from "../libc/dirent.ts";
 import { stat, statAt, statFd } from "../libc/statx.ts";
 import { component } from "../libc/cstring.ts";
 import type { Dentry } from "../dentry.ts";
-import type { Tree } from "../tree.ts";
+import type { HostTree } from "../tree.ts";
 import { FAT_MAGICS } from "../inodes/device.ts";
 
 /** How many unrepresentable names are kept for the error message. */
@@ -115,7 +115,7 @@ export class Listings {
  * is current.
  */
 export function list(
-  tree: Tree,
+  tree: HostTree,
   dentry: Dentry,
   handle: Handle,
   cookie: U64,
@@ -144,7 +144,7 @@ export function list(
 }
 
 /** After the last entry, reports the names that cannot be shown. They are never left out silently. */
-function end(tree: Tree, dentry: Dentry, { unnamed }: Handle): [] {
+function end(tree: HostTree, dentry: Dentry, { unnamed }: Handle): [] {
   if (unnamed.length === 0) return [];
   throw new NineError(
     "ENAMETOOLONG",
@@ -155,12 +155,12 @@ function end(tree: Tree, dentry: Dentry, { unnamed }: Handle): [] {
 }
 
 /** Ends the handle's listing and releases its memory. */
-export function endListing(tree: Tree, handle: Handle): void {
+export function endListing(tree: HostTree, handle: Handle): void {
   if (handle.cursor !== undefined) tree.listings.unreserve(handle.cursor.listing);
   handle.cursor = undefined;
 }
 
-function start(tree: Tree, dentry: Dentry, handle: Handle): Cursor {
+function start(tree: HostTree, dentry: Dentry, handle: Handle): Cursor {
   endListing(tree, handle);
   if (!statFd(handle.fd)) throw failure(errno(), `Look at ${tree.pathOf(dentry)}`);
   // Another folder has taken the root's path since it was opened.
@@ -179,7 +179,7 @@ function start(tree: Tree, dentry: Dentry, handle: Handle): Cursor {
   return handle.cursor = { listing, at: 0, isCacheable };
 }
 
-function resume(tree: Tree, dentry: Dentry, handle: Handle, cookie: U64): Cursor {
+function resume(tree: HostTree, dentry: Dentry, handle: Handle, cookie: U64): Cursor {
   const cursor = handle.cursor;
   if (cursor !== undefined && !cursor.listing.dead) {
     const { entries } = cursor.listing;
@@ -196,7 +196,7 @@ function resume(tree: Tree, dentry: Dentry, handle: Handle, cookie: U64): Cursor
 }
 
 /** Goes back to the start. On sshfs, a rewound directory reads as empty, and its cache then shows that to every program. */
-function reopen(tree: Tree, dentry: Dentry, handle: Handle): void {
+function reopen(tree: HostTree, dentry: Dentry, handle: Handle): void {
   const fd = tree.reopen(handle.fd, OPEN.DIRECTORY);
   const isReplaced = fd >= 0 && c.dup3(fd, handle.fd, OPEN.CLOEXEC) >= 0;
   const number = errno();
@@ -204,14 +204,14 @@ function reopen(tree: Tree, dentry: Dentry, handle: Handle): void {
   if (!isReplaced) throw failure(number, `List ${tree.pathOf(dentry)} again`);
 }
 
-function seek(tree: Tree, dentry: Dentry, handle: Handle, cookie: U64): void {
+function seek(tree: HostTree, dentry: Dentry, handle: Handle, cookie: U64): void {
   if (c.lseek(handle.fd, cookie, SEEK_SET) < 0) {
     throw failure(errno(), `Go to cookie ${cookie} of ${tree.pathOf(dentry)}`);
   }
 }
 
 /** Reads the next piece of the directory into the cursor's listing, which may then be complete. */
-function readMore(tree: Tree, dentry: Dentry, handle: Handle, cursor: Cursor): void {
+function readMore(tree: HostTree, dentry: Dentry, handle: Handle, cursor: Cursor): void {
   handle.wasListed = true;
   let length;
   do length = c.getdents64(SYS.getdents64, handle.fd, DIRENTS, DIRENTS.length); while (interrupted(length));
@@ -259,7 +259,7 @@ function readMore(tree: Tree, dentry: Dentry, handle: Handle, cursor: Cursor): v
   handle.cursor = cursor;
 }
 
-function leaveOut(tree: Tree, dentry: Dentry, handle: Handle, at: number): void {
+function leaveOut(tree: HostTree, dentry: Dentry, handle: Handle, at: number): void {
   // A client that goes back to a cookie reads it again.
   const bytes = DIRENTS.subarray(at, DIRENTS.indexOf(0, at));
   // Enough bytes to recognise the name.
@@ -273,7 +273,7 @@ function leaveOut(tree: Tree, dentry: Dentry, handle: Handle, at: number): void 
   tree.onHidden?.(tree.pathOf(dentry));
 }
 
-function complete(tree: Tree, dentry: Dentry, handle: Handle, cursor: Cursor): void {
+function complete(tree: HostTree, dentry: Dentry, handle: Handle, cursor: Cursor): void {
   const { listing } = cursor;
   listing.complete = true;
   listing.unnamed = handle.unnamed;
@@ -284,7 +284,7 @@ function complete(tree: Tree, dentry: Dentry, handle: Handle, cursor: Cursor): v
 }
 
 /** Adds current attributes and drops entries that are gone. An entry whose stat fails shows only its type. */
-function fill(tree: Tree, dentry: Dentry, dirfd: number, entries: Entry[]): Entry[] {
+function fill(tree: HostTree, dentry: Dentry, dirfd: number, entries: Entry[]): Entry[] {
   const filled: Entry[] = [];
   for (const entry of entries) {
     const { name, cookie } = entry;

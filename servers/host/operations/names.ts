@@ -4,14 +4,14 @@ import { blocksToFreeApart } from "../last_close.ts";
 import { component, EMPTY } from "../libc/cstring.ts";
 import { stat, statAt, statFd } from "../libc/statx.ts";
 import type { Dentry } from "../dentry.ts";
-import type { Tree } from "../tree.ts";
+import type { HostTree } from "../tree.ts";
 
 /**
  * The child of that name. A name whose file was replaced gets a new dentry; holders of the old one get ESTALE,
  * never the other file's bytes. A directory that another program has moved here keeps its place, and all
  * below it.
  */
-export function walk(tree: Tree, dir: Dentry, name: string): Dentry {
+export function walk(tree: HostTree, dir: Dentry, name: string): Dentry {
   const dirfd = tree.directory(dir);
   const problem = tree.problemAt(dir, name);
   if (problem) throw problem;
@@ -39,7 +39,7 @@ export function walk(tree: Tree, dir: Dentry, name: string): Dentry {
 }
 
 /** Whether a directory that was found in `dir` has left its place. With a bind mount it is at both. */
-function wasMoved(tree: Tree, dentry: Dentry, dir: Dentry): boolean {
+function wasMoved(tree: HostTree, dentry: Dentry, dir: Dentry): boolean {
   for (let above = dir; !above.isRoot; above = above.parent) if (above === dentry) return false;
   try {
     tree.lookByName(dentry);
@@ -54,7 +54,7 @@ function wasMoved(tree: Tree, dentry: Dentry, dir: Dentry): boolean {
  * way to unlink by descriptor: another program that replaces the file between the check and the call, some
  * microseconds, loses its new file.
  */
-export function remove(tree: Tree, dentry: Dentry): void {
+export function remove(tree: HostTree, dentry: Dentry): void {
   if (dentry.isRoot) throw new NineError("EBUSY", `${tree.folder} is the root and cannot be removed`);
   // Opening a descriptor now also checks it against the name.
   const isChecked = dentry.fd < 0 && !dentry.removed;
@@ -68,7 +68,7 @@ export function remove(tree: Tree, dentry: Dentry): void {
 }
 
 /** Moves the dentry to `name` in `dir`, replacing what is there as renameat2(2) does; the gap of `remove` is here too. */
-export function rename(tree: Tree, dentry: Dentry, dir: Dentry, name: string, noReplace: boolean): void {
+export function rename(tree: HostTree, dentry: Dentry, dir: Dentry, name: string, noReplace: boolean): void {
   if (dentry.isRoot) throw new NineError("EBUSY", `${tree.folder} is the root and cannot be renamed`);
   const dirfd = tree.directory(dir);
   const sourceDirfd = tree.lookByName(dentry);
@@ -93,7 +93,7 @@ export function rename(tree: Tree, dentry: Dentry, dir: Dentry, name: string, no
 }
 
 /** Gives the file another name. */
-export function link(tree: Tree, dentry: Dentry, dir: Dentry, name: string): void {
+export function link(tree: HostTree, dentry: Dentry, dir: Dentry, name: string): void {
   const dirfd = tree.directory(dir);
   if (!tree.link(tree.descriptors.of(dentry), dirfd, name)) {
     throw failure(errno(), `Link ${tree.pathOf(dentry)} to ${tree.pathOf(dir, name)}`);
@@ -105,7 +105,7 @@ export function link(tree: Tree, dentry: Dentry, dir: Dentry, name: string): voi
 
 const target = new Uint8Array(new ArrayBuffer(PATH_MAX));
 
-export function readlink(tree: Tree, dentry: Dentry): string {
+export function readlink(tree: HostTree, dentry: Dentry): string {
   if (!dentry.inode.isSymlink) throw new NineError("EINVAL", `${tree.pathOf(dentry)} is not a symbolic link`);
   const size = c.readlinkat(tree.descriptors.of(dentry), EMPTY, target, target.length);
   if (size < 0) throw failure(errno(), `Read the link ${tree.pathOf(dentry)}`);
@@ -121,7 +121,7 @@ interface Target {
 }
 
 function targetOf(
-  tree: Tree,
+  tree: HostTree,
   source: Dentry,
   dir: Dentry,
   dirfd: number,
@@ -159,7 +159,7 @@ function renameat(
 }
 
 /** The dentry has lost its name through us. */
-function removed(tree: Tree, dentry: Dentry, fd: number): void {
+function removed(tree: HostTree, dentry: Dentry, fd: number): void {
   const isGone = retireIfGone(tree, fd);
   tree.descriptors.pin(dentry, isGone && dentry.inode.isRegular ? blocksToFreeApart(dentry.inode.device) : 0);
   dentry.removed = true;
@@ -167,7 +167,7 @@ function removed(tree: Tree, dentry: Dentry, fd: number): void {
 }
 
 /** Whether the file has no name any more. `stat` then shows it. */
-function retireIfGone(tree: Tree, fd: number): boolean {
+function retireIfGone(tree: HostTree, fd: number): boolean {
   const isGone = statFd(fd) && (stat.nlink === 0 || (stat.mode & S.IFMT) === S.IFDIR);
   if (isGone) tree.inodes.retire();
   return isGone;

@@ -8,10 +8,15 @@ import { endListing } from "./listing.ts";
 import { stat, statFd } from "../libc/statx.ts";
 import type { Dentry } from "../dentry.ts";
 import { WaitQueue } from "../stream.ts";
-import type { Tree } from "../tree.ts";
+import type { HostTree } from "../tree.ts";
 
 /** Opens the dentry's file for a client. A fifo for writing waits for its reader, unless `flags` has NONBLOCK. */
-export function open(tree: Tree, dentry: Dentry, flags: number, call: RequestContext): MaybePromise<Handle> {
+export function open(
+  tree: HostTree,
+  dentry: Dentry,
+  flags: number,
+  call: RequestContext,
+): MaybePromise<Handle> {
   const { inode } = dentry;
   if (inode.isDir) return openDirectory(tree, dentry, flags, call);
   if (inode.isSymlink) {
@@ -32,7 +37,7 @@ export function systemFlags(flags: number, qtFlags: number): number {
   return wanted | append | OPEN.NONBLOCK | OPEN.NOCTTY | OPEN.NOFOLLOW | OPEN.CLOEXEC;
 }
 
-export function closeHandle(tree: Tree, dentry: Dentry, handle: Handle): void {
+export function closeHandle(tree: HostTree, dentry: Dentry, handle: Handle): void {
   if (handle.fd < 0) return;
   endListing(tree, handle);
   tree.handles.delete(handle);
@@ -43,7 +48,7 @@ export function closeHandle(tree: Tree, dentry: Dentry, handle: Handle): void {
   if (c.close(fd) < 0 && errno() !== Errno.EINTR) throw failure(errno(), `Close ${tree.pathOf(dentry)}`);
 }
 
-function openDirectory(tree: Tree, dentry: Dentry, flags: number, call: RequestContext): Handle {
+function openDirectory(tree: HostTree, dentry: Dentry, flags: number, call: RequestContext): Handle {
   if (canWrite(flags) || (flags & O.TRUNC) !== 0) {
     throw new NineError("EISDIR", `${tree.pathOf(dentry)} is a directory; it can only be opened for reading`);
   }
@@ -54,7 +59,7 @@ function openDirectory(tree: Tree, dentry: Dentry, flags: number, call: RequestC
 }
 
 /** One attempt to open; undefined if it is worth another one later. */
-function attempt(tree: Tree, dentry: Dentry, flags: number, call: RequestContext): Handle | undefined {
+function attempt(tree: HostTree, dentry: Dentry, flags: number, call: RequestContext): Handle | undefined {
   const { inode } = dentry;
   const wanted = systemFlags(flags, inode.flags);
   // With a descriptor at hand, opening it anew takes 1.0 µs, by name and with the check 1.2; getting one first, 1.8.
@@ -87,7 +92,7 @@ function attempt(tree: Tree, dentry: Dentry, flags: number, call: RequestContext
 }
 
 /** Renumbers a client's descriptor below the reserve. Closes it and throws if no number is free. */
-function lowered(tree: Tree, fd: number, { user }: RequestContext): number {
+function lowered(tree: HostTree, fd: number, { user }: RequestContext): number {
   try {
     return tree.descriptors.lower(fd, user);
   } catch (error) {
@@ -100,7 +105,7 @@ function lowered(tree: Tree, fd: number, { user }: RequestContext): number {
  * Empties the file behind `fd`, which is closed where that fails. Not by O_TRUNC in open: that would empty a file that
  * has just taken the name. open(5) allows OTRUNC with OREAD; ftruncate(2) then needs a descriptor of its own.
  */
-function truncate(tree: Tree, dentry: Dentry, fd: number, isWritable: boolean): void {
+function truncate(tree: HostTree, dentry: Dentry, fd: number, isWritable: boolean): void {
   const writable = isWritable ? fd : tree.reopen(fd, O.WRONLY | OPEN.NONBLOCK | OPEN.CLOEXEC);
   let result = writable;
   if (writable >= 0) { do result = c.ftruncate(writable, 0); while (interrupted(result)); }
@@ -113,7 +118,7 @@ function truncate(tree: Tree, dentry: Dentry, fd: number, isWritable: boolean): 
   dentry.inode.changed();
 }
 
-export function keep(tree: Tree, handle: Handle): Handle {
+export function keep(tree: HostTree, handle: Handle): Handle {
   tree.handles.add(handle);
   return handle;
 }

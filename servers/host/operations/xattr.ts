@@ -18,7 +18,7 @@ import { FLAGS_XATTR } from "../inodes/flags.ts";
 import { attribute, procfd } from "../libc/cstring.ts";
 import { stat } from "../libc/statx.ts";
 import type { Dentry } from "../dentry.ts";
-import type { Tree } from "../tree.ts";
+import type { HostTree } from "../tree.ts";
 
 const SEEK_DATA = 3;
 const SEEK_HOLE = 4;
@@ -29,7 +29,7 @@ const buffer = new Uint8Array(new ArrayBuffer(Math.max(XATTR_SIZE_MAX, XATTR_LIS
 
 /** The value of an extended attribute, at most 64 KiB. */
 export function getxattr(
-  tree: Tree,
+  tree: HostTree,
   dentry: Dentry,
   name: string,
   call: RequestContext,
@@ -41,7 +41,7 @@ export function getxattr(
   return sought || stored(tree, dentry, name, call);
 }
 
-function seek(tree: Tree, dentry: Dentry, whence: Whence, offset: number): number | undefined {
+function seek(tree: HostTree, dentry: Dentry, whence: Whence, offset: number): number | undefined {
   const fd = tree.openAnew(dentry, O.RDONLY);
   const found = Number(c.lseek(fd, BigInt(offset), whence === "data" ? SEEK_DATA : SEEK_HOLE));
   const number = errno();
@@ -51,7 +51,7 @@ function seek(tree: Tree, dentry: Dentry, whence: Whence, offset: number): numbe
 }
 
 /** A file on a mount of another node has the identity that this other node gives it. */
-function identity(tree: Tree, dentry: Dentry, call: RequestContext): MaybePromise<Uint8Array> {
+function identity(tree: HostTree, dentry: Dentry, call: RequestContext): MaybePromise<Uint8Array> {
   const { magic } = dentry.inode.device;
   if (isRelayedFileSystem(magic)) {
     try {
@@ -66,7 +66,7 @@ function identity(tree: Tree, dentry: Dentry, call: RequestContext): MaybePromis
   );
 }
 
-function stored(tree: Tree, dentry: Dentry, name: string, call: RequestContext): Uint8Array {
+function stored(tree: HostTree, dentry: Dentry, name: string, call: RequestContext): Uint8Array {
   const what = `Read attribute ${name} of ${tree.pathOf(dentry)}`;
   if (name === FLAGS_XATTR) throw new NineError("ENODATA", `${what}: it is reserved for the server`);
   if (!isReadable(name, call)) throw new NineError("ENODATA", `${what}: hidden from ${call.user.name}`);
@@ -76,7 +76,7 @@ function stored(tree: Tree, dentry: Dentry, name: string, call: RequestContext):
 }
 
 /** The names of the extended attributes; none where the filesystem has no attributes. */
-export function listxattr(tree: Tree, dentry: Dentry, call: RequestContext): string[] {
+export function listxattr(tree: HostTree, dentry: Dentry, call: RequestContext): string[] {
   const size = c.listxattr(procfd(tree.descriptors.of(dentry)), buffer, XATTR_LIST_MAX);
   if (size < 0) {
     const number = errno();
@@ -103,7 +103,7 @@ export function listxattr(tree: Tree, dentry: Dentry, call: RequestContext): str
  * outside `user.`; that is nobody's right but the owner's, as it may give a file capabilities.
  */
 export function setxattr(
-  tree: Tree,
+  tree: HostTree,
   dentry: Dentry,
   name: string,
   value: Uint8Array | null,

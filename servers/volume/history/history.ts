@@ -9,7 +9,7 @@ import {
   ROOT_INO,
 } from "../../../state/store/mod.ts";
 import type { Dentry } from "../tree/dentry.ts";
-import type { Tree } from "../tree/tree.ts";
+import type { VolumeTree } from "../tree/tree.ts";
 import { filesOf, lineageOf } from "./lineage.ts";
 import { Slice } from "../../../lib/async/turns.ts";
 import { STORED_BYTES_MAX } from "../../../state/store/thin_rows.ts";
@@ -75,7 +75,7 @@ export function parseHistoryXattr(name: string): { before: number; path: string 
  * the path. Only the node's owner and the file's owner may read it.
  */
 export function historyOf(
-  tree: Tree,
+  tree: VolumeTree,
   dentry: Dentry,
   before: number,
   call: RequestContext,
@@ -92,7 +92,7 @@ export function historyOf(
 }
 
 function shownHistory(
-  tree: Tree,
+  tree: VolumeTree,
   dentry: Dentry,
   before: number,
   { user }: RequestContext,
@@ -114,7 +114,7 @@ function shownHistory(
  * it.
  */
 export async function historyBelow(
-  tree: Tree,
+  tree: VolumeTree,
   dentry: Dentry,
   path: string,
   before: number,
@@ -135,7 +135,7 @@ export async function historyBelow(
 }
 
 function encodeVersions(
-  { name, store }: Tree,
+  { name, store }: VolumeTree,
   found: Omit<FileVersions, "volume">,
 ): MaybePromise<Uint8Array> {
   const encode = (versions: readonly FileVersion[]) => {
@@ -147,7 +147,10 @@ function encodeVersions(
   return mayHaveLost ? markAbsent(store, found.versions).then(encode) : encode(found.versions);
 }
 
-async function markAbsent(store: Tree["store"], versions: readonly FileVersion[]): Promise<FileVersion[]> {
+async function markAbsent(
+  store: VolumeTree["store"],
+  versions: readonly FileVersion[],
+): Promise<FileVersion[]> {
   const slice = new Slice();
   const marked: FileVersion[] = [];
   for (const one of versions) {
@@ -214,7 +217,7 @@ function unfinishedAmong({ changes }: IndexReader, rows: readonly PastNode[]): S
 
 /** The versions below `before` that each of the files had before its record in `files`. */
 function versionsOf(
-  { store }: Tree,
+  { store }: VolumeTree,
   files: ReadonlyMap<number, number>,
   before: number,
   isVisible: (node: NodeRow) => boolean,

@@ -3,7 +3,7 @@ import { isDirectory, ROOT_INO } from "../../../state/store/mod.ts";
 import { Slice } from "../../../lib/async/turns.ts";
 import { filesAt, followsRenames, namesTo } from "./history.ts";
 import type { Dentry } from "../tree/dentry.ts";
-import type { Tree } from "../tree/tree.ts";
+import type { VolumeTree } from "../tree/tree.ts";
 import { inoAfter, lineageOf, namesAt, type PastName } from "./lineage.ts";
 import type { VolumeStore } from "../store.ts";
 
@@ -36,7 +36,11 @@ interface Moment {
 }
 
 /** EACCES for all but the node's owner and the file's, as with versions. */
-export async function momentsOf(tree: Tree, dentry: Dentry, { user }: RequestContext): Promise<Uint8Array> {
+export async function momentsOf(
+  tree: VolumeTree,
+  dentry: Dentry,
+  { user }: RequestContext,
+): Promise<Uint8Array> {
   const { uid, isDirectory } = dentry.inode;
   if (!mayRead(user, uid)) {
     throw new NineError("EACCES", `Only ${uid} may read the history of ${dentry.path}`);

@@ -2,7 +2,7 @@ import { type Entry, NineError } from "../../../9p/mod.ts";
 import type { IndexReader } from "../../../state/store/mod.ts";
 import { attrOf, qidOf } from "./inode.ts";
 import type { Dentry } from "./dentry.ts";
-import type { Tree } from "./tree.ts";
+import type { VolumeTree } from "./tree.ts";
 
 type Row = ReturnType<IndexReader["list" | "listHeads"]>[number];
 
@@ -17,13 +17,13 @@ interface CachedListing {
 }
 
 /** Kept for the most recently begun listing, until it ends. */
-const lastListing = new WeakMap<Tree, CachedListing>();
+const lastListing = new WeakMap<VolumeTree, CachedListing>();
 
 /**
  * Lists the names after entry number `cookie`, oldest first. A name keeps its number, so a listing resumes
  * correctly whatever is added or removed meanwhile (rule R29).
  */
-export function list(tree: Tree, dir: Dentry, cookie: number, max: number, withAttr: boolean): Entry[] {
+export function list(tree: VolumeTree, dir: Dentry, cookie: number, max: number, withAttr: boolean): Entry[] {
   if (!dir.inode.isDirectory) throw new NineError("ENOTDIR", `${dir.path} is not a directory`);
   if (dir.removed) return [];
   const { isAhead } = tree.store;
@@ -71,7 +71,7 @@ function firstAbove(sorted: readonly number[], value: number): number {
 }
 
 /** Merges the index's names that still exist with those that it does not have yet. */
-function fromIndex(tree: Tree, dir: Dentry, cookie: number, max: number, withAttr: boolean): Entry[] {
+function fromIndex(tree: VolumeTree, dir: Dentry, cookie: number, max: number, withAttr: boolean): Entry[] {
   for (let after = cookie;;) {
     const rows = tree.store.index[withAttr ? "list" : "listHeads"](dir.inode.ino, after, max);
     const isEnd = rows.length < max;
@@ -92,7 +92,7 @@ function fromIndex(tree: Tree, dir: Dentry, cookie: number, max: number, withAtt
 /**
  * The current entry for a row of the index. Undefined if the name was removed, or now leads to another file.
  */
-function entryOf(tree: Tree, dir: Dentry, row: Row, withAttr: boolean): Entry | undefined {
+function entryOf(tree: VolumeTree, dir: Dentry, row: Row, withAttr: boolean): Entry | undefined {
   const known = dir.children?.get(row.name);
   if (known !== undefined) return known.eid === row.eid ? placeEntry(known, withAttr) : undefined;
   if (dir.inode.gone.has(row.name)) return undefined;

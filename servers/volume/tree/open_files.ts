@@ -10,7 +10,7 @@ import {
 import type { Inode } from "./inode.ts";
 import type { Dentry } from "./dentry.ts";
 import { headOf, isInRemoteTransaction, LOCKED_REMOTELY } from "./remote_transaction.ts";
-import type { Tree } from "./tree.ts";
+import type { VolumeTree } from "./tree.ts";
 
 interface Descriptor {
   readonly append: boolean;
@@ -45,11 +45,11 @@ interface Name {
  *     The file reappears as notes.txt, or under a conflict name if B had replaced it.
  */
 export class OpenFiles {
-  readonly #tree: Tree;
+  readonly #tree: VolumeTree;
   readonly #open = new Map<Inode, Open>();
   readonly #replaced = new WeakSet<Inode>();
 
-  constructor(tree: Tree) {
+  constructor(tree: VolumeTree) {
     this.#tree = tree;
   }
 

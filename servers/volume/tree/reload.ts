@@ -2,7 +2,7 @@ import { type Named, ROOT_INO } from "../../../state/store/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import type { Inode } from "./inode.ts";
 import type { Dentry } from "./dentry.ts";
-import type { Tree } from "./tree.ts";
+import type { VolumeTree } from "./tree.ts";
 
 const DEPTH_MAX = 10_000;
 
@@ -11,7 +11,7 @@ const DEPTH_MAX = 10_000;
  * from contents that are settled anyway. A held dentry follows its file to its new name. `changed` has the
  * changed files, and the directories whose names changed. Without it, everything is reloaded.
  */
-export function reload(tree: Tree, changed?: ReadonlySet<number>): void {
+export function reload(tree: VolumeTree, changed?: ReadonlySet<number>): void {
   const { index } = tree.store;
   const displaced: Dentry[] = [];
   const isChanged = ({ ino }: Inode) => changed === undefined || changed.has(ino);
@@ -65,10 +65,10 @@ function* dentriesBelow(top: Dentry): Generator<Dentry> {
  * children.
  */
 class DentryFollower {
-  readonly #tree: Tree;
+  readonly #tree: VolumeTree;
   readonly #directories = new Map<number, Dentry>();
 
-  constructor(tree: Tree, displaced: readonly Dentry[]) {
+  constructor(tree: VolumeTree, displaced: readonly Dentry[]) {
     this.#tree = tree;
     for (const dentry of displaced) {
       if (dentry.inode.isDirectory && isNeeded(dentry)) this.#directories.set(dentry.inode.ino, dentry);

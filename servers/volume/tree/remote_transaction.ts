@@ -2,7 +2,7 @@ import { type FileLocks, NineError } from "../../../9p/mod.ts";
 import { HEAD_BYTES, isHot, ownAuthor } from "../../../state/store/mod.ts";
 import type { Inode } from "./inode.ts";
 import type { Dentry } from "./dentry.ts";
-import type { Tree } from "./tree.ts";
+import type { VolumeTree } from "./tree.ts";
 
 /** A transaction that goes on writing makes a version at least every 30 seconds. */
 const QUIET_SEC = 60;
@@ -17,7 +17,7 @@ export const LOCKED_REMOTELY: FileLocks = {
  * Whether a program on another replica seems to be in a transaction of this SQLite database. Its lock does not reach
  * here, so a local program would take it for dead, and roll it back. A wrong clock only shifts the time of protection.
  */
-export function isInRemoteTransaction(tree: Tree, dir: Dentry, database: string): boolean {
+export function isInRemoteTransaction(tree: VolumeTree, dir: Dentry, database: string): boolean {
   const journal = tree.child(dir, `${database}-journal`)?.inode;
   if (!journal?.contents || journal.size === 0) return false;
   const { index } = tree.store;
@@ -28,7 +28,7 @@ export function isInRemoteTransaction(tree: Tree, dir: Dentry, database: string)
 }
 
 /** A file's first bytes. Zeros if they are unreadable: then no program has read them either. */
-export function headOf({ store }: Tree, { contents }: Inode): Uint8Array {
+export function headOf({ store }: VolumeTree, { contents }: Inode): Uint8Array {
   const head = new Uint8Array(HEAD_BYTES);
   try {
     contents!.read(store, 0, head);

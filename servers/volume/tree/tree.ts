@@ -32,7 +32,7 @@ const RECORD_BYTES = 64;
 const DEPTH_MAX = 10_000;
 
 /** The tree that serves each store. */
-export const trees = new WeakMap<VolumeStore, Tree>();
+export const trees = new WeakMap<VolumeStore, VolumeTree>();
 
 type Kind = Operation["kind"];
 
@@ -59,7 +59,7 @@ interface Written {
  * The tree after all local operations: the index, overlaid with the changes that it does not have yet. The
  * dentries of pending changes are pinned in the table until a renewed index has them.
  */
-export class Tree {
+export class VolumeTree {
   readonly places: Dentries;
   readonly root: Dentry;
   readonly name: string;

@@ -3,7 +3,7 @@ import type { Operation } from "../../../state/operation/mod.ts";
 import { Slice } from "../../../lib/async/turns.ts";
 import { type NodeRow, ROOT_INO } from "../../../state/store/mod.ts";
 import type { Inode } from "./inode.ts";
-import type { Tree } from "./tree.ts";
+import type { VolumeTree } from "./tree.ts";
 import { bytesOf as tableBytes } from "../../../state/ingest/mod.ts";
 
 /** The lengths of regular files, and the number of files of any type. A file with several names counts once. */
@@ -36,10 +36,10 @@ export class Usage {
   /** By inode number: the minimum charge in bytes, and the number of open handles that reserved it. */
   readonly #reserved = new Map<number, { bytes: number; holders: number }>();
   #scanned: Promise<void> = Promise.resolve();
-  #tree!: Tree;
+  #tree!: VolumeTree;
 
   /** Called by the tree that it counts. */
-  of(tree: Tree): this {
+  of(tree: VolumeTree): this {
     this.#tree = tree;
     return this;
   }

@@ -41,7 +41,7 @@ export function keyOf(number: number): CopyKey {
 }
 
 /** A tree whose records are signed, and whose contents are in chunks. */
-class Tree extends TreeCopy {
+class SignedTree extends TreeCopy {
   wrote: (changes: Changes) => void = () => {};
 
   constructor(number: number, readonly chunked: Chunked, start?: Start) {
@@ -85,7 +85,7 @@ export class Copy implements SyncStore {
   readonly number: number;
   readonly #options: CopyOptions;
   readonly #key: CopyKey;
-  tree: Tree;
+  tree: SignedTree;
   /** The records in order. The first `durable` of them survive a restart. */
   journal: Kept[] = [];
   durable = 0;
@@ -324,8 +324,8 @@ export class Copy implements SyncStore {
     return { record, hash, signature: this.#key.sign(hash) };
   }
 
-  #plant(start?: Start): Tree {
-    const tree = new Tree(this.number, this.chunked, start);
+  #plant(start?: Start): SignedTree {
+    const tree = new SignedTree(this.number, this.chunked, start);
     tree.wrote = (changes) => {
       const signed = this.signed({ changes });
       this.#authors.wrote(signed, this.#key.publicKey);

@@ -18,13 +18,13 @@ import type { Sources } from "../sources.ts";
 import { readBytes } from "../../../lib/io/read_bytes.ts";
 import type { Block } from "./last_block.ts";
 import { openedInput, rangeInput } from "./range_input.ts";
-import type { Listed, OpenTree, Tree } from "./tree.ts";
+import type { Listed, OpenTree, OutputTree } from "./tree.ts";
 import { withZipCrc } from "./zip_crc.ts";
 
 /** A file, link or directory of a tree. It is known by its names, and so outlives changes of the tree's input. */
 export class MemberOutput extends Output {
   constructor(
-    readonly tree: Tree,
+    readonly tree: OutputTree,
     readonly names: readonly string[],
     override readonly type: Member["type"],
     /** Whether it gets a run of its own, although it lies in a block. */

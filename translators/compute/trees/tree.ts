@@ -53,7 +53,7 @@ export interface OpenTree extends Listed {
 }
 
 /** The directory that a pipeline with a tree translator makes. Each use opens the inputs as the user who asks. */
-export class Tree {
+export class OutputTree {
   #recent:
     | {
       readonly user: User;

@@ -6,7 +6,7 @@ import type { Stage } from "../../pipeline/mod.ts";
 import type { Output } from "../output.ts";
 import type { PipelineOutput } from "../pipeline_output.ts";
 import { MemberOutput } from "./member_output.ts";
-import { Tree } from "./tree.ts";
+import { OutputTree } from "./tree.ts";
 import { recover } from "../../../lib/async/maybe_promise.ts";
 import { usableMemoryBytes } from "../../../lib/usable_memory.ts";
 
@@ -33,7 +33,7 @@ export class Trees {
 
   /** The top directory of a pipeline that has a tree translator. */
   rootOf(source: PipelineOutput): Output {
-    return new MemberOutput(new Tree(source), [], "directory");
+    return new MemberOutput(new OutputTree(source), [], "directory");
   }
 
   /** False also where a module is missing: the output is then a file, and opening that gives the reason. */

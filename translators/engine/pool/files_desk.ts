@@ -21,12 +21,12 @@ const HANDLES_MAX = 4096;
 
 interface KnownNode {
   readonly id: number;
-  readonly tree: Tree;
+  readonly tree: PreopenedTree;
   readonly node: unknown;
   held: number;
 }
 
-interface Tree {
+interface PreopenedTree {
   // deno-lint-ignore no-explicit-any -- a file server's nodes and handles are its own.
   readonly server: FileServer<any, any>;
   readonly call: RequestContext;
@@ -175,7 +175,7 @@ export class FilesDesk {
     return typeof read === "number" ? { raw: into.subarray(0, read) } : read.then((raw) => ({ raw }));
   }
 
-  #mayWrite(tree: Tree): void {
+  #mayWrite(tree: PreopenedTree): void {
     if (!tree.writable) throw new NineError("EROFS", "The directory was granted for reading only");
   }
 
@@ -199,12 +199,12 @@ export class FilesDesk {
     return known;
   }
 
-  #card(tree: Tree, node: unknown): Reply {
+  #card(tree: PreopenedTree, node: unknown): Reply {
     return { value: cardOf(this.#intern(tree, node)) };
   }
 
   /** The node's number; it is held for the run as long as the number is known. */
-  #intern(tree: Tree, node: unknown): KnownNode {
+  #intern(tree: PreopenedTree, node: unknown): KnownNode {
     let known = tree.ids.get(node);
     if (known === undefined) {
       if (this.#nodes.size >= HELD_MAX) {
@@ -274,11 +274,11 @@ function cardOf({ id, tree, node }: KnownNode): NodeCard {
   return { node: id, qid: tree.server.qid(node), name: tree.server.name(node) };
 }
 
-function need<K extends keyof Tree["server"]>(
-  server: Tree["server"],
+function need<K extends keyof PreopenedTree["server"]>(
+  server: PreopenedTree["server"],
   method: K,
   what: string,
-): asserts server is Tree["server"] & Required<Pick<Tree["server"], K>> {
+): asserts server is PreopenedTree["server"] & Required<Pick<PreopenedTree["server"], K>> {
   if (server[method] === undefined) throw new NineError("EOPNOTSUPP", `The file server ${what}`);
 }
 
