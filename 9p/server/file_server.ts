@@ -1,50 +1,50 @@
 /**
- * The one abstraction that carries everything: a file server, an object of functions over its own nodes.
+ * `FileServer`, the interface of everything that provides files, and the types of its requests.
  *
- * Write the functions your files need and leave out the rest: a request for a missing one is answered with an error.
- * Each function names the checks that the engine or the namespace has made before; "allowed" means that Unix
- * permission bits and policies have been asked. Throw `NineError`; anything else becomes EIO.
- *
- * Every function answers either at once, by a value, or later, by a Promise. Do what takes no time at once: a Promise
- * costs a turn of the event loop. A slow call must end soon after `call.signal` is aborted (the client sent Tflush or
- * has gone); it then throws the signal's reason if it has had no effect, and otherwise answers as usual.
- *
- * A node is what a fid binds to: one name of one file in one place. It must be the same object whenever the same place
- * is walked to while somebody holds it, it follows its file through renames, and after its removal it goes on serving
- * those who hold it (rules R39, R45).
+ * A volume, a folder of the machine and the namespace that combines them all implement it. The `Engine` turns
+ * 9P messages into calls of it, so a server never deals with fids or dialects. Numbers such as R39 name the
+ * protocol rules that tests/conformance checks.
  */
 import type { Principal } from "../principal.ts";
 import { type Qid, Qt, type U64 } from "../qid.ts";
 import type { Lent } from "./lent.ts";
 
+/** A result that is returned directly if it is ready, and as a promise otherwise. */
 export type MaybePromise<T> = T | Promise<T>;
 
 export type { Principal };
 
 /** A subtree that another node may read, and its further rights there. */
 export interface Export {
-  /** An absolute path without a slash at its end, but for the root's. */
+  /** An absolute path. Only the root's ends in a slash. */
   readonly path: string;
-  /** To make, change and remove files. */
+  /** Whether the other node may create, change and remove files. */
   readonly write: boolean;
-  /** To have translators run on what is there. */
+  /** Whether the other node may run translators on the files. */
   readonly compute: boolean;
-  /** It comes from `allow` in lux9.yaml, and holds only for a part of the machine, such as `/net`. No other export does. */
+  /**
+   * Set if the export comes from `allow` in lux9.yaml. Only such an export opens a resource of the machine,
+   * such as `/net`, and it opens nothing else.
+   */
   readonly isGrant?: boolean;
 }
 
 /** A part of the tree that a session may read and, with `write`, change. */
 export type Scope = Pick<Export, "path" | "write">;
 
+/** The user on whose behalf a request runs. */
 export interface User {
   readonly name: Principal;
   readonly groups: ReadonlySet<Principal>;
   /**
-   * `owner` may do what the node's own process may; `claimed` is held to permission bits and groups; `none` has the
-   * permissions that bits give to others.
+   * How far the user is trusted. `owner` may do all that the node's process may. `claimed` is subject to
+   * permission bits and groups. `none` has only the permissions that the bits give to others.
    */
   readonly standing: "owner" | "claimed" | "none";
-  /** For another node: the exports that it may use, whatever the permission bits say. They change, so read them each time. */
+  /**
+   * Set if the user is another node: the exports that it may use, whatever the permission bits say. They can
+   * change during a session, so do not cache them.
+   */
   readonly exports?: readonly Export[];
   /** Confines the session, also one of the owner. A scope never adds to what the user may do. */
   readonly scopes?: readonly Scope[];
@@ -54,19 +54,26 @@ export interface User {
   readonly isObserver?: boolean;
 }
 
-/** Who asks, and whether the answer is still wanted. It dies with the request. */
+/**
+ * The context of one request: who makes it, and whether the answer is still wanted. It is valid only until
+ * the request ends.
+ */
 export interface RequestContext {
   readonly user: User;
+  /** Aborted when the client cancels the request (Tflush) or disconnects. */
   readonly signal: AbortSignal;
   /** The same object for all requests of one connection. */
   readonly session?: object;
-  /** Tells it from the other requests of its session that are under way. */
+  /** Distinguishes the request from the others of its session that are in progress. */
   readonly tag?: number;
   /** The session has ended. In `close`: the client did not close the file itself, or gave up writing it. */
   readonly dropped?: boolean;
-  /** In `getattr`: the client takes the size for the truth, so a length that is not known yet is worth waiting for. */
+  /** In `getattr`: the client relies on the size, so wait for it if it is not known yet. */
   readonly needsLength?: boolean;
-  /** An open must fail with ESTALE rather than give a file that has replaced this one: the client has cached its length. */
+  /**
+   * In `open`: fail with ESTALE if another file has replaced this one, because the client has cached the old
+   * file's length.
+   */
   readonly needsSameFile?: boolean;
 }
 
@@ -77,7 +84,7 @@ export interface Attr {
   mode: number;
   uid: Principal;
   gid: Principal;
-  /** Who wrote last, where the server knows it. */
+  /** The last writer, if the server knows it. */
   muid?: Principal;
   nlink: number;
   rdev: number;
@@ -91,11 +98,12 @@ export interface Attr {
   mtimeNsec: number;
   ctimeSec: number;
   ctimeNsec: number;
-  /** Time of birth; both 0 where the server does not know it. */
+  /** The creation time. Both fields are 0 if the server does not know it. */
   btimeSec: number;
   btimeNsec: number;
 }
 
+/** A time, in seconds and nanoseconds since 1970. */
 export interface Timestamp {
   sec: number;
   nsec: number;
@@ -118,7 +126,10 @@ export interface Change {
 export interface Entry {
   name: string;
   qid: Qid;
-  /** Where a listing goes on after this entry; it stays valid while the directory changes (rule R29). Never 0. */
+  /**
+   * The position from which `list` continues after this entry. It is never 0, and stays valid while the
+   * directory changes (rule R29).
+   */
   cookie: U64;
   /** `S` type bits; permission bits are optional here. */
   mode: number;
@@ -131,7 +142,7 @@ export interface Creation {
   /** `S` type bits and permission bits, already masked as the dialect wants. */
   mode: number;
   uid: Principal;
-  /** A setgid directory's group goes before it. Absent: the user's own. */
+  /** The default is the user's own group. The group of a setgid directory overrides it. */
   gid?: Principal;
   /** Qt.APPEND, Qt.EXCL, Qt.TMP. */
   flags?: number;
@@ -139,11 +150,14 @@ export interface Creation {
   rdev?: number;
   /** Target of S.IFLNK. */
   target?: string;
-  /** The client did not ask for O_EXCL: a server need not make sure that no other node takes the name. */
+  /**
+   * Set if the client did not ask for O_EXCL. The server then need not make sure that no other node of the
+   * mesh creates the same name.
+   */
   mayExist?: boolean;
   /**
-   * The bytes and times that the creator is going to give a regular file. A server may store them at once, and then calls
-   * `stored`. A server that changes written bytes must not pass this on.
+   * The contents and times that the client is about to give a regular file. A server may store them with the
+   * creation, and must then call `stored`. A wrapper that transforms written bytes must not pass this on.
    */
   whole?: {
     readonly bytes: Uint8Array;
@@ -153,6 +167,7 @@ export interface Creation {
   };
 }
 
+/** The result of statfs(2). */
 export interface StatFs {
   type: number;
   bsize: number;
@@ -169,81 +184,130 @@ export interface StatFs {
 export interface LockRequest {
   readonly type: "read" | "write" | "unlock";
   readonly start: number;
-  /** 0: to the end, however far it grows. */
+  /** 0 locks up to the end of the file, however far it grows. */
   readonly length: number;
-  /** Whose lock it is: locks of one process of one client never conflict. */
+  /** With `clientId`, the lock's owner. Locks of one owner never conflict. */
   readonly procId: number;
   readonly clientId: string;
-  /** The answer may come when the lock is free. */
+  /** Whether the server may delay its answer until the lock is free. */
   readonly waits?: boolean;
 }
 
-/** The locks of an open file that is kept elsewhere, where others lock it too. They end with its handle. */
+/**
+ * The locks of an open file that is stored elsewhere, where other clients lock it too. Closing the file's
+ * handle releases them.
+ */
 export interface FileLocks {
-  /** False while another owner's is in the way. */
+  /** Takes or releases a lock. Returns false if another owner holds a conflicting one. */
   lock(lock: LockRequest, call: RequestContext): Promise<boolean>;
-  /** The lock that is in the way of this one, if there is one; `unlock` asks about any. */
+  /** Returns a lock that conflicts with this one, if any does. The type `unlock` asks about any lock. */
   getlock(lock: LockRequest, call: RequestContext): Promise<LockRequest | undefined>;
 }
 
 /**
- * `N` is the server's node, `H` what it keeps for an open file. Where a function takes a `handle`, it is what `open` or
- * `create` returned, undefined where the fid is not open.
+ * A tree of files, as an object of functions. Implement those that your files need: a request for a missing
+ * one is answered with an error. Report failures by throwing `NineError`, whose errno the client gets.
+ *
+ * **Nodes.** `N` is the server's own type for one name of one file, like a dentry in Linux. A client's
+ * reference to a file, its fid, points to a node. While a node is held, every walk to its name must return
+ * the same object. The node follows its file through renames, and keeps working for its holders after the
+ * file is removed (rules R39, R45).
+ *
+ * **Handles.** `H` is the state of one open file, as returned by `open` or `create`. A `handle` is undefined
+ * if the fid is not open.
+ *
+ * **Checks.** The engine validates names, and a node's namespace checks permission bits and policies before
+ * it calls a mounted server. The server need not repeat either.
+ *
+ * **Waiting.** Return a value if you have it, and a promise only if you must wait, since promises slow every
+ * request down. `call.signal` is aborted when the client cancels the request or disconnects. A waiting
+ * function must then end soon: it throws the signal's reason if it has had no effect, and otherwise answers
+ * as usual.
+ *
+ * @example A directory with one read-only file. docs/examples/clock.ts also lists and writes.
+ * ```ts
+ * import { type FileServer, NineError, plainAttr, Qt, S } from "lux9";
+ *
+ * const root = { name: "/", mode: S.IFDIR | 0o555, qid: { type: Qt.DIR, version: 1, path: 1 } };
+ * const hello = { name: "hello", mode: S.IFREG | 0o444, qid: { type: Qt.FILE, version: 0, path: 2 } };
+ * const text = new TextEncoder().encode("Hello\n");
+ *
+ * export const server: FileServer<typeof root | typeof hello> = {
+ *   attach: () => root,
+ *   qid: (node) => node.qid,
+ *   name: (node) => node.name,
+ *   parent: () => root,
+ *   walk(_dir, name) {
+ *     if (name !== hello.name) throw new NineError("ENOENT", `No ${name} here: there is only hello`);
+ *     return hello;
+ *   },
+ *   getattr: (node) => plainAttr(node.qid, node.mode, "none", "none"),
+ *   read(_node, _handle, offset, into) {
+ *     const part = text.subarray(offset, offset + into.length);
+ *     into.set(part);
+ *     return part.length;
+ *   },
+ * };
+ * ```
  */
 export interface FileServer<N = unknown, H = unknown> {
-  /** The root of the tree `aname` (`""` and `"/"` are the default one). Throw ENOENT for one that is not exported. */
+  /** Returns the root of the tree named `aname`, or throws ENOENT. `""` and `"/"` name the default tree. */
   attach(aname: string, call: RequestContext): MaybePromise<N>;
 
   /**
-   * Whether no file of another server has the same qid.path, but where it is the same file: so two servers can show one
-   * file, and a tree that has both knows it. Absent: the paths are this server's own numbers.
+   * Whether each `qid.path` is unique among all servers, so that the namespace can recognise a file that two
+   * servers show. By default the numbers are unique only within this server.
    */
   readonly hasGlobalQids?: boolean;
 
-  /** At once and from memory: the node's qid. The version may date from the last stat. */
+  /** Returns the file's identity from memory, without I/O. Its version may date from the last stat. */
   qid(node: N): Qid;
-  /** At once and from memory: the node's last known name; `/` for a root. */
+  /** Returns the node's last known name from memory. A root's name is `/`. */
   name(node: N): string;
-  /** At once and from memory: the directory that holds the node, the root for the root. */
+  /** Returns the node's directory from memory. The root is its own parent. */
   parent(node: N): N;
 
-  /** At once: the directory that gets what is made in `dir`, where that is another, as a member of a union. */
+  /** Returns the directory that really receives new files of `dir`, such as one member of a union. */
   holderOfNew?(dir: N): N;
 
-  /** The child of that name, or ENOENT. `dir` is a directory; `name` is valid and neither `.` nor `..`. Allowed. */
+  /** Looks up a name in a directory, or throws ENOENT. The name is never `.` or `..`. */
   walk(dir: N, name: string, call: RequestContext): MaybePromise<N>;
 
-  /** One more fid (or other long-lived reference) binds to the node. */
+  /** Counts a new long-lived reference to the node, such as a fid. */
   hold?(node: N): void;
-  /** One fewer. After the last one, nothing but the interning of the server itself refers to the node. */
+  /** Undoes one `hold`. After the last one, the server is free to forget the node. */
   drop?(node: N): void;
 
+  /** Returns the file's attributes, like stat(2). */
   getattr(node: N, handle: H | undefined, call: RequestContext): MaybePromise<Attr>;
-  /** Allowed; `size` only for regular files. An empty change is nothing to do. */
+  /** Changes attributes. Only regular files get a `size`, and an empty change does nothing. */
   setattr?(node: N, change: Change, handle: H | undefined, call: RequestContext): MaybePromise<void>;
 
   /**
-   * `flags` are `O` flags, of which ACCMODE, TRUNC, APPEND, NONBLOCK, SYNC and DSYNC matter here. Allowed. Truncation
-   * and O_APPEND are the server's to do. Absent: every open succeeds with an undefined handle.
+   * Opens a file or directory. Of the `O` flags, ACCMODE, TRUNC, APPEND, NONBLOCK, SYNC and DSYNC matter
+   * here, and the server itself must truncate and append. Without this function, every open succeeds with an
+   * undefined handle.
    */
   open?(node: N, flags: number, call: RequestContext): MaybePromise<H>;
-  /** Makes a regular file and opens it. EEXIST if the name is there. Allowed; `name` is valid. */
+  /** Creates a regular file and opens it. Throws EEXIST if the name is taken. */
   create?(
     dir: N,
     name: string,
-    what: Creation,
+    creation: Creation,
     flags: number,
     call: RequestContext,
   ): MaybePromise<Created<N, H>>;
-  /** Makes a directory, symlink, device, fifo or socket. EEXIST if the name is there. Allowed; `name` is valid. */
-  make?(dir: N, name: string, what: Creation, call: RequestContext): MaybePromise<N>;
-  /** The fid of an open file has gone. Errors are reported to the client, yet the handle is closed all the same. */
+  /** Creates a directory, symlink, device, fifo or socket. Throws EEXIST if the name is taken. */
+  make?(dir: N, name: string, creation: Creation, call: RequestContext): MaybePromise<N>;
+  /** Closes a handle. An error is reported to the client, but the handle still counts as closed. */
   close?(node: N, handle: H, call: RequestContext): MaybePromise<void>;
 
   /**
-   * Reads up to `into.length` bytes, at least one unless at the end. At once: fill `into` from its start and return how
-   * many. Later: bytes of your own, at most `into.length` (take the length before you wait: `into` is valid only until
-   * this function returns).
+   * Reads up to `into.length` bytes, and at least one unless the file ends at `offset`.
+   *
+   * - To answer at once, fill `into` from its start and return the number of bytes.
+   * - To answer later, return a promise of an array of your own. Note `into.length` before you wait: `into`
+   *   is part of the connection's buffer, and is valid only until this function returns.
    */
   read?(
     node: N,
@@ -258,11 +322,14 @@ export interface FileServer<N = unknown, H = unknown> {
    * reads them.
    */
   lend?(node: N, handle: H, offset: number, length: number, call: RequestContext): Lent | undefined;
-  /** Writes all of `data`, or says how much it took. `data` is a view that dies when this function returns. */
+  /**
+   * Writes `data`, and returns the number of bytes written. Copy `data` before you wait: it is valid only
+   * until this function returns.
+   */
   write?(node: N, handle: H, offset: number, data: Uint8Array, call: RequestContext): MaybePromise<number>;
   /**
-   * The entries after `cookie` (0: from the start), without `.` and `..`, about `max` of them; none means the end.
-   * `withAttr` asks to fill `attr` where that is cheap.
+   * Returns about `max` entries after `cookie`, without `.` and `..`. The cookie 0 starts a listing, and an
+   * empty result ends it. `withAttr` asks the server to fill `attr` if that is cheap.
    */
   list?(
     dir: N,
@@ -273,38 +340,45 @@ export interface FileServer<N = unknown, H = unknown> {
     call: RequestContext,
   ): MaybePromise<Entry[]>;
   /**
-   * Answered when what was written is durable, never before (rule R43); of a directory that is not open: when all that was
-   * written below it is. Absent: there is nothing to make durable.
+   * Returns only when the file's writes are durable (rule R43). For a directory that is not open, it covers
+   * all writes below it. Leave it out if the server has nothing to make durable.
    */
   fsync?(node: N, handle: H | undefined, dataOnly: boolean, call: RequestContext): MaybePromise<void>;
 
   /**
-   * At once: who keeps the locks of an open file. Absent or undefined: the engine does, by the file's qid. It is asked before each
-   * request for a lock. `isLocked` says, whenever it is called, whether the engine has any lock on the file.
+   * Returns the locks of an open file, if the server manages them. Otherwise the engine does, by the file's
+   * qid. It is called before each request for a lock. `isLocked` may be called at any time, and tells whether
+   * the engine then has a lock on the file.
    */
   locks?(node: N, handle: H, isLocked?: () => boolean): FileLocks | undefined;
 
-  /** Removes the place: a name of a file, or an empty directory (ENOTEMPTY). Allowed. */
+  /** Removes one name of a file, or a directory. Throws ENOTEMPTY if the directory has entries. */
   remove?(node: N, call: RequestContext): MaybePromise<void>;
-  /** Throws where `remove` would not be allowed. For wrappers that decide; a server of files has no need of it. */
+  /** Throws if `remove` would be denied. Only wrappers that check permissions need it. */
   removable?(node: N, call: RequestContext): MaybePromise<void>;
   /**
-   * Moves the place, replacing what is there as rename(2) does; `noReplace` makes that EEXIST. Both are in this server.
-   * Allowed; a directory never goes below itself (EINVAL).
+   * Moves a node within this server. Like rename(2), it replaces an existing target, or throws EEXIST with
+   * `noReplace`. Moving a directory below itself is EINVAL.
    */
   rename?(node: N, dir: N, name: string, noReplace: boolean, call: RequestContext): MaybePromise<void>;
-  /** Another name for the file. EEXIST if the name is there. Allowed. */
+  /** Creates a hard link. Throws EEXIST if the name is taken. */
   link?(node: N, dir: N, name: string, call: RequestContext): MaybePromise<void>;
+  /** Returns the target of a symbolic link. */
   readlink?(node: N, call: RequestContext): MaybePromise<string>;
+  /** Returns the size and free space of the file system that holds the node. */
   statfs?(node: N, call: RequestContext): MaybePromise<StatFs>;
 
   /**
-   * ENODATA where there is none of that name. A server that shows files which others show as well answers
-   * `IDENTITY_XATTR` for each (`formatIdentity`); for all others the namespace does.
+   * Returns an extended attribute, or throws ENODATA. If other servers show the same files, answer
+   * `IDENTITY_XATTR` for each (see `formatIdentity`). Otherwise the namespace answers it.
    */
   getxattr?(node: N, name: string, call: RequestContext): MaybePromise<Uint8Array>;
+  /** Returns the names of the file's extended attributes. */
   listxattr?(node: N, call: RequestContext): MaybePromise<string[]>;
-  /** `value` is null to remove. `flags`: 1 XATTR_CREATE (EEXIST), 2 XATTR_REPLACE (ENODATA). `value` is yours. */
+  /**
+   * Sets an extended attribute, or removes it if `value` is null. The server may keep `value`. With the flag
+   * 1 (XATTR_CREATE) an existing attribute is EEXIST, and with 2 (XATTR_REPLACE) a missing one is ENODATA.
+   */
   setxattr?(
     node: N,
     name: string,
@@ -314,17 +388,21 @@ export interface FileServer<N = unknown, H = unknown> {
   ): MaybePromise<void>;
 }
 
+/** The result of `create`: the new file, already open. */
 export interface Created<N, H> {
   node: N;
   handle: H;
 }
 
-/** Goes on with a value that is there now or later; now costs no microtask. */
+/**
+ * Like `Promise.then`, but calls `next` at once if the value is ready, so that a synchronous server stays
+ * synchronous. For example, `then(server.getattr(node, handle, call), (attr) => attr.size)`.
+ */
 export function then<T, R>(value: MaybePromise<T>, next: (value: T) => MaybePromise<R>): MaybePromise<R> {
   return value instanceof Promise ? value.then(next) : next(value);
 }
 
-/** The group that a user's new files get where nothing else says so: the first of the user's groups. */
+/** The default group of a user's new files: the user's first group, or else the user's name. */
 export function primaryGroup(user: User): Principal {
   for (const group of user.groups) return group;
   return user.name;
@@ -365,7 +443,10 @@ export function plainAttr(
   };
 }
 
-/** The figures for df of a tree without space of its own, under the magic number of v9fs, as programs on the other side expect. */
+/**
+ * The result of `statfs` for a tree without space of its own. Its type is the magic number of v9fs, which
+ * programs on the client expect.
+ */
 export function plainStatfs(): StatFs {
   return {
     type: 0x01021997,
