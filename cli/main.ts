@@ -1,3 +1,8 @@
+/**
+ * The entry point of the `lux9` command. It runs one command, and turns its outcome into an exit code.
+ *
+ * Every command pays for this file's imports at its start, so modules that only some need load on demand.
+ */
 import { Errno, errnoOf, surviveAbandonedPromises } from "../os/mod.ts";
 import { Exit, EXITS } from "./exit.ts";
 import { warn } from "./output.ts";
@@ -14,10 +19,11 @@ const loadSystemTools = (): Promise<typeof import("./system_tools.ts")> =>
   import(import.meta.resolve("./system_tools.ts"));
 
 /** Runs one command and returns the exit code. Only the modules of that command are loaded. */
-async function main(typed: readonly string[]): Promise<number> {
+async function main(args: readonly string[]): Promise<number> {
   try {
-    const call = await plainCall(typed);
-    if (!call) return await (await loadDispatch()).dispatch(typed);
+    // A simple command line runs without the full parser, which takes time to load.
+    const call = await plainCall(args);
+    if (!call) return await (await loadDispatch()).dispatch(args);
     if (!call.options.json) progress.begin(call.name);
     await call.action(...call.operands, call.options);
     return EXITS.done.code;

@@ -50,10 +50,13 @@ export interface Files {
 }
 
 /**
- * The checks that remain after the policies. `free`: nothing, for the owner and for other nodes. `bits`: all
- * that Unix checks. `granted`: a rule passes over the permission bits, but gives no privilege such as chown.
+ * The checks that remain after the policies have passed a request:
+ *
+ * - `free`: none. This is for the owner and for other nodes.
+ * - `bits`: all that Unix checks.
+ * - `granted`: a rule overrides the permission bits, but gives no privilege such as chown.
  */
-type Leave = "free" | "bits" | "granted";
+type RemainingChecks = "free" | "bits" | "granted";
 
 /**
  * The only access check: policies first, then permission bits if the policies defer to them. A check returns
@@ -66,13 +69,13 @@ export class Guard {
   /** `auditor` records each refusal by a written rule. */
   constructor(readonly files: Files, readonly positions: Positions, readonly auditor?: Auditor) {}
 
-  /** Throws where the exports or the defaults deny it. */
+  /** Throws if the user's exports or the default policy deny the action. */
   check(node: Node, action: Action, { user }: RequestContext): void {
     if (user.exports) this.#checkExported(node, action, user);
-    else this.#ask(node, action, user);
+    else this.#decide(node, action, user);
   }
 
-  /** Throws where a written rule denies it, for the node or a name in it. */
+  /** Throws if a written rule denies the action on the node, or on `name` in that directory. */
   checkRules(node: Node, action: Action, { user }: RequestContext, name?: string): void {
     if (user.standing === "owner") return;
     const decision = this.positions.of(node, name)?.verdicts(user).decisions.get(action);
@@ -88,21 +91,22 @@ export class Guard {
     return error;
   }
 
+  /** Whether this error is a refusal that was already passed to the auditor. */
   hasReported(thrown: unknown): boolean {
     return this.#reported.has(thrown as object);
   }
 
-  /** Throws where the policies deny it. `name` names a new file in the node. */
-  #leave(node: Node, action: Action, call: RequestContext, name?: string): Leave {
+  /** Applies the policies, and returns the checks that remain. `name` names a new file in the node. */
+  #applyPolicies(node: Node, action: Action, call: RequestContext, name?: string): RemainingChecks {
     const { user } = call;
     if (user.standing === "owner") return "free";
-    if (!user.exports) return this.#ask(node, action, user, this.positions.of(node, name), name);
+    if (!user.exports) return this.#decide(node, action, user, this.positions.of(node, name), name);
     this.#checkExported(node, action, user);
     this.checkRules(node, action, call, name);
     return "free";
   }
 
-  #ask(node: Node, action: Action, user: User, position?: Position, name?: string): Leave {
+  #decide(node: Node, action: Action, user: User, position?: Position, name?: string): RemainingChecks {
     const path = () => this.files.path(node, name);
     const decision = may(user, action, path, position);
     if (decision.effect === "deny") throw this.#refusal(user, action, path(), decision);
@@ -114,9 +118,9 @@ export class Guard {
     let refusal: unknown;
     for (const member of this.files.members(node)) {
       try {
-        const places = this.files.exportable(member);
-        if (!places) throw notExportable(this.files.path(node), action, user);
-        for (const place of places) this.#ask(place, action, withExportsFor(place, user));
+        const sources = this.files.exportable(member);
+        if (!sources) throw notExportable(this.files.path(node), action, user);
+        for (const source of sources) this.#decide(source, action, withExportsFor(source, user));
         return;
       } catch (thrown) {
         refusal ??= thrown;
@@ -125,11 +129,14 @@ export class Guard {
     throw refusal;
   }
 
-  #bits(node: Node, wanted: number, call: RequestContext): MaybePromise<void> {
-    return then(this.files.getattr(node, undefined, call), (attr) => this.#check(node, attr, wanted, call));
+  #statAndCheckBits(node: Node, wanted: number, call: RequestContext): MaybePromise<void> {
+    return then(
+      this.files.getattr(node, undefined, call),
+      (attr) => this.#checkBits(node, attr, wanted, call),
+    );
   }
 
-  #check(node: Node, attr: Attr, wanted: number, { user }: RequestContext): void {
+  #checkBits(node: Node, attr: Attr, wanted: number, { user }: RequestContext): void {
     if (permits(attr, user, wanted)) return;
     const letters = [wanted & 4 ? "r" : "", wanted & 2 ? "w" : "", wanted & 1 ? "x" : ""].join("");
     throw new NineError(
@@ -139,55 +146,66 @@ export class Guard {
     );
   }
 
+  /** Checks a lookup in a directory, which needs its execute bit. */
   walk(dir: Node, call: RequestContext): MaybePromise<void> {
-    if (this.#leave(dir, "walk", call) === "bits") return this.#bits(dir, Want.EXEC, call);
+    if (this.#applyPolicies(dir, "walk", call) === "bits") {
+      return this.#statAndCheckBits(dir, Want.EXEC, call);
+    }
   }
 
+  /** Checks an open. Truncating counts as writing, whatever the access mode is. */
   open(node: Node, flags: number, call: RequestContext): MaybePromise<void> {
     const writes = canWrite(flags) || (flags & O.TRUNC) !== 0;
     const read = flags & O.EXEC ? Want.EXEC : canRead(flags) ? Want.READ : 0;
-    const wanted = (writes && this.#leave(node, "write", call) === "bits" ? Want.WRITE : 0) |
-      ((read !== 0 || !writes) && this.#leave(node, "read", call) === "bits" ? read : 0);
-    if (wanted !== 0) return this.#bits(node, wanted, call);
+    const wanted = (writes && this.#applyPolicies(node, "write", call) === "bits" ? Want.WRITE : 0) |
+      ((read !== 0 || !writes) && this.#applyPolicies(node, "read", call) === "bits" ? read : 0);
+    if (wanted !== 0) return this.#statAndCheckBits(node, wanted, call);
   }
 
-  /** Giving a file a name in a directory. That puts contents at the path, so a rule against writing there holds too. */
-  #add(dir: Node, name: string, call: RequestContext): MaybePromise<void> {
-    const leave = this.#leave(dir, "create", call, name);
+  /** Checks a new name in a directory. It puts contents at that path, so rules against writing apply too. */
+  #checkNewName(dir: Node, name: string, call: RequestContext): MaybePromise<void> {
+    const remaining = this.#applyPolicies(dir, "create", call, name);
     this.checkRules(dir, "write", call, name);
-    if (leave === "bits") return this.#bits(dir, Want.WRITE | Want.EXEC, call);
+    if (remaining === "bits") return this.#statAndCheckBits(dir, Want.WRITE | Want.EXEC, call);
   }
 
   /** Checks a new hard link. It needs write access, or the user could gain that through the new name. */
   link(node: Node, dir: Node, name: string, call: RequestContext): MaybePromise<void> {
     if (call.user.standing === "owner") return;
-    const leave = this.#leave(node, "write", call);
-    return then(this.#add(dir, name, call), () =>
-      then(this.files.getattr(node, undefined, call), (attr) => {
-        this.#checkMove("link", node, attr, this.positions.of(dir, name), call);
-        if (leave !== "free") checkLink(attr, call.user);
-      }));
+    const remaining = this.#applyPolicies(node, "write", call);
+    return then(
+      this.#checkNewName(dir, name, call),
+      () =>
+        then(this.files.getattr(node, undefined, call), (attr) => {
+          this.#checkMove("link", node, attr, this.positions.of(dir, name), call);
+          if (remaining !== "free") checkLink(attr, call.user);
+        }),
+    );
   }
 
   /** Checks the creation of a file, and returns it as the user may make it. */
-  create(dir: Node, name: string, what: Creation, call: RequestContext): MaybePromise<Creation> {
-    const leave = this.#leave(dir, "create", call, name);
-    checkType(call.user, what);
-    if ((what.mode & S.IFMT) !== S.IFDIR) this.checkRules(dir, "write", call, name);
-    if (leave === "free") return what;
+  create(dir: Node, name: string, creation: Creation, call: RequestContext): MaybePromise<Creation> {
+    const remaining = this.#applyPolicies(dir, "create", call, name);
+    checkType(call.user, creation);
+    if ((creation.mode & S.IFMT) !== S.IFDIR) this.checkRules(dir, "write", call, name);
+    if (remaining === "free") return creation;
     return then(this.files.getattr(dir, undefined, call), (attr) => {
-      if (leave === "bits") this.#check(dir, attr, Want.WRITE | Want.EXEC, call);
-      return checkCreation(attr, call.user, what);
+      if (remaining === "bits") this.#checkBits(dir, attr, Want.WRITE | Want.EXEC, call);
+      return checkCreation(attr, call.user, creation);
     });
   }
 
+  /** Checks a removal. As in Unix, the directory's bits decide, including its sticky bit. */
   remove(node: Node, call: RequestContext): MaybePromise<void> {
-    if (this.#leave(node, "remove", call) !== "bits") return;
+    if (this.#applyPolicies(node, "remove", call) !== "bits") return;
     const dir = this.files.holder(node);
-    return then(this.files.getattr(dir, undefined, call), (above) => {
-      this.#check(dir, above, Want.WRITE | Want.EXEC, call);
-      if (above.mode & S.ISVTX) {
-        return then(this.files.getattr(node, undefined, call), (attr) => checkSticky(above, attr, call.user));
+    return then(this.files.getattr(dir, undefined, call), (dirAttr) => {
+      this.#checkBits(dir, dirAttr, Want.WRITE | Want.EXEC, call);
+      if (dirAttr.mode & S.ISVTX) {
+        return then(
+          this.files.getattr(node, undefined, call),
+          (attr) => checkSticky(dirAttr, attr, call.user),
+        );
       }
     });
   }
@@ -200,21 +218,24 @@ export class Guard {
     replaced: Node | undefined,
     call: RequestContext,
   ): MaybePromise<void> {
-    const asksBits = this.#leave(node, "remove", call) === "bits";
+    const asksBits = this.#applyPolicies(node, "remove", call) === "bits";
     const removed = then(this.remove(node, call), () => replaced && this.remove(replaced, call));
-    return then(then(removed, () => this.#add(dir, name, call)), () => {
+    return then(then(removed, () => this.#checkNewName(dir, name, call)), () => {
       const changesParent = asksBits && this.files.holder(node).inner !== dir.inner;
       const target = this.positions.of(dir, name);
       if (!changesParent && !target) return;
       return then(this.files.getattr(node, undefined, call), (attr) => {
         this.#checkMove("rename", node, attr, target, call);
         // rename(2): a directory that changes its parent is written to, as its ".." changes.
-        if (changesParent && (attr.mode & S.IFMT) === S.IFDIR) this.#check(node, attr, Want.WRITE, call);
+        if (changesParent && (attr.mode & S.IFMT) === S.IFDIR) this.#checkBits(node, attr, Want.WRITE, call);
       });
     });
   }
 
-  /** Rules go by paths, so a new path must give the user no more rights over a file, or over what is in it. */
+  /**
+   * Checks that a new path gives the user no more rights over a file or its children. Rules match paths, so a
+   * rename or link could otherwise evade them.
+   */
   #checkMove(
     verb: string,
     node: Node,
@@ -241,21 +262,21 @@ export class Guard {
   /** Checks a change of attributes, and returns it as the user may make it. */
   setattr(node: Node, change: Change, isOpenToWrite: boolean, call: RequestContext): MaybePromise<Change> {
     if (call.user.standing === "owner") return change;
-    const leave = this.#leave(node, actionOf(change), call);
-    const cutting = change.size === undefined ? undefined : this.#leave(node, "write", call);
-    if (leave === "free") return change;
+    const remaining = this.#applyPolicies(node, actionOf(change), call);
+    const remainingForSize = change.size === undefined ? undefined : this.#applyPolicies(node, "write", call);
+    if (remaining === "free") return change;
     return then(this.files.getattr(node, undefined, call), (attr) => {
-      if (leave === "bits") {
-        return checkChange(attr, call.user, change, isOpenToWrite || cutting === "granted");
+      if (remaining === "bits") {
+        return checkChange(attr, call.user, change, isOpenToWrite || remainingForSize === "granted");
       }
-      if (cutting === "bits" && !isOpenToWrite) this.#check(node, attr, Want.WRITE, call);
+      if (remainingForSize === "bits" && !isOpenToWrite) this.#checkBits(node, attr, Want.WRITE, call);
       return checkGrantedChange(attr, call.user, change);
     });
   }
 
   /**
-   * A borrow stops others, so reading is not enough: as for a lease of fcntl(2), the user owns the file, unless a rule allows
-   * it. Returns the rule that decided.
+   * Checks a borrow, and returns the rule that decided. A borrow blocks others, so read access is not enough:
+   * as for a lease of fcntl(2), the user must own the file, unless a rule allows it.
    */
   borrow(node: Node, isExclusive: boolean, call: RequestContext): MaybePromise<string> {
     const { user } = call;
@@ -280,10 +301,10 @@ export class Guard {
     });
   }
 
-  /** Extended attributes in `user.` follow the bits of the file; the others are the owner's. */
+  /** Checks access to an extended attribute. Those in `user.` follow the file's permission bits. */
   xattr(node: Node, name: string, wanted: number, call: RequestContext): MaybePromise<void> {
-    const leave = this.#leave(node, wanted === Want.READ ? "read" : "setattr", call);
-    if (leave === "free") return;
+    const remaining = this.#applyPolicies(node, wanted === Want.READ ? "read" : "setattr", call);
+    if (remaining === "free") return;
     if (name !== "" && !name.startsWith("user.")) {
       if (wanted === Want.READ && (name.startsWith("security.") || name.startsWith("system."))) return;
       throw new NineError(
@@ -291,7 +312,7 @@ export class Guard {
         `The attribute ${JSON.stringify(name)}: only the owner may use attributes outside user.*`,
       );
     }
-    if (name !== "" && leave === "bits") return this.#bits(node, wanted, call);
+    if (name !== "" && remaining === "bits") return this.#statAndCheckBits(node, wanted, call);
   }
 }
 

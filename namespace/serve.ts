@@ -27,7 +27,7 @@ export function serve(
 ): FileServer<Node, Handle> {
   const reports = new ChangeReports(tree, sight, events);
 
-  /** An aname is a path, and each step of it needs what a walk needs (rule R11). */
+  /** Resolves `aname` as a path. Each step needs the same permission as in a walk (rule R11). */
   async function attach(aname: string, call: RequestContext): Promise<Node> {
     if (!aname.startsWith("/")) {
       throw new NineError(

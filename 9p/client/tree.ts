@@ -32,23 +32,32 @@ interface DialOptions extends ClientOptions, AttachOptions {
 }
 
 /**
- * A server's tree by paths. Symbolic links on the way are followed; the last name is followed by calls on
- * contents, not by calls on the name itself. Every function takes an AbortSignal, which cancels by Tflush,
- * and throws NineErrors.
+ * A 9P client that works with paths instead of fids.
+ *
+ * Symbolic links within a path are followed. A link at its end is followed by methods that use contents, such
+ * as `open`, but not by those that act on the name, such as `remove`. Every method throws `NineError`, and
+ * takes an `AbortSignal` that cancels the request with Tflush.
+ *
+ * @example
+ * ```ts
+ * await using tree = await Tree.dial("tcp!127.0.0.1!5640");
+ * await tree.writeFile("/data/notes.txt", "Hello\n");
+ * for await (const { name } of tree.list("/data")) console.log(name);
+ * ```
  */
 export class Tree implements AsyncDisposable {
-  #owned: Client | undefined;
+  #ownedClient: Client | undefined;
 
   private constructor(readonly client: Client, readonly root: RemoteFile) {}
 
-  /** Connects and attaches; closing the tree closes the connection. `address` is one, or a dial string. */
+  /** Connects to an address or dial string, and attaches. Closing the tree closes the connection. */
   static async dial(address: Address | string, options: DialOptions = {}): Promise<Tree> {
-    const where = typeof address === "string" ? parseAddress(address) : address;
-    const client = await Client.start(await dial(where, options.signal), options);
+    const parsed = typeof address === "string" ? parseAddress(address) : address;
+    const client = await Client.start(await dial(parsed, options.signal), options);
     try {
       if (options.asksForReasons ?? true) client.askForReasons();
       const tree = await Tree.attach(client, options);
-      tree.#owned = client;
+      tree.#ownedClient = client;
       return tree;
     } catch (thrown) {
       await client[Symbol.asyncDispose]();
@@ -56,7 +65,7 @@ export class Tree implements AsyncDisposable {
     }
   }
 
-  /** Attaches on a client, which may have other trees too and outlives this one. */
+  /** Attaches over an existing client, which other trees may share. Closing the tree leaves it open. */
   static async attach(client: Client, options: AttachOptions = {}): Promise<Tree> {
     const { uname = "none", aname = "", nUname = NONUNAME, signal } = options;
     const fid = client.fids.take();
@@ -71,10 +80,10 @@ export class Tree implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.root.close();
-    await this.#owned?.[Symbol.asyncDispose]();
+    await this.#ownedClient?.[Symbol.asyncDispose]();
   }
 
-  /** A fid of the file at `path`. */
+  /** Returns a fid for the file at `path`, without opening it. The caller must close it. */
   walk(
     path: string,
     options?: { follow?: boolean },
@@ -83,10 +92,10 @@ export class Tree implements AsyncDisposable {
     return resolve(this.root, path, options?.follow ?? false, signal);
   }
 
-  /** Opens what is there. `flags` are `O` flags. */
+  /** Opens an existing file. `flags` are `O` flags, and the default is to read. */
   async open(path: string, flags?: number, signal?: AbortSignal): Promise<RemoteFile> {
     const open = async () =>
-      await orClose(
+      await closeOnFailure(
         await resolve(this.root, path, true, signal),
         (file) => file.open(flags ?? O.RDONLY, signal),
       );
@@ -94,16 +103,16 @@ export class Tree implements AsyncDisposable {
     return await open().catch((thrown) => errnoOf(thrown) === Errno.ESTALE ? open() : Promise.reject(thrown));
   }
 
-  /** Makes a regular file and opens it; EEXIST where the name is taken. */
+  /** Creates a regular file and opens it. Throws EEXIST if the name is taken. */
   async create(path: string, mode: number, flags: number, signal?: AbortSignal): Promise<RemoteFile> {
     const { dir, name } = splitPath(path);
-    return await orClose(
+    return await closeOnFailure(
       await resolve(this.root, dir, true, signal),
       (file) => file.create(name, { mode: S.IFREG | mode }, flags | O.EXCL, signal),
     );
   }
 
-  /** Opens a file to write it anew: empties the one that is there, else makes one. */
+  /** Opens a file for writing: truncates it if it exists, and creates it otherwise. */
   async openOrCreate(path: string, mode?: number, signal?: AbortSignal): Promise<RemoteFile> {
     // Other clients may create or remove the name meanwhile, so this is retried.
     for (let round = 0;; round++) {
@@ -129,7 +138,10 @@ export class Tree implements AsyncDisposable {
     await file.setattr(change, signal);
   }
 
-  /** The whole contents. EFBIG beyond `bytesMax`. Messages that were taken from a queue are returned despite an abort. */
+  /**
+   * Reads a whole file, or throws EFBIG beyond `bytesMax`. Messages that were already taken from a queue are
+   * returned despite an abort, since they would otherwise be lost.
+   */
   async readFile(path: string, bytesMax?: number, signal?: AbortSignal): Promise<Uint8Array> {
     await using file = await this.open(path, O.RDONLY, signal);
     return await readWhole(file, path, bytesMax, signal);
@@ -168,11 +180,11 @@ export class Tree implements AsyncDisposable {
   async symlink(target: string, path: string, signal?: AbortSignal): Promise<void> {
     await this.make(path, { mode: S.IFLNK | 0o777, target }, signal);
   }
-  /** Makes what is no regular file: a directory, symbolic link, device, fifo or socket. */
-  async make(path: string, what: NewFile, signal?: AbortSignal): Promise<void> {
+  /** Creates a directory, symbolic link, device, fifo or socket. */
+  async make(path: string, newFile: NewFile, signal?: AbortSignal): Promise<void> {
     const { dir, name } = splitPath(path);
     await using parent = await resolve(this.root, dir, true, signal);
-    await parent.make(name, what, signal);
+    await parent.make(name, newFile, signal);
   }
   async link(path: string, newPath: string, signal?: AbortSignal): Promise<void> {
     const { dir, name } = splitPath(newPath);
@@ -185,7 +197,7 @@ export class Tree implements AsyncDisposable {
     return await file.readlink(signal);
   }
 
-  /** EXDEV where the dialect renames within a directory only, or the server keeps the two apart. */
+  /** Renames a file. Throws EXDEV if the dialect or the server cannot move it to that directory. */
   async rename(path: string, newPath: string, signal?: AbortSignal): Promise<void> {
     const source = splitPath(path);
     const target = splitPath(newPath);
@@ -208,12 +220,12 @@ export class Tree implements AsyncDisposable {
 }
 
 /** Closes the fid if opening or creating fails. */
-async function orClose(
+async function closeOnFailure(
   file: RemoteFile,
-  become: (file: RemoteFile) => Promise<RemoteFile>,
+  openFile: (file: RemoteFile) => Promise<RemoteFile>,
 ): Promise<RemoteFile> {
   try {
-    return await become(file);
+    return await openFile(file);
   } catch (thrown) {
     await file.close().catch(() => {});
     throw thrown;

@@ -18,24 +18,27 @@ import { replyLerror } from "./reply_lerror.ts";
 import { Request } from "./request.ts";
 import { FLUSHED_READ_MS, isCancellation, keepLateRead } from "./late_read.ts";
 
-/** Where a session's replies go: the buffer that leaves in one write, and a word that something is in it. */
+/** The connection as its session sees it: a buffer for replies, and the memory budget for them. */
 export interface Outlet extends GateClient {
   readonly out: Replies;
   /** The memory that is shared with the client, if any is. */
   readonly pages?: Pages | undefined;
   /** Whether the data of a reply may be lent now. */
   readonly canLend: boolean;
-  /** Something was written outside the handling of what was received. */
+  /** Schedules sending, for a reply that was written after `receive` had returned. */
   kick(): void;
-  /** How many of `wanted` bytes of data the next reply may carry, so that all connections stay within the budget. */
+  /** Reserves memory for the next reply's data. Returns less than `wanted` if the shared budget is short. */
   room(wanted: number): number;
-  /** Of that room, only `count` bytes are needed. */
+  /** Keeps `count` bytes of the last reservation, and returns the rest to the budget. */
   roomUsed(count: number): void;
-  /** That room is needed later: what was taken of the budget for it is the caller's now, to be given back. */
+  /** Takes over the last reservation for a later reply. Returns the bytes that the caller must give back. */
   holdRoom(): number;
 }
 
-/** When one of these is flushed, the session does not wait for it to end. The exception is a read that may consume. */
+/**
+ * Requests that can be abandoned without effect, so a flush does not wait for them to end. The exception is a
+ * read that may consume data, as from a queue.
+ */
 const HARMLESS = new Set([
   "Tread",
   "Tpread",
@@ -48,11 +51,11 @@ const HARMLESS = new Set([
   "Tnews",
   // A walk that ends after its flush binds no fid.
   "Twalk",
-  // A lock is taken in the moment in which that is answered.
+  // A lock is taken only at the moment of its reply.
   "Tlock",
 ]);
 
-/** Whether the message of that name is one of them. */
+/** Whether a request of that name, such as `Tstat`, can be abandoned without effect. */
 export function isHarmless(request: string): boolean {
   return HARMLESS.has(request);
 }
@@ -68,13 +71,23 @@ const ATTRIBUTE_BYTES_MAX = 4 * 1024 * 1024;
 /** Length limit for an error's path and reason, which may both hold names chosen by a client. */
 const ERROR_CHARS_MAX = 4096;
 
-/** Clients may send requests behind a walk without waiting for it. If there is anything to report, the walk does. */
+/**
+ * The error for a request that was pipelined behind a failed or unfinished walk. It is not logged, because
+ * the walk reports the cause.
+ */
 const NOT_WALKED = new NineError("EBADF", "The walk to the fid has failed, or is still under way");
 
-/** One client's session: its dialect, its fids and its requests under way. A Tversion starts another (rule R01). */
+/**
+ * The server's state for one client: its dialect, its fids and its requests in progress. A Tversion resets
+ * all three (rule R01).
+ *
+ * Start at `receive`, which decodes a request and calls its handler in `dialects/`. Most handlers reply
+ * before they return. One that returns a promise is remembered by its tag, so that Tflush can cancel it. The
+ * gate, which enforces limits and scheduling, may hold a request before its handler runs.
+ */
 export class Session {
   static #count = 0;
-  /** Tells it from the other sessions of this process. */
+  /** Unique among the sessions of this process. */
   readonly id = ++Session.#count;
   dialect: Dialect | undefined;
   msize: number;
@@ -83,7 +96,7 @@ export class Session {
   is9pfuse = false;
   codec: Codec = codecOf("9P2000");
   readonly fids = new Map<number, Fid>();
-  /** Bytes that fids hold which stand for an extended attribute. */
+  /** The bytes held by fids that read or write extended attributes. */
   attributeBytes = 0;
   /** Bytes of asynchronous writes in progress. */
   writingBytes = 0;
@@ -103,7 +116,7 @@ export class Session {
   readonly #waiting = new Map<number, Request>();
   /** Made when the first request goes through the gate. */
   #queue: GateQueue | undefined;
-  /** Fids that have left the table, until what they stood for is closed. */
+  /** The closes in progress, of fids that have already left the table. */
   readonly #closing = new Set<Promise<void>>();
 
   constructor(readonly engine: Engine, readonly listener: Listener, readonly outlet: Outlet) {
@@ -111,17 +124,18 @@ export class Session {
     this.msize = engine.msizeFirst;
   }
 
-  /** Handles one whole message, whose body is what is left of `from`. */
+  /** Handles one message, whose body is the rest of `from`. A failure becomes an error reply. */
   receive(type: number, tag: number, from: Reader): void {
     const request = new Request(this, tag, typeName(type));
     try {
-      const later = this.#dispatch(request, type, from);
-      if (later instanceof Promise) this.#wait(request, later);
+      const result = this.#dispatch(request, type, from);
+      if (result instanceof Promise) this.#wait(request, result);
     } catch (thrown) {
       this.fail(request, thrown);
     }
   }
 
+  /** Decodes and validates a request, and passes it to the gate or straight to its handler. */
   #dispatch(request: Request, type: number, from: Reader): MaybePromise<void> {
     // A request is settled a few microtasks after its reply, and a quick client has used the tag again by then.
     const earlier = this.#waiting.get(request.tag);
@@ -159,7 +173,7 @@ export class Session {
     return this.#handle(request, type, message, this.#waiting.size);
   }
 
-  /** `others`: how many other requests have their tags in use. */
+  /** Runs the request's handler. `others` is the number of other requests whose tags are in use. */
   #handle(request: Request, type: number, message: Message, others: number): MaybePromise<void> {
     const underWay = others - (this.#queue?.size ?? 0);
     if (underWay >= WAITING_MAX && !ENDING.has(message.kind)) {
@@ -171,19 +185,19 @@ export class Session {
     return handlersOf(this.codec.dialect)[type]!(this, message as never, request);
   }
 
-  /** The gate holds the request. Its tag is in use, and it can be flushed. */
+  /** Called by the gate when it delays a request. The tag stays in use, and the request can be flushed. */
   hold(request: Request, job: Job): void {
     request.heldAs = job;
     this.#waiting.set(request.tag, request);
   }
 
-  /** The gate lets the request start. */
+  /** Called by the gate when a request may run. */
   start(request: Request, message: Message): void {
     const others = this.#waiting.size - (request.heldAs ? 1 : 0);
     request.heldAs = undefined;
     try {
-      const later = this.#handle(request, MESSAGES[message.kind].type, message, others);
-      if (later instanceof Promise) return this.#wait(request, later);
+      const result = this.#handle(request, MESSAGES[message.kind].type, message, others);
+      if (result instanceof Promise) return this.#wait(request, result);
     } catch (thrown) {
       this.fail(request, thrown);
     }
@@ -196,8 +210,8 @@ export class Session {
   }
 
   /**
-   * Undefined if the gate could hold a message of that type, with the body `from`. Otherwise ask again when the Promise
-   * has resolved.
+   * Applies backpressure. Returns undefined if the gate has room for a message of this type with the body
+   * `from`, and otherwise a promise after which to ask again.
    */
   room(type: number, from: Reader): Promise<void> | undefined {
     if (type === MESSAGES.Tflush.type || type === MESSAGES.Tversion.type) return undefined;
@@ -205,9 +219,10 @@ export class Session {
     return this.#queue?.room(this.fids.get(from.u32())?.account, size);
   }
 
-  #wait(request: Request, later: Promise<void>): void {
+  /** Tracks a request whose handler has returned a promise, until that settles. */
+  #wait(request: Request, result: Promise<void>): void {
     this.#waiting.set(request.tag, request);
-    later.catch((thrown) => {
+    result.catch((thrown) => {
       // A flushed request that was given up without effect has no reply at all (rule R30). Any other reason
       // is reported.
       const isGivenUp = request.consuming ? isCancellation(thrown) : !(thrown instanceof NineError);
@@ -215,14 +230,14 @@ export class Session {
     }).finally(() => this.settle(request));
   }
 
-  /** The request has had its reply, or will never have one. */
+  /** Frees the tag of a request that has had its reply, or will never have one. */
   settle(request: Request): void {
     if (this.#waiting.get(request.tag) === request) this.#waiting.delete(request.tag);
     request.done();
     this.outlet.kick();
   }
 
-  /** Whether a request is under way that changes something: harmless ones may wait for ever. */
+  /** Whether a request with effects is in progress. Harmless ones do not count, as they may never end. */
   get isBusy(): boolean {
     return [...this.#waiting.values()].some(({ name }) => !HARMLESS.has(name));
   }
@@ -251,6 +266,7 @@ export class Session {
     }
   }
 
+  /** Encodes a reply into the outgoing buffer. If that fails, no part of it stays there. */
   send<K extends RName>(name: K, tag: number, body: Body<K>): void {
     const out = this.outlet.out;
     const start = out.length;
@@ -268,6 +284,7 @@ export class Session {
     }
   }
 
+  /** Logs a request's error, and replies with it in the form of the session's dialect. */
   fail(request: Request, thrown: unknown): void {
     const errno = errnoOf(thrown);
     // The client has gone or clunked the fid, so the interruption is expected and not logged.
@@ -278,9 +295,9 @@ export class Session {
         reply,
         user: request.user,
         request: request.name,
-        path: cut(request.path),
+        path: truncate(request.path),
         errno,
-        reason: cut(reasonOf(thrown)),
+        reason: truncate(reasonOf(thrown)),
         thrown,
       });
     }
@@ -305,7 +322,7 @@ export class Session {
     return fid;
   }
 
-  /** Binds a number to a node, unless the session that the request was of has ended meanwhile. */
+  /** Creates a fid for a node. Throws EINTR if the session has ended since the request began. */
   bind(number: number, node: unknown, root: unknown, user: User, request: Request): Fid {
     if (request.dropped) {
       throw new NineError("EINTR", `The session ended while its ${request.name} was under way`);
@@ -319,18 +336,18 @@ export class Session {
     return fid;
   }
 
-  /** A fid number goes on as a fid of another node, unless somebody took, opened or clunked it meanwhile. */
+  /** Points a fid to another node. Throws EBADF if it was opened, clunked or reused meanwhile. */
   rebind(number: number, fid: Fid, node: unknown, request: Request): Fid {
     this.checkIdle(number, fid, request);
     const others = [...fid.pending].filter((pending) => pending !== request);
-    // The fid that goes counts until the others are done with it.
+    // The old fid counts against the limit until its other requests have ended.
     if (others.length > 0) this.engine.countFid(fid.user, this.fids.size);
     const next = new Fid(node, fid.root, fid.user, fid.account);
     this.server.hold?.(node);
     this.fids.set(number, next);
     if (others.length === 0) this.server.drop?.(fid.node);
     else {
-      // One of them may be opening what the fid was.
+      // One of those requests may still be opening the old node.
       const ended = others.map((pending) => new Promise<void>((done) => pending.onDone(done)));
       this.#close(Promise.all(ended).then(() => this.engine.close(fid, request)));
     }
@@ -352,7 +369,7 @@ export class Session {
     }
   }
 
-  /** Counts the bytes of an attribute that a fid is about to stand for; ENOBUFS where the session holds too many. */
+  /** Counts the bytes of an extended attribute against the session's limit, or throws ENOBUFS. */
   holdAttribute(bytes: number): void {
     const held = this.attributeBytes + bytes;
     if (held > ATTRIBUTE_BYTES_MAX) {
@@ -364,7 +381,7 @@ export class Session {
     this.attributeBytes = held;
   }
 
-  /** Takes a fid out of the table and closes what it stood for, once the requests on it have ended. */
+  /** Removes a fid from the table, and closes its file once the requests on it have ended. */
   release(number: number, fid: Fid, request: Request): MaybePromise<void> {
     // Another request, such as a Tclunk that overtook a Tremove, was faster.
     if (this.fids.get(number) !== fid) return;
@@ -385,11 +402,11 @@ export class Session {
   }
 
   /** Keeps the fid's handle open until the request has ended. */
-  during<T>(fid: Fid, request: Request, later: MaybePromise<T>): MaybePromise<T> {
-    if (!(later instanceof Promise)) return later;
+  during<T>(fid: Fid, request: Request, result: MaybePromise<T>): MaybePromise<T> {
+    if (!(result instanceof Promise)) return result;
     fid.pending.add(request);
     request.onDone(() => fid.pending.delete(request));
-    return later;
+    return result;
   }
 
   /** Aborts everything and frees every fid, with its locks and handles; no reply goes out any more. */
@@ -407,8 +424,8 @@ export class Session {
       request.dropped = true;
       request.on(fid);
       try {
-        const later = this.release(number, fid, request);
-        if (later instanceof Promise) this.#close(later, (thrown) => this.fail(request, thrown));
+        const result = this.release(number, fid, request);
+        if (result instanceof Promise) this.#close(result, (thrown) => this.fail(request, thrown));
       } catch (thrown) {
         this.fail(request, thrown);
       }
@@ -421,8 +438,8 @@ export class Session {
     this.fids.clear();
   }
 
-  #close(later: Promise<void>, failed = (thrown: unknown) => this.engine.reportQuiet(thrown)): void {
-    const closing = later.catch(failed).finally(() => this.#closing.delete(closing));
+  #close(result: Promise<void>, failed = (thrown: unknown) => this.engine.reportQuiet(thrown)): void {
+    const closing = result.catch(failed).finally(() => this.#closing.delete(closing));
     this.#closing.add(closing);
   }
 
@@ -432,6 +449,6 @@ export class Session {
   }
 }
 
-function cut<T extends string | undefined>(text: T): T | string {
+function truncate<T extends string | undefined>(text: T): T | string {
   return text === undefined || text.length <= ERROR_CHARS_MAX ? text : `${text.slice(0, ERROR_CHARS_MAX)}…`;
 }

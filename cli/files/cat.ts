@@ -1,3 +1,4 @@
+/** `lux9 cat`: prints files of the tree. Like most commands, it is an ordinary 9P client of the node. */
 import type { Command } from "../command_line/command.ts";
 import { pieces, type Tree } from "../../9p/client_only.ts";
 import { NineError } from "../../os/mod.ts";
@@ -15,6 +16,7 @@ import { hidingWarning } from "../text/hidden_output.ts";
 const loadAgreed = (): Promise<typeof import("../agreed/ask.ts")> =>
   import(import.meta.resolve("../agreed/ask.ts"));
 
+/** Declares the command's arguments, flags and help. */
 export function define(command: Command): void {
   withConnectOptions(command)
     .argument("<path...>", "the files to print")
@@ -28,23 +30,25 @@ Examples:
     .action(cat);
 }
 
+/** Prints each file in turn. Like cat(1), it continues after an error, and fails at the end. */
 async function cat(given: string[], options: ConnectOptions & { final?: boolean }): Promise<void> {
   const { paths, connectOptions } = await locate(given, options, { prefersHere: true });
   const agreed = options.final ? await loadAgreed() : undefined;
   for (const path of paths) agreed?.belowAgreed(cleanPath(path), "--final");
   await using tree = await connectToNode(connectOptions);
-  let failed = 0;
+  let failures = 0;
   for (const path of paths) {
     try {
       await (options.final ? printFinal : printVersion)(tree, path);
     } catch (thrown) {
-      failed++;
+      failures++;
       warn(await failureOn(path, thrown));
     }
   }
-  if (failed > 0) throw new Exit("failed", "");
+  if (failures > 0) throw new Exit("failed", "");
 }
 
+/** Prints a file of `/agreed` as the voters confirm it, since this node's copy may be behind. */
 async function printFinal(tree: Tree, path: string): Promise<void> {
   const { ask, belowAgreed } = await loadAgreed();
   const { data } = await ask(tree, { kind: "read", path: belowAgreed(cleanPath(path), "--final") });
@@ -60,18 +64,18 @@ async function printVersion(tree: Tree, path: string): Promise<void> {
   }
 }
 
-/** The whole file to the standard output. */
+/** Copies a whole file to the standard output, and then prints any notes and warnings about it. */
 export async function printFile(tree: Tree, path: string): Promise<void> {
   await using file = await tree.open(path);
   if (file.isDirectory) throw new NineError("EISDIR", "It is a directory: list it with lux9 ls");
   const isOther = await checkOutput(file);
   const attr = await file.getattr();
   const { size } = attr;
-  let left = isOther || size === 0 ? Infinity : size;
+  let bytesLeft = isOther || size === 0 ? Infinity : size;
   for await (const piece of pieces(file, { size })) {
-    printBytes(piece.subarray(0, left));
-    left -= piece.byteLength;
-    if (left <= 0) break;
+    printBytes(piece.subarray(0, bytesLeft));
+    bytesLeft -= piece.byteLength;
+    if (bytesLeft <= 0) break;
   }
   await printNotes(tree, path, attr);
   // Below /n, the question would cost a round trip to the other node for each folder of the path.

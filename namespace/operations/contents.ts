@@ -27,6 +27,7 @@ export function contentOperations(
   events: Events,
   reports: ChangeReports,
 ): Pick<FileServer<Node, Handle>, "read" | "lend" | "write" | "list" | "readlink" | "locks" | "fsync"> {
+  /** Passes a checked write to the mounted server, and tells watchers and caches about it. */
   function write(
     node: Node,
     file: Backing,
@@ -41,6 +42,7 @@ export function contentOperations(
     return events.isCached ? afterwards(written, () => reports.invalidate(node, undefined, call)) : written;
   }
 
+  /** Lists a directory, and maps the server's qids to ones that are unique in the whole tree. */
   function list(
     dir: Backing,
     handle: Handle,
@@ -55,15 +57,15 @@ export function contentOperations(
     return then(
       mount.server.list(inner, innerHandle(handle), cookie, max, withAttr, call),
       (entries) =>
-        entries.map(({ name, qid: foreign, cookie, mode, attr }) => {
-          const qid = mount.source.qid(foreign);
+        entries.map(({ name, qid: serverQid, cookie, mode, attr }) => {
+          const qid = mount.source.qid(serverQid);
           return { name, qid, cookie, mode, attr: attr && { ...attr, qid } };
         }),
     );
   }
 
   return {
-    // A new deny holds at once, also for files that are open.
+    // Rules are checked on every read, so that a new `deny` also applies to files that are already open.
     read: (node, handle, offset, into, call) => {
       guard.checkRules(node, "read", call);
       const file = tree.file(node, handle);
@@ -71,12 +73,12 @@ export function contentOperations(
       if (!mount.server.read) throw new NineError("EOPNOTSUPP", "The file server cannot read files");
       const wait = gate.borrows?.wait({ kind: "read", file, handle }, call);
       if (!wait) return mount.server.read(inner, innerHandle(handle), offset, into, call);
-      // `into` dies when this function returns.
+      // A borrow delays the read. `into` is valid only until this function returns, so use another buffer.
       const { length } = into;
       return wait(() => {
-        const own = new Uint8Array(length);
-        const read = mount.server.read!(inner, innerHandle(handle), offset, own, call);
-        return typeof read === "number" ? own.subarray(0, read) : read;
+        const buffer = new Uint8Array(length);
+        const read = mount.server.read!(inner, innerHandle(handle), offset, buffer, call);
+        return typeof read === "number" ? buffer.subarray(0, read) : read;
       });
     },
 

@@ -9,7 +9,13 @@ const VERSION_CHANGES = 65_536;
 /** Below this size, copying is cheaper than lending. */
 const LENT_BYTES_MIN = 32 * 1024;
 
-/** A regular file's contents: the settled version, overlaid with later writes that are read from the log. */
+/**
+ * A regular file's contents: its last stored version, overlaid with later writes that are read from the log.
+ * To *settle* a file is to store those writes as a new version.
+ *
+ * For example, after a write of bytes 10 to 19, a read of bytes 0 to 29 takes the middle ten from the log,
+ * and the others from the version's chunks. So a write never has to wait for chunking and hashing.
+ */
 export class Contents {
   readonly ino: number;
   #changes: Span[] = [];
@@ -42,6 +48,7 @@ export class Contents {
     return Math.min(this.size, this.#changes.reduce((sum, { start, end }) => sum + end - (start ?? end), 0));
   }
 
+  /** Overlays a logged write of the bytes from `start` up to `end`. `lost` says why they are unreadable. */
   write({ number, segment, position }: Logged, start: number, end: number, lost?: string): void {
     this.#changes.push({ number, start, end, segment, position, lost });
     this.#bytesSince += end - start;
@@ -49,12 +56,14 @@ export class Contents {
     this.#extents.write(start, end, { segment, position, lost });
   }
 
+  /** Overlays a logged change of the file's size. */
   cut({ number, segment, position }: Logged, size: number): void {
     this.#changes.push({ number, start: undefined, end: size, segment, position });
     this.#changesSince++;
     this.#extents.cut(size);
   }
 
+  /** Overlays a logged change of either kind. */
   add(span: Span): void {
     if (span.start === undefined) this.cut(span, span.end);
     else this.write(span, span.start, span.end, span.lost);

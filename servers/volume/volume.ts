@@ -34,6 +34,7 @@ import { awaitVersion, readThin } from "./thin_contents.ts";
 
 export type { VolumeOptions } from "./tree/tree.ts";
 
+/** The state of one open file. */
 export interface Handle {
   readonly append: boolean;
   readonly writes: boolean;
@@ -60,38 +61,45 @@ export type VolumeServer = Required<
   >
 >;
 
-/** Serves a volume. Reads do not update the atime. */
+/**
+ * Serves a volume as a `FileServer`.
+ *
+ * Every change is validated, appended to the log, and only then made in memory, so a failed append changes
+ * nothing. The reply does not wait for the Worker that applies the log to the index, unless that is too far
+ * behind. Reads do not update the atime.
+ */
 export function volume(
   store: VolumeStore,
   options: VolumeOptions = {},
 ): VolumeServer {
   const tree = new VolumeTree(store, options);
 
-  function make(dir: Dentry, name: string, what: Creation, call: RequestContext): Dentry {
+  /** Creates a file of any type. If its contents are already known, the same operation stores them. */
+  function make(dir: Dentry, name: string, creation: Creation, call: RequestContext): Dentry {
     tree.checkFree(dir, name);
     tree.open.checkJournal(dir, name);
-    const type = what.mode & S.IFMT;
+    const type = creation.mode & S.IFMT;
     const inherits = (dir.inode.mode & S.ISGID) !== 0;
     const setgid = inherits && type === S.IFDIR ? S.ISGID : 0;
-    const gid = inherits ? dir.inode.gid : what.gid ?? primaryGroup(call.user);
-    const { uid, flags = 0 } = what;
-    const rdev = DEVICES.has(type) ? what.rdev ?? 0 : 0;
-    const target = type === S.IFLNK ? checkedTarget(what.target) : "";
+    const gid = inherits ? dir.inode.gid : creation.gid ?? primaryGroup(call.user);
+    const { uid, flags = 0 } = creation;
+    const rdev = DEVICES.has(type) ? creation.rdev ?? 0 : 0;
+    const target = type === S.IFLNK ? checkedTarget(creation.target) : "";
     // A symlink has no permissions of its own.
-    const mode = type === S.IFLNK ? S.IFLNK | 0o777 : what.mode | setgid;
+    const mode = type === S.IFLNK ? S.IFLNK | 0o777 : creation.mode | setgid;
     const by = call.user.name;
     const now = tree.now();
     const ino = store.nextIno();
     const eid = store.nextEid();
     const parent = dir.inode.ino;
     const fields = { ino, parent, eid, name, mode, uid, gid, flags, rdev, target };
-    const whole = what.whole?.bytes.length && store.takesWholeFiles && !store.cache?.isFull
-      ? what.whole
+    const whole = creation.whole?.bytes.length && store.takesWholeFiles && !store.cache?.isFull
+      ? creation.whole
       : undefined;
     checkTime(dir, whole?.atime);
     checkTime(dir, whole?.mtime);
-    const atime = within(whole?.atime) ?? now;
-    const mtime = within(whole?.mtime) ?? now;
+    const atime = clampTime(whole?.atime) ?? now;
+    const mtime = clampTime(whole?.mtime) ?? now;
     const logged = whole
       ? tree.log("file", by, now, { ...fields, atime, mtime, bytes: whole.bytes })
       : tree.log("create", by, now, fields);
@@ -159,13 +167,13 @@ export function volume(
       tree.open.beforeReading(dentry)?.then(() => attrOf(dentry.inode)) ?? attrOf(dentry.inode),
     setattr(dentry, change, _handle, call) {
       const { contents, size } = dentry.inode;
-      const cut = change.size !== undefined && change.size > 0 && change.size !== size
+      const newSize = change.size !== undefined && change.size > 0 && change.size !== size
         ? change.size
         : undefined;
       // In one turn with the change: after any wait, an eviction may have taken the fetched bytes.
       const act = (): MaybePromise<void> => {
         const waits = store.behind() ??
-          (contents && cut !== undefined && fetchAround(store, contents, [cut, cut], call));
+          (contents && newSize !== undefined && fetchAround(store, contents, [newSize, newSize], call));
         return waits ? waits.then(act) : setattr(tree, dentry, change, call);
       };
       return act();
@@ -194,29 +202,29 @@ export function volume(
           tree.open.checkJournal(dentry.parent, dentry.name);
           tree.open.checkRollback(dentry);
         }
-        if (truncates) cut(tree, dentry, 0, {}, call);
+        if (truncates) truncate(tree, dentry, 0, {}, call);
         if (truncates && handle.writes) handle.reserved = options.usage?.reserve(inode, size);
         if (truncates && !handle.writes) tree.settle(dentry, call.user.name);
         tree.open.opened(dentry, handle);
         return handle;
       });
     },
-    create: (dir, name, what, flags, call) =>
+    create: (dir, name, creation, flags, call) =>
       whenReady((): Created<Dentry, Handle> => {
-        const node = make(dir, name, what, call);
+        const node = make(dir, name, creation, call);
         const handle = handleOf(flags, true);
         tree.open.opened(node, handle);
         return { node, handle };
       }),
-    make(dir, name, what, call) {
-      const type = what.mode & S.IFMT;
+    make(dir, name, creation, call) {
+      const type = creation.mode & S.IFMT;
       if (!UNOPENED.has(type)) {
         throw new NineError(
           "EINVAL",
           `${dir.pathTo(name)} cannot be made with the type 0o${type.toString(8)}`,
         );
       }
-      return whenReady(() => make(dir, name, what, call));
+      return whenReady(() => make(dir, name, creation, call));
     },
     close(dentry, handle, call) {
       tree.open.closed(dentry, handle);
@@ -229,10 +237,10 @@ export function volume(
     read(dentry, _handle, offset, into, call) {
       const paused = tree.open.beforeReading(dentry);
       if (paused === undefined) return read(store, dentry, offset, into, call);
-      const own = new Uint8Array(into.byteLength);
+      const buffer = new Uint8Array(into.byteLength);
       return paused.then(() => {
-        const got = read(store, dentry, offset, own, call);
-        return typeof got === "number" ? own.subarray(0, got) : got;
+        const result = read(store, dentry, offset, buffer, call);
+        return typeof result === "number" ? buffer.subarray(0, result) : result;
       });
     },
     lend: (dentry, _handle, offset, length) =>
@@ -249,11 +257,11 @@ export function volume(
       const writer = { call, hasFetched: false };
       const waits = readyToWrite(store, contents, [at, at + data.byteLength], writer);
       if (waits === undefined) return writeThrough(dentry, handle, offset, data, call);
-      const own = data.slice();
+      const buffer = data.slice();
       const again = (): MaybePromise<number> => {
         const at = handle.append ? contents.size : offset;
-        const waits = readyToWrite(store, contents, [at, at + own.byteLength], writer);
-        return waits === undefined ? writeThrough(dentry, handle, offset, own, call) : waits.then(again);
+        const waits = readyToWrite(store, contents, [at, at + buffer.byteLength], writer);
+        return waits === undefined ? writeThrough(dentry, handle, offset, buffer, call) : waits.then(again);
       };
       return waits.then(again);
     },
@@ -294,8 +302,8 @@ export function volume(
       }
       const behind = store.behind();
       if (behind === undefined) return setxattr(tree, dentry, name, value, flags, call);
-      const own = value && value.slice();
-      return behind.then(() => whenReady(() => setxattr(tree, dentry, name, own, flags, call)));
+      const buffer = value && value.slice();
+      return behind.then(() => whenReady(() => setxattr(tree, dentry, name, buffer, flags, call)));
     },
   };
 }
@@ -305,6 +313,7 @@ function handleOf(flags: number, changed: boolean): Handle {
   return { append: (flags & O.APPEND) !== 0, writes: canWrite(flags), syncs, changed };
 }
 
+/** Reads at once if the bytes are stored here, and otherwise waits for a thin folder or a fetch. */
 function read(
   store: VolumeStore,
   dentry: Dentry,
@@ -314,10 +323,10 @@ function read(
 ): number | Promise<Uint8Array> {
   const contents = dentry.inode.contents!;
   if (store.thin?.isOn && contents.isInThinFolder) {
-    const own = new Uint8Array(into.byteLength);
+    const buffer = new Uint8Array(into.byteLength);
     return awaitVersion(store, contents).then(async () => {
-      const got = await read(store, dentry, offset, own, call);
-      return typeof got === "number" ? own.subarray(0, got) : got;
+      const result = await read(store, dentry, offset, buffer, call);
+      return typeof result === "number" ? buffer.subarray(0, result) : result;
     });
   }
   if (store.thin?.isOn && contents.changes === 0) {
@@ -376,7 +385,7 @@ function remove(tree: VolumeTree, dentry: Dentry, call: RequestContext): void {
   const now = tree.now();
   const held = inode.holds > 0;
   const logged = tree.log("unlink", by, now, { ino: inode.ino, parent: parent.inode.ino, name, held });
-  end(tree, dentry, logged, by, now);
+  recordUnlink(tree, dentry, logged, by, now);
 }
 
 function rename(
@@ -389,13 +398,13 @@ function rename(
 ): void {
   checkNamed(dentry, "renamed");
   if (isWithin(dir, dentry)) throw new NineError("EINVAL", `${dentry.path} cannot move below itself`);
-  const onto = tree.child(dir, name);
-  checkGuard(dentry, name, onto);
-  if (onto && noReplace) throw new NineError("EEXIST", `${dir.pathTo(name)} already exists`);
+  const replaced = tree.child(dir, name);
+  checkGuard(dentry, name, replaced);
+  if (replaced && noReplace) throw new NineError("EEXIST", `${dir.pathTo(name)} already exists`);
   // rename(2): two names of one file stay as they are.
-  if (onto?.inode === dentry.inode) return;
+  if (replaced?.inode === dentry.inode) return;
   if (dir.removed) throw new NineError("ENOENT", `The directory ${dir.path} was removed`);
-  if (onto) checkReplaceable(dentry, onto);
+  if (replaced) checkReplaceable(dentry, replaced);
   const by = call.user.name;
   const now = tree.now();
   const eid = tree.store.nextEid();
@@ -406,9 +415,9 @@ function rename(
     toParent: dir.inode.ino,
     toName: name,
     eid,
-    held: (onto?.inode.holds ?? 0) > 0,
+    held: (replaced?.inode.holds ?? 0) > 0,
   });
-  if (onto) end(tree, onto, logged, by, now);
+  if (replaced) recordUnlink(tree, replaced, logged, by, now);
   tree.leaving(dentry, logged, by, now);
   tree.places.move(dentry, dir, name, eid);
   tree.entered(dentry, logged, by, now);
@@ -429,7 +438,7 @@ function link(tree: VolumeTree, dentry: Dentry, dir: Dentry, name: string, { use
 }
 
 /** Records the removal of a name. With its last name the file is deleted, unless a client holds it. */
-function end(tree: VolumeTree, dentry: Dentry, logged: Logged, by: string, now: Timestamp): void {
+function recordUnlink(tree: VolumeTree, dentry: Dentry, logged: Logged, by: string, now: Timestamp): void {
   tree.leaving(dentry, logged, by, now);
   dentry.inode.ctime = now;
   dentry.removed = true;
@@ -438,20 +447,22 @@ function end(tree: VolumeTree, dentry: Dentry, logged: Logged, by: string, now: 
   tree.places.detach(dentry);
 }
 
-function checkNamed(dentry: Dentry, what: string): void {
-  if (dentry.isRoot) throw new NineError("EBUSY", `The root cannot be ${what}`);
+function checkNamed(dentry: Dentry, verb: string): void {
+  if (dentry.isRoot) throw new NineError("EBUSY", `The root cannot be ${verb}`);
   if (dentry.removed) throw new NineError("ENOENT", `${dentry.path} was removed already`);
 }
 
 /** The checks of rename(2) on an existing target. */
-function checkReplaceable(from: Dentry, onto: Dentry): void {
-  const isDirectory = onto.inode.isDirectory;
-  if (isDirectory && !from.inode.isDirectory) throw new NineError("EISDIR", `${onto.path} is a directory`);
-  if (!isDirectory && from.inode.isDirectory) {
-    throw new NineError("ENOTDIR", `${onto.path} is not a directory`);
+function checkReplaceable(from: Dentry, replaced: Dentry): void {
+  const isDirectory = replaced.inode.isDirectory;
+  if (isDirectory && !from.inode.isDirectory) {
+    throw new NineError("EISDIR", `${replaced.path} is a directory`);
   }
-  if (isDirectory && onto.inode.size > 0) {
-    throw new NineError("ENOTEMPTY", `${onto.path} has ${onto.inode.size} entries`);
+  if (!isDirectory && from.inode.isDirectory) {
+    throw new NineError("ENOTDIR", `${replaced.path} is not a directory`);
+  }
+  if (isDirectory && replaced.inode.size > 0) {
+    throw new NineError("ENOTEMPTY", `${replaced.path} has ${replaced.inode.size} entries`);
   }
 }
 
@@ -468,7 +479,7 @@ function setattr(tree: VolumeTree, dentry: Dentry, change: Change, call: Request
   checkTime(dentry, change.atime);
   checkTime(dentry, change.mtime);
   if (change.size !== undefined && change.size !== inode.size) {
-    cut(tree, dentry, change.size, change, call);
+    truncate(tree, dentry, change.size, change, call);
     // Writes are settled when their handle closes, but a truncation by path has no such handle.
     tree.settle(dentry, call.user.name);
     return;
@@ -493,7 +504,13 @@ function checkTime(dentry: Dentry, time: Change["mtime"]): void {
 }
 
 /** Truncates or extends the file, and applies the rest of `change`. */
-function cut(tree: VolumeTree, dentry: Dentry, size: number, change: Change, call: RequestContext): void {
+function truncate(
+  tree: VolumeTree,
+  dentry: Dentry,
+  size: number,
+  change: Change,
+  call: RequestContext,
+): void {
   tree.open.beforeWriting(dentry, call.user.name);
   dropCapability(tree, dentry, call);
   const now = tree.now();
@@ -514,7 +531,7 @@ function setAttributes(
 ) {
   const { inode } = dentry;
   const now = tree.now();
-  const at = (time: Change["atime"], before: typeof now) => time === "now" ? now : within(time) ?? before;
+  const at = (time: Change["atime"], before: typeof now) => time === "now" ? now : clampTime(time) ?? before;
   const chowned = change.uid !== undefined || change.gid !== undefined;
   if (chowned && inode.contents) dropCapability(tree, dentry, call);
   // chown(2) clears the setuid and setgid bits.
@@ -535,10 +552,11 @@ function setAttributes(
 }
 
 /** Clamps a time to the range that can be stored, as Linux does. */
-function within(time: Timestamp | undefined): Timestamp | undefined {
+function clampTime(time: Timestamp | undefined): Timestamp | undefined {
   return time && { sec: Math.min(Math.max(time.sec, -SEC_MAX), SEC_MAX), nsec: time.nsec };
 }
 
+/** Logs a write and makes it visible to readers. It becomes part of a version when the file is settled. */
 function write(
   tree: VolumeTree,
   dentry: Dentry,

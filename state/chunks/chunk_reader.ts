@@ -25,13 +25,19 @@ export interface ChunkReaderOptions {
   readonly external?: { read(id: Uint8Array, location: ChunkLocation, into: Uint8Array): void };
 }
 
-/** A list, with the places of those of its chunks that were looked up so far. */
+/** A list, with the locations of those of its chunks that were looked up so far. */
 export interface KnownList {
   readonly list: List;
   readonly places: (ChunkLocation | undefined)[];
 }
 
-/** Reads contents. Any isolate may have one; every call is synchronous. */
+/**
+ * Reads stored contents from pack files, and verifies their chunks.
+ *
+ * A small content is one chunk. A larger one is a tree, whose inner chunks are *lists* of the ids and lengths
+ * of their children. The index maps each id to its location in a pack. Any isolate may have a reader, and
+ * every call is synchronous.
+ */
 export class ChunkReader {
   readonly packs: Packs;
   readonly checked: VerifiedChunks;
@@ -44,7 +50,7 @@ export class ChunkReader {
   readonly #lists = new Map<string, KnownList>();
   #listsBytes = 0;
   #scratch = new Uint8Array(0);
-  /** Incremented whenever cached places may be stale. */
+  /** Incremented whenever cached locations may be stale. */
   generation = 0;
 
   constructor(
@@ -59,7 +65,7 @@ export class ChunkReader {
     this.#idOf = chunkIds(key);
   }
 
-  /** Opens a content for repeated reads, which cache the places of its chunks. */
+  /** Opens a content for repeated reads, which cache the locations of its chunks. */
   open(descriptor: Descriptor): Content {
     return new Content(this, descriptor);
   }
@@ -284,13 +290,14 @@ interface Run {
   readonly unchecked: { id: Uint8Array; place: ChunkLocation; at: number }[];
 }
 
+/** One content, opened for reading. It caches its chunks' locations to spare lookups in the index. */
 export class Content {
   readonly descriptor: Descriptor;
   readonly #reader: ChunkReader;
   /**
-   * The place of a one-chunk content, or the top list of a longer one. Valid for `#generation` of the reader.
+   * The location of a one-chunk content, or the top list of a longer one. Valid for `#generation` of the reader.
    */
-  #place: ChunkLocation | undefined;
+  #location: ChunkLocation | undefined;
   #list: KnownList | undefined;
   #generation = -1;
   #run: Run | undefined;
@@ -337,7 +344,7 @@ export class Content {
     if (id === undefined || this.#generation !== this.#reader.generation) return undefined;
     const spans: number[] = [];
     const isKnown = depth === 0
-      ? this.#place !== undefined && this.#span(this.#place, size, offset, count, spans)
+      ? this.#location !== undefined && this.#span(this.#location, size, offset, count, spans)
       : this.#listSpans(this.#list, depth, offset, count, spans);
     return isKnown ? spans : undefined;
   }
@@ -432,11 +439,11 @@ export class Content {
     const { size } = this.descriptor;
     this.#run = undefined;
     if (this.#generation !== reader.generation) {
-      this.#place = this.#list = undefined;
+      this.#location = this.#list = undefined;
       this.#generation = reader.generation;
     }
     if (depth === 0) {
-      this.#piece(id, this.#place ??= reader.place(id), size, offset, into, 0, into.length);
+      this.#piece(id, this.#location ??= reader.place(id), size, offset, into, 0, into.length);
     } else {
       this.#readList(this.#list ??= reader.list(id, size), depth, offset, into, 0, into.length);
     }

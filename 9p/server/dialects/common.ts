@@ -1,4 +1,9 @@
-/** The requests that all dialects share. */
+/**
+ * Handlers for the requests that all three dialects of 9P share, and helpers for opening files.
+ *
+ * A typical handler looks up the request's fid, calls the `FileServer`, and replies. Handlers use `then`
+ * instead of `await`, so that a server that answers at once costs no promise.
+ */
 import { is9pfuse, isPlan9Kernel } from "../../error_text.ts";
 import { O, type Qid, Qt } from "../../qid.ts";
 import { Errno, NineError } from "../../../os/mod.ts";
@@ -28,16 +33,16 @@ import { attempt } from "../../../lib/async/maybe_promise.ts";
 import { noteWalked } from "./changed_files.ts";
 import { readAfterLate } from "../late_read.ts";
 
-/** The most of a listing that one reply carries, bytes: making millions of entries at once would hold up everybody. */
+/** Limits one reply of a listing, since building millions of entries would delay all clients. */
 export const LISTED_BYTES_MAX = 256 * 1024;
 
 /** A read of a stream may block for long, so it must not hold megabytes. */
 const STREAM_BYTES_MAX = 64 * 1024;
-/** After a read that brought at least that much, more is likely to be ready. */
+/** The higher limit after a read that reached `STREAM_BYTES_MAX`, when more data is likely to be ready. */
 const FLOWING_BYTES_MAX = 256 * 1024;
 /**
- * Reads of so many bytes may be lent: shorter ones are copied faster than they are lent, and longer ones do not leave at
- * once.
+ * Reads within these sizes may be lent, that is, sent from the server's memory without a copy. Shorter ones
+ * are faster to copy, and the kernel does not take longer ones in one write.
  */
 const LENT_BYTES_MIN = 32 * 1024;
 const LENT_BYTES_MAX = 256 * 1024;
@@ -160,22 +165,24 @@ export const common: Handlers<
           return;
         }
       }
+      // The server reads straight into the reply, whose count is filled in afterwards.
       out.u32(0);
       const into = out.reserve(room);
       if (room >= LENT_BYTES_MIN) request.forwarding = new Forwarding(into);
-      const now = readFile(session, fid, offset, into, request);
-      if (typeof now === "number") {
-        out.patch32(start + 7, now);
-        out.commit(now);
-        outlet.roomUsed(now);
-        turn.copied(now);
-        fid.lastReadBytes = now;
-        request.moved(now);
+      const result = readFile(session, fid, offset, into, request);
+      if (typeof result === "number") {
+        out.patch32(start + 7, result);
+        out.commit(result);
+        outlet.roomUsed(result);
+        turn.copied(result);
+        fid.lastReadBytes = result;
+        request.moved(result);
         return out.end(start);
       }
+      // The server has to wait, and other replies need the buffer meanwhile.
       out.cancel(start);
       const held = outlet.holdRoom();
-      const read = now.finally(() => session.engine.budget.give(held));
+      const read = result.finally(() => session.engine.budget.give(held));
       const replied = read.then((data) => replyLater(session, fid, data, request));
       return session.during(fid, request, request.forwarding?.until(replied) ?? replied);
     } catch (thrown) {
@@ -194,8 +201,8 @@ export const common: Handlers<
     }
     request.moved(data.byteLength);
     if (fid.use.kind === "xattr-write") return writeXattr(fid.use, offset, data, request);
-    const later = writeFile(session, fid, offset, data, request);
-    const answered = then(later, (count) => {
+    const writing = writeFile(session, fid, offset, data, request);
+    const answered = then(writing, (count) => {
       fid.inode?.wrote(offset + count);
       request.reply("Rwrite", { count });
     });
@@ -221,7 +228,7 @@ export const common: Handlers<
     // The fid is clunked whether the removal works or not (rule R33).
     return then(removed, (failure) => {
       fid.pending.delete(request);
-      // Given up after a flush, it has no reply: to its client, the fid is still there.
+      // A removal that a flush has cancelled gets no reply, so its client still has the fid.
       if (failure && request.flushed && !(failure.thrown instanceof NineError)) throw failure.thrown;
       if (fid.use.kind === "open") fid.use.removeOnClose = false;
       return then(session.release(number, fid, request), () => {
@@ -239,6 +246,7 @@ function dialectFor(version: string): Dialect | undefined {
     DIALECTS.find((dialect) => dialect === base);
 }
 
+/** Handles Twalk: looks up the names in turn, and binds `newfid` only if all of them exist. */
 function walk(
   session: Session,
   { fid: number, newfid, wname }: Message<"Twalk">,
@@ -279,9 +287,9 @@ function walk(
         return stop(thrown);
       }
       if (next instanceof Promise) {
-        return next.then((later) => {
-          wqid.push(server.qid(later));
-          return step(later);
+        return next.then((found) => {
+          wqid.push(server.qid(found));
+          return step(found);
         }, stop);
       }
       wqid.push(server.qid(next));
@@ -292,6 +300,7 @@ function walk(
   return session.during(fid, request, step(fid.node));
 }
 
+/** One step of a walk. `..` never leads above the root that the client attached to. */
 function child(
   session: Session,
   fid: Fid,
@@ -311,7 +320,7 @@ function child(
   return session.server.walk(dir, name, request);
 }
 
-/** The reply to a read that was waited for, with bytes that the file server made. */
+/** Replies to an asynchronous read, whose data is in the file server's own array. */
 function replyLater(session: Session, fid: Fid, data: Uint8Array, request: Request): void {
   if (request.dropped) return;
   const room = session.outlet.room(data.byteLength);
@@ -340,7 +349,7 @@ function isStream(qid: Qid): boolean {
   return qid.version === 0;
 }
 
-/** Reads from the fid's open file; the reply is the caller's. */
+/** Reads from the fid's open file. The caller sends the reply. */
 export function readFile(
   { server }: Session,
   fid: Fid,
@@ -371,7 +380,7 @@ function readLate(
   );
 }
 
-/** Writes to the fid's open file; the reply is the caller's. */
+/** Writes to the fid's open file. The caller sends the reply. */
 export function writeFile(
   session: Session,
   fid: Fid,
@@ -403,16 +412,16 @@ export function writeFile(
       bytes,
     );
   }
-  const now = session.server.write(fid.node, handle, offset, data, request);
-  return now instanceof Promise ? writeLater(session, now, bytes) : now;
+  const result = session.server.write(fid.node, handle, offset, data, request);
+  return result instanceof Promise ? writeLater(session, result, bytes) : result;
 }
 
-/** An asynchronous write, whose bytes the server keeps until it ends. */
-function writeLater(session: Session, later: Promise<number>, bytes: number): Promise<number> {
+/** Counts an asynchronous write against the memory limit, since the server keeps its bytes until it ends. */
+function writeLater(session: Session, writing: Promise<number>, bytes: number): Promise<number> {
   const { engine } = session;
   session.writingBytes += bytes;
   engine.writingBytes += bytes;
-  return later.finally(() => {
+  return writing.finally(() => {
     session.writingBytes -= bytes;
     engine.writingBytes -= bytes;
   });
@@ -433,7 +442,7 @@ function writeXattr(use: XattrWrite, offset: number, data: Uint8Array, request: 
   request.reply("Rwrite", { count: data.byteLength });
 }
 
-/** A file that is open, before a fid stands for it. */
+/** An open file that is not yet bound to a fid. */
 export interface Opened {
   readonly node: unknown;
   readonly handle: unknown;
@@ -442,7 +451,7 @@ export interface Opened {
   readonly exclusive: OpenUse["exclusive"];
 }
 
-/** The file that was just made, which nobody else has open. */
+/** Wraps a file that was just created, and claims it if it is for exclusive use. */
 export function openedAsMade(
   session: Session,
   { node, handle }: { node: unknown; handle: unknown },
@@ -458,7 +467,7 @@ export function openedAsMade(
   }
 }
 
-/** The fid of a directory becomes the file that was opened in it. */
+/** Points a directory's fid to the file that was opened in it, as 9P's create requires. */
 export function becomeFile(
   session: Session,
   number: number,
@@ -480,7 +489,7 @@ export function becomeFile(
   }
 }
 
-/** Opens the fid's file; the reply is the caller's. */
+/** Opens the fid's file. The caller sends the reply. */
 export function openFid(
   session: Session,
   fid: Fid,
@@ -513,16 +522,17 @@ export function openNode(
   if (qid.type & Qt.SYMLINK) {
     throw new NineError("ELOOP", "A symbolic link cannot be opened: read where it leads");
   }
-  const kept = qid.type & Qt.APPEND ? (flags | O.APPEND) & ~O.TRUNC : flags;
+  const effectiveFlags = qid.type & Qt.APPEND ? (flags | O.APPEND) & ~O.TRUNC : flags;
   const exclusive = engine.claim(qid);
-  const opened = (handle: unknown): Opened => ({ node, handle, flags: kept, exclusive });
+  const opened = (handle: unknown): Opened => ({ node, handle, flags: effectiveFlags, exclusive });
   const failed = (thrown: unknown): never => {
     engine.unclaim(exclusive);
     throw thrown;
   };
-  return attempt(() => server.open?.(node, kept, call), opened, failed);
+  return attempt(() => server.open?.(node, effectiveFlags, call), opened, failed);
 }
 
+/** Undoes an open whose file could not be bound to a fid. */
 export function closeOpened(
   session: Session,
   { node, handle, exclusive }: Opened,
@@ -532,6 +542,7 @@ export function closeOpened(
   return session.server.close?.(node, handle, request);
 }
 
+/** The state that a fid keeps for an open file. */
 export function useOf(session: Session, opened: Opened, removeOnClose: boolean): OpenUse {
   const { node, handle, flags, exclusive } = opened;
   const file = session.server.qid(node).path;

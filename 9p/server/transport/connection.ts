@@ -34,8 +34,8 @@ export interface Duplex {
 const FREE_BYTES = 256 * 1024;
 const IN_BYTES_FIRST = 16 * 1024;
 /**
- * Replies to one read leave in one write, unless they grow beyond this: then the first leave while the rest is made.
- * Less wakes the client for each piece, more does not stay in the processor's cache until the client has copied it
+ * A batch of replies is sent early when it grows beyond this size. Smaller batches wake the client too often,
+ * and larger ones leave the processor's cache before the client has copied them
  * (docs/design/9p.md#batches-of-replies).
  */
 const FLUSH_BYTES = 500 * 1024;
@@ -59,7 +59,14 @@ const SHORT_STALL = 1 / 8;
 /** A client that has waited this many stall times for budget is closed: it may have gone long ago. */
 const WAIT_STALLS = 4;
 
-/** One client: takes frames from the stream to its session, and the replies back, many in one write. */
+/**
+ * One client's connection. It splits the incoming bytes into frames for its `Session`, and sends the replies
+ * in batches, which saves system calls.
+ *
+ * Buffers beyond a small allowance come from a memory budget that all connections share, so that clients
+ * cannot exhaust the node's memory. A client that stops reading its replies, or stalls within a large frame,
+ * is disconnected.
+ */
 export class Connection implements Outlet {
   /** Where replies are written now; its bytes leave at the next flush. */
   out = new Replies();
@@ -73,13 +80,14 @@ export class Connection implements Outlet {
   #reader = new Reader(this.#in);
   /** While `#in` holds a large frame: the buffer for small ones. */
   #small: Uint8Array<ArrayBuffer> | undefined;
-  /** The buffer of the last large frame, with its bytes of the budget: another one is likely to follow. */
+  /** The buffer of the last large frame. It is kept, with its budget, since another is likely to follow. */
   #parked: Uint8Array<ArrayBuffer> | undefined;
+  /** Budget held for the incoming buffer. */
   #inTaken = 0;
   /** Budget held for `out`, the part of that for the last `room`, and budget held for the write in progress. */
   #outTaken = 0;
   #roomTaken = 0;
-  #leavingTaken = 0;
+  #sendingTaken = 0;
   #writing: Promise<void> | undefined;
   #handling = false;
   #kicked = false;
@@ -90,8 +98,8 @@ export class Connection implements Outlet {
   /** Ends the waiting for a part of the budget, or for room at the gate. */
   #giveUpWaiting: (() => void) | undefined;
   readonly #ahead: Ahead;
-  /** When a byte last moved while something was waiting to. */
-  #movedAt = performance.now();
+  /** The time of the last progress in either direction, by which stalls are detected. */
+  #progressAt = performance.now();
   #isAbsent = false;
 
   constructor(readonly engine: Engine, listener: Listener, readonly duplex: Duplex) {
@@ -99,7 +107,7 @@ export class Connection implements Outlet {
     this.#ahead = new Ahead(duplex);
     duplex.absence?.subscribe((isAbsent) => {
       this.#isAbsent = isAbsent;
-      if (!isAbsent) this.#movedAt = performance.now();
+      if (!isAbsent) this.#progressAt = performance.now();
     });
   }
 
@@ -118,14 +126,14 @@ export class Connection implements Outlet {
       this.session.reset();
       await this.session.closed();
       await this.#writing;
-      this.#letGo();
+      this.#freeBuffers();
       this.engine.connections--;
       this.#ended.resolve();
     }
   }
 
-  /** Gives all memory back, now that nothing is received or sent any more. */
-  #letGo(): void {
+  /** Frees all buffers and returns their budget, after the connection has ended. */
+  #freeBuffers(): void {
     for (const bytes of [this.#in, this.#small, this.#parked]) if (bytes) release(bytes);
     this.#small = this.#parked = undefined;
     this.#ahead.letGo();
@@ -141,7 +149,10 @@ export class Connection implements Outlet {
     return this.#writing !== undefined || this.out.length > 0 || this.session.isBusy;
   }
 
-  /** Tells the client that its unanswered requests had no effect. Only for one that takes it, and is ignored and not busy. */
+  /**
+   * Tells the client that its unanswered requests had no effect. Call it only if the session has
+   * `takesFarewell`, `ignoresRequests` is set, and the connection is not busy.
+   */
   sayFarewell(): void {
     this.session.send("Rflush", NOTAG, {});
     this.kick();
@@ -162,6 +173,7 @@ export class Connection implements Outlet {
     } catch { /* The other side was faster. */ }
   }
 
+  /** Reads and handles frames until the stream ends. The unhandled bytes are those in `[start, end)`. */
   async #serve(): Promise<void> {
     let start = 0;
     let end = 0;
@@ -169,7 +181,7 @@ export class Connection implements Outlet {
       if (end === this.#in.byteLength) await this.#growIn(start, end);
       const count = await this.#ahead.read(this.#in.subarray(end));
       if (count === null) return;
-      this.#movedAt = performance.now();
+      this.#progressAt = performance.now();
       end += count;
       start = await this.#handleFrames(start, end);
       if (start === end) {
@@ -186,7 +198,7 @@ export class Connection implements Outlet {
     }
   }
 
-  /** Hands on every whole frame in `[start, end)` and returns where the rest begins. */
+  /** Passes every whole frame in `[start, end)` to the session, and returns where the rest begins. */
   async #handleFrames(start: number, end: number): Promise<number> {
     this.#handling = true;
     try {
@@ -211,7 +223,7 @@ export class Connection implements Outlet {
         if (type !== TREAD && this.out.hasLent) this.#flush();
         this.session.receive(type, tag, this.#reader.window(start + HEADER_BYTES, start + size));
         start += size;
-        const isDue = count % FLUSH_REQUESTS === 0 && performance.now() - this.#movedAt > FLUSH_MS;
+        const isDue = count % FLUSH_REQUESTS === 0 && performance.now() - this.#progressAt > FLUSH_MS;
         if (isDue || this.out.size > this.engine.share(FLUSH_BYTES)) {
           // The writer is behind: taking more requests would only pile up replies.
           if (this.#writing) {
@@ -252,7 +264,7 @@ export class Connection implements Outlet {
     this.#giveUpWaiting = undefined;
     this.#isPaused = false;
     this.#handling = true;
-    if (!this.#writing) this.#movedAt = performance.now();
+    if (!this.#writing) this.#progressAt = performance.now();
   }
 
   deliver(isLast: boolean): Promise<void> | undefined {
@@ -304,7 +316,7 @@ export class Connection implements Outlet {
 
   #flush(): void {
     if (this.#writing || this.out.length === 0 || this.#closed) return;
-    this.#movedAt = performance.now();
+    this.#progressAt = performance.now();
     if (this.#sendNow()) return;
     this.#writing = this.#drain();
   }
@@ -334,14 +346,14 @@ export class Connection implements Outlet {
         return;
       }
       const full = this.out;
-      this.#leavingTaken = this.#outTaken;
+      this.#sendingTaken = this.#outTaken;
       this.#outTaken = 0;
       this.out = this.#spare;
       try {
         for (let bytes of full.hasPages ? full.parts() : [full.written()]) {
           while (bytes.byteLength > 0) {
             const count = await this.duplex.write(bytes);
-            this.#movedAt = performance.now();
+            this.#progressAt = performance.now();
             bytes = bytes.subarray(count);
           }
         }
@@ -350,14 +362,16 @@ export class Connection implements Outlet {
         this.close();
       } finally {
         full.clear(this.engine.share(KEEP_BYTES));
-        this.engine.budget.give(this.#leavingTaken);
-        this.#leavingTaken = 0;
+        this.engine.budget.give(this.#sendingTaken);
+        this.#sendingTaken = 0;
         this.#spare = full;
       }
     }
   }
 
-  /** Makes room for a frame of `size` bytes, or for more small ones; waits for budget where that is much. */
+  /**
+   * Grows the incoming buffer for a frame of `size` bytes, or for more small ones. It may wait for budget.
+   */
   async #growIn(start: number, end: number, size?: number): Promise<void> {
     const free = this.engine.share(FREE_BYTES);
     const wanted = Math.max(size ?? Math.min(this.#in.byteLength * 2, free), end - start + 1);
@@ -375,10 +389,10 @@ export class Connection implements Outlet {
     }
     const extra = Math.max(0, wanted - free) - this.#inTaken;
     if (extra > 0) {
-      if (!await this.#take(extra)) return this.close();
+      if (!await this.#takeBudget(extra)) return this.close();
       this.#inTaken += extra;
     }
-    this.#movedAt = performance.now();
+    this.#progressAt = performance.now();
     const before = this.#in;
     this.#useIn(ioBuffer(wanted), kept);
     if (wanted > free && !this.#small) this.#small = before;
@@ -386,7 +400,7 @@ export class Connection implements Outlet {
   }
 
   /** Waits for `wanted` bytes of the budget; false where the client goes or is closed meanwhile. */
-  #take(wanted: number): Promise<boolean> {
+  #takeBudget(wanted: number): Promise<boolean> {
     const { engine: { budget, stallMs } } = this;
     if (budget.take(wanted)) return Promise.resolve(true);
     const { promise, resolve, reject } = Promise.withResolvers<boolean>();
@@ -438,14 +452,14 @@ export class Connection implements Outlet {
     budget.give(taken);
   };
 
-  /** An idle client gives its buffers back; one that never reads its replies or never ends a frame is closed. */
+  /** Runs periodically. It shrinks an idle client's buffers, and disconnects a stalled client. */
   #watch(): void {
     const { stallMs, budget } = this.engine;
     const giveUp = this.#giveUpWaiting;
     // Only long waiters are watched for disconnection, as watching a thousand at once is costly.
     if (giveUp) this.#ahead.watch(this.engine.share(FREE_BYTES) >>> 1).then((isGone) => isGone && giveUp());
-    const restedMs = performance.now() - this.#movedAt;
-    if (restedMs > stallMs / 4 && !this.isBusy) {
+    const idleMs = performance.now() - this.#progressAt;
+    if (idleMs > stallMs / 4 && !this.isBusy) {
       this.out.clear(IDLE_BYTES);
       this.#spare.clear(IDLE_BYTES);
       if (this.#parked) this.#unpark();
@@ -453,17 +467,17 @@ export class Connection implements Outlet {
     // A frame that the gate keeps waiting is not its client's fault, but it cannot keep memory that is short.
     const receives = this.#inTaken > 0 && !this.#parked && (!this.#isPaused || budget.isShort);
     if (!this.#writing && !receives) return;
-    const isInTheWay = budget.isShort && (receives || this.#leavingTaken > 0);
+    const holdsScarceBudget = budget.isShort && (receives || this.#sendingTaken > 0);
     // A resumable stream has its own limit for the time without a network.
-    if (this.#isAbsent && !isInTheWay) return;
-    const limitMs = isInTheWay ? stallMs * SHORT_STALL : stallMs;
-    if (restedMs < limitMs) return;
+    if (this.#isAbsent && !holdsScarceBudget) return;
+    const limitMs = holdsScarceBudget ? stallMs * SHORT_STALL : stallMs;
+    if (idleMs < limitMs) return;
     const what = this.#writing ? "did not read its replies" : "did not complete its frame";
-    const why = isInTheWay ? " while memory for requests was short" : "";
+    const why = holdsScarceBudget ? " while memory for requests was short" : "";
     this.engine.reportQuiet(
       new NineError(
         "ETIMEDOUT",
-        `A client ${what} for ${Math.round(restedMs)} ms${why} and was disconnected`,
+        `A client ${what} for ${Math.round(idleMs)} ms${why} and was disconnected`,
       ),
     );
     this.close();
