@@ -1,3 +1,4 @@
+/** `lux9 put`: copies files of this machine, or the standard input, into the tree. */
 import type { Command } from "../command_line/command.ts";
 import { reasonOf, resolvePath } from "../../os/mod.ts";
 import { remoteSide } from "../../9p/client/copy/mod.ts";
@@ -26,6 +27,7 @@ import { cleanPath, isDirectory } from "../tree_paths.ts";
 import { locate } from "../paths/locate.ts";
 import { previewWrite } from "../copy/preview.ts";
 
+/** Declares the command's arguments, flags and help. */
 export function define(command: Command): void {
   withTransferFlags(withConnectOptions(command))
     .usage("[options] <file...> <target>")
@@ -49,6 +51,10 @@ Examples:
     .action(put);
 }
 
+/**
+ * Copies each source to the last of `paths`. A single file for `/agreed` is sent as one change, so that the
+ * voters decide on it as a whole. Everything else goes through `transfer`.
+ */
 async function put(
   paths: string[],
   options: ConnectOptions & TransferOptions & AgreedOptions,
@@ -59,9 +65,9 @@ async function put(
     throw new Exit("usage", "The standard input has no name, so - must be the only source");
   }
   const { clobber, verbose } = options;
-  const isTree = options.recursive || options.archive || false;
-  const waits = options.final || options.ifVersion !== undefined || options.fence !== undefined;
-  if (waits && (isTree || options.preserve)) {
+  const isRecursive = options.recursive || options.archive || false;
+  const waitsForVoters = options.final || options.ifVersion !== undefined || options.fence !== undefined;
+  if (waitsForVoters && (isRecursive || options.preserve)) {
     throw new Exit("usage", "--final, --if-version and --fence are for single files, without -r and -p");
   }
   const { paths: [path], connectOptions } = await locate([operands.target], options, { changes: true });
@@ -70,39 +76,50 @@ async function put(
   if (isInput && Deno.stdin.isTerminal()) progress.end();
   using machine = machineSide();
   const target = { side: remoteSide(tree), path: cleanPath(path) };
-  const isOneChange = waits || !isTree && !options.preserve && await isAgreed(tree, target.path);
-  if (isOneChange && clobber === false) {
+  const isAgreedChange = waitsForVoters ||
+    !isRecursive && !options.preserve && await isAgreed(tree, target.path);
+  if (isAgreedChange && clobber === false) {
     throw new Exit("usage", "In /agreed, write --if-version 0 instead of -n: all nodes then decide alike");
   }
   if (isInput && options.dryRun) return await previewWrite(target, clobber);
-  await using remarks = isOneChange || options.dryRun ? undefined : await nodeRemarks(tree, target.path);
+  await using remarks = isAgreedChange || options.dryRun ? undefined : await nodeRemarks(tree, target.path);
   // The remarks include the reason.
   if (remarks) tree.client.amendError = undefined;
-  if (isInput && isOneChange) return await putAgreed(tree, "-", target.path, options);
+  if (isInput && isAgreedChange) return await putAgreed(tree, "-", target.path, options);
   if (isInput) {
     return await putInput(tree, { side: await inputSide(machine), path: INPUT_PATH }, target, {
       clobber,
       verbose,
     });
   }
-  const isInto = () => isDirectory(tree, target.path);
+  const isTargetDirectory = () => isDirectory(tree, target.path);
   const nameOf = (file: string) => resolvePath(file).split("/").at(-1)!;
   await eachSource(operands, {
-    isDirectory: isInto,
+    isDirectory: isTargetDirectory,
     nameOf,
     async copy(file, onCarried) {
-      if (isOneChange && !options.dryRun) {
-        return await putAgreed(tree, file, (await into(target, nameOf(file), isInto)).path, options);
+      if (isAgreedChange && !options.dryRun) {
+        return await putAgreed(
+          tree,
+          file,
+          (await into(target, nameOf(file), isTargetDirectory)).path,
+          options,
+        );
       }
-      const source = await onPath(file, () => machineSource(machine, resolvePath(file), isTree));
-      const to = await into(target, nameOf(file), isInto);
-      const how = { ...options, tree, onCarried, ends: { tree, machine } };
-      await (remarks ? transfer(source, to, how) : transferWithReason(tree, ["target"], source, to, how));
+      const source = await onPath(file, () => machineSource(machine, resolvePath(file), isRecursive));
+      const to = await into(target, nameOf(file), isTargetDirectory);
+      const settings = { ...options, tree, onCarried, ends: { tree, machine } };
+      await (remarks
+        ? transfer(source, to, settings)
+        : transferWithReason(tree, ["target"], source, to, settings));
     },
   });
 }
 
-/** This is how control files are written, and only the node's log has the reason why one refuses. */
+/**
+ * Copies the standard input, and prints the node's reason if that fails. Control files are written this way,
+ * and only the node's log says why one has refused a command.
+ */
 async function putInput(
   tree: Tree,
   input: CopyLocation,

@@ -33,7 +33,7 @@ export interface ApplierOptions {
   /** Called for damage that was found and could not be repaired. */
   readonly onDamage: (reason: string) => void;
   /** Expands a restore into ordinary operations, and applies them. */
-  readonly restore: (operation: Restore, place: Logged) => void;
+  readonly restore: (operation: Restore, logged: Logged) => void;
 }
 
 /**
@@ -43,19 +43,22 @@ export interface ApplierOptions {
 export class Applier {
   constructor(readonly options: ApplierOptions) {}
 
-  /** `lost`: why the bytes of a new file cannot be read. */
-  apply(operation: Operation, place: Logged, lost?: string): void {
+  /**
+   * Applies one operation. A write is only noted here, and stored when its file is settled. `lost` says why
+   * the bytes of a new file cannot be read.
+   */
+  apply(operation: Operation, logged: Logged, lost?: string): void {
     const { index, unsettled, documents } = this.options;
     if (operation.kind === "create" || operation.kind === "file" || operation.kind === "link") {
-      this.#freeName(operation, place);
+      this.#freeName(operation, logged);
     }
     documents.apply(operation);
     switch (operation.kind) {
       case "create":
-        return this.#create(operation, place);
+        return this.#create(operation, logged);
       case "file":
-        this.#create(operation, place);
-        unsettled.note(operation, place, lost);
+        this.#create(operation, logged);
+        unsettled.note(operation, logged, lost);
         return this.settle(operation.ino);
       case "link": {
         const { ino, parent, eid, name } = operation;
@@ -64,18 +67,18 @@ export class Applier {
         row.ctime = operation.time;
         if (row.nlink === 0) index.removeOrphan(ino);
         index.addEdge(parent, { eid, name, ino });
-        return this.#entered(parent, row, operation, place);
+        return this.#nameAdded(parent, row, operation, logged);
       }
       case "unlink":
-        return this.#unlink(operation.parent, operation.name, operation, place);
+        return this.#unlink(operation.parent, operation.name, operation, logged);
       case "rename":
-        return this.#rename(operation, place);
+        return this.#rename(operation, logged);
       case "attributes":
-        unsettled.note(operation, place);
+        unsettled.note(operation, logged);
         return this.#attributes(operation);
       case "write":
       case "chunks":
-        return unsettled.note(operation, place);
+        return unsettled.note(operation, logged);
       case "settle":
         return this.settle(operation.ino);
       case "forget":
@@ -93,7 +96,7 @@ export class Applier {
       case "unsnapshot":
         return index.removeSnapshot(operation.name);
       case "restore":
-        return this.options.restore(operation, place);
+        return this.options.restore(operation, logged);
       case "receive":
         return;
     }
@@ -126,8 +129,8 @@ export class Applier {
     } catch (thrown) {
       // After an SQLite error, the transaction may already be rolled back.
       if (!(thrown instanceof NineError)) throw thrown;
-      const isBase = errnoOf(thrown) === Errno.EIO || errnoOf(thrown) === Errno.EFBIG;
-      if (!isBase && !this.options.mayStayInLog(thrown)) throw thrown;
+      const isBaseUnusable = errnoOf(thrown) === Errno.EIO || errnoOf(thrown) === Errno.EFBIG;
+      if (!isBaseUnusable && !this.options.mayStayInLog(thrown)) throw thrown;
       unsettled.leave(ino, change);
       if (change.failure === reasonOf(thrown)) return;
       change.failure = reasonOf(thrown);
@@ -144,7 +147,7 @@ export class Applier {
       // Keep a later ctime, from a link or an attribute change after the write. But a ctime that is over a
       // month later was set before the write, by a clock that was ahead.
       const isAhead = row.ctime.sec > change.time.sec + MONTH_SEC;
-      row.ctime = isAhead ? change.time : later(row.ctime, change.time);
+      row.ctime = isAhead ? change.time : laterOf(row.ctime, change.time);
     }
     this.options.documents.version(ino);
     this.#renewJournal(row);
@@ -176,7 +179,7 @@ export class Applier {
    * Frees a name that is unexpectedly taken, because the operation that removed it was lost to damage in the
    * log. The old file is kept under another name.
    */
-  #freeName({ parent, name, by, time }: Create | CreateFile | Link, place: Logged): void {
+  #freeName({ parent, name, by, time }: Create | CreateFile | Link, logged: Logged): void {
     const { index, onDamage } = this.options;
     const before = index.edge(parent, name);
     if (before === undefined) return;
@@ -187,8 +190,8 @@ export class Applier {
         JSON.stringify(toName)
       }`,
     );
-    const words = { parent, name, toParent: parent, toName, eid: index.nextEid(), held: false };
-    this.apply({ kind: "rename", ino, ...words, by, time }, place);
+    const fields = { parent, name, toParent: parent, toName, eid: index.nextEid(), held: false };
+    this.apply({ kind: "rename", ino, ...fields, by, time }, logged);
   }
 
   #create(operation: Create | CreateFile, { number }: Logged): void {
@@ -202,10 +205,10 @@ export class Applier {
     }
     index.addNode(row, documents.idOf(ino));
     index.addEdge(parent, { eid, name, ino });
-    this.#entered(parent, row, operation, { number });
+    this.#nameAdded(parent, row, operation, { number });
   }
 
-  #unlink(parent: number, name: string, operation: Unlink | Rename, place: Logged): void {
+  #unlink(parent: number, name: string, operation: Unlink | Rename, logged: Logged): void {
     const { index, unsettled } = this.options;
     const edge = index.edge(parent, name);
     if (edge === undefined) return;
@@ -213,24 +216,24 @@ export class Applier {
     const row = index.change(edge.ino);
     if (row === undefined) return;
     row.ctime = operation.time;
-    this.#left(parent, row, operation, place);
+    this.#nameRemoved(parent, row, operation, logged);
     if (row.nlink > 0) return;
     if (operation.held) return index.addOrphan(edge.ino);
     unsettled.take(edge.ino);
     index.removeNode(edge.ino);
   }
 
-  #rename(operation: Rename, place: Logged): void {
+  #rename(operation: Rename, logged: Logged): void {
     const { index } = this.options;
     const { ino, parent, name, toParent, toName, eid, time } = operation;
     const edge = index.edge(parent, name);
     const row = index.change(ino);
     if (edge === undefined || edge.ino !== ino || row === undefined) return;
-    this.#unlink(toParent, toName, operation, place);
+    this.#unlink(toParent, toName, operation, logged);
     index.removeEdge(parent, edge);
-    this.#left(parent, row, operation, place);
+    this.#nameRemoved(parent, row, operation, logged);
     index.addEdge(toParent, { eid, name: toName, ino });
-    this.#entered(toParent, row, operation, place);
+    this.#nameAdded(toParent, row, operation, logged);
     row.ctime = time;
   }
 
@@ -239,17 +242,24 @@ export class Applier {
     if (row !== undefined) Object.assign(row, { mode, uid, gid, flags, atime, mtime, ctime: time });
   }
 
-  #entered(parent: number, row: NodeRow, by: Operation, { number }: Pick<Logged, "number">): void {
+  #nameAdded(parent: number, row: NodeRow, by: Operation, { number }: Pick<Logged, "number">): void {
     row.nlink++;
-    this.#touch(parent, 1, row, by, number);
+    this.#updateDirectory(parent, 1, row, by, number);
   }
 
-  #left(parent: number, row: NodeRow, by: Operation, { number }: Logged): void {
+  #nameRemoved(parent: number, row: NodeRow, by: Operation, { number }: Logged): void {
     row.nlink--;
-    this.#touch(parent, -1, row, by, number);
+    this.#updateDirectory(parent, -1, row, by, number);
   }
 
-  #touch(parent: number, names: number, row: NodeRow, { by, time }: Operation, number: number): void {
+  /** Updates a directory's counts and times after it has gained or lost a name of the file `row`. */
+  #updateDirectory(
+    parent: number,
+    names: number,
+    row: NodeRow,
+    { by, time }: Operation,
+    number: number,
+  ): void {
     const dir = this.options.index.change(parent);
     if (dir === undefined) return;
     dir.size += names;
@@ -260,7 +270,7 @@ export class Applier {
   }
 }
 
-/** The name cannot collide with another of its kind, because it contains the inode number. */
+/** The name for a displaced file, such as `notes.txt.lost-42`. The inode number makes it unique. */
 function asideName(name: string, ino: number): string {
   const mark = `.lost-${ino}`;
   let kept = name;
@@ -268,6 +278,6 @@ function asideName(name: string, ino: number): string {
   return kept + mark;
 }
 
-function later(a: Timestamp, b: Timestamp): Timestamp {
+function laterOf(a: Timestamp, b: Timestamp): Timestamp {
   return a.sec > b.sec || a.sec === b.sec && a.nsec > b.nsec ? a : b;
 }

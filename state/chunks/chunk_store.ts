@@ -15,7 +15,10 @@ export interface ChunkSink {
   put(bytes: Uint8Array, offset?: number): Uint8Array;
 }
 
-/** Writes chunks to packs, and stores equal chunks once. Only one isolate may write. */
+/**
+ * Writes chunks to pack files. A chunk's id is a keyed hash of its bytes, so files and versions that have
+ * equal chunks share them. Only one isolate may write.
+ */
 export class ChunkStore implements ChunkSink {
   readonly packs: PackWriter;
   readonly index: ChunkIndex;
@@ -45,7 +48,7 @@ export class ChunkStore implements ChunkSink {
   /** Whether the chunk with these bytes is stored and undamaged. */
   has(id: Uint8Array, bytes: Uint8Array): boolean {
     const known = this.index.find(id);
-    return known !== undefined && this.#holds(known, bytes);
+    return known !== undefined && this.#isIntact(known, bytes);
   }
 
   /** Adds a chunk that was just written to the index. */
@@ -60,7 +63,7 @@ export class ChunkStore implements ChunkSink {
     return { pack, offset, length: bytes.length, keyId: 0, sum: chunkSum(id, bytes) };
   }
 
-  /** Stores a content of any size as a stream. */
+  /** Begins a content of any size: call `write` on the result for each piece, and then `finish`. */
   content(): ContentBuilder {
     return new ContentBuilder(this);
   }
@@ -76,7 +79,8 @@ export class ChunkStore implements ChunkSink {
     return builder.finish();
   }
 
-  #holds(location: ChunkLocation, bytes: Uint8Array): boolean {
+  /** Whether the pack really has these bytes at this location, so that a new version can rely on them. */
+  #isIntact(location: ChunkLocation, bytes: Uint8Array): boolean {
     if (location.length !== bytes.length || location.keyId !== 0) return false;
     // A new version must not rely on a thin folder's file, which may be removed next, as by `mv` into a mount.
     if (isExternal(location)) return false;
@@ -122,7 +126,7 @@ export class ContentBuilder {
     this.#cutter.zeros(count);
   }
 
-  /** To be called once. */
+  /** Stores the remaining bytes, and returns the descriptor by which the content is read. Call it once. */
   finish(): Descriptor {
     this.#cutter.finish();
     return this.#lists.finish();

@@ -20,7 +20,7 @@ export interface LogOptions {
   readonly salt?: () => number;
 }
 
-/** The place of an appended record. */
+/** Where an appended record is, so that its payload can be read back. */
 export interface LogLocation {
   readonly number: number;
   readonly segment: number;
@@ -398,7 +398,8 @@ export class Log {
       throw thrown;
     }
     const before = this.#current;
-    // Even if its records are durable: the truncation of its padding must be, before a later record is.
+    // Sync the previous segment even if its records are durable: the truncation of its padding must reach the
+    // disk before any later record counts as durable.
     if (before !== undefined) this.#unsyncedSegments.push(before);
     this.#nextSegment = index + 1;
     this.#isFolderDirty = true;

@@ -43,7 +43,8 @@ interface Meeting {
 /**
  * One anti-entropy session with a peer, the same on both sides: messages in, messages out. Each side sends
  * its version vector and then the records that the other lacks. It fetches a record's chunks before applying
- * it.
+ * it. For example, with the vectors {a: 5, b: 2} and {a: 3, b: 4}, the first side sends the records 4 and 5
+ * of the author a, and receives 3 and 4 of b.
  *
  * Messages must arrive whole and in order. A lost or repeated message makes the session transfer less, but
  * never anything wrong, so it may be cut at any time. Acknowledged records are durable, and the next session
@@ -59,7 +60,7 @@ export class Session {
   readonly #urgent: Exclude<Message, Stranger>[] = [];
   readonly #gossip: StatementGossip;
   readonly #forks: Forks;
-  #own: Vector | undefined;
+  #ownVector: Vector | undefined;
   #meeting: Meeting | undefined;
   #pending: PendingRecords | undefined;
   #repairs: RepairBatches | undefined;
@@ -138,7 +139,7 @@ export class Session {
   }
 
   #next(): Uint8Array | undefined {
-    if (!this.#own && !this.#ending) {
+    if (!this.#ownVector && !this.#ending) {
       try {
         this.#hello();
       } catch (thrown) {
@@ -160,7 +161,7 @@ export class Session {
 
   #hello(): void {
     const { volume, format, author, key, name } = this.#store.self;
-    this.#own = vectorOf(this.#store.authors());
+    this.#ownVector = vectorOf(this.#store.authors());
     const statements = this.#gossip.digest();
     this.#urgent.unshift({
       kind: "hello",
@@ -171,7 +172,7 @@ export class Session {
       key,
       name,
       statements,
-      vector: this.#own,
+      vector: this.#ownVector,
     });
   }
 
@@ -246,8 +247,8 @@ export class Session {
 
   #meet(peer: Hello): void {
     // The hello and the records must reflect the same state, even if the peer spoke first.
-    if (!this.#own) this.#hello();
-    const own = this.#own as Vector;
+    if (!this.#ownVector) this.#hello();
+    const own = this.#ownVector as Vector;
     const ownNumbers = numbersOf(own);
     const peerNumbers = numbersOf(peer.vector);
     this.#counters.toSend = countMissing(own, peer.vector);

@@ -1,6 +1,7 @@
 import { NineError } from "../../os/mod.ts";
 import type { Log } from "../log/mod.ts";
 
+/** How long a batch stays open for more operations, by default. */
 const GATHER_MS = 50;
 /** While peers wait for changes, a batch ends after this long without a new operation. */
 const QUIET_MS = 3;
@@ -25,7 +26,10 @@ export interface GroupCommitOptions {
   onError(error: NineError): void;
 }
 
-/** Group commit: collects logged operations into batches, which are synced and applied together. */
+/**
+ * Collects logged operations into batches, which are synced and applied together. A sync and a transaction
+ * cost far more than an append, so sharing them makes small writes fast.
+ */
 export class GroupCommit {
   readonly #options: GroupCommitOptions;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -33,24 +37,24 @@ export class GroupCommit {
   /** Set while peers are waiting for changes. */
   isHurried = false;
   #beganMs = 0;
-  #lastMs = 0;
+  #lastAppendMs = 0;
   #flushedMs = 0;
   /** The last operation of the previous batch. */
   #lastBatchEnd: number;
   /** The start of the current burst. */
-  #burstMs: number | undefined;
+  #burstBeganMs: number | undefined;
 
   constructor(options: GroupCommitOptions) {
     this.#options = options;
     this.#lastBatchEnd = options.log.last;
   }
 
-  /** Call after appending an operation. */
+  /** Opens a batch unless one is open. Call it after appending an operation. */
   begin(): void {
-    if (this.isHurried) this.#lastMs = performance.now();
+    if (this.isHurried) this.#lastAppendMs = performance.now();
     if (this.#timer !== undefined) return;
     const gatherMs = this.#options.gatherMs ?? GATHER_MS;
-    this.#beganMs = this.#lastMs;
+    this.#beganMs = this.#lastAppendMs;
     this.#timer = this.isHurried
       ? setTimeout(() => this.#whenQuiet(), Math.min(QUIET_MS, gatherMs))
       : setTimeout(() => this.#endBatch(), gatherMs);
@@ -61,7 +65,7 @@ export class GroupCommit {
     const nowMs = performance.now();
     const dueMs = Math.min(
       this.#beganMs + (this.#options.gatherMs ?? GATHER_MS),
-      Math.max(this.#lastMs + QUIET_MS, this.#flushedMs + HURRIED_MS),
+      Math.max(this.#lastAppendMs + QUIET_MS, this.#flushedMs + HURRIED_MS),
     );
     if (nowMs >= dueMs) void this.flush();
     else this.#timer = setTimeout(() => this.#whenQuiet(), dueMs - nowMs);
@@ -76,22 +80,24 @@ export class GroupCommit {
     const nowMs = performance.now();
     const isBurst = !this.isHurried && log.last - this.#lastBatchEnd >= BURST_OPERATIONS;
     this.#lastBatchEnd = log.last;
-    this.#burstMs = isBurst ? this.#burstMs ?? nowMs : undefined;
-    void this.#sync(!isBurst || nowMs - this.#burstMs! > BURST_MS_MAX);
+    this.#burstBeganMs = isBurst ? this.#burstBeganMs ?? nowMs : undefined;
+    void this.#sync(!isBurst || nowMs - this.#burstBeganMs! > BURST_MS_MAX);
   }
 
+  /** Ends the batch now: syncs the log, and has its operations applied. */
   flush(): Promise<void> {
     return this.#sync(true);
   }
 
-  async #sync(applies: boolean): Promise<void> {
+  /** Syncs the log, and schedules another batch if work remains. A failure is reported and retried. */
+  async #sync(shouldApply: boolean): Promise<void> {
     const { log, onSynced, onError } = this.#options;
     clearTimeout(this.#timer);
     if (this.isHurried) this.#flushedMs = performance.now();
     let nextMs = this.isHurried ? HURRIED_MS : this.#options.gatherMs ?? GATHER_MS;
     try {
       await log.sync();
-      if (applies) onSynced(log.synced);
+      if (shouldApply) onSynced(log.synced);
     } catch (thrown) {
       // `close` syncs too and reports its own failure. A failure after `abandon` does not matter.
       if (this.#isClosed) return;
@@ -100,9 +106,9 @@ export class GroupCommit {
     }
     if (this.#isClosed) return;
     // Operations that were appended during the sync have no timer yet.
-    const isLeft = log.synced < log.last || !applies;
+    const hasWorkLeft = log.synced < log.last || !shouldApply;
     clearTimeout(this.#timer);
-    this.#timer = isLeft ? setTimeout(() => this.#endBatch(), nextMs) : undefined;
+    this.#timer = hasWorkLeft ? setTimeout(() => this.#endBatch(), nextMs) : undefined;
   }
 
   close(): void {

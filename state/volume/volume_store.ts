@@ -43,7 +43,10 @@ const DAY_SEC = 24 * 3600;
 
 /**
  * The main isolate's side of a volume. It appends to the log, and reads the index, the log and the packs, all
- * synchronously. The Worker applies the log in the background.
+ * synchronously.
+ *
+ * Start at `append`. `GroupCommit` then syncs the log, and the `VolumeWriter` in the volume's Worker applies
+ * it. Chunking, hashing and transactions happen there, because they would delay every client here.
  */
 export class VolumeStore {
   readonly events = new VolumeEvents();
@@ -198,8 +201,8 @@ export class VolumeStore {
     if (!state.isRunning) void this.#shrinker.dropAll();
     this.#incoming = new IncomingChanges({ ...parts, mergeRefusal: () => options.mergeRefusal?.() });
     const { index } = this;
-    this.#nextIno = even(Number(index.lastIno()));
-    this.#nextEid = even(Number(index.lastEid()));
+    this.#nextIno = roundUpToEven(Number(index.lastIno()));
+    this.#nextEid = roundUpToEven(Number(index.lastEid()));
     this.#packs = new UsedPacks(folder);
     this.cache = new ContentCache({
       state,
@@ -288,6 +291,7 @@ export class VolumeStore {
     return this.#nextEid += 2;
   }
 
+  /** Logs an operation. It survives a crash of the process at once, and a power loss after the next sync. */
   append(operation: Operation): Logged {
     if (this.state.options.rights?.isReader && operation.kind !== "receive") {
       throw new NineError("EROFS", "This copy is for reading: its member may not change the volume");
@@ -367,7 +371,7 @@ export class VolumeStore {
     return this.#onDemand.fromFolders({ descriptor: content, size, start, end, withLists: false });
   }
 
-  /** The bytes of chunks, from here or from elsewhere, without keeping them. */
+  /** Reads chunks from this replica or from elsewhere, without storing those that it fetches. */
   pass(ids: readonly Uint8Array[], signal: AbortSignal): ReturnType<OnDemand["pass"]> {
     return this.#onDemand.pass(ids, signal);
   }
@@ -619,6 +623,6 @@ export class VolumeStore {
 }
 
 /** Rounds up to an even number. The main isolate assigns even numbers, and the Worker odd ones. */
-function even(last: number): number {
+function roundUpToEven(last: number): number {
   return last + last % 2;
 }

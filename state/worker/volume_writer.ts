@@ -34,12 +34,15 @@ import { ExternalReader, ExternalRows } from "../external/mod.ts";
 import { ThinJobRunner } from "../thin/mod.ts";
 
 /**
- * Applies logged operations to the database, and moves their contents into packs. It is the only writer of
- * both. It blocks, so it runs in a Worker. Its parts `copy`, `garbage` and `evictor` write through its
- * transactions.
+ * Applies logged operations to a volume's database, and moves their contents into packs. It blocks, so it
+ * runs in a Worker.
+ *
+ * Start at `apply`, which commits one batch; `recover` replays the log after a crash. This is the only writer
+ * of the database and the packs, so replication (`copy`), garbage collection (`garbage`) and eviction
+ * (`evictor`) all write through its transactions.
  */
 export class VolumeWriter implements Disposable {
-  readonly #surroundings: ClockAndRandom;
+  readonly #clockAndRandom: ClockAndRandom;
   readonly #db: DatabaseSync;
   readonly #index: IndexWriter;
   readonly #log: LogReader;
@@ -84,7 +87,7 @@ export class VolumeWriter implements Disposable {
     this.#options = options;
     this.#rights = options.rights;
     this.#guard = guard;
-    this.#surroundings = surroundings;
+    this.#clockAndRandom = surroundings;
     this.#db = openDatabase(`${folder}/${DATABASE}`);
     using undone = new DisposableStack();
     // If the Worker exited with the database open, SQLite would checkpoint without the guard.
@@ -156,7 +159,7 @@ export class VolumeWriter implements Disposable {
       settleAll: () => this.#settleAll(),
       isBounded: () => this.#options.cacheBytes !== undefined,
       isThin: () => this.thin.isOn,
-      within: (act) => this.#within(act),
+      within: (act) => this.#unloggedTransaction(act),
       write: (act) => this.#transactions.write(act),
       rights: () => this.#rights,
       reconcile: (nodes, version, held) => {
@@ -177,7 +180,7 @@ export class VolumeWriter implements Disposable {
       contents: this.#contents,
       write: (act) => {
         this.#fetched.flushWithoutSync();
-        this.#within(act);
+        this.#unloggedTransaction(act);
         this.#contents.reader.forgetPlaces();
       },
       makeDurable: () => this.makeDurable(),
@@ -231,7 +234,7 @@ export class VolumeWriter implements Disposable {
       index: this.#index,
       documents: this.#incarnation.documents,
       commit: (act) => this.#transaction(() => void act()),
-      within: (act) => this.#within(act),
+      within: (act) => this.#unloggedTransaction(act),
       reconcile: (nodes) => this.#reconcile(nodes, this.applied, () => true),
       makeDurable: () => this.makeDurable(),
     }, isOld);
@@ -315,9 +318,8 @@ export class VolumeWriter implements Disposable {
   }
 
   /**
-   * Applies a batch of operations, up to `last`, in one transaction, and adds any damage in the log to
-   * `damage`. If it throws, nothing is committed, but this VolumeWriter's caches are wrong: replace it with a new
-   * one.
+   * Applies the operations up to `last` in one transaction, and adds any damage in the log to `damage`. If it
+   * throws, nothing is committed, but this writer's caches are wrong: replace it with a new one.
    */
   apply(last: number, damage: string[], together: readonly Together[] = []): void {
     const from = this.applied + 1;
@@ -391,9 +393,9 @@ export class VolumeWriter implements Disposable {
 
   /** Continues as a new author, because peers have records of the current one that this replica lacks. */
   becomeNewAuthor(): void {
-    this.#within(() => {
-      this.#index.setMeta("incarnation", this.#surroundings.randomBytes(8));
-      this.#renew();
+    this.#unloggedTransaction(() => {
+      this.#index.setMeta("incarnation", this.#clockAndRandom.randomBytes(8));
+      this.#reloadDocuments();
     });
     this.makeDurable();
   }
@@ -405,19 +407,19 @@ export class VolumeWriter implements Disposable {
    */
   yieldBranch(author: Author, number: number, version: number, held: ReadonlySet<number>): void {
     this.#fetched.flushWithoutSync();
-    this.#within(() => {
+    this.#unloggedTransaction(() => {
       const { journal, key, author: self } = this.#incarnation.documents;
       this.#incarnation.documents.free();
       const renamed = yieldBranch({ db: this.#db, index: this.#index, journal, key, self }, author, number);
-      this.#index.setMeta("yielded", Math.ceil(this.#surroundings.nowSec()));
-      this.#renew();
+      this.#index.setMeta("yielded", Math.ceil(this.#clockAndRandom.nowSec()));
+      this.#reloadDocuments();
       this.#reconcile(this.#incarnation.documents.rename(renamed), version, (ino) => held.has(ino));
     });
     this.makeDurable();
   }
 
   /** Reloads the documents, after the stored ones were changed behind their cache. */
-  #renew(): void {
+  #reloadDocuments(): void {
     const before = this.author;
     this.#incarnation.documents.free();
     this.#incarnation = this.#newIncarnation();
@@ -436,7 +438,7 @@ export class VolumeWriter implements Disposable {
       journal,
       merge,
       copyDays,
-      nowSec: () => this.#surroundings.nowSec(),
+      nowSec: () => this.#clockAndRandom.nowSec(),
       rights: () => this.#rights,
       // Later operations are applied on a full disk too, so that files can be removed and history freed.
       mayStayInLog: (thrown) => errnoOf(thrown) === Errno.ENOSPC,
@@ -518,7 +520,7 @@ export class VolumeWriter implements Disposable {
     this.#record(() => {
       const batch = act();
       const applied = batch?.applied ?? this.applied;
-      const sec = batch?.sec ?? this.#surroundings.nowSec();
+      const sec = batch?.sec ?? this.#clockAndRandom.nowSec();
       const updates = this.#incarnation.documents.commit(this.#index.seq, sec);
       // It is not known here which files are open, so keep all orphans. The next start deletes them.
       this.#reconcile(this.#incarnation.documents.beyond(updates), applied, () => true);
@@ -527,7 +529,7 @@ export class VolumeWriter implements Disposable {
   }
 
   /** Runs a transaction that applies no operation of the log. */
-  #within(act: () => void): void {
+  #unloggedTransaction(act: () => void): void {
     this.#record(() => {
       act();
       return this.applied;

@@ -64,12 +64,21 @@ export interface StreamOrigin {
   readonly isHeld?: boolean;
 }
 
-/** Two streams in opposite directions within this time were dialled at once. Later, the peer has given up the first. */
-const AT_ONCE_MS = 5000;
+/**
+ * Two streams in opposite directions within this time count as dialled simultaneously. A later second stream
+ * means that the peer has given up the first.
+ */
+const SIMULTANEOUS_MS = 5000;
 /** How many authorities are asked to confirm a state transfer. */
 const CONFIRMERS = 2;
 
-/** Keeps this node's replica of a volume equal to those of the other holders. It carries out a `StreamSchedule`. */
+/**
+ * Keeps this node's replica of a volume equal to those of the other nodes that hold it.
+ *
+ * Replicas tell each other their *heads*, a summary of the records that they have. If those differ, an
+ * exchange sends the missing records. `StreamSchedule` decides when and with whom, without any I/O, so that
+ * it can be simulated. This class carries out its decisions. Start at `meet`, which serves one stream.
+ */
 export class AntiEntropy implements Disposable {
   readonly #options: AntiEntropyOptions;
   readonly #schedule: StreamSchedule;
@@ -177,7 +186,9 @@ export class AntiEntropy implements Disposable {
     this.#runDue();
   }
 
-  /** Sets the other holders that are there. `denied` are the keys of those with which this node may not exchange. */
+  /**
+   * Sets the other holders that are online. `denied` has the keys of those that this node may not sync with.
+   */
   setHolders(holders: readonly PeerIdentity[], denied: readonly string[] = []): void {
     if (this.#isClosed) return;
     this.#holders.set(holders, denied);
@@ -193,7 +204,7 @@ export class AntiEntropy implements Disposable {
     return isAhead;
   }
 
-  /** Why a holder that is there took no stream when it was last dialled. */
+  /** Why an online holder refused a stream when it was last dialled. */
   refusalOf(key: string): Refusal | undefined {
     return this.#holders.dials.refusalOf(key);
   }
@@ -203,7 +214,10 @@ export class AntiEntropy implements Disposable {
     return this.#isClosed;
   }
 
-  /** Serves a stream to a peer until it ends: anti-entropy, or the peer's first copy. Protocol violations go to `onError`. */
+  /**
+   * Serves a stream to a peer until it ends, for anti-entropy or for the peer's first copy. Protocol
+   * violations go to `onError`.
+   */
   async meet(peer: PeerIdentity, stream: Duplex, origin: StreamOrigin = {}): Promise<void> {
     const link = new PeerLink(stream, () => this.#options.bytesPerSecond?.(peer));
     if (this.#isClosed) return link.close();
@@ -234,7 +248,7 @@ export class AntiEntropy implements Disposable {
         if (hello.isPaused) {
           this.#holders.dials.paused(peer.key);
           connection.close();
-        } else if (!hello.isNew) this.#greeted(met, connection, { ...origin, hello, told });
+        } else if (!hello.isNew) this.#onHello(met, connection, { ...origin, hello, told });
       },
       onKnown: (known) => this.#heard(met, { ...known, told: this.#met.keysOf(known.told) }),
       onTree: (tree) => {
@@ -286,7 +300,7 @@ export class AntiEntropy implements Disposable {
   }
 
   /** A peer with a replica has said hello. The connection replaces any earlier one, unless both sides dialled at once. */
-  #greeted(
+  #onHello(
     met: ConnectedPeer,
     connection: PeerConnection,
     { hello, told, isDialled = false, ...origin }: StreamOrigin & { hello: PeerHello; told: string },
@@ -300,10 +314,10 @@ export class AntiEntropy implements Disposable {
       this.survey.choices.note(peer.key, hello.isOnDemand ? "on-demand" : "whole", hello);
     }
     if (!isHeld) {
-      const isAtOnce = connections.some(({ isGone }) => !isGone) && opening?.isDialled === !isDialled &&
-        nowMs < opening.atMs + AT_ONCE_MS;
+      const isSimultaneous = connections.some(({ isGone }) => !isGone) && opening?.isDialled === !isDialled &&
+        nowMs < opening.atMs + SIMULTANEOUS_MS;
       // Both sides keep the stream that the lower key dialled.
-      if (isAtOnce && isDialled !== self.key < peer.key) return connection.close();
+      if (isSimultaneous && isDialled !== self.key < peer.key) return connection.close();
       for (const earlier of connections.splice(0)) earlier.close();
     }
     met.opening = isHeld ? undefined : { isDialled, atMs: nowMs };
@@ -424,7 +438,7 @@ export class AntiEntropy implements Disposable {
     if (this.#schedule.declines(met.peer.key, has, performance.now())) return undefined;
     const turn = this.#began(met);
     return {
-      request: this.#sync(met),
+      request: this.#syncRequest(met),
       ...this.#stalls.limitsFor(met.peer),
       onIdle: () => this.#idled(met),
       onDone: (outcome) => this.#ended(met, outcome, turn),
@@ -466,10 +480,10 @@ export class AntiEntropy implements Disposable {
   }
 
   /**
-   * The command for an ordinary exchange. It settles no open files, or a file that is written continuously would get a
-   * version every second.
+   * Builds the request for an ordinary exchange. It settles no open files, because a file that is written
+   * continuously would then get a version every second.
    */
-  #sync(met: ConnectedPeer): Partial<ExchangeRequest> {
+  #syncRequest(met: ConnectedPeer): Partial<ExchangeRequest> {
     met.isHealing = this.#healing.isWanted;
     const isBrief = !this.#schedule.relaysStatements(met.peer.key, performance.now());
     // A folder keeps its old file until the new one is whole. A mount would show a file that cannot be read offline.
@@ -534,7 +548,7 @@ export class AntiEntropy implements Disposable {
   async #exchange(met: ConnectedPeer, connection: PeerConnection): Promise<void> {
     const turn = this.#began(met);
     const outcome = await leadExchange(connection, {
-      next: () => ({ open: { do: "sync", ...this.#hint(met.peer.key) }, request: this.#sync(met) }),
+      next: () => ({ open: { do: "sync", ...this.#hint(met.peer.key) }, request: this.#syncRequest(met) }),
       limits: this.#stalls.limitsFor(met.peer),
       mayRejoin: this.#isTrusted(met.peer),
       onRejoined: (outcome) => this.#rejoined(met, outcome),

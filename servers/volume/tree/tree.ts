@@ -56,8 +56,11 @@ interface Written {
 }
 
 /**
- * The tree after all local operations: the index, overlaid with the changes that it does not have yet. The
- * dentries of pending changes are pinned in the table until a renewed index has them.
+ * A volume's current tree: the SQLite index, overlaid with the logged changes that it does not have yet.
+ *
+ * The Worker updates the index in the background, but clients must see their changes at once. For example, a
+ * new file is at first only a log record and a dentry. That dentry is pinned in memory until the index is
+ * *renewed*, that is, read at a later commit, and has the file.
  */
 export class VolumeTree {
   readonly places: Dentries;
@@ -110,7 +113,7 @@ export class VolumeTree {
   }
 
   #listen(store: VolumeStore): void {
-    const onRenewed = () => this.#renewed();
+    const onRenewed = () => this.#onRenewed();
     const onSnapshot = () => this.#settleAll();
     const onRestored = (changed?: ReadonlySet<number>) => {
       if (changed === undefined) reload(this);
@@ -170,7 +173,7 @@ export class VolumeTree {
     this.#pending.push({ number, dentry, ...more });
   }
 
-  /** The child of that name, undefined where there is none. */
+  /** Looks up a name, first in memory and then in the index. Undefined if it does not exist. */
   child(dir: Dentry, name: string): Dentry | undefined {
     const { inode } = dir;
     if (!inode.isDirectory) throw new NineError("ENOTDIR", `${dir.path} is not a directory`);
@@ -239,7 +242,7 @@ export class VolumeTree {
     const { number } = this.#append({ kind: "settle", by, time: this.now(), ino: inode.ino });
     inode.contents!.versionAsked();
     this.pend(number, written.dentry, { settles: true });
-    this.#unwritten(inode);
+    this.#untrackWrites(inode);
   }
 
   /** Deletes an orphan after its last holder has gone. */
@@ -254,7 +257,7 @@ export class VolumeTree {
     inode.isForgotten = true;
     this.#stuck.delete(inode);
     this.#usage?.forgotten(inode.ino);
-    this.#unwritten(inode);
+    this.#untrackWrites(inode);
   }
 
   /** Makes the unsettled writes from before this start visible again. */
@@ -279,7 +282,8 @@ export class VolumeTree {
     return dir && this.child(dir, edge.name);
   }
 
-  #unwritten(inode: Inode): void {
+  /** Stops tracking a file's writes, once it is being settled or was deleted. */
+  #untrackWrites(inode: Inode): void {
     const written = this.#written.get(inode);
     if (written === undefined) return;
     this.#written.delete(inode);
@@ -306,7 +310,8 @@ export class VolumeTree {
     return { files: Math.max(files.length, Number(hasFolder)), bytes };
   }
 
-  #renewed(): void {
+  /** Drops the pending changes that the renewed index now has. */
+  #onRenewed(): void {
     const { applied } = this.store.index;
     const pending = this.#pending;
     let at = this.#pendingFrom;
@@ -315,7 +320,7 @@ export class VolumeTree {
     for (let i = at; i < pending.length && pending[i].number <= applied; i++) {
       if (pending[i].settles) settled.set(pending[i].dentry.inode, pending[i]);
     }
-    for (const { dentry, number } of settled.values()) this.#settled(dentry, number);
+    for (const { dentry, number } of settled.values()) this.#onSettled(dentry, number);
     for (; at < pending.length && pending[at].number <= applied; at++) this.#release(pending[at]);
     this.#pendingFrom = at;
     if (at === pending.length || at > 65_536) {
@@ -337,7 +342,7 @@ export class VolumeTree {
    * If settling failed because the previous content is damaged, the writes stay visible and are settled again
    * later.
    */
-  #settled(dentry: Dentry, number: number): void {
+  #onSettled(dentry: Dentry, number: number): void {
     const { contents, ino } = dentry.inode;
     const first = this.store.index.unsettledFrom(ino);
     this.#stuck.delete(dentry.inode);
