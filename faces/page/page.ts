@@ -33,9 +33,9 @@ export function page(): Hono<FaceEnv> {
   });
   for (const name of names.filter((name) => name !== "index.html")) {
     const stored = readFileSync(APP + name);
-    const body = name.endsWith(".ts") ? stripTypeScriptTypes(stored.toString()) : new Uint8Array(stored);
-    const etag = etagOf(body);
-    app.get(pathOf(name), (c) => send(c, { type: TYPES[extname(name)], etag, read: () => body }));
+    // The first view needs few of the files, and should not wait for the others.
+    let file: OfflineFile | undefined;
+    app.get(pathOf(name), (c) => send(c, file ??= prepared(name, new Uint8Array(stored))));
   }
   let offline: Promise<Map<string, OfflineFile>> | undefined;
   for (const route of ["/app/offline.json", "/app/lux9/*", "/app/translators/*"]) {
@@ -49,6 +49,11 @@ export function page(): Hono<FaceEnv> {
     });
   }
   return app;
+}
+
+function prepared(name: string, stored: Uint8Array<ArrayBuffer>): OfflineFile {
+  const body = name.endsWith(".ts") ? stripTypeScriptTypes(new TextDecoder().decode(stored)) : stored;
+  return { type: TYPES[extname(name)], etag: etagOf(body), read: () => body };
 }
 
 function send(c: Context<FaceEnv>, { type, etag, read }: OfflineFile, moreScripts = ""): Response {
