@@ -9,6 +9,7 @@ const bytes = (type = "application/octet-stream") => ({
 });
 const flag = (name: string, description: string) =>
   z.object({ [name]: z.boolean().optional().describe(description) });
+const Follow = flag("follow", "false replaces a symbolic link itself, and not its target. Default: true");
 const ByteCount = z.int().min(0).openapi({ format: "int64" });
 
 const Conditions = z.object({
@@ -62,6 +63,7 @@ const DESCRIBED: readonly RouteConfig[] = [{
   request: {
     params,
     query: flag("parents", "Make missing directories").extend({
+      ...Follow.shape,
       modified: z.iso.datetime({ offset: true }).optional().describe(
         "Its time of modification; by default now",
       ),
@@ -93,6 +95,7 @@ const DESCRIBED: readonly RouteConfig[] = [{
   operationId: "createUpload",
   summary: "Start a resumable upload (tus 1.0)",
   request: {
+    query: Follow,
     headers: Tus.extend({
       "Upload-Length": ByteCount,
       "Upload-Metadata": z.string().openapi({

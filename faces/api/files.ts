@@ -48,7 +48,13 @@ const STAT = createRoute({
   operationId: "stat",
   tags,
   summary: "Describe a file or directory",
-  request: { query: AtPath },
+  request: {
+    query: AtPath.extend({
+      follow: z.enum(["true", "false"]).optional().describe(
+        "false describes a symbolic link itself, and not its target",
+      ),
+    }),
+  },
   responses: INFO,
 });
 
@@ -123,7 +129,10 @@ const CHANGE = createRoute({
 
 /** Names and attributes of files. */
 export function fileRoutes(api: Api): void {
-  api.openapi(STAT, async (c) => c.json(await c.env.caller.files.stat(c.req.valid("query").path), 200));
+  api.openapi(STAT, async (c) => {
+    const { path, follow } = c.req.valid("query");
+    return c.json(await c.env.caller.files.stat(path, { follow: follow !== "false" }), 200);
+  });
   api.openapi(LIST, async (c) => {
     const { path, ...page } = c.req.valid("query");
     return c.json(await c.env.caller.files.list(path, page), 200);

@@ -43,7 +43,7 @@ async function put(c: Context<FaceEnv>, path: string): Promise<Response> {
   if (c.req.header("content-range") !== undefined) {
     throw new NineError("EINVAL", "PUT takes a whole file: /api/v1/uploads takes one in parts");
   }
-  const options = { ...conditionOf(c.req.raw), modified: modifiedOf(c) };
+  const options = { ...conditionOf(c.req.raw), modified: modifiedOf(c), follow: flag(c, "follow", true) };
   if (flag(c, "parents")) await files.mkdir(splitPath(path).dir, { parents: true });
   const { info, created } = await files.write(path, bodyOf(c.req.raw), options)
     .catch(advise("ENOENT", "?parents=true makes missing directories"));
@@ -81,7 +81,7 @@ function modifiedOf(c: Context<FaceEnv>): Date | undefined {
   return time;
 }
 
-function flag(c: Context<FaceEnv>, name: string, usual = false): boolean {
+export function flag(c: Pick<Context<FaceEnv>, "req">, name: string, usual = false): boolean {
   const value = c.req.query(name) ?? String(usual);
   if (value !== "true" && value !== "false") throw new NineError("EINVAL", `${name} must be true or false`);
   return value === "true";

@@ -11,6 +11,7 @@ import {
 } from "../http/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { type Progress, Uploads } from "./uploads.ts";
+import { flag } from "./file_routes.ts";
 
 export const UPLOADS_PATH = "/api/v1/uploads";
 const TUS = "1.0.0";
@@ -38,6 +39,7 @@ export function uploadRoutes({ parts }: FaceNode): Hono<FaceEnv> {
     const id = await uploads.create(caller, {
       path: pathIn(metadata),
       modifiedMs: modifiedIn(metadata),
+      follow: flag({ req }, "follow", true),
       length,
       metadata,
       condition: conditionOf(req.raw),

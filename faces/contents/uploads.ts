@@ -26,7 +26,10 @@ export class Uploads {
 
   /** Returns the upload's id. */
   async create({ files, grant }: Caller, wanted: Omit<Upload, "expiresMs">): Promise<string> {
-    const { draft, old } = await Draft.plan(files.tree, wanted.path, wanted.condition);
+    const { draft, old } = await Draft.plan(files.tree, wanted.path, {
+      ...wanted.condition,
+      follow: wanted.follow,
+    });
     if ([...this.notes.all.values()].filter((note) => note.grant.user === grant.user).length >= UPLOADS_MAX) {
       throw new HttpError(429, "EAGAIN", `${UPLOADS_MAX} uploads are unfinished: finish or delete some`);
     }
@@ -79,7 +82,7 @@ export class Uploads {
     const { size } = await draft.tree.stat(draft.part);
     if (size === upload.length) {
       const modified = upload.modifiedMs === undefined ? undefined : new Date(upload.modifiedMs);
-      await draft.commit({ ...upload.condition, modified }).catch(async (thrown) => {
+      await draft.commit({ ...upload.condition, modified, follow: upload.follow }).catch(async (thrown) => {
         if (thrown instanceof ConditionFailed) await this.#discard(id, draft);
         throw thrown;
       });

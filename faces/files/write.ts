@@ -27,6 +27,8 @@ export type Contents = Uint8Array | AsyncIterable<Uint8Array>;
 
 export interface WriteOptions extends Condition {
   readonly modified?: Date;
+  /** If false, a symlink at the path is itself replaced, and the condition is about the link. */
+  readonly follow?: boolean;
   /** Permission bits of a new file; 0644 by default. */
   readonly mode?: number;
 }
@@ -93,23 +95,24 @@ export async function write(
 export class Draft {
   constructor(readonly tree: Tree, readonly path: string, readonly part: string) {}
 
-  /** Follows links, and fails early where the commit would fail. `old` is the file that is there now. */
+  /** Follows links by default, and fails early where the commit would fail. `old` is the file that is there now. */
   static async plan(
     tree: Tree,
     wanted: string,
-    condition: Condition,
+    { follow = true, ...condition }: WriteOptions,
   ): Promise<{ draft: Draft; old?: FileInfo }> {
     let path = wanted;
     let old = await find(tree, path, false);
-    for (let links = 0; old?.target !== undefined; links++) {
+    for (let links = 0; follow && old?.target !== undefined; links++) {
       if (links === LINKS_MAX) throw new NineError("ELOOP", `${wanted} is a loop of symbolic links`);
       path = pathOf(namesOf(old.target.startsWith("/") ? old.target : `${path}/../${old.target}`));
       old = await find(tree, path, false);
     }
-    if (old) await checkWritable(tree, old);
-    else checkNewName(splitPath(path).name);
+    const file = replacedFile(old, follow);
+    if (file) await checkWritable(tree, file);
+    if (!old) checkNewName(splitPath(path).name);
     checkCondition(condition, path, old);
-    return { draft: new Draft(tree, path, partBeside(path)), old };
+    return { draft: new Draft(tree, path, partBeside(path)), old: file };
   }
 
   /** Makes the empty part and opens it. One that replaces a file is private until it gets that file's mode. */
@@ -130,9 +133,10 @@ export class Draft {
     return inTurn(path, async () => {
       const old = await find(tree, path, false);
       checkCondition(options, path, old);
-      if (old) await checkWritable(tree, old);
+      const file = replacedFile(old, options.follow);
+      if (file) await checkWritable(tree, file);
       try {
-        await this.#move(old, options);
+        await this.#move(file, options);
       } catch (thrown) {
         // The user may still be allowed to write the file, as in a sticky directory.
         const isRefusal = REFUSALS.some((code) => Errno[code] === errnoOf(thrown));
@@ -197,6 +201,11 @@ export class Draft {
     // Where a policy forbids removing, the part is at least emptied.
     await ignoreErrno(["ENOENT"], removing).catch(() => this.tree.setattr(this.part, { size: 0 }));
   }
+}
+
+/** The file whose rights the new contents need and inherit. A replaced symlink has none: its mode is always 0777. */
+function replacedFile(old: FileInfo | undefined, follow = true): FileInfo | undefined {
+  return !follow && old?.type === "symlink" ? undefined : old;
 }
 
 /** A volume's history misses a file that is replaced before it was indexed. Asking for it waits for the index. */
@@ -273,6 +282,12 @@ async function writeInPlace(
 ): Promise<Written> {
   const old = await find(tree, path, false);
   checkCondition(condition, path, old);
+  if (old?.type === "symlink") {
+    throw new NineError(
+      "EACCES",
+      `Replacing the symbolic link ${path} needs the right to make and rename files beside it`,
+    );
+  }
   if (old?.etag === undefined || WHOLE_AT_CLOSE.test(path)) await tree.writeFile(path, bytes, mode & 0o777);
   else {
     await using file = await tree.open(path, O.WRONLY);

@@ -14,6 +14,7 @@ export interface PartNote {
     readonly condition: Condition;
     readonly metadata: string;
     readonly modifiedMs?: number;
+    readonly follow?: boolean;
     readonly expiresMs: number;
   };
 }

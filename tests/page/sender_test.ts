@@ -5,6 +5,8 @@ import { Sender, type UploadRequest } from "../../faces/page/app/upload/sender.t
 import { expect, FILES, get, names, parts, put } from "../http/requests.ts";
 import { HttpRig } from "../http/rig.ts";
 import { until } from "../support/slowness.ts";
+import { Tree } from "../../9p/mod.ts";
+import { socketOf } from "../../node/home/mod.ts";
 
 type Answer = Response | undefined;
 
@@ -104,6 +106,35 @@ Deno.test("uploads of the page", async (t) => {
     });
     await assert.rejects(uploading, /Somebody else/);
     assert.equal(await get(rig, path()), "other");
+  });
+
+  await t.step("Replace replaces a symlink, and leaves its target alone", async () => {
+    await using tree = await Tree.dial({ net: "unix", path: socketOf(rig.node.home) });
+    const sender = new Sender({ send: pass, awaitNode: () => Promise.resolve(false) });
+    const { signal } = new AbortController();
+    const lstat = async (path: string) => (await rig.fetch(`/api/v1/stat?path=${path}&follow=false`)).json();
+    await expect(201, put(rig, "/data/target", "kept"));
+    await expect(201, put(rig, "/data/source", "new"));
+    for (const [size, target] of [[2e6, "target"], [5, "target"], [6, "missing"]] as const) {
+      const path = `/data/link-${size}`;
+      await tree.symlink(target, path);
+      const file = new File([randomBytes(size)], "");
+      await sender.send({ path, etag: (await lstat(path)).etag, file, signal, onProgress() {} });
+      assert.equal((await lstat("/data/target")).size, 4);
+      assert.partialDeepStrictEqual(await lstat(path), { type: "file", size, mode: 0o644 });
+    }
+    for (const verb of ["copy", "move"]) {
+      const to = `/data/${verb}`;
+      await tree.symlink("target", to);
+      await expect(
+        200,
+        rig.fetch(`/api/v1/${verb}`, { json: { from: "/data/source", to, overwrite: true } }),
+      );
+      assert.deepEqual([await get(rig, to), await get(rig, "/data/target")], ["new", "kept"]);
+    }
+    await tree.symlink("target", "/data/followed");
+    await expect(200, put(rig, "/data/followed", "by a script"));
+    assert.equal(await get(rig, "/data/target"), "by a script");
   });
 
   await t.step("cancelling leaves nothing", async () => {

@@ -167,8 +167,12 @@ export async function get<T>(
 }
 
 /** Undefined where nothing is. */
-export function find(path: string, signal?: AbortSignal): Promise<FileInfo | undefined> {
-  return request(apiUrl("stat", { path }), { signal }).then(
+export function find(
+  path: string,
+  signal?: AbortSignal,
+  { follow = true } = {},
+): Promise<FileInfo | undefined> {
+  return request(apiUrl("stat", follow ? { path } : { path, follow: "false" }), { signal }).then(
     (response) => response.json(),
     (thrown) => hasStatus(thrown, 404) ? undefined : Promise.reject(thrown),
   );

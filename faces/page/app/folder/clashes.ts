@@ -22,11 +22,14 @@ export function targetChooser(
 ): (path: string, isFolder?: boolean) => Promise<Target | undefined> {
   let forAll: Choice | undefined;
 
-  async function ask(name: string, mayReplace: boolean): Promise<Choice> {
+  async function ask(name: string, mayReplace: boolean, isLink: boolean): Promise<Choice> {
+    const text = isLink
+      ? "A symbolic link of this name is already there. Replacing it leaves its target unchanged."
+      : "A file of this name is already there.";
     let choice: Choice | undefined;
     await dialog(
       mayReplace ? `Replace ${name}?` : `${name} is already there`,
-      h("p", {}, mayReplace ? "A file of this name is already there." : "Folders are never replaced."),
+      h("p", {}, mayReplace ? text : "Folders are never replaced."),
       {
         ...mayReplace && { Replace: () => choice = "replace" },
         "Keep both": () => choice = "both",
@@ -41,12 +44,12 @@ export function targetChooser(
   }
 
   return async (path, isFolder = false) => {
-    const old = await find(path, cancel.signal);
+    const old = await find(path, cancel.signal, { follow: false });
     if (!old) return { path };
     const mayReplace = !isFolder && old.type !== "directory";
     const choice = forAll === "skip" || forAll && mayReplace
       ? forAll
-      : await ask(visible(nameOf(path)), mayReplace);
+      : await ask(visible(nameOf(path)), mayReplace, old.type === "symlink");
     if (choice === "skip") return undefined;
     return choice === "replace" ? { path, old } : { path: await freePath(path) };
   };
@@ -54,5 +57,7 @@ export function targetChooser(
 
 /** The first of `name (2).txt`, `name (3).txt`, … that is not taken. */
 export async function freePath(path: string): Promise<string> {
-  for (let count = 2;; count++) if (!await find(numbered(path, count))) return numbered(path, count);
+  for (let count = 2;; count++) {
+    if (!await find(numbered(path, count), undefined, { follow: false })) return numbered(path, count);
+  }
 }

@@ -143,7 +143,7 @@ export class Sender {
     const base64 = (text: string) => btoa(String.fromCharCode(...new TextEncoder().encode(text)));
     const { headers } = await this.#call(upload, {
       method: "POST",
-      route: "uploads",
+      route: "uploads?follow=false",
       headers: {
         ...TUS,
         ...conditionOf(upload),
@@ -163,7 +163,10 @@ export class Sender {
     const changed = new Error(
       "Somebody else wrote this file during the upload. Retry asks which one to keep",
     );
-    const stat = await this.#call(upload, { method: "GET", route: `stat?${new URLSearchParams({ path })}` });
+    const stat = await this.#call(upload, {
+      method: "GET",
+      route: `stat?${new URLSearchParams({ path, follow: "false" })}`,
+    });
     if ((await stat.json()).size !== file.size) throw changed;
     for (let at = 0; at < file.size; at += FIRST_PART_BYTES) {
       const own = new Uint8Array(await bytesOf(file.slice(at, at + FIRST_PART_BYTES)));
@@ -217,7 +220,7 @@ export class Sender {
 }
 
 export function putRoute({ path, file }: Upload): string {
-  return `files${encodePath(path)}?${new URLSearchParams({ modified: modifiedOf(file) })}`;
+  return `files${encodePath(path)}?${new URLSearchParams({ modified: modifiedOf(file), follow: "false" })}`;
 }
 
 export function conditionOf({ etag }: Upload): Record<string, string> {
