@@ -2,7 +2,7 @@ import type { Tree } from "../../9p/mod.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
 import type { SetupForm } from "../../faces/setup/mod.ts";
 import { visible } from "../../lib/text/escape.ts";
-import { isInMesh } from "../../node/home/mod.ts";
+import { httpFolder, isInMesh } from "../../node/home/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { listDirectory } from "../../os/libc/mod.ts";
 import { exists, Exit, ignoreErrnoSync } from "../../os/mod.ts";
@@ -19,6 +19,8 @@ import { loadFormat } from "../jobs/vaults/client.ts";
 import { type Form, homeOption, isPath, newVolumeName, restoreCommand } from "./form_text.ts";
 import type { WebFrontEnd } from "./web_front_end.ts";
 import { meshStatusOf } from "../jobs/mesh/order_mesh.ts";
+import { isClosedOnDisk } from "../jobs/folders/privacy.ts";
+import { Devices } from "../../faces/access/mod.ts";
 
 /** Runs the job that a form asks for. */
 export function runForm(ui: WebFrontEnd, tree: Tree, form: SetupForm): Promise<void> {
@@ -118,6 +120,14 @@ async function accept(ui: WebFrontEnd, tree: Tree, form: Form<"accept">): Promis
       : `They will be merged with ${form.volume}, and sent to the other nodes if this node may change it`;
     confirm(ui, `${folder} already has files. ${effect}. Continue?`);
   }
+  // The volume's mode is the same on all nodes, so this one cannot close it as it does a new volume.
+  if (isClosedOnDisk(folder) && await hasOtherUsers(tree, ui.run.home)) {
+    confirm(
+      ui,
+      `${folder} is closed to other users on disk, but this node's other users may be able to read its files ` +
+        `at /vol/${form.as ?? form.volume}, unless a policy rule keeps them out. Continue?`,
+    );
+  }
   try {
     await subscribeOn(ui, tree, form.volume, { ...form, sync: folder, home: homeOption(ui.run.home) });
   } catch (thrown) {
@@ -127,6 +137,13 @@ async function accept(ui: WebFrontEnd, tree: Tree, form: Form<"accept">): Promis
     }
     throw thrown;
   }
+}
+
+/** Whether a token or a listener admits anybody but the owner. The status also has the listeners from the command line. */
+async function hasOtherUsers(tree: Tree, home: string): Promise<boolean> {
+  if (new Devices(httpFolder(home)).list().some(({ user }) => user !== undefined)) return true;
+  const { listen }: { listen: string[] } = JSON.parse(await tree.readText("/status.json"));
+  return listen.some((text) => /,users=(none|trust)\b/.test(text));
 }
 
 function confirm(ui: WebFrontEnd, question: string): void {

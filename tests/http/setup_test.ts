@@ -131,6 +131,11 @@ Deno.test("setting up over HTTP", async (t) => {
     assert.match(await ok("folder", "ls", form.folder, "--home", home), /synced/);
   });
 
+  await t.step("accepting into a private folder asks nothing while the owner is the only user", async () => {
+    const job = await run({ kind: "accept", volume: "photos", folder: `${scratch.path}/photos` });
+    assert.match(textOf(job), /photos is not synced yet/);
+  });
+
   const tax = `${scratch.path}/tax`;
   await t.step("a folder that other users cannot reach on disk is closed to them", async () => {
     Deno.mkdirSync(`${tax}/bills`, { recursive: true });
@@ -146,6 +151,12 @@ Deno.test("setting up over HTTP", async (t) => {
     assert.equal(Deno.statSync(tax).mode, mode);
     const { err } = await lux9("folder", "add", `${scratch.path}/letters`, "--home", home);
     assert.match(err, /closed to other users on disk, but .* at .data.letters/);
+  });
+
+  await t.step("accepting into a private folder asks first, once the node has another user", async () => {
+    const job = await run({ kind: "accept", volume: "photos", folder: `${scratch.path}/photos` });
+    assert.match(job.question ?? "", /closed to other users on disk.* at .vol.photos/);
+    assert.match(textOf(await answer(job, { yes: false })), /Nothing was changed/);
   });
 
   await t.step("a deleted folder is refilled, but no other directory is taken for it", async () => {

@@ -35,7 +35,7 @@ export async function warnIfExposed(
   ));
 }
 
-function isClosedOnDisk(folder: string): boolean {
+export function isClosedOnDisk(folder: string): boolean {
   return upwardsFrom(realFolder(folder)).some((dir, i) => {
     const needed = i === 0 ? OTHERS_PASS | OTHERS_LIST : OTHERS_PASS;
     const info = ignoreErrnoSync(
