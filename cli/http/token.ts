@@ -122,6 +122,13 @@ async function list(options: Options): Promise<void> {
 async function revoke(given: readonly string[], options: Options): Promise<void> {
   const ids = given.map((id) => TOKEN_TEXT.exec(id)?.[1] ?? id);
   const devices = devicesOf(options);
+  for (const id of ids) {
+    const token = devices.signInToken(id);
+    if (token === undefined || ids.includes(token)) continue;
+    warn(
+      `${id} signed in with a token that still works, so it can sign in again. To end that too: lux9 token revoke ${token}`,
+    );
+  }
   if (options.dryRun) {
     return would(ids.flatMap((id) => [
       devices.tokens.get(id)

@@ -52,6 +52,15 @@ export class Devices {
     });
   }
 
+  /** The id of the token that a browser signed in with, if it still works. A browser that scanned a QR code never saw one. */
+  signInToken(id: string): string | undefined {
+    const session = this.#all.find((one) => one.id === id);
+    if (session?.kind !== "session" || session.madeBy !== undefined) return undefined;
+    // A session takes the name of the token or the code that started it.
+    const token = this.#all.find((one) => one.id === session.parent && one.name === session.name);
+    return token && isLive(token, Date.now()) ? token.id : undefined;
+  }
+
   /** Counts the links that a session may have made under 0.3.0 or earlier, which recorded neither browsers nor makers. */
   untracedLinks(id: string): number {
     const session = this.#all.find((one) => one.id === id);

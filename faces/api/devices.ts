@@ -28,6 +28,9 @@ const Device = z.object({
   isCurrent: z.boolean().describe("It sent this request"),
   hasEnded: z.boolean().describe("It has signed out or expired, but its dependents work"),
   dependents: z.array(Dependent).describe("These end when it is revoked"),
+  signInToken: z.string().optional().describe(
+    "The id of the token that it signed in with, which does not end with it",
+  ),
   untracedLinks: z.int().describe(
     "Links that it may have made under 0.3.0 or earlier. They do not end with it",
   ),
@@ -98,6 +101,7 @@ export function deviceRoutes(api: Api, node: FaceNode): void {
         isCurrent: id === c.env.caller.tokenId,
         hasEnded,
         dependents: devices.dependents(id),
+        signInToken: devices.signInToken(id),
         untracedLinks: devices.untracedLinks(id),
       };
     });

@@ -84,6 +84,18 @@ Deno.test("devices", async (t) => {
     assert.match((await lux9("token", "revoke", token.id, ...home)).err, /still work/);
   });
 
+  await t.step("revoking a browser names the token that it still knows", async () => {
+    const { token, text } = await rig.tokens.create({ kind: "token", name: "pasted" });
+    await call(200, "session", { method: "POST", token: text });
+    const { id } = rig.tokens.list().find(({ parent }) => parent === token.id)!;
+    const scanned = await add({ token: text });
+    const devices: { id: string; signInToken?: string }[] = (await call(200, "devices")).devices;
+    assert.deepEqual(devices.filter((one) => one.signInToken === token.id).map((one) => one.id), [id]);
+    const { err } = await lux9("token", "revoke", id, scanned.id, ...home);
+    assert.match(err, new RegExp(`${id} .*still works.*lux9 token revoke ${token.id}`));
+    assert.ok(!err.includes(scanned.id));
+  });
+
   await t.step("a link whose folder was renamed is listed as broken", async () => {
     await expect(201, put(rig, "/data/trip/a", ""));
     await call(201, "links", { json: { path: "/data/trip" } });

@@ -19,6 +19,7 @@ interface Device {
   readonly isCurrent: boolean;
   readonly hasEnded: boolean;
   readonly dependents: readonly { readonly id: string; readonly kind: string; readonly name: string }[];
+  readonly signInToken?: string;
   readonly untracedLinks: number;
 }
 
@@ -52,7 +53,7 @@ export const view: View = async ({ signal }) => {
     const devices = list.devices.toReversed().sort((a, b) => Number(b.isCurrent) - Number(a.isCurrent));
     const rows = (kind: string) =>
       devices.filter((one) => one.kind === kind).map((one) =>
-        row(one, () => revoke(one, devices[0]).then(load))
+        row(one, () => revoke(one, devices).then(load))
       );
     fill(lists, section("Browsers", rows("session")), section("Tokens", rows("token")));
     return list;
@@ -115,17 +116,28 @@ function row(device: Device, onRevoke: () => unknown): HTMLElement {
   );
 }
 
-async function revoke(device: Device, current: Device): Promise<void> {
-  const { dependents, untracedLinks } = device;
-  const isDone = await dialog(`Revoke ${titleOf(device)}?`, [
+async function revoke(device: Device, devices: readonly Device[]): Promise<void> {
+  const { dependents, untracedLinks, signInToken } = device;
+  const [current] = devices;
+  // A browser with scopes can neither see nor revoke its token.
+  const token = devices.find(({ id }) => id === signInToken);
+  let wantsToken = false;
+  const isDone = await dialog(`Revoke ${device.kind === "token" ? "the token " : ""}${titleOf(device)}?`, [
     h(
       "p",
       {},
-      "It loses access at once. The files that it stored stay.",
+      signInToken ? "It is signed out at once." : "It loses access at once.",
+      " The files that it stored stay.",
       dependents.length > 0 && " These end with it:",
     ),
     dependents.length > 0 &&
     h("ul", {}, dependents.map(({ kind, name }) => h("li", {}, `${DEPENDENTS[kind]} ${visible(name)}`))),
+    signInToken &&
+    div(
+      "banner",
+      "It signed in with a token, and can sign in again until that token is revoked too.",
+      !token && ` The node's owner can run: lux9 token revoke ${signInToken}`,
+    ),
     untracedLinks > 0 &&
     div(
       "banner",
@@ -134,8 +146,15 @@ async function revoke(device: Device, current: Device): Promise<void> {
       } that will go on working. Check them in Links.`,
     ),
     [device, ...dependents].some(({ id }) => id === current.id) && div("banner", "This signs you out here."),
-  ], { Revoke: () => request(apiUrl(`devices/${device.id}`), { method: "DELETE" }) });
-  if (isDone) toast(`${titleOf(device)} has no access any more`);
+  ], {
+    Revoke: () => request(apiUrl(`devices/${device.id}`), { method: "DELETE" }),
+    ...token && { "Revoke the token too…": () => wantsToken = true },
+  });
+  // The token's own dialog lists all that ends with it, which includes this browser.
+  if (token && wantsToken) return await revoke(token, devices);
+  if (!isDone) return;
+  const outcome = signInToken ? "is signed out, but its token still works" : "has no access any more";
+  toast(`${titleOf(device)} ${outcome}`);
 }
 
 async function add(load: () => Promise<DeviceList>): Promise<void> {
