@@ -76,7 +76,21 @@ export async function applyByCopying(
       );
     }
   }
+  // Filling a new folder has changed its time.
+  const parents = new Set(others.map(({ below }) => joinPath(past.path + below, "..")));
+  for (const { action, below, source, formerBelow = below } of others) {
+    const path = past.path + below;
+    if (action !== "create" || !parents.has(path) || failures.has(path)) continue;
+    await copyTime(files, source.path + formerBelow, path).catch((thrown) =>
+      context.notices.note(`${path} is back without its old time: ${reasonOf(thrown)}`)
+    );
+  }
   return failures;
+}
+
+async function copyTime({ tree }: Files, from: string, to: string): Promise<void> {
+  const { mtimeSec: sec, mtimeNsec: nsec } = await tree.stat(from);
+  await tree.setattr(to, { mtime: { sec, nsec } });
 }
 
 /** The suffixes of the files that SQLite keeps beside this one. */

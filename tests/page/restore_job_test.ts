@@ -288,6 +288,13 @@ for (const kind of ["backed-up", "thin"]) {
       assert.deepEqual(changes, [{ action: "replace", path: `${path}/notes` }]);
       assert.deepEqual([Deno.readTextFileSync(notes), Deno.statSync(notes).mtime], ["films/notes", mtime]);
     });
+    await t.step("a copy elsewhere keeps the time of a folder with files", async () => {
+      await restoreItems(owner, { items: [{ path: "/data/copy", source: point.source }] });
+      assert.equal(
+        (await owner.files.stat("/data/copy")).modified,
+        (await owner.files.stat(point.source)).modified,
+      );
+    });
     await t.step("an unchanged file is recognised without its bytes", async () => {
       const { versions: [now] } = await fullHistoryOf(owner.tree, path);
       await using kept = await phone.tree.walk(`${point.source}/film`);
