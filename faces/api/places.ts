@@ -10,6 +10,7 @@ const Place = z.object({
   hasHistory: z.boolean().optional().describe(
     "Whether deleted files can be restored, if that holds for all of them",
   ),
+  isShared: z.boolean().optional().describe("It is in a shared volume, whatever its kind"),
   isListed: z.boolean().describe("False for an unused /data, and for a second path of a synced folder"),
 }).openapi("Place");
 

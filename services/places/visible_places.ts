@@ -24,7 +24,8 @@ export async function visiblePlaces(
   const { scopes, standing } = call.user;
   const isOwner = standing === "owner" && !scopes;
   const mounted = mountedPlaces(node, facts);
-  const hasHistoryAt = (path: string) => mounted.findLast((one) => isWithin(path, one.path))?.hasHistory;
+  const mountAt = (path: string) => mounted.findLast((one) => isWithin(path, one.path));
+  const hasHistoryAt = (path: string) => mountAt(path)?.hasHistory;
   const all = new Map(mounted.map((place) => [place.path, place]));
   for (const { folder, path: own } of facts.synced) {
     // A rename through any other path of the folder would end its sync too.
@@ -55,6 +56,7 @@ export async function visiblePlaces(
   }
   const verdicts = await Promise.all(all.values().map(isVisible));
   return [...all.values()].filter((_, i) => verdicts[i])
+    .map((place) => mountAt(place.path)?.kind === "shared" ? { ...place, isShared: true } : place)
     .map((place) => isOwner ? place : { ...place, folder: undefined });
 }
 

@@ -13,6 +13,8 @@ export interface Place {
   readonly folder?: string;
   /** Whether deleted files can be restored. Undefined if that is unknown, or differs from file to file. */
   readonly hasHistory?: boolean;
+  /** It is in a shared volume, whatever its kind. */
+  readonly isShared?: boolean;
   /** False for a place that a list of the user's folders leaves out, such as a second path of a synced folder. */
   readonly isListed: boolean;
 }

@@ -22,8 +22,11 @@ export async function ownFolders(me: Person): Promise<void> {
     await starting(me);
     await renaming(me);
     await failingUpload(me);
+    await replacingLink(me, `${scratch}/papers`);
+    await copyingToShared(me);
     await uploadingFolder(me, scratch);
     await viewingPhotos(me);
+    await revokingToken(me);
     await sharedAlbum(me);
   } finally {
     await me.lab.stop();
@@ -87,6 +90,53 @@ async function failingUpload(me: Person): Promise<void> {
   await me.check("failed-upload");
   await me.press("Retry");
   await me.lists("film", "other", "tax.pdf", "zoo.txt");
+}
+
+async function replacingLink(me: Person, folder: string): Promise<void> {
+  await Deno.symlink("tax.pdf", `${folder}/latest`);
+  await me.page.locator("input[multiple]").setInputFiles({
+    name: "latest",
+    mimeType: "text/plain",
+    buffer: Buffer.from("new"),
+  });
+  await me.sees("A symbolic link of this name");
+  await me.press("Replace");
+  await until("the upload arrives", () => Deno.readTextFileSync(`${folder}/latest`) === "new");
+  assert.equal(Deno.readTextFileSync(`${folder}/tax.pdf`), "tax.pdf");
+}
+
+async function copyingToShared(me: Person): Promise<void> {
+  await me.lab.lux9("mesh", "init", "lab", "--name", "alpha");
+  await me.lab.lux9("share", "data");
+  await me.find("checkbox", "Select other").check();
+  await me.press("Copy");
+  await me.press("Go up");
+  await me.find("button", "Pictures Shared").waitFor();
+  await me.find("button", "papers").waitFor();
+  await me.check("picker-shared");
+  await me.page.keyboard.press("Escape");
+}
+
+async function revokingToken(me: Person): Promise<void> {
+  const token = (await me.lab.lux9("token", "create", "--name", "tablet")).trim();
+  async function signIn(): Promise<number> {
+    const answer = await fetch(`${me.lab.url}/api/v1/session`, {
+      method: "POST",
+      headers: { authorization: `Bearer ${token}` },
+    });
+    await answer.body?.cancel();
+    return answer.status;
+  }
+  assert.equal(await signIn(), 200);
+  await me.goTo("Devices");
+  await me.find("button", "Revoke tablet").first().click();
+  await me.sees("can sign in again");
+  await me.check("revoke-with-token");
+  await me.press("Revoke the token too…");
+  await me.sees("The sign-in of tablet");
+  await me.press("Revoke");
+  await me.sees("tablet has no access any more");
+  assert.equal(await signIn(), 401);
 }
 
 async function uploadingFolder(me: Person, scratch: string): Promise<void> {

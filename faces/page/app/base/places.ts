@@ -8,6 +8,7 @@ export interface UserFolder {
   readonly volume?: string;
   readonly folder?: string;
   readonly hasHistory?: boolean;
+  readonly isShared?: boolean;
   readonly isListed: boolean;
 }
 

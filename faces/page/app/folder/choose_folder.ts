@@ -7,10 +7,13 @@ import { button, failure, iconButton, note } from "../parts/controls.ts";
 import { askName, dialog } from "../parts/dialog.ts";
 import { icon } from "../parts/icon.ts";
 import { readFolder } from "./entries.ts";
-import { listedPlaces, onlyFolder, placeOf } from "../base/places.ts";
+import { listedPlaces, onlyFolder, placeOf, readPlaces } from "../base/places.ts";
 
 /** Folders come first in a listing, so this many entries have as many of them as a dialog can show. */
 const ENTRIES_MAX = 1000;
+
+/** Files that are put into a shared folder go to other nodes. */
+const sharedTag = (path: string) => placeOf(path)?.isShared && span("tag", "Shared");
 
 /** Lets the person walk to a folder outside of `excluded`. Undefined if they cancel. */
 export async function chooseFolder(
@@ -19,17 +22,25 @@ export async function chooseFolder(
   start: string,
   excluded: readonly string[],
 ): Promise<string | undefined> {
+  // A folder may have been shared since the page loaded. Offline, the last list has to do.
+  await readPlaces().catch(() => {});
   const next = latest();
   const here = h("strong", { class: "grow", role: "status" });
+  const hereTag = span("");
   const body = div("folders card");
   let folder = start;
   const isAllowed = ({ path }: { path: string }) => !excluded.some((one) => isWithin(path, one));
   const folderButton = ({ path }: { path: string }) =>
-    button([icon("files"), span("", visible(nameOf(path) || "/"))], () => open(path), "quiet");
+    button(
+      [icon("files"), span("", visible(nameOf(path) || "/")), sharedTag(path)],
+      () => open(path),
+      "quiet",
+    );
 
   async function open(path: string): Promise<void> {
     const signal = next();
     here.textContent = visible(folder = path);
+    fill(hereTag, sharedTag(path));
     fill(body, note("Reading…"));
     try {
       const { entries } = await readFolder(path, signal, { entriesMax: ENTRIES_MAX });
@@ -49,6 +60,7 @@ export async function chooseFolder(
     next();
     folder = "/";
     here.textContent = "Your folders";
+    fill(hereTag);
     fill(body, listedPlaces().filter(isAllowed).map(folderButton));
   }
 
@@ -62,6 +74,7 @@ export async function chooseFolder(
     "row",
     iconButton("up", "Go up", goUp),
     here,
+    hereTag,
     iconButton("add", "Add a folder", newFolder),
   );
   return await dialog(title, [top, body], {
