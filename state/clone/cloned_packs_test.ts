@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { until } from "../../tests/support/slowness.ts";
 import { chunkIds } from "../chunks/mod.ts";
 import { type Disk, realDisk } from "../disk/mod.ts";
 import { type ClonedChunk, ClonedPacks } from "./cloned_packs.ts";
@@ -6,15 +7,14 @@ import { type ClonedChunk, ClonedPacks } from "./cloned_packs.ts";
 const PACKS = 300;
 
 /** Wraps a disk, and counts the most files that were open at once. */
-function counting(disk: Disk): Disk & { readonly most: number } {
-  const counted = { most: 0 };
-  let now = 0;
+function counting(disk: Disk): Disk & { readonly most: number; readonly now: number } {
+  const counted = { most: 0, now: 0 };
   return Object.assign(counted, {
     open(path: string, options?: Parameters<Disk["open"]>[1]) {
       const file = disk.open(path, options);
-      counted.most = Math.max(counted.most, ++now);
+      counted.most = Math.max(counted.most, ++counted.now);
       const close = file.close.bind(file);
-      return Object.assign(file, { close: () => void (now--, close()) });
+      return Object.assign(file, { close: () => void (counted.now--, close()) });
     },
     list: disk.list.bind(disk),
     rename: disk.rename.bind(disk),
@@ -38,7 +38,7 @@ Deno.test("resuming a clone opens only a few of its packs at once", async () => 
         packs.put({ pack, offset: 0, bytes });
         chunks.push({ id: idOf(bytes), pack, offset: 0, length: bytes.byteLength });
         // Real packs arrive with pauses between them.
-        if (pack % 16 === 0) await new Promise((next) => setTimeout(next, 20));
+        if (pack % 16 === 0) await until("the earlier packs are synced", () => disk.now <= 1, 30_000);
       }
       await packs.finish();
     }
