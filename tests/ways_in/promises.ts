@@ -49,7 +49,7 @@ const INBOXES: Record<string, { path: string; take(tree: Tree): Promise<string[]
 
 const NO_LENGTH = {
   clients: ["9pfuse", "v9fs"],
-  page: "guide/limitations",
+  page: "reference/mounting",
   words: "copy it as an empty file",
 } as const;
 
@@ -117,7 +117,11 @@ function inboxPromises(server: string, { path, take }: typeof INBOXES[string]): 
       assert.deepEqual([isSent, messages.map(({ length }) => length)], [fits, fits ? [text.length] : []]);
       if (fits) assert.equal(messages[0], text);
     };
-  const except = { clients: ["v9fs"], page: "reference/queue", words: "becomes a separate message" } as const;
+  const except = {
+    clients: ["v9fs"],
+    page: "reference/queue",
+    words: "Each piece becomes a message",
+  } as const;
   return [
     { name: `${server}: a write is a message`, check: sends("write", "two\nlines") },
     { name: `${server}: a long write is whole or refused`, check: sends("write", LINE) },
@@ -135,7 +139,7 @@ function inboxPromises(server: string, { path, take }: typeof INBOXES[string]): 
     {
       name: `${server}: blocks that a program chose stay apart`,
       needs: "shell",
-      except: { clients: ["9pfuse"], page: "reference/queue", words: "fewer than 4,096 bytes" },
+      except: { clients: ["9pfuse"], page: "reference/queue", words: "4,096 bytes or more is refused" },
       async check(way, tree) {
         await way.shell(`printf %8200s "" >$T/text; dd if=$T/text of=.${path} bs=4096 status=none`);
         assert.deepEqual((await take(tree)).map(({ length }) => length), [4096, 4096, 8]);
@@ -218,8 +222,8 @@ export const PROMISES: readonly ServerPromise[] = [
     name: "view: a refused save is an error",
     except: {
       clients: ["9pfuse", "v9fs"],
-      page: "reference/views",
-      words: "no program sees an error from `close`",
+      page: "reference/mounting",
+      words: "Errors from `close` are not reported",
     },
     async check(way, tree, id) {
       const source = await made(tree, `/data/${id}.yaml`, "port: 80\n");
