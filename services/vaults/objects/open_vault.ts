@@ -89,12 +89,6 @@ export class OpenVault implements AsyncDisposable {
     (await this.#chunks?.catch(() => undefined))?.catalog[Symbol.dispose]();
   }
 
-  /** Whether the store has no object at all. */
-  async isEmpty(): Promise<boolean> {
-    for (const group of GROUPS) if ((await this.objects.store.list(group)).length > 0) return false;
-    return true;
-  }
-
   /** Writes a pack if one is full. */
   async flush(): Promise<void> {
     const chunks = await this.chunks();
@@ -191,4 +185,10 @@ export class OpenVault implements AsyncDisposable {
     await mapConcurrently(chosen, READS_MAX, ({ ref }) => objects.check(ref));
     return unused;
   }
+}
+
+/** Whether the store has any object. Heads do not count. */
+export async function hasObjects(store: LockedStore): Promise<boolean> {
+  for (const group of GROUPS) if ((await store.list(group)).length > 0) return true;
+  return false;
 }

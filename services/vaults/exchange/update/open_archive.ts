@@ -1,6 +1,6 @@
 import { NineError, reasonOf } from "../../../../os/mod.ts";
 import { type Head, unreadyNodes } from "../../head/mod.ts";
-import type { OpenVault } from "../../objects/mod.ts";
+import { hasObjects, type OpenVault } from "../../objects/mod.ts";
 import { Archiver } from "../archiver.ts";
 import { withFormat } from "./head_settings.ts";
 import { UNTRUSTED } from "./starting_head.ts";
@@ -18,7 +18,9 @@ export async function openArchive(state: UpdateState, vault: OpenVault): Promise
     );
   }
   // A new disk in the place of a lost one begins its own history.
-  if (state.isRebuilt && await vault.isEmpty()) vault.head = { ...vault.head, archive: undefined };
+  if (state.isRebuilt && !await hasObjects(vault.objects.store)) {
+    vault.head = { ...vault.head, archive: undefined };
+  }
   const archiver = state.archiver = await Archiver.open(vault, {
     ...job.volume.isThin && { pass: host.pass },
     folder: job.volume.folder,

@@ -9,7 +9,7 @@ import {
 import { unmergedAt } from "./rollback.ts";
 import { runSession } from "../session.ts";
 import { withClaimsOf } from "../claims.ts";
-import { type FoundHead, Objects, OpenVault } from "../../objects/mod.ts";
+import { type FoundHead, hasObjects, Objects, OpenVault } from "../../objects/mod.ts";
 import { continued, hasPaperKeyOf, isTrusted, newHead } from "./update_rules.ts";
 import type { UpdateState } from "./update_state.ts";
 
@@ -37,7 +37,15 @@ export async function startingHead(
   }
   if (opened === undefined) {
     state.isHeadDue = true;
-    if (seen === undefined && !isDamaged && job.paper !== undefined) return newHead(job.volume, job.paper);
+    if (seen === undefined && !isDamaged && job.paper !== undefined) {
+      if (!await hasObjects(host.store)) return newHead(job.volume, job.paper);
+      // A new backup would take those objects for leftovers, and delete them.
+      throw new NineError(
+        "EIO",
+        "The vault has data of this volume, but its head is missing. If it is a copy, finish copying it. " +
+          "Otherwise let a node that has used the vault repair it, or back up to another place",
+      );
+    }
     const text = `The vault's head is ${isDamaged ? "damaged" : "missing"}`;
     if (seen === undefined) {
       throw new NineError("EIO", `${text}: a node that has used the vault can repair it`);

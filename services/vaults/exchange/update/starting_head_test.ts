@@ -31,3 +31,15 @@ Deno.test("a node that does not know a vault refuses to start a new backup over 
     await assertRefused({ paperKey }, /head is damaged/);
   });
 });
+
+Deno.test("a half-copied vault, with objects but no head, is not taken for an empty one", async () => {
+  await using world = new World();
+  const owner = await world.copy();
+  await owner.write("file", "the only copy");
+  await owner.update();
+  for (const path of world.files().filter((path) => /\.(head|spare)$/.test(path))) Deno.removeSync(path);
+  const objects = world.files();
+  owner.memory = { admitted: [] };
+  await assert.rejects(owner.update({ audit: 0 }), /head is missing.*finish copying/);
+  assert.deepEqual(world.files(), objects);
+});
