@@ -34,3 +34,7 @@
   inputFile: testdata/form.pdf
   output: "Name\n\f"
   message: Page 2 has form fields
+- name: a form field that is nested too deeply to find its value is noted
+  inputFile: testdata/deep_form.pdf
+  output: "\f"
+  message: Page 1 has form fields

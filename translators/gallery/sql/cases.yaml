@@ -393,3 +393,8 @@
   with: { query: "select id from input where id = '20250115'" }
   input: "id\n20250115\n7\n"
   output: "id\n20250115\n"
+- name: a date that is too long to be read gets a note
+  with: { query: "select count(*) n from input where d > '2025-01-01'" }
+  input: "k;d\na;Wednesday, 25th of September 2024 at 10:15:30.123456789 GMT+01:00\n"
+  output: "n\n1\n"
+  message: has dates of more than 64 bytes

@@ -13,6 +13,10 @@ const PARENTS_MAX: usize = 32;
 pub fn lacks_values(page: &Page, text: &str) -> bool {
     let Some(annotations) = page.raw().get::<Array>("Annots") else { return false };
     let shown = letters_of(text);
+    // Such a field may inherit a value that is not looked for.
+    if annotations.iter::<Dict>().any(|widget| ancestors(widget).nth(PARENTS_MAX).is_some()) {
+        return true;
+    }
     annotations.iter::<Dict>().filter_map(value_of).any(|value| match value {
         Object::String(value) => !shown.contains(&letters_of(&decode(value.as_bytes()))),
         Object::Name(state) => !matches!(&*state, b"Off" | b""),
@@ -28,9 +32,12 @@ pub fn is_xfa(pdf: &Pdf) -> bool {
 }
 
 fn value_of<'a>(widget: Dict<'a>) -> Option<Object<'a>> {
+    ancestors(widget).take(PARENTS_MAX).find_map(|field| field.get::<Object>("V"))
+}
+
+/// The widget itself, and then its parents.
+fn ancestors<'a>(widget: Dict<'a>) -> impl Iterator<Item = Dict<'a>> {
     std::iter::successors(Some(widget), |field| field.get::<Dict>("Parent"))
-        .take(PARENTS_MAX)
-        .find_map(|field| field.get::<Object>("V"))
 }
 
 /// Latin-1 stands in for PDFDocEncoding. Where the two differ, the result is at worst a needless note.

@@ -16,8 +16,10 @@ use filter::Failure;
 
 use crate::dates::{Dates, ambiguity, is_iso};
 use crate::usage::{Query, Use};
-use crate::written_date::Reading;
+use crate::written_date::{BYTES_MAX, Reading, is_overlong_date};
 
+/// A column that consists mostly of overlong dates shows that in its first cells.
+const SAMPLED_CELLS: usize = 100;
 /// Up to so many digits, a whole number fits 64 bits.
 const DIGITS_MAX: usize = 18;
 
@@ -136,6 +138,15 @@ impl<'a> Column<'a> {
             eprintln!(
                 "{:?} in the column {:?} is not a date, and is sorted and compared as text: correct it, or leave it out with date(nullif(COLUMN, TEXT))",
                 format!("{text:.64}"),
+                self.name
+            );
+        } else if texts()
+            .filter(|text| !is_missing(text))
+            .take(SAMPLED_CELLS)
+            .any(|text| !is_iso(text) && is_overlong_date(text))
+        {
+            eprintln!(
+                "The column {:?} has dates of more than {BYTES_MAX} bytes, which are sorted and compared as text: write them as YYYY-MM-DD",
                 self.name
             );
         }

@@ -19,7 +19,7 @@ const WEEKDAYS: &str = "monday tuesday wednesday thursday friday saturday sunday
     montag dienstag mittwoch donnerstag freitag samstag sonntag";
 const SHORT_GERMAN_WEEKDAYS: [&str; 7] = ["mo", "di", "mi", "do", "fr", "sa", "so"];
 const FILLERS: [&str; 7] = ["st", "nd", "rd", "th", "of", "at", "t"];
-const BYTES_MAX: usize = 64;
+pub const BYTES_MAX: usize = 64;
 
 #[derive(Clone, Copy, PartialEq)]
 pub enum Order {
@@ -49,11 +49,25 @@ pub fn read(text: &str, orders: &[Order]) -> Reading {
     }
 }
 
+/// Longer texts are not read, so that a column of prose costs no time. Padding does not count.
+fn is_too_long(text: &str) -> bool {
+    text.trim().len() > BYTES_MAX
+}
+
+/// Whether the text would be a date, if it were not too long.
+pub fn is_overlong_date(text: &str) -> bool {
+    is_too_long(text) && ORDERS.iter().any(|(_, order)| parse(text, *order).is_some())
+}
+
 /// `order` counts only where the text leaves it open.
 pub fn to_iso(text: &str, order: Order) -> Option<String> {
-    if text.len() > BYTES_MAX {
+    if is_too_long(text) {
         return None;
     }
+    parse(text, order)
+}
+
+fn parse(text: &str, order: Order) -> Option<String> {
     let text = text.trim().to_lowercase();
     let Some(colon) = text.find(':') else { return day(&text, order) };
     let mut start = text[..colon].trim_end_matches(is_digit).len();
