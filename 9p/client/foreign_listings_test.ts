@@ -10,6 +10,7 @@ const qid = { type: Qt.DIR, version: 0, path: 1 };
 async function checkListing(
   dialect: Dialect,
   page: (request: Message<"Tread" | "Treaddir">, isFirst: boolean) => Uint8Array,
+  { names = NAMES, iounit = 0 } = {},
 ): Promise<void> {
   const server = new Scripted(dialect);
   const unread = new Set<number>();
@@ -23,7 +24,7 @@ async function checkListing(
       server.reply(
         `R${request.kind.slice(1)}` as "Rclunk",
         request.tag,
-        { qid, wqid: [], iounit: 0, data } as never,
+        { qid, wqid: [], iounit, data } as never,
       );
     }
   });
@@ -31,7 +32,7 @@ async function checkListing(
   await using dir = await (await Tree.attach(client)).open("/");
   for (const _ of [1, 2]) {
     const entries = await Array.fromAsync(dir.list());
-    assert.deepEqual(entries.map(({ name }) => name), NAMES);
+    assert.deepEqual(entries.map(({ name }) => name), names);
     assert.equal(entries[0].mode & S.IFMT, S.IFDIR);
   }
 }
@@ -54,8 +55,9 @@ Deno.test("a listing is whole where each fid answers only once, as in p9ufs", ()
   );
 });
 
-Deno.test("a listing is whole where replies end within an entry, as in pyroute2", () => {
-  const all = Buffer.concat(NAMES.map((name) => {
+/** For names of 8 bytes. */
+function statsOf(names: string[]): (request: Message<"Tread" | "Treaddir">) => Uint8Array {
+  const all = Buffer.concat(names.map((name) => {
     // size[2] type[2] dev[4] qid[13] mode[4] atime[4] mtime[4] length[8] name[s] uid[s] gid[s] muid[s]
     const stat = Buffer.alloc(57);
     stat[0] = stat.length - 2;
@@ -63,5 +65,29 @@ Deno.test("a listing is whole where replies end within an entry, as in pyroute2"
     stat[41] = stat.write(name, 43);
     return stat;
   }));
-  return checkListing("9P2000", ({ offset, count }) => all.subarray(Number(offset), Number(offset) + count));
+  return ({ offset, count }) => all.subarray(Number(offset), Number(offset) + count);
+}
+
+Deno.test("a listing is whole where replies end within an entry, as in pyroute2", () =>
+  checkListing("9P2000", statsOf(NAMES)));
+
+Deno.test("a listing warns when it has too many names to leave out repeats", async () => {
+  const names = Array.from({ length: 100_002 }, (_, i) => `${1e7 + i}`);
+  const warnings: string[] = [];
+  using restored = new DisposableStack();
+  restored.adopt(console.warn, (warn) => console.warn = warn);
+  console.warn = (text) => warnings.push(text);
+  await checkListing("9P2000", statsOf(names), { names });
+  assert.equal(warnings.length, 2);
+  assert.match(warnings[0], /more than 100000 names/);
+});
+
+Deno.test("an overlong name is an error, and not the end of a listing, with a tiny iounit", async () => {
+  const entry = Buffer.alloc(24 + 4095);
+  entry[13] = 1;
+  entry.writeUInt16LE(entry.write("n".repeat(4095), 24), 22);
+  await assert.rejects(
+    checkListing("9P2000.L", ({ count }) => count < entry.length ? Buffer.of() : entry, { iounit: 128 }),
+    /not a file name/,
+  );
 });

@@ -7,8 +7,8 @@ import type { RemoteFile } from "./remote_file.ts";
 
 /** The largest request of a listing. Any stat of 9P2000 fits into it. */
 const PAGE_BYTES = 64 * 1024;
-/** Room for an entry of 9P2000.L whose name has 255 characters of three bytes. */
-const DIRENT_BYTES_MAX = 1024;
+/** Room for an entry of 9P2000.L with the longest name that Linux can list, so that an overlong name is seen and refused. */
+const DIRENT_BYTES_MAX = 24 + 4095;
 
 /** The names that each listing under way has given. Names beyond the bound are not checked for repeats. */
 const listedNames = new WeakMap<RemoteFile, Set<string>>();
@@ -81,7 +81,12 @@ function withoutRepeats(dir: RemoteFile, at: U64, page: Page): Page {
   if (!names) return page;
   const entries = page.entries.filter(({ name }) => {
     if (names.has(name)) return false;
-    if (names.size < LISTED_NAMES_MAX) names.add(name);
+    if (names.size === LISTED_NAMES_MAX) {
+      console.warn(
+        `lux9: The server lists more than ${LISTED_NAMES_MAX} names in one directory. If that is a union, later names may appear twice`,
+      );
+    }
+    if (names.size <= LISTED_NAMES_MAX) names.add(name);
     return true;
   });
   if (page.isEnd) listedNames.delete(dir);

@@ -43,7 +43,6 @@ async function history(given: string, { json, ...options }: ConnectAndJsonOption
       ),
     );
   });
-  if (json) return printJson(versions);
   const rows = versions.map((
     { version, time, by, size, node, isAbsent },
   ) => [
@@ -54,6 +53,11 @@ async function history(given: string, { json, ...options }: ConnectAndJsonOption
     ...node === undefined ? [] : [`on ${visible(node)}`],
     ...isAbsent ? ["(not kept on this node)"] : [],
   ]);
-  printTable(rows, [0, 3]);
-  if (more) warn(`There are more versions, older than these ${versions.length}`);
+  if (json) printJson(versions);
+  else printTable(rows, [0, 3]);
+  if (more) {
+    warn(
+      `There are more versions, older than these ${versions.length}: lux9 restore finds them by their time`,
+    );
+  }
 }

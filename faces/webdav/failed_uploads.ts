@@ -12,6 +12,8 @@ const PATHS_MAX = 1000;
  */
 export class FailedUploads {
   readonly #failedMs = new Map<string, number>();
+  /** The time of the latest failure whose path is no longer remembered. */
+  #forgottenMs = -Infinity;
 
   /** Answers a request by `method`, unless it is such a cleanup. */
   async answer(request: DavRequest, method: (request: DavRequest) => Promise<Response>): Promise<Response> {
@@ -26,11 +28,22 @@ export class FailedUploads {
         `The failed upload left ${path} as it was: to delete it anyway, repeat the request`,
       );
     }
+    if (raw.method === "DELETE" && performance.now() - this.#forgottenMs < CLEANUP_MS) {
+      throw new NineError(
+        "EPERM",
+        `More than ${PATHS_MAX} uploads have just failed, and ${path} may be a good file: to delete it anyway, try again in ${
+          CLEANUP_MS / 1000
+        } seconds`,
+      );
+    }
     try {
       return await method(request);
     } catch (thrown) {
       if (raw.method === "PUT") this.#failedMs.set(path, performance.now());
-      evictOldest(this.#failedMs, PATHS_MAX);
+      evictOldest(this.#failedMs, PATHS_MAX, (oldest) => {
+        this.#forgottenMs = this.#failedMs.get(oldest)!;
+        this.#failedMs.delete(oldest);
+      });
       throw thrown;
     }
   }

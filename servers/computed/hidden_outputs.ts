@@ -15,11 +15,13 @@ export class HiddenOutputs {
   /** When each path was reported. */
   readonly #suspects = new Map<string, number>();
   readonly #outputNames = new Map<string, true>();
+  #hasReportedLimit = false;
 
   /** `stored` is the tree without outputs. */
   constructor(
     readonly stored: FileServer<object, unknown>,
     readonly hasRecipe: (dir: object, name: string, call: RequestContext) => Promise<boolean>,
+    readonly onLimit?: (text: string) => void,
   ) {}
 
   get hasSuspects(): boolean {
@@ -40,6 +42,13 @@ export class HiddenOutputs {
 
   suspect(dir: object, name: string): void {
     this.#suspects.set(`${this.#pathOf(dir)}/${name}`, performance.now());
+    if (this.#suspects.size > SUSPECTS_MAX && !this.#hasReportedLimit) {
+      this.#hasReportedLimit = true;
+      this.onLimit?.(
+        `More than ${SUSPECTS_MAX} outputs may be hidden by stored files of the same name, and lux9 status checks only the latest. ` +
+          "To check a folder, list it and then run lux9 status --short",
+      );
+    }
     evictOldest(this.#suspects, SUSPECTS_MAX);
   }
 

@@ -65,6 +65,8 @@ export interface OutputsOptions {
   readonly isEvaluating?: (call: RequestContext) => boolean;
   /** A mount has come upon this computed directory, which a program may watch from now on. */
   readonly onWatch?: (directory: Computed) => void;
+  /** Tells the node's owner that a limit was exceeded. */
+  readonly onLimit?: (text: string) => void;
 }
 
 type MemberAction = "walk" | "read" | "compute";
@@ -108,7 +110,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
   const hidden = new HiddenOutputs(inner, async (dir, name, call) => {
     const recipe = await recipeOf(dir, name, call);
     return recipe !== undefined && await texts.isRecipe(recipe, call);
-  });
+  }, options.onLimit);
 
   function outputNode(recipe: object, call: RequestContext): MaybePromise<OutputNode> {
     const known = nodes.getOrInsertComputed(recipe, () => ({ output: options.make(recipe) }));

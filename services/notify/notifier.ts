@@ -137,7 +137,7 @@ export class Notifier {
       this.#state.alerts = alerts;
       for (const channel of this.#channels) {
         const max = this.#lastErrors.has(channel) ? BROKEN_QUEUE_MAX : QUEUE_MAX;
-        this.#state.queues[channel] = [...this.#queueOf(channel), ...notices].slice(-max);
+        this.#state.queues[channel] = newestOf([...this.#queueOf(channel), ...notices], max);
       }
       if (notices.length > 0) {
         this.#news.abort();
@@ -260,4 +260,12 @@ export class Notifier {
       return false;
     }
   }
+}
+
+/** At most `max` notices. If older ones have to go, the first notice says so. */
+function newestOf(queue: Notice[], max: number): Notice[] {
+  if (queue.length <= max) return queue;
+  const text =
+    `More than ${max} notifications were waiting, so the oldest were dropped. To see the present problems: lux9 status --short`;
+  return [{ event: "problem", text }, ...queue.slice(1 - max)];
 }

@@ -116,3 +116,14 @@ Deno.test("sendFirst gives up a notice only if the channel takes others", async 
   let tries = 0;
   assert.deepEqual(await sendFirst(queue, outlet(() => ++tries > 2), 2), { sent: queue, dropped: [] });
 });
+
+Deno.test("a queue that overflows begins with a notice of that", async () => {
+  await using bench = new Bench();
+  const first = Promise.withResolvers<string>();
+  const url = bench.serve(async (request) => {
+    first.resolve(await request.text());
+    return new Response(null, { status: 204 });
+  });
+  bench.notifier({ url }, Array.from({ length: 10_001 }, (_, i) => `${i}`)).start();
+  assert.match(await first.promise, /More than 10000 notifications were waiting/);
+});

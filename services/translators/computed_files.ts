@@ -16,12 +16,13 @@ import type { CallerTerms } from "../../translators/engine/mod.ts";
 import type { Module } from "../../translators/library/mod.ts";
 import { statIfThere } from "../../os/mod.ts";
 import { builtInFolder, builtInModules } from "./built_in_modules.ts";
-import type { Computing, Mounted } from "./computing.ts";
+import type { Computing } from "./computing.ts";
 import { type CheckRules, inputsByRules } from "./inputs_by_rules.ts";
 import type { ComputeMesh } from "./mesh_peers.ts";
 import type { FindOffers } from "./missing_modules.ts";
 import { storedFilesOnly } from "./stored_files_only.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
+import type { Mounted } from "./input_watches.ts";
 import { pathInSnapshot } from "./path_in_snapshot.ts";
 
 type Server = FileServer<object, unknown>;
@@ -56,6 +57,8 @@ export interface ComputedFilesOptions {
   readonly peers: (mesh: () => ComputeMesh | undefined) => Promise<Peers>;
   /** The users' classes and limits. Called when the first output is accessed. */
   readonly terms?: () => Promise<CallerTerms>;
+  /** Tells the node's owner that a limit was exceeded. */
+  readonly onLimit?: (text: string) => void;
 }
 
 export interface ComputedFiles {
@@ -163,6 +166,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
 
   const withRecipes = withOutputs(tree, {
     isUnion,
+    onLimit: options.onLimit,
     onWatch: (directory) => loaded?.events?.watch(directory),
     isEvaluating: (call) => loaded?.outputs.isEvaluating(call) ?? false,
     checkMember: (recipe, path, action, call) => checkRules(recipe, action, call, path),

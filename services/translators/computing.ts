@@ -23,16 +23,12 @@ import { Grants, Library, type Module } from "../../translators/library/mod.ts";
 import { jsonText } from "../../node/service/status_text.ts";
 import { builtInFolder } from "./built_in_modules.ts";
 import { type FindOffers, MissingModules } from "./missing_modules.ts";
-import type { Namespace } from "../../namespace/mod.ts";
+import type { Mounted } from "./input_watches.ts";
 import { OutputEvents } from "./output_events.ts";
 
 type Server = FileServer<object, unknown>;
 
 /** The tree whose mounts hear of changed outputs, and the node's own call. */
-export interface Mounted {
-  readonly namespace: Namespace;
-  readonly call: RequestContext;
-}
 
 export interface ComputingOptions {
   readonly home: string;
@@ -119,7 +115,7 @@ export class Computing {
 
   reportTo(mounted: Mounted | undefined): void {
     this.events?.[Symbol.dispose]();
-    this.events = mounted && new OutputEvents(this.outputs, mounted.namespace, mounted.call);
+    this.events = mounted && new OutputEvents(this.outputs, mounted);
   }
 
   #start(): MaybePromise<WasmEngine> {

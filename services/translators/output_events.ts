@@ -1,13 +1,12 @@
 import { basename, dirname, join } from "node:path";
-import { namesOf, Qt, type RequestContext } from "../../9p/mod.ts";
+import { namesOf, Qt } from "../../9p/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { Slice } from "../../lib/async/turns.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
-import type { Namespace } from "../../namespace/mod.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 import { type Computed, outputName } from "../../servers/computed/mod.ts";
 import { EachDirectory, type Outputs } from "../../translators/compute/mod.ts";
-import { InputWatches } from "./input_watches.ts";
+import { InputWatches, type Mounted } from "./input_watches.ts";
 
 /** One save is several changes, which are reported together. */
 const GATHER_MS = 30;
@@ -26,11 +25,11 @@ export class OutputEvents implements Disposable {
   readonly #listings = new Map<string, Promise<Set<string>>>();
   #isReporting = false;
 
-  constructor(readonly outputs: Outputs, readonly namespace: Namespace, readonly call: RequestContext) {
-    const watches = this.#held.use(new InputWatches(namespace, call, (path) => this.#changed(path)));
+  constructor(readonly outputs: Outputs, readonly mounted: Mounted) {
+    const watches = this.#held.use(new InputWatches(mounted, (path) => this.#changed(path)));
     for (const input of outputs.dependents.inputs) watches.add(input);
     this.#held.defer(outputs.dependents.added.subscribe((input) => watches.add(input)));
-    this.#held.defer(namespace.events.listen(({ path, from }) => {
+    this.#held.defer(mounted.namespace.events.listen(({ path, from }) => {
       this.#changed(path);
       if (from !== undefined) this.#changed(from);
     }));
@@ -74,11 +73,11 @@ export class OutputEvents implements Disposable {
 
   async #report(path: string): Promise<void> {
     const { files, root, outputOf } = this.outputs.options;
-    const { events } = this.namespace;
+    const { namespace: { events }, call } = this.mounted;
     let folder = root();
-    for (const name of namesOf(dirname(path))) folder = await files.walk(folder, name, this.call);
+    for (const name of namesOf(dirname(path))) folder = await files.walk(folder, name, call);
     const place = { dir: files.qid(folder).path, name: basename(path) };
-    const node = await ignoreErrno(["ENOENT"], Promise.try(() => files.walk(folder, place.name, this.call)));
+    const node = await ignoreErrno(["ENOENT"], Promise.try(() => files.walk(folder, place.name, call)));
     if (!node) {
       // In a followed directory, the comparison of its names reports the removal.
       if (this.outputs.dependents.has(path) && !this.#listings.has(dirname(path))) events.invalidate(place);
@@ -100,7 +99,7 @@ export class OutputEvents implements Disposable {
 
   /** A directory whose recipe fails has no outputs. */
   async #namesIn(directory: EachDirectory): Promise<Set<string>> {
-    const members = await directory.members(this.call).catch(() => undefined);
+    const members = await directory.members(this.mounted.call).catch(() => undefined);
     return new Set(members?.(0, Infinity).map(({ name }) => name));
   }
 }

@@ -3,6 +3,7 @@ import { backingOf } from "./backing.ts";
 import { BUILT_IN_FOLDER } from "./built_in_modules.ts";
 import { computedFiles } from "./computed_files.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
+import { NineError } from "../../os/mod.ts";
 import { log } from "../log/service.ts";
 import { scheduler } from "../scheduler/service.ts";
 import { declareService, DESCRIPTION, type Server } from "../../node/service/declaration.ts";
@@ -25,6 +26,10 @@ export const translators = declareService({
     Deno.mkdirSync(modules, { recursive: true, mode: 0o755 });
     const root = await namespace.walkPath("/", call);
     type Node = Parameters<typeof namespace.path>[0];
+    function onLimit(text: string): void {
+      console.error(`lux9: ${text}`);
+      log.failure("compute", "/translators", new NineError("EOVERFLOW", text));
+    }
     const computed = computedFiles({
       home,
       owned,
@@ -45,6 +50,7 @@ export const translators = declareService({
         return server !== undefined && paths.closedServers.has(server);
       },
       placesOf,
+      onLimit,
       statMode: () => node.config.computed?.stat ?? "wait",
       pathOf: (node) => namespace.path(node as Node),
       async peers(mesh) {
@@ -56,7 +62,9 @@ export const translators = declareService({
       closed: paths.closedToTranslators,
       terms: scheduler.translatorTerms,
     });
-    log.mounted.subscribe((isMounted) => computed.reportTo(isMounted ? { namespace, call } : undefined));
+    log.mounted.subscribe((isMounted) =>
+      computed.reportTo(isMounted ? { namespace, call, onLimit } : undefined)
+    );
     log.changed.subscribe((event, view) => {
       for (const path of computed.staleBy(event.path)) {
         const stale = { event: "stale", path, from: event.path, user: event.user };

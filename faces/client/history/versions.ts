@@ -10,7 +10,9 @@ export async function versionsOf(tree: Tree, path: string): Promise<FileVersions
   for (;;) {
     const page = await pageOf(tree, path, versions.at(-1)?.version);
     versions.push(...page.versions);
-    if (!page.more || versions.length >= VERSIONS_MAX) return { ...page, versions };
+    if (!page.more || versions.length >= VERSIONS_MAX) {
+      return { ...page, versions, more: page.more || page.isCut === true };
+    }
   }
 }
 
@@ -81,10 +83,12 @@ export function isWithout(thrown: unknown): boolean {
 export async function versionPath(tree: Tree, path: string): Promise<string | undefined> {
   const [, file, number] = /^(.+)@(\d{1,15})$/.exec(path) ?? [];
   if (file === undefined) return undefined;
-  const { volume, versions: [found] } = await pageOf(tree, file, Number(number) + 1);
+  const { volume, versions: [found], isCut } = await pageOf(tree, file, Number(number) + 1);
   if (found?.version === Number(number)) return `/snap/${volume}/${found.at}`;
   throw new NineError(
     "ENOENT",
-    `It has no version ${number}: lux9 history ${file} lists its versions`,
+    isCut && !found
+      ? `It was replaced or renamed too often to find version ${number}: give lux9 restore a time instead`
+      : `It has no version ${number}: lux9 history ${file} lists its versions`,
   );
 }

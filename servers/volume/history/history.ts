@@ -62,6 +62,8 @@ export interface FileVersions {
   readonly versions: readonly FileVersion[];
   /** Whether older versions exist. */
   readonly more: boolean;
+  /** Too many files have had the path to follow them all. Unlike with `more`, no further page has their versions. */
+  readonly isCut?: true;
 }
 
 /** Parses the name of a history attribute. Undefined for any other attribute. */
@@ -98,7 +100,7 @@ function shownHistory(
   { user }: RequestContext,
 ): MaybePromise<Uint8Array> {
   const { inode } = dentry;
-  const files = dentry.removed ? new Map() : filesFor(tree.store.index, namesTo(dentry), user);
+  const { files, isCut } = filesFor(tree.store.index, dentry.removed ? undefined : namesTo(dentry), user);
   // Include all versions of this file, whatever names it had.
   files.set(inode.ino, Infinity);
   const mayRead = ({ uid }: NodeRow) => user.standing === "owner" || user.name === uid;
@@ -106,7 +108,7 @@ function shownHistory(
   if (found.versions.length === 0 && inode.isDirectory) {
     throw new NineError("ENODATA", `${dentry.path} is a directory, which has no versions`);
   }
-  return encodeVersions(tree, found);
+  return encodeVersions(tree, { ...found, isCut });
 }
 
 /**
@@ -126,12 +128,12 @@ export async function historyBelow(
   // A recent removal may not be in the index yet.
   await tree.store.lag();
   const names = [...namesTo(dentry), ...path.split("/")];
-  const files = dentry.removed ? new Map() : filesFor(tree.store.index, names, user);
+  const { files, isCut } = filesFor(tree.store.index, dentry.removed ? undefined : names, user);
   const found = versionsOf(tree, files, before, () => true);
-  if (found.versions.length === 0 && !found.more) {
+  if (found.versions.length === 0 && !found.more && !isCut) {
     throw new NineError("ENODATA", `There are no versions of a file at ${dentry.pathTo(path)}`);
   }
-  return encodeVersions(tree, found);
+  return encodeVersions(tree, { ...found, isCut });
 }
 
 function encodeVersions(
@@ -179,12 +181,23 @@ export function followsRenames(user: User): boolean {
   return user.standing === "owner" && user.scopes === undefined;
 }
 
-function filesFor(index: IndexReader, names: readonly string[], user: User): Map<number, number> {
-  return followsRenames(user) ? filesOf(lineageOf(index, names)) : filesAt(index.past, names);
+/** The files that have had a path. A removed file has no `names`. */
+function filesFor(
+  index: IndexReader,
+  names: readonly string[] | undefined,
+  user: User,
+): { files: Map<number, number>; isCut?: true } {
+  if (names === undefined) return { files: new Map() };
+  let isCut: true | undefined;
+  const onCut = () => isCut = true;
+  const files = followsRenames(user)
+    ? filesOf(lineageOf(index, names, onCut))
+    : filesAt(index.past, names, onCut);
+  return { files, isCut };
 }
 
 /** Maps each file that was ever at a path to the record at which it last left the path, or Infinity. */
-export function filesAt(past: PastReader, names: readonly string[]): Map<number, number> {
+export function filesAt(past: PastReader, names: readonly string[], onCut?: () => void): Map<number, number> {
   let at: readonly NameTarget[] = [{ ino: ROOT_INO, since: 0, until: Infinity }];
   for (const name of names) {
     at = at.flatMap((folder) =>
@@ -194,6 +207,7 @@ export function filesAt(past: PastReader, names: readonly string[]): Map<number,
         return since < until ? [{ ino, since, until }] : [];
       })
     ).sort((a, b) => b.since - a.since).slice(0, FILES_MAX);
+    if (at.length === FILES_MAX) onCut?.();
   }
   return filesOf(at);
 }

@@ -19,8 +19,9 @@ export interface PastName extends NameTarget {
  * 2. such a file before it was renamed to a free name, and the files that it had replaced under its old name.
  *
  * A rename over another file is a save, so the past continues with the replaced file and not with the temporary name.
+ * `onCut` is called if the limit is reached, so that older names may be missing.
  */
-export function lineageOf(index: IndexReader, names: readonly string[]): PastName[] {
+export function lineageOf(index: IndexReader, names: readonly string[], onCut?: () => void): PastName[] {
   let lineage: PastName[] = [{ parent: ROOT_INO, name: "", ino: ROOT_INO, since: 0, until: Infinity }];
   for (const name of names) {
     const found: PastName[] = [];
@@ -32,6 +33,7 @@ export function lineageOf(index: IndexReader, names: readonly string[]): PastNam
       }
       if (found.length >= NAMES_MAX) break;
     }
+    if (found.length >= NAMES_MAX) onCut?.();
     lineage = found.sort((a, b) => b.since - a.since).slice(0, NAMES_MAX);
   }
   return lineage;

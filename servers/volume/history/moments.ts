@@ -64,7 +64,8 @@ export async function momentsAt(
   user: User,
   { isFolder, max }: { isFolder: boolean; max: number },
 ): Promise<Pick<Moments, "moments" | "more">> {
-  const lineage = followsRenames(user) ? lineageOf(store.index, names) : [];
+  let isCut = false;
+  const lineage = followsRenames(user) ? lineageOf(store.index, names, () => isCut = true) : [];
   const records = await changingRecords(store, names, lineage, max);
   const nodes = isFolder ? undefined : store.nodeNames?.();
   // A file has several records for one version of its contents.
@@ -83,7 +84,7 @@ export async function momentsAt(
       );
     }
   }
-  return { moments: [...moments.values()], more: records.length > max };
+  return { moments: [...moments.values()], more: isCut || records.length > max };
 }
 
 /** The moments of a folder that is gone, beginning with the present. There are none if the path was no folder. */
@@ -92,7 +93,8 @@ export async function momentsOfRemoved(
   names: readonly string[],
 ): Promise<Pick<Moments, "moments" | "more">> {
   await store.lag();
-  const lineage = lineageOf(store.index, names);
+  let isCut = false;
+  const lineage = lineageOf(store.index, names, () => isCut = true);
   const [last] = lineage.length === 0 ? [] : store.index.past.history(lineage[0].ino, 1);
   if (!last || !isDirectory(last.node)) return { moments: [], more: false };
   const changing = await changingRecords(store, names, lineage, REMOVED_MOMENTS_MAX);
@@ -102,7 +104,7 @@ export async function momentsOfRemoved(
   for await (const kept of keptAmong(store, records.slice(0, REMOVED_MOMENTS_MAX))) {
     moments.push(momentOf(kept, names, namesAt(store.index, names, lineage, kept.seq)));
   }
-  return { moments, more: records.length > REMOVED_MOMENTS_MAX };
+  return { moments, more: isCut || records.length > REMOVED_MOMENTS_MAX };
 }
 
 /** Returns a function that gives the path from the volume's root after a record, or undefined if nothing was there. */

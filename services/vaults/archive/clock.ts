@@ -22,6 +22,12 @@ export function advanceClock(clock: ArchiveClock, key: string, nowSec: number): 
   return { ageSec, writers: [...others, { ...after, ageSec }] };
 }
 
+/** The notice for a new writer that takes the place of another, if there is no room for both. */
+export function crowdedClockNotice({ writers }: ArchiveClock, key: string): string | undefined {
+  if (writers.length < WRITERS_MAX || writers.some((writer) => writer.key === key)) return undefined;
+  return `More than ${WRITERS_MAX} nodes have written to this vault. If they all still do, its restore points may expire late: remove the vault from some nodes`;
+}
+
 function stepped(writer: Writer, timeSec: number): Writer {
   const stepSec = timeSec - writer.timeSec;
   if (stepSec < -STEP_SEC_MAX) return { ...writer, timeSec, pausesSec: [] };

@@ -4,7 +4,7 @@
  *
  * @module
  */
-export { advanceClock, DAY_SEC } from "./clock.ts";
+export { advanceClock, crowdedClockNotice, DAY_SEC } from "./clock.ts";
 export { importPoints } from "./import_points.ts";
 export { ReplicaTree } from "./replica_tree.ts";
 export { type Base, recordTree } from "./record_tree.ts";

@@ -8,6 +8,7 @@ import {
   advanceClock,
   ArchiveTable,
   type Base,
+  crowdedClockNotice,
   DAY_SEC,
   deletablePoint,
   expiredPoints,
@@ -89,6 +90,8 @@ export class Archiver implements Disposable {
         "The vault has lost a part of its restore points: lux9 vault history marks them as incomplete",
       );
     }
+    const crowded = vault.head.archive && crowdedClockNotice(vault.head.archive.clock, options.key);
+    if (crowded) await options.notice(crowded);
     undone.move();
     return new Archiver(vault, table, options);
   }
