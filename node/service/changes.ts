@@ -32,6 +32,14 @@ export function without(all: readonly string[], others: readonly string[]): stri
   return rest;
 }
 
+/** Adds the listeners of command-line flags, except those that lux9.yaml has too. Each port 0 is a different port. */
+export function withFlags(configured: readonly string[], flags: readonly string[]): string[] {
+  return [
+    ...configured,
+    ...flags.filter((text) => !configured.includes(text) || /(^|[:!])0(,|$)/.test(text)),
+  ];
+}
+
 /** Runs every step, also after one has failed, and then throws the first failure. */
 export async function runAll(steps: Iterable<() => unknown>): Promise<void> {
   const failures: unknown[] = [];

@@ -2,7 +2,7 @@ import { type Config, type HttpListen, KEYS, parseHttpListen, refusal } from "..
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { httpFolder, socketOf } from "../../node/home/mod.ts";
 import { type RunningHttp, startHttp } from "./mod.ts";
-import { addRemark, listChanges, without } from "../../node/service/changes.ts";
+import { addRemark, listChanges, withFlags, without } from "../../node/service/changes.ts";
 import { listeners } from "../listeners/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { users } from "../users/service.ts";
@@ -22,7 +22,7 @@ export const http = declareService({
     let running: RunningHttp | undefined;
     let served = { texts: [] as string[], users: needs.users.running() };
     const wanted = ({ http = [] }: Config) =>
-      launch && launch.onlySocket === undefined ? [...http, ...launch.http ?? []] : [];
+      launch && launch.onlySocket === undefined ? withFlags(http, launch.http ?? []) : [];
     const changes = (next: Config) =>
       listChanges("http", served.texts, wanted(next), ["serve", "stop serving"]);
 

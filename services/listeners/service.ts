@@ -4,7 +4,7 @@ import { type Config, formatListen, KEYS, type Listen, parseListen, refusal } fr
 import { fillDemo } from "./demo.ts";
 import { prepareSocketFolder, socketOf } from "../../node/home/mod.ts";
 import { delegatedUser } from "../../node/users/mod.ts";
-import { addRemark, listChanges, runAll, without } from "../../node/service/changes.ts";
+import { addRemark, listChanges, runAll, withFlags, without } from "../../node/service/changes.ts";
 import { scheduler } from "../scheduler/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import {
@@ -48,7 +48,7 @@ export const listeners = declareService({
     const own = launch ? [ownSocket(home, launch.onlySocket)] : [];
     const wanted = ({ listen }: Config): Listen[] =>
       launch && launch.onlySocket === undefined
-        ? [...own, ...[...listen, ...launch.listen].map(parseListen)]
+        ? [...own, ...withFlags(listen, launch.listen).map(parseListen)]
         : own;
     const running = () => entries.map(({ listen }) => formatListen(listen));
     const waiting = (): WaitingListener[] =>
