@@ -4,7 +4,7 @@ import { type Kind, parseSetting, type Setting, SETTINGS } from "../../services/
 import { Errno, errnoOf, ignoreErrno, NineError, reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { onPath } from "../on_path.ts";
-import { print, printJson, table, visible } from "../output.ts";
+import { print, printJson, table, visible, warn } from "../output.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 
@@ -54,6 +54,14 @@ async function quota(name: string | undefined, options: Options): Promise<void> 
   for (const setting of settings) {
     const path = `/quota/${kind}/${name}/${setting}`;
     await onPath(path, () => tree.writeFile(path, `${options[setting]}\n`));
+  }
+  const limitsStorage = [options.bytes, options.files].some((limit) =>
+    limit !== undefined && limit !== "none"
+  );
+  if (limitsStorage && name?.startsWith("node:")) {
+    warn(
+      "--bytes and --files do not limit another node, because the files that it writes here count for this node's owner. Limit their volume with --volume",
+    );
   }
   const found: Record<Kind, Quota[]> = { users: [], volumes: [] };
   if (name !== undefined) {

@@ -3,6 +3,8 @@ import { type CopySide, copyTree, O, remoteSide, S, type Tree } from "../../9p/m
 import { parseLimit } from "../../services/quotas/settings.ts";
 import { Random } from "../fuzz/random.ts";
 import { fill, outcome, ruledNode, tempFolder } from "./ruled_node.ts";
+import { lux9 } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
 
 const is = async (expected: string, request: Promise<unknown>) =>
   assert.equal(await outcome(request), expected);
@@ -129,4 +131,11 @@ Deno.test("parseLimit: units as in coreutils, and no guesses", () => {
   for (const text of ["-1", "1,5G", "1.000", "1.000M", "1e3", "lots", "99999P"]) {
     assert.throws(() => parse(text), /no limit/);
   }
+});
+
+Deno.test("lux9 quota warns that a limit on storage does not hold for another node", async () => {
+  await using node = await TestNode.start();
+  const { code, err } = await lux9("quota", "node:beta", "--bytes", "1kB", "--home", node.home);
+  assert.equal(code, 0, err);
+  assert.match(err, /do not limit another node/);
 });
