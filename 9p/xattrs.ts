@@ -20,6 +20,12 @@ export const MESSAGES_XATTR = "user.lux9.messages";
 /** After a Txattrwalk to it, the fid's clunk counts as a lost connection, and so stores no draft. The answer is ENODATA. */
 export const DISCARD_XATTR = "lux9.discard";
 
+/**
+ * What a local user other than the node's owner may do with a file: one octal digit, with the bits of access(2).
+ * It is in no list.
+ */
+export const ACCESS_XATTR = "lux9.access";
+
 /** No message is longer. */
 export const MESSAGE_BYTES_MAX = 64 * 1024;
 

@@ -58,6 +58,11 @@ export interface Files {
  */
 type RemainingChecks = "free" | "bits" | "granted";
 
+/** The hidden name of an upload or copy that is not complete yet. */
+const PART_PATH = /\/\.lux9-part-[0-9a-f]{24}$/;
+/** Names no version. A writer reads it to wait until history has the file that it is about to replace. */
+const AWAIT_HISTORY_XATTR = "lux9.history@0";
+
 /**
  * The only access check: policies first, then permission bits if the policies defer to them. A check returns
  * or throws EACCES or EPERM; the node's owner passes without a getattr. For a union, the caller checks each
@@ -195,9 +200,31 @@ export class Guard {
     });
   }
 
-  /** Checks a removal. As in Unix, the directory's bits decide, including its sticky bit. */
+  /** Checks a removal. */
   remove(node: Node, call: RequestContext): MaybePromise<void> {
-    if (this.#applyPolicies(node, "remove", call) !== "bits") return;
+    return then(this.#applyRemovalPolicies(node, call), (remaining) => {
+      if (remaining === "bits") return this.#checkRemovalBits(node, call);
+    });
+  }
+
+  /** To finish or discard one's own upload is a step of creating a file, so it needs no right to remove. */
+  #applyRemovalPolicies(node: Node, call: RequestContext): MaybePromise<RemainingChecks> {
+    const { user } = call;
+    if (user.standing === "owner") return "free";
+    const decisions = this.positions.of(node)?.verdicts(user).decisions;
+    const rulesMatter = decisions?.get("remove")?.effect === "deny" ||
+      decisions?.get("create")?.effect === "allow";
+    if (!rulesMatter || !PART_PATH.test(this.files.path(node))) {
+      return this.#applyPolicies(node, "remove", call);
+    }
+    return then(
+      this.files.getattr(node, undefined, call),
+      ({ uid }) => this.#applyPolicies(node, uid === user.name ? "create" : "remove", call),
+    );
+  }
+
+  /** As in Unix, the directory's bits decide, including its sticky bit. */
+  #checkRemovalBits(node: Node, call: RequestContext): MaybePromise<void> {
     const dir = this.files.holder(node);
     return then(this.files.getattr(dir, undefined, call), (dirAttr) => {
       this.#checkBits(dir, dirAttr, Want.WRITE | Want.EXEC, call);
@@ -218,8 +245,12 @@ export class Guard {
     replaced: Node | undefined,
     call: RequestContext,
   ): MaybePromise<void> {
-    const asksBits = this.#applyPolicies(node, "remove", call) === "bits";
-    const removed = then(this.remove(node, call), () => replaced && this.remove(replaced, call));
+    let asksBits = false;
+    const left = then(this.#applyRemovalPolicies(node, call), (remaining) => {
+      asksBits = remaining === "bits";
+      if (asksBits) return this.#checkRemovalBits(node, call);
+    });
+    const removed = then(left, () => replaced && this.remove(replaced, call));
     return then(then(removed, () => this.#checkNewName(dir, name, call)), () => {
       const changesParent = asksBits && this.files.holder(node).inner !== dir.inner;
       const target = this.positions.of(dir, name);
@@ -301,14 +332,36 @@ export class Guard {
     });
   }
 
+  /**
+   * The bits of `Want` that rules and permission bits together give a local user, for access(2). A question is
+   * no refusal, so nothing is audited. Throws ENODATA for clients to whom no rule can grant anything.
+   */
+  access(node: Node, call: RequestContext): MaybePromise<number> {
+    const { user } = call;
+    if (user.standing === "owner" || user.exports) {
+      throw new NineError("ENODATA", `The node does not check permission bits for ${user.name}`);
+    }
+    return then(this.files.getattr(node, undefined, call), (attr) => {
+      const bitFor = (action: Action, wanted: number) => {
+        const { effect } = may(user, action, () => this.files.path(node), this.positions.of(node));
+        return effect === "allow" || effect === "permissions" && permits(attr, user, wanted) ? wanted : 0;
+      };
+      const isDirectory = (attr.mode & S.IFMT) === S.IFDIR;
+      const exec = isDirectory ? bitFor("walk", Want.EXEC) : attr.mode & 0o111 && bitFor("read", Want.EXEC);
+      return bitFor("read", Want.READ) | bitFor(isDirectory ? "create" : "write", Want.WRITE) | exec;
+    });
+  }
+
   /** Checks access to an extended attribute. Those in `user.` follow the file's permission bits. */
   xattr(node: Node, name: string, wanted: number, call: RequestContext): MaybePromise<void> {
+    if (wanted === Want.READ && name === AWAIT_HISTORY_XATTR && !call.user.exports) return;
     const remaining = this.#applyPolicies(node, wanted === Want.READ ? "read" : "setattr", call);
     if (remaining === "free") return;
     if (name !== "" && !name.startsWith("user.")) {
       if (wanted === Want.READ && (name.startsWith("security.") || name.startsWith("system."))) return;
       throw new NineError(
-        "EPERM",
+        // cp, sed and install set a mode by an ACL, and fall back to chmod only if ACLs are unsupported.
+        name.startsWith("system.posix_acl_") ? "EOPNOTSUPP" : "EPERM",
         `The attribute ${JSON.stringify(name)}: only the owner may use attributes outside user.*`,
       );
     }

@@ -6,6 +6,7 @@ import { remote } from "../../servers/remote/mod.ts";
 import { type ConnectOptions, connectToNode } from "../connect.ts";
 import { type MountOptions, waitMsOf } from "./options.ts";
 import { log, startMount } from "./running.ts";
+import { ACCESS_XATTR } from "../../9p/interface/mod.ts";
 
 /** The room that 9P reserves for the header of a read or write, bytes. */
 const IOHDRSZ = 24;
@@ -20,7 +21,7 @@ export async function serveMount(
   options: MountOptions,
   onMounted: () => void,
 ): Promise<void> {
-  const isOurs = await isNode(options);
+  const { isOurs, serverChecksAccess } = await probeServer(options);
   // A node's trees are directories of its whole tree. The mount attaches to that, where the invalidations are, and walks.
   const root = isOurs && options.aname?.startsWith("/") ? namesOf(posix.normalize(options.aname)) : undefined;
   Deno.chdir("/");
@@ -52,7 +53,7 @@ export async function serveMount(
   };
   const { session, stop } = await startMount(
     { server: tree.server as FileServer<object>, root: root ?? [], isNode: isOurs, owners, poller },
-    { folder, source, allowOther, readOnly: options.readOnly ?? false },
+    { folder, source, allowOther, serverChecksAccess, readOnly: options.readOnly ?? false },
     catchSignals,
   );
   onConnected = () => {
@@ -65,10 +66,16 @@ export async function serveMount(
   await stop();
 }
 
-/** Only a node says which file its root is. */
-async function isNode(options: ConnectOptions): Promise<boolean> {
+/** Only a node says which file its root is. Other servers refuse these questions with various errors. */
+async function probeServer(
+  options: ConnectOptions,
+): Promise<{ isOurs: boolean; serverChecksAccess: boolean }> {
   await using tree = await connectToNode(options);
-  return await tree.root.identity(AbortSignal.timeout(SILENT_MS_MAX)).catch(() => undefined) !== undefined;
+  const signal = AbortSignal.timeout(SILENT_MS_MAX);
+  const isOurs = await tree.root.identity(signal).catch(() => undefined) !== undefined;
+  const serverChecksAccess = isOurs &&
+    await tree.root.getxattr(ACCESS_XATTR, signal).then(() => true, () => false);
+  return { isOurs, serverChecksAccess };
 }
 
 /** Root mounts another user's socket for that user. */

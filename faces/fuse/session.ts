@@ -75,6 +75,7 @@ const READING: ReadonlySet<number> = new Set([
   Opcode.RELEASEDIR,
   Opcode.LSEEK,
   Opcode.POLL,
+  Opcode.ACCESS,
 ]);
 /** Changes that a second call would do twice, or take for a failure. An OPEN is one only with O_TRUNC. */
 const WITH_EFFECT: ReadonlySet<number> = new Set([

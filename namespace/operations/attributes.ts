@@ -18,6 +18,7 @@ import { Want } from "../permission.ts";
 import type { MountTree } from "../tree.ts";
 import type { ChangeReports } from "../change_reports.ts";
 import { type Handle, innerHandle } from "../handle.ts";
+import { ACCESS_XATTR } from "../../9p/interface/mod.ts";
 
 /** Reads and changes the attributes of files, including the extended ones that the tree itself provides. */
 export function attributeOperations(
@@ -70,6 +71,9 @@ export function attributeOperations(
     getxattr: (node, name, call) => {
       if (name === IDENTITY_XATTR) return tree.identity(node, call);
       if (name === WATCHED_XATTR) return reports.watched(node, call);
+      if (name === ACCESS_XATTR) {
+        return then(guard.access(node, call), (bits) => new TextEncoder().encode(`${bits}`));
+      }
       const isForSender = name === MESSAGES_XATTR && mayTakeMessages(tree.qid(node));
       return then(isForSender ? undefined : guard.xattr(node, name, Want.READ, call), () => {
         const backing = tree.backing(node, undefined);

@@ -98,6 +98,7 @@ export const abi = {
   fsync_in: new Struct({ fh: "u64", fsync_flags: "u32" }, 4),
   lseek_in: new Struct({ fh: "u64", offset: "i64", whence: "u32" }, 4),
   lseek_out: new Struct({ offset: "u64" }),
+  access_in: new Struct({ mask: "u32" }, 4),
   poll_in: new Struct({ fh: "u64", kh: "u64", flags: "u32", events: "u32" }),
   poll_out: new Struct({ revents: "u32" }, 4),
   kstatfs: new Struct({
@@ -163,6 +164,7 @@ export const Opcode = {
   GETLK: 31,
   SETLK: 32,
   SETLKW: 33,
+  ACCESS: 34,
   CREATE: 35,
   INTERRUPT: 36,
   POLL: 40,

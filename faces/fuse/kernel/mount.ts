@@ -21,6 +21,8 @@ export interface MountPoint {
   readonly source: string;
   /** Whether other users may enter the mount. */
   readonly allowOther: boolean;
+  /** Whether the server checks the mounting user's permissions, and may grant more than the bits show. */
+  readonly serverChecksAccess?: boolean;
   readonly readOnly: boolean;
   /** The path of fusermount3. Root does without. */
   readonly fusermount: string | undefined;
@@ -32,8 +34,9 @@ const SCM_RIGHTS = 1;
 
 /** Returns the descriptor that the mount's requests come from; it does not block. Throws the reason for a refusal. */
 export async function mountDevice(point: MountPoint): Promise<number> {
-  // The server sees one user, so the kernel has to check permissions.
-  const options = `default_permissions${point.allowOther ? ",allow_other" : ""}`;
+  // The server sees one user, so the kernel has to check the permissions of any others.
+  const kernelChecks = point.allowOther || !point.serverChecksAccess;
+  const options = (kernelChecks ? ",default_permissions" : "") + (point.allowOther ? ",allow_other" : "");
   const fd = Deno.uid() === 0 ? bySystemCall(point, options) : await byFusermount(point, options);
   c.fcntl(fd, F_SETFL, OPEN.NONBLOCK);
   return fd;
@@ -42,7 +45,7 @@ export async function mountDevice(point: MountPoint): Promise<number> {
 function bySystemCall({ folder, source, readOnly }: MountPoint, options: string): number {
   const fd = c.open(cString("/dev/fuse"), OPEN.RDWR | OPEN.CLOEXEC, 0);
   if (fd < 0) throw failure(errno(), "Cannot open /dev/fuse");
-  const data = `fd=${fd},rootmode=40000,user_id=0,group_id=${Deno.gid()},${options}`;
+  const data = `fd=${fd},rootmode=40000,user_id=0,group_id=${Deno.gid()}${options}`;
   const flags = MS_NOSUID_NODEV | (readOnly ? MS_RDONLY : 0n);
   if (c.mount(cString(source), cString(folder), cString("fuse.lux9"), flags, cString(data)) === 0) return fd;
   const refusal = failure(errno(), "The kernel refuses the mount (a container needs --cap-add SYS_ADMIN)");
@@ -59,7 +62,7 @@ async function byFusermount(point: MountPoint, options: string): Promise<number>
   try {
     c.fcntl(theirs, F_SETFD, 0);
     const fsname = point.source.replace(/[\\,]/g, "\\$&");
-    const all = `${point.readOnly ? "ro" : "rw"},nosuid,nodev,${options},subtype=lux9,fsname=${fsname}`;
+    const all = `${point.readOnly ? "ro" : "rw"},nosuid,nodev${options},subtype=lux9,fsname=${fsname}`;
     const { success, stderr } = await new Deno.Command(point.fusermount ?? "fusermount3", {
       args: ["-o", all, "--", point.folder],
       env: { _FUSE_COMMFD: `${theirs}` },

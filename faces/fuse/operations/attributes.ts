@@ -15,6 +15,8 @@ import { isStream } from "../kernel_cache.ts";
 import { attrForCaller } from "./made_up.ts";
 import type { OpenFile } from "../open_file.ts";
 import { TREE_PATH_XATTR } from "../tree_path.ts";
+import { ACCESS_XATTR } from "../../../9p/interface/mod.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 
 /** The kernel asks for it before each write. The mount is nosuid, so it would have no effect. */
 const CAPABILITY_XATTR = "security.capability";
@@ -127,6 +129,16 @@ export function attributeOperations(fs: FileSystem): Operations {
       return attr && shows(attr, change)
         ? attrReply(inode, attr, epoch)
         : await getattr(request, inode, file);
+    },
+    // The kernel asks only in a mount that leaves permissions to the node.
+    async ACCESS(request, inode) {
+      const { mask } = request.take(abi.access_in);
+      if (mask === 0) return;
+      // The node may have come back as an older version, or with this user as its owner. It still checks each open.
+      const value = await ignoreErrno(["ENODATA", "EPERM"], getxattr(request, inode, ACCESS_XATTR));
+      if (value && mask & ~Number(new TextDecoder().decode(value))) {
+        throw new NineError("EACCES", "A policy or the permission bits deny this access");
+      }
     },
     async STATFS(request, inode) {
       let statfs = await fs.through(inode, undefined, (node) => server.statfs(node, request));

@@ -84,7 +84,8 @@ export function historyOf(
 ): MaybePromise<Uint8Array> {
   const { user } = call;
   const { inode } = dentry;
-  if (user.standing !== "owner" && user.name !== inode.uid) {
+  // No version is before 0, so any writer may use that to wait for the index.
+  if (before > 0 && user.standing !== "owner" && user.name !== inode.uid) {
     throw new NineError("EACCES", `Only ${inode.uid} may read the history of file ${inode.ino}`);
   }
   // Only the index knows versions, and it may lag behind acknowledged changes.

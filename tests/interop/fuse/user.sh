@@ -23,9 +23,9 @@ umount "$helper"
 
 "$@" mkdir -p "$XDG_DATA_HOME/lux9"
 echo 'mesh: {listen: ["tcp!127.0.0.1!0"], discover: false, relay: false}' >"$XDG_DATA_HOME/lux9/lux9.yaml"
-"$@" "$LUX9" up --mount tree >up.log 2>&1 &
+"$@" "$LUX9" up --mount tree --listen 'tcp!127.0.0.1!0,users=trust' >up.log 2>&1 &
 node=$!
-trap 'umount -l other || :; kill "$node" || :; wait' EXIT
+trap 'umount -l other mate/tree || :; kill "$node" || :; wait' EXIT
 until grep -q 'serves your tree' up.log; do
   kill -0 "$node" || { cat up.log; exit 1; }
   sleep 0.05
@@ -40,6 +40,17 @@ same "$(stat -c %u:%g other/data/a/file)" "$("$@" id -u):$("$@" id -g)"
 for tree in tree other; do "$@" sh -c "echo more >>$tree/data/a/file"; done
 refused 'Permission denied' as_user 2 touch other/data/a/file
 "$LUX9" umount other
+
+# In another user's own mount, rules override the permission bits, which apply everywhere else.
+"$@" sh -ec 'cd tree/data; mkdir granted; echo a >granted/own; echo a >private; chmod 600 private
+  echo "rules: [{allow: all, who: $1, path: /data/granted}]" >../policies/p.yaml' sh "$(id -nu 2)"
+install -d -o 2 mate mate/tree
+as_user 2 env HOME="$work/mate" "$LUX9" mount -a "$(grep -om1 'tcp!127.0.0.1![0-9]*' up.log)" mate/tree
+as_user 2 sh -ec 'cd mate/tree/data/granted; mkdir new; echo b >>own; cp -p own new/; test -w own; test ! -x own
+  test ! -w ..; test ! -r ../private'
+refused 'Permission denied' as_user 2 cat mate/tree/data/private
+refused 'Permission denied' as_user 2 mkdir mate/tree/data/new
+umount mate/tree
 
 "$@" sh -ec 'mkdir notes; echo one >notes/a; chmod 0 notes/a; "$1" mesh init lab' sh "$LUX9"
 refused 'notes stays as it is' "$@" "$LUX9" share notes --in-place
