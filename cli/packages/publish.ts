@@ -129,8 +129,13 @@ async function serverAt(folder: string, held: DisposableStack): Promise<Describe
     throw new NineError("EINVAL", `The server imports ${outside}: a package has all its files in its folder`);
   }
   for (const path of resolved.files) {
-    // A link could publish a private file.
-    if (!(await Deno.lstat(path)).isFile) throw new NineError("EINVAL", `${path} is not a regular file`);
+    // A symlink in any part of the path could publish a private file.
+    const target = await Deno.realPath(path);
+    if (isWithin(target, folder)) continue;
+    throw new NineError(
+      "EINVAL",
+      `The server imports ${path}, but a symlink leads to ${target}, outside the package's folder: to publish that file, replace the symlink with a copy`,
+    );
   }
   const copy = `${temporary}/package`;
   await writeCode(resolved, folder, copy);

@@ -160,3 +160,34 @@ Deno.test("a published package brings its lock file to a node with another mirro
   await ok(...install);
   assert.equal(await node.read("/shop/text"), "v1.0.0");
 });
+
+Deno.test("publishing follows only symlinks that stay in the package's folder", async (t) => {
+  await using node = await hostingNode();
+  const { home } = node;
+  const registry = (...words: string[]) => ["registry", ...words, "--home", home];
+  await ok(...registry("init", "--repository", `${home}/web`, "--root-key", `${home}/a/root.key`));
+  await ok(...registry("add", "lab", `${home}/web`));
+  writeFiles(`${home}/private`, { "text.ts": 'export default "private";' });
+  async function publishWithLink(name: string, link: string, target: string, imported = link) {
+    writeFiles(`${home}/${name}`, {
+      "main.ts": serving(`./${imported}`),
+      "own.ts": 'export default "own";',
+      "package.yaml": { name, version: "1.0.0" },
+    });
+    await Deno.symlink(target, `${home}/${name}/${link}`);
+    return await lux9(...registry("publish", `${home}/${name}`));
+  }
+  const refusal = /a symlink leads to .*private\/text\.ts/;
+
+  await t.step("a link to a folder outside is refused", async () => {
+    assert.match((await publishWithLink("folder", "lib", "../private", "lib/text.ts")).err, refusal);
+  });
+  await t.step("a link to a file outside is refused", async () => {
+    assert.match((await publishWithLink("file", "text.ts", "../private/text.ts")).err, refusal);
+  });
+  await t.step("a link to a file inside is published", async () => {
+    assert.equal((await publishWithLink("inside", "text.ts", "own.ts")).err, "");
+    await ok(...registry("install", "lab/inside", "--yes"));
+    assert.equal(await node.read("/inside/text"), "own");
+  });
+});
