@@ -20,6 +20,7 @@ const USER_PROCESS = fileURLToPath(new URL("./user_process.ts", import.meta.url)
 /** Longer than a mount waits for its node, and than a read waits for contents on demand. */
 const CALL_MS = 120_000;
 const STOP_MS = 60_000;
+const FOLDERS = ["folder", "projects", "media"];
 const UNMOUNT = 'for one; do umount -l "$one"; done; rm -rf --one-file-system "$@"';
 
 export class Machine implements AsyncDisposable {
@@ -28,6 +29,8 @@ export class Machine implements AsyncDisposable {
   readonly folder: string;
   /** Another one, for git and SQLite. */
   readonly projects: string;
+  /** A third one, for large files. */
+  readonly media: string;
   isUp = true;
   /** Things that went wrong with no call to report them, such as a node that ended by itself. */
   readonly troubles: string[] = [];
@@ -40,6 +43,7 @@ export class Machine implements AsyncDisposable {
     this.name = node.name;
     this.folder = `${node.home}-folder`;
     this.projects = `${node.home}-projects`;
+    this.media = `${node.home}-media`;
     this.#mountPoint = mountPoint;
     this.#guard = guarded;
     this.#watch();
@@ -54,10 +58,11 @@ export class Machine implements AsyncDisposable {
   ): Promise<Machine> {
     const [home, mountPoint] = [name, `${name}-mount`].map((last) => `${lab.network.folder}/${last}`);
     await lab.network.add(name);
-    for (const folder of [home, mountPoint, `${home}-folder`, `${home}-projects`]) await Deno.mkdir(folder);
-    const guarded = guard(UNMOUNT, mountPoint, `${home}-folder`, `${home}-projects`, home);
+    const folders = FOLDERS.map((last) => `${home}-${last}`);
+    for (const folder of [home, mountPoint, ...folders]) await Deno.mkdir(folder);
+    const guarded = guard(UNMOUNT, mountPoint, ...folders, home);
     await mustRun("mount", ["-t", "tmpfs", "-o", `size=${diskMib}m,mode=700`, "tmpfs", home]);
-    for (const last of ["folder", "projects"]) {
+    for (const last of FOLDERS) {
       await Deno.mkdir(`${home}/${last}`);
       await mustRun("mount", ["--bind", `${home}/${last}`, `${home}-${last}`]);
     }
@@ -165,7 +170,16 @@ export class Machine implements AsyncDisposable {
     this.#daemon?.kill("SIGKILL");
     this.#user?.process.kill("SIGKILL");
     await this.stop("SIGKILL").catch(() => {});
-    await run("sh", ["-c", UNMOUNT, "sh", this.#mountPoint, this.folder, this.projects, this.node.home]);
+    await run("sh", [
+      "-c",
+      UNMOUNT,
+      "sh",
+      this.#mountPoint,
+      this.folder,
+      this.projects,
+      this.media,
+      this.node.home,
+    ]);
     await this.#guard[Symbol.asyncDispose]();
   }
 

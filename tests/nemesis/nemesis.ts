@@ -11,6 +11,7 @@ import { checkConverged, probeEqual } from "./checks.ts";
 import { Faults } from "./faults.ts";
 import { Ledger } from "./ledger.ts";
 import { Machine } from "./machine.ts";
+import { Media } from "./media.ts";
 import { Projects } from "./projects.ts";
 import { Server } from "./server.ts";
 import { type Round, User } from "./user.ts";
@@ -43,6 +44,7 @@ export interface NemesisOptions {
   readonly keep?: string;
   /** The commit of a release that the last node runs. */
   readonly release?: string;
+  readonly withThinFolders?: boolean;
 }
 
 export async function nemesisMissing(): Promise<string | undefined> {
@@ -67,7 +69,9 @@ export async function runNemesis(options: NemesisOptions): Promise<Record<string
   }
   await formMesh(machines);
   const folders = await SharedFolders.start(machines, options.seed);
-  const vault = cleanUp.use(await Vault.add(lab, machines.slice(0, 2), diskMib));
+  const vault = cleanUp.use(
+    await Vault.add(lab, machines.slice(0, 2), diskMib * (options.withThinFolders ? 2 : 1)),
+  );
   const bucket = cleanUp.use(await Bucket.start(machines[0]));
   const nemesis = new Nemesis(
     lab,
@@ -76,11 +80,12 @@ export async function runNemesis(options: NemesisOptions): Promise<Record<string
     folders,
     vault,
     bucket,
-    options.seed,
+    options,
   );
   try {
     await cleanUp.use(nemesis.projects).begin();
     await nemesis.archive.begin();
+    await nemesis.media?.begin();
     do {
       if (!await within(ROUND_MS, nemesis.playRound(options.bursts ?? BURSTS).then(() => true))) {
         throw new Error("A round hangs");
@@ -110,6 +115,7 @@ async function formMesh(machines: readonly Machine[]): Promise<void> {
 class Nemesis {
   readonly projects: Projects;
   readonly archive: Archive;
+  readonly media: Media | undefined;
   readonly #log: string[] = [];
   readonly #counts: Record<string, number> = {};
   readonly #rounds: Round[] = [];
@@ -124,7 +130,7 @@ class Nemesis {
     readonly folders: SharedFolders,
     readonly vault: Vault,
     readonly bucket: Bucket,
-    seed: number,
+    { seed, withThinFolders }: NemesisOptions,
   ) {
     // One generator each, so that a seed gives each the same steps however they interleave.
     const random = this.#random = new Random(seed);
@@ -132,7 +138,7 @@ class Nemesis {
     this.#users = machines.map((machine) =>
       new User(machine, new Random(random.below(2 ** 31)), (line) => this.#tell(line))
     );
-    // Releases did not keep the promises for git and SQLite in folders.
+    // Early releases did not keep the promises for git and SQLite in folders.
     const current = machines.filter(({ node }) => node.options.launcher === undefined);
     this.projects = new Projects(current, vault, new Random(random.below(2 ** 31)), {
       tell: (line) => this.#tell(line),
@@ -145,6 +151,9 @@ class Nemesis {
       new Random(random.below(2 ** 31)),
       (name) => this.#count(name),
     );
+    if (withThinFolders) {
+      this.media = new Media(machines, vault, new Random(random.below(2 ** 31)), this.projects.diary);
+    }
   }
 
   async playRound(bursts: number): Promise<void> {
@@ -176,6 +185,7 @@ class Nemesis {
     await this.vault.check(this.#rounds.map(({ ledger }) => ledger));
     await this.projects.check();
     await this.archive.check();
+    await this.media?.check();
     this.#mustHaveNoTrouble();
     console.log(`${round.folder}: equal ${(ms / 1000).toFixed(1)} s after the faults, nothing lost`);
     for (const machine of this.machines) await machine.call({ do: "close" });
@@ -240,7 +250,7 @@ class Nemesis {
     const reading = async () => {
       for (; !isOver; await sleep(WORK_GAP_MS_MAX)) await this.archive.readSnapshot();
     };
-    const developing = Promise.allSettled([this.projects.work(), archiving(), reading()]);
+    const developing = Promise.allSettled([this.projects.work(), this.media?.work(), archiving(), reading()]);
     try {
       for (let strike = 0; strike < STRIKES; strike++) {
         await sleep(this.#random.below(STRIKE_GAP_MS_MAX));

@@ -22,7 +22,13 @@ if (error !== undefined) {
 }
 console.log(`Seed ${seed}, ${minutes} minutes`);
 try {
-  const counts = await runNemesis({ seed, minutes, keep: values.keep, release: values.release });
+  const counts = await runNemesis({
+    seed,
+    minutes,
+    keep: values.keep,
+    release: values.release,
+    withThinFolders: true,
+  });
   console.log(`Passed: ${Object.entries(counts).map(([name, count]) => `${count} ${name}`).join(", ")}`);
 } catch (thrown) {
   console.error(thrown instanceof Error ? thrown.message : thrown);

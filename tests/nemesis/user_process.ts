@@ -1,6 +1,6 @@
 /**
  * A user's programs on a mount, in a process of their own: calls on a mount wait while its node is down, and the nemesis must stay free to
- * start it. Reads one `RequestContext` a line as JSON, and answers each with an `Answer`.
+ * start it. Reads one `Call` a line as JSON, and answers each with an `Answer`.
  */
 import * as fs from "node:fs";
 import { createInterface } from "node:readline";
