@@ -12,7 +12,7 @@ export { explained } from "./explained.ts";
 export { type Caller, type Face, faceApp, type FaceEnv, type FaceNode, withErrors } from "./face.ts";
 export { Gate } from "./gate.ts";
 export { mediaType } from "./media_type.ts";
-export { checkedPath, treePath, urlPath } from "./paths.ts";
+export { checkedPath, literalUrlPath, treePath, urlPath } from "./paths.ts";
 export { type PartNote, PartNotes } from "./part_notes.ts";
 export { noticePage, plainPage } from "./plain_page.ts";
 export { attachment, sendFile } from "./send_file.ts";

@@ -1,4 +1,4 @@
-import { NineError, pathOfBytes } from "../../9p/mod.ts";
+import { bytesOfPath, NineError, pathOfBytes } from "../../9p/mod.ts";
 
 /** PATH_MAX of Linux. */
 const PATH_LENGTH_MAX = 4096;
@@ -11,19 +11,25 @@ export function rawPath(url: string): string {
 /**
  * The path in the tree that a URL names below `prefix`, decoded once. EINVAL or ENAMETOOLONG.
  * With `takesBytes`, a name that is not UTF-8 is escaped as in a served folder, and so keeps its bytes.
+ * With `isLiteral` too, a name that only looks like such an escape stays a name of its own.
  */
-export function treePath(url: string, prefix: string, { takesBytes = false } = {}): string {
+export function treePath(
+  url: string,
+  prefix: string,
+  { takesBytes = false, isLiteral = false } = {},
+): string {
   const raw = rawPath(url);
   if (raw !== prefix && !raw.startsWith(`${prefix}/`)) {
     throw new NineError("EINVAL", `The URL is not below ${prefix}`);
   }
   if (/%2f/i.test(raw)) throw new NineError("EINVAL", "A name cannot contain a slash (%2F)");
-  return checkedPath(decoded(raw.slice(prefix.length), takesBytes) || "/");
+  return checkedPath(decoded(raw.slice(prefix.length), takesBytes, isLiteral) || "/");
 }
 
-function decoded(text: string, takesBytes: boolean): string {
+function decoded(text: string, takesBytes: boolean, isLiteral: boolean): string {
   try {
-    return decodeURIComponent(text);
+    const path = decodeURIComponent(text);
+    return isLiteral ? pathOfBytes(new TextEncoder().encode(path)) ?? path : path;
   } catch {
     if (/%(?![0-9a-f]{2})/i.test(text)) {
       throw new NineError("EINVAL", "The path is not percent-encoded: write %25 for a percent sign");
@@ -57,4 +63,11 @@ export function checkedPath(path: string): string {
 /** A path of the tree, encoded for a URL. */
 export function urlPath(path: string): string {
   return path.toWellFormed().split("/").map(encodeURIComponent).join("/");
+}
+
+/** Like `urlPath`, but an escaped name gets its original bytes back. */
+export function literalUrlPath(path: string): string {
+  const encoded = (byte: number) =>
+    byte < 0x80 ? urlPath(String.fromCharCode(byte)) : `%${byte.toString(16).toUpperCase()}`;
+  return path.includes("\\") ? Array.from(bytesOfPath(path), encoded).join("") : urlPath(path);
 }

@@ -1,5 +1,5 @@
 /** The XML answers of RFC 4918, sections 13, 14 and 16. */
-import { HttpError, urlPath } from "../http/mod.ts";
+import { HttpError, literalUrlPath, urlPath } from "../http/mod.ts";
 import type { Lock } from "./lock_rules.ts";
 import { dav, davDocument, escapeXml } from "./xml.ts";
 
@@ -65,8 +65,9 @@ export function xmlAnswer(status: number, body: BodyInit, headers?: Record<strin
   });
 }
 
-export function href(base: string, path: string, isFolder = false): string {
-  return dav("href", escapeXml(base + PREFIX + urlPath(path)), isFolder && path !== "/" ? "/" : "");
+export function href(base: string, path: string, isFolder = false, isLiteral = false): string {
+  const encoded = isLiteral ? literalUrlPath(path) : urlPath(path);
+  return dav("href", escapeXml(base + PREFIX + encoded), isFolder && path !== "/" ? "/" : "");
 }
 
 export function propstat(status: PropertyStatus, properties: readonly string[]): string {

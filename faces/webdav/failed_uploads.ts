@@ -1,6 +1,7 @@
 import { evictOldest } from "../../lib/evict_oldest.ts";
 import { NineError } from "../../os/mod.ts";
 import type { DavRequest } from "./request.ts";
+import { isRclone } from "./is_rclone.ts";
 
 /** rclone waits a second before it cleans up. */
 const CLEANUP_MS = 10_000;
@@ -18,7 +19,7 @@ export class FailedUploads {
   /** Answers a request by `method`, unless it is such a cleanup. */
   async answer(request: DavRequest, method: (request: DavRequest) => Promise<Response>): Promise<Response> {
     const { raw, resource: { path, info } } = request;
-    const isConcerned = info?.type === "file" && raw.headers.get("User-Agent")?.startsWith("rclone/");
+    const isConcerned = info?.type === "file" && isRclone(raw);
     if (!isConcerned || raw.method !== "PUT" && raw.method !== "DELETE") return await method(request);
     const failedMs = this.#failedMs.get(path) ?? -Infinity;
     this.#failedMs.delete(path);

@@ -4,6 +4,7 @@ import { namesOf, NineError } from "../../9p/mod.ts";
 import type { FileInfo, Files } from "../files/mod.ts";
 import { HttpError, treePath } from "../http/mod.ts";
 import { PREFIX } from "./answers.ts";
+import { isRclone } from "./is_rclone.ts";
 
 /** These are in no listing, on this node or another. */
 const ENDLESS = /\/log\/(events|invalidations)$/;
@@ -20,7 +21,7 @@ export interface Resource {
 export async function resourceAt(url: string, request: Request, files: Files): Promise<Resource> {
   // Without its fragment, `folder/#name` would mean the whole folder.
   if (url.includes("#")) throw new NineError("EINVAL", "The URL has a fragment: write # as %23");
-  const asked = treePath(url, PREFIX, { takesBytes: true });
+  const asked = treePath(url, PREFIX, { takesBytes: true, isLiteral: isRclone(request) });
   const agent = request.headers.get("User-Agent") ?? "";
   // Apple's systems decompose names. Others may have both forms as two files, and one must not replace the other.
   const isLenient = request.method === "GET" || /WebDAVFS|Darwin/.test(agent);

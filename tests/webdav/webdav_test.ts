@@ -59,6 +59,36 @@ Deno.test("WebDAV", async (t) => {
     await me.expect(204, "DELETE /data/kept", rclone);
   });
 
+  await t.step("rclone gets back the bytes of its names, so that a sync deletes none", async () => {
+    const rclone = { "User-Agent": "rclone/v1.60.1", Depth: "1" };
+    const paths = ["/data/bytes/caf%E9", "/data/bytes/caf%5Cxe9", "/data/bytes/caf%C3%A9%20(1)"];
+    await me.expect(201, "MKCOL /data/bytes");
+    for (const path of paths) await me.expect(201, `PUT ${path}`, rclone, path);
+    const { text } = await me.expect(207, "PROPFIND /data/bytes", rclone);
+    for (const path of paths) assert.ok(text.includes(`${path}</D:href>`), path);
+    assert.ok((await me.list("/data/bytes")).map(decodeURIComponent).includes("/data/bytes/caf\\xe9"));
+  });
+
+  await t.step("rclone does not delete a folder that only looks empty", async () => {
+    const rclone = { "User-Agent": "rclone/v1.60.1" };
+    await tree.mkdir("/data/links");
+    await me.expect(204, "DELETE /data/links", rclone);
+    await tree.mkdir("/data/links");
+    await tree.symlink("..", "/data/links/up");
+    assert.match((await me.expect(403, "DELETE /data/links", rclone)).text, /links\/up/);
+    await tree.writeFile("/data/links/seen", "");
+    await me.expect(204, "DELETE /data/links", rclone);
+  });
+
+  await t.step("a time before 1970 is kept", async () => {
+    await me.expect(201, "PUT /data/scan", { "X-OC-Mtime": "-86400" }, "old");
+    assert.equal((await tree.stat("/data/scan")).mtimeSec, -86400);
+    const update =
+      '<propertyupdate xmlns="DAV:"><set><prop><lastmodified>-5</lastmodified></prop></set></propertyupdate>';
+    await me.expect(207, "PROPPATCH /data/scan", {}, update);
+    assert.equal((await tree.stat("/data/scan")).mtimeSec, -5);
+  });
+
   await t.step("If-Match notices a 9P write that comes after its last check", async () => {
     await using slow = await Tree.dial(rig.node.socket, processClaim());
     const files = new Files(slow);

@@ -22,6 +22,7 @@ import {
   type XmlElement,
   type XmlName,
 } from "../xml.ts";
+import { isRclone } from "../is_rclone.ts";
 
 /** Resources that are described at a time. */
 const BATCH = 64;
@@ -78,7 +79,7 @@ function queryOf(body: XmlElement | undefined): Query {
  * Files, links to files, and folders. A preview of a fifo would wait for ever. A link to a folder would look like a folder:
  * a client would copy a cycle without end, and empty the target to delete the link.
  */
-async function* members(files: Files, folder: string): AsyncGenerator<FileInfo> {
+export async function* members(files: Files, folder: string): AsyncGenerator<FileInfo> {
   for await (const entry of files.entries(folder)) {
     if (entry.type === "file" || entry.type === "directory") yield entry;
     if (entry.type !== "symlink") continue;
@@ -168,7 +169,12 @@ async function describe(
   }
   return dav(
     "response",
-    href(base, posix.join(resource.asked, info.path.slice(resource.path.length)), isFolder),
+    href(
+      base,
+      posix.join(resource.asked, info.path.slice(resource.path.length)),
+      isFolder,
+      isRclone(request.raw),
+    ),
     found.length > 0 || missing.length === 0 ? propstat(200, found) : "",
     missing.length > 0 ? propstat(404, missing) : "",
   );

@@ -79,7 +79,7 @@ function effectOf(kind: "set" | "remove", property: XmlElement, { mode, type }: 
   if (key === CHECKSUMS_KEY) return { kind: "attribute", attributes: {} };
   // The second is ownCloud's, in seconds.
   if (kind === "set" && (key === `{${WIN32}}Win32LastModifiedTime` || key === "{DAV:}lastmodified")) {
-    const modified = new Date(/^\d+$/.test(text) ? Number(text) * 1000 : text);
+    const modified = new Date(/^-?\d+$/.test(text) ? Number(text) * 1000 : text);
     return isNaN(+modified)
       ? { kind: "refused", status: 409 }
       : { kind: "attribute", attributes: { modified } };

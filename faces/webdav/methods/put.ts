@@ -55,5 +55,5 @@ async function* wholeBody(raw: Request): AsyncGenerator<Uint8Array> {
 /** ownCloud's header, in seconds, which rclone and sync apps send. */
 function modifiedOf(raw: Request): Date | undefined {
   const seconds = raw.headers.get("X-OC-Mtime") ?? "";
-  return /^\d{1,11}(\.\d+)?$/.test(seconds) ? new Date(Number(seconds) * 1000) : undefined;
+  return /^-?\d{1,11}(\.\d+)?$/.test(seconds) ? new Date(Number(seconds) * 1000) : undefined;
 }
