@@ -8,6 +8,8 @@ import { NOTES_XATTR } from "../../servers/computed/xattrs.ts";
 export const TEXT_BYTES_MAX = 4 * 1024 * 1024;
 /** This much tells whether a file is text. */
 const HEAD_BYTES = 64 * 1024;
+/** Each section of a document can have its own headers and footers. */
+const PARTS_MAX = 200;
 
 export interface FileText {
   readonly text: string;
@@ -17,20 +19,37 @@ export interface FileText {
 
 type Reader = (tree: Tree, path: string, signal: AbortSignal) => Promise<FileText>;
 
-const fromXml = (member: string): Reader => async (tree, path, signal) => {
-  const { text, isCut } = await output(tree, `/x/zip${path}/${member}`, signal);
-  return { text: xmlText(text), isCut };
+/** Reads the main part of an office document, and then the parts beside it that hold notes, headers and footers. */
+const fromXml = (folder: string, main: string, others: RegExp): Reader => async (tree, path, signal) => {
+  const top = `/x/zip${path}${folder}`;
+  const body = await output(tree, `${top}/${main}`, signal);
+  const names = await Array.fromAsync(tree.list(top, signal), ({ name }) => name);
+  let text = xmlText(body.text);
+  let isCut = body.isCut;
+  for (const [index, name] of names.filter((name) => others.test(name)).entries()) {
+    if (text.length > TEXT_BYTES_MAX || index === PARTS_MAX) {
+      return { text: text.slice(0, TEXT_BYTES_MAX), isCut: true };
+    }
+    const part = await output(tree, `${top}/${name}`, signal);
+    isCut ||= part.isCut;
+    // Before the first paragraph there are only styles.
+    const start = part.text.search(/<\w+:[ph][\s>]/);
+    if (start >= 0) text += `\n${xmlText(part.text.slice(start))}`;
+  }
+  return { text: text.slice(0, TEXT_BYTES_MAX), isCut: isCut || text.length > TEXT_BYTES_MAX };
 };
+
+const openDocumentText = fromXml("", "content.xml", /^styles\.xml$/);
 
 /** Documents that are read through translators, by the end of their name. */
 const DOCUMENTS = new Map<string, Reader>([
   ["pdf", (tree, path, signal) => output(tree, `/x/pdf2text${path}`, signal)],
   ["xlsx", workbookText],
   ["xlsm", workbookText],
-  ["docx", fromXml("word/document.xml")],
-  ["ods", fromXml("content.xml")],
-  ["odt", fromXml("content.xml")],
-  ["odp", fromXml("content.xml")],
+  ["docx", fromXml("/word", "document.xml", /^(footnotes|endnotes|comments|header\d*|footer\d*)\.xml$/)],
+  ["ods", openDocumentText],
+  ["odt", openDocumentText],
+  ["odp", openDocumentText],
 ]);
 
 /** Undefined for a file that needs no translator. */
@@ -87,9 +106,12 @@ async function workbookText(tree: Tree, path: string, signal: AbortSignal): Prom
 
 const ENTITIES: Readonly<Record<string, string>> = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
 
-/** Formatting may split a word, so only the ends of paragraphs and the elements for blanks part words. */
+/** Formatting may split a word, so only paragraphs, notes, drawings, fields and the elements for blanks part words. */
 function xmlText(xml: string): string {
-  return xml.replace(/<\/\w+:[ph]>/g, "\n").replace(/<\w+:(s|tab|br|line-break)(?=[ />])/g, " $&")
+  return xml.replace(/<\/\w+:[ph]>/g, "\n").replace(
+    /<\/?\w+:(s|tab|br|cr|line-break|p|h|note|annotation|frame|drawing|fldChar)(?=[\s/>])/g,
+    " $&",
+  )
     .replace(/<\w+:noBreakHyphen\b/g, "-$&").replace(/<[^<>]*>?/g, "")
     .replace(
       /&(?:(amp|lt|gt|quot|apos)|#(\d{1,6}|x[0-9a-fA-F]{1,5}));/g,

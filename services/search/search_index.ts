@@ -1,6 +1,6 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { deflateRawSync, inflateRawSync } from "node:zlib";
-import { folded, nameWords, spaced, type Term } from "./terms.ts";
+import { folded, forTokenizer, nameWords, type Term } from "./terms.ts";
 import { asTyped, bothReadings } from "./typesetting.ts";
 import type { FileText } from "./file_text.ts";
 
@@ -45,9 +45,9 @@ export interface Candidates {
 }
 
 /** An index of another format is deleted and built again. */
-const FORMAT = 2;
-/** Format 1 has words as they were typeset. Emptying it in place spares the first search the Worker's restart. */
-const DROP_FORMAT_1 = "DROP TABLE files; DROP TABLE texts; DROP TABLE names; DROP TABLE words";
+const FORMAT = 3;
+/** Formats 1 and 2 lack some words. Emptying them in place spares the first search the Worker's restart. */
+const DROP_TABLES = "DROP TABLE files; DROP TABLE texts; DROP TABLE names; DROP TABLE words";
 const PRAGMAS = [
   "locking_mode = EXCLUSIVE",
   "journal_mode = WAL",
@@ -88,7 +88,7 @@ export class SearchIndex {
     for (const pragma of PRAGMAS) this.#db.prepare(`PRAGMA ${pragma}`).get();
     const format = this.#sql("PRAGMA user_version").get()!.user_version;
     if (format === 0) this.#db.exec(`BEGIN; ${SCHEMA}; COMMIT`);
-    else if (format === 1) this.#db.exec(`BEGIN; ${DROP_FORMAT_1}; ${SCHEMA}; COMMIT`);
+    else if (format === 1 || format === 2) this.#db.exec(`BEGIN; ${DROP_TABLES}; ${SCHEMA}; COMMIT`);
     else if (format !== FORMAT) throw new ForeignIndex(`The index has format ${format}, not ${FORMAT}`);
   }
 
@@ -145,7 +145,7 @@ export class SearchIndex {
     this.#sql("INSERT INTO words (rowid, name, text) VALUES (?, ?, ?)").run(
       id,
       nameWords(bothReadings(name)),
-      spaced(bothReadings(normal)),
+      forTokenizer(bothReadings(normal)),
     );
     if (text) this.#sql("INSERT INTO texts VALUES (?, ?)").run(id, deflateRawSync(normal, { level: 1 }));
   }
@@ -193,7 +193,7 @@ export class SearchIndex {
     const { table, below: id, isWhole } = cursor ?? { table: hasLongTerms ? "names" : "words", below: FIRST };
     // Unquoted, `plan.md` is a syntax error and `NOT` an operator. A term has no quote in it.
     const match = terms.map(({ text, isPrefix }) =>
-      table === "names" ? `"${folded(text)}"` : `"${spaced(text)}"${isPrefix ? " *" : ""}`
+      table === "names" ? `"${folded(text)}"` : `"${forTokenizer(text)}"${isPrefix ? " *" : ""}`
     ).join(" AND ");
     const score = table === "names" ? "length(files.name)" : "bm25(words, 10, 1)";
     const isAll = folders.includes("/");

@@ -25,6 +25,10 @@ const UNSPACED =
 /** The categories of the tokenizer in `search_index.ts`. */
 const WORD = /[\p{L}\p{N}\p{M}\p{Co}]+/gu;
 const WORD_SIGN = /[\p{L}\p{N}\p{M}\p{Co}]/u;
+/** Unicode does not decompose these letters, so the tokenizer would keep their strokes. */
+const STROKED = "łŁøØđĐħĦŧŦı";
+const UNSTROKED = "lLoOdDhHtTi";
+const STROKED_SIGN = new RegExp(`[${STROKED}]`, "g");
 
 /** EINVAL for a query without a word, or with too many. */
 export function parseTerms(words: string): Term[] {
@@ -42,25 +46,41 @@ export function parseTerms(words: string): Term[] {
 }
 
 /** A text as the tokenizer gets it. */
-export function spaced(text: string): string {
+export function forTokenizer(text: string): string {
+  return spaced(withoutStrokes(withoutSharpS(text)));
+}
+
+function withoutStrokes(text: string): string {
+  return text.replace(STROKED_SIGN, (sign) => UNSTROKED[STROKED.indexOf(sign)]);
+}
+
+/** In capitals, ß is written SS. */
+function withoutSharpS(text: string): string {
+  return text.replace(/[ßẞ]/g, "ss");
+}
+
+function spaced(text: string): string {
   return text.replace(UNSPACED, " $& ");
 }
 
 /** A name, and its parts once more: `TaxReturn2024` has the words tax, return and 2024. */
 export function nameWords(name: string): string {
   const parted = name.replace(/(?<=\p{Ll})(?=\p{Lu})|(?<=\p{L})(?=\d)|(?<=\d)(?=\p{L})/gu, " ");
-  return spaced(parted === name ? name : `${name} ${parted}`);
+  return forTokenizer(parted === name ? name : `${name} ${parted}`);
 }
 
 /** In lower case and without Latin accents, as the tokenizer has it. Each character keeps its place. */
 export function folded(text: string): string {
-  return text.replace(/[\u00c0-\u024f\u1e00-\u1eff]/g, (sign) => sign.normalize("NFD")[0]).toLowerCase();
+  return withoutStrokes(text).replace(/[\u00c0-\u024f\u1e00-\u1eff]/g, (sign) => sign.normalize("NFD")[0])
+    .toLowerCase();
 }
 
 /** One line from the place in the text that has most of the terms. */
 export function excerptOf(text: string, terms: readonly Term[]): Excerpt {
   const [first, second] = [...new Set([text, secondReading(text)])].map((one) => excerptIn(one, terms));
-  return second?.marks.length > first.marks.length ? second : first;
+  const best = second?.marks.length > first.marks.length ? second : first;
+  if (best.marks.length > 0) return best;
+  return excerptIn(withoutSharpS(text), terms.map((term) => ({ ...term, text: withoutSharpS(term.text) })));
 }
 
 function excerptIn(text: string, terms: readonly Term[]): Excerpt {

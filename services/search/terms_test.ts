@@ -98,15 +98,35 @@ Deno.test("words are found and marked as they are read", () => {
   }
 });
 
-Deno.test("an index of format 1 opens empty, so that its files are read again", () => {
-  const folder = Deno.makeTempDirSync();
-  try {
-    const old = new DatabaseSync(`${folder}/db`);
-    for (const table of ["files", "texts", "names", "words"]) old.exec(`CREATE TABLE ${table} AS SELECT 1`);
-    old.exec("PRAGMA user_version = 1");
-    old.close();
-    assert.equal(new SearchIndex(`${folder}/db`).counts().names, 0);
-  } finally {
-    Deno.removeSync(folder, { recursive: true });
+Deno.test("strokes, ß and colour codes do not hide a word", () => {
+  const pairs = [["Łódź", "lodz"], ["København", "kobenhavn"], ["Đường", "duong"], ["ışık", "IŞIK"], [
+    "Straße",
+    "STRASSE",
+  ], ["\x1b[1;31m\x1b[Kerror\x1b[0m", "error"]];
+  for (const pair of pairs) {
+    for (const text of pair) {
+      const index = new SearchIndex(":memory:");
+      index.add("/a", "", State.DONE, text);
+      index.add(`/${text}`, "", State.DONE);
+      for (const terms of pair.map(parseTerms)) {
+        assert.equal(index.candidates(terms, ["/"], { table: "words", below: 3 }).rows.length, 2, text);
+        assert.equal(excerptOf(index.text(1), terms).marks.length, 1, text);
+      }
+    }
   }
 });
+
+for (const format of [1, 2]) {
+  Deno.test(`an index of format ${format} opens empty, so that its files are read again`, () => {
+    const folder = Deno.makeTempDirSync();
+    try {
+      const old = new DatabaseSync(`${folder}/db`);
+      for (const table of ["files", "texts", "names", "words"]) old.exec(`CREATE TABLE ${table} AS SELECT 1`);
+      old.exec(`PRAGMA user_version = ${format}`);
+      old.close();
+      assert.equal(new SearchIndex(`${folder}/db`).counts().names, 0);
+    } finally {
+      Deno.removeSync(folder, { recursive: true });
+    }
+  });
+}

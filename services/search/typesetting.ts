@@ -2,6 +2,9 @@
 
 /** The soft hyphen, marks of direction, and signs without width. */
 const INVISIBLE = /[\u00ad\u200b-\u200f\u2060\ufeff]/g;
+/** The codes that colour a log. Their last letter would join the next word. */
+// deno-lint-ignore no-control-regex
+const COLOUR_CODE = /\x1b\[[\d;:]{0,64}[mK]/g;
 /** Ligatures, the long s, and wide or mathematical letters. NFKC of a whole text would also join ™ and ² to their word. */
 const SHAPED = /[ĲĳſǄ-ǌ\ufb00-\ufdc7\ufe70-\ufefc０-９Ａ-Ｚａ-ｚ\uff66-\uff9f\u{1d400}-\u{1d7ff}]+/gu;
 const LINE_BREAK = /[-\u2010\u2011](?<=[\p{L}\p{M}].)[ \t]{0,200}[\r\n\f]\s{0,200}(?=\p{L})/gu;
@@ -11,7 +14,7 @@ const HAS_TWO_READINGS = /[-\u2010\u2011]\s*$|[æœ]/i;
 
 /** The letters that a reader would type. A soft hyphen shows only at the end of a line. */
 export function asTyped(text: string): string {
-  return text.replace(/\u00ad(?=[ \t]*[\r\n\f])/g, "-").replace(INVISIBLE, "")
+  return text.replace(/\u00ad(?=[ \t]*[\r\n\f])/g, "-").replace(INVISIBLE, "").replace(COLOUR_CODE, " ")
     .replace(SHAPED, (signs) => signs.normalize("NFKC")).normalize("NFC");
 }
 

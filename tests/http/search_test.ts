@@ -8,6 +8,7 @@ import { ok } from "../support/lux9_command.ts";
 import { skipUnless, WASMTIME } from "../support/skip.ts";
 import { ALICE, expect } from "./requests.ts";
 import { HttpRig } from "./rig.ts";
+import { zip } from "../translators/archives.ts";
 
 const GALLERY = new URL("../../translators/gallery/", import.meta.url);
 
@@ -71,5 +72,29 @@ Deno.test("search by the API and by MCP", async (t) => {
     assert.deepEqual(await found("broken"), ["/data/broken.pdf: "]);
     assert.equal((await found("walrus")).length, 2);
     assert.match(await ok("search", "--status", "--home", rig.node.home), /^unread 1$/m);
+  });
+
+  await t.step("notes, headers and text boxes of documents are read", async ({ name }) => {
+    if (!skipUnless(name, WASMTIME)) return;
+    const parts = ["footnotes", "endnotes", "comments", "header1", "footer2"];
+    await tree.writeFile(
+      "/data/paper.docx",
+      zip({
+        "word/document.xml":
+          "<w:p>before<w:drawing><wp:posOffset>0</wp:posOffset><w:p>boxed</w:p>40</w:drawing>after</w:p>",
+        ...Object.fromEntries(parts.map((part) => [`word/${part}.xml`, `<w:p>${part}</w:p>`])),
+      }),
+    );
+    await tree.writeFile(
+      "/data/paper.odt",
+      zip({
+        "content.xml": "<text:p>before<text:note>1<text:p>boxed</text:p></text:note> after</text:p>",
+        "styles.xml": `<office:styles>unseen</office:styles><text:p>${parts.join(" ")}</text:p>`,
+      }),
+    );
+    for (const word of ["before", "boxed", "after", ...parts]) {
+      assert.equal((await found(`paper ${word}`)).length, 2, word);
+    }
+    assert.deepEqual(await found("unseen"), []);
   });
 });
