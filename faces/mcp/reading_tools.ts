@@ -65,6 +65,12 @@ export const READING_TOOLS: readonly Tool[] = [
           json({ matches: hits.map((hit) => ({ ...brief(hit), text: hit.excerpt || undefined })), ...rest }),
         ];
       }
+      if (text?.includes("\n")) {
+        throw new NineError(
+          "EINVAL",
+          "`text` has a line break, but matches within one line: give one of its lines",
+        );
+      }
       const deadline = performance.now() + SEARCH_MS_MAX;
       const limit = text === undefined ? ENTRIES_MAX : SEARCHED_FILES_MAX;
       const top = await files.stat(path);

@@ -13,9 +13,21 @@ export interface Tool {
   call(args: unknown, agent: Agent, signal: AbortSignal): Promise<Content[]>;
 }
 
-export const TreePath = z.string().max(4096).startsWith("/")
-  .refine((path) => !path.includes("\0") && !path.split("/").includes(".."), "A path has no .. and no NUL")
-  .overwrite((path) => pathOf(namesOf(path))).describe("An absolute path, such as /data/notes.md");
+const GivenPath = z.string().max(4096).startsWith("/")
+  .refine((path) => !path.includes("\0") && !path.split("/").includes(".."), "A path has no .. and no NUL");
+
+const normalized = (given: z.ZodString): z.ZodString =>
+  given.overwrite((path) => pathOf(namesOf(path))).describe("An absolute path, such as /data/notes.md");
+
+export const TreePath = normalized(GivenPath);
+
+/** An agent that writes to `name/` wants a folder, and a file of that name would be in its way. */
+export const FilePath = normalized(
+  GivenPath.refine(
+    (path) => !path.endsWith("/"),
+    "A file's path does not end with a slash. To make a folder, write a file in it",
+  ),
+);
 
 export function tool<Shape extends z.ZodRawShape>(
   name: string,

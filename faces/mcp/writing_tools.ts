@@ -4,7 +4,7 @@ import { type Found, removeFile, writeFile } from "./change.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { NineError } from "../../os/mod.ts";
 import { canEncode, encode, placesOf, replaced, textOf } from "../../lib/text/saved_text.ts";
-import { json, type Tool, tool, TreePath } from "./tool.ts";
+import { FilePath, json, type Tool, tool, TreePath } from "./tool.ts";
 import { isSameTag } from "../files/mod.ts";
 import { RESTORE_TOOL } from "./history_tools.ts";
 
@@ -13,7 +13,7 @@ export const WRITING_TOOLS: readonly Tool[] = [
     "write",
     "Make a file, or replace all of its contents. Missing folders are made.",
     {
-      path: TreePath,
+      path: FilePath,
       content: z.string(),
       encoding: z.enum(["utf-8", "base64"]).optional().describe(
         "Without it a text keeps the encoding that its file has",

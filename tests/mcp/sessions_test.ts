@@ -53,6 +53,12 @@ Deno.test("MCP", async (t) => {
     await assert.rejects(tree.stat("/data/lost"));
   });
 
+  await t.step("a search for several lines is refused, and so is a write to a folder's path", async () => {
+    const { call } = await startSession(rig);
+    await assert.rejects(call("search", { path: "/data", text: "one\ntwo" }), /one line/);
+    await assert.rejects(call("write", { path: "/data/folder/", content: "" }), /slash/);
+  });
+
   await t.step("undo takes back only the session's changes, also after a crash", async () => {
     for (const name of ["edited", "removed", "later", "between", "other"]) {
       await tree.writeFile(`/data/${name}`, "old", 0o640);
