@@ -238,12 +238,22 @@ export class Link {
 
   async #admit(change: IncomingChange): Promise<boolean> {
     const { path } = change;
-    const isAdmitted = this.#isFirst || this.config.trusted || this.#approved.has(keyOf(change)) ||
+    const isAdmitted = this.#isFirst && !await this.#opensPrivateFolder(change) || this.config.trusted ||
+      this.#approved.has(keyOf(change)) ||
       await this.#isHarmless(change);
     if (isAdmitted) this.#waiting.delete(path);
     else if (this.#waiting.has(path) || this.#waiting.size < WAITING_MAX) this.#waiting.set(path, change);
     this.#recheckLater();
     return isAdmitted;
+  }
+
+  /** The files that only this machine has may rely on their folder to keep other users out. */
+  async #opensPrivateFolder({ path }: IncomingChange): Promise<boolean> {
+    const below = this.#below(path);
+    const ours = await MACHINE.find(this.paths.file + below);
+    if (ours?.kind !== "directory" || (ours.mode & 0o077) !== 0) return false;
+    const theirs = await treeSide(await this.#host.tree()).find(this.paths.stored + below);
+    return theirs?.kind === "directory" && (theirs.mode & 0o077) !== 0;
   }
 
   /** Times and `user.*` attributes run no code. Nor does an empty folder, and only below it can the engine name the files that wait. */

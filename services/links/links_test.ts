@@ -174,6 +174,19 @@ Deno.test("links", async (t) => {
     await untilDespiteErrors(() => exists(`${user}/deep/er`));
   });
 
+  await t.step("a first sync opens a private folder to others only after approval", async () => {
+    await node.client.mkdir("/vol/dotfiles/keys", 0o755);
+    await node.write("/vol/dotfiles/keys/config", "theirs");
+    Deno.mkdirSync(`${user}/keys`, { mode: 0o700 });
+    save("keys/secret", "mine");
+    Deno.utimeSync(`${user}/keys`, 1, 1);
+    const mode = () => Deno.statSync(`${user}/keys`).mode! & 0o777;
+    const { state } = await add("keys");
+    assert.deepEqual([state, mode(), text("keys/config")], ["pending", 0o700, "theirs"]);
+    await approve(await review("keys"));
+    assert.equal(mode(), 0o755);
+  });
+
   await t.step("mistakes are refused", async () => {
     await assert.rejects(add("absent"), /Neither .* exists/);
     await assert.rejects(add("conf/same"), /overlaps the link/);

@@ -19,6 +19,7 @@ export interface Facts {
     readonly httpWaiting?: string;
     readonly mountWaiting?: string;
     readonly update?: string;
+    readonly linkTrouble?: string;
     readonly notifyTrouble?: string;
     readonly serverNotice?: string;
   };

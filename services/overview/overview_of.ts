@@ -117,6 +117,9 @@ function warningLines({ status, advice, folders = [] }: Facts): Line[] {
     if (text) lines.push({ ...warning, name: `deletion in ${row.folder}`, text });
   }
   if (status?.serverNotice) lines.push({ ...warning, name: "documents", text: status.serverNotice });
+  if (status?.linkTrouble) {
+    lines.push({ ...warning, name: "dotfiles", text: status.linkTrouble, command: "lux9 link ls" });
+  }
   if (status?.notifyTrouble) {
     lines.push({ ...warning, name: "notify", text: status.notifyTrouble, command: "lux9 notify test" });
   }

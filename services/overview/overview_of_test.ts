@@ -120,3 +120,9 @@ Deno.test("overviewOf: a node whose key two homes use needs attention, since onl
   const [{ level, isSent, text }] = overviewOf({ failures: [], mesh: { ...mesh!, members } }).lines;
   assert.deepEqual([level, isSent, text], ["attention", false, "Two homes use its key"]);
 });
+
+Deno.test("overviewOf: a link that waits or fails is a warning", () => {
+  const linkTrouble = "~/.bashrc: a change waits for lux9 link approve";
+  const { level, lines } = overviewOf({ failures: [], ...vault(), status: { linkTrouble } });
+  assert.deepEqual([level, lines.find(({ isWarning }) => isWarning)?.text], ["ok", linkTrouble]);
+});
