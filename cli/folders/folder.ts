@@ -1,6 +1,6 @@
 import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
-import { LAUNCHER } from "../../os/mod.ts";
+import { ignoreErrno, LAUNCHER } from "../../os/mod.ts";
 import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
 import { Exit } from "../exit.ts";
 import {
@@ -16,7 +16,7 @@ import {
   orderAndReport,
 } from "../../services/jobs/folders/sync_folder.ts";
 import { defineRemove } from "./remove_folder.ts";
-import { print, printJson, printTable, shellWord, visible } from "../output.ts";
+import { print, printJson, printTable, shellWord, visible, warn } from "../output.ts";
 import {
   type ConnectAndJsonOptions,
   type ConnectOptions,
@@ -30,6 +30,7 @@ import { THIN_HELP, thinOption } from "./thin.ts";
 import { massDeletionText } from "../../services/folders/mass_deletion_text.ts";
 import { setUpFolder } from "../../services/jobs/folders/set_up_folder.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
+import type { LinkStatus } from "../../services/links/mod.ts";
 
 interface AddOptions extends ConnectOptions {
   receiveOnly?: boolean;
@@ -221,8 +222,23 @@ function orderOf(verb: string, help: string): (command: Command) => void {
   return onFolder(
     verb,
     help,
-    async (tree, folder) => checkComplete(await orderAndReport(TERMINAL, tree, verb, folder)),
+    async (tree, folder) => {
+      const row = await orderAndReport(TERMINAL, tree, verb, folder);
+      checkComplete(row);
+      if (!row) await warnOfUnsyncedLink(tree, folder);
+    },
   );
+}
+
+/** A link has no row among the folders, and the files that a revert brings back still need approval. */
+async function warnOfUnsyncedLink(tree: Tree, folder: string): Promise<void> {
+  const links: LinkStatus[] = JSON.parse(
+    await ignoreErrno(["ENOENT", "EACCES"], tree.readText("/links.json")) ?? "[]",
+  );
+  for (const { file, reason } of links) {
+    // Only the node knows which folder its ~ stands for.
+    if (reason && folder.endsWith(file.replace(/^~/, ""))) warn(`${file}: ${reason}`);
+  }
 }
 
 function onFolder(verb: string, help: string, act: (tree: Tree, folder: string) => Promise<unknown>) {

@@ -201,6 +201,11 @@ Deno.test("plain folders", async (t) => {
       await f.order("revert");
       await f.has({ ...files, stays: "x" });
 
+      // As just after a start, no pass has seen this deletion yet.
+      Deno.removeSync(f.at("d"), { recursive: true });
+      await f.order("revert");
+      assert.deepEqual(f.onDisk(), { ...files, stays: "x" });
+
       for (const name of Object.keys(files)) await client.remove(`${f.path}/${name}`);
       assert.deepEqual((await g.order("wait")).deletions, { folder: 12, tree: 0 });
       assert.deepEqual(g.onDisk(), { ...files, stays: "x" });

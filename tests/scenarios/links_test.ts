@@ -30,6 +30,7 @@ Deno.test("a restart approves no change of a link, and forgets a link that was r
     await using _ = await start();
     assert.equal(await ok(["link diff"]), "=== ~/rc\n@@ -1,1 +1,1 @@\n-old\n+new\\u001b[2K\n");
     assert.equal(await Deno.readTextFile(rc), "old\n");
+    assert.match(await ok(["folder revert", rc]), /waits for lux9 link approve/);
     await ok(["link", other]);
     assert.equal(await Deno.readTextFile(other), "old\n");
   }));

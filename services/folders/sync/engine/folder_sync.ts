@@ -213,7 +213,9 @@ export class FolderSync implements Watcher {
   }
 
   /** Undoes the held deletions, and the changes that the direction keeps back. Without a base, both sides keep all they have. */
-  revert(): Promise<void> {
+  async revert(): Promise<void> {
+    // After a start, the held deletions are known only once a pass has found them again.
+    await this.settled();
     const paths = SIDES.flatMap((side) =>
       this.#held[side] > 0
         ? [...this.#backlog.deletions(side)].flatMap(([path, { isRoutine }]) => isRoutine ? [] : [path])
