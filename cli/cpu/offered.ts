@@ -26,6 +26,9 @@ export interface Offered {
   readonly directory: string | undefined;
 }
 
+const loadMeanings = (): Promise<typeof import("../paths/meanings.ts")> =>
+  import(import.meta.resolve("../paths/meanings.ts"));
+
 /** The folders that a command line offers, and the job's working directory. */
 export async function offeredBy(options: OfferOptions & ConnectOptions): Promise<Offered> {
   const named = [
@@ -81,8 +84,11 @@ async function folderOffer(
   const path = realOf(source);
   const info = statIfThere(path);
   if (!info?.isDirectory) throw new NineError("ENOTDIR", `${visible(source)} is no folder of this machine`);
-  const inTree = (await inMount(path))?.isOwnMount
+  const mounted = await inMount(path);
+  const inTree = mounted?.isOwnMount
     ? (await locate([path], options, { prefersHere: true })).paths[0]
+    : mounted?.addr && (await loadMeanings()).isSameNode(mounted.addr, options)
+    ? mounted.path
     : path;
   return { path: inTree, target: target ?? path, write, ...inTree === path && { inode: info.ino! } };
 }

@@ -119,7 +119,8 @@ async function isOfTree(given: string, use: PathUse, here: Meaning, node: NamedN
   return await node.has(names.slice(0, depth)) && (!exists(given) || await node.has(names));
 }
 
-function isSameNode(source: string, options: ConnectOptions): boolean {
+/** Whether a mount's server is the node that the options name. */
+export function isSameNode(source: string, options: ConnectOptions): boolean {
   const address = addressOf({ addr: source });
   return formatAddress(address) === formatAddress(addressOf(options)) ||
     address.net === "unix" && options.addr === undefined &&

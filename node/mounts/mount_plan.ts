@@ -315,12 +315,13 @@ export class MountPlan {
     return "host" in mount ? resolve(this.#node.home, withUserFolder(mount.host)) : undefined;
   }
 
-  #mountIsolated(draft: Namespace, server: string, mount: MountConfig): Promise<void> {
+  async #mountIsolated(draft: Namespace, server: string, mount: MountConfig): Promise<void> {
     const { at, order, create } = mount;
     const folder = this.#folderOf(mount);
     const options = { order, create, label: folder ?? "mem", isExportable: true };
+    if (folder) await this.#node.servers.ownMounts.check(folder);
     const origin = folder && existsSync(folder) ? folderOrigin(folder) : undefined;
-    return draft.mount(this.#servers.filesOf(server), at, this.#node.call, { ...options, origin });
+    await draft.mount(this.#servers.filesOf(server), at, this.#node.call, { ...options, origin });
   }
 
   async #mount(draft: Namespace, id: string, mount: MountConfig, isTrial: boolean): Promise<void> {
@@ -354,6 +355,7 @@ export class MountPlan {
     const { home, owned, servers } = this.#node;
     if ("host" in mount) {
       const folder = resolve(home, withUserFolder(mount.host));
+      await servers.ownMounts.check(folder);
       const server = servers.host(folder);
       const { watch } = server;
       return { server, options: { label: folder, isExportable: true, origin: folderOrigin(folder), watch } };

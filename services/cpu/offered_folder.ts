@@ -45,6 +45,7 @@ export async function offeredFolder({ node }: CpuHost, { path, write, inode }: F
   if ((await Deno.stat(real)).ino !== inode) {
     throw new NineError("ESTALE", `The node has another folder at ${path}: does it run in a container?`);
   }
+  await node.servers.ownMounts.check(real);
   const files = host(real, { principals, ownMounts: node.servers.ownMounts });
   const namespace = new Namespace(owned);
   const logs = log({

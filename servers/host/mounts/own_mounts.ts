@@ -58,6 +58,16 @@ export class OwnMounts {
     this.#look();
   }
 
+  /** Call it before serving a folder. Rejects if the folder lies in a mount of this node's own tree. */
+  async check(path: string): Promise<void> {
+    const folder = await Deno.realPath(path).catch(() => path);
+    this.add(folder);
+    for (let settling = this.settle(); settling; settling = this.#settling) await settling;
+    for (const [mount, { isOwn }] of this.#avoided) {
+      if (isOwn && isWithin(folder, mount)) throw this.problem(mount);
+    }
+  }
+
   [Symbol.dispose](): void {
     this.#watch[Symbol.dispose]?.();
   }
@@ -126,9 +136,11 @@ export class OwnMounts {
       answers.push(this.#judge(path, mount));
     }
     if (answers.length === 0) {
-      this.#settling = undefined;
+      if (this.isEmpty) this.#settling = undefined;
       return;
     }
+    // Earlier probes may still be under way.
+    if (this.#settling) answers.push(this.#settling);
     const settling: Promise<void> = within(this.#answerMs, Promise.all(answers)).then(() => {
       if (this.#settling === settling) this.#settling = undefined;
     });

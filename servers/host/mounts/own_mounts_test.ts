@@ -113,6 +113,21 @@ Deno.test("the node's own tree mounted over a folder that it serves: the folder 
   }
 });
 
+Deno.test("a folder inside a new mount of the node's own tree is refused before it is served", async () => {
+  const table = new Table();
+  const own = new OwnMounts({
+    watch: table.watch,
+    async ask(path) {
+      await new Promise((next) => setTimeout(next));
+      if (path.startsWith("/own/")) assert.throws(() => node.walk({}, path.split("/").at(-1)!, owner));
+    },
+  });
+  const node = own.listenTo(nothing);
+  await table.set(["/own", "fuse"], ["/other", "fuse"]);
+  await assert.rejects(own.check("/own/data"), { code: "EBUSY" });
+  for (const folder of ["/other/data", "/"]) await own.check(folder);
+});
+
 Deno.test("a mount that does not answer is avoided until it does", async () => {
   const table = new Table();
   let answer = () => {};
