@@ -8,6 +8,7 @@ import { progress } from "../terminal/mod.ts";
 import { Escapes } from "./escapes.ts";
 import { type RemoteJob, writeAll } from "./remote_job.ts";
 import { terminalSize } from "../terminal/terminal_size.ts";
+import { within } from "../../lib/async/pause.ts";
 
 /** As with ssh, the exit code for a failure that is not the command's. */
 export const FAILED = 255;
@@ -28,6 +29,9 @@ interface Outcome {
 const FORWARDED = { SIGINT: 2, SIGQUIT: 3, SIGTERM: 15, SIGUSR2: 12 } as const;
 /** At this many signals that the node has not confirmed, the connection counts as stuck. */
 const UNCONFIRMED_MAX = 3;
+/** The node kills a job 2 s after it has hung it up. */
+const HANG_UP_MS_MAX = 3000;
+const SIGHUP_EXIT = 129;
 const INPUT_BYTES = 256 * 1024;
 const WAIT_BYTES_MAX = 16 * 1024;
 
@@ -69,9 +73,10 @@ async function carry(job: RemoteJob, { hasTerminal, readsInput, isBack }: Attend
   // A job need not read its input, and a lost connection shows in its output too.
   send().catch(() => {});
 
+  const ended = wait.readBytes(0, WAIT_BYTES_MAX);
   const finish = async (): Promise<Outcome> => {
     const [answer] = await Promise.all([
-      wait.readBytes(0, WAIT_BYTES_MAX),
+      ended,
       copy(stdout, standardOutput, left.resolve),
       copy(stderr, standardError, left.resolve),
     ]);
@@ -85,7 +90,12 @@ async function carry(job: RemoteJob, { hasTerminal, readsInput, isBack }: Attend
     if (isBack) await job.order("remove");
     return { code, message: reason === undefined ? undefined : `${job.node}: ${visible(`${reason}`)}` };
   };
-  return await Promise.race([finish(), left.promise]);
+  const finished = finish();
+  const early = await Promise.race([left.promise, finished.then(() => undefined)]);
+  if (early === undefined) return await finished;
+  // The job's folders go with this process. It needs them to clean up, as make does when it removes a half-written target.
+  if (!isBack && !hasDetached) await within(HANG_UP_MS_MAX, Promise.allSettled([job.order("remove"), ended]));
+  return early;
 }
 
 /** The next read is under way while a piece is written. */
@@ -152,6 +162,7 @@ async function sendInput(
 }
 
 function forwardSignals(job: RemoteJob, leave: (outcome: Outcome) => void): void {
+  if (!Deno.env.has("LUX9_NOHUP")) Deno.addSignalListener("SIGHUP", () => leave({ code: SIGHUP_EXIT }));
   let unconfirmed = 0;
   for (const [name, number] of Object.entries(FORWARDED)) {
     Deno.addSignalListener(name as Deno.Signal, () => {

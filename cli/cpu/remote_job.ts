@@ -83,7 +83,12 @@ export class RemoteJob {
     try {
       await this.order(`start ${JSON.stringify(request)}`);
     } catch (thrown) {
-      if (errnoOf(thrown) === Errno.E2BIG) throw new NineError("E2BIG", "The command is longer than 1 MiB");
+      if (errnoOf(thrown) === Errno.E2BIG) {
+        throw new NineError(
+          "E2BIG",
+          "The command and its variables have more than 120 KB: run xargs in the job, and send it the arguments as input",
+        );
+      }
       const { hasRun, reason } = await this.status().catch(() => ({} as Partial<Ending>));
       this.mayHaveStarted = hasRun !== false;
       throw new NineError(

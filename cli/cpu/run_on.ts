@@ -65,7 +65,7 @@ async function start(
   const isInteractive = stdin && [Deno.stdin, Deno.stdout, Deno.stderr].every((one) => one.isTerminal());
   const hasTerminal = tty || !plain && isInteractive && !(detach && command.length > 0);
   const request: JobRequest = {
-    command: command.length > 0 ? command : SHELL,
+    command: command.length > 0 ? await withOwnBytes(command) : SHELL,
     env: variablesOf(options.env ?? [], hasTerminal),
     directory: offered.directory,
     terminal: hasTerminal ? terminalSize() : undefined,
@@ -79,6 +79,15 @@ async function start(
   await job.detach();
   print(near === undefined ? `${job.id}` : `${visible(job.node)} ${job.id}`);
   return 0;
+}
+
+/** Deno shows the bytes of an argument that are not UTF-8 as U+FFFD. */
+async function withOwnBytes(command: readonly string[]): Promise<readonly string[]> {
+  if (!Deno.args.slice(-command.length).some((word) => word.includes("\ufffd"))) return command;
+  const { exactCommand }: typeof import("./exact_command.ts") = await import(
+    import.meta.resolve("./exact_command.ts")
+  );
+  return exactCommand(command.length);
 }
 
 /** A node that refuses has run nothing, so the next one can be asked. */
@@ -114,7 +123,8 @@ function variablesOf(named: readonly string[], hasTerminal: boolean): Record<str
   );
   const asked = named.flatMap((text) => {
     const [name] = text.split("=", 1);
-    const value = text.includes("=") ? text.slice(name.length + 1) : all[name];
+    // `all` silently lacks a value that is not UTF-8, for which `get` throws.
+    const value = text.includes("=") ? text.slice(name.length + 1) : Deno.env.get(name);
     return typeof value === "string" ? [[name, value]] : [];
   });
   return Object.fromEntries([...usual, ...asked]);

@@ -12,6 +12,7 @@ import { addressOf, connectToNode } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 import { RelayedTerminal } from "./relayed_terminal.ts";
 import { scopesOf, type TreeBind } from "./tree_bind.ts";
+import { c, SIG_DFL } from "../../os/libc/mod.ts";
 
 export interface Run
   extends Pick<SandboxOptions, "command" | "env" | "cwd" | "image" | "hasNetwork" | "limits"> {
@@ -24,6 +25,7 @@ export interface Run
 
 /** These describe the user's terminal and language, and hold no secret. */
 const INHERITED = /^(TERM|COLORTERM|NO_COLOR|LANG|LANGUAGE|LC_\w+|TZ)$/;
+const SIGINT = 2;
 const PASSED_ON = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
 /** The room that 9P reserves for the header of a read or write, bytes. */
 const IOHDRSZ = 24;
@@ -32,8 +34,13 @@ const WAIT_MS = 60_000;
 
 /** Runs the command of `exec` or `enter` on this process's streams, and exits as it does. */
 export async function runSandboxed(run: Run): Promise<never> {
-  const { code, reason } = await runToEnd(run);
+  const { code, reason, isInterrupted } = await runToEnd(run);
   if (reason !== undefined) warn(visible(reason));
+  if (isInterrupted && code === 128 + SIGINT) {
+    // After ^C, bash goes on with its script unless the command has died of the signal.
+    c.signal(SIGINT, SIG_DFL);
+    c.kill(Deno.pid, SIGINT);
+  }
   Deno.exit(code);
 }
 
@@ -43,7 +50,7 @@ export function lastWords(count: number): Uint8Array[] {
     .map((word) => Buffer.from(word, "latin1"));
 }
 
-async function runToEnd(run: Run): Promise<Ending> {
+async function runToEnd(run: Run): Promise<Ending & { isInterrupted: boolean }> {
   const { home, user, treeBinds } = run;
   const principals = machinePrincipals();
   const poller = new Poller({ isShared: true });
@@ -85,8 +92,10 @@ async function runToEnd(run: Run): Promise<Ending> {
       Deno.addSignalListener(name, () => sandbox.signal(name));
     }
   }
+  let isInterrupted = false;
+  Deno.addSignalListener("SIGINT", () => isInterrupted = true);
   terminal?.start();
   const ending = await sandbox.exited;
   await terminal?.end();
-  return ending;
+  return { ...ending, isInterrupted };
 }

@@ -91,6 +91,17 @@ sandboxTest("a command that cannot run ends as in a shell, with the reason", asy
   assert.match(await ending("true", "/nowhere"), /Cannot enter \/nowhere/);
 });
 
+sandboxTest("a script without #! runs", async () => {
+  const source = Deno.makeTempDirSync();
+  try {
+    Deno.writeTextFileSync(`${source}/script`, 'echo "$1"', { mode: 0o755 });
+    const options = { command: ["./script", "a  b"], binds: [{ source, target: "/src" }] };
+    assert.deepEqual(await runScript("", options), { code: 0, output: "a  b\n" });
+  } finally {
+    Deno.removeSync(source, { recursive: true });
+  }
+});
+
 sandboxTest("signals reach the command, and no process outlives it", async () => {
   const sandbox = await startScript("trap 'echo caught; exit 3' INT; setsid sleep 1000 & echo ready; wait");
   await eventually(() => sandbox.output() !== "");

@@ -22,6 +22,10 @@ const MS_BIND = 0x1000;
 const MS_REC = 0x4000;
 const O_WRONLY = 1;
 const TIOCSCTTY = 0x540e;
+const X_OK = 1;
+const POINTER_BYTES = 8;
+/** The kernel refuses a script without `#!`. A shell runs it, as execvp(3) does. */
+const BY_SHELL = ["sh", "-c", 'exec "$0" "$@"'];
 const MAKE_NAMESPACE = "Make a user namespace";
 
 /** Files and mounts below `STAGE`, by their names there. */
@@ -118,16 +122,24 @@ export function programSteps({ command, env, cwd, hasTerminal, umask }: Program)
 
   const terminated = (...parts: (string | Uint8Array)[]) =>
     Buffer.concat([...parts, "\0"].map((part) => Buffer.from(part)));
-  const argv = steps.placeAll(command.map((word) => terminated(word)));
+  const shellArgv = steps.placeAll([...BY_SHELL, ...command].map((word) => terminated(word)));
+  const argv = shellArgv + BY_SHELL.length * POINTER_BYTES;
   const envp = steps.placeAll(Object.entries(env).map(([name, value]) => `${name}=${value}`));
   const name = Buffer.from(command[0]).toString();
   const folders = name.includes("/") ? [] : env.PATH.split(":");
   for (const folder of folders) {
     steps.attempt("execve", terminated(folder || ".", "/", command[0]), argv, envp);
   }
+  const purpose = `Cannot run ${name} in the sandbox`;
+  if (folders.length === 0) {
+    const path = terminated(command[0]);
+    steps.attempt("execve", path, argv, envp);
+    steps.add(purpose, "faccessat", AT.FDCWD, path, X_OK);
+    steps.attempt("execve", "/bin/sh", shellArgv, envp);
+  }
   // The empty path is ENOENT.
   steps.add(
-    `Cannot run ${name} in the sandbox`,
+    purpose,
     "execve",
     terminated(folders.length > 0 ? "" : command[0]),
     argv,

@@ -32,3 +32,17 @@ interopTest(
       );
     }),
 );
+
+for (const [signal, result] of [["INT", "stops the calling script"], ["KILL", "ends the sandbox"]]) {
+  interopTest(`SIG${signal} to exec ${result}`, sandboxMissing, () =>
+    inFolder(async (cwd) => {
+      // The program starts a moment before exec listens for signals.
+      const script = `"$0" --home home exec sh -c 'sleep .5; echo; sleep 20; echo survived'; echo went on`;
+      const args = ["env", "--default-signal", "bash", "-c", script, LAUNCHER];
+      await using shell = new Deno.Command("setsid", { args, cwd, stdin: "null", stdout: "piped" }).spawn();
+      const output = shell.stdout.pipeThrough(new TextDecoderStream()).values();
+      await output.next();
+      Deno.kill(-shell.pid, `SIG${signal}` as Deno.Signal);
+      assert.deepEqual(await Array.fromAsync(output), []);
+    }));
+}

@@ -6,6 +6,7 @@ import { until } from "../support/slowness.ts";
 import { Lab } from "./lab.ts";
 import { networkMissing } from "./network.ts";
 import { LAUNCHER } from "../../os/mod.ts";
+import { ninepfuseMissing } from "../interop/ninepfuse.ts";
 
 const TERMINAL = new URL("./cpu_terminal.py", import.meta.url).pathname;
 const WAIT_MS = 30_000;
@@ -111,6 +112,18 @@ interopTest("lux9 cpu", absent ? `needs ${absent}` : await networkMissing(), asy
     await fails("cpu beta --bind /ctl -- true", 255, /\/ctl/);
   });
 
+  await t.step({
+    name: "a folder in a 9pfuse mount of the caller's node does not freeze that node",
+    ignore: ninepfuseMissing() !== undefined,
+    fn: () =>
+      says(
+        `lux9() { timeout 20 "$LUX9" --home "$ALPHA" "$@"; }
+      mkdir ../tree; lux9 mount --with 9pfuse ../tree &>/dev/null; trap 'umount -cfl ../tree' EXIT
+      (cd ../tree/data && lux9 cpu beta -- cat note); lux9 serve ../tree/data /again 2>&1 | grep -o "own tree"`,
+        "beside\nown tree\n",
+      ),
+  });
+
   await t.step("a job has its caller's umask", async () => {
     await says(
       `for m in 077 002; do umask $m; cpu beta -- sh -c "touch f$m; mkdir d$m"; stat -c %a f$m d$m; done`,
@@ -128,6 +141,35 @@ interopTest("lux9 cpu", absent ? `needs ${absent}` : await networkMissing(), asy
       `"$LUX9" --home "$ALPHA" cpu beta -- sh -c 'trap "" HUP; touch deaf; sleep 1000' & wait_for deaf; kill -9 $!`,
     );
     await noJobs();
+  });
+
+  await t.step("a job that is hung up still has its files to clean up", async () => {
+    const job = `bash -c 'trap "sleep .2; rm half" EXIT; touch half; while echo; do sleep .1; done'`;
+    await says(`cpu beta -- ${job} 2>&1 | true; test ! -e half`, "");
+    await says(
+      `"$LUX9" --home "$ALPHA" cpu beta -- ${job} &>/dev/null & wait_for half; sleep .2; kill -HUP $!; wait; test ! -e half`,
+      "",
+    );
+  });
+
+  await t.step(
+    "bytes that are not UTF-8 reach an argument, and do not drop a variable silently",
+    async () => {
+      await says(
+        String
+          .raw`set -- $'caf\xe91\n' "it's" '\xe9\c $a' ''; cpu beta -- printf '[%s]' "$@" | cmp - <(printf '[%s]' "$@")`,
+        "",
+      );
+      await fails(String.raw`V=$'\xe9' cpu beta -e V -- true`, 255, /not valid unicode/);
+    },
+  );
+
+  await t.step("a terminal erases whole characters, and its input can end within a line", async () => {
+    await says(
+      String
+        .raw`printf 'aé\177b' | cpu beta -t -- timeout --foreground 10 cp /dev/tty typed >/dev/null && cat typed`,
+      "ab",
+    );
   });
 
   await t.step("gives a terminal with resizing, ^C, detaching and coming back", async () => {

@@ -59,6 +59,7 @@ export const NAMED = {
   close: [3, 57],
   close_range: [436, 436],
   chdir: [80, 49],
+  faccessat: [269, 48],
   write: [1, 64],
   dup3: [292, 24],
   setsid: [112, 157],

@@ -3,9 +3,14 @@ import { type Polled, type Poller, POLLOUT } from "../../../faces/fuse/mod.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { c, errno, F_SETFL, OPEN } from "../../../os/libc/mod.ts";
 
+/** ^D, newline and carriage return. */
+const LINE_ENDS = [4, 10, 13];
+
 /** A job's standard input. A write waits until the kernel has taken all of it. */
 export class Input implements Polled {
   fd = -1;
+  /** The last write did not end its line. */
+  isInLine = false;
   readonly #poller: Poller;
   #isWriting = false;
   #room: PromiseWithResolvers<void> | undefined;
@@ -30,6 +35,7 @@ export class Input implements Polled {
         else if (errno() === Errno.EAGAIN || errno() === Errno.EINTR) await this.#waitForRoom(signal);
         else throw new NineError("EPIPE", "The job does not read its input");
       }
+      if (data.length > 0) this.isInLine = !LINE_ENDS.includes(data[data.length - 1]);
       return data.length;
     } finally {
       this.#isWriting = false;

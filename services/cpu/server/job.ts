@@ -91,9 +91,9 @@ export class Job {
     if (this.stdout.fd >= 0) this.#terminal.resize(size);
   }
 
-  /** Ends the standard input. A terminal has no half-close, so it gets ^D. */
+  /** Ends the standard input. A terminal has no half-close, so it gets ^D. Within a line, a first ^D only sends that line. */
   async endInput(signal: AbortSignal): Promise<void> {
-    if (this.#terminal) await this.stdin.write(Uint8Array.of(4), signal);
+    if (this.#terminal) await this.stdin.write(Uint8Array.from(this.stdin.isInLine ? [4, 4] : [4]), signal);
     else this.stdin.close();
   }
 
