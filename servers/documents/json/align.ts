@@ -1,3 +1,4 @@
+import { FieldIndex } from "./field_index.ts";
 import { canonical, isObject, isSame, type Json } from "./json.ts";
 
 /** An item's index in the old list, and its index in the new one. */
@@ -29,12 +30,21 @@ export function align(old: readonly Json[], edited: readonly Json[]): Pair[] {
     return isKept(oldKeys[i]) || isKept(newKeys[j]) ? 0 : likeness(old[i], edited[j]);
   }
 
+  let fields: FieldIndex | undefined;
+  /** If the items have shifted, the one at the same position is a neighbour, which must not get this item's concurrent edits. */
+  function isBestMatch(i: number, j: number): boolean {
+    const own = score(i, j);
+    fields ??= new FieldIndex(edited);
+    return own > 0 && fields.candidatesFor(old[i]).every((other) => score(i, other) <= own);
+  }
+
   const unique = oldKeys.flatMap((key, i): Pair[] => isUnique(key) ? [[i, inNew.get(key)![0]]] : []);
   const anchors: Pair[] = [[-1, -1], ...longestAscending(unique), [old.length, edited.length]];
-  return anchors.slice(1).flatMap((anchor, k) => [...between(anchors[k], anchor, score), anchor]).slice(
-    0,
-    -1,
-  );
+  return anchors.slice(1).flatMap((anchor, k) => [...between(anchors[k], anchor, score, isBestMatch), anchor])
+    .slice(
+      0,
+      -1,
+    );
 }
 
 /** Identifies an item wherever it is in its list. */
@@ -80,7 +90,12 @@ function longestAscending(pairs: readonly Pair[]): Pair[] {
 }
 
 /** The pairs with the best total score between two known ones. */
-function between([i, j]: Pair, [endI, endJ]: Pair, score: (i: number, j: number) => number): Pair[] {
+function between(
+  [i, j]: Pair,
+  [endI, endJ]: Pair,
+  score: (i: number, j: number) => number,
+  isBestMatch: (i: number, j: number) => boolean,
+): Pair[] {
   const pairs: Pair[] = [];
   const tail: Pair[] = [];
   for (i++, j++; i < endI && j < endJ && score(i, j) === SAME;) pairs.push([i++, j++]);
@@ -88,7 +103,7 @@ function between([i, j]: Pair, [endI, endJ]: Pair, score: (i: number, j: number)
   tail.reverse();
   if (i === endI || j === endJ) return pairs.concat(tail);
   if ((endI - i) * (endJ - j) > COMPARISONS_MAX) {
-    for (; i < endI && endI - i === endJ - j; i++, j++) if (score(i, j) > 0) pairs.push([i, j]);
+    for (; i < endI && endI - i === endJ - j; i++, j++) if (isBestMatch(i, j)) pairs.push([i, j]);
     return pairs.concat(tail);
   }
   // best[n][m] is the total for the last n old items and the last m new ones.

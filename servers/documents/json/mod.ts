@@ -4,5 +4,6 @@
  * @module
  */
 export { align, keyOf, likeness } from "./align.ts";
+export { FieldIndex } from "./field_index.ts";
 export { canonical, format, isObject, isSame, type Json, type JsonObject, pointerOf } from "./json.ts";
 export { parseDocument } from "./parse.ts";

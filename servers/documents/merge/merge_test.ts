@@ -100,6 +100,27 @@ Deno.test("a card that moves to another list, or changes as it moves, conflicts 
   }
 });
 
+Deno.test("in a long list whose items all change and shift, no neighbour gets an edit", () => {
+  const host = (name: number) => ({ name, os: 1, site: 1, seen: 1 });
+  const first = { hosts: Array.from({ length: 201 }, (_, i) => host(i + 1)) };
+  const annotate = (f: any) => f.hosts[49].note = 50;
+  const touch = (f: any) => f.hosts.forEach((one: any) => one.seen = 2);
+  assert.deepEqual(merged(first, annotate, touch).hosts[49], { ...host(50), seen: 2, note: 50 });
+  const { hosts, conflicts } = merged(first, annotate, (f) => {
+    f.hosts = [...f.hosts.slice(1), host(999)];
+    touch(f);
+  });
+  assert.deepEqual(hosts.filter(({ note }: any) => note), []);
+  assert.deepEqual(conflicts, [["/hosts/49", { ...host(50), note: 50 }]]);
+});
+
+Deno.test("a removed card that comes back among many moved and changed ones is a conflict", () => {
+  const first = { todo: Array.from({ length: 501 }, (_, name) => ({ name, step: 1 })), done: [] };
+  const finishAll = (f: any) => f.done = f.todo.splice(0).map((card: any) => ({ ...card, step: 2 }));
+  const { conflicts } = merged(first, (f) => f.todo.splice(5, 1), finishAll);
+  assert.deepEqual(conflicts, [["/todo/5", first.todo[5]]]);
+});
+
 Deno.test("a document that an edit has brought back has a conflict", () => {
   const replica = new Replica({ n: 1 });
   const file = replica.read();
