@@ -18,6 +18,7 @@ import { parseRecipe } from "../../translators/recipe/mod.ts";
 import { nameMatcher } from "../../faces/files/name_matcher.ts";
 import { nameMatcher as offlineMatcher } from "../../faces/page/app/offline/name_matcher.ts";
 import { mergeEdits } from "../../faces/page/app/base/merge.ts";
+import { type Request as RestoreRequest, sendInBatches } from "../../faces/page/app/base/restore_batches.ts";
 
 const SEEDED = { seed: 9, numRuns: 500 };
 const textOf = (...units: string[]) => fc.string({ unit: fc.constantFrom(...units), maxLength: 12 });
@@ -164,4 +165,27 @@ Deno.test("the editor merges edits to different lines, and marks only those that
       assert.deepEqual(mergeEdits(base, [other, edited], ["T", "Y"]), { text: edited, hasConflict: false });
     }
   }));
+});
+
+Deno.test("a restore of very many files and its Undo stay within the route's limits", async () => {
+  let batchesLeft = Infinity;
+  function route(request: RestoreRequest) {
+    const { items } = request;
+    assert.ok(items.length <= 10_000 && new Blob([JSON.stringify(request)]).size <= 2 ** 20, "too large");
+    if (batchesLeft-- === 0) return Promise.reject(new Error("The disk is full"));
+    const counts = { create: items.length, replace: 0, remove: 0, kept: 0, skipped: 0 };
+    const undo = { items: items.map((item) => ({ ...item, base: item.source })), mode: "exact" as const };
+    return Promise.resolve({ counts, changes: [], skipped: [], notes: [], digest: "", undo });
+  }
+  for (const name of ["", "語".repeat(40)]) {
+    batchesLeft = Infinity;
+    const items = Array.from({ length: 10_001 }, (_, i) => ({ path: `/${name}${i}`, source: `/s/${i}` }));
+    const { undo } = await sendInBatches({ items }, route);
+    assert.deepEqual(undo!.items.map(({ path }) => path), items.map(({ path }) => path));
+    assert.equal((await sendInBatches(undo!, route)).counts.create, items.length);
+    batchesLeft = 1;
+    const part = await sendInBatches({ items }, route);
+    assert.match(part.problem!, /^Only the first .* The disk is full/);
+    assert.equal(part.undo!.items.length, part.counts.create);
+  }
 });

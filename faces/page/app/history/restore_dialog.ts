@@ -7,7 +7,8 @@ import { chooseFolder } from "../folder/choose_folder.ts";
 import { freePath } from "../folder/clashes.ts";
 import { button, failure, scroller } from "../parts/controls.ts";
 import { dialog } from "../parts/dialog.ts";
-import { type Report, type Request, restore } from "../parts/restore.ts";
+import type { Report, Request } from "../base/restore_batches.ts";
+import { restore } from "../parts/restore.ts";
 
 export interface RestoreChoice extends Pick<Request, "items"> {
   /** As in "Restore plan.md?" and "As it was on 3 May". */

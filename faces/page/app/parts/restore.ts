@@ -2,25 +2,10 @@
 import { hasStatus, post } from "../base/api.ts";
 import { announce } from "../base/changes.ts";
 import { type Child, div, h } from "../base/dom.ts";
+import { type Report, type Request, sendInBatches } from "../base/restore_batches.ts";
 import { plural, visible } from "../base/words.ts";
 import { button, failureToast, lastingToast, toasts } from "./controls.ts";
 import { dialog } from "./dialog.ts";
-
-export interface Request {
-  readonly items: readonly { readonly path: string; readonly source: string }[];
-  readonly mode?: "missing" | "replace" | "exact";
-  readonly digest?: string;
-}
-
-export interface Report {
-  readonly counts: Record<"create" | "replace" | "remove" | "kept" | "skipped", number>;
-  readonly changes: { action: "create" | "replace" | "remove"; path: string }[];
-  readonly skipped: { path: string; reason: string }[];
-  readonly notes: string[];
-  readonly problem?: string;
-  readonly digest: string;
-  readonly undo?: Request;
-}
 
 export async function restore(request: Request, what: string): Promise<void> {
   const report = await send(request);
@@ -37,6 +22,15 @@ async function send(request: Request): Promise<Report> {
   );
   toasts.append(working);
   try {
+    return await sendInBatches(request, sendBatch);
+  } finally {
+    working.remove();
+    announce([]);
+  }
+}
+
+async function sendBatch(request: Request): Promise<Report> {
+  try {
     return await post<Report>("history/restore", request);
   } catch (thrown) {
     // A TypeError is an answer that broke off.
@@ -45,9 +39,6 @@ async function send(request: Request): Promise<Report> {
         "The node did not answer, but may still be restoring. Restore again to get whatever is missing",
       )
       : thrown;
-  } finally {
-    working.remove();
-    announce([]);
   }
 }
 
