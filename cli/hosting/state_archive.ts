@@ -11,11 +11,22 @@ const TOP_NAMES = ["state", "memory", "server.json"];
 const UNUSED_FIELDS = { uid: 0, gid: 0, uname: "", gname: "", major: 0, minor: 0, xattrs: new Map() };
 
 /** Replaces `archive` atomically, so that a backup of it never sees half an export. */
-export async function packState(folder: string, archive: string): Promise<void> {
+export async function packState(
+  folder: string,
+  archive: string,
+  membersMax: number = MEMBERS_MAX,
+): Promise<void> {
   const temporary = join(dirname(archive), `.lux9-${crypto.randomUUID().slice(-12)}.new`);
   await using output = await open(temporary, "wx", 0o600);
   const writer = new TarWriter((bytes) => output.appendFile(bytes));
+  let members = 0;
   async function add(path: string): Promise<void> {
+    if (++members > membersMax) {
+      throw new NineError(
+        "EFBIG",
+        `The state has more than ${membersMax} files, which an import would refuse: stop the server, and copy its state folder with cp -a`,
+      );
+    }
     const source = join(folder, path);
     const { isFile, isSymlink, isDirectory, mode, size, mtime } = await Deno.lstat(source);
     const entry = {

@@ -3,6 +3,9 @@ import { existsSync } from "node:fs";
 import { hostingNode } from "../../services/hosting/testing/hosting.ts";
 import { sh } from "../interop/fuse/rig.ts";
 import { lux9, ok } from "../support/lux9_command.ts";
+import { packState } from "../../cli/hosting/state_archive.ts";
+import { mkdtempDisposableSync } from "node:fs";
+import { tmpdir } from "node:os";
 
 /** Each write counts in memory and in two files, with pauses between them. */
 const SOURCE = `import { files } from "lux9";
@@ -98,4 +101,15 @@ Deno.test("an export says where it needs room", async () => {
   Deno.copyFile = () => Deno.writeTextFile("/dev/full", "x");
   const { err } = await lux9("server", "export", "kv", `${node.home}/kv.tar`, "--home", node.home);
   assert.match(err, /no room in .*servers\/kv .* even of a stopped server/);
+});
+
+Deno.test("a state with more files than an import takes is not exported, and the last archive stays", async () => {
+  using folder = mkdtempDisposableSync(`${tmpdir()}/lux9-`);
+  const archive = `${folder.path}/state.tar`;
+  Deno.mkdirSync(`${folder.path}/state/a`, { recursive: true });
+  await packState(folder.path, archive, 2);
+  const last = Deno.readFileSync(archive);
+  Deno.mkdirSync(`${folder.path}/state/b`);
+  await assert.rejects(packState(folder.path, archive, 2), /more than 2 files/);
+  assert.deepEqual(Deno.readFileSync(archive), last);
 });
