@@ -18,7 +18,12 @@ export function errorReporter(
     setTimeout(report, INTERVAL_MS);
   }
   return (error) => {
-    wanted = error ? `${error}`.slice(0, TEXT_CHARACTERS_MAX) : undefined;
+    wanted = error ? shortened(`${error}`) : undefined;
     if (!isPausing) report();
   };
+}
+
+function shortened(text: string): string {
+  if (text.length <= TEXT_CHARACTERS_MAX) return text;
+  return `${text.slice(0, TEXT_CHARACTERS_MAX - 1).toWellFormed()}…`;
 }
