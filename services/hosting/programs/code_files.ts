@@ -58,7 +58,7 @@ export async function codeBelow(
       await ignoreErrno(["EACCES", "ENOENT"], search(path, next));
     }
   }
-  await ignoreErrno(["ENOENT", "ENOTDIR"], search(top));
+  await ignoreErrno(["ENOENT", "ENOTDIR", "ENAMETOOLONG"], search(top));
   return files;
 }
 
@@ -81,7 +81,7 @@ export async function importedBy(
     const info = statIfThere(file);
     if (files.size > FILES_MAX || !info?.isFile || info.size > SCRIPT_BYTES_MAX) continue;
     const statements = (await Deno.readTextFile(file)).matchAll(
-      /(?:^|[;:])[ \t]*(?:from[ \t]+(\w+)[\w.]*[ \t]+import|import[ \t]+([\w., \t]+))/gm,
+      /(?:^|[;:])[ \t]*(?:from[ \t]+(\w+)\b[\w.]*[ \t]+import|import[ \t]+([\w., \t]+))/gm,
     );
     for (const part of statements.flatMap(([, from, list]) => (from ?? list).split(","))) {
       const name = /\w+/.exec(part)?.[0];

@@ -1,4 +1,7 @@
 import { ARCHIVES } from "./archives.ts";
+import { DOCUMENTS } from "./documents.ts";
+import { HOSTING } from "./hosting.ts";
+import { WEB } from "./web.ts";
 import { MESH } from "./mesh.ts";
 import { MESSAGES } from "./messages.ts";
 import { MODULES } from "./modules.ts";
@@ -12,6 +15,9 @@ export const ALL_PARSERS = Object.entries({
   ...PARSERS,
   ...MESSAGES,
   ...MODULES,
+  ...DOCUMENTS,
+  ...HOSTING,
+  ...WEB,
   ...ARCHIVES,
   ...QUOTES,
   ...MESH,

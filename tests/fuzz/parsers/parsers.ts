@@ -219,6 +219,7 @@ export const PARSERS: Readonly<Record<string, Parser>> = {
     (text) => assert.ok(errnoOfPhrase(text) > 0),
     "'it''s' does not exist",
     'create/wstat -- file exists: "a"',
+    '{"class": "OSError", "argv": [2, "No such file or directory"], "str": ""}',
   ),
   "search terms": ofText(parseTerms, 'tax* "two words"* 漢字'),
   "scopes": ofText(parseScope, "/data/a:read"),

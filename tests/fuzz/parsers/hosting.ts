@@ -1,0 +1,79 @@
+/** The files from which a hosted server gets its code and its state. */
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { mkdtempDisposableSync, readdirSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { z } from "zod";
+import { packState, unpackState } from "../../../cli/hosting/state_archive.ts";
+import { checkedJson } from "../../../lib/json.ts";
+import { absoluteMap, IMPORT_MAP, importMapFlag } from "../../../sdk/launch/import_maps.ts";
+import { LOCK, lockOfOnly } from "../../../sdk/launch/lock.ts";
+import { readConfig } from "../../../sdk/launch/read_json.ts";
+import { withConfinementAdvice } from "../../../sdk/process/confinement_advice.ts";
+import { importedBy, languageOf } from "../../../services/hosting/programs/code_files.ts";
+import { ofText, type Parser } from "./parsers.ts";
+
+export const HOSTING: Readonly<Record<string, Parser>> = {
+  "servers' deno.json": ofFile(
+    async (file, text) => {
+      const plain = await Promise.try(JSON.parse, text).catch(() => undefined);
+      const reading = readConfig(z.unknown(), file);
+      if (plain === undefined) await reading;
+      else assert.deepEqual(await reading.catch(String), plain);
+    },
+    '{"imports": {"a//": "/*\\",]*/"}, "b": [1, 2]}',
+    '// c\n{"a\\"": [1, /* b */ ],\n}',
+  ),
+  "servers' import maps": ofText(
+    (text) => importMapFlag(absoluteMap(checkedJson(IMPORT_MAP, text, "map"), "/v/map.json"), {}),
+    '{"imports":{"zod":"npm:zod@4","./a":"/b.ts"},"scopes":{"./c.ts":{"d":"../d.ts"}}}',
+  ),
+  "servers' lock files": ofText(
+    (text) => {
+      const lock = checkedJson(LOCK, text, "lock");
+      assert.deepEqual(lockOfOnly(lock, new Set(Object.keys(lock.npm))).npm, lock.npm);
+      assert.ok(Object.values(lock.npm).every((one) => !("tarball" in one)));
+    },
+    '{"version":"5","specifiers":{"npm:@a/b@1":"1.0.0"},"npm":{"@a/b@1.0.0_c@2":{"integrity":"x","tarball":"t","os":["linux"]}}}',
+  ),
+  "servers' Python imports": ofFile(
+    async (file) => {
+      const found = await importedBy(file, await languageOf(file, undefined), [], []);
+      assert.ok(found.every((path) => path === file));
+    },
+    "#!/usr/bin/env python3.11\nimport a.b as c, d; from words.x import y\nfrom unfinished\n",
+    `#!/bin/python\n# Note: import ${"a".repeat(300)}\n`,
+  ),
+  "servers' errors": ofText(
+    (text) => assert.ok(withConfinementAdvice(text).length >= text.length),
+    "spawn ls EPERM:\n at a",
+    "Cannot find module 'a.node'",
+  ),
+  "servers' exported names": {
+    ...ofFile(
+      async (file, text) => {
+        const name = `n${text.replace(/[/\0]/g, "").slice(0, 80).toWellFormed()}`;
+        Deno.mkdirSync(`${file}-from/state/${name}`, { recursive: true });
+        Deno.mkdirSync(`${file}-to`);
+        Deno.renameSync(file, `${file}-from/state/${name}/${name}`);
+        Deno.symlinkSync(`${name}/${name}`, `${file}-from/state/link`);
+        await packState(`${file}-from`, file);
+        await unpackState(file, `${file}-to`);
+        assert.deepEqual(readdirSync(`${file}-to/state`).sort(), ["link", name]);
+        assert.equal(Buffer.from(Deno.readFileSync(`${file}-to/state/link`)).toString(), text);
+      },
+      "é a.db",
+      "long name ".repeat(5),
+    ),
+    count: 5,
+  },
+};
+
+function ofFile(run: (file: string, text: string) => Promise<void>, ...samples: string[]): Parser {
+  const parser = ofText(async (text) => {
+    using folder = mkdtempDisposableSync(`${tmpdir()}/lux9-`);
+    Deno.writeTextFileSync(`${folder.path}/input`, text);
+    await run(`${folder.path}/input`, text);
+  }, ...samples);
+  return { ...parser, count: 60 };
+}
