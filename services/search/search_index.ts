@@ -46,8 +46,14 @@ export interface Candidates {
 
 /** An index of another format is deleted and built again. */
 const FORMAT = 3;
-/** Formats 1 and 2 lack some words. Emptying them in place spares the first search the Worker's restart. */
+/** Format 1 has words as they were typeset. Emptying it in place spares the first search the Worker's restart. */
 const DROP_TABLES = "DROP TABLE files; DROP TABLE texts; DROP TABLE names; DROP TABLE words";
+/**
+ * Format 2 lacks some words. A changed time in each file's stamp has the file indexed again. The texts stay until then,
+ * because `textLike` needs them for files whose contents are no longer on this node.
+ */
+const MIGRATE_FORMAT_2 =
+  `UPDATE files SET stamp = stamp || '?' WHERE stamp LIKE '% %'; PRAGMA user_version = ${FORMAT}`;
 const PRAGMAS = [
   "locking_mode = EXCLUSIVE",
   "journal_mode = WAL",
@@ -88,7 +94,8 @@ export class SearchIndex {
     for (const pragma of PRAGMAS) this.#db.prepare(`PRAGMA ${pragma}`).get();
     const format = this.#sql("PRAGMA user_version").get()!.user_version;
     if (format === 0) this.#db.exec(`BEGIN; ${SCHEMA}; COMMIT`);
-    else if (format === 1 || format === 2) this.#db.exec(`BEGIN; ${DROP_TABLES}; ${SCHEMA}; COMMIT`);
+    else if (format === 1) this.#db.exec(`BEGIN; ${DROP_TABLES}; ${SCHEMA}; COMMIT`);
+    else if (format === 2) this.#db.exec(`BEGIN; ${MIGRATE_FORMAT_2}; COMMIT`);
     else if (format !== FORMAT) throw new ForeignIndex(`The index has format ${format}, not ${FORMAT}`);
   }
 

@@ -116,17 +116,32 @@ Deno.test("strokes, ß and colour codes do not hide a word", () => {
   }
 });
 
-for (const format of [1, 2]) {
-  Deno.test(`an index of format ${format} opens empty, so that its files are read again`, () => {
-    const folder = Deno.makeTempDirSync();
-    try {
-      const old = new DatabaseSync(`${folder}/db`);
-      for (const table of ["files", "texts", "names", "words"]) old.exec(`CREATE TABLE ${table} AS SELECT 1`);
-      old.exec(`PRAGMA user_version = ${format}`);
-      old.close();
-      assert.equal(new SearchIndex(`${folder}/db`).counts().names, 0);
-    } finally {
-      Deno.removeSync(folder, { recursive: true });
-    }
-  });
-}
+Deno.test("an index of format 1 opens empty, so that its files are read again", () => {
+  const folder = Deno.makeTempDirSync();
+  try {
+    const old = new DatabaseSync(`${folder}/db`);
+    for (const table of ["files", "texts", "names", "words"]) old.exec(`CREATE TABLE ${table} AS SELECT 1`);
+    old.exec("PRAGMA user_version = 1");
+    old.close();
+    assert.equal(new SearchIndex(`${folder}/db`).counts().names, 0);
+  } finally {
+    Deno.removeSync(folder, { recursive: true });
+  }
+});
+
+Deno.test("an index of format 2 has its files read again, and keeps the texts of evicted ones", () => {
+  using held = new DisposableStack();
+  const folder = held.adopt(Deno.makeTempDirSync(), (path) => Deno.removeSync(path, { recursive: true }));
+  const stamp = "7 1 6 100.0";
+  const old = new SearchIndex(`${folder}/old`);
+  old.add("/a.txt", stamp, State.DONE, "Straße");
+  old.commit();
+  // An index stays locked as long as its Worker lives.
+  for (const end of ["", "-wal"]) Deno.copyFileSync(`${folder}/old${end}`, `${folder}/db${end}`);
+  const db = new DatabaseSync(`${folder}/db`);
+  db.exec("PRAGMA user_version = 2");
+  db.close();
+  const index = new SearchIndex(`${folder}/db`);
+  assert.equal(index.textLike(stamp)?.text, "Straße");
+  assert.notEqual(index.get("/a.txt")!.stamp, stamp);
+});
