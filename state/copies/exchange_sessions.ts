@@ -40,6 +40,8 @@ export interface ExchangeSessionsOptions {
   mergedSince(count: number): readonly string[];
   /** Admits the key of a new replica, and returns a snapshot that includes every change so far. */
   clone(key: Uint8Array): Promise<StateSource>;
+  /** Admits the key of a replica that came from a vault. */
+  admitRestored(key: Uint8Array): Promise<void>;
   /** Evicts the contents of files that have not changed since transaction `seq`. */
   evict(seq: number): Promise<void>;
   /** Turns pending writes to open files into versions. */
@@ -80,6 +82,8 @@ interface ExchangeSession {
   readonly id: number;
   session?: Session;
   isFetching?: boolean;
+  /** A key to admit after the session. A second key has its turn in the next session. */
+  unadmitted?: Uint8Array;
   /** A dry run, which ends once the amounts to exchange are known. */
   isDry: boolean;
   /** The snapshot that a clone or state transfer reads from. */
@@ -192,6 +196,7 @@ export class ExchangeSessions {
       isOrdered: request.isVault,
       fetchesLarge: peer === undefined && !request.isVault,
       take: (records, absent) => this.#options.take(records, absent, request.replays),
+      onUnadmitted: (key) => exchange.unadmitted ??= key,
       ...isDry ? {} : { contents },
     });
     exchange.session = new Session(store);
@@ -235,7 +240,11 @@ export class ExchangeSessions {
     }
     if (this.#endDryRun(exchange)) return;
     const { ending: ended, summary } = session;
-    const next = ended && await this.#options.putRight(ended, store.self.author, exchange.id, session.peer);
+    let next = ended && await this.#options.putRight(ended, store.self.author, exchange.id, session.peer);
+    if (ended?.kind === "done" && exchange.unadmitted) {
+      await this.#options.admitRestored(exchange.unadmitted);
+      next ??= "again";
+    }
     this.#end(exchange, {
       peer: session.peer?.name,
       ended,

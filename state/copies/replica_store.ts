@@ -25,7 +25,7 @@ import { type Author, authorBytes, compareBytes } from "../tree/mod.ts";
 import type { Rights } from "../volume/mod.ts";
 import { STATEMENT_SEC } from "../volume/for_worker.ts";
 import { EXCHANGE_FORMAT } from "./exchange_format.ts";
-import { whyRefused } from "./rights.ts";
+import { keyToAdmit, whyRefused } from "./rights.ts";
 import type { ContentWriter, FetchedChunks, FolderChunks } from "../contents/mod.ts";
 import { type DocumentManager, numbersOf } from "../documents/mod.ts";
 import type { ArrivingContents } from "./arriving_contents.ts";
@@ -85,6 +85,8 @@ export interface ReplicaStoreOptions extends ReplicaParts {
   readonly isOrdered?: boolean;
   readonly putOff: PutOffContents;
   readonly arriving: ArrivingContents;
+  /** Called with the key of a writer's replica whose records wait for its admission. */
+  onUnadmitted?(key: Uint8Array): void;
   /** Makes all commits durable. */
   durable(): void;
   take(records: readonly SignedRecord[], absent: readonly Stored[]): Promise<readonly Refused[]>;
@@ -165,8 +167,11 @@ export class ReplicaStore implements SyncStore, Disposable {
   }
 
   refuses(record: SignedRecord, authors: Authors): string | undefined {
-    const { rights, peer } = this.#options;
-    return whyRefused(record, authors, rights(), peer);
+    const { rights, peer, onUnadmitted } = this.#options;
+    const reason = whyRefused(record, authors, rights(), peer);
+    const key = reason === undefined && keyToAdmit(record, authors, rights(), peer);
+    if (key) onUnadmitted?.(key);
+    return reason;
   }
 
   async take(

@@ -28,7 +28,7 @@ const FOUND = "found";
 export type CopyOptions =
   & Pick<
     ReplicaStoreOptions,
-    "name" | "heals" | "isBrief" | "take" | "peer" | "yields" | "isOrdered" | "fetchesLarge"
+    "name" | "heals" | "isBrief" | "take" | "peer" | "yields" | "isOrdered" | "fetchesLarge" | "onUnadmitted"
   >
   & { readonly contents?: ContentsChoice };
 
@@ -134,6 +134,13 @@ export class ReplicaWriter {
     const { copies, index, nowSec, within, documents, beShared } = this.#options;
     if (!copies.has(key)) within(() => documents().letIn(key, index.seq, nowSec()));
     beShared();
+  }
+
+  /** Admits a replica that came from a vault. A reader does so only for itself, since no peer would accept its record. */
+  admitRestored(key: Uint8Array): void {
+    const { rights, write, documents, nowSec } = this.#options;
+    if (rights()?.isReader) write(() => documents().journal.admitLocally(key, nowSec()));
+    else this.letIn(key);
   }
 
   /**

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import type { Authors, SignedRecord } from "../record/mod.ts";
+import { type Authors, type SignedRecord, verifySignature } from "../record/mod.ts";
 import type { Rights } from "../volume/mod.ts";
 
 /**
@@ -49,4 +49,23 @@ export function whyRefused(
     : ["its member", KEYS_OF_MEMBER * max];
   if (akin.length < akinMax) return undefined;
   return `copies of ${whose} have written under ${akin.length} identities; the limit is ${akinMax}`;
+}
+
+/**
+ * The key that this replica has to admit before it can accept the record, if it may do so. A replica that was restored
+ * from a vault has asked no peer for a clone, so none has admitted it. Its member's claim of the key and right to
+ * write are the conditions that a clone would have had to meet.
+ */
+export function keyToAdmit(
+  { record: { key }, hash, signature }: SignedRecord,
+  authors: Authors,
+  rights: Rights | undefined,
+  peer: string | undefined,
+): Uint8Array | undefined {
+  if (key === undefined || peer === undefined || rights === undefined || authors.has(key)) return undefined;
+  const member = rights.members.get(key.toHex());
+  if (member === undefined || !rights.changers.has(member)) return undefined;
+  // A writer's admission holds for all replicas, so no reader may cause it.
+  if (!rights.isReader && !rights.changers.has(peer)) return undefined;
+  return verifySignature(key, hash, signature) ? key.slice() : undefined;
 }

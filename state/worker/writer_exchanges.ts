@@ -85,6 +85,7 @@ export function writerExchanges(
     countMerged: () => writer().copy.merged.count,
     mergedSince: (count) => writer().copy.mergedSince(count),
     clone: (key) => stateAfter((writer) => writer.copy.letIn(key)),
+    admitRestored: (key) => exclusiveWork.run((writer) => writer.copy.admitRestored(key)),
     state: () =>
       stateAfter((writer) => {
         writer.makeDurable();

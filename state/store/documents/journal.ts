@@ -156,6 +156,12 @@ export class Journal {
     return entries;
   }
 
+  /** Admits a key without a record, so that only this replica and its clones know of it. */
+  admitLocally(key: Uint8Array, sec: number): void {
+    this.#sql.letIn.run(key, Math.floor(sec));
+    this.#authors = readAuthors(this.#sql.authors, this.#sql.copies);
+  }
+
   /** Replaces the record with this id. The caller must update the authors' state with `setAuthor`. */
   replace(id: number, signed: SignedRecord): void {
     this.#sql.replace.run(...columnsOf(signed), id);
