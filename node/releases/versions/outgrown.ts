@@ -21,6 +21,10 @@ export async function whyOutgrown(home: string, program: string): Promise<string
   if (await knownRuleSet(program) < await usedRuleSet(home)) {
     return "does not know rules that this mesh uses, such as guests, renamed nodes or a share's new owner";
   }
+  const known = await knownVaultFormat(program);
+  const newer = (await activeLinks(home)).find(({ memory }) => (memory.head?.format ?? 0) > known);
+  if (newer) return `cannot read the vault of ${newer.volume}, which has a newer format now`;
+  // The obstacles that a user can remove come last, so that nobody converts a folder in vain.
   const [thin] = await knowsThinFolders(program) ? [] : await thinVolumes(home);
   if (thin !== undefined) {
     return `cannot open the volume ${thin}, which has a thin folder (lux9 folder add FOLDER --no-thin makes it ordinary)`;
@@ -29,9 +33,6 @@ export async function whyOutgrown(home: string, program: string): Promise<string
   if (folder !== undefined) {
     return `would stop backing up ${folder} (removing its setting "backup" from lux9.yaml makes it an ordinary synced folder)`;
   }
-  const known = await knownVaultFormat(program);
-  const newer = (await activeLinks(home)).find(({ memory }) => (memory.head?.format ?? 0) > known);
-  return newer && `cannot read the vault of ${newer.volume}, which has a newer format now`;
 }
 
 /**
