@@ -21,6 +21,7 @@ import { note, visible, warn } from "../output.ts";
 import { type ConnectOptions, connectToNode } from "../connect.ts";
 import type { BucketOptions } from "../../services/jobs/vaults/bucket_settings.ts";
 import { vaultWithSettings } from "./bucket_options.ts";
+import { warnOfWithheld } from "./withheld_volumes.ts";
 import { readPaperKey } from "./client.ts";
 import { otherKeysText } from "../../services/vaults/other_keys.ts";
 
@@ -57,10 +58,10 @@ export async function withPoints(
     };
     const direct = await directConnector(vault, home, signal);
     if (direct) return await run(direct.connect);
-    await withNode(
-      options,
-      (tree) => run(() => throughNode((line) => ask(tree, [line], "/vaults.ctl"), vault)),
-    );
+    await withNode(options, async (tree) => {
+      await warnOfWithheld(tree, name, volume);
+      await run(() => throughNode((line) => ask(tree, [line], "/vaults.ctl"), vault));
+    });
   });
 }
 
@@ -80,8 +81,11 @@ export async function lastingConnector(
     await using tree = await connectToNode(options);
     return await ask(tree, [line], "/vaults.ctl");
   }
-  return await directConnector(vault, homeOf(options.home), signal) ??
-    { connect: () => throughNode(askNode, vault) };
+  const direct = await directConnector(vault, homeOf(options.home), signal);
+  if (direct) return direct;
+  await using tree = await connectToNode(options);
+  await warnOfWithheld(tree, name);
+  return { connect: () => throughNode(askNode, vault) };
 }
 
 /** Undefined if the name may be that of a vault node. */

@@ -1,7 +1,6 @@
 import type { Command } from "../command_line/command.ts";
 import { collect } from "../command_line/arguments.ts";
 import { gapText, vaultGap } from "../../lib/stages/mod.ts";
-import { ignoreErrno } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { plural, print, printJson, shellWord, visible, warn } from "../output.ts";
@@ -14,6 +13,7 @@ import type { RestoreRow } from "../../services/vaults/mod.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import type { BucketOptions } from "../../services/jobs/vaults/bucket_settings.ts";
 import { vaultWithSettings, withBucket } from "./bucket_options.ts";
+import { meshStatusIfAny, warnOfWithheld } from "./withheld_volumes.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
 interface Options extends ConnectAndJsonOptions, BucketOptions {
@@ -116,18 +116,22 @@ async function restore(
     paperKey,
     takesOver: options.takeOver,
   };
-  const { rows, meshVolumes } = await withNode(connectOptions, async (tree) => {
+  const { rows, mesh } = await withNode(connectOptions, async (tree) => {
+    await warnOfWithheld(tree, name, volume);
     const rows = await askVaults<RestoreRow[]>(TERMINAL, tree, command);
-    const status = await ignoreErrno(["ENOENT", "EACCES"], tree.readText("/mesh/status.json"));
-    const meshVolumes: { name: string }[] = JSON.parse(status ?? "{}").volumes ?? [];
-    return { rows, meshVolumes };
+    return { rows, mesh: await meshStatusIfAny(tree) };
   });
   if (connectOptions.dryRun) return preview(rows, json);
   report(rows, json, ({ volume, at = [], retention, isShared, source }) => {
     const add = `lux9 vault add ${shellWord(volume)} ${shellWord(name)} --key -`;
     let next = source === undefined ? add : `${add} --take-over # only if ${source} is gone for good`;
-    if (isShared && as === undefined && meshVolumes.some((shared) => shared.name === volume)) {
+    const share = mesh.volumes?.find((shared) => shared.name === volume);
+    if (isShared && as === undefined && share) {
       next = `lux9 subscribe ${shellWord(volume)} && ${add}`;
+      const isOwnerGone = !mesh.members?.some((member) => member.name === share.sharer);
+      if (share.access !== "write" && isOwnerGone && mesh.role === "admin") {
+        next = `lux9 share ${shellWord(volume)} --owner ${mesh.node} && ${next}`;
+      }
     } else if (isShared) {
       next =
         `A mesh stored it. If that still exists, use lux9 join and lux9 subscribe. If it is gone:\n${add} --without-mesh`;
@@ -174,6 +178,7 @@ async function check(
     const wanted = own.length > 0 ? own : [{ volume: second && first, vault: second ?? first! }];
     const rows: RestoreRow[] = [];
     for (const { volume, vault } of wanted) {
+      if (own.length === 0) await warnOfWithheld(tree, vault, volume);
       const command = { do: "check", volume, vault: vaultWithSettings(vault, options), paperKey };
       rows.push(
         ...await askVaults<RestoreRow[]>(TERMINAL, tree, command).catch((thrown) => {
@@ -207,10 +212,10 @@ function report(
 ): void {
   if (json) printJson(rows);
   for (const row of json ? [] : rows) {
-    const { volume, vault, time, files = 0, bytes = 0, problems, incidents = [] } = row;
+    const { volume, vault, time, files = 0, bytes = 0, fileBytes = bytes, problems, incidents = [] } = row;
     const about = `${volume} in ${vault}`;
     const text = time &&
-      `${about}: the state of ${momentText(time)}, ${plural(files, "file")}, ${bytesText(bytes)}, ${
+      `${about}: the state of ${momentText(time)}, ${plural(files, "file")}, ${bytesText(fileBytes)}, ${
         verdict(row)
       }`;
     for (const line of text?.split("\n") ?? []) print(visible(line));

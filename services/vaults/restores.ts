@@ -33,6 +33,8 @@ export interface RestoreRow {
   /** The date of the state. Absent, like the counts, if no volume could be built. */
   readonly time?: string;
   readonly files?: number;
+  /** The size of the current files. `bytes` includes their history, and counts equal chunks once. */
+  readonly fileBytes?: number;
   readonly bytes?: number;
   /** The mount points of a restored volume. */
   readonly at?: readonly string[];
@@ -221,18 +223,20 @@ export class Restores {
     const { volumes } = this.host;
     return this.#inTurn(folder, signal, async () => {
       if (!isCheck) await this.#checkFree(name);
-      const { time, files, bytes, lacking, problems, warnings, retention, isShared, source } = await this
-        .#build(
-          place,
-          folder,
-          { paperKey },
-          signal,
-          isCheck,
-          await bounded?.workOf(folder),
-        );
+      const { time, files, fileBytes, bytes, lacking, problems, warnings, retention, isShared, source } =
+        await this
+          .#build(
+            place,
+            folder,
+            { paperKey },
+            signal,
+            isCheck,
+            await bounded?.workOf(folder),
+          );
       const row = {
         time: dateOf(time),
         files,
+        fileBytes,
         bytes,
         problems,
         ...warnings.length > 0 && { incidents: warnings },

@@ -17,7 +17,8 @@ Deno.test("after the loss of a volume, the paper key restores its files and thei
   await laptop.close();
   await Deno.remove(laptop.store.folder, { recursive: true });
 
-  const { folder, problems } = await world.restore();
+  const { folder, problems, fileBytes } = await world.restore();
+  assert.equal(fileBytes, photo.length + "second".length);
   assert.deepEqual(problems, []);
   const restored = await world.copy(folder);
   assert.deepEqual(restored.dump(), tree);

@@ -48,13 +48,16 @@ export function lackingIn(folder: string, namedMax: number = NAMED_MAX): Lacking
   return lackingFiles(db, readingDisk(folder), namedMax);
 }
 
-/** How many files a closed volume has, without directories. */
-export function fileCountIn(folder: string): number {
+/** How many files a closed volume has, without directories, and their total size. */
+export function fileTotalsIn(folder: string): { files: number; fileBytes: number } {
   using db = new DatabaseSync(`${folder}/${DATABASE}`, { readOnly: true });
-  return nodesIn(db).reduce(
-    (count, { mode, nlink }) => count + Number(nlink > 0 && (mode & S.IFMT) !== S.IFDIR),
-    0,
-  );
+  const totals = { files: 0, fileBytes: 0 };
+  for (const { mode, nlink, size } of nodesIn(db)) {
+    if (nlink === 0 || (mode & S.IFMT) === S.IFDIR) continue;
+    totals.files++;
+    if ((mode & S.IFMT) === S.IFREG) totals.fileBytes += size;
+  }
+  return totals;
 }
 
 export function lackingFiles(db: DatabaseSync, disk: Disk, namedMax: number = NAMED_MAX): LackingFiles {

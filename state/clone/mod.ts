@@ -13,4 +13,4 @@ export {
 } from "./clone.ts";
 export { restoreClone } from "./restore_clone.ts";
 export type { Holder } from "./swarm.ts";
-export { fileCountIn, type LackingFiles, lackingIn } from "./lacking_contents.ts";
+export { fileTotalsIn, type LackingFiles, lackingIn } from "./lacking_contents.ts";

@@ -1,6 +1,7 @@
 /** The terms of a share as this node sees them. They follow from the membership alone, whether or not a replica is here. */
 import { NineError } from "../../../9p/mod.ts";
 import { accessTo, type Key, type Member, type Membership, type SharedVolume } from "../../membership/mod.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
 import type { VolumeStatus } from "./status.ts";
 
 /** Throws EACCES, with the remedy, unless this node may have a replica. */
@@ -13,10 +14,13 @@ export function checkMaySubscribe(membership: Membership, self: Member, shared: 
       );
     }
     const { name, removed } = membership.members.get(shared.sharer)!;
-    const sharer = removed ? "an admin that has a copy" : name;
+    const heir = self.role === "admin" || self.role === "member" ? self.name : "NODE";
+    const remedy = removed
+      ? `lux9 share ${shellWord(shared.name)} --owner ${heir} on an admin`
+      : `lux9 share on ${name}`;
     throw new NineError(
       "EACCES",
-      `${shared.name} is not shared with this node: lux9 share on ${sharer} changes that`,
+      `${shared.name} is not shared with this node: ${remedy} changes that`,
     );
   }
   if (shared.require === "tpm" && !self.tpm && self.key !== shared.sharer) {

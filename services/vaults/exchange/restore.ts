@@ -1,5 +1,5 @@
 import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
-import { fileCountIn, lackingIn } from "../../../state/clone/mod.ts";
+import { fileTotalsIn, lackingIn } from "../../../state/clone/mod.ts";
 import { type LackingFiles, verify } from "../../../state/worker/mod.ts";
 import { identityOf, type Opened } from "../format/mod.ts";
 import { copiesOf, type Head, metadataOf, regression } from "../head/mod.ts";
@@ -61,6 +61,7 @@ export interface Described {
 
 export interface Restored extends Described {
   readonly files: number;
+  readonly fileBytes: number;
   readonly bytes: number;
   /** Current files whose contents the vault lacks. */
   readonly lacking: LackingFiles;
@@ -121,7 +122,7 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
   const { bytes: verified, problems } = job.readsAll
     ? verify(job.into)
     : { bytes: contentBytes, problems: [] };
-  const files = fileCountIn(job.into);
+  const { files, fileBytes } = fileTotalsIn(job.into);
   const { bytes, lacking } = isOnDemand
     ? await checkContents(vault, job.into, job.readsAll === true, checked)
     : { bytes: verified, lacking: lackingIn(job.into, Infinity) };
@@ -143,6 +144,7 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
   return {
     ...describedBy(opened),
     files,
+    fileBytes,
     bytes,
     lacking,
     damaged: [...vault.objects.damage.keys()],
