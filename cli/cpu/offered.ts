@@ -31,6 +31,35 @@ const loadMeanings = (): Promise<typeof import("../paths/meanings.ts")> =>
 
 /** The folders that a command line offers, and the job's working directory. */
 export async function offeredBy(options: OfferOptions & ConnectOptions): Promise<Offered> {
+  const { offers, directory } = await allOfferedBy(options);
+  return { offers: outermost(offers), directory };
+}
+
+/** PWD, if the shell came to the working directory through a symlink. The job gets a symlink at that path. */
+export function shellDirectory({ directory }: Offered): { PWD?: string } {
+  const { PWD } = Deno.env.toObject();
+  return PWD && PWD !== directory && realOf(PWD) === directory ? { PWD } : {};
+}
+
+/** Leaves out each folder that another already shows at the same place, since a sandbox cannot nest them. */
+function outermost(offers: readonly OfferedFolder[]): OfferedFolder[] {
+  const shows = (outer: OfferedFolder, inner: OfferedFolder) =>
+    (outer.inode === undefined) === (inner.inode === undefined) && isWithin(inner.target, outer.target) &&
+    joinPath(outer.path, inner.target.slice(outer.target.length)) === inner.path;
+  return offers.filter((inner, i) => {
+    const outer = offers.find((other, j) => shows(other, inner) && (j < i || other.target !== inner.target));
+    if (outer === undefined) return true;
+    if (outer.write === inner.write) return false;
+    throw new NineError(
+      "EINVAL",
+      visible(
+        `${inner.path} is inside ${outer.path}, which the job also gets: make both or neither read-only`,
+      ),
+    );
+  });
+}
+
+async function allOfferedBy(options: OfferOptions & ConnectOptions): Promise<Offered> {
   const named = [
     ...await Promise.all((options.folder ?? []).map((text) => folderOffer(parse(text, "--folder"), options))),
     ...(options.bind ?? []).map((text) => treeOffer(parse(text, "--bind"))),

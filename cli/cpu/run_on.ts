@@ -5,7 +5,7 @@ import { Exit } from "../exit.ts";
 import { print, visible, warn } from "../output.ts";
 import { type ConnectOptions, connectToNode } from "../connect.ts";
 import { attend, FAILED } from "./attend.ts";
-import { type Offered, offeredBy, type OfferOptions } from "./offered.ts";
+import { type Offered, offeredBy, type OfferOptions, shellDirectory } from "./offered.ts";
 import { jobNumberOf, RemoteJob, type Target } from "./remote_job.ts";
 import { terminalSize } from "../terminal/terminal_size.ts";
 import { treePath } from "../paths/locate.ts";
@@ -66,7 +66,7 @@ async function start(
   const hasTerminal = tty || !plain && isInteractive && !(detach && command.length > 0);
   const request: JobRequest = {
     command: command.length > 0 ? await withOwnBytes(command) : SHELL,
-    env: variablesOf(options.env ?? [], hasTerminal),
+    env: { ...shellDirectory(offered), ...variablesOf(options.env ?? [], hasTerminal) },
     directory: offered.directory,
     terminal: hasTerminal ? terminalSize() : undefined,
   };
@@ -75,6 +75,11 @@ async function start(
     : await (await loadNear()).nodesNear(tree, await treePath(near, options));
   const job = await startOnFirst(tree, targets, request, offered);
   if (!detach) return await attend(job, { hasTerminal, readsInput: stdin });
+  const { code, reason } = await job.status();
+  if (reason !== undefined && (code === 126 || code === 127)) {
+    warn(visible(`${job.node}: ${reason}`));
+    return code;
+  }
   if (!hasTerminal) await job.order("eof");
   await job.detach();
   print(near === undefined ? `${job.id}` : `${visible(job.node)} ${job.id}`);

@@ -21,6 +21,15 @@ export interface Layout {
   readonly hidden: readonly string[];
   /** An empty folder to cover them with. */
   readonly empty: string;
+  readonly alias?: Alias;
+}
+
+/** A symlink that is made if its place is free. */
+interface Alias {
+  readonly path: string;
+  readonly target: string;
+  /** The mounts that start empty, so that they may hold it. */
+  readonly scratch: readonly Mount[];
 }
 
 const PROGRAMS = ["/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/nix/store", "/gnu/store"];
@@ -44,7 +53,7 @@ const OF_KERNEL = ["/proc", "/dev", "/sys"];
 const ALWAYS_FOLDERS = ["/home", "/var"];
 
 /** Throws EINVAL for a target that lies behind a symlink or a file. */
-export async function layoutArguments({ image, mounts, hidden, empty }: Layout): Promise<string[]> {
+export async function layoutArguments({ image, mounts, hidden, empty, alias }: Layout): Promise<string[]> {
   const shown = image === undefined
     ? [...await showAll("", PROGRAMS, mounts), ...await settings(mounts)]
     : await showAll(
@@ -68,9 +77,19 @@ export async function layoutArguments({ image, mounts, hidden, empty }: Layout):
     ...shown.flatMap((one) => "source" in one ? [] : one),
     ...all.flatMap(({ source, target, readOnly }) => [readOnly ? "--ro-bind" : "--bind", source, target]),
     ...covers.flatMap((target) => ["--ro-bind", empty, target]),
+    ...alias && image === undefined && isFree(alias, mounts) ? ["--symlink", alias.target, alias.path] : [],
     // A write outside the binds fails, rather than being lost unnoticed.
     ...["--remount-ro", "/dev", "--remount-ro", "/"],
   ];
+}
+
+/** Bubblewrap follows symlinks on the way to the alias, so that way may cross only folders that it has made itself. */
+function isFree({ path, scratch }: Alias, mounts: readonly Mount[]): boolean {
+  if (!/^\/[^\0]{1,1023}$/.test(path) || joinPath(path) !== path) return false;
+  const bound = mounts.filter((mount) => !scratch.includes(mount)).map(({ target }) => target);
+  const taken = [...PROGRAMS, ...OF_KERNEL, "/etc", ...bound];
+  return !taken.some((other) => isWithin(path, other) || isWithin(other, path)) &&
+    !scratch.some(({ target }) => isWithin(target, path));
 }
 
 /** A mount, or the arguments that make a directory or a symlink. */

@@ -24,6 +24,7 @@ import { layoutArguments, type Mount } from "./layout.ts";
 import { SandboxLimits } from "./limits.ts";
 import { ServedMount, type ServingOptions } from "./served_mount.ts";
 import { addBubblewrap, addNamespace, addStage, FD, programSteps, STAGE } from "./steps.ts";
+import { suspendMonitor } from "./suspend_monitor.ts";
 
 export interface SandboxOptions extends ServingOptions {
   /** For its cgroup. */
@@ -34,6 +35,10 @@ export interface SandboxOptions extends ServingOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** In the sandbox; by default the first bind that is a folder, else HOME. */
   readonly cwd?: string;
+  /** Becomes a symlink to the working directory, if that place is free. */
+  readonly cwdAlias?: string;
+  /** How long background processes may go on after the command has ended. */
+  readonly graceMs?: number;
   /** Default: this process's umask. */
   readonly umask?: number;
   readonly binds: readonly Bind[];
@@ -54,9 +59,11 @@ export interface SandboxOptions extends ServingOptions {
 export interface Sandbox {
   /** Of bubblewrap, above all others. */
   readonly pid: number;
+  /** False if the program could not be run. `exited` has the reason. */
+  readonly hasStarted: boolean;
   /** Resolves when the command has ended, and no process or mount of the sandbox is left. Never rejects. */
   readonly exited: Promise<Ending>;
-  /** Signals the command's process group. */
+  /** Signals the command's process group. Once the command has ended, it kills the remaining processes. */
   signal(name: Deno.Signal): void;
   /** Kills every process, also one that waits for a silent tree. */
   kill(): void;
@@ -65,13 +72,16 @@ export interface Sandbox {
 export interface Ending {
   /** As a shell has it: 128 plus the number of a signal, 127 for a missing program, 126 for one that cannot run. */
   readonly code: number;
-  /** A sentence for the user, if the program did not start or reached a limit. */
+  /** A sentence for the user, if the program did not start, reached a limit or left processes behind. */
   readonly reason?: string;
 }
 
 const NAMESPACES = ["user", "pid", "ipc", "uts", "cgroup-try"].map((kind) => `--unshare-${kind}`);
 const NO_OPENAT2 =
   ". Recent builds of bubblewrap need the system call openat2 of Linux 5.6, which is missing or refused here";
+const GRACE_MS = 5000;
+const LEFT_BEHIND = "The command has ended, and its background processes were killed before they finished. " +
+  "Their output may be incomplete: make the command wait for them";
 const EMPTY = "empty";
 /** A process outside can keep a mount, by a descriptor that it was sent. */
 const UNMOUNT_MS_MAX = 5000;
@@ -114,6 +124,9 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
     mounts: [...furnishing.mounts, ...mounts],
     hidden: await Promise.all((options.hidden ?? []).map((path) => Deno.realPath(path).catch(() => "-"))),
     empty: `${STAGE}/${EMPTY}`,
+    alias: options.cwdAlias === undefined
+      ? undefined
+      : { path: options.cwdAlias, target: cwd, scratch: furnishing.mounts },
   });
   const args = [
     ...NAMESPACES,
@@ -174,9 +187,11 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
   const held: number[] = [];
   unlessStarted.defer(() => held.forEach((fd) => c.close(fd)));
   for (const steps of [outside, inside, inside]) held.push(await receive(steps));
+  await suspendMonitor(launch);
+  launch.send({ bytes: Buffer.from(".") });
   const unstarted = await launch.next(inside).then(() => undefined, endingOf);
   unlessStarted.move();
-  return running(launch, held, trees, limiter, unstarted);
+  return running(launch, held, trees, limiter, unstarted, options.graceMs ?? GRACE_MS);
 }
 
 function running(
@@ -185,22 +200,31 @@ function running(
   trees: readonly ServedMount[],
   limiter: SandboxLimits,
   unstarted: Ending | undefined,
+  graceMs: number,
 ): Sandbox {
   const [first, program, proc] = held;
   let isOver = false;
+  let endGrace: ((isEmpty: false) => void) | undefined;
   // The kernel kills all processes of a pid namespace with its first.
   const killAll = () => send("SIGKILL", first, 1);
   const kill = () => {
     if (isOver) return;
+    endGrace?.(false);
     killAll();
     for (const tree of trees) tree.abandon();
   };
   limiter.watch(`/proc/self/fd/${proc}`, kill);
-  const exited = launch.exited.then(async (end): Promise<Ending> => {
+  const exited = readable(program).then(async (): Promise<Ending> => {
+    // The first process exits when it has no child left.
+    const emptied = readable(first).then(() => true);
+    const interrupted = new Promise<false>((resolve) => endGrace = resolve);
+    const isEmpty = await within(graceMs, Promise.race([emptied, interrupted]));
+    launch.signal("SIGCONT");
+    const end = await launch.exited;
     killAll();
-    await readable(first);
+    await emptied;
     isOver = true;
-    const reason = await limiter.end();
+    const reason = await limiter.end() ?? (isEmpty ? undefined : LEFT_BEHIND);
     for (const fd of held) c.close(fd);
     await within(UNMOUNT_MS_MAX, Promise.all(trees.map(({ ended }) => ended)));
     for (const tree of trees) tree.abandon();
@@ -209,9 +233,10 @@ function running(
   });
   return {
     pid: launch.pid,
+    hasStarted: unstarted === undefined,
     exited,
     kill,
-    signal: (name) => void (isOver || send(name, program, -1)),
+    signal: (name) => endGrace ? endGrace(false) : send(name, program, -1),
   };
 }
 

@@ -102,15 +102,33 @@ sandboxTest("a script without #! runs", async () => {
   }
 });
 
+sandboxTest("background processes finish their output after the command has ended", async () => {
+  const command = ["bash", "-c", "exec > >(last=$(tail -1); sleep .2; echo $last); seq 30000; exit 5"];
+  assert.deepEqual(await runScript("", { command, graceMs: 60_000 }), { code: 5, output: "30000\n" });
+});
+
+sandboxTest("an alias leads to the working directory, unless its place is taken", async () => {
+  await using served = tree();
+  const binds = [{ source: { server: served.server, isDirect: true, root: [] }, target: "/a/src" }];
+  for (const cwdAlias of ["/b/c", "/tmp/c", "/a", "/a/src/c", "/bin/c", "/dev/fd/c", "/b/../c", "c"]) {
+    const { output } = await runScript(`readlink ${cwdAlias}`, { binds, cwdAlias });
+    assert.equal(output, ["/b/c", "/tmp/c"].includes(cwdAlias) ? "/a/src\n" : "", cwdAlias);
+  }
+});
+
 sandboxTest("signals reach the command, and no process outlives it", async () => {
-  const sandbox = await startScript("trap 'echo caught; exit 3' INT; setsid sleep 1000 & echo ready; wait");
+  const sandbox = await startScript("trap 'echo caught; exit 3' INT; setsid sleep 1000 & echo ready; wait", {
+    graceMs: 100,
+  });
   await eventually(() => sandbox.output() !== "");
   const childrenOf = (pid: number) =>
     Deno.readTextFileSync(`/proc/${pid}/task/${pid}/children`).trim().split(" ").map(Number);
   const [sleeper] = childrenOf(childrenOf(childrenOf(sandbox.pid)[0])[0]);
   assert.ok(sleeper > 0 && exists(`/proc/${sleeper}`));
   sandbox.signal("SIGINT");
-  assert.deepEqual([await sandbox.exited, sandbox.output()], [{ code: 3 }, "ready\ncaught\n"]);
+  const { code, reason } = await sandbox.exited;
+  assert.deepEqual([code, sandbox.output()], [3, "ready\ncaught\n"]);
+  assert.match(`${reason}`, /background processes were killed/);
   assert.ok(!exists(`/proc/${sleeper}`));
 
   const killed = await startScript("sleep 1000");

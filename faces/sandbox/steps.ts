@@ -100,7 +100,7 @@ export interface Program {
   readonly hasTerminal: boolean;
 }
 
-/** The steps inside. They send a pidfd of the sandbox's first process, one of the program, and the sandbox's /proc. */
+/** The steps inside. They send a pidfd of the sandbox's first process, one of the program, and the sandbox's /proc, and wait for a byte. */
 export function programSteps({ command, env, cwd, hasTerminal, umask }: Program): Steps {
   const steps = new Steps();
   // Bubblewrap has closed the descriptors below `FD.free` that it has read. They are filled, so that the next one is known.
@@ -112,6 +112,7 @@ export function programSteps({ command, env, cwd, hasTerminal, umask }: Program)
   }
   steps.add("Open /proc", "openat", AT.FDCWD, "/proc", OPEN.PATH, 0);
   addHandingOver(steps);
+  steps.add("Wait for the parent", "read", CHANNEL, steps.place("."), 1);
   for (const fd of [0, 1, 2]) steps.add("Pass a standard stream", "dup3", FD.stdio + fd, fd, 0);
   addClosing(steps, FD.stdio);
   steps.add("Close the channel on exec", "fcntl", CHANNEL, F_SETFD, 1);

@@ -124,6 +124,22 @@ interopTest("lux9 cpu", absent ? `needs ${absent}` : await networkMissing(), asy
       ),
   });
 
+  await t.step("--detach fails if the program cannot start", async () => {
+    await fails("cpu beta -d -- nonesuch", 127, /Cannot run nonesuch/);
+  });
+
+  await t.step("$PWD works through a symlink", async () => {
+    await says(`ln -s lib ../short; cd ../short; cpu beta -- cat "$PWD/secret"`, "beside\n");
+  });
+
+  await t.step("a folder may be inside another that has the same access", async () => {
+    await says(
+      "mkdir -p sub/deep; cpu beta --folder sub/deep --folder sub --folder . --folder . -- ls sub",
+      "deep\n",
+    );
+    await fails("cpu beta --folder sub:ro -- touch sub/x", 255, /both or neither/);
+  });
+
   await t.step("a job has its caller's umask", async () => {
     await says(
       `for m in 077 002; do umask $m; cpu beta -- sh -c "touch f$m; mkdir d$m"; stat -c %a f$m d$m; done`,

@@ -98,7 +98,7 @@ export class Launch implements Disposable {
   }
 
   /** Each launcher that has the channel reads one list. */
-  send({ bytes }: Steps): void {
+  send({ bytes }: Pick<Steps, "bytes">): void {
     const sent = c.send(this.#channel, bytes, bytes.length, MSG_DONTWAIT | MSG_NOSIGNAL);
     // A step of an earlier list has failed, and the launcher has exited. `next` still reads its report, which has the cause.
     if (sent < 0 && (errno() === Errno.EPIPE || errno() === Errno.ECONNRESET)) return;

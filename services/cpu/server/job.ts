@@ -75,6 +75,8 @@ export class Job {
     try {
       const running = await this.#launch(parseRequest(json), held);
       void running.exited.then((ending) => this.#end(ending, held));
+      // A client that detaches finds this failure in the status.
+      if (!this.#sandbox!.hasStarted) await this.ended;
     } catch (thrown) {
       await this.#end({ code: FAILED, reason: this.#reason ?? reasonOf(thrown), hasRun: false }, held);
       throw thrown;
@@ -160,6 +162,7 @@ export class Job {
       command: request.command,
       env: request.env,
       cwd: request.directory,
+      cwdAlias: request.env?.PWD,
       binds,
       stdio,
       umask: this.umask,
