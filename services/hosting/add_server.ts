@@ -53,6 +53,7 @@ export async function addServer(
     });
     return warning;
   } catch (thrown) {
+    if (warning) log.add("lux9", warning);
     log.add("lux9", `not added: ${reasonOf(startFailure ?? thrown)}`);
     evictOldest(servers.failedLogs.set(name, log), FAILED_LOGS_MAX);
     if (isNew && !servers.all.has(name)) await rm(top, { recursive: true, force: true });

@@ -64,11 +64,16 @@ export async function keepVersion(
   if (mayStay && programOf(home, entry, source).write.some((folder) => isWithin(source, folder))) {
     return stay("It may write to its own folder: let it write only to a subfolder");
   }
-  const copied = await copy(home, name, entry, source).catch((thrown) => {
+  const gaps = new Set<string>();
+  const copied = await copy(home, name, entry, source, (text) => gaps.add(text)).catch((thrown) => {
     if (!mayStay || errnoOf(thrown) !== Errno.EFBIG) throw thrown;
     return stay(reasonOf(thrown));
   });
   if (copied === undefined) return undefined;
+  if (gaps.size > 0) {
+    const rest = gaps.size > NAMED_FILES_MAX ? `. The same goes for ${gaps.size - NAMED_FILES_MAX} more` : "";
+    warn?.([...gaps].slice(0, NAMED_FILES_MAX).join(". ") + rest);
+  }
   const { digest, main } = copied;
   await writePin(home, name, { ...entry, version: digest }, digest, main);
   // A failure only leaves old copies in place.
@@ -241,7 +246,13 @@ async function prunePackages(versions: string, locked: string): Promise<void> {
   for (const folder of unused) await rm(folder, { recursive: true, force: true });
 }
 
-async function copy(home: string, name: string, entry: WantedServer, source: string): Promise<Version> {
+async function copy(
+  home: string,
+  name: string,
+  entry: WantedServer,
+  source: string,
+  warn?: (text: string) => void,
+): Promise<Version> {
   const { module } = entry;
   if (!module) await checkIsFile(source);
   const folders = foldersOf(home, name);
@@ -252,7 +263,7 @@ async function copy(home: string, name: string, entry: WantedServer, source: str
     const within = pin && resolve(home, packageFolder(pin));
     const code = module
       ? await copyCode(source, draft, folders, within)
-      : await copyProgram(programOf(home, entry, source), draft);
+      : await copyProgram(programOf(home, entry, source), draft, warn);
     const digest = code.digest.slice(0, DIGEST_LENGTH);
     const folder = join(folders.versions, digest);
     await Deno.rename(draft, folder).catch((thrown) => Deno.stat(folder).catch(() => Promise.reject(thrown)));

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, mkdtempDisposableSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { copyFolder } from "./swap/mod.ts";
 import { keepVersion, versionOf } from "./versions.ts";
 
 Deno.test("versions of a program", async (t) => {
@@ -48,4 +50,41 @@ Deno.test("versions of a program", async (t) => {
     assert.deepEqual([await runs("s", first), await runs("s")], ["first", "third"]);
     assert.equal(await runs("s", versions[10]), "later 10");
   });
+});
+
+Deno.test("a version warns of code that it may lack", async (t) => {
+  using home = mkdtempDisposableSync(`${tmpdir()}/lux9-`);
+  const app = `${home.path}/app`;
+  Deno.mkdirSync(`${app}/data/code`, { recursive: true });
+  for (const name of ["main.py", "data/code/deep.py"]) Deno.writeTextFileSync(`${app}/${name}`, "");
+  async function warning(read: string[]): Promise<string> {
+    let said = "";
+    await keepVersion(
+      home.path,
+      "s",
+      { exec: ["python3", `${app}/main.py`], grants: { read } },
+      (text) => said = text,
+    );
+    return said;
+  }
+  assert.equal(await warning([app]), "");
+
+  await t.step("among many data files", async () => {
+    for (let i = 0; i <= 5000; i++) Deno.linkSync(`${app}/main.py`, `${app}/data/${i}`);
+    assert.match(await warning([app]), /app\/data has over 5000 data files/);
+  });
+
+  await t.step("behind a large script", async () => {
+    Deno.truncateSync(`${app}/main.py`, (4 << 20) + 1);
+    assert.match(await warning([]), /main.py has over 4194304 bytes/);
+  });
+});
+
+Deno.test("a copy of the state names a file whose name is not UTF-8", async () => {
+  using from = mkdtempDisposableSync(`${tmpdir()}/lux9-`);
+  using to = mkdtempDisposableSync(`${tmpdir()}/lux9-`);
+  Deno.writeTextFileSync(`${from.path}/valid\ufffd`, "");
+  await copyFolder(from.path, to.path);
+  await new Deno.Command("sh", { args: ["-c", `touch "$(printf 'a\\377')"`], cwd: from.path }).output();
+  await assert.rejects(copyFolder(from.path, to.path), /a\ufffd is not UTF-8: rename/);
 });

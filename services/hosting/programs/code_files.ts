@@ -36,12 +36,18 @@ export async function codeBelow(
   top: string,
   language: RegExp,
   skipped: readonly string[],
+  warn?: (text: string) => void,
 ): Promise<string[]> {
   const files: string[] = [];
-  async function search(folder: string, budget?: { entries: number }): Promise<void> {
+  async function search(folder: string, budget?: { folder: string; entries: number }): Promise<void> {
     const below: string[] = [];
     for await (const { name, isDirectory } of Deno.readDir(folder)) {
-      if (files.length > FILES_MAX || budget && budget.entries-- <= 0) return;
+      if (files.length > FILES_MAX) return;
+      if (budget && budget.entries-- <= 0) {
+        return warn?.(
+          `${budget.folder} has over ${DATA_ENTRIES} data files, so this version leaves out any code in it: keep code in another folder`,
+        );
+      }
       if (NOT_OWN.test(name)) continue;
       if (isDirectory) below.push(join(folder, name));
       else if (language.test(name)) {
@@ -54,7 +60,7 @@ export async function codeBelow(
         continue;
       }
       // Each subfolder of a folder with code is judged by itself.
-      const next = budget && budget.entries < Infinity ? budget : { entries: DATA_ENTRIES };
+      const next = budget && budget.entries < Infinity ? budget : { folder: path, entries: DATA_ENTRIES };
       await ignoreErrno(["EACCES", "ENOENT"], search(path, next));
     }
   }
@@ -71,6 +77,7 @@ export async function importedBy(
   language: RegExp,
   granted: readonly string[],
   skipped: readonly string[],
+  warn?: (text: string) => void,
 ): Promise<string[]> {
   if (language !== PYTHON) return [];
   const folder = dirname(script);
@@ -79,7 +86,15 @@ export async function importedBy(
   const unused = new Set(granted);
   for (const file of files) {
     const info = statIfThere(file);
-    if (files.size > FILES_MAX || !info?.isFile || info.size > SCRIPT_BYTES_MAX) continue;
+    if (files.size > FILES_MAX || !info?.isFile) continue;
+    if (info.size > SCRIPT_BYTES_MAX) {
+      if (!LIBRARY.test(file)) {
+        warn?.(
+          `${file} has over ${SCRIPT_BYTES_MAX} bytes, so this version may lack the modules that it imports: import them in a smaller file too`,
+        );
+      }
+      continue;
+    }
     const statements = (await Deno.readTextFile(file)).matchAll(
       /(?:^|[;:])[ \t]*(?:from[ \t]+(\w+)\b[\w.]*[ \t]+import|import[ \t]+([\w., \t]+))/gm,
     );
@@ -89,13 +104,13 @@ export async function importedBy(
       names.add(name);
       const path = join(folder, name);
       if (exists(`${path}.py`)) files.add(`${path}.py`);
-      for (const found of await codeBelow(path, language, [])) files.add(found);
+      for (const found of await codeBelow(path, language, [], warn)) files.add(found);
       for (const other of unused) {
         if (basename(other) !== name && ![name, `${name}.py`].some((one) => exists(join(other, one)))) {
           continue;
         }
         unused.delete(other);
-        for (const found of await codeBelow(other, language, skipped)) files.add(found);
+        for (const found of await codeBelow(other, language, skipped, warn)) files.add(found);
       }
     }
   }

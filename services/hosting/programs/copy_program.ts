@@ -25,9 +25,10 @@ const LEVELS_UP_MAX = 3;
 export async function copyProgram(
   program: Program,
   into: string,
+  warn?: (text: string) => void,
 ): Promise<{ module: string; digest: string }> {
   const { source, read, write } = program;
-  const { top, project, files } = await codeOf(program);
+  const { top, project, files } = await codeOf(program, warn);
   const bytes = files.reduce((sum, file) => sum + Deno.statSync(file).size, 0);
   if (files.length > FILES_MAX || bytes > BYTES_MAX) {
     throw new NineError(
@@ -64,6 +65,7 @@ export async function copyProgram(
 /** The files, the program first. The copy stands for `top`, which spans the program's `project` and the granted paths near it. */
 async function codeOf(
   { source, interpreter, read, write }: Program,
+  warn?: (text: string) => void,
 ): Promise<{ top: string; project: string; files: string[] }> {
   const language = await languageOf(source, interpreter);
   const [granted] = [...read, ...write].filter((folder) => isWithin(dirname(source), folder))
@@ -73,15 +75,15 @@ async function codeOf(
   const neighbours = (granted || isInBin(source) ? [...read, ...write] : [])
     .filter((path) => isWithin(path, nearby) && !isWithin(path, project) && !isInstalled(path));
   const libraries = neighbours.filter((path) => !write.some((one) => isWithin(path, one)));
-  const found = await importedBy(source, language, libraries, write);
+  const found = await importedBy(source, language, libraries, write, warn);
   for (const folder of new Set(granted ? [granted, dirname(source)] : [])) {
-    found.push(...await codeBelow(folder, language, write));
+    found.push(...await codeBelow(folder, language, write, warn));
   }
   if (isInBin(source)) {
     const prefix = join(source, "../..");
     if (isWithin(project, prefix)) project = prefix;
     // A program may read the `lib` beside its `bin` without a grant.
-    found.push(...await codeBelow(join(prefix, "lib"), interpreter ? language : /./, write));
+    found.push(...await codeBelow(join(prefix, "lib"), interpreter ? language : /./, write, warn));
   }
   let top = project;
   while (!neighbours.every((path) => isWithin(path, top))) top = dirname(top);

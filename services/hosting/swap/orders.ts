@@ -57,6 +57,7 @@ export async function obeySwap(
     await (source === "previous"
       ? swaps.swap(previous, { probationSeconds })
       : swaps.swap(() => copied(source ?? swaps.code), { probationSeconds }).catch((thrown) => {
+        if (warning) log.add("lux9", warning);
         const reason = withStartAdvice(reasonOf(thrown), source ?? swaps.code);
         throw reason === reasonOf(thrown) ? thrown : new NineError(errnoOf(thrown), reason);
       }));

@@ -2,7 +2,7 @@ import { readdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { Serial } from "../../../lib/async/serial.ts";
-import { errnoOf, exists, NineError, reasonOf, removeQuietly, syncFile } from "../../../os/mod.ts";
+import { errnoOf, exists, isPresent, NineError, reasonOf, removeQuietly, syncFile } from "../../../os/mod.ts";
 
 /** With the old version's time to stop, it fits into the step `stop`. */
 const COPY_MS = 6000;
@@ -58,6 +58,7 @@ export class StateCopy {
     await this.#turn.run(async () => {
       if (!exists(this.#due)) return;
       for (const name of await readdir(this.stateFolder)) {
+        checkReachable(join(this.stateFolder, name));
         await rm(join(this.stateFolder, name), { recursive: true });
       }
       // Links need no room, and leave the copy whole for another attempt after a crash.
@@ -102,6 +103,7 @@ async function copyEntries(
   for await (const { name, isFile, isSymlink, isDirectory } of Deno.readDir(from)) {
     const source = join(from, name);
     const target = join(to, name);
+    checkReachable(source);
     if (isFile) files.push([source, target]);
     else if (isSymlink) await Deno.symlink(await Deno.readLink(source), target);
     else if (isDirectory) {
@@ -114,6 +116,12 @@ async function copyEntries(
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
   await onFilled?.(to);
+}
+
+/** Deno lists the bytes of a name that are not UTF-8 as U+FFFD, and then cannot find the file. */
+function checkReachable(path: string): void {
+  if (!path.includes("\ufffd") || isPresent(path)) return;
+  throw new NineError("EILSEQ", `The name of ${path} is not UTF-8: rename or remove it`);
 }
 
 async function copyFile(from: string, to: string): Promise<void> {
