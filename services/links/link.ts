@@ -1,14 +1,24 @@
 import { createHash } from "node:crypto";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import type { Tree } from "../../9p/mod.ts";
 import type { FolderSpec, FolderStatus, IncomingChange, RunningFolder } from "../folders/sync/mod.ts";
 import { Serial } from "../../lib/async/serial.ts";
-import { backOffMs, ignoreErrno, isPresent, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
+import {
+  backOffMs,
+  ignoreErrno,
+  isPresent,
+  isWithin,
+  NineError,
+  reasonOf,
+  replaceFile,
+} from "../../os/mod.ts";
 import { describeChange } from "./describe_change.ts";
 import { filesInTheWay, moveIntoHistory } from "./in_the_way.ts";
 import { type LinkPaths, pathsOf } from "./link_paths.ts";
 import type { LinkConfig } from "./settings.ts";
 import { MACHINE, makeParents, treeSide } from "./sides.ts";
+import { conflictsIn } from "../../faces/client/conflicts/mod.ts";
+import { volumesOf } from "../../faces/client/control/mod.ts";
 
 const RETRY = { firstMs: 200, lastMs: 5000 };
 const RECHECK_MS = 1000;
@@ -188,8 +198,23 @@ export class Link {
     if (aside) return `your edit was set aside as ${aside.name}: take what you need from it, and remove it`;
     const side = treeSide(await this.#host.tree());
     const names = await ignoreErrno(["ENOENT", "ENOTDIR"], side.list(dirname(stored))) ?? [];
-    const lost = names.find((name) => name.startsWith(`${basename(stored)}.conflict-`));
-    return lost && `an edit was set aside as ${join(dirname(stored), lost)}: see lux9 conflicts`;
+    const beside = names.find((name) => name.startsWith(`${basename(stored)}.conflict-`));
+    const lost = beside ? join(dirname(stored), beside) : await this.#conflictInside();
+    return lost && `an edit was set aside as ${lost}: see lux9 conflicts`;
+  }
+
+  /** Conflict files in a linked folder are synced, so its volume lists them. */
+  async #conflictInside(): Promise<string | undefined> {
+    const { stored } = this.paths;
+    const tree = await this.#host.tree();
+    if (!this.#folder || (await treeSide(tree).find(stored))?.kind !== "directory") return undefined;
+    for (const { name, at } of await volumesOf(tree)) {
+      const place = at.find((one) => isWithin(stored, one));
+      if (place === undefined) continue;
+      const paths = (await conflictsIn(tree, name)).map(({ path }) => join(place, relative(at[0], path)));
+      const inside = paths.find((path) => isWithin(path, stored));
+      if (inside) return inside;
+    }
   }
 
   get #marker(): string {

@@ -108,6 +108,18 @@ Deno.test("links", async (t) => {
     await node.client.remove(lost);
   });
 
+  await t.step("a linked folder names a conflict inside it", async () => {
+    Deno.mkdirSync(`${user}/shell/sub`, { recursive: true });
+    save("shell/sub/rc", "base\n");
+    assert.equal((await add("shell")).reason, undefined);
+    await node.write("/vol/dotfiles/shell/sub/rc", "theirs\n");
+    save("shell/sub/rc", "mine\n");
+    await untilDespiteErrors(async () => {
+      const { reason } = await approve(await review("shell"));
+      return /set aside as \/vol\/dotfiles\/shell\/sub\/rc\.conflict-/.test(reason ?? "");
+    });
+  });
+
   await t.step("files in the way are in the plan and in history, and others join the folder", async () => {
     await node.client.mkdir("/vol/dotfiles/conf");
     for (const name of ["same", "other", "stowed"]) await node.write(`/vol/dotfiles/conf/${name}`, "theirs");
