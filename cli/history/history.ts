@@ -5,8 +5,8 @@ import { onPath } from "../on_path.ts";
 import { printJson, printTable, shellWord, visible, warn } from "../output.ts";
 import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { historyOf, versionsOf } from "../../faces/client/history/mod.ts";
-import { Errno, errnoOf, NineError } from "../../os/mod.ts";
+import { fullHistoryOf, historyOf, versionsOf } from "../../faces/client/history/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, reasonOf } from "../../os/mod.ts";
 
 export function define(command: Command): void {
   withConnectOptions(command)
@@ -31,6 +31,23 @@ async function history(given: string, { json, ...options }: ConnectAndJsonOption
   });
   await using tree = await connectToNode(connectOptions);
   const { versions, more } = await onPath(path, () => versionsOf(tree, path)).catch(async (thrown) => {
+    const isRefused = errnoOf(thrown) === Errno.EACCES || errnoOf(thrown) === Errno.EPERM;
+    if (isRefused || errnoOf(thrown) === Errno.ENOENT) {
+      // Only the node's owner gets numbered versions. Others get those of their own files, as in the API.
+      const own = await ignoreErrno(
+        ["EACCES", "EPERM", "ENOENT", "ENODATA", "EOPNOTSUPP"],
+        fullHistoryOf(tree, path),
+      );
+      if (own?.type === "file") return own;
+    }
+    if (isRefused) {
+      throw new NineError(
+        errnoOf(thrown),
+        `${
+          reasonOf(thrown)
+        }. You can list the versions of your own files in volumes: for others, ask the node's owner`,
+      );
+    }
     const isFolder = errnoOf(thrown) === Errno.ENODATA &&
       (await historyOf(tree, path).catch(() => undefined))?.type === "directory";
     if (!isFolder) throw thrown;
@@ -44,9 +61,9 @@ async function history(given: string, { json, ...options }: ConnectAndJsonOption
     );
   });
   const rows = versions.map((
-    { version, time, by, size, node, isAbsent },
+    { time, by = "", size = 0, node, isAbsent, ...rest },
   ) => [
-    String(version),
+    "version" in rest ? String(rest.version) : visible(rest.source),
     momentText(time),
     visible(by),
     bytesText(size),

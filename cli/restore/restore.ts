@@ -1,6 +1,6 @@
 import { namesOf, remoteSide } from "../../9p/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
-import { ignoreErrno, resolvePath } from "../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, resolvePath } from "../../os/mod.ts";
 import type { Command } from "../command_line/command.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
 import { machineSide } from "../copy/machine_side.ts";
@@ -32,6 +32,7 @@ import { progress } from "../terminal/mod.ts";
 import { syncedFolders } from "../../services/history/synced_folders.ts";
 import { checkLinkTarget } from "./check_link_target.ts";
 import { sourceOf } from "./source_of.ts";
+import { foldersOf } from "../../services/jobs/folders/folder_files.ts";
 
 interface Options extends ConnectAndJsonOptions {
   readonly to?: string;
@@ -94,7 +95,24 @@ async function run(given: string | undefined, when: string | undefined, typed: O
   const { paths: [located], connectOptions } = await locate(given === undefined ? [] : [given], typed, USE);
   const options = { ...typed, ...connectOptions };
   await using tree = await connectToNode(connectOptions);
-  const files = new Files(tree);
+  await restore(new Files(tree), { given, located, when }, options).catch(async (thrown) => {
+    // Only the owner may read the list of synced folders.
+    const needsOwner = errnoOf(thrown) === Errno.EACCES && !await ignoreErrno(["EACCES"], foldersOf(tree));
+    if (!needsOwner) throw thrown;
+    throw new NineError(
+      "EACCES",
+      "lux9 restore needs the rights of the node's owner. Restore your own files under History in the web UI, or ask the owner",
+    );
+  });
+}
+
+async function restore(
+  files: Files,
+  { given, located, when }: Record<"given" | "located" | "when", string | undefined>,
+  options: Options,
+): Promise<void> {
+  const { tree } = files;
+  const { to } = options;
   if (located === undefined) return await listRecent(files, options.json);
 
   let path = cleanPath(located);
