@@ -15,7 +15,8 @@ export function replyLerror(request: Request, errno: number, thrown: unknown): v
   request.reply("Rlerror", { ecode: errno });
   if (reason === undefined) return;
   // A UTF-16 unit takes at most three bytes.
-  out.string(reason.slice(0, Math.min(REASON_CHARS_MAX, (msize - (out.length - start) - 2) / 3)));
+  const room = Math.min(REASON_CHARS_MAX, (msize - (out.length - start) - 2) / 3);
+  out.string(reason.length <= room ? reason : `${reason.slice(0, room - 1).toWellFormed()}…`);
   out.end(start);
 }
 

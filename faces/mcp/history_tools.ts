@@ -14,7 +14,7 @@ export const HISTORY_TOOL: Tool = tool(
     "One with `isAbsent` is not kept on this node, and may be lost. For a folder, `deleted` lists what was deleted from it lately.",
   { path: TreePath },
   async ({ path }, { files: { tree } }) => {
-    const { type, versions, more, dropped } = await fullHistoryOf(tree, path);
+    const { type, versions, more, dropped, moreDropped } = await fullHistoryOf(tree, path);
     // An older node does not list actions.
     const page = type === "directory"
       ? await ignoreErrno(["ENOENT", "EACCES"], actionsOf(tree, path, { deleted: true }))
@@ -25,6 +25,7 @@ export const HISTORY_TOOL: Tool = tool(
       more: more || versions.length > ENTRIES_MAX || page?.next !== undefined ||
         (deleted?.length ?? 0) > ENTRIES_MAX,
       dropped,
+      moreDropped,
       deleted: deleted?.slice(0, ENTRIES_MAX),
     })];
   },

@@ -41,5 +41,6 @@ export const MachineFolders = z.object({
   names: z.array(text).describe("Of its subfolders"),
   isCut: z.boolean().describe("There may be more"),
   disks: z.array(text).describe("Where other disks are mounted"),
+  moreDisks: z.boolean().optional().describe("Not all disks are listed"),
 }).openapi("MachineFolders");
 export type MachineFolders = z.infer<typeof MachineFolders>;

@@ -1,4 +1,5 @@
 import type { Report } from "../control/mod.ts";
+import { shortened } from "./shortened.ts";
 
 const TEXT_CHARACTERS_MAX = 1000;
 const INTERVAL_MS = 100;
@@ -18,12 +19,7 @@ export function errorReporter(
     setTimeout(report, INTERVAL_MS);
   }
   return (error) => {
-    wanted = error ? shortened(`${error}`) : undefined;
+    wanted = error ? shortened(`${error}`, TEXT_CHARACTERS_MAX) : undefined;
     if (!isPausing) report();
   };
-}
-
-function shortened(text: string): string {
-  if (text.length <= TEXT_CHARACTERS_MAX) return text;
-  return `${text.slice(0, TEXT_CHARACTERS_MAX - 1).toWellFormed()}…`;
 }

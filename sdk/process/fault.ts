@@ -1,6 +1,7 @@
 import { NineError, PROGRAM_ROOT, reasonOf } from "../../os/mod.ts";
 import { withConfinementAdvice } from "./confinement_advice.ts";
 import { failedPathOf } from "./tree_errors.ts";
+import { shortened } from "./shortened.ts";
 
 const REASON_CHARS_MAX = 1000;
 /** The grants that give each of Deno's permissions. */
@@ -18,9 +19,10 @@ export function describeFault(thrown: unknown, censor = (message: string) => mes
     ? `${thrown.name}: `
     : "";
   const place = /file:\/\/\S+:\d+:\d+/.exec(framesOf(thrown)[0] ?? "")?.[0];
-  const message = censor(messageOf(thrown)).trim().replace(/\s*\n\s*/g, " ").replace(/file:\/\/\S*\//g, "")
-    .slice(0, REASON_CHARS_MAX);
-  return `${kind}${message}${place ? ` (${place.slice(place.lastIndexOf("/") + 1)})` : ""}`;
+  const message = censor(messageOf(thrown)).trim().replace(/\s*\n\s*/g, " ").replace(/file:\/\/\S*\//g, "");
+  return `${kind}${shortened(message, REASON_CHARS_MAX)}${
+    place ? ` (${place.slice(place.lastIndexOf("/") + 1)})` : ""
+  }`;
 }
 
 /** Writes the message and the server's own part of the stack to the log. */

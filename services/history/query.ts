@@ -42,12 +42,13 @@ export function queryFiles(host: Host): Server {
     query: {
       mode: 0o666,
       lineBytesMax: LINE_BYTES_MAX,
-      answer: async (line, { user }) => JSON.stringify({ answer: await answer(host, user, parse(line)) }),
+      answer: async (line, { user }) =>
+        JSON.stringify({ answer: await answer(host, user, parseQuestion(line)) }),
     },
   }, host.node.owned);
 }
 
-function parse(line: string): Question {
+export function parseQuestion(line: string): Question {
   try {
     return QUESTION.parse(JSON.parse(splitWords(line)[0]));
   } catch (thrown) {
@@ -91,7 +92,7 @@ async function answer(host: Host, user: User, question: Question): Promise<unkno
       const subject = await subjectAt(question.path);
       return {
         ...question.onlyDropped ? { versions: [], more: false } : await versionsAt(subject),
-        dropped: await droppedVersions(subject),
+        ...await droppedVersions(subject),
         ownName: host.ownName(),
         isOnlyCopy: subject.store.nodeNames().size === 0,
       };

@@ -22,21 +22,18 @@ export async function versionsAt(
 }
 
 /** The conflict files of a file that were removed. They never had its name, so they are not among its versions. */
-export async function droppedVersions({ store, volume, names, user, reaches }: Subject): Promise<Version[]> {
+export async function droppedVersions(
+  { store, volume, names, user, reaches }: Subject,
+): Promise<Pick<History, "dropped" | "moreDropped">> {
   const name = names.at(-1);
   const parent = inoAt(store, names.slice(0, -1));
-  if (name === undefined || parent === undefined) return [];
+  if (name === undefined || parent === undefined) return { dropped: [] };
   const folderAt = pathFollower(store, names.slice(0, -1), user);
   const nodes = store.nodeNames();
   const slice = new Slice();
   const versions = new Map<number, Version>();
-  for (
-    const { ino, since, until, name: lost } of store.index.changes.lostNames(
-      parent,
-      `${name}.conflict-`,
-      DROPPED_MAX,
-    )
-  ) {
+  const removed = store.index.changes.lostNames(parent, `${name}.conflict-`, DROPPED_MAX + 1);
+  for (const { ino, since, until, name: lost } of removed.slice(0, DROPPED_MAX)) {
     await slice.yieldIfDue();
     const { past, changes } = store.index;
     const seq = past.lastKept(until - 1)?.seq ?? 0;
@@ -52,5 +49,8 @@ export async function droppedVersions({ store, volume, names, user, reaches }: S
       versions.set(ino, { time, source, by: row.muid, node: nodes.get(row.author ?? ""), size: row.size });
     }
   }
-  return [...versions.values()].sort((a, b) => b.time.localeCompare(a.time));
+  return {
+    dropped: [...versions.values()].sort((a, b) => b.time.localeCompare(a.time)),
+    ...removed.length > DROPPED_MAX && { moreDropped: true },
+  };
 }

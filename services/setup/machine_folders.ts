@@ -19,8 +19,12 @@ export async function machineFolders(given: string): Promise<MachineFolders> {
   if (!found) {
     throw new NineError("ETIMEDOUT", `${path} did not answer in ${ANSWER_MS / 1000} s: check its disk`);
   }
-  const disks = new Set(readMounts().map(({ path }) => path).filter((path) => DISK_PLACES.test(path)));
-  return { path, ...found, disks: [...disks].slice(0, DISKS_MAX) };
+  return { path, ...found, ...disksAmong(readMounts().map(({ path }) => path)) };
+}
+
+export function disksAmong(mountPoints: readonly string[]): Pick<MachineFolders, "disks" | "moreDisks"> {
+  const disks = [...new Set(mountPoints.filter((path) => DISK_PLACES.test(path)))];
+  return { disks: disks.slice(0, DISKS_MAX), ...disks.length > DISKS_MAX && { moreDisks: true } };
 }
 
 async function subfoldersOf(path: string): Promise<Pick<MachineFolders, "names" | "isCut">> {

@@ -4,7 +4,7 @@ import { NineError } from "../../os/mod.ts";
 import { usualNodeName } from "../jobs/mesh/node_name.ts";
 import { commandOf, titleOf } from "./form_text.ts";
 import { machineFolders } from "./machine_folders.ts";
-import type { Report, Run } from "./messages.ts";
+import type { Line, Report, Run } from "./messages.ts";
 
 const RUNNING_MAX = 4;
 const JOBS_MAX = 20;
@@ -99,7 +99,7 @@ export class NodeSetup implements Setup {
     const { id, kind, title } = entry.job;
     const job: SetupJob = { id, kind, title, state: "running", lines: [] };
     function update({ line, ...change }: Report): void {
-      if (line && (job.lines.length < LINES_MAX || change.state)) job.lines.push(line);
+      if (line) addLine(job.lines, line, change.state !== undefined);
       Object.assign(job, change);
       if (change.state === undefined) return;
       if (change.state === "asking") entry.waiting = run;
@@ -116,6 +116,14 @@ export class NodeSetup implements Setup {
     });
     Object.assign(entry, { job, thread, waiting: undefined });
     thread.post(run);
+  }
+}
+
+/** The last line has the job's outcome, so it is kept beyond the limit. */
+export function addLine(lines: Line[], line: Line, isLast: boolean): void {
+  if (lines.length < LINES_MAX || isLast) lines.push(line);
+  else if (lines.length === LINES_MAX) {
+    lines.push({ level: "warning", text: `Only the first ${LINES_MAX} messages and the outcome are shown` });
   }
 }
 

@@ -25,6 +25,7 @@ const History = z.object({
   versions: z.array(Version).describe("Newest first"),
   more: z.boolean().describe("There are older ones"),
   dropped: z.array(Version).optional().describe("Versions that lost a conflict and were dropped"),
+  moreDropped: z.boolean().optional().describe("Not all dropped versions are listed"),
 }).openapi("History");
 
 const Difference = z.object({

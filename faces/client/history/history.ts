@@ -22,6 +22,8 @@ export interface History {
   readonly more: boolean;
   /** The versions of a file that lost a conflict, and were then dropped. */
   readonly dropped?: Version[];
+  /** `dropped` is incomplete. */
+  readonly moreDropped?: boolean;
 }
 
 /** Like `historyOf`, but also with machines and dropped versions, and with removed files for users other than the owner. */
@@ -31,7 +33,7 @@ export async function fullHistoryOf(tree: Tree, path: string): Promise<History> 
   const question = { about: "versions", path, onlyDropped: known !== undefined && !known.more };
   const asked = await ignoreErrno(
     ["EOPNOTSUPP", "ENOENT", "EACCES"],
-    askHistory<Pick<History, "versions" | "more" | "dropped"> & { ownName: string; isOnlyCopy: boolean }>(
+    askHistory<Omit<History, "type"> & { ownName: string; isOnlyCopy: boolean }>(
       tree,
       question,
     ),
@@ -45,6 +47,7 @@ export async function fullHistoryOf(tree: Tree, path: string): Promise<History> 
     versions: longest.versions.map(named),
     more: longest.more,
     dropped: asked?.dropped?.length ? asked.dropped.map(named) : undefined,
+    ...asked?.moreDropped && { moreDropped: true },
   };
 }
 

@@ -47,8 +47,8 @@ export function versionList(context: ViewContext): Child {
 }
 
 async function readEntries(path: string, signal: AbortSignal): Promise<Entry[]> {
-  const [{ versions, dropped = [] }, present] = await Promise.all([
-    get<{ versions: Version[]; dropped?: Version[] }>("history", { path }, signal),
+  const [{ versions, dropped = [], moreDropped }, present] = await Promise.all([
+    get<{ versions: Version[]; dropped?: Version[]; moreDropped?: boolean }>("history", { path }, signal),
     find(path, signal),
   ]);
   const etag = present?.etag;
@@ -64,7 +64,7 @@ async function readEntries(path: string, signal: AbortSignal): Promise<Entry[]> 
     entries.splice(older < 0 ? entries.length : older, 0, {
       ...version,
       etag,
-      title: "Version dropped in a conflict",
+      title: `Version dropped in a conflict${moreDropped ? " (too many to list all)" : ""}`,
     });
   }
   return entries;

@@ -12,6 +12,7 @@ interface Listing {
   readonly names: readonly string[];
   readonly isCut: boolean;
   readonly disks: readonly string[];
+  readonly moreDisks?: boolean;
 }
 
 /** Lets the user walk to a folder of the node's machine. A new folder is only named here; the job creates it. */
@@ -37,6 +38,7 @@ export async function pickFolder(start: string, mayBeNew: boolean): Promise<stri
       button("Home", () => open("~")),
       button("Computer", () => open("/")),
       disks.map((disk) => button([icon("servers"), visible(nameOf(disk))], () => open(disk))),
+ listing.moreDisks && span("", "More disks are under Computer"),
     );
     fill(
       body,
