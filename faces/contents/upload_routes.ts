@@ -92,7 +92,7 @@ function count(request: HonoRequest, header: string): number {
   return Number(text);
 }
 
-function pathIn(metadata: string): string {
+export function pathIn(metadata: string): string {
   if (metadata.length > METADATA_LENGTH_MAX) {
     throw new NineError(
       "EINVAL",
@@ -111,7 +111,7 @@ function pathIn(metadata: string): string {
 }
 
 /** Clients are free to send any metadata, so a field `modified` in another form than 2020-01-31T12:00:00Z is ignored. */
-function modifiedIn(metadata: string): number | undefined {
+export function modifiedIn(metadata: string): number | undefined {
   const [, base64 = ""] = /(?:^|,) *modified ([^,]+)/.exec(metadata) ?? [];
   const text = Buffer.from(base64, "base64").toString();
   const ms = /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : NaN;

@@ -29,6 +29,7 @@ export class TemporaryStore {
         const [slot, folder, name, user] = JSON.parse(new TextDecoder().decode(stored.subarray(0, end))).map(
           String,
         );
+        if (end < 0 || user === undefined) throw new Error("its first line is incomplete");
         yield [slot, { folder, name, user, bytes: stored.slice(end + 1) }];
       } catch (thrown) {
         console.error(`The temporary file in ${path} cannot be read: ${reasonOf(thrown)}`);

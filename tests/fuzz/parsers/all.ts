@@ -10,6 +10,7 @@ import { QUOTES } from "./quotes.ts";
 import { RESTORE_POINTS } from "./restore_points.ts";
 import { SETTINGS } from "./settings.ts";
 import { TRANSLATORS } from "./translators.ts";
+import { LISTINGS } from "./listings.ts";
 
 export const ALL_PARSERS = Object.entries({
   ...PARSERS,
@@ -18,6 +19,7 @@ export const ALL_PARSERS = Object.entries({
   ...DOCUMENTS,
   ...HOSTING,
   ...WEB,
+  ...LISTINGS,
   ...ARCHIVES,
   ...QUOTES,
   ...MESH,

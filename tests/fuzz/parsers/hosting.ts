@@ -12,6 +12,8 @@ import { readConfig } from "../../../sdk/launch/read_json.ts";
 import { withConfinementAdvice } from "../../../sdk/process/confinement_advice.ts";
 import { importedBy, languageOf } from "../../../services/hosting/programs/code_files.ts";
 import { ofText, type Parser } from "./parsers.ts";
+import { NineError } from "../../../os/mod.ts";
+import { STORE_NAME, TemporaryStore } from "../../../sdk/files/temporary_store.ts";
 
 export const HOSTING: Readonly<Record<string, Parser>> = {
   "servers' deno.json": ofFile(
@@ -44,6 +46,21 @@ export const HOSTING: Readonly<Record<string, Parser>> = {
     "#!/usr/bin/env python3.11\nimport a.b as c, d; from words.x import y\nfrom unfinished\n",
     `#!/bin/python\n# Note: import ${"a".repeat(300)}\n`,
   ),
+  "servers' temporary files": ofFile(
+    (file) => {
+      Deno.mkdirSync(`${file}-state/${STORE_NAME}`, { recursive: true });
+      Deno.renameSync(file, `${file}-state/${STORE_NAME}/1`);
+      using restored = new DisposableStack();
+      restored.adopt(console.error, (error) => console.error = error);
+      console.error = (text) => {
+        throw new NineError("EINVAL", text);
+      };
+      const [[slot, { folder, name, user }]] = new TemporaryStore(`${file}-state`).load();
+      for (const field of [slot, folder, name, user]) assert.equal(typeof field, "string");
+    },
+    '["1/a.tmp","/notes","a.tmp","ann"]\ntext\n',
+    '["1/a.tmp"]\n',
+  ),
   "servers' errors": ofText(
     (text) => assert.ok(withConfinementAdvice(text).length >= text.length),
     "spawn ls EPERM:\n at a",
@@ -69,7 +86,7 @@ export const HOSTING: Readonly<Record<string, Parser>> = {
   },
 };
 
-function ofFile(run: (file: string, text: string) => Promise<void>, ...samples: string[]): Parser {
+export function ofFile(run: (file: string, text: string) => unknown, ...samples: string[]): Parser {
   const parser = ofText(async (text) => {
     using folder = mkdtempDisposableSync(`${tmpdir()}/lux9-`);
     Deno.writeTextFileSync(`${folder.path}/input`, text);

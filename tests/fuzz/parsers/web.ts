@@ -10,10 +10,41 @@ import { deniesSuccess, quote } from "../../../services/notify/replies.ts";
 import { OUTBOUND, webSettingsOf } from "../../../services/outbound/settings.ts";
 import { commandOf } from "../../../services/setup/form_text.ts";
 import { ofText, type Parser } from "./parsers.ts";
+import { X509Certificate } from "node:crypto";
+import { rootCertificates } from "node:tls";
+import { modifiedIn, pathIn } from "../../../faces/contents/upload_routes.ts";
+import { readCertificates } from "../../../lib/io/trusted_roots.ts";
+import { parseQuestion } from "../../../services/history/query.ts";
+import { ofFile } from "./hosting.ts";
 
 const LINES = "one\ntwo\n\nthree\ntwo\n\nfour\n";
 
+/** Absolute, and without `..`. */
+const CONFINED_PATH = /^(?!.*\/\.\.(\/|$))\//s;
+
 export const WEB: Readonly<Record<string, Parser>> = {
+  "history queries": ofText(
+    (text) => {
+      const question = parseQuestion(text);
+      for (const path of "paths" in question ? question.paths : [question.path]) {
+        assert.match(
+          path,
+          CONFINED_PATH,
+        );
+      }
+    },
+    `'{"about":"actions","path":"/a/./.b//c","cursor":12,"deleted":true}'`,
+    `'{"about":"ignored","paths":["/a","/.../b"]}'`,
+  ),
+  "upload metadata": ofText((text) => {
+    assert.ok(Number.isSafeInteger(modifiedIn(text) ?? 0));
+    assert.match(pathIn(text), CONFINED_PATH);
+  }, `path ${btoa("/a/.../b")}, modified ${btoa("2020-01-31T12:00:00Z")},flag`),
+  "PEM files": ofFile(async (file, text) => {
+    for (const pem of await readCertificates(file)) {
+      assert.ok(text.includes(pem) && new X509Certificate(pem).raw.length > 0);
+    }
+  }, `# Two roots\n${rootCertificates.slice(0, 2).join("\r\n")}`),
   "web: paths of URLs": ofText((url) => {
     const path = treePath(url, "/dav", { takesBytes: true });
     assert.ok(!path.split("/").includes(".."));
