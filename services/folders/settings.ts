@@ -11,6 +11,7 @@ const FOLDER = z.string().max(4095).regex(/^~?(\/(?!\.\.?(\/|$))[^/\0]+)+$/, {
   error: "write an absolute path or one that begins with ~/, without . or .. and without a slash at its end",
 }).transform(expandedFolder).pipe(ABSOLUTE);
 
+export const EXCLUSIONS_MAX = 1000;
 const PATTERN = z.string().max(4095).regex(/^[^\0\r\n]+$/, { error: "write one line, as in .gitignore" });
 
 export const FOLDER_ENTRY = z.lazy(() =>
@@ -21,7 +22,7 @@ export const FOLDER_ENTRY = z.lazy(() =>
     paused: z.boolean().optional(),
     thin: z.boolean().optional(),
     backup: z.strictObject({
-      exclude: z.array(PATTERN).max(1000).optional(),
+      exclude: z.array(PATTERN).max(EXCLUSIONS_MAX).optional(),
       excludeCaches: z.boolean().optional(),
       twoWay: z.boolean().optional(),
     }).optional(),

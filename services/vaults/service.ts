@@ -171,6 +171,8 @@ export const vaults = declareService({
         "vaults.ctl": {
           mode: 0o600,
           isListed: false,
+          // The command `add` has all exclusions of a folder, and quoting can double their length.
+          lineBytesMax: 256 * 1024,
           async answer(line, call) {
             const [command, member] = splitWords(line);
             if (command !== "revoking" || member === undefined) {

@@ -4,7 +4,7 @@ import { volumesOf, type VolumeStatus } from "../../../faces/client/control/mod.
 import { withUserFolder } from "../../../node/users/mod.ts";
 import { Exit, ignoreErrnoSync, isWithin, statIfThere } from "../../../os/mod.ts";
 import { checkPlace } from "../../folders/check_place.ts";
-import { FOLDER_ENTRY, type FolderEntry } from "../../folders/settings.ts";
+import { EXCLUSIONS_MAX, FOLDER_ENTRY, type FolderEntry } from "../../folders/settings.ts";
 import { type Survey, surveyFolder } from "../../folders/survey_folder.ts";
 import { localHomeOf } from "../../space/copy_space.ts";
 import { vaultsOf } from "./client.ts";
@@ -15,6 +15,9 @@ import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
 import { inVolume } from "../volume_path.ts";
 import type { FrontEnd } from "../front_end.ts";
+
+/** They must fit one line of `/vaults.ctl`. */
+const EXCLUSIONS_BYTES_MAX = 100_000;
 
 export interface SourceOptions {
   readonly thin?: boolean;
@@ -205,6 +208,15 @@ function patternIn(folder: string, pattern: string): string {
 }
 
 function checked(entry: FolderEntry): FolderEntry {
+  const exclude = entry.backup?.exclude ?? [];
+  const bytes = new TextEncoder().encode(JSON.stringify(exclude)).length;
+  if (exclude.length > EXCLUSIONS_MAX || bytes > EXCLUSIONS_BYTES_MAX) {
+    throw new Exit(
+      "usage",
+      `--exclude: the folder would have ${exclude.length} patterns of ${bytes} bytes; the limit is ${EXCLUSIONS_MAX} patterns ` +
+        `and ${EXCLUSIONS_BYTES_MAX} bytes. Use wildcards, or move patterns to .lux9ignore files`,
+    );
+  }
   const [issue] = FOLDER_ENTRY.safeParse(entry).error?.issues ?? [];
   if (issue === undefined) return entry;
   if (issue.path[0] === "backup") throw new Exit("usage", `--exclude: ${issue.message}`);

@@ -55,7 +55,10 @@ Deno.test("a backup records its folder", (t) =>
     });
 
     await t.step("later exclusions add up, and leave the backup but not the folder", async () => {
-      await on(...add, "--exclude", "/cache");
+      const many = (length: number) =>
+        Array.from({ length: 900 }, (_, i) => `--exclude=${i}${"'".repeat(length)}`);
+      await on(...add, "--exclude", "/cache", ...many(100));
+      assert.match((await lux9(...add, ...many(10), "--home", home)).err, /1803 patterns.*\.lux9ignore/);
       sh(`echo '${TAG}' >ada/fake/CACHEDIR.TAG; echo '!a.iso' >ada/.lux9ignore`);
       assert.deepEqual(await stored(), [".lux9ignore", "fake/CACHEDIR.TAG", "notes/today", "text"]);
       assert.equal(sh("cat ada/fake/x ada/cache/x"), "1\n1\n");
