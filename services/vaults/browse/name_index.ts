@@ -1,4 +1,5 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { NineError } from "../../../os/mod.ts";
 import { statementsOf, transaction } from "../../../state/store/mod.ts";
 import { unpackEntry } from "../archive/entry.ts";
@@ -6,6 +7,8 @@ import { type Change, unpackChanges } from "../archive/parts.ts";
 import type { Archive } from "../head/mod.ts";
 import type { Objects } from "../objects/mod.ts";
 import { isFileName } from "./file_name.ts";
+
+const LINK_COUNTS_MAX = 16_384;
 
 /** The names of all points of an archive, so that one path can be found in each point without reading the vault again. */
 export class NameIndex implements Disposable {
@@ -15,6 +18,8 @@ export class NameIndex implements Disposable {
   readonly #parts = new Set<string>();
   /** The changes that it has from the head. */
   #recent: Change[] = [];
+  /** A count reads all names of its file, and a listing asks for it at each of them. */
+  readonly #linkCounts = new Map<string, number>();
 
   /** Without a folder it is in memory. */
   constructor(folder?: string) {
@@ -53,6 +58,7 @@ export class NameIndex implements Disposable {
   }
 
   add(changes: Iterable<Change>): void {
+    this.#linkCounts.clear();
     transaction(this.#db, () => {
       for (const { path, point, entry } of changes) {
         const [parent, name] = split(path);
@@ -73,7 +79,11 @@ export class NameIndex implements Disposable {
 
   /** The number of names that a file with hard links has. */
   linkCount(point: number, link: string): number {
-    return this.#sql.linkCount.get(link, point)!.count as number;
+    evictOldest(this.#linkCounts, LINK_COUNTS_MAX);
+    return this.#linkCounts.getOrInsertComputed(
+      `${point} ${link}`,
+      () => this.#sql.linkCount.get(link, point)!.count as number,
+    );
   }
 
   [Symbol.dispose](): void {
