@@ -1,3 +1,4 @@
+import { evictOldest } from "../../../../lib/evict_oldest.ts";
 import { killPoint } from "../../../../lib/supervisor/mod.ts";
 import { attempt, type Disk } from "../disk/disk.ts";
 import { hashOf } from "../entry.ts";
@@ -42,7 +43,7 @@ export class RightsJournal {
   changedLocally(path: string): void {
     this.#local.delete(path);
     this.#local.set(path, this.#serial + 1);
-    if (this.#local.size > LOCAL_PATHS_MAX) this.#local.delete(this.#local.keys().next().value!);
+    evictOldest(this.#local, LOCAL_PATHS_MAX);
   }
 
   /** Call at the start of a round, and without a disk after one has failed. */
