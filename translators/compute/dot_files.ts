@@ -17,13 +17,14 @@ export class DotFiles {
   readonly taken = new Set<string>();
   /** The folders with the copies of another build that a search in depth has entered. */
   readonly targets = new Set<string>();
+  #hasMore = false;
 
   constructor(readonly exclusion: Exclusion | undefined) {}
 
   add(path: string): void {
-    if (!this.exclusion?.covers(path) && !NEVER_MISSED.test(path) && this.paths.size < KEPT_MAX) {
-      this.paths.add(path);
-    }
+    if (this.exclusion?.covers(path) || NEVER_MISSED.test(path) || this.paths.has(path)) return;
+    if (this.paths.size < KEPT_MAX) this.paths.add(path);
+    else this.#hasMore = true;
   }
 
   /** `isTaken` tells whether another glob of the recipe has the path. */
@@ -36,6 +37,11 @@ export class DotFiles {
         )
       }`
     );
+    if (this.#hasMore && paths.length <= NAMED_MAX) {
+      const text =
+        `wildcards may leave out further names that begin with a dot, since only the first ${KEPT_MAX} were checked`;
+      notes.push(`${recipePath}: ${notice(text)}`);
+    }
     if (paths.length === 0) return notes;
     const named = paths.slice(0, NAMED_MAX).join(", ") + (paths.length > NAMED_MAX ? " and others" : "");
     const text = `wildcards leave out names that begin with a dot: ${named}. ` +
