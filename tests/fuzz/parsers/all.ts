@@ -1,4 +1,5 @@
 import { ARCHIVES } from "./archives.ts";
+import { BACKUPS } from "./backups.ts";
 import { DOCUMENTS } from "./documents.ts";
 import { HOSTING } from "./hosting.ts";
 import { WEB } from "./web.ts";
@@ -8,6 +9,7 @@ import { MODULES } from "./modules.ts";
 import { PARSERS } from "./parsers.ts";
 import { QUOTES } from "./quotes.ts";
 import { RESTORE_POINTS } from "./restore_points.ts";
+import { SCRIPTS } from "./scripts.ts";
 import { SETTINGS } from "./settings.ts";
 import { TRANSLATORS } from "./translators.ts";
 import { LISTINGS } from "./listings.ts";
@@ -24,6 +26,8 @@ export const ALL_PARSERS = Object.entries({
   ...QUOTES,
   ...MESH,
   ...RESTORE_POINTS,
+  ...BACKUPS,
+  ...SCRIPTS,
   ...SETTINGS,
   ...TRANSLATORS,
 });

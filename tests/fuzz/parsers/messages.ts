@@ -15,7 +15,7 @@ import { BUCKET, frame, type Parser, sender } from "./parsers.ts";
 
 const SECRET = new Uint8Array(32).fill(7);
 const KEY = signingKey(SECRET).publicKey.toHex();
-const HEAD: Head = {
+export const HEAD: Head = {
   format: FORMAT,
   volume: "v",
   name: "notes",

@@ -9,7 +9,7 @@ import { ARCHIVE } from "../../../services/vaults/head/archive.ts";
 import { FixedPacker } from "../../../state/operation/mod.ts";
 import { ofBytes, ofText, type Parser } from "./parsers.ts";
 
-const ENTRY = packEntry({
+export const ENTRY = packEntry({
   mode: 0o100644,
   size: 3,
   content: Uint8Array.of(1, 2, 3),
@@ -21,7 +21,7 @@ const ENTRY = packEntry({
   link: "l",
   xattrs: new Map([["user.é", Uint8Array.of(1)]]),
 });
-const POINT = { number: 1, id: "0123456789ab", timeMs: 1, ageSec: 0, node: "nas", files: 1, bytes: 3 };
+export const POINT = { number: 1, id: "0123456789ab", timeMs: 1, ageSec: 0, node: "nas", files: 1, bytes: 3 };
 const SNAPSHOT = { ...POINT, number: 2, snapshot: { name: "s", seq: 1, holders: ["0123456789abcdef"] } };
 const KEY = "ab".repeat(32);
 const OBJECT = { name: "cd".repeat(16), key: KEY };
