@@ -15,6 +15,8 @@ import { counted } from "../../../lib/text/counted.ts";
 
 const KEEP_BOTH_KEYS =
   "The vault may not have the new paper key. Keep the old paper too: lux9 vault check shows which key opens it";
+const KEY_IN_DOUBT =
+  "The vault may not have this paper key yet. Keep it, but if your next attempt shows another key, write that one down too";
 
 export interface BackupOptions extends SourceOptions {
   newKey?: boolean;
@@ -101,6 +103,7 @@ async function addPlanned(
     renewsLocks: renewLocks,
   }).catch((thrown) => {
     if (newKey) ui.warn(KEEP_BOTH_KEYS);
+    else if (made) ui.warn(KEY_IN_DOUBT);
     throw thrown;
   });
   if (others?.count) ui.warn(visible(otherVolumesText(others, name)));
