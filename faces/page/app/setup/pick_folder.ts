@@ -38,7 +38,7 @@ export async function pickFolder(start: string, mayBeNew: boolean): Promise<stri
       button("Home", () => open("~")),
       button("Computer", () => open("/")),
       disks.map((disk) => button([icon("servers"), visible(nameOf(disk))], () => open(disk))),
- listing.moreDisks && span("", "More disks are under Computer"),
+      listing.moreDisks && span("", "More disks are under Computer"),
     );
     fill(
       body,
