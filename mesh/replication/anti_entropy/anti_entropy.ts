@@ -14,7 +14,7 @@ import { leadExchange } from "./lead_exchange.ts";
 import { type ConnectedPeer, ConnectedPeers, type PeerIdentity, toldOf } from "./connected_peers.ts";
 import { StateConfirmation } from "./state_confirmation.ts";
 import type { Unconfirmed } from "./unconfirmed.ts";
-import { isDone, whyNotDone } from "./outcome.ts";
+import { isDone, refusedRecords, whyNotDone } from "./outcome.ts";
 import { type ExchangePart, type Outcome, PeerConnection } from "./wire/peer_connection.ts";
 import type { PeerHello, PeerOpen } from "./wire/peer_frames.ts";
 import { needsStateTransfer, PeerRequests } from "./peer_requests.ts";
@@ -341,7 +341,10 @@ export class AntiEntropy implements Disposable {
 
   #compared(met: ConnectedPeer, has: string): void {
     met.has = has;
-    if (has === this.#has) met.equalMs = Date.now();
+    if (has === this.#has) {
+      met.equalMs = Date.now();
+      met.refused = undefined;
+    }
     this.#confirm(met);
   }
 
@@ -524,6 +527,7 @@ export class AntiEntropy implements Disposable {
     if (has !== undefined) {
       met.has = has;
       met.reason = undefined;
+      met.refused = refusedRecords(outcome, met.peer.name, met.refused);
       if (has === now) met.equalMs = Date.now();
     }
     const reason = whyNotDone(outcome);

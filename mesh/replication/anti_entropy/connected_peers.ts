@@ -2,6 +2,7 @@ import type { PeerFacts } from "./holding/peer_states.ts";
 import type { PeerConnection } from "./wire/peer_connection.ts";
 import { TOLD_MAX } from "./wire/peer_frames.ts";
 import type { AskedPeer } from "./state_confirmation.ts";
+import type { RefusedRecords } from "./outcome.ts";
 
 /** A member of the mesh that has, or wants, a replica of the volume. */
 export interface PeerIdentity {
@@ -35,6 +36,8 @@ export interface ConnectedPeer {
   /** The last session failed because needed records were deleted: one side must take the other's state. */
   needsStateTransfer: boolean;
   reason?: string;
+  /** The records that it refused in the last finished exchange. */
+  refused?: RefusedRecords;
   equalMs?: number;
 }
 
@@ -95,9 +98,17 @@ export class ConnectedPeers {
   /** The facts of each peer that has a replica. */
   facts(): PeerFacts[] {
     return [...this.#met.values()].filter(({ connections }) => connections.length > 0)
-      .map(({ peer, connections, isExchanging, has, reason, equalMs }) => {
+      .map(({ peer, connections, isExchanging, has, reason, refused, equalMs }) => {
         const { questions } = connections.at(-1)!;
-        return { peer, has, isExchanging, reason, equalMs, holding: questions?.last, isOutdated: !questions };
+        return {
+          peer,
+          has,
+          isExchanging,
+          reason: reason ?? refused?.reason,
+          equalMs,
+          holding: questions?.last,
+          isOutdated: !questions,
+        };
       });
   }
 

@@ -59,3 +59,20 @@ Deno.test("a reader's replica refuses writes of clients, writes no records, and 
     put(nodes[1].store, "file", "x");
   });
 });
+
+for (const sender of [0, 1]) {
+  Deno.test(`a peer that keeps refusing the records of node${sender + 1} has failed until it takes them`, async () => {
+    await withNodes(2, async (nodes) => {
+      const refuser = 1 - sender;
+      const peer = () => nodes[sender].copies.peers().at(0);
+      nodes[refuser].copies.allow(rightsOf(nodes, [refuser], refuser));
+      put(nodes[sender].store, "file", "x");
+      connect(nodes, 0, 1);
+      await until("the refusal is shown", () => peer()?.state === "failed");
+      assert.match(peer()!.reason!, /refuses changes.*may not change this volume.*upgrade lux9 on node/);
+      for (const i of [refuser, sender]) nodes[i].copies.allow(rightsOf(nodes, [0, 1], i));
+      await until("both have the record", () => peer()!.hasSameRecords);
+      assert.equal(peer()!.reason, undefined);
+    });
+  });
+}

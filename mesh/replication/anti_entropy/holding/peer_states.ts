@@ -12,7 +12,7 @@ export interface PeerFacts {
   /** Its version answers no questions. */
   readonly isOutdated: boolean;
   readonly isExchanging: boolean;
-  /** Why the last exchange did not finish. */
+  /** Why the last exchange did not finish, or why the peer keeps refusing records. */
   readonly reason?: string;
   /** When both last had equal heads, ms since 1970. */
   readonly equalMs?: number;
