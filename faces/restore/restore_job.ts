@@ -38,11 +38,11 @@ export class RestoreJob {
   /** Brings the edits of synced folders and links into history, so that the plan knows them. Returns why a folder cannot get files. */
   async begin(path: string, mode?: RestoreMode): Promise<string | undefined> {
     const { folders, notices } = this.context;
-    const obstacle = await folders.settle(path, { onlyAdds: true });
+    const obstacle = await folders.settle(path, { onlyAdds: true, skipsLacking: true });
     if (obstacle !== undefined) {
       if (mode !== "missing") throw new Refusal("EBUSY", `${NOTHING}: ${obstacle}`);
       // After a lost disk, the volume is the one place where the files can come back.
-      await this.#settle(path, NOTHING, { onlyAdds: true, skipsMissing: true });
+      await this.#settle(path, NOTHING, { onlyAdds: true, skipsMissing: true, skipsLacking: true });
       notices.warn(`Only the volume gets the files for now: ${obstacle}`);
     }
     await folders.scanLinks(path);
@@ -70,7 +70,7 @@ export class RestoreJob {
   /** Saves the state that the plan would change. Returns the name of the snapshot, which only the owner gets. */
   async save({ past, changes }: Plan): Promise<string | undefined> {
     // The user may have saved a file during the check or a question.
-    if (changes.some(isLoss)) await this.#settle(past.path, NOTHING, {});
+    if (changes.some(isLoss)) await this.#settle(past.path, NOTHING, { skipsLacking: true });
     if (!this.context.isOwner) return undefined;
     const name = `before-restore-${new Date().toISOString().slice(0, 23).replaceAll(":", ".")}`;
     await order(this.context.files.tree, ["snapshot", "create", past.volume, name], "/ctl");

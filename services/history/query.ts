@@ -25,7 +25,14 @@ const QUESTION = z.discriminatedUnion("about", [
   z.object({ about: z.literal("actions"), path, cursor: count, deleted: flag }),
   z.object({ about: z.literal("versions"), path, onlyDropped: flag }),
   z.object({ about: z.literal("location"), path }),
-  z.object({ about: z.literal("settle"), path, removals: count, onlyAdds: flag, skipsMissing: flag }),
+  z.object({
+    about: z.literal("settle"),
+    path,
+    removals: count,
+    onlyAdds: flag,
+    skipsMissing: flag,
+    skipsLacking: flag,
+  }),
   z.object({ about: z.literal("links"), path }),
   z.object({ about: z.literal("ignored"), paths: z.array(path) }),
 ]);

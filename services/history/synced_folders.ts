@@ -25,7 +25,7 @@ async function rowsOf(tree: Tree): Promise<FolderRow[]> {
 async function settle(
   tree: Tree,
   path: string,
-  { removals = 0, onlyAdds, skipsMissing }: Settling,
+  settling: Settling,
 ): Promise<string | undefined> {
   const rows = async () => (await rowsOf(tree)).filter((row) => overlap(row.path, path));
   const failures = new Map<string, unknown>();
@@ -34,9 +34,9 @@ async function settle(
     await orderFolder(tree, ["scan", folder]).catch((thrown) => failures.set(folder, thrown));
   }
   for (const row of await rows()) {
-    if (skipsMissing && row.state === "missing") continue;
-    if (onlyAdds && await awaitsDeletedFiles(tree, row)) continue;
-    const obstacle = obstacleOf(row, path, removals);
+    if (settling.skipsMissing && row.state === "missing") continue;
+    if (settling.onlyAdds && await awaitsDeletedFiles(tree, row)) continue;
+    const obstacle = obstacleOf(row, path, settling);
     if (obstacle !== undefined) return `${row.folder} ${obstacle}`;
     if (failures.has(row.folder)) throw failures.get(row.folder);
   }
@@ -64,7 +64,11 @@ async function scanLinks(tree: Tree, path: string): Promise<string[]> {
   return waiting;
 }
 
-function obstacleOf(row: FolderRow, path: string, removals: number): string | undefined {
+function obstacleOf(
+  row: FolderRow,
+  path: string,
+  { removals = 0, skipsLacking }: Settling,
+): string | undefined {
   const folder = shellWord(row.folder);
   const state = folderGap(row)?.state ?? "behind";
   // `revert` would undo the restore here.
@@ -87,7 +91,9 @@ function obstacleOf(row: FolderRow, path: string, removals: number): string | un
     return `is receive-only, and has a change of its own there. lux9 folder revert ${folder} undoes it`;
   }
   const problem = state === "incomplete"
-    ? row.problems.first.find((note) => overlap(path, joinPath(row.path, note.path)))
+    ? row.problems.first.find((note) =>
+      !(skipsLacking && note.lacksContents) && overlap(path, joinPath(row.path, note.path))
+    )
     : undefined;
   return problem && `cannot sync ${problem.path}: ${problem.reason}`;
 }

@@ -63,6 +63,8 @@ export interface Settling {
   readonly onlyAdds?: boolean;
   /** A folder that is gone from its disk is no obstacle. */
   readonly skipsMissing?: boolean;
+  /** Before a restore: a file whose contents the volume cannot get is no obstacle, since the restore may be the cure. */
+  readonly skipsLacking?: boolean;
   /** After a restore: the number of names that it has removed. */
   readonly removals?: number;
 }

@@ -140,7 +140,12 @@ export interface FolderReport {
 
 export interface Notes {
   readonly count: number;
-  readonly first: readonly { readonly path: string; readonly reason: string }[];
+  readonly first: readonly {
+    readonly path: string;
+    readonly reason: string;
+    /** The volume cannot get the file's contents, and the folder has no change of its own there. */
+    readonly lacksContents?: boolean;
+  }[];
 }
 
 export type Side = "folder" | "tree";

@@ -352,10 +352,12 @@ export class FolderSync implements Watcher {
     }
     const { count, first: [first] } = this.#backlog.notes("problems");
     if (count === 0) return undefined;
+    const advice = this.#thin.advice || first.lacksContents &&
+        "If a file's contents are lost for good, lux9 restore FILE brings back its previous version, and lux9 rm with its path in the volume gives it up";
     return {
       state: "incomplete",
       reason: `${first.path}: ${first.reason}${count > 1 ? `, and ${count - 1} more` : ""}${
-        this.#thin.advice ? `. ${this.#thin.advice}` : ""
+        advice ? `. ${advice}` : ""
       }`,
     };
   }

@@ -9,7 +9,7 @@ import { attributesFor } from "./attributes.ts";
 import type { Base } from "../bases/base_index.ts";
 import { Look } from "../pending/marks.ts";
 import type { Pass, Staged } from "./pass.ts";
-import { UnfitName } from "../pending/backlog.ts";
+import { LackingContents, UnfitName } from "../pending/backlog.ts";
 import { isSteady, type Name, recorded, sameBlocks, type Seen, withBytes } from "./seen.ts";
 import { blocksOf, hashPieces, isHashOfZeros } from "../block_hashes.ts";
 import { LONG_BYTES } from "../pending/long_jobs.ts";
@@ -41,7 +41,12 @@ export async function receiveFile(
 ): Promise<void> {
   if (!await pass.mayReceive(name.path, "write", remote.entry.stamp)) return;
   if (local && !isSteady(pass, name.path, local)) return;
-  pass.stage(await stageFile(pass, name, remote, local), remote.entry.size);
+  try {
+    pass.stage(await stageFile(pass, name, remote, local), remote.entry.size);
+  } catch (thrown) {
+    if (!(thrown instanceof NineError) || thrown.errno !== Errno.EIO) throw thrown;
+    throw await pass.options.tree.loadLacking(name.path) ? new LackingContents(thrown.message) : thrown;
+  }
 }
 
 /** Writes the tree's file under a temporary name. */

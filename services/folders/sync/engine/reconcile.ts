@@ -134,8 +134,10 @@ async function compareWithTree(pass: Pass, name: Name, local: Seen): Promise<voi
   if (base && addsNothing(remote, local, base.hashes) || !base && remote.entry.size === 0) {
     return await sendFile(pass, name, local, remote);
   }
-  // A revert must not move a file aside for the version that it has overwritten, unless somebody still has that one.
-  if (pass.options.thin.isOn && pass.options.direction === "receive-only" && remote.hashes === undefined) {
+  // A file must not be moved aside for a version that nobody has. A revert may ask for the version that the file has
+  // overwritten, and a file without a base may be the user's copy from a backup.
+  const { thin, direction } = pass.options;
+  if (thin.isOn && (direction === "receive-only" || direction === "both" && !base)) {
     await treeHashes(pass, name, remote);
   }
   if (!await merge(pass, name, local, remote)) await conflict(pass, name);

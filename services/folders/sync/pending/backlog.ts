@@ -17,6 +17,7 @@ export type Item =
     readonly isHarmless?: boolean;
     /** It waits for a long job, or for its contents. */
     readonly isUnfinished?: boolean;
+    readonly lacksContents?: boolean;
     readonly isFailure?: boolean;
     readonly question?: Question;
   }
@@ -66,6 +67,13 @@ const SHOWN_MAX = 100;
 export class UnfitName extends NineError {
   constructor(why: string) {
     super("EINVAL", `This file system cannot hold the name: ${why}`);
+  }
+}
+
+/** A file cannot be copied into the folder, because the volume cannot get its contents. */
+export class LackingContents extends NineError {
+  constructor(reason: string) {
+    super("EIO", reason);
   }
 }
 
@@ -136,7 +144,17 @@ export class Backlog {
     const dueMs = performance.now() + Math.max(isRace ? 0 : 1000, backOffMs(RETRY, tries));
     const reason = isRace && tries <= QUIET_TRIES ? undefined : message;
     const isFailure = reason !== undefined && !(error instanceof UnfitName);
-    this.#items.set(path, { kind: "retry", dueMs, tries, sinceMs, reason, isFailure, question });
+    const lacksContents = error instanceof LackingContents;
+    this.#items.set(path, {
+      kind: "retry",
+      dueMs,
+      tries,
+      sinceMs,
+      reason,
+      isFailure,
+      question,
+      lacksContents,
+    });
   }
 
   /** Looks at the path again after a time. */
@@ -307,7 +325,9 @@ export class Backlog {
       if (item.kind === "deletion" || item.reason === undefined) continue;
       const isHarmless = item.kind === "retry" ? item.isHarmless : item.kind === "unsynced";
       if (list !== (isHarmless ? "unsynced" : "problems")) continue;
-      if (count++ < SHOWN_MAX) first.push({ path: path || ".", reason: item.reason });
+      if (count++ >= SHOWN_MAX) continue;
+      const lacksContents = item.kind === "retry" && item.lacksContents;
+      first.push({ path: path || ".", reason: item.reason, ...lacksContents && { lacksContents } });
     }
     return { count, first };
   }
