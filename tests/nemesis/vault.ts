@@ -10,9 +10,13 @@ import { type Ledger, treeIn } from "./ledger.ts";
 import type { Machine } from "./machine.ts";
 
 const UNMOUNT = 'umount -l "$1"; rm -rf --one-file-system "$1"';
+/** A flipped bit can hit an old version that no node has any more. A restore must then say so, and still give all present files. */
+const ONLY_OLD_POINTS =
+  /^(?:(?!lux9:).*\n)*lux9: .*In the vault, \d+ objects? \w+ changed\nlux9: .*Only earlier restore points need them.*\s*$/;
 
 export class Vault implements AsyncDisposable {
   #isUnplugged = false;
+  #hasFlipped = false;
 
   private constructor(
     readonly disk: string,
@@ -56,6 +60,7 @@ export class Vault implements AsyncDisposable {
         const bytes = readFileSync(path);
         bytes[choice % bytes.length] ^= 1;
         writeFileSync(path, bytes, { flag: "r+" });
+        this.#hasFlipped = true;
       } catch {
         return "has just removed the object";
       }
@@ -85,7 +90,11 @@ export class Vault implements AsyncDisposable {
   /** Restores a volume from the disk and the paper key alone, and calls `check` with a folder of its files. */
   async restore(volume: string, check: (files: string) => unknown): Promise<void> {
     const files = `${this.disk}-files`;
-    await this.rescuer.run("vault", "restore", volume, this.#folder, "--key", this.key, "--as", "restored");
+    const words = ["vault", "restore", volume, this.#folder, "--key", this.key, "--as", "restored"];
+    const { code, err } = await this.rescuer.try(...words);
+    if (code !== 0 && !(code === 1 && this.#hasFlipped && ONLY_OLD_POINTS.test(err))) {
+      throw new Error(`lux9 ${words.join(" ")} ended with ${code}: ${err}`);
+    }
     await this.rescuer.run("get", "-r", "/vol/restored", files);
     await check(files);
     await using tree = await Tree.dial(this.rescuer.node.socket);
