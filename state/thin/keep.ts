@@ -31,12 +31,13 @@ export function* keep(
   const staying = new LiveIds();
   for (const id of successor ? contents.reader.ids(decodeDescriptor(successor)) : []) staying.add(id);
   const kept = { bytes: 0, isLinked: false };
+  const synced = new Map<number, boolean>();
   for (const file of rows.filesAt(root, path).reverse()) {
     // From now on, the removal of a duplicate does not rely on this file.
     write(() => rows.uncover(file.number));
     const needed: Leaf[] = [];
     for (const batch of batchesOf(rows.externalChunksOf(file.number).filter(({ id }) => !staying.has(id)))) {
-      write(() => needed.push(...batch.filter((leaf) => !movesToDuplicate(parts, file, leaf))));
+      write(() => needed.push(...batch.filter((leaf) => !movesToDuplicate(parts, file, leaf, synced))));
       yield;
     }
     if (needed.length > 0 && (yield* save(parts, file, needed)) === "linked") kept.isLinked = true;
@@ -53,9 +54,10 @@ export function* releaseKept(parts: ThinParts, kept: ThinFile): Steps {
   const hasDuplicate = ({ id }: Leaf) =>
     rows.chunks.find(id)?.pack !== -kept.number || rows.spares(id).some(({ file }) => file !== kept.number);
   if (!needed.every((leaf) => hasDuplicate(leaf) && !rows.isPinned(leaf.id))) return;
+  const synced = new Map<number, boolean>();
   for (const batch of batchesOf(needed)) {
     let areMoved = false;
-    write(() => areMoved = batch.every((leaf) => movesToDuplicate(parts, kept, leaf)));
+    write(() => areMoved = batch.every((leaf) => movesToDuplicate(parts, kept, leaf, synced)));
     if (!areMoved) return;
     yield;
   }
@@ -66,8 +68,16 @@ export function* releaseKept(parts: ThinParts, kept: ThinFile): Steps {
   write(() => rows.forget(kept.number, 1));
 }
 
-/** Makes another file the chunk's place if one has it, and otherwise the file that leaves. */
-function movesToDuplicate({ rows, external }: ThinParts, leaving: ThinFile, leaf: Leaf): boolean {
+/**
+ * Makes another file the chunk's place if one has it, and otherwise the file that leaves. The other file is synced first,
+ * since a fresh copy may be only in memory. `synced` remembers for which files that has succeeded or failed.
+ */
+function movesToDuplicate(
+  { rows, external }: ThinParts,
+  leaving: ThinFile,
+  leaf: Leaf,
+  synced: Map<number, boolean>,
+): boolean {
   const place = rows.chunks.find(leaf.id);
   if (place === undefined || !isExternal(place)) return true;
   const other = [{ file: -place.pack, offset: place.offset }, ...rows.spares(leaf.id)].find(
@@ -75,7 +85,11 @@ function movesToDuplicate({ rows, external }: ThinParts, leaving: ThinFile, leaf
       const row = rows.file(file);
       const stays = row && row.covered > 0 && !(row.root === leaving.root && row.path === leaving.path);
       return stays &&
-        external.readFrom(file, leaf.id, offset, new Uint8Array(Math.min(leaf.length, CHUNK_MAX)));
+        external.readFrom(file, leaf.id, offset, new Uint8Array(Math.min(leaf.length, CHUNK_MAX))) &&
+        synced.getOrInsertComputed(file, () => {
+          using duplicate = external.open(row);
+          return duplicate?.sync() ?? false;
+        });
     },
   );
   const { file, offset } = other ?? { file: leaving.number, offset: leaf.offset };
