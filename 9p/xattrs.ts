@@ -21,8 +21,8 @@ export const MESSAGES_XATTR = "user.lux9.messages";
 export const DISCARD_XATTR = "lux9.discard";
 
 /**
- * What a local user other than the node's owner may do with a file: one octal digit, with the bits of access(2).
- * It is in no list.
+ * The permissions that the calling user has on a file, as one octal digit with the bits of access(2).
+ * It is for local users other than the node's owner, and does not appear when attributes are listed.
  */
 export const ACCESS_XATTR = "lux9.access";
 

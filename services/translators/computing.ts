@@ -28,8 +28,6 @@ import { OutputEvents } from "./output_events.ts";
 
 type Server = FileServer<object, unknown>;
 
-/** The tree whose mounts hear of changed outputs, and the node's own call. */
-
 export interface ComputingOptions {
   readonly home: string;
   /** Where modules are installed. */
