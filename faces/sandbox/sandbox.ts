@@ -23,8 +23,18 @@ import { furnish } from "./furnish.ts";
 import { layoutArguments, type Mount } from "./layout.ts";
 import { SandboxLimits } from "./limits.ts";
 import { ServedMount, type ServingOptions } from "./served_mount.ts";
-import { addBubblewrap, addNamespace, addStage, FD, programSteps, STAGE } from "./steps.ts";
+import {
+  addBubblewrap,
+  addNamespace,
+  addStage,
+  addTerminal,
+  FD,
+  PROGRAM_PID,
+  programSteps,
+  STAGE,
+} from "./steps.ts";
 import { suspendMonitor } from "./suspend_monitor.ts";
+import { watchStops } from "./watch_stops.ts";
 
 export interface SandboxOptions extends ServingOptions {
   /** For its cgroup. */
@@ -169,6 +179,7 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
       .map((mount) => ({ ...mount, name: mount.source.slice(STAGE.length + 1) })),
   });
   await limiter.addSteps(outside);
+  if (hasTerminal) addTerminal(outside);
   addBubblewrap(outside, bubblewrap);
   launch.send(outside);
   launch.send(inside);
@@ -191,7 +202,7 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
   launch.send({ bytes: Buffer.from(".") });
   const unstarted = await launch.next(inside).then(() => undefined, endingOf);
   unlessStarted.move();
-  return running(launch, held, trees, limiter, unstarted, options.graceMs ?? GRACE_MS);
+  return running(launch, held, trees, limiter, unstarted, options);
 }
 
 function running(
@@ -200,7 +211,7 @@ function running(
   trees: readonly ServedMount[],
   limiter: SandboxLimits,
   unstarted: Ending | undefined,
-  graceMs: number,
+  { graceMs = GRACE_MS, hasTerminal }: SandboxOptions,
 ): Sandbox {
   const [first, program, proc] = held;
   let isOver = false;
@@ -214,7 +225,16 @@ function running(
     for (const tree of trees) tree.abandon();
   };
   limiter.watch(`/proc/self/fd/${proc}`, kill);
+  const commandEnded = new AbortController();
+  let isStoppedOnPurpose = false;
+  if (hasTerminal) {
+    // After Ctrl-Z, there is no shell above the command in which the user could type `fg`.
+    void watchStops(`/proc/self/fd/${proc}/${PROGRAM_PID}`, commandEnded.signal, () => {
+      if (!isStoppedOnPurpose) send("SIGCONT", program, -1);
+    });
+  }
   const exited = readable(program).then(async (): Promise<Ending> => {
+    commandEnded.abort();
     // The first process exits when it has no child left.
     const emptied = readable(first).then(() => true);
     const interrupted = new Promise<false>((resolve) => endGrace = resolve);
@@ -236,7 +256,11 @@ function running(
     hasStarted: unstarted === undefined,
     exited,
     kill,
-    signal: (name) => endGrace ? endGrace(false) : send(name, program, -1),
+    signal(name): void {
+      if (endGrace) return endGrace(false);
+      if (name === "SIGSTOP" || name === "SIGCONT") isStoppedOnPurpose = name === "SIGSTOP";
+      send(name, program, -1);
+    },
   };
 }
 

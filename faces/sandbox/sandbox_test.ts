@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { directSession, Engine, type FileServer, Principals } from "../../9p/mod.ts";
+import { within } from "../../lib/async/pause.ts";
 import { c } from "../../os/libc/mod.ts";
 import { Errno, exists, NineError } from "../../os/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
@@ -136,26 +137,70 @@ sandboxTest("signals reach the command, and no process outlives it", async () =>
   assert.deepEqual(await killed.exited, { code: 137 });
 });
 
-sandboxTest("a terminal is the command's own: its size, its name and ^C work", async () => {
+async function inTerminal(...command: string[]) {
   const { master, slave, resize } = openTerminal({ rows: 10, columns: 20 });
-  const script = "trap 'stty size; exit 4' INT; tty; stty size </dev/tty; while :; do read line; done";
-  const sandbox = await startScript(script, { stdio: [slave, slave, slave], hasTerminal: true });
+  const stdio = [slave, slave, slave] as const;
+  const sandbox = await startScript("", { command, stdio, hasTerminal: true, graceMs: 60_000 });
   c.close(slave);
   let seen = "";
-  const see = async (text: string) => {
-    for (const bytes = Buffer.alloc(100); !seen.includes(text);) {
-      await readable(master);
-      const count = c.read(master, bytes, bytes.length);
-      assert.ok(count > 0, seen);
-      seen += bytes.toString("utf8", 0, count);
-    }
+  return {
+    sandbox,
+    resize,
+    type: (text: string) => c.write(master, Buffer.from(text), text.length),
+    async see(text: string) {
+      for (const bytes = Buffer.alloc(100); !seen.includes(text);) {
+        await readable(master);
+        const count = c.read(master, bytes, bytes.length);
+        assert.ok(count > 0, `The terminal closed without ${text}: ${seen}`);
+        seen += bytes.toString("utf8", 0, count);
+      }
+    },
+    [Symbol.dispose]: () => void c.close(master),
   };
-  await see("/dev/console\r\n10 20");
-  resize({ rows: 30, columns: 40 });
-  c.write(master, Uint8Array.of(3), 1);
-  await see("30 40");
-  assert.deepEqual(await sandbox.exited, { code: 4 });
-  c.close(master);
+}
+
+sandboxTest("a terminal is the command's own: its size, its name and ^C work", async () => {
+  const script = "trap 'stty size; exit 4' INT; tty; stty size </dev/tty; while :; do read line; done";
+  using terminal = await inTerminal("sh", "-c", script);
+  await terminal.see("/dev/console\r\n10 20");
+  terminal.resize({ rows: 30, columns: 40 });
+  terminal.type("\x03");
+  await terminal.see("30 40");
+  assert.deepEqual(await terminal.sandbox.exited, { code: 4 });
+});
+
+sandboxTest("background processes finish their output in a terminal too", async () => {
+  const script = "exec > >(last=$(tail -1); sleep .2; echo $last); seq 30000; exit 5";
+  using terminal = await inTerminal("bash", "-c", script);
+  await terminal.see("30000");
+  assert.deepEqual(await terminal.sandbox.exited, { code: 5 });
+});
+
+sandboxTest("^Z does not leave the command stopped, but SIGSTOP from outside does", async () => {
+  using terminal = await inTerminal("sh", "-c", "echo ready; read a; echo got $a; read b");
+  const { sandbox } = terminal;
+  await terminal.see("ready");
+  terminal.type("\x1a");
+  await terminal.see("^Z");
+  terminal.type("one\n");
+  await terminal.see("got one");
+  sandbox.signal("SIGSTOP");
+  terminal.type("two\n");
+  assert.equal(await within(1000, sandbox.exited), undefined);
+  sandbox.signal("SIGCONT");
+  assert.deepEqual(await sandbox.exited, { code: 0 });
+});
+
+sandboxTest("a shell in a terminal has job control", async () => {
+  using terminal = await inTerminal("bash", "--norc");
+  terminal.type("sh -c 'echo $((6 * 7)); read a; exit $a'\n");
+  await terminal.see("42\r\n");
+  terminal.type("\x1a");
+  await terminal.see("Stopped");
+  terminal.type("echo $((7 * 7)); fg; exit\n");
+  await terminal.see("49\r\n");
+  terminal.type("6\n");
+  assert.deepEqual(await terminal.sandbox.exited, { code: 6 });
 });
 
 sandboxTest("a command above its limit on memory is killed, and its folders hold no more", async () => {

@@ -4,14 +4,17 @@
  * environment or its terminal's signals.
  */
 import { Buffer } from "node:buffer";
+import { constants } from "node:os";
 import { AT, c, F_SETFD, OPEN } from "../../os/libc/mod.ts";
-import { addSending, CHANNEL, checked, Steps } from "../../lib/supervisor/confine/for_sandbox.ts";
+import { addSending, CHANNEL, checked, Steps, words } from "../../lib/supervisor/confine/for_sandbox.ts";
 import { CLONE_NEWUSER } from "./filter.ts";
 
 /** The descriptors of both launchers. The program's three streams begin at `stdio`. */
 export const FD = { stdio: 3, arguments: 6, filter: 7, launcher: 8, free: 9 } as const;
 /** A tmpfs covers this folder in the outer namespace. Every machine has it, and bubblewrap needs nothing there. */
 export const STAGE = "/sys";
+/** The program's pid in the sandbox. The first process is bubblewrap's. */
+export const PROGRAM_PID = 2;
 
 const CLONE_NEWNS = 0x20000;
 const MS_RDONLY = 1;
@@ -22,6 +25,9 @@ const MS_BIND = 0x1000;
 const MS_REC = 0x4000;
 const O_WRONLY = 1;
 const TIOCSCTTY = 0x540e;
+const TIOCSPGRP = 0x5410;
+const SIG_SETMASK = 2;
+const SIGSET_BYTES = 8;
 const X_OK = 1;
 const POINTER_BYTES = 8;
 /** The kernel refuses a script without `#!`. A shell runs it, as execvp(3) does. */
@@ -86,6 +92,14 @@ export function addStage(steps: Steps, { bytes, folders, texts, trees }: Stage):
   }
 }
 
+/**
+ * Gives the terminal to bubblewrap's session, in which the program then runs like a shell's job. If the program led
+ * the session, its exit would send SIGHUP to a background `tee` that still has output to write.
+ */
+export function addTerminal(steps: Steps): void {
+  steps.add("Take the terminal", "ioctl", FD.stdio, TIOCSCTTY, 0);
+}
+
 /** The last step outside. */
 export function addBubblewrap(steps: Steps, program: string): void {
   const argv = steps.placeAll(["bwrap", "--args", `${FD.arguments}`, `/proc/self/fd/${FD.launcher}`]);
@@ -106,7 +120,7 @@ export function programSteps({ command, env, cwd, hasTerminal, umask }: Program)
   // Bubblewrap has closed the descriptors below `FD.free` that it has read. They are filled, so that the next one is known.
   for (const fd of [FD.arguments, FD.filter]) steps.add("Fill a descriptor", "dup3", 0, fd, 0);
   addClosing(steps, FD.free);
-  for (const pid of [1, 2]) {
+  for (const pid of [1, PROGRAM_PID]) {
     steps.add("Open a pidfd", "pidfd_open", pid, 0);
     addHandingOver(steps);
   }
@@ -117,8 +131,8 @@ export function programSteps({ command, env, cwd, hasTerminal, umask }: Program)
   addClosing(steps, FD.stdio);
   steps.add("Close the channel on exec", "fcntl", CHANNEL, F_SETFD, 1);
   if (umask !== undefined) steps.add("Set the umask", "umask", umask);
-  steps.add("Start a session", "setsid");
-  if (hasTerminal) steps.add("Take the terminal", "ioctl", 0, TIOCSCTTY, 0);
+  if (hasTerminal) addForeground(steps);
+  else steps.add("Start a session", "setsid");
   steps.add(`Cannot enter ${cwd} in the sandbox`, "chdir", cwd);
 
   const terminated = (...parts: (string | Uint8Array)[]) =>
@@ -147,6 +161,18 @@ export function programSteps({ command, env, cwd, hasTerminal, umask }: Program)
     envp,
   );
   return steps;
+}
+
+/** Puts the program into its own process group, which gets the terminal's input and signals. */
+function addForeground(steps: Steps): void {
+  const purpose = "Move to the terminal's foreground";
+  const block = (mask: number) =>
+    steps.add(purpose, "rt_sigprocmask", SIG_SETMASK, words(8, mask), 0, SIGSET_BYTES);
+  steps.add(purpose, "setpgid", 0, 0);
+  // The new group starts in the background, where SIGTTOU would stop it for changing the terminal.
+  block(1 << constants.signals.SIGTTOU - 1);
+  steps.add(purpose, "ioctl", 0, TIOCSPGRP, words(4, PROGRAM_PID));
+  block(0);
 }
 
 function addWriting(steps: Steps, purpose: string, path: string, text: string): void {

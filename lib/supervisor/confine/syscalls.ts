@@ -63,6 +63,7 @@ export const NAMED = {
   write: [1, 64],
   dup3: [292, 24],
   setsid: [112, 157],
+  setpgid: [109, 154],
   mkdirat: [258, 34],
   unshare: [272, 97],
   mount: [165, 40],
