@@ -93,6 +93,18 @@ Deno.test("cat and ls load only the 9P client", async () => {
   }
 });
 
+Deno.test("put and get of a large file check for space without a module of Node", async () => {
+  await using there = await served(mem());
+  const file = await Deno.makeTempFile();
+  await Deno.writeFile(file, new Uint8Array(5_000_000).fill(1));
+  for (const command of [["put", file, "/file"], ["get", "/file", file]]) {
+    const modules = await modulesOf([...command, "--addr", formatAddress(there.address)])
+      .finally(() => Deno.remove(file));
+    assert.ok(modules.includes("cli/space/transfer_space.ts"), "the coverage names the modules");
+    assert.deepEqual(modules.flatMap(foreignImports), []);
+  }
+});
+
 Deno.test("put and get of one file load no package, no module of Node and no engine", async () => {
   await using there = await served(mem());
   const file = await Deno.makeTempFile();

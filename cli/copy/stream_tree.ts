@@ -1,13 +1,7 @@
 import { posix } from "node:path";
-import {
-  type CopyLocation,
-  type CopyOptions,
-  type CopyResult,
-  copyTree,
-  isSameFile,
-  S,
-  type Tree,
-} from "../../9p/mod.ts";
+import { isSameFile, S } from "../../9p/client_only.ts";
+import { copyTree } from "../../9p/client/copy/mod.ts";
+import type { CopyLocation, CopyOptions, CopyResult, Tree } from "../../9p/mod.ts";
 import type { Bulk, BulkEntry, Listed } from "../../faces/bulk/mod.ts";
 import { onAbort } from "../../lib/async/or_aborted.ts";
 import { mapConcurrently } from "../../lib/async/slots.ts";

@@ -1,5 +1,3 @@
-import { readdirSync } from "node:fs";
-
 /** A regular file of this machine. */
 export interface LocalFile {
   readonly path: string;
@@ -26,7 +24,7 @@ export function* localFiles(top: string, filter?: NameFilter): Generator<LocalFi
 }
 
 function* filesBelow(top: string, dir: string, above: NameFilter | undefined): Generator<LocalFile> {
-  const names = orNothing(() => readdirSync(`${top}/${dir}`)) ?? [];
+  const names = orNothing(() => Array.from(Deno.readDirSync(`${top}/${dir}`), ({ name }) => name)) ?? [];
   const filter = above && orNothing(() => above.enter(dir, names));
   if (above && !filter) return;
   for (const name of names) {
