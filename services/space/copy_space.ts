@@ -113,7 +113,8 @@ async function sidesOf(tree: Tree, plan: PlannedCopy, home: string, isExact: boo
   const folder = `${home}/volumes/${volume}`;
   const status = existsSync(folder) ? (await volumesOf(tree)).find(({ name }) => name === volume) : undefined;
   const isMeasured = status !== undefined && (isExact || direction !== "once");
-  const own = isMeasured && await askSize(tree, { of: "own", volume, path, isExact }) ||
+  const isTotalEnough = plan.folder === undefined && shared === undefined && !plan.thin;
+  const own = isMeasured && await askSize(tree, { of: "own", volume, path, isExact, isTotalEnough }) ||
     { ...NO_SIZE, storedBytes: (status?.contentBytes ?? 0) + (status?.folderBytes ?? 0) };
   const whole =
     shared !== undefined && await askSize(tree, { of: "shared", volume: shared, path, isExact }) || own;

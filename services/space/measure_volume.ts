@@ -20,7 +20,12 @@ const LAG_MS = 1000;
 const COMPRESSED = /\.(jpe?g|heic|avif|webp|png|mp[34]|m4[av]|mkv|webm|flac|ogg|opus|t?gz|xz|zst|bz2)$/i;
 
 /** Walks a directory in the volume's index, in slices. An exact measurement also wakes the volume's Worker. */
-export async function measureVolume(store: VolumeStore, path: string, isExact: boolean): Promise<VolumeSize> {
+export async function measureVolume(
+  store: VolumeStore,
+  path: string,
+  isExact: boolean,
+  isTotalEnough = false,
+): Promise<VolumeSize> {
   await within(LAG_MS, Promise.resolve(store.lag()));
   const { contentBytes, folderBytes = 0 } = store.index.counts();
   const size = {
@@ -33,6 +38,7 @@ export async function measureVolume(store: VolumeStore, path: string, isExact: b
   const ino = inoAt(store.index, path);
   if (ino === undefined || (store.index.node(ino)!.mode & S.IFMT) !== S.IFDIR) return size;
   size.isDirectory = true;
+  if (isTotalEnough && !size.isPartial) return size;
   let ignoredBytes = 0;
   await forEachFile(store, ino, (below, file, isIgnored) => {
     if (isIgnored) {

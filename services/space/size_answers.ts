@@ -42,11 +42,11 @@ export async function answerLine(
   signal: AbortSignal,
 ): Promise<VolumeSize | undefined> {
   const [of, volume, path, effort, ...more] = splitWords(line);
-  if (!["own", "shared"].includes(of) || !["quick", "exact"].includes(effort) || more.length > 0) {
-    throw new NineError("EINVAL", `${JSON.stringify(line)}: write own|shared VOLUME PATH quick|exact`);
+  if (!["own", "shared"].includes(of) || !["total", "quick", "exact"].includes(effort) || more.length > 0) {
+    throw new NineError("EINVAL", `${JSON.stringify(line)}: write own|shared VOLUME PATH total|quick|exact`);
   }
   const isExact = effort === "exact";
-  if (of === "own") return await measureVolume(await host.store(volume), path, isExact);
+  if (of === "own") return await measureVolume(await host.store(volume), path, isExact, effort === "total");
   const limited = AbortSignal.any([signal, AbortSignal.timeout(isExact ? EXACT_MS : QUICK_MS)]);
   return host.mesh && await askHolders(host.mesh, volume, { path, isExact }, limited);
 }

@@ -48,14 +48,16 @@ export interface SizeQuestion {
   /** From the volume's root. */
   readonly path: string;
   readonly isExact?: boolean;
+  /** Only `storedBytes` is needed if this node has all contents, which saves a walk of the volume. */
+  readonly isTotalEnough?: boolean;
 }
 
 /** Undefined if no node tells, as when the holders are away or of an earlier release. */
 export async function askSize(
   tree: Tree,
-  { of, volume, path, isExact }: SizeQuestion,
+  { of, volume, path, isExact, isTotalEnough }: SizeQuestion,
 ): Promise<VolumeSize | undefined> {
-  const words = [of, volume, path, isExact ? "exact" : "quick"];
+  const words = [of, volume, path, isExact ? "exact" : isTotalEnough ? "total" : "quick"];
   const text = await ignoreErrno(["ENOENT", "EACCES"], ask(tree, words, "/volumes.size"));
   return JSON.parse(text ?? "null") ?? undefined;
 }

@@ -50,10 +50,8 @@ export function recordTree(
 
   function packed(path: string, node: NodeRow, before: Uint8Array | null): Uint8Array {
     const entry = tree.entryOf(node, seq);
-    return packEntry({
-      ...entry,
-      rights: rights?.rightsOf(path, entry, before, node.author === tree.author),
-    });
+    const recorded = rights?.rightsOf(path, entry, before, node.author === tree.author);
+    return packEntry(Object.assign(entry, { rights: recorded }));
   }
 
   function compare(first: Visit): void {

@@ -182,11 +182,13 @@ export class Archiver implements Disposable {
       ? last
       : undefined;
     const known = gaps && { hasRights: true, gaps: gaps.all.length > 0 ? gaps.all : undefined };
+    // `touched` may be the whole tree. Later states need it again only if the first can keep rights that a folder has changed since.
+    const revisitsTouched = folders.length > 0 && table.lastPoint !== undefined;
     for (const [i, { seq, ...facts }] of states.entries()) {
       const isPresent = i === states.length - 1;
       // The time of a snapshot has no fraction.
       rights?.begin(isPresent ? Infinity : facts.timeMs + 1000);
-      recordTree(table, tree, seq, base, rights, touched);
+      recordTree(table, tree, seq, base, rights, i === 0 || revisitsTouched ? touched : []);
       const previous = table.lastPoint;
       if (
         table.hasChanges || facts.snapshot || !isOrdinary(previous) ||
