@@ -39,7 +39,9 @@ interopTest(
       timeoutMs: 600_000,
     });
     assert.deepEqual(output.trimEnd().split("\n").filter((line) => !line.startsWith("[")), [
-      "failed, started 9: -",
+      // The kernel refuses the fork, and the shell exits without waiting for its children.
+      "failed, started 9: The command has ended, and its background processes were killed before they finished. " +
+      "Their output may be incomplete: make the command wait for them",
       "failed: The command reached its limit on processes (10)",
       "failed, started 9: The command reached its limit on processes (10)",
     ]);
