@@ -20,6 +20,11 @@ export interface LaneOptions {
 const LOOK_MS = 1000;
 /** Many tests mostly wait. They get lanes beyond one for each core, for as long as half a core is idle. */
 const EXTRA_LANES_MAX = 3;
+/**
+ * A longer job gets no extra lane. A core may be idle only for a moment, such as while a guest reboots, and long jobs
+ * that share a core reach their time limits.
+ */
+const EXTRA_LANE_CPU_SEC_MAX = 150;
 /** A job is expected to take so many times its processor time, on a slow machine and beside others. */
 const SLOW = 3;
 /** A job hangs rather than being slow once it has taken twice what was expected, and at least this long. */
@@ -53,7 +58,8 @@ export async function runInLanes(jobs: readonly Job[], options: LaneOptions): Pr
           continue;
         }
         if (isInstalling && job.needsPrograms) continue;
-        if (running.size >= cores + (isIdle ? EXTRA_LANES_MAX : 0)) continue;
+        const extraLanes = isIdle && job.cpuSec <= EXTRA_LANE_CPU_SEC_MAX ? EXTRA_LANES_MAX : 0;
+        if (running.size >= cores + extraLanes) continue;
         isIdle = false;
         waiting.delete(job);
         const stopper = new AbortController();

@@ -87,6 +87,21 @@ Deno.test("runInLanes: a job that only waits does not keep the next one from an 
   });
 });
 
+Deno.test("runInLanes: an idle moment starts a short job, and a long one waits for a core of its own", async () => {
+  const second = Promise.withResolvers<void>();
+  const order: string[] = [];
+  await run([job("guest", { cpuSec: 900 }), job("other guest", { cpuSec: 600 }), job("short")], {
+    cores: 1,
+    idleCores: () => 1,
+    async run(job) {
+      if (order.push(job.name) === 2) second.resolve();
+      await second.promise;
+      return passed(job);
+    },
+  });
+  assert.deepEqual(order, ["guest", "short", "other guest"]);
+});
+
 Deno.test("runJob: a stopped job ends with all that it started, and keeps the failures that it had", () =>
   inFolder(async (folder) => {
     await Deno.writeTextFile(

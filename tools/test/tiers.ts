@@ -41,7 +41,8 @@ export const ALL: Tier = {
   heavy: "all",
   budgetMs: Infinity,
   deadlineMs: 180 * MINUTE,
-  jobMsMax: 60 * MINUTE,
+  // On a slow processor, the two updates of an emulated machine take an hour.
+  jobMsMax: 90 * MINUTE,
 };
 
 /** `./lux9 test PATH…`. */
