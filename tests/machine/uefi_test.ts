@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";
 import { Buffer } from "node:buffer";
+import { setTimeout as sleep } from "node:timers/promises";
 import { commandLineOf } from "../../cli/machine/architectures.ts";
 import { cpio } from "../../cli/machine/cpio.ts";
 import { EMULATED_OPTIONS } from "../../cli/machine/qemu.ts";
@@ -66,6 +67,8 @@ interopTest("an image boots by UEFI, proves what it runs, and recovers from fail
     await box.run("ls", "/srv/faults");
     await box.attest(0, "--pin");
     await box.put("kept\n", "/data/note");
+    // `put` does not wait for the disk. A write gets there within a second, and an emulated machine is slower.
+    await sleep(3000);
   });
 
   await booted("after a loss of power it has its file, and passes", [], async (_, t) => {
