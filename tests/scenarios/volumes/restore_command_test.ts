@@ -262,7 +262,9 @@ Deno.test("commands in a synced folder", async (t) => {
   await t.step("history follows the renames of a file and of the folders above it", async () => {
     const step = (script: string) => sh(`${script}; lux9 folder scan .`);
     await step("mkdir -p trips/unsorted; for f in 1 2 3 letter; do echo $f > trips/unsorted/$f; done");
-    await step("lux9 snapshot create data trip; (cd trips/unsorted; rm 1 2; echo bad > new; mv new letter)");
+    // Inside the folder, the new file might be synced before its rename, and would then count as a removed file.
+    await sh("lux9 snapshot create data trip; echo bad > ../new-letter");
+    await step("rm trips/unsorted/{1,2}; mv ../new-letter trips/unsorted/letter");
     await step("mv trips/unsorted trips/oslo");
     await step("mv trips travel");
     await step("mv travel/oslo/letter travel/sent");
