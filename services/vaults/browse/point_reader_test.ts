@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { Errno, statIfThere } from "../../../os/mod.ts";
 import { FOLDER, World } from "../exchange/testing/vaults.ts";
 import { paperRecipient } from "../format/mod.ts";
+import { FULL_BYTES } from "../objects/mod.ts";
 import { LatestHold } from "./latest_hold.ts";
 import type { Access, Item } from "./messages.ts";
 import { PointReader } from "./point_reader.ts";
@@ -52,11 +53,13 @@ Deno.test("a read fetches only its packs, and fails for as long as one is damage
   const film = await first.find("latest", "film");
   assert.equal(first.fetched.length, 0);
   assert.deepEqual(await first.read(film, 7_000_000, 1), bytes.subarray(7_000_000, 7_000_001));
-  const packs = first.fetched.filter(({ bytes }) => bytes > 100_000);
+  // Only full packs count. The chunk before the hole may be short, and then lies in the pack of small chunks.
+  const fullPacks = () => first.fetched.filter(({ bytes }) => bytes >= FULL_BYTES);
+  const packs = fullPacks();
   assert.equal(packs.length, 1);
   await first.read(film, 0, 7_000_000);
   await first.read(film, 7_000_000, 1);
-  assert.equal(first.fetched.filter(({ bytes }) => bytes > 100_000).length, 2, "none is fetched ahead");
+  assert.equal(fullPacks().length, 2, "none is fetched ahead");
   for (const [from, to] of [[0, 1], [999_999, 2_500_001], [13_999_000, 14_000_000]]) {
     assert.deepEqual(await first.read(film, from, to - from), bytes.subarray(from, to));
   }
