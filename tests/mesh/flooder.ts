@@ -8,6 +8,7 @@ import { yamux } from "@libp2p/yamux";
 import { multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p } from "libp2p";
 import { createPrivateKey } from "node:crypto";
+import { setTimeout as delay } from "node:timers/promises";
 
 const [keyFile, address] = Deno.args;
 const der = createPrivateKey(Deno.readTextFileSync(keyFile)).export({ format: "der", type: "pkcs8" });
@@ -19,17 +20,18 @@ const peer = await createLibp2p({
   services: { identify: identify(), pubsub: gossipsub({ globalSignaturePolicy: StrictNoSign }) },
 });
 const { pubsub } = peer.services;
-const router = pubsub as unknown as { sendRpc(peer: string, rpc: object): void };
+const router = pubsub as unknown as { sendRpc(peer: string, rpc: object): boolean };
 
 /** One message of nonsense, and from a moment later thousands on a topic that does not exist. */
-pubsub.addEventListener("subscription-change", ({ detail: { peerId, subscriptions } }) => {
+pubsub.addEventListener("subscription-change", async ({ detail: { peerId, subscriptions } }) => {
   const presence = subscriptions.find(({ topic }) => topic.endsWith("/presence"))?.topic;
   if (presence === undefined) return;
   const send = (topic: string, length: number) => {
     const messages = Array.from({ length }, () => ({ topic, data: new Uint8Array(1) }));
-    router.sendRpc(`${peerId}`, { subscriptions: [], messages });
+    return router.sendRpc(`${peerId}`, { subscriptions: [], messages });
   };
-  send(presence, 1);
+  // The node's topics may arrive before this peer's own stream is open. Until then, gossipsub drops what it is given.
+  while (!send(presence, 1)) await delay(20);
   setInterval(() => send("noise", 3000), 1500);
 });
 await peer.dial(multiaddr(address));
