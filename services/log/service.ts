@@ -100,9 +100,9 @@ export const log = declareService({
       apply: (config) => void (audit.options = config.audit ?? {}),
       onError(report) {
         const { user, request, path, errno, reason } = report;
-        // ENODATA is a normal answer. Linux asks before each write, which would push all other errors out of
-        // the log.
-        if (request === "Txattrwalk" && errno === Errno.ENODATA) return;
+        // It is normal that a file lacks an extended attribute, or cannot have any. Linux asks before each write,
+        // which would push all other errors out of the log.
+        if (request === "Txattrwalk" && (errno === Errno.ENODATA || errno === Errno.EOPNOTSUPP)) return;
         if (errno !== Errno.ENOENT) reasons.add(report);
         logs.error(
           { user: user.name, request, ...(path ? { path } : {}), code: errnoName(errno), reason },

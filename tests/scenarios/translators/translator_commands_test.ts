@@ -200,6 +200,8 @@ Deno.test("explain shows inputs, modules, the cache and the failure", async (t) 
   assert.equal(await ok(home, "why", "/data/a.json"), await ok(home, "explain", "/data/a.json"));
   await Deno.remove(node.data("a.json"));
   assert.match(await fails(1, home, "why", "/data/a.json"), /No errors on /);
+  // Looking for a recipe asks for extended attributes. That a file cannot have any is no error to show next time.
+  for (let i = 0; i < 2; i++) assert.match(await fails(1, home, "why", "/log/events"), /No errors on /);
   // What keeps it from being evaluated at all is said in the node's words.
   await Deno.writeTextFile(node.data("lost.json.fn"), "from: lost.csv\npipe: csv2json\n");
   assert.match(await fails(1, home, "explain", "/data/lost.json"), /lost\.csv: ENOENT/);
