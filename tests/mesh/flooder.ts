@@ -8,7 +8,7 @@ import { yamux } from "@libp2p/yamux";
 import { multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p } from "libp2p";
 import { createPrivateKey } from "node:crypto";
-import { setTimeout as delay } from "node:timers/promises";
+import { until } from "../support/slowness.ts";
 
 const [keyFile, address] = Deno.args;
 const der = createPrivateKey(Deno.readTextFileSync(keyFile)).export({ format: "der", type: "pkcs8" });
@@ -31,7 +31,7 @@ pubsub.addEventListener("subscription-change", async ({ detail: { peerId, subscr
     return router.sendRpc(`${peerId}`, { subscriptions: [], messages });
   };
   // The node's topics may arrive before this peer's own stream is open. Until then, gossipsub drops what it is given.
-  while (!send(presence, 1)) await delay(20);
+  await until("the gossip stream is open", () => send(presence, 1), 20_000);
   setInterval(() => send("noise", 3000), 1500);
 });
 await peer.dial(multiaddr(address));
