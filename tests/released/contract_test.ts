@@ -13,6 +13,7 @@ import {
   GUEST_RELEASE,
   launchCommandOf,
   releaseMissing,
+  THIN_RELEASE,
   unpackRelease,
   VAULT_RELEASE,
 } from "./program.ts";
@@ -44,7 +45,7 @@ Deno.test("the rule set of membership and the format of vaults can be read as te
 });
 
 // The later releases ask for the same paths, so they are checked only with `--all`.
-for (const release of [VAULT_RELEASE, BUCKET_RELEASE, GUEST_RELEASE].slice(0, amount(1, 3))) {
+for (const release of [VAULT_RELEASE, BUCKET_RELEASE, GUEST_RELEASE, THIN_RELEASE].slice(0, amount(1, 4))) {
   Deno.test(`${release} can use this tree`, (t) => checkContract(t, release));
 }
 

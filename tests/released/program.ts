@@ -13,6 +13,8 @@ export const VAULT_RELEASE = "16372cea";
 export const BUCKET_RELEASE = "7e362c35";
 /** Version 0.3.0, the first release with guests, Python translators and vaults of format 3. */
 export const GUEST_RELEASE = "48337fb4";
+/** Version 0.4.0, the first release with thin folders, backup folders, documents and vaults of format 4. */
+export const THIN_RELEASE = "f96febb5";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
