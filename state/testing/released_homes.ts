@@ -52,6 +52,8 @@ export function withKilledMeshHome(act: (home: string) => Promise<void>): Promis
   return withUnpacked("mesh_home_of_c273337", (folder) => act(`${folder}/alpha`));
 }
 
+export type UsedRelease = "16372cea" | "7e362c35" | "48337fb4" | "f96febb5";
+
 /**
  * A folder as a release left it at /srv/used: the `home` of a paused node with kv, a queue and a registry's server,
  * the synced folder `plans`, the vault `usb` with its `paper-key`, and `user` with a linked dotfile. The servers' caches are left out.
@@ -60,9 +62,21 @@ export function withKilledMeshHome(act: (home: string) => Promise<void>): Promis
  * s3://tests/used, whose objects are in `bucket`. The node will look for that vault at `endpoint`. The filler `rights.reserve` is left out.
  *
  * That of 48337fb4 has the same, with vaults of format 3, and the guest `visitor`, who may read only the volume `trip`.
+ *
+ * That of f96febb5 has the same, with vaults of format 4, and without the cache of translators. The history of `data`, `films` and
+ * `work` lasts 100 years. It also has:
+ *
+ * - The thin folder `films`, with the `largeText` files `sea` and `sky` and the small `note`. No vault has them. `sky` was "dawn",
+ *   until "dusk" was written through the tree.
+ * - The backup folder `work`, which leaves out `*.iso` and caches. Its vault `safe` is compressed, and has two restore points.
+ *   `team` and `team/pay` have other owners and ACLs.
+ * - Documents at /docs: `card.json` with an application's types, `todo.json` with one resolved and two open conflicts,
+ *   `count.json` with enough saves to be compacted, and a removed one, `removed.json`.
+ * - The TypeScript translators `shout`, `title` with an inverse, and `rows` for trees, the recipe /data/loud.fn, and the gallery's
+ *   module `head`, installed as `first`.
  */
 export function withUsedHome(
-  release: "16372cea" | "7e362c35" | "48337fb4",
+  release: UsedRelease,
   endpoint: string,
   act: (folder: string) => Promise<void>,
 ): Promise<void> {
@@ -76,11 +90,17 @@ export function withUsedHome(
   });
 }
 
+/** The large files in the used home of f96febb5: 1.2 MB that compress well, with no two equal chunks. */
+export function largeText(word: string): string {
+  return Array.from({ length: 300 }, (_, i) => `${"".padEnd(3999, `${word} ${i} `)}\n`).join("");
+}
+
 async function withUnpacked(name: string, act: (folder: string) => Promise<void>): Promise<void> {
   const archive = fileURLToPath(new URL(`testdata/${name}.tar.br`, import.meta.url));
   const folder = await Deno.makeTempDir({ prefix: "lux9-homes-" });
   try {
-    const tar = new Deno.Command("tar", { args: ["-x", "-C", folder], stdin: "piped" }).spawn();
+    const tar = new Deno.Command("tar", { args: ["-x", "--acls", "--xattrs", "-C", folder], stdin: "piped" })
+      .spawn();
     const writer = tar.stdin.getWriter();
     await writer.write(brotliDecompressSync(Deno.readFileSync(archive)));
     await writer.close();

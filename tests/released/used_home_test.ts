@@ -1,24 +1,29 @@
 import assert from "node:assert/strict";
-import { withUsedHome } from "../../state/testing/released_homes.ts";
+import { Tree } from "../../9p/mod.ts";
+import { largeText, withUsedHome } from "../../state/testing/released_homes.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
-import { BUCKET_RELEASE, GUEST_RELEASE, VAULT_RELEASE } from "./program.ts";
+import { BUCKET_RELEASE, GUEST_RELEASE, THIN_RELEASE, VAULT_RELEASE } from "./program.ts";
+import { checkUsedBackup } from "./used_backup.ts";
+import { checkUsedDocuments } from "./used_documents.ts";
+import { checkUsedTranslators } from "./used_translators.ts";
 
 const NUMBERS = Array.from({ length: 30_000 }, (_, i) => `${i + 1}\n`).join("");
 
-for (const release of [VAULT_RELEASE, BUCKET_RELEASE, GUEST_RELEASE] as const) {
+for (const release of [VAULT_RELEASE, BUCKET_RELEASE, GUEST_RELEASE, THIN_RELEASE] as const) {
   Deno.test(`the data of ${release} opens whole`, (t) =>
     withUsedHome(release, `http://127.0.0.1:${freePort()}`, (folder) => checkUsedHome(t, release, folder)));
 }
 
 async function checkUsedHome(t: Deno.TestContext, release: string, folder: string): Promise<void> {
-  await t.step("a new node restores its vault with the paper key", async () => {
+  await t.step("a new node restores its vault with the paper key", async (step) => {
     await using node = await TestNode.start({ data: "volume" });
     const lux9 = (...words: string[]) => ok("--home", node.home, ...words);
     await lux9("vault", "restore", `${folder}/usb`, "--as", "again", "--key", `${folder}/paper-key`);
     const files = ["later.txt", "plans/garden.md", "plans/numbers"].map((name) => `/vol/again/${name}`);
     assert.equal(await lux9("cat", ...files), `later\ntwo\n${NUMBERS}`);
+    if (release === THIN_RELEASE) await checkUsedBackup(step, node, folder);
   });
 
   await using node = await TestNode.start({
@@ -72,4 +77,17 @@ async function checkUsedHome(t: Deno.TestContext, release: string, folder: strin
   await t.step("its guest is still limited to one volume", async () => {
     assert.match(await lux9("mesh", "status"), /^visitor +guest of trip /m);
   });
+
+  if (release === GUEST_RELEASE) return;
+  await using tree = await Tree.dial(node.socket);
+  await t.step(
+    "a thin volume keeps its names, small files and history while its folder is away",
+    async () => {
+      assert.equal((await tree.stat("/vol/films/sea")).size, largeText("sea").length);
+      assert.equal(await tree.readText("/vol/films/note"), "small\n");
+      assert.ok(await lux9("cat", "/vol/films/sky@2") === largeText("dawn"));
+    },
+  );
+  await checkUsedDocuments(t, tree);
+  await checkUsedTranslators(t, tree);
 }
