@@ -1,16 +1,21 @@
 /** A node of today and nodes of two releases, each with its own commands. */
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import * as Automerge from "@automerge/automerge";
+import { largeText } from "../../state/testing/released_homes.ts";
+import { Client, idOf } from "../documents/client.ts";
 import { amount } from "../support/amount.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Files } from "../mesh/files.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { until } from "../support/slowness.ts";
+import { eventually, until } from "../support/slowness.ts";
 import {
   BUCKET_RELEASE,
   GUEST_RELEASE,
   MESH_RELEASE,
   releaseMissing,
+  THIN_RELEASE,
   unpackRelease,
   VAULT_RELEASE,
 } from "./program.ts";
@@ -23,10 +28,13 @@ interface Mix {
   readonly lastRelease: string;
   /** The storage format of `lastRelease`. */
   readonly format: number;
+  /** Whether `lastRelease` has thin folders, backup folders and documents. */
+  readonly knowsThin?: boolean;
 }
 
 /** The first always runs, and the others only with `--all`. */
 const MIXES: readonly Mix[] = [
+  { oldRelease: GUEST_RELEASE, lastRelease: THIN_RELEASE, format: 8, knowsThin: true },
   { oldRelease: BUCKET_RELEASE, lastRelease: GUEST_RELEASE, format: 8 },
   { oldRelease: VAULT_RELEASE, lastRelease: BUCKET_RELEASE, format: 8 },
   { oldRelease: MESH_RELEASE, lastRelease: VAULT_RELEASE, format: 7 },
@@ -42,7 +50,8 @@ for (const mix of MIXES.slice(0, amount(1, MIXES.length))) {
   );
 }
 
-async function checkMesh(test: Deno.TestContext, { oldRelease, lastRelease, format }: Mix): Promise<void> {
+async function checkMesh(test: Deno.TestContext, mix: Mix): Promise<void> {
+  const { oldRelease, lastRelease, format, knowsThin } = mix;
   await using lab = await Lab.start(["today"]);
   await lab.network.add("old");
   const today = lab.node("today");
@@ -102,12 +111,22 @@ async function checkMesh(test: Deno.TestContext, { oldRelease, lastRelease, form
     }
   });
 
-  await test.step(`a folder and a vault of ${lastRelease} go on in an update on trial, and after its rollback`, async () => {
+  if (knowsThin) {
+    await test.step("thin folders exchange large files both ways", () => exchangeThin(last, today));
+  }
+
+  await test.step(`the folders and vaults of ${lastRelease} go on in an update on trial, and after its rollback`, async () => {
     const [folder, vault, key] = ["plans", "usb", "key"].map((name) => `${lab.network.folder}/${name}`);
     await Deno.mkdir(folder);
     for (const name of ["edited", "gone-0", "gone-1"]) await Deno.writeTextFile(`${folder}/${name}`, name);
     await last.run("folder", "add", folder, "/vol/last/plans");
     await Deno.writeTextFile(key, /AGE-SECRET\S+/.exec(await last.run("vault", "add", "last", vault))![0]);
+    const [work, safe, out] = ["work", "safe", "out"].map((name) => `${lab.network.folder}/${name}`);
+    if (knowsThin) {
+      await Deno.mkdir(work);
+      await Deno.writeTextFile(`${work}/before`, largeText("before"));
+      await last.run("vault", "add", work, safe);
+    }
     for (const [round, launcher] of [LAUNCHER, last.launcher].entries()) {
       await last.stop("SIGKILL");
       // Without its index, the folder would get the removed file back, and a conflict for the edit.
@@ -115,6 +134,10 @@ async function checkMesh(test: Deno.TestContext, { oldRelease, lastRelease, form
       await Deno.writeTextFile(`${folder}/edited`, `round ${round}`);
       // The release has to understand the base that the trial made for a large file.
       await Deno.writeTextFile(`${folder}/large`, `${round}`.padEnd(1_200_000, "abc"));
+      for (const other of knowsThin ? [thinFolder(last), work] : []) {
+        await Deno.writeTextFile(`${other}/round-${round}`, largeText(`round-${round}`));
+      }
+      if (knowsThin) await Deno.remove(`${thinFolder(last)}/${["sea", "sky"][round]}`);
       last.launcher = launcher;
       await last.start(["env", `LUX9_HELD_FORMAT=${format}`]);
       await last.run("folder", "scan", folder);
@@ -124,10 +147,16 @@ async function checkMesh(test: Deno.TestContext, { oldRelease, lastRelease, form
       );
       await last.run("vault", "sync");
       await sameTree(lab, "last", (tree) => tree.some((line) => line.includes(`round ${round}`)));
+      if (knowsThin) await holdsLarge(thinFolder(today), ["round-0", round === 0 ? "sky" : "round-1"]);
     }
     await last.run("vault", "restore", vault, "--as", "again", "--key", key);
     assert.equal(await last.run("cat", "/vol/again/plans/edited"), "round 1");
+    if (!knowsThin) return;
+    await last.run("vault", "restore", safe, "--to", out, "--key", key);
+    await holdsLarge(out, ["before", "round-0", "round-1"]);
   });
+
+  if (knowsThin) await test.step("a document merges the edits of both", () => exchangeDocument(last, today));
 
   await test.step("after its upgrade, the old node has all its files and goes on exchanging", async () => {
     await old.stop();
@@ -141,6 +170,67 @@ async function checkMesh(test: Deno.TestContext, { oldRelease, lastRelease, form
       for (const volume of ["today", "old"]) await node.run("volume", "verify", volume);
     }
   });
+}
+
+function thinFolder(node: LabNode): string {
+  return `${node.home}-files/films`;
+}
+
+/** Leaves the files `sea` and `sky` in the thin folders of both. */
+async function exchangeThin(last: LabNode, today: LabNode): Promise<void> {
+  await Deno.mkdir(thinFolder(last), { recursive: true });
+  await Deno.mkdir(thinFolder(today), { recursive: true });
+  await Deno.writeTextFile(`${thinFolder(last)}/sea`, largeText("sea"));
+  await last.run("share", thinFolder(last), "--sync", "--thin");
+  await eventually(async () => (await today.status()).volumes.some(({ name }) => name === "films"));
+  await today.run("subscribe", "films", "--sync", thinFolder(today), "--thin");
+  await holdsLarge(thinFolder(today), ["sea"]);
+  await Deno.writeTextFile(`${thinFolder(today)}/sky`, largeText("sky"));
+  await holdsLarge(thinFolder(last), ["sea", "sky"]);
+}
+
+/** Waits until the folder has just these files, each with the `largeText` of its name. */
+async function holdsLarge(folder: string, names: readonly string[]): Promise<void> {
+  const present = () => readdirSync(folder).filter((name) => !name.startsWith(".lux9-")).sort().join();
+  const isWhole = (name: string) => Deno.readTextFileSync(`${folder}/${name}`) === largeText(name);
+  await until(
+    () => `${folder} has ${names}, and not ${present()}`,
+    () => present() === names.join() && names.every(isWhole),
+    WAIT_MS,
+  );
+}
+
+async function exchangeDocument(last: LabNode, today: LabNode): Promise<void> {
+  for (const node of [last, today]) {
+    await node.run("server", "add", "documents", "--at", "/docs", "--option", "store=/vol/last/state");
+  }
+  await using onLast = await last.tree();
+  await using onToday = await today.tree();
+  const trees = [onLast, onToday];
+  const path = "/docs/edit/todo.json";
+  const readBoth = () => Promise.all(trees.map((tree) => tree.readText(path).then(JSON.parse, () => ({}))));
+  await onLast.writeFile(path, '{"items": ["milk"], "owner": "nobody"}');
+  await eventually(async () => (await readBoth()).every(({ items }) => items));
+
+  const application = new Client(await idOf(onToday, "todo.json"));
+  application.connectByTree(onToday);
+  await eventually(() => application.doc.items !== undefined);
+  application.change((todo) => todo.visits = new Automerge.Counter(1));
+  await eventually(async () => (await readBoth()).every(({ visits }) => visits === 1));
+
+  // Both saves have the same base, so they are concurrent.
+  for (const [i, todo] of (await readBoth()).entries()) {
+    const owner = ["ada", "bob"][i];
+    await trees[i].writeFile(path, JSON.stringify({ ...todo, items: ["milk", owner], owner, visits: 11 }));
+  }
+  await eventually(async () => (await readBoth()).every(({ visits }) => visits === 21));
+  const [ofLast, ofToday] = await readBoth();
+  assert.deepEqual({ ...ofLast, $base: "" }, { ...ofToday, $base: "" });
+  assert.deepEqual(ofToday.items.toSorted(), ["ada", "bob", "milk"]);
+  assert.deepEqual([ofToday.owner, ofToday.$conflicts[0].value].sort(), ["ada", "bob"]);
+
+  await onToday.writeFile(path, JSON.stringify({ ...ofToday, $conflicts: [] }));
+  await eventually(async () => (await readBoth()).every(({ $conflicts }) => $conflicts?.length === 0));
 }
 
 /** Adds four names: a folder with a small file, a large one, and a log that grew by appends. */
