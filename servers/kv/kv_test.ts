@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { served } from "../../9p/client/testing/served.ts";
 import { type FileServer, O, Tree } from "../../9p/mod.ts";
+import { faultTest, pathsIn, withFault } from "../../tests/io_errors/inject.ts";
 import { until } from "../../tests/support/slowness.ts";
 import { remote } from "../remote/mod.ts";
 import { kvFiles } from "./files.ts";
@@ -27,6 +28,7 @@ async function rig(limits: Partial<Limits> = {}) {
     tree,
     as,
     clock,
+    folder,
     names,
     server,
     store,
@@ -293,4 +295,15 @@ Deno.test("kv: a key whose last write failed replaces no other", async () => {
   await closedLate.write(0, bytes("new"));
   await it.tree.rename("/keys/tmp", "/keys/a");
   assert.deepEqual(await it.keys(), { a: "new" });
+});
+
+faultTest("kv: a value is acknowledged only once the disk has synced it", async () => {
+  await using it = await rig();
+  // SQLite syncs the start of its log in any case.
+  await it.put("/keys/a", "synced");
+  await withFault(
+    { call: "fsync", error: "EIO", paths: pathsIn(it.folder) },
+    () => assert.rejects(it.put("/keys/a", "not synced"), { code: "EIO" }),
+  );
+  assert.deepEqual(await it.keys(), { a: "synced" });
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { served } from "../../9p/client/testing/served.ts";
 import { type FileServer, O, QueueReader, type RemoteFile, Tree } from "../../9p/mod.ts";
+import { faultTest, pathsIn, withFault } from "../../tests/io_errors/inject.ts";
 import { until } from "../../tests/support/slowness.ts";
 import { queueFiles } from "./files.ts";
 import { Queues } from "./queues.ts";
@@ -200,4 +201,15 @@ Deno.test("QueueReader: its example gives a failed job back", async () => {
   await assert.rejects(work(it.tree, (job: string) => Promise.reject(new Error(job))), { message: "job" });
   await work(it.tree, (job: string) => assert.equal(job, "job"));
   assert.equal((await it.status()).bytes, 0);
+});
+
+faultTest("queue: a message is acknowledged only once the disk has synced it", async () => {
+  await using it = await rig();
+  // SQLite syncs the start of its log in any case.
+  await it.send("synced");
+  await withFault(
+    { call: "fsync", error: "EIO", paths: pathsIn(it.folder) },
+    () => assert.rejects(it.send("not synced"), { code: "EIO" }),
+  );
+  assert.equal(await it.tree.readText("/q/drain"), "synced\n");
 });

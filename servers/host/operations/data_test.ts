@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { type Entry, O, Qt, S } from "../../../9p/mod.ts";
+import { faultTest, withFault } from "../../../tests/io_errors/inject.ts";
 import { DEVICES, MOUNTS } from "../../../tests/support/privileges.ts";
 import { skipUnless } from "../../../tests/support/skip.ts";
 import { callOf, fails, Fixture, owner, run } from "../testing/fixture.ts";
@@ -111,9 +112,13 @@ Deno.test("R43 fsync answers for files, directories and what has no content", as
   await f.server.fsync(f.walk("link"), undefined, false, owner);
 });
 
-Deno.test("sync answers once the whole folder is durable", async () => {
+faultTest("sync answers once the whole folder is durable", async () => {
   using f = new Fixture();
   f.drop(f.create(f.root, "file", "data"));
+  await withFault(
+    { call: "fsync", error: "EIO", paths: [f.served] },
+    () => assert.rejects(async () => await f.server.sync(), { code: "EIO" }),
+  );
   await f.server.sync();
 });
 
