@@ -36,10 +36,10 @@ other::---
 
 /** `node` is new, so it has nothing but the paper key. */
 export async function checkUsedBackup(t: Deno.TestContext, node: TestNode, folder: string): Promise<void> {
+  const vault = [`${folder}/safe`, "--key", `${folder}/paper-key`];
   async function restore(name: string, ...how: string[]): Promise<string> {
     const to = `${folder}/${name}`;
-    const key = ["--key", `${folder}/paper-key`];
-    await ok("--home", node.home, "vault", "restore", `${folder}/safe`, ...key, "--to", to, ...how);
+    await ok("--home", node.home, "vault", "restore", ...vault, "--to", to, ...how);
     return to;
   }
 
@@ -51,6 +51,11 @@ export async function checkUsedBackup(t: Deno.TestContext, node: TestNode, folde
   await t.step("the latest point of its backup folder", async (step) => {
     await checkRestored(step, await restore("latest"), { report: "final\n" });
   });
+
+  // A restore into a folder reads only a part of the vault.
+  await t.step("the whole vault of its backup folder", async () => {
+    assert.match(await ok("--home", node.home, "vault", "check", ...vault), /5 files.*can be restored/);
+  });
 }
 
 /** The folder has exactly `texts` and the files that never changed. */
@@ -61,7 +66,7 @@ export async function checkRestored(
 ): Promise<void> {
   const read = (name: string) => Deno.readTextFileSync(`${folder}/${name}`);
   assert.deepEqual(
-    new Set(readdirSync(folder, { recursive: true })),
+    new Set(readdirSync(folder, { recursive: true, encoding: "utf8" })),
     new Set([...KEPT_NAMES, ...Object.keys(texts)]),
   );
   for (const [name, text] of Object.entries(texts)) assert.equal(read(name), text);
