@@ -10,6 +10,7 @@ import {
   GUEST_RELEASE,
   launchCommandOf,
   releaseMissing,
+  THIN_RELEASE,
   unpackRelease,
   VAULT_RELEASE,
 } from "../released/program.ts";
@@ -27,9 +28,14 @@ async function whyNot(release: string): Promise<string | undefined> {
   return await releaseMissing(release);
 }
 
-for (
-  const [release, version] of [[VAULT_RELEASE, "0.1.0"], [BUCKET_RELEASE, "0.2.0"], [GUEST_RELEASE, "0.3.0"]]
-) {
+const VERSIONS = [
+  [VAULT_RELEASE, "0.1.0"],
+  [BUCKET_RELEASE, "0.2.0"],
+  [GUEST_RELEASE, "0.3.0"],
+  [THIN_RELEASE, "0.4.0"],
+];
+
+for (const [release, version] of VERSIONS) {
   Deno.test(`${release} updates itself to today's bundle`, (t) => checkUpdate(t, release, version));
 }
 

@@ -1,21 +1,21 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { S3 } from "../../services/vaults/bucket/mod.ts";
-import { withUsedHome } from "../../state/testing/released_homes.ts";
+import { type UsedRelease, withUsedHome } from "../../state/testing/released_homes.ts";
 import { lux9 as tryLux9, ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
 import { skipUnless } from "../support/skip.ts";
 import { KEYS, S3_SERVER, S3Server } from "./s3_server.ts";
-import { BUCKET_RELEASE, GUEST_RELEASE } from "../released/program.ts";
+import { BUCKET_RELEASE, GUEST_RELEASE, THIN_RELEASE } from "../released/program.ts";
 
 const BUCKET = "s3://tests/used";
 
-for (const release of [BUCKET_RELEASE, GUEST_RELEASE] as const) {
+for (const release of [BUCKET_RELEASE, GUEST_RELEASE, THIN_RELEASE] as const) {
   const name = `a volume of ${release} with a cache limit goes on with its bucket`;
   Deno.test(name, { ignore: !skipUnless(name, S3_SERVER) }, () => checkBucket(release));
 }
 
-async function checkBucket(release: typeof BUCKET_RELEASE | typeof GUEST_RELEASE): Promise<void> {
+async function checkBucket(release: UsedRelease): Promise<void> {
   await using server = await S3Server.start();
   await withUsedHome(release, server.endpoint, async (folder) => {
     await upload(`${folder}/bucket`, server.endpoint);
