@@ -13,7 +13,9 @@ chmod 600 .ssh/config
 printf '%s\n' 'link set lo up' 'tuntap add lan mode tap' 'addr add 10.77.0.1/24 dev lan' 'link set lan up' | ip -batch -
 cp --sparse=always "$3/disk" disk
 # tests/interop/guest/guest.ts has the reasons for these options.
-qemu-system-x86_64 -M q35,accel=tcg -cpu Nehalem -m "${4-3072}" -nodefaults -display none -serial file:console \
+processor='-accel tcg -cpu Nehalem'
+if [ -r /dev/kvm ] && [ -w /dev/kvm ]; then processor='-accel kvm -cpu host'; fi
+qemu-system-x86_64 -M q35 $processor -m "${4-3072}" -nodefaults -display none -serial file:console \
     -kernel "$3/vmlinuz" -initrd "$3/initrd.img" -drive file=disk,format=raw,if=virtio,cache=unsafe \
     -append 'root=/dev/vda rw console=ttyS0 quiet mitigations=off norandmaps no_timer_check' -device virtio-rng-pci \
     -netdev tap,id=lan,ifname=lan,script=no,downscript=no -device virtio-net-pci,netdev=lan,romfile= </dev/null >&2 &

@@ -5,6 +5,7 @@ import { copyOwnLux9 } from "../../cli/machine/lux9_copy.ts";
 import { VERSION } from "../../cli/version.ts";
 import { exists, LAUNCHER } from "../../os/mod.ts";
 import { mustRun, which } from "../interop/command.ts";
+import { guestsLeftOut, processorArguments } from "../interop/guest/acceleration.ts";
 import { cacheFolder } from "../interop/guest/cache.ts";
 import { kernelMissing } from "../interop/guest/kernel.ts";
 import type { LabNode } from "../mesh/lab.ts";
@@ -18,10 +19,10 @@ export async function boxMissing(...needed: string[]): Promise<string | undefine
   const lacking = [...needed, "mformat", "mke2fs"].find((name) =>
     !(name.startsWith("/") ? exists(name) : which(name))
   );
-  return lacking ? `needs ${lacking}` : await networkMissing() ?? await kernelMissing();
+  return lacking ? `needs ${lacking}` : guestsLeftOut() ?? await networkMissing() ?? await kernelMissing();
 }
 
-/** An image with the name box. It runs without KVM, in the network namespace of its admin's node. */
+/** An image with the name box. It runs in the network namespace of its admin's node. */
 export class Box {
   readonly folder: string;
   readonly image: string;
@@ -76,7 +77,6 @@ export class Box {
 
   /** Boots by a firmware, which finds the kernel itself. */
   boot(firmware: string, netdev: string, ...more: string[]): Console {
-    const { machine, emulatedCpu } = ARCHITECTURES[this.arch].qemu;
     return this.start(
       `qemu-system-${this.arch}`,
       "-nodefaults",
@@ -86,12 +86,9 @@ export class Box {
       "stdio",
       "-m",
       "1024",
-      "-accel",
-      "tcg",
+      ...processorArguments(this.arch),
       "-machine",
-      machine,
-      "-cpu",
-      emulatedCpu,
+      ARCHITECTURES[this.arch].qemu.machine,
       "-bios",
       firmware,
       "-drive",

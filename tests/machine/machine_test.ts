@@ -19,7 +19,7 @@ interopTest("an image joins, survives a bad update, and attests a good one", mis
   const box = new Box(stack.use(await Lab.start(["alpha"])).nodes[0], "x86_64");
   await box.build(CONFIG);
   const machine = stack.use(
-    box.start(LAUNCHER, "image", "run", box.image, "--emulate", "--", ...await box.tpm(stack)),
+    box.start(LAUNCHER, "image", "run", box.image, "--", ...await box.tpm(stack)),
   );
 
   await t.step("it boots and joins", async () => {

@@ -3,6 +3,7 @@ import { slowness } from "../../support/slowness.ts";
 import { mustRun, which } from "../command.ts";
 import { guard } from "../guard.ts";
 import { cpio, type CpioEntry, parentDirectories } from "../../../cli/machine/cpio.ts";
+import { guestsLeftOut, processorArguments } from "./acceleration.ts";
 import { baseArchive, programEntries, toolsMissing } from "./initramfs.ts";
 import { kernel, kernelMissing } from "./kernel.ts";
 
@@ -52,7 +53,7 @@ const MEMORY_MIB_DEFAULT = 1024;
 export async function guestMissing(): Promise<string | undefined> {
   if (Deno.build.arch !== "x86_64") return "the guest is for x86_64";
   if (which("qemu-system-x86_64") === undefined) return "needs the package qemu-system-x86";
-  return toolsMissing() ?? await kernelMissing();
+  return guestsLeftOut() ?? toolsMissing() ?? await kernelMissing();
 }
 
 /** Boots, mounts, runs the script and powers off. Throws when the guest never came to the script's end. */
@@ -68,7 +69,7 @@ export async function guest(request: GuestRun): Promise<GuestResult> {
     const disk = request.diskMiB === undefined ? [] : await makeDisk(`${folder}/disk`, request.diskMiB);
     const text = await boot([
       ...["-kernel", machine.image, "-initrd", initrd, ...disk],
-      // No KVM: it is not to be had everywhere. `quiet` keeps the kernel's own messages from the console.
+      // `quiet` keeps the kernel's own messages from the console.
       // Emulated code is translated again for each new address: without random ones a program starts five times
       // as fast, and a plain processor has less to emulate. On a busy machine the emulated timer may come too late for
       // the kernel's check, which panics.
@@ -76,7 +77,7 @@ export async function guest(request: GuestRun): Promise<GuestResult> {
         "-append",
         "console=ttyS0 quiet panic=-1 mitigations=off random.trust_cpu=on norandmaps no_timer_check",
       ],
-      ...["-M", "q35,accel=tcg", "-cpu", "Nehalem", "-smp", `${request.processors ?? 1}`],
+      ...["-M", "q35", ...processorArguments("x86_64", "Nehalem"), "-smp", `${request.processors ?? 1}`],
       ...["-m", `${request.memoryMiB ?? MEMORY_MIB_DEFAULT}`],
       ...["-netdev", "user,id=net0", "-device", "virtio-net-pci,netdev=net0,romfile="],
       ...["-nographic", "-nodefaults", "-serial", "stdio", "-no-reboot"],

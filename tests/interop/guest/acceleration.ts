@@ -1,0 +1,16 @@
+/** Whether guests run at all, and on which processor. */
+import { type Architecture, ARCHITECTURES } from "../../../cli/machine/architectures.ts";
+import { canUseKvm } from "../../../cli/machine/qemu.ts";
+
+/** The reason for skipping a guest under `./lux9 test --no-guests`, or undefined. */
+export function guestsLeftOut(): string | undefined {
+  return Deno.env.get("LUX9_TEST_NO_GUESTS") === "1" ? "--no-guests leaves out guests" : undefined;
+}
+
+/** QEMU's arguments for KVM where this user may use it, and otherwise for an emulated processor. */
+export function processorArguments(
+  arch: Architecture,
+  emulatedCpu: string = ARCHITECTURES[arch].qemu.emulatedCpu,
+): string[] {
+  return canUseKvm(arch) ? ["-accel", "kvm", "-cpu", "host"] : ["-accel", "tcg", "-cpu", emulatedCpu];
+}
