@@ -7,22 +7,27 @@ import { cannotRecord } from "./record_run.ts";
 import { readTrace, type Step } from "./trace.ts";
 
 const IMAGES = 20;
+const ROUNDS_MAX = 4;
 const NAME =
   `power loss: what ${IMAGES} losses leave of a volume is what was synced, and an earlier state in order`;
 
 Deno.test(NAME, async () => {
   const reason = cannotRecord();
   if (reason !== undefined) return console.log(`SKIP ${NAME}: ${reason}`);
-  const seed = Number(Deno.env.get("LUX9_SEED") ?? 1);
-  console.log(`--seed ${seed} --count ${IMAGES}`);
-  const { images, changes, lossy } = await powerLoss({
-    seed,
-    count: IMAGES,
-    momentsARun: 5,
-    log: console.log,
-  });
-  assert.ok(images >= IMAGES && changes > 0, `${images} images, ${changes} changes`);
-  assert.ok(lossy > 0, "No image lacked anything, so none showed a loss");
+  const first = Number(Deno.env.get("LUX9_SEED") ?? 1);
+  // On a busy machine, every moment of a round may follow a sync. Such a round shows no loss, so another one follows.
+  for (let seed = first; seed < first + ROUNDS_MAX; seed++) {
+    console.log(`--seed ${seed} --count ${IMAGES}`);
+    const { images, changes, lossy } = await powerLoss({
+      seed,
+      count: IMAGES,
+      momentsARun: 5,
+      log: console.log,
+    });
+    assert.ok(images >= IMAGES && changes > 0, `${images} images, ${changes} changes`);
+    if (lossy > 0) return;
+  }
+  assert.fail("No image lacked anything, so none showed a loss");
 });
 
 Deno.test("promises: what was answered before a sync that was answered is durable, the rest goes in order", () => {
