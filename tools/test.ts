@@ -24,11 +24,11 @@ import {
   printTimes,
   printTotals,
 } from "./test/report.ts";
-import { hasPassed, latestResultsOf, readResults, saveResult } from "./test/results.ts";
+import { hasPassed, type LatestResults, latestResultsOf, readResults, saveResult } from "./test/results.ts";
 import { runJob } from "./test/run_job.ts";
 import { Surroundings } from "./test/surroundings.ts";
 import { ALL, NAMED, QUICK, SHORT } from "./test/tiers.ts";
-import { recordTime } from "./test/times.ts";
+import { recordTimes } from "./test/times.ts";
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const { values, positionals } = readArguments(Deno.args);
@@ -36,6 +36,10 @@ const { values, positionals } = readArguments(Deno.args);
 const [part, parts] = /^(\d{1,4})\/(\d{1,4})$/.exec(values.part)?.slice(1).map(Number) ?? [];
 if (!(part >= 1 && part <= parts)) {
   console.error(`--part takes K/N with K from 1 to N, such as 2/4, not ${values.part}`);
+  Deno.exit(2);
+}
+if (values.record && values.filter !== undefined) {
+  console.error("--record measures whole files, so leave out --filter");
   Deno.exit(2);
 }
 const started = Date.now() - Number(values.spent) * 1000;
@@ -49,23 +53,34 @@ const tier = values.all || values.summary
 const sources = await sourceFiles(root);
 const history = tier.checks ? await readHistory(root) : { commit: "", changed: [], version: "" };
 const paths = positionals.map((path) => relative(root, resolve(path)));
-const planned = plan(sources, { tier, paths, filter: values.filter, history, bundled: values.bundled });
+const withoutGuests = values["no-guests"];
+const planned = plan(sources, {
+  tier,
+  paths,
+  filter: values.filter,
+  history,
+  bundled: values.bundled,
+  withoutGuests,
+  // The jobs of --all stay as they are, since its results are kept by their names.
+  runsFilesAlone: values.record && tier !== ALL,
+});
 const jobs = partOf(planned.jobs, part, parts);
 if (values.list) {
   printJobs(jobs);
-  printLeftOut(planned.leftOut);
+  printLeftOut(planned);
   Deno.exit(0);
 }
 
 const { version } = history;
 const resultsFile = `${root}/.lux9/test-results.jsonl`;
 const keepsResults = tier === ALL && values.filter === undefined && version !== "";
-const standing = (of = plan(sources, { tier, paths: [], history }).jobs) =>
+const standing = (of = plan(sources, { tier, paths: [], history, withoutGuests }).jobs) =>
   latestResultsOf(of.map(({ name }) => name), readResults(resultsFile), version);
 if (values.summary) {
   const all = standing();
   for (const line of all.notRun) console.log(`NOT RUN ${line}`);
-  printLatestResults(all, version);
+  if (values.record) recordTimes(all.results, true);
+  printLatestResults(all, version, withoutGuests);
   Deno.exit(printTotals(all.results) && all.notRun.length === 0 ? 0 : 1);
 }
 const earlier = keepsResults && !values.again ? standing(jobs).results.filter(hasPassed) : [];
@@ -92,8 +107,6 @@ const outcomes = await runInLanes(jobs.filter((job) => !earlier.some(({ name }) 
     });
     printOutcome(outcome, values.verbose);
     if (keepsResults) saveResult(resultsFile, { ...outcome, version });
-    const isWhole = job.files.length === 1 && hasPassed(outcome) && values.filter === undefined;
-    if (values.record && tier === NAMED && isWhole && outcome.cpuMs) recordTime(job.files[0], outcome.cpuMs);
     return outcome;
   },
 });
@@ -101,7 +114,18 @@ const problems = await surroundings.after();
 // A job that was stopped had no chance to clean up.
 if (outcomes.some(({ wasStopped }) => wasStopped)) problems.forEach((problem) => console.log(problem));
 else outcomes.push({ name: "left behind", passed: 0, skips: [], failures: problems, output: "" });
-printLeftOut(planned.leftOut);
+const withoutTurn = jobs.filter(({ name, priority }) =>
+  priority === "spare" && !outcomes.some((outcome) => outcome.name === name)
+);
+printLeftOut({ jobs, leftOut: [...planned.leftOut, ...withoutTurn.flatMap(({ files }) => files)].sort() });
 printTimes(outcomes, Date.now() - started);
-if (keepsResults) printLatestResults(standing(), version);
+if (keepsResults) printLatestResults(standing(), version, withoutGuests);
+if (values.record && keepsResults) recordIfComplete(standing());
+else if (values.record) recordTimes(outcomes, tier === ALL);
 Deno.exit(printTotals([...earlier, ...outcomes]) ? 0 : 1);
+
+/** Recording changes a file of the checkout, and so the version. An unfinished run of --all could then not resume. */
+function recordIfComplete({ results, notRun }: LatestResults): void {
+  if (notRun.length === 0 && results.every(hasPassed)) recordTimes(results, true);
+  else console.log("The times are recorded once every job has passed, or now by --summary --record");
+}

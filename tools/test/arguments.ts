@@ -2,7 +2,7 @@ import { parseArgs } from "node:util";
 
 const USAGE = `Usage: ./lux9 test [PATH…] [options]
 
-Runs the tests in the given files and folders, or else the light tests.
+Runs the tests in the given files and folders, or else the quick tier.
 
   --filter TEXT  only tests with this text in their names
   --bundled      test the bundled program: with PATH, or else one test of each feature
@@ -10,8 +10,9 @@ Runs the tests in the given files and folders, or else the light tests.
   --all          every test
   --part K/N     with --all: one of N parts
   --again        with --all: repeat the jobs that have passed
+  --no-guests    leave out the tests that boot a virtual machine
   --summary      print the results of --all so far
-  --record       with PATH: record the processor time of each file
+  --record       record the processor time of each file in tools/test/times.json
   --list         print the jobs, and run nothing
   --verbose      also print the output of jobs that pass
 
@@ -26,6 +27,7 @@ const CONFIG = {
     all: { type: "boolean", default: false },
     part: { type: "string", default: "1/1" },
     again: { type: "boolean", default: false },
+    "no-guests": { type: "boolean", default: false },
     summary: { type: "boolean", default: false },
     filter: { type: "string" },
     record: { type: "boolean", default: false },

@@ -24,9 +24,9 @@ const EXTRA_LANES_MAX = 3;
  * A longer job gets no extra lane. A core may be idle only for a moment, such as while a guest reboots, and long jobs
  * that share a core reach their time limits.
  */
-const EXTRA_LANE_CPU_SEC_MAX = 150;
+const EXTRA_LANE_CPU_SEC_MAX = 280;
 /** A job is expected to take so many times its processor time, on a slow machine and beside others. */
-const SLOW = 3;
+const SLOW = 2;
 /** A job hangs rather than being slow once it has taken twice what was expected, and at least this long. */
 const HANG_MS_MIN = 120_000;
 
@@ -35,6 +35,7 @@ interface Running {
   readonly stopper: AbortController;
 }
 
+/** Returns an outcome for each job, except for the spare ones that got no turn. */
 export async function runInLanes(jobs: readonly Job[], options: LaneOptions): Promise<Outcome[]> {
   const { tier, started, cores } = options;
   const outcomes: Outcome[] = [];
@@ -52,9 +53,11 @@ export async function runInLanes(jobs: readonly Job[], options: LaneOptions): Pr
       const nowMs = Date.now() - started;
       const isInstalling = options.isInstalling();
       for (const job of waiting) {
-        if (job.isRequired ? nowMs >= tier.deadlineMs : nowMs + expectedMs(job) > tier.budgetMs) {
+        if (
+          job.priority === "required" ? nowMs >= tier.deadlineMs : nowMs + expectedMs(job) > tier.budgetMs
+        ) {
           waiting.delete(job);
-          outcomes.push(notStarted(job));
+          if (job.priority !== "spare") outcomes.push(notStarted(job));
           continue;
         }
         if (isInstalling && job.needsPrograms) continue;
@@ -98,11 +101,12 @@ function stopOf(job: Job, ranMs: number, nowMs: number, tier: LaneOptions["tier"
   if (nowMs < tier.deadlineMs) return undefined;
   return {
     reason: `still ran after ${seconds(ranMs)}, at the deadline of the whole run`,
-    isFailure: job.isRequired || ranMs >= Math.max(HANG_MS_MIN, 2 * expectedMs(job)),
+    isFailure: job.priority === "required" || ranMs >= Math.max(HANG_MS_MIN, 2 * expectedMs(job)),
   };
 }
 
-function notStarted({ name, files, isRequired }: Job): Outcome {
+function notStarted({ name, files, priority }: Job): Outcome {
+  const isRequired = priority === "required";
   return {
     name,
     passed: 0,

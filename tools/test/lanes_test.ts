@@ -9,7 +9,7 @@ import { processesWith } from "./surroundings.ts";
 const NO_LIMITS = { budgetMs: Infinity, deadlineMs: Infinity, jobMsMax: Infinity };
 
 function job(name: string, more: Partial<Job> = {}): Job {
-  return { name, args: [], files: [name], cpuSec: 0, isRequired: false, needsPrograms: false, ...more };
+  return { name, args: [], files: [name], cpuSec: 0, priority: "wanted", needsPrograms: false, ...more };
 }
 
 const passed = ({ name }: Job): Outcome => ({ name, passed: 1, skips: [], failures: [], output: "" });
@@ -44,8 +44,13 @@ async function stops(jobs: readonly Job[], tier: LaneOptions["tier"]): Promise<R
   return found;
 }
 
-Deno.test("runInLanes: a job that would outlast the budget is a named skip, unless it is required", async () => {
-  const jobs = [job("long", { cpuSec: 600 }), job("short"), job("must", { cpuSec: 600, isRequired: true })];
+Deno.test("runInLanes: a job that would outlast the budget is a named skip, unless it is required or spare", async () => {
+  const jobs = [
+    job("long", { cpuSec: 600 }),
+    job("spare", { cpuSec: 600, priority: "spare" }),
+    job("short"),
+    job("must", { cpuSec: 600, priority: "required" }),
+  ];
   const outcomes = await run(jobs, { tier: { ...NO_LIMITS, budgetMs: 600_000 } });
   assert.deepEqual(outcomes.filter(({ passed }) => passed > 0).map(({ name }) => name), ["short", "must"]);
   assert.deepEqual(outcomes.flatMap(({ skips, failures }) => [...skips, ...failures]), [
@@ -54,7 +59,7 @@ Deno.test("runInLanes: a job that would outlast the budget is a named skip, unle
 });
 
 Deno.test("runInLanes: the deadline names what still runs, and fails a required job; the hard limit fails any", async () => {
-  const jobs = [job("may"), job("must", { isRequired: true })];
+  const jobs = [job("may"), job("must", { priority: "required" })];
   const [atDeadline, atLimit] = await Promise.all([
     stops(jobs, { ...NO_LIMITS, deadlineMs: 900 }),
     stops(jobs, { ...NO_LIMITS, jobMsMax: 1 }),

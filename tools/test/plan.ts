@@ -1,9 +1,19 @@
 /** Turns the repository's files into the jobs of a tier. Pure. */
 import type { History } from "./history.ts";
-import { chooseHeavy, lot, ROTATED_CPU_SEC_MAX } from "./rotation.ts";
-import { ALWAYS, BUNDLED, isHeavy, needsPrograms, SEEDED, type Suite, TIME_PERMITTING } from "./suites.ts";
-import { ALL, SHORT_CPU_SEC, type Tier } from "./tiers.ts";
-import { cpuSecOf } from "./times.ts";
+import { chooseQuick } from "./quick.ts";
+import { inTurns, isChanged, isRotated, lot } from "./rotation.ts";
+import {
+  alwaysRuns,
+  BUNDLED,
+  GUESTS,
+  isHeavy,
+  needsPrograms,
+  runsBundled,
+  SEEDED,
+  TIME_PERMITTING,
+} from "./suites.ts";
+import { ALL, type Tier } from "./tiers.ts";
+import { cpuSecOf, recordedCpuSec } from "./times.ts";
 
 /** One process of the suite. */
 export interface Job {
@@ -20,12 +30,14 @@ export interface Job {
   readonly seed?: number;
   /** The processor time that it is expected to take. */
   readonly cpuSec: number;
-  /** It never gives way to the tier's time budget. */
-  readonly isRequired: boolean;
+  /** If the tier has no time for it, a required job fails, a wanted one is skipped, and a spare one is left out. */
+  readonly priority: "required" | "wanted" | "spare";
   /** It may call programs that `.ci/run` installs. */
   readonly needsPrograms: boolean;
   /** It runs in a copy of the checkout that has bundled modules. */
   readonly isBundled?: boolean;
+  /** Its tests that boot a virtual machine are skipped. */
+  readonly isWithoutGuests?: boolean;
 }
 
 export interface PlanOptions {
@@ -36,6 +48,9 @@ export interface PlanOptions {
   readonly history: History;
   /** Tests only the bundled program. */
   readonly bundled?: boolean;
+  readonly withoutGuests?: boolean;
+  /** Unit tests share no process, so that each file's time can be measured. */
+  readonly runsFilesAlone?: boolean;
 }
 
 export interface Plan {
@@ -46,7 +61,10 @@ export interface Plan {
 
 /** Unit tests share a process, as each costs some 0.3 s to start. What is in one process has one core. */
 const UNIT_FILES_MAX = 12;
-const UNIT_CPU_SEC_MAX = 10;
+const UNIT_CPU_SEC_MAX = 15;
+
+/** For a file whose tests are all skipped, which records no time. */
+const SKIPPED_CPU_SEC = 1;
 
 /** -A as in the launcher: what uses FFI can do anything. Types are checked once for all. */
 const TEST_ARGS = ["test", "-A", "--no-check", "--cached-only", "--no-prompt"];
@@ -63,6 +81,10 @@ export function plan(sources: readonly string[], options: PlanOptions): Plan {
   return { jobs: jobs.map(seeded), leftOut };
 }
 
+export function cpuSecOfJobs(jobs: readonly Job[]): number {
+  return jobs.reduce((sum, { cpuSec }) => sum + cpuSec, 0);
+}
+
 /** The jobs of part `part`, from 1, of `parts` with about the same processor time. */
 export function partOf(jobs: readonly Job[], part: number, parts: number): readonly Job[] {
   const cpuSecs: number[] = Array(parts).fill(0);
@@ -75,60 +97,74 @@ export function partOf(jobs: readonly Job[], part: number, parts: number): reado
   return jobs.filter((job) => own.has(job));
 }
 
-function choose(sources: readonly string[], { tier, paths, filter, history, bundled }: PlanOptions): Plan {
+function choose(sources: readonly string[], options: PlanOptions): Plan {
+  const { tier, paths, history, bundled } = options;
   const tests = sources.filter((file) => file.endsWith("_test.ts"));
   const checks = tier.checks ? checksOf(sources, tier, history) : [];
   const isNamed = (file: string) => isWanted(file, paths);
   const features = tests.filter((file) => BUNDLED.some((place) => file.startsWith(place)));
   if (bundled) {
-    return { jobs: bundledJobsOf(paths.length > 0 ? tests.filter(isNamed) : features, filter), leftOut: [] };
+    return { jobs: bundledJobsOf(paths.length > 0 ? tests.filter(isNamed) : features, options), leftOut: [] };
   }
   if (tier === ALL) {
     // Paths choose among the jobs of the whole run, so that their results add up.
-    const all = [...checks, ...longestFirst(jobsOf(tests, filter)), ...bundledJobsOf(features, filter)];
+    const all = [...checks, ...jobsOf(tests, options), ...bundledJobsOf(features, options)];
     return { jobs: paths.length === 0 ? all : all.filter(({ files }) => files.some(isNamed)), leftOut: [] };
   }
-  if (paths.length > 0) {
-    return { jobs: [...checks, ...longestFirst(jobsOf(tests.filter(isNamed), filter))], leftOut: [] };
-  }
-  const always = tier.heavy === "some" ? jobsOfSuites(ALWAYS, tests, filter) : [];
-  const later = tier.heavy === "some" ? timePermitting(tests, filter, history) : [];
-  const whole = new Set(
-    [...always, ...later].filter(({ name, files }) => name === files[0]).map(({ name }) => name),
+  if (paths.length > 0) return { jobs: [...checks, ...jobsOf(tests.filter(isNamed), options)], leftOut: [] };
+  if (tier.checks) return shortTier(tests, checks, options);
+  const quick = chooseQuick(tests);
+  return { jobs: jobsOf(quick, options), leftOut: tests.filter((file) => !quick.includes(file)) };
+}
+
+function shortTier(tests: readonly string[], checks: readonly Job[], options: PlanOptions): Plan {
+  const { history } = options;
+  const always = tests.filter(alwaysRuns);
+  // The bundled copy is made from the files that git lists.
+  const bundled = history.commit === "" ? [] : always.filter(runsBundled);
+  const fromSource = always.filter((file) => !bundled.includes(file));
+  const required = [...bundledJobsOf(bundled, options), ...jobsOf(fromSource, options), ...checks];
+  const usual = TIME_PERMITTING.filter(({ file, only }) => only !== undefined || !alwaysRuns(file)).map(
+    // Not `filtered`: it is a failure if a renamed test leaves the job empty.
+    ({ file, only }) => ({ ...jobOf([file], { ...options, filter: only }, only), filtered: false }),
   );
-  const others = tests.filter((file) => !whole.has(file));
-  const light = jobsOf(others.filter((file) => !isHeavy(file)), filter);
-  const jobs = [...longestFirst(always), ...checks, ...longestFirst(light), ...later];
-  const heavy = others.filter(isHeavy);
-  const spareSec = SHORT_CPU_SEC - jobs.reduce((sum, { cpuSec }) => sum + cpuSec, 0);
-  const chosen = tier.heavy === "some" ? chooseHeavy(heavy, history, spareSec) : [];
+  const others = tests.filter((file) => !alwaysRuns(file) && !usual.some(({ name }) => name === file));
+  const turns = inTurns(others.filter(isRotated), history);
+  const changed = turns.filter((file) => isChanged(file, history)).map((file) => jobOf([file], options));
+  const rotated = turns.filter((file) => !isChanged(file, history)).map((file) => jobOf([file], options));
+  // Each commit shuffles the usual suites, so that a slow machine does not always skip the same.
+  usual.sort((a, b) => lot(history.commit, a.name) - lot(history.commit, b.name));
   return {
-    jobs: [...jobs, ...chosen.map((file) => jobOf([file], false, filter))],
-    leftOut: heavy.filter((file) => !chosen.includes(file)),
+    jobs: [
+      ...longestFirst(required),
+      ...[...changed, ...usual].map((job): Job => ({ ...job, priority: "wanted" })),
+      ...rotated.map((job): Job => ({ ...job, priority: "spare" })),
+    ],
+    leftOut: others.filter((file) => !isRotated(file)),
   };
 }
 
 function checksOf(sources: readonly string[], tier: Tier, { commit }: History): Job[] {
   const check = (name: string, cpuSec: number, ...args: string[]): Job => (
-    { name, args, files: [], cpuSec, isRequired: true, needsPrograms: false }
+    { name, args, files: [], cpuSec, priority: "required", needsPrograms: false }
   );
   const copies = (cpuSec: number, options: string) =>
     check(`simulate-copies ${options}`, cpuSec, "task", "simulate-copies", ...options.split(" "));
   return [
-    ...tier.heavy === "all"
+    ...tier === ALL
       ? [
-        check("types", 90, "check", "."),
+        check("types", 170, "check", "."),
         copies(300, "--first 1 --count 1000"),
         copies(300, "--first 1001 --count 1000"),
       ]
       : [
-        check("types of the source", 45, "check", ...sources.filter(isProduct)),
+        check("types of the source", 85, "check", ...sources.filter(isProduct)),
         copies(COPIES_SEC, `--first ${1 + lot(commit, "copies") % COPIES_SEEDS} --seconds ${COPIES_SEC}`),
       ],
-    check("fmt", 8, "fmt", "--check"),
-    check("lint", 5, "lint"),
-    check("page", 8, "task", "static-page"),
-    check("imports", 3, "run", "-A", "tools/imports.ts"),
+    check("fmt", 15, "fmt", "--check"),
+    check("lint", 10, "lint"),
+    check("page", 15, "task", "static-page"),
+    check("imports", 6, "run", "-A", "tools/imports.ts"),
   ];
 }
 
@@ -139,26 +175,13 @@ function isProduct(file: string): boolean {
   );
 }
 
-/** The long ones come first. Each commit shuffles the others, so that a slow machine does not always skip the same. */
-function timePermitting(tests: readonly string[], filter: string | undefined, { commit }: History): Job[] {
-  const rank = ({ name, cpuSec }: Job) => cpuSec > ROTATED_CPU_SEC_MAX ? -1 : lot(commit, name);
-  return jobsOfSuites(TIME_PERMITTING, tests, filter)
-    .map((job) => ({ ...job, isRequired: !job.files.some(isHeavy) }))
-    .sort((a, b) => Number(b.isRequired) - Number(a.isRequired) || rank(a) - rank(b));
+/** The longest come first. */
+function jobsOf(files: readonly string[], options: PlanOptions): Job[] {
+  return longestFirst(groupsOf(files, options).map((group) => jobOf(group, options)));
 }
 
-function jobsOfSuites(suites: readonly Suite[], tests: readonly string[], filter: string | undefined): Job[] {
-  return suites.flatMap(({ place, only, cpuSec }) =>
-    tests.filter((file) => file.startsWith(place)).map((file) => {
-      if (only === undefined) return jobOf([file], true, filter);
-      // Not `filtered`: it is a failure if a renamed test leaves the job empty.
-      return { ...jobOf([file], true, only), name: `${file} (${only})`, filtered: false, cpuSec };
-    })
-  );
-}
-
-function jobsOf(files: readonly string[], filter: string | undefined): Job[] {
-  const runsAlone = (file: string) => file.startsWith("tests/") || isHeavy(file);
+function groupsOf(files: readonly string[], { runsFilesAlone }: PlanOptions): string[][] {
+  const runsAlone = (file: string) => runsFilesAlone || file.startsWith("tests/") || isHeavy(file);
   const groups = files.filter(runsAlone).map((file) => [file]);
   const units = files.filter((file) => !runsAlone(file));
   for (const alike of Map.groupBy(units, needsPrograms).values()) {
@@ -169,28 +192,34 @@ function jobsOf(files: readonly string[], filter: string | undefined): Job[] {
       group.push(file);
     }
   }
-  return groups.map((group) => jobOf(group, true, filter));
+  return groups;
 }
 
-function bundledJobsOf(files: readonly string[], filter: string | undefined): Job[] {
-  return longestFirst(jobsOf(files, filter)).map((job) => ({
-    ...job,
-    name: `${job.name} (bundled)`,
-    isBundled: true,
-  }));
+function bundledJobsOf(files: readonly string[], options: PlanOptions): Job[] {
+  return longestFirst(files.map((file) => ({ ...jobOf([file], options, "bundled"), isBundled: true })));
 }
 
-function jobOf(files: readonly string[], isRequired: boolean, filter: string | undefined): Job {
+/** A `variant` of a file's job has a name of its own, and so its own result and time. */
+function jobOf(
+  files: readonly string[],
+  { tier, filter, withoutGuests }: PlanOptions,
+  variant?: string,
+): Job {
   const [first, last] = [files[0], files[files.length - 1]].map((file) => file.replace(/_test\.ts$/, ""));
+  const isWithoutGuests = withoutGuests === true && GUESTS.includes(files[0]);
+  let name = files.length === 1 ? files[0] : `unit tests ${first} … ${last}`;
+  if (variant !== undefined) name += ` (${variant})`;
+  if (isWithoutGuests) name += " (without guests)";
   return {
-    name: files.length === 1 ? files[0] : `unit tests ${first} … ${last}`,
+    name,
     args: [...TEST_ARGS, ...filter === undefined ? [] : ["--filter", filter], ...files],
     files,
     filtered: filter !== undefined,
     filter,
-    cpuSec: cpuSecOfAll(files),
-    isRequired,
+    cpuSec: recordedCpuSec(name, tier === ALL) ?? (isWithoutGuests ? SKIPPED_CPU_SEC : cpuSecOfAll(files)),
+    priority: "required",
     needsPrograms: files.some(needsPrograms),
+    isWithoutGuests,
   };
 }
 

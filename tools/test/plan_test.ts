@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { sourceFiles } from "../source_files.ts";
-import { type Job, partOf, plan } from "./plan.ts";
-import { chooseHeavy, isRotated } from "./rotation.ts";
-import { ALWAYS, isHeavy, PLACES, TIME_PERMITTING } from "./suites.ts";
-import { ALL, QUICK, SHORT, SHORT_CPU_SEC, type Tier } from "./tiers.ts";
+import { pagesOf } from "./pages.ts";
+import { cpuSecOfJobs, type Job, partOf, plan } from "./plan.ts";
+import { isRotated } from "./rotation.ts";
+import { GUESTS, isHeavy, PLACES, ROUND_TRIPS } from "./suites.ts";
+import { ALL, QUICK, QUICK_CPU_SEC, SHORT, type Tier } from "./tiers.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 const SOURCES = await sourceFiles(ROOT);
@@ -14,10 +15,29 @@ const TESTS = SOURCES.filter((file) => file.endsWith("_test.ts"));
 const planOf = (tier: Tier, commit = "a", changed: readonly string[] = [], sources = SOURCES) =>
   plan(sources, { tier, paths: [], history: { commit, changed } });
 const filesOf = (jobs: readonly Job[]) => jobs.flatMap(({ files }) => files);
+const withPriority = (jobs: readonly Job[], wanted: Job["priority"]) =>
+  jobs.filter(({ priority }) => priority === wanted);
+const textOf = (file: string) => Deno.readTextFileSync(`${ROOT}/${file}`);
 
 Deno.test("suites: every place that is named exists", () => {
   assert.deepEqual(PLACES.filter((place) => !existsSync(`${ROOT}/${place}`)), []);
-  for (const { place } of ALWAYS) assert.ok(TESTS.some((file) => file.startsWith(place)), place);
+});
+
+Deno.test("suites: GUESTS lists the files that ask whether a guest can run", () => {
+  const asking = TESTS.filter((file) =>
+    /await (guestMissing|boxMissing|whyNoDebianGuest)\(/.test(textOf(file))
+  );
+  assert.deepEqual(GUESTS, asking);
+});
+
+Deno.test("pages: a test of the manual is chosen by each page that it names", () => {
+  for (const file of TESTS.filter((file) => file.startsWith("tests/docs/") && isHeavy(file))) {
+    const pages = pagesOf(file);
+    assert.ok(pages.length > 0 && pages.every((page) => existsSync(`${ROOT}/${page}`)), `${file}: ${pages}`);
+    for (const [named] of textOf(file).matchAll(/docs\/[\w/-]+\.md/g)) {
+      assert.ok(pages.some((page) => named.startsWith(page)), `add ${named} for ${file} to pages.ts`);
+    }
+  }
 });
 
 Deno.test("plan: every tier runs a test file or names it as left out", () => {
@@ -28,27 +48,30 @@ Deno.test("plan: every tier runs a test file or names it as left out", () => {
   assert.deepEqual(planOf(ALL).leftOut, []);
 });
 
-Deno.test("plan: the short tier keeps its size however many suites there are, and its required ones", () => {
-  const more = Array.from({ length: 500 }, (_, i) => `tests/new/${i}_test.ts`);
-  const { jobs } = planOf(SHORT, "a", more, [...SOURCES, ...more]);
-  assert.ok(jobs.reduce((sum, { cpuSec }) => sum + cpuSec, 0) <= SHORT_CPU_SEC);
-  assert.ok(filesOf(jobs).some((file) => more.includes(file)), "no time is left for heavy suites");
-  const required = filesOf(jobs.filter(({ isRequired }) => isRequired));
-  assert.deepEqual(
-    required.toSorted(),
-    TESTS.filter((file) => !isHeavy(file) || ALWAYS.some(({ place }) => file.startsWith(place))),
-  );
+Deno.test("plan: the quick tier keeps its size and its round trips however many tests there are", () => {
+  const more = Array.from({ length: 1000 }, (_, i) => `new/${i}_test.ts`);
+  const { jobs } = planOf(QUICK, "", [], [...SOURCES, ...more]);
+  assert.ok(cpuSecOfJobs(jobs) <= QUICK_CPU_SEC + 1e-6);
+  assert.deepEqual(ROUND_TRIPS.filter((file) => !filesOf(jobs).includes(file)), []);
 });
 
-Deno.test("plan: the required jobs of the short tier fit two cores at half the recorded speed, and come first", () => {
+Deno.test("plan: the short tier always runs the light tests, the README and the suites of users' data", () => {
+  const added = ["vaults", "folders", "thin", "documents"].map((folder) => `tests/${folder}/new_test.ts`);
+  const required = filesOf(withPriority(planOf(SHORT, "a", [], [...SOURCES, ...added]).jobs, "required"));
+  const expected = [
+    ...filesOf(planOf(QUICK).jobs),
+    ...TESTS.filter((file) => !isHeavy(file) || pagesOf(file).includes("README.md")),
+    ...added,
+  ];
+  assert.deepEqual(expected.filter((file) => !required.includes(file)), []);
+});
+
+Deno.test("plan: the required jobs of the short tier come first, and fit its time on two slow cores", () => {
   const { jobs } = planOf(SHORT);
-  const required = jobs.filter(({ isRequired }) => isRequired);
-  const cpuSec = required.reduce((sum, job) => sum + job.cpuSec, 0);
-  assert.ok(cpuSec * 1000 < SHORT.budgetMs, `they take ${cpuSec} s`);
+  const required = withPriority(jobs, "required");
+  const cpuSec = cpuSecOfJobs(required);
+  assert.ok(cpuSec / 2 * 1000 < SHORT.budgetMs, `they take ${cpuSec} s: shorten some, or let them rotate`);
   assert.deepEqual(jobs.slice(0, required.length), required);
-  for (const { place } of TIME_PERMITTING) {
-    assert.ok(filesOf(jobs).some((file) => file.startsWith(place)), place);
-  }
 });
 
 Deno.test("plan: --all runs a feature's test from source and bundled", () => {
@@ -57,7 +80,7 @@ Deno.test("plan: --all runs a feature's test from source and bundled", () => {
 });
 
 Deno.test("plan: the quick tier skips nothing for lack of time", () => {
-  assert.deepEqual(planOf(QUICK).jobs.filter(({ isRequired }) => !isRequired), []);
+  assert.deepEqual(planOf(QUICK).jobs.filter(({ priority }) => priority !== "required"), []);
 });
 
 Deno.test("plan: the seed of the nemesis follows from the commit", () => {
@@ -79,43 +102,42 @@ Deno.test("plan: parts and paths of --all are jobs of the whole run, and the par
   assert.deepEqual(named.jobs, jobs.filter(({ files }) => files.includes("lib/text/glob_test.ts")));
 });
 
-Deno.test("plan: a new unit test is in the quick tier, and a new file of tests/ is not", () => {
+Deno.test("plan: without guests, their files run under other names, so a later run still boots them", () => {
+  const options = { tier: ALL, paths: [], history: { commit: "a", changed: [] } };
+  const names = plan(SOURCES, options).jobs.map(({ name }) => name);
+  const renamed = plan(SOURCES, { ...options, withoutGuests: true }).jobs.filter(({ name }) =>
+    !names.includes(name)
+  );
+  assert.deepEqual(filesOf(renamed).sort(), GUESTS);
+  assert.ok(renamed.every(({ isWithoutGuests }) => isWithoutGuests));
+});
+
+Deno.test("plan: a new unit test is light, and a new file of tests/ is not", () => {
   const { jobs, leftOut } = planOf(QUICK, "", [], ["new/unit_test.ts", "tests/new/nodes_test.ts"]);
   assert.deepEqual([filesOf(jobs), leftOut], [["new/unit_test.ts"], ["tests/new/nodes_test.ts"]]);
 });
 
-Deno.test("plan: a commit always chooses the same, and every heavy suite that fits has its turn", () => {
+Deno.test("plan: a commit always chooses the same order, and other commits start with other suites", () => {
   assert.deepEqual(planOf(SHORT, "a"), planOf(SHORT, "a"));
-  const waiting = new Set(TESTS.filter((file) => isHeavy(file) && isRotated(file)));
-  for (let commit = 0; commit < 500 && waiting.size > 0; commit++) {
-    const { leftOut } = planOf(SHORT, String(commit));
-    for (const file of waiting) if (!leftOut.includes(file)) waiting.delete(file);
-  }
-  assert.deepEqual(
-    [...waiting],
-    [],
-    `the required jobs leave no time for ${[...waiting].join(", ")}: shorten them, or raise SHORT_CPU_SEC`,
-  );
+  const firsts = [..."abcde"].map((commit) => withPriority(planOf(SHORT, commit).jobs, "spare")[0].name);
+  assert.ok(new Set(firsts).size > 1);
+  assert.deepEqual(planOf(SHORT).leftOut.filter(isRotated), []);
 });
 
-Deno.test("chooseHeavy: changed tests come first, then those whose folders changed, and the rotation keeps a part", () => {
-  const others = Array.from({ length: 50 }, (_, i) => `tests/new/${i}_test.ts`);
+Deno.test("plan: changed tests and changed pages come right after the required jobs", () => {
   const own = "tests/other/new_test.ts";
-  const watching = "tests/mcp/new_test.ts";
-  for (const commit of "abcde") {
-    const chosen = chooseHeavy(
-      [...others, watching, own],
-      { commit, changed: ["faces/mcp/undo.ts", own] },
-      100,
-    );
-    assert.deepEqual(chosen.slice(0, 2), [own, watching]);
-  }
-  const turns = [..."abcdefghij"].flatMap((commit) =>
-    chooseHeavy(
-      [...others, ...others.map((file) => file.replace("new", "old"))],
-      { commit, changed: others },
-      100,
-    )
-  );
-  assert.ok(turns.some((file) => file.includes("old")));
+  const { jobs } = planOf(SHORT, "a", ["docs/reference/queue.md", own], [...SOURCES, own]);
+  const next = jobs.filter(({ priority }) => priority !== "required").slice(0, 2);
+  assert.deepEqual(filesOf(next).sort(), ["tests/docs/reference/kv_and_queue_test.ts", own]);
+  assert.deepEqual(withPriority(next, "wanted"), next);
+});
+
+Deno.test("plan: suites whose source was changed get most turns, but not all", () => {
+  const suites = (folder: string) => Array.from({ length: 50 }, (_, i) => `tests/${folder}/${i}_test.ts`);
+  const turns = [..."abcdefghij"].flatMap((commit) => {
+    const { jobs } = planOf(SHORT, commit, ["faces/mcp/undo.ts"], [...suites("mcp"), ...suites("other")]);
+    return filesOf(withPriority(jobs, "spare").slice(0, 10));
+  });
+  const watching = turns.filter((file) => file.startsWith("tests/mcp/")).length;
+  assert.ok(watching > 75 && watching < 100, `${watching} of 100`);
 });

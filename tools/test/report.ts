@@ -1,21 +1,33 @@
 /** The lines that a run prints. */
 import { dirname, relative } from "node:path";
-import type { Job } from "./plan.ts";
+import { cpuSecOfJobs, type Job, type Plan } from "./plan.ts";
 import { hasPassed, type LatestResults } from "./results.ts";
 import type { Judgement, Outcome } from "./run_job.ts";
 
 export function printJobs(jobs: readonly Job[]): void {
-  for (const { name, cpuSec, isRequired } of jobs) {
-    console.log(
-      `${String(Math.round(cpuSec)).padStart(4)} s  ${name}${isRequired ? "" : " (if time allows)"}`,
-    );
+  for (const { name, cpuSec, priority } of jobs) {
+    const condition = priority === "required" ? "" : " (if time allows)";
+    console.log(`${String(Math.round(cpuSec)).padStart(4)} s  ${name}${condition}`);
   }
+  const required = jobs.filter(({ priority }) => priority === "required");
+  console.log(
+    `${required.length} jobs always run, with ${Math.round(cpuSecOfJobs(required))} s of processor time`,
+  );
 }
 
-export function printLeftOut(leftOut: readonly string[]): void {
-  if (leftOut.length === 0) return;
-  console.log(`\nThis tier leaves out ${leftOut.length} files. Name them, or run everything with --all:`);
-  for (const [folder, files] of Map.groupBy(leftOut, dirname)) {
+export function printLeftOut({ jobs, leftOut }: Plan): void {
+  printFiles(
+    `This tier leaves out ${leftOut.length} files. Name them, or run everything with --all:`,
+    leftOut,
+  );
+  const guests = [...new Set(jobs.flatMap((job) => job.isWithoutGuests ? job.files : []))].sort();
+  printFiles(`--no-guests leaves out the virtual machines of ${guests.length} files:`, guests);
+}
+
+function printFiles(heading: string, all: readonly string[]): void {
+  if (all.length === 0) return;
+  console.log(`\n${heading}`);
+  for (const [folder, files] of Map.groupBy(all, dirname)) {
     console.log(`  ${folder}/: ${files.map((file) => relative(folder, file)).join(" ")}`);
   }
 }
@@ -35,12 +47,16 @@ export function printTimes(outcomes: readonly Outcome[], elapsedMs: number): voi
   console.log(`\n${seconds(elapsedMs)} in all, ${seconds(cpuMs)} of processor time`);
 }
 
-export function printLatestResults({ results, notRun }: LatestResults, version: string): void {
+export function printLatestResults(
+  { results, notRun }: LatestResults,
+  version: string,
+  withoutGuests: boolean,
+): void {
   const passed = results.filter(hasPassed).length;
+  const failed = results.length - passed;
+  const run = withoutGuests ? "--all --no-guests" : "--all";
   console.log(
-    `Jobs of --all at ${version}: ${passed} have passed, ${
-      results.length - passed
-    } have failed, ${notRun.length} have not run`,
+    `Jobs of ${run} at ${version}: ${passed} have passed, ${failed} have failed, ${notRun.length} have not run`,
   );
 }
 

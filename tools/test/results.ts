@@ -8,12 +8,13 @@ export interface Result extends Judgement {
   readonly name: string;
   /** The `version` of history.ts. */
   readonly version: string;
+  readonly cpuMs?: number;
 }
 
 /** One write for each result, so that parts can run at the same time. The newline comes first to end a line that was cut short. */
-export function saveResult(file: string, { name, version, passed, skips, failures }: Result): void {
+export function saveResult(file: string, { name, version, passed, skips, failures, cpuMs }: Result): void {
   mkdirSync(dirname(file), { recursive: true });
-  appendFileSync(file, `\n${JSON.stringify({ name, version, passed, skips, failures })}`);
+  appendFileSync(file, `\n${JSON.stringify({ name, version, passed, skips, failures, cpuMs })}`);
 }
 
 /** Oldest first. */

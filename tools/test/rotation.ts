@@ -1,45 +1,42 @@
-/** Chooses the heavy suites of the short tier. */
+/** Orders the suites that the short tier runs for as long as it has time. */
 import { createHash } from "node:crypto";
 import type { History } from "./history.ts";
-import { watchedBy } from "./suites.ts";
+import { pagesOf } from "./pages.ts";
+import { isFeature, watchedBy } from "./suites.ts";
 import { cpuSecOf } from "./times.ts";
 
-/** A large change touches every suite's folders. The rest of the time is for the rotation, so that it goes on even then. */
-const CHANGED_PART = 0.75;
 /** A longer suite would take most of the time for the rotation, so only `--all` runs it. */
-export const ROTATED_CPU_SEC_MAX = 90;
+const ROTATED_CPU_SEC_MAX = 220;
 /** These download many packages, or start proxies and a browser, so only `--all` runs them too. */
 const ONLY_WITH_ALL = ["tests/page/getting_in_test.ts", "tests/hosting/packages_test.ts"];
+
+/** How much more likely than others a suite is to get its turn. */
+const WATCHING_WEIGHT = 8;
+const FEATURE_WEIGHT = 4;
 
 export function isRotated(file: string): boolean {
   return cpuSecOf(file) <= ROTATED_CPU_SEC_MAX && !ONLY_WITH_ALL.includes(file);
 }
 
-/**
- * The files that fit into so much processor time, the most urgent first: tests that were changed, then those whose folders were,
- * then any. Each commit shuffles them anew.
- */
-export function chooseHeavy(
-  files: readonly string[],
-  { commit, changed }: History,
-  cpuSec: number,
-): string[] {
-  const lots = new Map(files.map((file) => [file, lot(commit, file)]));
-  const shuffled = files.filter(isRotated).toSorted((a, b) => lots.get(a)! - lots.get(b)!);
-  const hasChanged = (place: string) => changed.some((path) => path.startsWith(place));
-  const chosen = new Set<string>();
-  let usedSec = 0;
-  const take = (candidates: readonly string[], cpuSecMax: number) => {
-    for (const file of candidates) {
-      if (chosen.has(file) || usedSec + cpuSecOf(file) > cpuSecMax) continue;
-      chosen.add(file);
-      usedSec += cpuSecOf(file);
-    }
+/** Whether the test itself was changed, or a page of the manual that it runs. */
+export function isChanged(file: string, history: History): boolean {
+  return [file, ...pagesOf(file)].some((place) => hasChanged(place, history));
+}
+
+/** Each commit draws a new order. It favours suites whose source was changed, and the tests of features. */
+export function inTurns(files: readonly string[], history: History): string[] {
+  const rankOf = (file: string) => {
+    let rank = lot(history.commit, file);
+    if (watchedBy(file).some((place) => hasChanged(place, history))) rank /= WATCHING_WEIGHT;
+    if (isFeature(file)) rank /= FEATURE_WEIGHT;
+    return rank;
   };
-  take(shuffled.filter(hasChanged), cpuSec * CHANGED_PART);
-  take(shuffled.filter((file) => watchedBy(file).some(hasChanged)), cpuSec * CHANGED_PART);
-  take(shuffled, cpuSec);
-  return [...chosen];
+  const ranks = new Map(files.map((file) => [file, rankOf(file)]));
+  return files.toSorted((a, b) => ranks.get(a)! - ranks.get(b)!);
+}
+
+function hasChanged(place: string, { changed }: History): boolean {
+  return changed.some((path) => path.startsWith(place));
 }
 
 /** A number that depends on the commit and the name, and on nothing else. */

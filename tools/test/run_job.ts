@@ -75,6 +75,7 @@ export async function runJob(
       TMPDIR: temporary,
       [mark.name]: mark.value,
       ...(job.seed === undefined ? {} : { LUX9_SEED: Deno.env.get("LUX9_SEED") ?? String(job.seed) }),
+      ...(job.isWithoutGuests ? { LUX9_TEST_NO_GUESTS: "1" } : {}),
       ...(many ? { LUX9_TEST_MANY: "1" } : {}),
     },
     stdin: "null",

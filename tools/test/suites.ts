@@ -68,43 +68,122 @@ export const SEEDED: readonly string[] = [
   "tests/swaps/soak_test.ts",
 ];
 
-/** With `only`, the tests of a file whose names have that text. */
-export type Suite =
-  | { readonly place: string; readonly only?: undefined; readonly cpuSec?: undefined }
-  | { readonly place: string; readonly only: string; readonly cpuSec: number };
+/** `./lux9 test` always has these: a real round trip through each part of the design. */
+export const ROUND_TRIPS: readonly string[] = [
+  // The rules of 9P, a node with its commands, and a policy.
+  "tests/conformance/mem_test.ts",
+  "tests/scenarios/copying_test.ts",
+  "tests/policies/ordinary_work_test.ts",
+  // A translator, read through a FUSE mount.
+  "tests/translators/trees_mount_test.ts",
+  // A volume, its Automerge state between two replicas, and a document.
+  "servers/volume/durable_test.ts",
+  "state/sync/session_test.ts",
+  "servers/documents/store/stored_document_test.ts",
+  // libp2p with gossip, a replica over a connection, and GHOSTDAG with its finality.
+  "mesh/network/libp2p/p2p_test.ts",
+  "mesh/replication/anti_entropy/stalls_test.ts",
+  "tests/agreed/simulation_test.ts",
+  // A synced folder, a thin one, and a backup that is restored with the paper key.
+  "tests/folders/round_trip_test.ts",
+  "tests/thin/lost_disk_test.ts",
+  "services/vaults/round_trip_test.ts",
+  // A server in its own process, and HTTP.
+  "sdk/process/main_test.ts",
+  "tests/http/proxy_test.ts",
+];
 
 /** The short tier runs these at every commit, and fails if it cannot. */
-export const ALWAYS: readonly Suite[] = [
-  { place: "tests/nemesis/" },
-  { place: "tests/crash/crash_test.ts" },
-  { place: "tests/crash/power_loss_test.ts" },
+const ALWAYS: readonly string[] = [
+  ...ROUND_TRIPS,
+  // The examples of the README.
+  "tests/docs/readme_test.ts",
+  "tests/docs/guide_one_machine_test.ts",
+  // Users' data, except for LONG_DATA_SUITES.
+  "tests/vaults/",
+  "tests/folders/",
+  "tests/thin/",
+  "tests/documents/",
+  "servers/documents/",
+  "tests/crash/",
   // Homes, interfaces and nodes of the releases.
-  { place: "tests/released/" },
-  { place: "servers/volume/released_home_test.ts" },
-  { place: "tests/scenarios/mesh/released_mesh_home_test.ts" },
-  // Hostile peers.
-  { place: "state/sync/hostile_test.ts" },
-  { place: "state/copies/hostile_contents_test.ts" },
-  { place: "mesh/replication/anti_entropy/bad_peers_test.ts" },
-  { place: "tests/scenarios/mesh/hostile_member_test.ts" },
-  { place: "tests/mesh/faults_test.ts", only: "a partition in which", cpuSec: 25 },
-  { place: "tests/interop/kernel_mount_test.ts" },
-  { place: "tests/interop/mount_test.ts", only: "lux9 mount by FUSE", cpuSec: 15 },
-  { place: "tests/isolation/isolation_test.ts" },
+  "tests/released/",
+  "servers/volume/released_home_test.ts",
+  "tests/scenarios/mesh/released_mesh_home_test.ts",
+  // Hostile peers and visitors.
+  "state/sync/hostile_test.ts",
+  "state/copies/hostile_contents_test.ts",
+  "mesh/replication/anti_entropy/bad_peers_test.ts",
+  "tests/scenarios/mesh/hostile_member_test.ts",
+  "tests/isolation/isolation_test.ts",
+  "tests/http/share_test.ts",
 ];
+
+/** These take about a minute of processor time or more, so they rotate. A new suite in their folders always runs. */
+const LONG_DATA_SUITES: readonly string[] = [
+  "tests/documents/three_nodes_test.ts",
+  "tests/folders/first_copy_test.ts",
+  "tests/folders/kernel_disks_test.ts",
+  "tests/folders/large_files_test.ts",
+  "tests/folders/small_disks_test.ts",
+  "tests/folders/three_nodes_test.ts",
+  "tests/thin/disks_test.ts",
+  "tests/thin/guards_test.ts",
+  "tests/thin/model_test.ts",
+  "tests/vaults/archive_random_test.ts",
+  "tests/vaults/archive_years_test.ts",
+  "tests/vaults/backup_folders/coverage_test.ts",
+  "tests/vaults/backup_folders/second_machine_test.ts",
+  "tests/vaults/backup_folders/sharing_test.ts",
+  "tests/vaults/bucket_test.ts",
+  "tests/vaults/cache_test.ts",
+  "tests/vaults/claims_test.ts",
+  "tests/vaults/guests_test.ts",
+  "tests/vaults/identity_test.ts",
+  "tests/vaults/released_bucket_test.ts",
+  "tests/vaults/rights_test.ts",
+  "tests/vaults/small_home_test.ts",
+];
+
+/** With `only`, the tests of a file whose names have that text. */
+export interface Suite {
+  readonly file: string;
+  readonly only?: string;
+}
 
 /** The short tier plans these at every commit too. A slow machine names those that it has no time for as skipped. */
 export const TIME_PERMITTING: readonly Suite[] = [
-  { place: "tests/install/install_test.ts" },
-  { place: "tests/conditions/conditions_test.ts", only: "the cheap conditions", cpuSec: 105 },
-  { place: "tests/docs/grid_test.ts" },
-  ...FEATURES.map((place) => ({ place })),
+  { file: "tests/nemesis/nemesis_test.ts" },
+  { file: "tests/mesh/faults_test.ts", only: "a partition in which" },
+  { file: "tests/interop/kernel_mount_test.ts" },
+  { file: "tests/interop/mount_test.ts", only: "lux9 mount by FUSE" },
+  { file: "state/testing/random/databases_random_test.ts" },
+  { file: "state/clone/absent_test.ts" },
+  { file: "services/history/versions_test.ts" },
+  { file: "translators/engine/files_test.ts" },
 ];
 
-/** A file that takes more processor time is heavy: `./lux9 test` leaves it out, and the short tier rotates it. */
-const LIGHT_CPU_SEC_MAX = 4;
-/** Light whatever it takes, so that `./lux9 test` has the rules of 9P. */
-const ALSO_LIGHT = "tests/conformance/mem_test.ts";
+/** These boot a virtual machine in some or all of their tests. */
+export const GUESTS: readonly string[] = [
+  "tests/conditions/guest_test.ts",
+  "tests/devices/lm75_test.ts",
+  "tests/exec/process_limit_test.ts",
+  "tests/folders/kernel_disks_test.ts",
+  "tests/install/systemd_test.ts",
+  "tests/interop/computed_test.ts",
+  "tests/interop/guest_test.ts",
+  "tests/interop/kernel_mount_test.ts",
+  "tests/interop/mount_test.ts",
+  "tests/isolation/cgroups_test.ts",
+  "tests/machine/failed_boot_test.ts",
+  "tests/machine/machine_test.ts",
+  "tests/machine/uboot_test.ts",
+  "tests/machine/uefi_test.ts",
+  "tests/ways_in/v9fs_test.ts",
+];
+
+/** A file that takes more processor time is heavy, and the short tier rotates it. */
+const LIGHT_CPU_SEC_MAX = 9;
 /** Heavy whatever they take, since the tests in services/hosting already start servers at every commit. */
 const ALSO_HEAVY = "tests/hosting/";
 
@@ -178,7 +257,20 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
 const SELF_CONTAINED = ["9p/", "lib/", "mesh/", "namespace/", "node/", "policies/", "state/"];
 
 export function isHeavy(file: string): boolean {
-  return file.startsWith(ALSO_HEAVY) || cpuSecOf(file) > LIGHT_CPU_SEC_MAX && file !== ALSO_LIGHT;
+  return file.startsWith(ALSO_HEAVY) || cpuSecOf(file) > LIGHT_CPU_SEC_MAX;
+}
+
+export function alwaysRuns(file: string): boolean {
+  return !isHeavy(file) || ALWAYS.some((place) => file.startsWith(place)) && !LONG_DATA_SUITES.includes(file);
+}
+
+/** The short tier runs these with the bundled program. Users install that form, and its nodes and commands start a third faster. */
+export function runsBundled(file: string): boolean {
+  return isHeavy(file) && /^tests\/(vaults|folders|thin|documents|released)\//.test(file);
+}
+
+export function isFeature(file: string): boolean {
+  return FEATURES.some((place) => file.startsWith(place));
 }
 
 /** The places in which a change makes the short tier prefer this file. */
@@ -195,8 +287,10 @@ export function needsPrograms(file: string): boolean {
 
 /** Every place that this file names, for the test that none of them is gone. */
 export const PLACES: readonly string[] = [
-  ...[...ALWAYS, ...TIME_PERMITTING].map(({ place }) => place),
-  ALSO_LIGHT,
+  ...ALWAYS,
+  ...LONG_DATA_SUITES,
+  ...TIME_PERMITTING.map(({ file }) => file),
+  ...GUESTS,
   ALSO_HEAVY,
   ...Object.entries(WATCHED).flat(2),
   ...SELF_CONTAINED,

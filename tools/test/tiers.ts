@@ -2,8 +2,6 @@
 export interface Tier {
   /** Whether formatting, lint, types and imports are checked, and copies are simulated. */
   readonly checks: boolean;
-  /** Which heavy suites run: see suites.ts. */
-  readonly heavy: "none" | "some" | "all";
   /** A job that is not required starts only if it should have ended by this time. */
   readonly budgetMs: number;
   /** All jobs that still run are named and stopped. */
@@ -17,28 +15,25 @@ const MINUTE = 60_000;
 /** `./lux9 test`, which people wait for. A fixed set: a slow machine takes longer, and skips nothing. */
 export const QUICK: Tier = {
   checks: false,
-  heavy: "none",
   budgetMs: Infinity,
   deadlineMs: Infinity,
   jobMsMax: 5 * MINUTE,
 };
 
+/** The processor time that it plans for. With a first start's empty caches, that is three minutes on two cores. */
+export const QUICK_CPU_SEC = 320;
+
 /** `./lux9 test --checks`, which `.ci/run` calls. Of 25 minutes it leaves some for the first start and for stopping. */
 export const SHORT: Tier = {
   checks: true,
-  heavy: "some",
   budgetMs: 22 * MINUTE,
   deadlineMs: 23.5 * MINUTE,
   jobMsMax: 10 * MINUTE,
 };
 
-/** The processor time that the short tier plans for, in the seconds of times.json. */
-export const SHORT_CPU_SEC = 2200;
-
 /** `./lux9 test --all`. */
 export const ALL: Tier = {
   checks: true,
-  heavy: "all",
   budgetMs: Infinity,
   deadlineMs: 180 * MINUTE,
   // On a slow processor, the two updates of an emulated machine take an hour.
