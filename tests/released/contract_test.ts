@@ -1,5 +1,6 @@
 /** docs/design/release-contract.md. The paths here are those that 16372cea has in its code: they never follow a move. */
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { packedBy } from "../../node/releases/program/mod.ts";
 import { VERSION } from "../../cli/version.ts";
@@ -75,12 +76,16 @@ async function checkContract(t: Deno.TestContext, release: string): Promise<void
       async () => {
         const cwd = `${folder}/weather`;
         await mustRun(launcher, ["server", "new", "weather", "--dir", cwd]);
-        const config = Deno.readTextFileSync(`${cwd}/deno.json`);
-        assert.ok(config.includes(old.href));
-        Deno.writeTextFileSync(
-          `${cwd}/deno.json`,
-          config.replaceAll(old.href, `${pathToFileURL(PROGRAM_ROOT)}/`),
-        );
+        // Up to 0.3.0 the import map names the program's files, and later the modules in the project's .lux9 do.
+        const linking = readdirSync(cwd, { recursive: true, encoding: "utf8" }).map((name) =>
+          `${cwd}/${name}`
+        )
+          .filter((path) => Deno.statSync(path).isFile && Deno.readTextFileSync(path).includes(old.href));
+        assert.ok(linking.length > 0);
+        for (const path of linking) {
+          const text = Deno.readTextFileSync(path);
+          Deno.writeTextFileSync(path, text.replaceAll(old.href, `${pathToFileURL(PROGRAM_ROOT)}/`));
+        }
         await mustRun(Deno.execPath(), ["check", "main.ts"], { cwd, timeoutMs: 120_000 });
         assert.match(await mustRun(LAUNCHER, ["server", "test", cwd], { timeoutMs: 120_000 }), /1 passed/);
       },
