@@ -5,6 +5,7 @@ import { type LiveNode, liveNode } from "../../services/testing/live_node.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { versionsOf } from "../../faces/client/history/mod.ts";
 import { O, S } from "../../9p/mod.ts";
+import { ignoreErrnoSync } from "../../os/mod.ts";
 import { until } from "../support/slowness.ts";
 
 export type Files = Record<string, string>;
@@ -126,7 +127,10 @@ export function filesIn(folder: string, dir = ""): Files {
   const files: Files = {};
   for (const { name, isDirectory, isFile } of Deno.readDirSync(folder + dir)) {
     if (isDirectory) Object.assign(files, filesIn(folder, `${dir}/${name}`));
-    else if (isFile) files[`${dir}/${name}`.slice(1)] = Deno.readTextFileSync(`${folder}${dir}/${name}`);
+    if (!isFile) continue;
+    // The node may have renamed a temporary file since the listing.
+    const text = ignoreErrnoSync(["ENOENT"], () => Deno.readTextFileSync(`${folder}${dir}/${name}`));
+    if (text !== undefined) files[`${dir}/${name}`.slice(1)] = text;
   }
   return files;
 }
