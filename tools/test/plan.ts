@@ -1,7 +1,7 @@
 /** Turns the repository's files into the jobs of a tier. Pure. */
 import type { History } from "./history.ts";
 import { chooseQuick } from "./quick.ts";
-import { inTurns, isChanged, isRotated, lot } from "./rotation.ts";
+import { hasChangedPage, inTurns, isRotated, lot } from "./rotation.ts";
 import {
   alwaysRuns,
   BUNDLED,
@@ -124,23 +124,29 @@ function shortTier(tests: readonly string[], checks: readonly Job[], options: Pl
   const bundled = history.commit === "" ? [] : always.filter(runsBundled);
   const fromSource = always.filter((file) => !bundled.includes(file));
   const required = [...bundledJobsOf(bundled, options), ...jobsOf(fromSource, options), ...checks];
-  const usual = TIME_PERMITTING.filter(({ file, only }) => only !== undefined || !alwaysRuns(file)).map(
+  const medium = tests.filter((file) => !alwaysRuns(file) && !isHeavy(file));
+  const usual = TIME_PERMITTING.filter(({ file }) => tests.includes(file) && isHeavy(file)).map(
     // Not `filtered`: it is a failure if a renamed test leaves the job empty.
     ({ file, only }) => ({ ...jobOf([file], { ...options, filter: only }, only), filtered: false }),
   );
-  const others = tests.filter((file) => !alwaysRuns(file) && !usual.some(({ name }) => name === file));
-  const turns = inTurns(others.filter(isRotated), history);
-  const changed = turns.filter((file) => isChanged(file, history)).map((file) => jobOf([file], options));
-  const rotated = turns.filter((file) => !isChanged(file, history)).map((file) => jobOf([file], options));
-  // Each commit shuffles the usual suites, so that a slow machine does not always skip the same.
+  // Each commit shuffles them, so that a slow machine does not always skip the same.
   usual.sort((a, b) => lot(history.commit, a.name) - lot(history.commit, b.name));
+  const heavy = tests.filter((file) =>
+    !alwaysRuns(file) && isHeavy(file) && !usual.some(({ name }) => name === file)
+  );
+  const turns = inTurns(heavy.filter(isRotated), history).map((file) => jobOf([file], options));
+  const changedPages = turns.filter(({ files }) => hasChangedPage(files[0], history));
+  const changedTests = turns.filter((job) =>
+    !changedPages.includes(job) && history.changed.includes(job.files[0])
+  );
+  const wanted = [...changedPages, ...jobsOf(medium, options), ...changedTests, ...usual];
   return {
     jobs: [
       ...longestFirst(required),
-      ...[...changed, ...usual].map((job): Job => ({ ...job, priority: "wanted" })),
-      ...rotated.map((job): Job => ({ ...job, priority: "spare" })),
+      ...wanted.map((job): Job => ({ ...job, priority: "wanted" })),
+      ...turns.filter((job) => !wanted.includes(job)).map((job): Job => ({ ...job, priority: "spare" })),
     ],
-    leftOut: others.filter((file) => !isRotated(file)),
+    leftOut: heavy.filter((file) => !isRotated(file)),
   };
 }
 
@@ -158,11 +164,11 @@ function checksOf(sources: readonly string[], tier: Tier, { commit }: History): 
         copies(300, "--first 1001 --count 1000"),
       ]
       : [
-        check("types of the source", 85, "check", ...sources.filter(isProduct)),
+        check("types of the source", 90, "check", ...sources.filter(isProduct)),
         copies(COPIES_SEC, `--first ${1 + lot(commit, "copies") % COPIES_SEEDS} --seconds ${COPIES_SEC}`),
       ],
-    check("fmt", 15, "fmt", "--check"),
-    check("lint", 10, "lint"),
+    check("fmt", 25, "fmt", "--check"),
+    check("lint", 55, "lint"),
     check("page", 15, "task", "static-page"),
     check("imports", 6, "run", "-A", "tools/imports.ts"),
   ];

@@ -5,7 +5,7 @@ import { sourceFiles } from "../source_files.ts";
 import { pagesOf } from "./pages.ts";
 import { cpuSecOfJobs, type Job, partOf, plan } from "./plan.ts";
 import { isRotated } from "./rotation.ts";
-import { GUESTS, isHeavy, PLACES, ROUND_TRIPS } from "./suites.ts";
+import { GUESTS, isHeavy, isLight, PLACES, ROUND_TRIPS } from "./suites.ts";
 import { ALL, QUICK, QUICK_CPU_SEC, SHORT, type Tier } from "./tiers.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
@@ -60,7 +60,7 @@ Deno.test("plan: the short tier always runs the light tests, the README and the 
   const required = filesOf(withPriority(planOf(SHORT, "a", [], [...SOURCES, ...added]).jobs, "required"));
   const expected = [
     ...filesOf(planOf(QUICK).jobs),
-    ...TESTS.filter((file) => !isHeavy(file) || pagesOf(file).includes("README.md")),
+    ...TESTS.filter((file) => isLight(file) || pagesOf(file).includes("README.md")),
     ...added,
   ];
   assert.deepEqual(expected.filter((file) => !required.includes(file)), []);
@@ -70,7 +70,8 @@ Deno.test("plan: the required jobs of the short tier come first, and fit its tim
   const { jobs } = planOf(SHORT);
   const required = withPriority(jobs, "required");
   const cpuSec = cpuSecOfJobs(required);
-  assert.ok(cpuSec / 2 * 1000 < SHORT.budgetMs, `they take ${cpuSec} s: shorten some, or let them rotate`);
+  // Two cores are not always both busy, and a fresh machine spends some minutes on installing.
+  assert.ok(cpuSec / 1.7 * 1000 < SHORT.budgetMs, `they take ${cpuSec} s: shorten some, or let them rotate`);
   assert.deepEqual(jobs.slice(0, required.length), required);
 });
 
@@ -124,12 +125,13 @@ Deno.test("plan: a commit always chooses the same order, and other commits start
   assert.deepEqual(planOf(SHORT).leftOut.filter(isRotated), []);
 });
 
-Deno.test("plan: changed tests and changed pages come right after the required jobs", () => {
+Deno.test("plan: changed pages follow the required jobs, and medium files and changed tests do not rotate", () => {
   const own = "tests/other/new_test.ts";
   const { jobs } = planOf(SHORT, "a", ["docs/reference/queue.md", own], [...SOURCES, own]);
-  const next = jobs.filter(({ priority }) => priority !== "required").slice(0, 2);
-  assert.deepEqual(filesOf(next).sort(), ["tests/docs/reference/kv_and_queue_test.ts", own]);
-  assert.deepEqual(withPriority(next, "wanted"), next);
+  const wanted = filesOf(withPriority(jobs, "wanted"));
+  assert.equal(wanted[0], "tests/docs/reference/kv_and_queue_test.ts");
+  assert.ok(wanted.includes(own));
+  assert.deepEqual(filesOf(withPriority(jobs, "spare")).filter((file) => !isHeavy(file)), []);
 });
 
 Deno.test("plan: suites whose source was changed get most turns, but not all", () => {

@@ -1,5 +1,5 @@
 /** Chooses the tests of `./lux9 test`. The choice depends only on the recorded times, so every machine runs the same. */
-import { isHeavy, ROUND_TRIPS } from "./suites.ts";
+import { isLight, ROUND_TRIPS } from "./suites.ts";
 import { QUICK_CPU_SEC } from "./tiers.ts";
 import { cpuSecOf } from "./times.ts";
 
@@ -7,7 +7,7 @@ import { cpuSecOf } from "./times.ts";
 export function chooseQuick(tests: readonly string[]): string[] {
   const chosen = new Set(tests.filter((file) => ROUND_TRIPS.includes(file)));
   let usedSec = [...chosen].reduce((sum, file) => sum + cpuSecOf(file), 0);
-  const light = tests.filter((file) => !chosen.has(file) && !isHeavy(file));
+  const light = tests.filter((file) => !chosen.has(file) && isLight(file));
   for (const file of light.sort((a, b) => cpuSecOf(a) - cpuSecOf(b))) {
     usedSec += cpuSecOf(file);
     if (usedSec > QUICK_CPU_SEC) break;

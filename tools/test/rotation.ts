@@ -18,9 +18,9 @@ export function isRotated(file: string): boolean {
   return cpuSecOf(file) <= ROTATED_CPU_SEC_MAX && !ONLY_WITH_ALL.includes(file);
 }
 
-/** Whether the test itself was changed, or a page of the manual that it runs. */
-export function isChanged(file: string, history: History): boolean {
-  return [file, ...pagesOf(file)].some((place) => hasChanged(place, history));
+/** Whether a page of the manual that this test runs was changed. */
+export function hasChangedPage(file: string, history: History): boolean {
+  return pagesOf(file).some((place) => hasChanged(place, history));
 }
 
 /** Each commit draws a new order. It favours suites whose source was changed, and the tests of features. */

@@ -106,6 +106,7 @@ const ALWAYS: readonly string[] = [
   "tests/documents/",
   "servers/documents/",
   "tests/crash/",
+  "servers/host/operations/data_test.ts",
   // Homes, interfaces and nodes of the releases.
   "tests/released/",
   "servers/volume/released_home_test.ts",
@@ -182,8 +183,9 @@ export const GUESTS: readonly string[] = [
   "tests/ways_in/v9fs_test.ts",
 ];
 
-/** A file that takes more processor time is heavy, and the short tier rotates it. */
-const LIGHT_CPU_SEC_MAX = 9;
+/** The short tier always runs light files, plans medium ones at every commit, and rotates heavy ones. */
+const LIGHT_CPU_SEC_MAX = 4;
+const MEDIUM_CPU_SEC_MAX = 9;
 /** Heavy whatever they take, since the tests in services/hosting already start servers at every commit. */
 const ALSO_HEAVY = "tests/hosting/";
 
@@ -257,11 +259,15 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
 const SELF_CONTAINED = ["9p/", "lib/", "mesh/", "namespace/", "node/", "policies/", "state/"];
 
 export function isHeavy(file: string): boolean {
-  return file.startsWith(ALSO_HEAVY) || cpuSecOf(file) > LIGHT_CPU_SEC_MAX;
+  return file.startsWith(ALSO_HEAVY) || cpuSecOf(file) > MEDIUM_CPU_SEC_MAX;
+}
+
+export function isLight(file: string): boolean {
+  return !isHeavy(file) && cpuSecOf(file) <= LIGHT_CPU_SEC_MAX;
 }
 
 export function alwaysRuns(file: string): boolean {
-  return !isHeavy(file) || ALWAYS.some((place) => file.startsWith(place)) && !LONG_DATA_SUITES.includes(file);
+  return isLight(file) || ALWAYS.some((place) => file.startsWith(place)) && !LONG_DATA_SUITES.includes(file);
 }
 
 /** The short tier runs these with the bundled program. Users install that form, and its nodes and commands start a third faster. */

@@ -26,8 +26,8 @@ export const QUICK_CPU_SEC = 320;
 /** `./lux9 test --checks`, which `.ci/run` calls. Of 25 minutes it leaves some for the first start and for stopping. */
 export const SHORT: Tier = {
   checks: true,
-  budgetMs: 22 * MINUTE,
-  deadlineMs: 23.5 * MINUTE,
+  budgetMs: 23 * MINUTE,
+  deadlineMs: 24 * MINUTE,
   jobMsMax: 10 * MINUTE,
 };
 
