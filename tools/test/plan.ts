@@ -107,8 +107,12 @@ function choose(sources: readonly string[], options: PlanOptions): Plan {
     return { jobs: bundledJobsOf(paths.length > 0 ? tests.filter(isNamed) : features, options), leftOut: [] };
   }
   if (tier === ALL) {
+    const withBundle = tests.filter((file) =>
+      features.includes(file) || alwaysRuns(file) && runsBundled(file)
+    );
+    const fromSource = tests.filter((file) => !withBundle.includes(file));
+    const all = [...checks, ...jobsOf(fromSource, options), ...bundledJobsOf(withBundle, options)];
     // Paths choose among the jobs of the whole run, so that their results add up.
-    const all = [...checks, ...jobsOf(tests, options), ...bundledJobsOf(features, options)];
     return { jobs: paths.length === 0 ? all : all.filter(({ files }) => files.some(isNamed)), leftOut: [] };
   }
   if (paths.length > 0) return { jobs: [...checks, ...jobsOf(tests.filter(isNamed), options)], leftOut: [] };

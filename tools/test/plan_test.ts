@@ -75,9 +75,9 @@ Deno.test("plan: the required jobs of the short tier come first, and fit its tim
   assert.deepEqual(jobs.slice(0, required.length), required);
 });
 
-Deno.test("plan: --all runs a feature's test from source and bundled", () => {
+Deno.test("plan: --all runs a feature's test once, with the bundled program", () => {
   const jobs = planOf(ALL).jobs.filter(({ files }) => files.includes("tests/docs/reference/http_test.ts"));
-  assert.deepEqual(jobs.map(({ isBundled }) => isBundled), [undefined, true]);
+  assert.deepEqual(jobs.map(({ isBundled }) => isBundled), [true]);
 });
 
 Deno.test("plan: the quick tier skips nothing for lack of time", () => {

@@ -47,7 +47,7 @@ const FEATURES: readonly string[] = [
   "tests/webdav/webdav_test.ts",
 ];
 
-/** `--bundled` runs these against the bundled program, and so does `--all`. */
+/** `--bundled` runs these against the bundled program, and `--all` runs them only so. */
 export const BUNDLED: readonly string[] = [
   ...FEATURES,
   "tests/docs/reference/mesh_test.ts",
