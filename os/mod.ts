@@ -18,6 +18,7 @@ export {
   reasonOf,
   withoutStack,
 } from "./error.ts";
+export { type ErrorKind, errorKindOf, SpecificError } from "./error_kind.ts";
 export { exists, isPresent, statIfThere } from "./exists.ts";
 export { isWithin, joinPath, resolvePath } from "./path.ts";
 export { removeQuietly } from "./remove_quietly.ts";

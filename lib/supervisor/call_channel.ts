@@ -1,4 +1,12 @@
-import { errnoOf, NineError, reasonOf, withoutStack } from "../../os/mod.ts";
+import {
+  errnoOf,
+  type ErrorKind,
+  errorKindOf,
+  NineError,
+  reasonOf,
+  SpecificError,
+  withoutStack,
+} from "../../os/mod.ts";
 import { onAbort } from "../async/or_aborted.ts";
 
 /** A call of a method in the other isolate. */
@@ -16,7 +24,12 @@ export type CallMessage =
     | { readonly step: "request"; readonly hasSignal: boolean } & MethodCall
     | { readonly step: "cancel" }
     | { readonly step: "result"; readonly value: unknown }
-    | { readonly step: "error"; readonly errno: number; readonly reason: string }
+    | {
+      readonly step: "error";
+      readonly errno: number;
+      readonly reason: string;
+      readonly errorKind?: ErrorKind;
+    }
   );
 
 /** The methods of an object in the other isolate. */
@@ -42,7 +55,7 @@ export interface CallChannelOptions {
  * One end of the remote procedure calls between the main isolate and a Worker. Each end can call the other.
  *
  * - Calls start in the order in which they were made, and may finish in any order.
- * - An exception reaches the caller as a `NineError` with the same errno and message.
+ * - An exception reaches the caller as a `NineError` with the same errno, message and `ErrorKind`.
  * - An `AbortSignal` as the last argument cancels the call. The caller gets the signal's reason at once, and
  *   the method gets a signal of its own isolate, which aborts too.
  * - The Worker's owner calls `close` when the Worker has exited, so that no caller waits for ever.
@@ -81,7 +94,9 @@ export class CallChannel {
       this.#cancellable.get(message.id)?.abort();
       this.#cancellable.delete(message.id);
     } else if (message.step === "error") {
-      this.#takePending(message.id)?.reject(withoutStack(message.errno, message.reason));
+      const { errno, reason, errorKind } = message;
+      const error = errorKind ? new SpecificError(errno, reason, errorKind) : withoutStack(errno, reason);
+      this.#takePending(message.id)?.reject(error);
     } else {
       const answer = this.#takePending(message.id);
       if (answer) answer.resolve(message.value);
@@ -147,7 +162,14 @@ export class CallChannel {
       const value = await serve(call);
       this.#post({ kind: "call", step: "result", id, value }, resultTransfers?.(value, call));
     } catch (thrown) {
-      this.#post({ kind: "call", step: "error", id, errno: errnoOf(thrown), reason: reasonOf(thrown) });
+      this.#post({
+        kind: "call",
+        step: "error",
+        id,
+        errno: errnoOf(thrown),
+        reason: reasonOf(thrown),
+        errorKind: errorKindOf(thrown),
+      });
     } finally {
       this.#cancellable.delete(id);
     }

@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
-import { NineError } from "../../os/mod.ts";
+import { errorKindOf, NineError, SpecificError } from "../../os/mod.ts";
 import { CallChannel, type CallMessage, invoke, WorkerThread } from "./mod.ts";
 import type { WorkerCalls } from "./testing/called_worker.ts";
 
 Deno.test("CallChannel: calls to a Worker", async (t) => {
+  const fail = () => Promise.reject(new SpecificError("EIO", "Any text", "left-exchange"));
   const lateResult = Promise.withResolvers<unknown>();
   const channel: CallChannel = new CallChannel({
     post: (message, transfer) => thread.post(message, transfer),
-    serve: (call) => invoke({ base: () => 40 }, call),
+    serve: (call) => invoke({ base: () => 40, fail }, call),
     argumentTransfers: ({ args: [first] }) =>
       first instanceof Uint8Array ? [first.buffer as ArrayBuffer] : [],
     onLateResult: lateResult.resolve,
@@ -29,6 +30,15 @@ Deno.test("CallChannel: calls to a Worker", async (t) => {
     await assert.rejects(worker.refuse(), { code: "ENOSPC", message: "The disk is full" });
     await assert.rejects(worker.readDirectory(), { code: "EISDIR" });
     await assert.rejects(channel.remote<{ absent(): void }>().absent(), { code: "ENOSYS" });
+  });
+
+  await t.step("an error keeps its kind in both directions, also if cleaning up fails after it", async () => {
+    await assert.rejects(worker.failInMain(), {
+      code: "EIO",
+      message: "Any text",
+      errorKind: "left-exchange",
+    });
+    assert.equal(await worker.refuse().catch(errorKindOf), undefined);
   });
 
   await t.step("a value that cannot be cloned fails only its call", async () => {

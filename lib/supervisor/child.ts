@@ -1,4 +1,4 @@
-import { type BackOff, reasonOf } from "../../os/mod.ts";
+import { type BackOff, type ErrorKind, errorKindOf, reasonOf } from "../../os/mod.ts";
 import type { Fences } from "./confine/mod.ts";
 import { type Action, type Command, type Event, INITIAL, lastErrorOf, type State, step } from "./step.ts";
 
@@ -20,7 +20,7 @@ export interface Instance {
 export interface Run {
   ready(): void;
   /** Call it when nothing of the instance is left. Without a reason, it had nothing to do. */
-  exited(reason?: string): void;
+  exited(reason?: string, errorKind?: ErrorKind): void;
 }
 
 export interface ChildOptions {
@@ -154,18 +154,18 @@ export class Child {
     let isOver = false;
     const run: Run = {
       ready: () => isOver || this.#take({ kind: "ready" }),
-      exited: (reason) => {
+      exited: (reason, errorKind) => {
         if (isOver) return;
         isOver = true;
         this.#instance = undefined;
-        this.#take({ kind: "exited", reason: reason?.slice(0, REASON_LENGTH_MAX) });
+        this.#take({ kind: "exited", reason: reason?.slice(0, REASON_LENGTH_MAX), errorKind });
       },
     };
     try {
       const instance = this.#options.spawn(run);
       if (!isOver) this.#instance = instance;
     } catch (thrown) {
-      run.exited(reasonOf(thrown));
+      run.exited(reasonOf(thrown), errorKindOf(thrown));
     }
   }
 }

@@ -1,4 +1,4 @@
-import { type BackOff, backOffMs } from "../../os/mod.ts";
+import { type BackOff, backOffMs, type ErrorKind } from "../../os/mod.ts";
 
 /** Delays before the second and later restarts in a row. The first has none. */
 export const BACK_OFF: BackOff = { firstMs: 100, lastMs: 5000 };
@@ -16,7 +16,7 @@ export type Event =
   /** `need`: there is work for it. Unlike `start`, that overrides neither `stop` nor a back-off. */
   | { readonly kind: Command | "need" | "ready" | "deadline" }
   /** Without a reason, it exited because it had nothing to do. */
-  | { readonly kind: "exited"; readonly reason?: string };
+  | { readonly kind: "exited"; readonly reason?: string; readonly errorKind?: ErrorKind };
 
 export type Action =
   | { readonly kind: "spawn" }
@@ -43,7 +43,13 @@ export interface State {
   readonly failures: number;
   /** Instances that replaced a dead one. Waking from rest is no restart. */
   readonly restarts: number;
-  readonly death?: { readonly reason: string; readonly atMs: number };
+  readonly death?: Cause & { readonly atMs: number };
+}
+
+/** Why an instance has died. */
+interface Cause {
+  readonly reason: string;
+  readonly errorKind?: ErrorKind;
 }
 
 export const INITIAL: State = { phase: { name: "resting" }, failures: 0, restarts: 0 };
@@ -86,10 +92,12 @@ export function step(state: State, event: Event, nowMs: number, backOff = BACK_O
         return [stopping, { kind: signal, reason }];
       }
       if (kind !== "exited") return [state];
-      if (event.reason !== undefined) return died(state, "kill", event.reason, nowMs, backOff);
+      if (event.reason !== undefined) {
+        return died(state, "kill", { reason: event.reason, errorKind: event.errorKind }, nowMs, backOff);
+      }
       return [{ ...enter(state, { name: "resting" }), failures: 0 }, log("resting")];
     case "stopping":
-      if (kind === "exited") return died(state, phase.by, phase.reason, nowMs, backOff);
+      if (kind === "exited") return died(state, phase.by, { reason: phase.reason }, nowMs, backOff);
       if (kind === "stop") return [{ ...state, phase: { ...phase, by: "stop" } }];
       if ((kind === "start" || kind === "restart") && phase.by === "stop") {
         return [{ ...state, phase: { ...phase, by: "restart" } }];
@@ -112,9 +120,10 @@ export function lastErrorOf({ phase, failures, death }: State): string | undefin
   if (failures >= LOOP_FAILURES) return `has died ${failures} times in a row (${death!.reason})`;
 }
 
-function died(state: State, by: Command, reason: string, nowMs: number, backOff: BackOff): Step {
+function died(state: State, by: Command, cause: Cause, nowMs: number, backOff: BackOff): Step {
+  const { reason } = cause;
   const failures = by === "kill" ? state.failures + 1 : 0;
-  const dead = { ...state, failures, death: { reason, atMs: nowMs } };
+  const dead = { ...state, failures, death: { ...cause, atMs: nowMs } };
   if (by === "stop") return [enter(dead, { name: "stopped" }), log(REASONS.stop)];
   const delayMs = backOffMs(backOff, failures - 1);
   if (delayMs === 0) return [...spawn(dead, true), log(`died: ${reason}`)];

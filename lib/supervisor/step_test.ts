@@ -126,3 +126,15 @@ Deno.test("step: a child that ignores stop is killed, and one that outlives the 
   child.pass(STOP_MS);
   assert.equal(lastErrorOf(child.state), "was killed and does not end");
 });
+
+Deno.test("step: a death keeps the kind of its error, and the next one does not inherit it", () => {
+  const [starting] = step(INITIAL, { kind: "start" }, 0);
+  const [refused] = step(
+    starting,
+    { kind: "exited", reason: "refused", errorKind: "kernel-lacks-feature" },
+    0,
+  );
+  assert.equal(refused.death?.errorKind, "kernel-lacks-feature");
+  const [crashed] = step(refused, { kind: "exited", reason: "crashed" }, 0);
+  assert.deepEqual([crashed.death?.reason, crashed.death?.errorKind], ["crashed", undefined]);
+});

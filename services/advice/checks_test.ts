@@ -57,6 +57,15 @@ Deno.test("diskFilling gives up history only where that is enough", () => {
   assert.equal(commandFor(9e11, 1e8), "lux9 du /v");
 });
 
+Deno.test("crashLoop blames the kernel by the kind of the error, and not by its text", () => {
+  const summaryOf = (reason: string, errorKind?: "kernel-lacks-feature") => {
+    const crashes = [{ name: "s", inARow: 3, timesMs: [0], reason, errorKind }];
+    return crashLoop.find({ health: { ...HEALTHY, crashes }, errors: [], nowMs: 0 })[0].summary;
+  };
+  assert.equal(summaryOf("Any text", "kernel-lacks-feature"), "The server s cannot start on this kernel");
+  assert.equal(summaryOf("This kernel has no Landlock"), "The server s keeps crashing");
+});
+
 Deno.test("crashLoop sees a slow loop until the child has recovered", () => {
   const isFound = (minutes: number[], nowMinute: number) => {
     const crashes = [{

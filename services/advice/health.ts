@@ -1,5 +1,6 @@
 import type { VersionDifference } from "../../faces/client/modules/mod.ts";
 import type { Scope } from "../../9p/mod.ts";
+import type { ErrorKind } from "../../os/mod.ts";
 import type { Gap } from "../../lib/stages/mod.ts";
 import type { CacheStatus } from "../../state/volume/mod.ts";
 
@@ -90,6 +91,7 @@ export interface Crashes {
   /** The latest ones, oldest first. */
   readonly timesMs: readonly number[];
   readonly reason: string;
+  readonly errorKind?: ErrorKind;
 }
 
 /** The certificate of a listener with `cert=`. The node renews the others itself. */

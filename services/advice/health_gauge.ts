@@ -191,7 +191,7 @@ function crashesOf({ isServer }: Gauged): Crashes[] {
   return [...children].flatMap(([name, child]) => {
     const { crashTimesMs: timesMs, state: { failures: inARow, death } } = child;
     return timesMs.length > 0 && death && isServer(child)
-      ? [{ name, inARow, timesMs, reason: death.reason }]
+      ? [{ name, inARow, timesMs, reason: death.reason, errorKind: death.errorKind }]
       : [];
   });
 }

@@ -3,7 +3,7 @@ import { Client, type ClientOptions, type Duplex, NineError, reasonOf, Tree } fr
 import { DescriptorStream } from "../../lib/io/descriptor_stream.ts";
 import { PAGE_BYTES } from "../../lib/pages/page.ts";
 import { c, SOCK_SEQPACKET } from "../../os/libc/mod.ts";
-import { Subscribers } from "../../os/mod.ts";
+import { type ErrorKind, errorKindOf, Subscribers } from "../../os/mod.ts";
 import { ControlChannel, FD, type Order, type Received, type Report } from "../../sdk/control/mod.ts";
 import { parseReport } from "../../sdk/launch/mod.ts";
 import { type Confined as Process, socketPair, startConfined } from "../../lib/supervisor/confine/mod.ts";
@@ -48,6 +48,8 @@ export class ServerInstance {
   readonly loaded: Promise<void>;
   /** The reason of its end, once the process is gone and all its descriptors are closed. */
   readonly exited: Promise<string>;
+  /** The kind of the error that has ended it, if that error has one. */
+  errorKind: ErrorKind | undefined;
   /** Every report of the control channel. */
   readonly reports = new Subscribers<[Received<Report>]>();
   /** The reason why the server does not work, as it has reported. */
@@ -235,12 +237,13 @@ export class ServerInstance {
     });
     if (this.#isKilled) process.signal("SIGKILL");
     process.exited.then(async (reason) => {
+      const wasKilled = await process.killedBy !== undefined;
       // The last words of a program that fails to start usually say why.
       const last = await within(EXIT_MS, output);
       if (this.#reason !== undefined || this.#isReady) this.#end(this.#reason ?? reason);
       else if (last !== undefined) {
         this.#end(`${reason}: ${last}${!load && /\b(listen|bind)/i.test(last) ? LISTENER_ADVICE : ""}`);
-      } else if (load || !reason.startsWith("exited")) this.#end(reason);
+      } else if (load || wasKilled) this.#end(reason);
       else this.#end(`${reason} before it answered in 9P on its standard output`);
     });
   }
@@ -281,6 +284,7 @@ export class ServerInstance {
   /** The instance is of no use without its connection. */
   #lost(thrown: unknown): void {
     if (this.#isOver || this.#isStopping && this.#process) return;
+    this.errorKind ??= errorKindOf(thrown);
     const isHangUp = thrown instanceof NineError && thrown.code === "ECONNRESET";
     if (!isHangUp || !this.#process) return this.kill(reasonOf(thrown));
     this.#exitTimer ??= setTimeout(() => this.kill("closed its 9P connection"), EXIT_MS);

@@ -302,7 +302,7 @@ export class HostedServer {
       if (!hasRetired && (phase.name !== "stopping" || phase.by === "kill")) {
         this.swaps.onDied(instance, reason, this.#failedStarts);
       }
-      this.#run!.exited(hasRetired ? undefined : reason);
+      this.#run!.exited(hasRetired ? undefined : reason, instance.errorKind);
     });
   }
 

@@ -25,6 +25,7 @@ export async function healthGate(
   { conditions, soakMs, signal, onWaiting }: GateOptions,
 ): Promise<string | undefined> {
   let failure: string | undefined;
+  let failedCondition: string | undefined;
 
   async function holds(): Promise<boolean> {
     for (const { name, check } of conditions) {
@@ -33,7 +34,8 @@ export async function healthGate(
       } catch (thrown) {
         // An earlier attempt that ended by itself says more than the timeout.
         if (!signal.aborted) onWaiting(failure = `it does not ${name}: ${reasonOf(thrown)}`);
-        else if (!failure?.startsWith(`it does not ${name}:`)) failure = `it does not ${name} in time`;
+        else if (failedCondition !== name) failure = `it does not ${name} in time`;
+        failedCondition = name;
         return false;
       }
     }

@@ -1,6 +1,6 @@
 import { count, flag, hexKey, object, oneOf, optional, text } from "./schema.ts";
 import type { Ending, Summary } from "../sync/mod.ts";
-import { NineError } from "../../os/mod.ts";
+import { type ErrorKind, NineError } from "../../os/mod.ts";
 import type { Conflict } from "../documents/mod.ts";
 
 /**
@@ -135,7 +135,8 @@ export type ExchangeEvent =
   /** The peer's state was merged: the bytes received, and the number of contents that neither side has. */
   | { readonly rejoined: { readonly bytes: number; readonly absent: number } }
   | { readonly chosen: ContentsChoice }
-  | { readonly failed: string };
+  /** Older releases give no `errorKind`. */
+  | { readonly failed: string; readonly errorKind?: ErrorKind };
 
 /**
  * The next step for two replicas whose session ended unfinished: another session, or a rejoin of one of them.

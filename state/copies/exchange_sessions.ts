@@ -1,5 +1,5 @@
 import type { SignedRecord } from "../record/mod.ts";
-import { NineError, reasonOf } from "../../os/mod.ts";
+import { errorKindOf, NineError, reasonOf } from "../../os/mod.ts";
 import {
   Demands,
   type DemandStore,
@@ -152,7 +152,7 @@ export class ExchangeSessions {
     for (const exchange of [...this.#open.values()]) {
       if (exchange.id === but) continue;
       exchange.session?.cut();
-      this.#end(exchange, { failed: LEFT_EXCHANGE });
+      this.#end(exchange, { failed: LEFT_EXCHANGE, errorKind: "left-exchange" });
     }
   }
 
@@ -379,7 +379,7 @@ export class ExchangeSessions {
 
   /** A handler that ends the exchange with what was thrown. */
   #failing(exchange: ExchangeSession): (thrown: unknown) => void {
-    return (thrown) => this.#end(exchange, { failed: reasonOf(thrown) });
+    return (thrown) => this.#end(exchange, { failed: reasonOf(thrown), errorKind: errorKindOf(thrown) });
   }
 
   /** Sends the final report and ends the exchange. */

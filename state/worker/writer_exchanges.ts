@@ -1,4 +1,4 @@
-import { NineError } from "../../os/mod.ts";
+import { NineError, SpecificError } from "../../os/mod.ts";
 import type { Ending, Session } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
 import type { FromWorker } from "../volume/mod.ts";
@@ -103,7 +103,10 @@ export function writerExchanges(
         return step;
       }, { merges: true });
       // Thrown here, since a job that throws costs the volume its VolumeWriter.
-      if (step === "refuse") throw new NineError("EIO", vault ? UNMERGEABLE_ROLLBACK : UNMERGEABLE_FORK);
+      if (step === "refuse") {
+        if (vault) throw new SpecificError("EIO", UNMERGEABLE_ROLLBACK, "unmergeable-rollback");
+        throw new NineError("EIO", UNMERGEABLE_FORK);
+      }
       if (step === "fetch again") {
         throw new NineError(
           "EAGAIN",

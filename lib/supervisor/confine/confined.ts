@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { resolve } from "node:path";
 import { c, F_SETFD, OPEN } from "../../../os/libc/mod.ts";
-import { Errno, errnoOf, exists, NineError } from "../../../os/mod.ts";
+import { Errno, errnoOf, exists, NineError, SpecificError } from "../../../os/mod.ts";
 import { runBroker } from "./broker/broker.ts";
 import { addCapabilities, capabilitiesFor } from "./capabilities.ts";
 import { checked } from "./descriptors.ts";
@@ -48,6 +48,8 @@ export interface Confined {
   readonly fences: Fences;
   /** Why it ended, once nothing of it is left. */
   readonly exited: Promise<string>;
+  /** The signal that killed it, or undefined if it exited by itself. */
+  readonly killedBy: Promise<string | undefined>;
   signal(name: Deno.Signal): void;
   memory(): Promise<{ rssBytes: number } | undefined>;
 }
@@ -127,20 +129,22 @@ async function planOf(options: ConfinedOptions): Promise<Plan> {
 /** Throws if the kernel lacks a fence that the owner has not waived, or cannot give the process its addresses. */
 function checkKernel({ name, grants = {}, withoutLandlock }: ConfinedOptions, landlockAbi: number): void {
   if (hasAddresses(grants) && !canBroker()) {
-    throw new NineError(
+    throw new SpecificError(
       "EOPNOTSUPP",
       `The server ${name} uses the network, and the node needs the seccomp notifications of Linux 5.9 to check its ` +
         "connections. This kernel lacks them: boot a newer one",
+      "kernel-lacks-feature",
     );
   }
   if (landlockAbi === 0 && !withoutLandlock) {
     const remedy = isLandlockTurnedOff()
       ? "It is only turned off: boot with lsm= set to the list in /sys/kernel/security/lsm and landlock"
       : "No boot option turns it on: that needs Linux 5.13 or later, built with CONFIG_SECURITY_LANDLOCK";
-    throw new NineError(
+    throw new SpecificError(
       "EOPNOTSUPP",
       `This kernel has no Landlock, so the server ${name} could use all your files. ${remedy}. ` +
         `Or, if you trust this server, add \`withoutLandlock: [${name}]\` to lux9.yaml and run lux9 apply`,
+      "kernel-lacks-feature",
     );
   }
 }
@@ -188,6 +192,7 @@ async function start(
     pid,
     fences: { landlockAbi: plan.landlockAbi, fences: { ...fencesOf(plan), ...limiter.fences } },
     exited,
+    killedBy: launch.exited.then((end) => "signal" in end ? end.signal : undefined),
     signal: (name) => launch.signal(name),
     async memory() {
       const kib = (await statusOf(pid))("VmRSS");

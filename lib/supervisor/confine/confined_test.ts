@@ -23,6 +23,7 @@ Deno.test("a confined process tells how it ended, or why it cannot start, and le
   assert.ok((await sleeping.memory())!.rssBytes > 0);
   sleeping.signal("SIGTERM");
   assert.equal(await sleeping.exited, "killed by SIGTERM");
+  assert.equal(await sleeping.killedBy, "SIGTERM");
 
   Deno.writeTextFileSync(`${root}/text`, "no program", { mode: 0o755 });
   await assert.rejects(end([`${root}/text`]), /Run .*text: .*Exec format error/);
@@ -35,7 +36,10 @@ Deno.test("a confined process tells how it ended, or why it cannot start, and le
 Deno.test("without Landlock, a server is refused, and starts if it is granted everything", async () => {
   using here = place();
   const options = { ...here.options, command: ["true"], landlockAbiMax: 0 };
-  await assert.rejects(startConfined(options), /no Landlock.*withoutLandlock: /);
+  await assert.rejects(startConfined(options), {
+    message: /no Landlock.*withoutLandlock: /,
+    errorKind: "kernel-lacks-feature",
+  });
   const { fences, exited } = await startConfined({ ...options, grants: { unconfined: true } });
   assert.deepEqual([fences.landlockAbi, fences.fences.files.holds, await exited], [
     0,

@@ -14,6 +14,10 @@ const methods = {
   refuse(): void {
     throw new NineError("ENOSPC", "The disk is full");
   },
+  async failInMain(): Promise<void> {
+    using _file = { [Symbol.dispose]: () => methods.refuse() };
+    await main.fail();
+  },
   readDirectory: (): Promise<string> => Deno.readTextFile("/"),
   returnFunction: (_argument?: unknown): unknown => Math.max,
   awaitCancel: (result: string, signal: AbortSignal): Promise<string> =>
@@ -28,5 +32,5 @@ const channel = new CallChannel({
   serve: (call) => invoke(methods, call),
   resultTransfers: (value) => value instanceof Uint8Array ? [value.buffer as ArrayBuffer] : [],
 });
-const main = channel.remote<{ base(): number }>();
+const main = channel.remote<{ base(): number; fail(): void }>();
 scope.onmessage = ({ data }) => channel.receive(data);

@@ -13,18 +13,18 @@ export const crashLoop: Check = {
   sources: ["/health.json"],
   find: ({ health, nowMs }) =>
     health.crashes.filter((crashes) => isLooping(crashes, nowMs)).map((
-      { name, timesMs, reason },
+      { name, timesMs, reason, errorKind },
     ) => ({
       subject: name,
       isUrgent: true,
       summary: `The server ${name} ${
-        needsKernelFeature(reason) ? "cannot start on this kernel" : "keeps crashing"
+        errorKind === "kernel-lacks-feature" ? "cannot start on this kernel" : "keeps crashing"
       }`,
       evidence: [
         `Its last ${counted(timesMs.length, "death")} came within ${spanText(nowMs - timesMs[0])}`,
         `The last reason: ${reason}`,
       ],
-      remedy: needsKernelFeature(reason)
+      remedy: errorKind === "kernel-lacks-feature"
         ? { argv: ["lux9", "doctor"], effect: "Names what this machine lacks, and what to do about it." }
         : {
           argv: ["lux9", "server", "stop", name],
@@ -32,11 +32,6 @@ export const crashLoop: Check = {
         },
     })),
 };
-
-/** The refusals of lib/supervisor/confine. This chooses only the wording of the advice. */
-function needsKernelFeature(reason: string): boolean {
-  return /This kernel (has no Landlock|lacks them)/.test(reason);
-}
 
 function isLooping({ inARow, timesMs }: Crashes, nowMs: number): boolean {
   if (inARow >= IN_A_ROW_MIN) return true;

@@ -1,6 +1,6 @@
 import { Serial } from "../../../lib/async/serial.ts";
-import { NineError, reasonOf } from "../../../os/mod.ts";
-import { LEFT_EXCHANGE, type VolumeStore } from "../../../state/volume/mod.ts";
+import { errorKindOf, NineError } from "../../../os/mod.ts";
+import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { type Known, type ReadJob, runJob, type SpareWorker } from "../job/mod.ts";
 import type { VaultStore } from "../store/mod.ts";
 
@@ -44,7 +44,7 @@ export class VaultReader {
       return await this.#fetch(attempt);
     } catch (thrown) {
       // A volume ends its exchanges when it becomes thin or whole, which is no failure of the vault.
-      if (!reasonOf(thrown).includes(LEFT_EXCHANGE)) throw thrown;
+      if (errorKindOf(thrown) !== "left-exchange") throw thrown;
       this.forgetFailure();
       return await this.#fetch(attempt);
     }

@@ -1,7 +1,7 @@
 /** The replies of S3: https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html */
 import { SaxesParser } from "saxes";
-import { NineError } from "../../../os/mod.ts";
-import { BUCKET_FULL, type BucketSettings, Outage } from "../store/mod.ts";
+import { NineError, SpecificError } from "../../../os/mod.ts";
+import { type BucketSettings, Outage } from "../store/mod.ts";
 
 /** Above a page of 1,000 keys of the greatest length. */
 export const XML_BYTES_MAX = 2 * 1024 * 1024;
@@ -86,7 +86,11 @@ export function failureOf(reply: Reply, settings: BucketSettings): NineError {
     );
   }
   if (isFull(reply)) {
-    return new NineError("ENOSPC", `${BUCKET_FULL} (${said}): make room, or raise its quota`);
+    return new SpecificError(
+      "ENOSPC",
+      `The bucket is full (${said}): make room, or raise its quota`,
+      "bucket-full",
+    );
   }
   if (field("Code") === "NoSuchBucket") {
     return new NineError(

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Errno } from "../../../os/mod.ts";
+import { Errno, errorKindOf } from "../../../os/mod.ts";
 import { failureOf, replyOf } from "./replies.ts";
 
 Deno.test("a cap on downloads is not a full bucket", () => {
@@ -12,6 +12,7 @@ Deno.test("a cap on downloads is not a full bucket", () => {
       { endpoint: "https://s3.example.org", keys: { id: "ID", secret: "SECRET" } } as never,
     );
   assert.equal(failure("storage cap exceeded").errno, Errno.ENOSPC);
+  assert.equal(errorKindOf(failure("storage cap exceeded")), "bucket-full");
   const { errno, message } = failure("download bandwidth or transaction (Class B) cap exceeded");
   assert.equal(errno, Errno.EACCES);
   assert.match(message, /cap on downloads.*Class B/);

@@ -1,4 +1,4 @@
-import { NineError } from "../../../os/mod.ts";
+import { NineError, SpecificError } from "../../../os/mod.ts";
 import { FRAME, type Frame, type VolumeStore } from "../../../state/volume/mod.ts";
 import type { ExchangeEvent, ExchangeRequest } from "../../../state/worker/mod.ts";
 
@@ -47,7 +47,10 @@ export class Conversation implements Disposable {
     for (let frame = await this.port.next(); frame !== undefined; frame = await this.port.next()) {
       if (frame.kind === FRAME.message) return frame.payload;
       const event = this.told = JSON.parse(new TextDecoder().decode(frame.payload)) as ExchangeEvent;
-      if ("failed" in event) throw new NineError("EIO", event.failed);
+      if ("failed" in event) {
+        const { failed, errorKind } = event;
+        throw errorKind ? new SpecificError("EIO", failed, errorKind) : new NineError("EIO", failed);
+      }
     }
   }
 

@@ -1,4 +1,4 @@
-import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
+import { Errno, errnoOf, errorKindOf, NineError } from "../../../os/mod.ts";
 import { fileTotalsIn, lackingIn } from "../../../state/clone/mod.ts";
 import { type LackingFiles, verify } from "../../../state/worker/mod.ts";
 import { identityOf, type Opened } from "../format/mod.ts";
@@ -19,7 +19,6 @@ import {
 import { resumeRestore } from "./restore_progress.ts";
 import { dirname } from "node:path";
 import { checkRestoreFits } from "./check_restore_fits.ts";
-import { BUCKET_FULL } from "../store/mod.ts";
 import { saveLatestRights } from "../archive/save_rights.ts";
 
 /** A problem is one line, which may go to the log. `lacking` has all names. */
@@ -102,7 +101,7 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
   }).catch(async (thrown) => {
     // The replica reports a full disk as a failed exchange, with advice for a volume that does not exist yet.
     // A provider may also refuse to read while its bucket is over the quota.
-    const isFull = errnoOf(thrown) === Errno.ENOSPC && !reasonOf(thrown).startsWith(BUCKET_FULL) ||
+    const isFull = errnoOf(thrown) === Errno.ENOSPC && errorKindOf(thrown) !== "bucket-full" ||
       errnoOf(thrown) === Errno.EIO && isNearlyFull(job.into);
     if (!isFull) throw thrown;
     await removeReplica(job.into);
@@ -184,7 +183,7 @@ async function isCoveredBySpares(vault: OpenVault): Promise<boolean> {
     .isSupersetOf(damage);
 }
 
-/** The user of a bound has said that the contents take too much room. */
+/** Whether a check has room for all contents. A claim shows that some replica found them too large to keep. */
 async function fits(vault: OpenVault): Promise<boolean> {
   const { catalog } = await vault.chunks();
   const { folder } = catalog.index;

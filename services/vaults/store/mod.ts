@@ -20,6 +20,6 @@ export {
   UNREADABLE_HEAD,
   type VaultStore,
 } from "./vault_store.ts";
-export { BUCKET_FULL, Outage, outlastOutage, retryingReader } from "./outage.ts";
+export { Outage, outlastOutage, retryingReader } from "./outage.ts";
 export { packState, type State, unpackState } from "./state_object.ts";
 export { lockWhenFree } from "./lock_when_free.ts";

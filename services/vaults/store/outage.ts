@@ -52,6 +52,3 @@ export function retryingReader(
     remove: refuse,
   };
 }
-
-/** The start of the error for a full bucket, which has the same errno as a full local disk. */
-export const BUCKET_FULL = "The bucket is full";

@@ -140,7 +140,7 @@ export class Compiler {
       if (isLate) {
         throw new EngineError("slow compile", `Compiling the module timed out after ${compileMsMax} ms`);
       }
-      if (end.startsWith("killed by SIGXCPU")) {
+      if (await process.killedBy === "SIGXCPU") {
         throw new EngineError(
           "slow compile",
           `Compiling the module took more than ${order.cpuSeconds} s of processor time`,

@@ -34,6 +34,8 @@ export interface EngineProcess {
   readonly fences: Fences;
   /** How it ended, with its last words. */
   readonly exited: Promise<string>;
+  /** The signal that killed it, or undefined if it exited by itself. */
+  readonly killedBy: Promise<string | undefined>;
   kill(): void;
   memory?(): Promise<{ rssBytes: number } | undefined>;
 }
@@ -77,11 +79,19 @@ export async function startProcess(options: ProcessOptions): Promise<EngineProce
     landlockAbiMax,
   });
   for (const fd of [theirs, theirErrors]) c.close(fd);
-  const { pid, fences, exited, signal, memory } = await starting.catch((thrown) => {
+  const { pid, fences, exited, killedBy, signal, memory } = await starting.catch((thrown) => {
     stream.close();
     throw thrown;
   });
-  return { pid, stream, fences, memory, kill: () => signal("SIGKILL"), exited: withWords(exited, words) };
+  return {
+    pid,
+    stream,
+    fences,
+    memory,
+    killedBy,
+    kill: () => signal("SIGKILL"),
+    exited: withWords(exited, words),
+  };
 }
 
 const warming = new Map<string, Promise<void>>();
@@ -124,6 +134,7 @@ function startUnconfined(args: string[], env: Record<string, string>, reason: st
     },
     fences: { landlockAbi: 0, fences: { files: none, sockets: none, children: none, signals: none } },
     exited: withWords(exited, lastWords(readerOf(child.stderr))),
+    killedBy: child.status.then(({ signal }) => signal ?? undefined),
     kill() {
       try {
         child.kill("SIGKILL");

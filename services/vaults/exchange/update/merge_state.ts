@@ -1,5 +1,4 @@
-import { NineError, reasonOf } from "../../../../os/mod.ts";
-import { UNMERGEABLE_ROLLBACK } from "../../../../state/copies/mod.ts";
+import { errorKindOf, NineError } from "../../../../os/mod.ts";
 import { copyKey } from "../../../../state/record/mod.ts";
 import type { ExchangeEvent, ExchangeRequest } from "../../../../state/worker/mod.ts";
 import { admit, Conversation, type Replica, replicaOf } from "../conversation.ts";
@@ -44,7 +43,7 @@ export async function mergeState(
     } catch (thrown) {
       failure = thrown;
     }
-    if (steps >= STEPS_MAX || reasonOf(failure).includes(UNMERGEABLE_ROLLBACK)) throw failure;
+    if (steps >= STEPS_MAX || errorKindOf(failure) === "unmergeable-rollback") throw failure;
     // A replica that has yielded its branch needs the state again.
     if ((await ownChain(replica)).author !== author) continue;
     // A merge of states refuses a fork, which a session resolves.

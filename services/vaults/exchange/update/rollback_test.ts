@@ -75,7 +75,8 @@ Deno.test("a rollback is refused, and both sides stay whole, if the new records 
   await writeFiles(copy, "new", 3 * LOST);
   await copy.store.collect();
   // The second attempt starts from the head that the first one has remembered.
-  for (let i = 0; i < 2; i++) await assert.rejects(copy.update(), /rolled back.*lux9 vault restore/);
+  const refusal = { message: /rolled back.*lux9 vault restore/, errorKind: "unmergeable-rollback" };
+  for (let i = 0; i < 2; i++) await assert.rejects(copy.update(), refusal);
   await checkFiles(copy, "new", 3 * LOST);
   await checkFiles(await world.copy((await world.restore()).folder), "lost", LOST);
 
