@@ -77,7 +77,7 @@ export class NodeVaults implements VaultParts {
 
   /** The members, the shares or who is there have changed. */
   meshChanged(): void {
-    for (const backup of this.backups.active) backup.stir();
+    for (const backup of this.backups.active) backup.wake();
     if (this.host.isLasting) this.discovery.soon();
   }
 

@@ -10,7 +10,7 @@ export { ReplicaTree } from "./replica_tree.ts";
 export { type Base, recordTree } from "./record_tree.ts";
 export { expiredPoints } from "./retention.ts";
 export { ArchiveTable, type NewPoint } from "./table.ts";
-export { thin } from "./thin.ts";
+export { removeHistory } from "./remove_history.ts";
 export { deletablePoint } from "./deletable_point.ts";
 export { readPoints } from "./parts.ts";
 export { FolderRights } from "./folder_rights.ts";

@@ -4,9 +4,9 @@ import { Serial } from "../../../lib/async/serial.ts";
 import { Errno, errnoOf, ignoreErrno, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Gap } from "../../../lib/stages/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
-import { claimOf, LACKING_MAX, upgradeRefusal } from "../head/mod.ts";
+import { claimOf, upgradeRefusal } from "../head/mod.ts";
 import { incarnationOf, runJob, type UpdateJob, volumeFacts } from "../job/mod.ts";
-import { lockWhenFree } from "../store/mod.ts";
+import { lockWhenFree, type VaultStore } from "../store/mod.ts";
 import { type BackupFile, backupName, writeBackup } from "../backup_file.ts";
 import { connect, nameOf, shareOf } from "../locations.ts";
 import type { VaultRow } from "../vault_row.ts";
@@ -16,6 +16,7 @@ import { hasAllContents, lacksOnlyHistory, passFrom } from "../absent_contents.t
 import { changedDisk } from "../changed_disk.ts";
 import { readinessOf } from "../format_upgrade.ts";
 import { knownPapers, retirePaper } from "../home_paper.ts";
+import { claimAction, hasOfferedAllFiles, isAuditDue, lockModeFor, reasonToWrite } from "./backup_rules.ts";
 import { ObjectLocks } from "./object_locks.ts";
 import { Schedule } from "./schedule.ts";
 import { VaultAccess } from "./vault_access.ts";
@@ -23,12 +24,9 @@ import { hasLongerRetention, hasUnstoredChanges } from "./unstored.ts";
 import { type BackupFailure, backupFailureOf, backupRow, incompleteness } from "./backup_row.ts";
 import { sighting, VaultAbsent, withDisk } from "./vault_disk.ts";
 
-/** An audit lists all objects, and reads a few. */
-const AUDIT_MS = 86_400_000;
+/** An audit lists all objects, and reads this many. */
 const AUDIT_OBJECTS = 8;
 
-/** How often a bounded volume looks again for contents that the vault lacks. */
-const LACKING_MS = 5 * 60_000;
 const OPENING_MS = 15_000;
 const LOOK_MS = 100;
 const MEMBER_UPLOAD_MS = 60_000;
@@ -61,7 +59,7 @@ export type Request =
 export class Backup {
   readonly access: VaultAccess;
   readonly locks: ObjectLocks;
-  readonly #turn = new Serial();
+  readonly #updating = new Serial();
   readonly #evicting = new Serial();
   readonly #saving = new Serial();
   readonly #stop = new AbortController();
@@ -81,16 +79,17 @@ export class Backup {
   readonly #schedule = new Schedule();
   #store: { readonly store: VolumeStore; readonly forget: () => void } | undefined;
   /** The heads and members at the end of the last update. */
-  #settled: string | undefined;
+  #lastVaultState: string | undefined;
   /** The index's last operation and transaction when the last update began. */
-  #applied = 0;
-  #seq = 0;
+  #appliedAtStart = 0;
+  #seqAtStart = 0;
   /** The last update could give the vault the contents of all current files. */
   #hasOfferedAll = true;
   /** A folder's rights or gaps have changed since the last update began. The volume shows neither. */
   #isFolderChanged = false;
-  #auditMs = -Infinity;
-  #bytes: number | undefined;
+  #lastAuditMs = -Infinity;
+  /** The bytes that the running update has transferred. Undefined while none runs. */
+  #transferredBytes: number | undefined;
   #lastError: BackupFailure | undefined;
   #absence: VaultAbsent["absence"] | undefined;
 
@@ -134,16 +133,16 @@ export class Backup {
   }
 
   /** The volume, the members or the vault may have changed. */
-  stir(): void {
-    this.#schedule.stir();
+  wake(): void {
+    this.#schedule.wake();
   }
 
   folderChanged(): void {
     const { head } = this.file.memory;
-    const recordsRights = this.#bytes !== undefined || head === undefined || head.format >= 4;
+    const recordsRights = this.#transferredBytes !== undefined || head === undefined || head.format >= 4;
     if (!recordsRights || !this.access.mayWrite()) return;
     this.#isFolderChanged = true;
-    this.stir();
+    this.wake();
   }
 
   /** Updates the vault now. Returns the incidents that it met, and a gap if changes from before the call are not stored. */
@@ -161,7 +160,7 @@ export class Backup {
       return { incidents, gaps: [{ stage: "vault", state: "behind", reason }] };
     }
     const store = this.#store?.store;
-    const isKeepingUp = this.#applied >= last && !store?.isFull;
+    const isKeepingUp = this.#appliedAtStart >= last && !store?.isFull;
     if (isKeepingUp && !store?.hasStuckWrites?.()) return { incidents, gaps: [] };
     const reason = isKeepingUp
       ? "it cannot record writes to damaged or missing contents: see lux9 cat /log/errors"
@@ -187,16 +186,16 @@ export class Backup {
   async suspect(objects: readonly string[], reason: string): Promise<void> {
     const known = new Set(this.file.memory.head?.damaged);
     if (objects.every((name) => known.has(name))) return;
-    await this.#turn.run(async () => {
+    await this.#updating.run(async () => {
       const { memory, isRemoved } = this.file;
       if (isRemoved || this.#stop.signal.aborted) return;
-      this.#settled = undefined;
+      this.#lastVaultState = undefined;
       await this.save({
         memory: { ...memory, damaged: [...new Set([...memory.damaged ?? [], ...objects])] },
       });
       await this.#notice(reason);
     }).catch(this.host.onError);
-    this.stir();
+    this.wake();
   }
 
   /** Records the replica's claim, and then calls `act`. The vault is read whole before it gets the only copy of anything. */
@@ -213,7 +212,7 @@ export class Backup {
 
   /** Evicts contents that the vault's present head keeps for the replica. A checkpoint that drops packs never runs meanwhile. */
   async evict({ cache }: VolumeStore): Promise<number> {
-    while (this.#bytes !== undefined && this.file.memory.isFreeing) await pause(LOOK_MS);
+    while (this.#transferredBytes !== undefined && this.file.memory.isFreeing) await pause(LOOK_MS);
     return await this.#evicting.run(() => {
       const { isFreeing, damaged } = this.file.memory;
       if (isFreeing || damaged) {
@@ -226,22 +225,22 @@ export class Backup {
   /** Notices a disk that was unplugged, plugged in or exchanged since the last update. */
   async look(): Promise<void> {
     const { place } = this.file;
-    const settled = this.#settled;
+    const lastState = this.#lastVaultState;
     const wasAway = this.#lastError?.state === "away";
-    if (!("path" in place) || !wasAway && (settled === undefined || this.#lastError)) return;
+    if (!("path" in place) || !wasAway && (lastState === undefined || this.#lastError)) return;
     const vault = await connect(this.host, place, this.#stop.signal);
     try {
       const found = JSON.stringify([await this.access.heads(vault), this.access.members()]);
-      if (!wasAway && found === settled) return;
+      if (!wasAway && found === lastState) return;
       if (this.#lastError?.state === "away") this.#lastError = undefined;
-      if (this.#settled === settled) this.#settled = undefined;
+      if (this.#lastVaultState === lastState) this.#lastVaultState = undefined;
     } catch (thrown) {
       this.#failed(thrown);
       if (wasAway) return;
     } finally {
       vault.close();
     }
-    this.stir();
+    this.wake();
   }
 
   /** With `flushes`, first tries to store the last changes. */
@@ -254,7 +253,7 @@ export class Backup {
       await within(LAST_MS, this.#run().catch(() => {}));
     }
     this.#stop.abort(new NineError("EINTR", "The node has stopped using the vault"));
-    await Promise.all([this.#turn.idle, this.reader.ended, this.locks.running]);
+    await Promise.all([this.#updating.idle, this.reader.ended, this.locks.running]);
     this.#store?.forget();
   }
 
@@ -265,7 +264,7 @@ export class Backup {
 
   /** Runs `act` while no update of this node uses the vault. */
   betweenUpdates<T>(act: () => Promise<T>): Promise<T> {
-    return this.#turn.run(act);
+    return this.#updating.run(act);
   }
 
   /** The volume on this node; undefined if it is gone or does not open, which the updates report. */
@@ -282,9 +281,9 @@ export class Backup {
       store,
       hasChanges: this.#hasChanges(),
       hasOfferedAll: this.#hasOfferedAll,
-      isSettled: this.#settled !== undefined && !(this.#isFolderChanged && this.access.mayWrite()),
+      isSettled: this.#lastVaultState !== undefined && !(this.#isFolderChanged && this.access.mayWrite()),
       takesEvicted: store !== undefined && !store.thin.isOn && this.hasContentsOf(store),
-      bytes: this.#bytes,
+      bytes: this.#transferredBytes,
       trouble: this.#lastError,
     });
     return this.locks.addTo(withDisk(row, this.file, this.#absence));
@@ -318,15 +317,20 @@ export class Backup {
     return this.host.mesh()?.kept.self?.name ?? Deno.hostname();
   }
 
-  /** The claim ends only when the replica has all contents again, history included. */
   #claimFor(store: VolumeStore): UpdateJob["claim"] {
-    if (this.#takesEvicted) return { name: this.#nodeName };
-    return this.isClaimed && !this.#isClaiming && hasAllContents(store) ? "none" : undefined;
+    const action = claimAction({
+      takesEvicted: this.#takesEvicted,
+      isClaimed: this.isClaimed,
+      isClaiming: this.#isClaiming,
+      hasAllContents: () => hasAllContents(store),
+    });
+    if (action === "hold") return { name: this.#nodeName };
+    return action === "end" ? "none" : undefined;
   }
 
   /** Without a request, it runs a job only if something has changed. */
   #run(request?: Request): Promise<string[]> {
-    return this.#turn.run(async () => {
+    return this.#updating.run(async () => {
       const incidents: string[] = [];
       try {
         this.#stop.signal.throwIfAborted();
@@ -339,12 +343,12 @@ export class Backup {
         return incidents;
       } catch (thrown) {
         // A wrong paper key or id is the command's failure, and not the vault's.
-        if (request?.prunes) this.stir();
+        if (request?.prunes) this.wake();
         else if (!this.#stop.signal.aborted) this.#failed(thrown);
         else this.#lastError = { state: "failed", reason: reasonOf(this.#stop.signal.reason) };
         throw thrown;
       } finally {
-        this.#bytes = undefined;
+        this.#transferredBytes = undefined;
       }
     });
   }
@@ -357,71 +361,52 @@ export class Backup {
     const vault = await connect(this.host, place, signal);
     try {
       const heads = () => orAborted(this.access.heads(vault), signal);
-      const isAudit = performance.now() >
-        this.#auditMs +
-          (store.cache.isBounded && !this.#hasOfferedAll && !this.file.memory.head?.damaged
-            ? LACKING_MS
-            : AUDIT_MS);
+      const isAudit = isAuditDue({
+        sinceAuditMs: performance.now() - this.#lastAuditMs,
+        isBounded: store.cache.isBounded,
+        hasOfferedAll: this.#hasOfferedAll,
+        hasDamage: this.file.memory.head?.damaged !== undefined,
+      });
       const found = request?.creates
         ? await ignoreErrno(["ENOENT"], orAborted(vault.heads(folder), signal)) ?? []
         : await heads();
-      const isSame = !request?.creates && JSON.stringify([found, this.access.members()]) === this.#settled;
-      if (!isSame) {
+      const isVaultUnchanged = !request?.creates &&
+        JSON.stringify([found, this.access.members()]) === this.#lastVaultState;
+      if (!isVaultUnchanged) {
         this.foundHeads = found;
         const changes = await orAborted(changedDisk(this.file, found, this.hasContentsOf(store)), signal);
         if (changes) await this.save(changes);
       }
-      // Contents may have arrived without a change.
-      const isDue = this.access.mayWrite() &&
-        (this.#hasChanges() || this.#isFolderChanged || this.#claimFor(store) === "none" ||
-          await this.#isSource() !== (this.file.memory.head?.source !== undefined) ||
-          !this.file.memory.isGuest && hasLongerRetention(store, this.file.memory.head) ||
-          !this.#hasOfferedAll && this.#seq !== store.index.seq);
-      if (request === undefined && isSame && !isAudit && !isDue) {
-        return;
-      }
-      this.#settled = undefined;
-      this.#bytes = 0;
-      const mode = !this.access.mayWrite() ? "read" : request?.creates ? "create" : "write";
+      const hasNewsToWrite = await this.#reasonToWrite(store) !== undefined;
+      if (request === undefined && isVaultUnchanged && !isAudit && !hasNewsToWrite) return;
+      this.#lastVaultState = undefined;
+      this.#transferredBytes = 0;
+      const mode = lockModeFor({ mayWrite: this.access.mayWrite(), creates: request?.creates ?? false });
       await orAborted(lockWhenFree(vault, folder, mode, signal), signal);
       const beganMs = performance.now();
-      const job = await this.#job(store, { ...isAudit && { audit: AUDIT_OBJECTS }, ...request });
-      this.#applied = store.index.applied;
-      this.#seq = store.index.seq;
-      await runJob("update", job, {
-        store: vault,
-        signal,
-        exchange: () => store.exchange(),
-        spare: this.host.spare,
-        isFollowed: () =>
-          store.cache.isDue && job.audit === undefined || job.paperKey !== undefined && !job.volume.isWhole ||
-          this.#isClaiming,
-        pass: passFrom(store, signal),
-        remember: async (memory) => {
-          const paper = this.file.memory.head?.paper;
-          if (paper && paper !== memory.head?.paper) await retirePaper(this.host.folder, paper);
-          await this.save({ memory, incarnation: job.volume.incarnation });
-          if (memory.isFreeing) await this.#evicting.idle;
-          else if (store.cache.isDue) this.onStored();
-        },
-        notice: (text) => {
-          // A notice that continues the last one, as with its repair, replaces it.
-          if (incidents.length > 0 && text.startsWith(incidents.at(-1)!)) incidents.pop();
-          incidents.push(text);
-          return this.#notice(text, job.paperKey !== undefined && !job.members);
-        },
-        onBytes: (bytes) => this.#bytes = (this.#bytes ?? 0) + bytes,
-      }).finally(() => request === undefined && this.#schedule.rest(beganMs));
-      const lacking = this.file.memory.head?.lacking.length ?? 0;
-      // A full list stands for more contents, which only a checkpoint finds.
-      const isListed = lacking < LACKING_MAX ||
-        job.volume.isWhole && (job.audit !== undefined || this.#hasOfferedAll) &&
-          !(job.volume.isThin && this.file.memory.hasUnreadable);
-      this.#hasOfferedAll = lacking === 0 ||
-        isListed && mode !== "read" && await lacksOnlyHistory(store, this.file.memory.head!.lacking);
-      this.#settled = JSON.stringify([await heads(), job.members]);
+      const job = await this.#prepareJob(store, { ...isAudit && { audit: AUDIT_OBJECTS }, ...request });
+      this.#appliedAtStart = store.index.applied;
+      this.#seqAtStart = store.index.seq;
+      try {
+        await this.#runJob(job, store, vault, incidents);
+      } finally {
+        if (request === undefined) this.#schedule.rest(beganMs);
+      }
+      const { head, hasUnreadable = false } = this.file.memory;
+      const lacking = head?.lacking ?? [];
+      this.#hasOfferedAll = await hasOfferedAllFiles({
+        lackingCount: lacking.length,
+        wasReadOnly: mode === "read",
+        wasAudit: job.audit !== undefined,
+        hadOfferedAll: this.#hasOfferedAll,
+        isWhole: job.volume.isWhole,
+        isThin: job.volume.isThin ?? false,
+        hasUnreadable,
+        lacksOnlyHistory: () => lacksOnlyHistory(store, lacking),
+      });
+      this.#lastVaultState = JSON.stringify([await heads(), job.members]);
       if (job.members && this.file.incident?.isOutsider) await this.save({ incident: undefined });
-      if (job.audit !== undefined) this.#auditMs = performance.now();
+      if (job.audit !== undefined) this.#lastAuditMs = performance.now();
       const seen = await sighting(this.host, this.file);
       if (seen) await this.save(seen);
     } finally {
@@ -429,7 +414,50 @@ export class Backup {
     }
   }
 
-  async #job(store: VolumeStore, { creates: _, ...requests }: Request): Promise<UpdateJob> {
+  #reasonToWrite(store: VolumeStore): ReturnType<typeof reasonToWrite> {
+    return reasonToWrite({
+      mayWrite: this.access.mayWrite(),
+      isFolderChanged: this.#isFolderChanged,
+      isGuest: this.file.memory.isGuest ?? false,
+      hasOfferedAll: this.#hasOfferedAll,
+      hasUnstoredChanges: () => this.#hasChanges(),
+      mayEndClaim: () => this.#claimFor(store) === "none",
+      hasSourceChanged: async () => await this.#isSource() !== (this.file.memory.head?.source !== undefined),
+      hasLongerRetention: () => hasLongerRetention(store, this.file.memory.head),
+      hasIndexChanged: () => this.#seqAtStart !== store.index.seq,
+    });
+  }
+
+  /** Runs an update in a Worker, and adds the incidents that it reports to `incidents`. */
+  #runJob(job: UpdateJob, store: VolumeStore, vault: VaultStore, incidents: string[]): Promise<void> {
+    const { signal } = this.#stop;
+    return runJob("update", job, {
+      store: vault,
+      signal,
+      exchange: () => store.exchange(),
+      spare: this.host.spare,
+      isFollowed: () =>
+        store.cache.isDue && job.audit === undefined || job.paperKey !== undefined && !job.volume.isWhole ||
+        this.#isClaiming,
+      pass: passFrom(store, signal),
+      remember: async (memory) => {
+        const paper = this.file.memory.head?.paper;
+        if (paper && paper !== memory.head?.paper) await retirePaper(this.host.folder, paper);
+        await this.save({ memory, incarnation: job.volume.incarnation });
+        if (memory.isFreeing) await this.#evicting.idle;
+        else if (store.cache.isDue) this.onStored();
+      },
+      notice: (text) => {
+        // A notice that continues the last one, as with its repair, replaces it.
+        if (incidents.length > 0 && text.startsWith(incidents.at(-1)!)) incidents.pop();
+        incidents.push(text);
+        return this.#notice(text, job.paperKey !== undefined && !job.members);
+      },
+      onBytes: (bytes) => this.#transferredBytes = (this.#transferredBytes ?? 0) + bytes,
+    });
+  }
+
+  async #prepareJob(store: VolumeStore, { creates: _, ...requests }: Request): Promise<UpdateJob> {
     const { signal } = this.#stop;
     this.#isFolderChanged = false;
     // First, so that the index has all changes that the folders do not report as gaps.
@@ -466,7 +494,7 @@ export class Backup {
     };
   }
 
-  /** The open volume, whose changes stir this backup from then on. */
+  /** The open volume, whose changes wake this backup from then on. */
   async #volume(): Promise<VolumeStore> {
     const { volume, id } = this.file;
     const store = this.host.volumes.has(volume) ? await this.host.volumes.store(volume) : undefined;
@@ -478,7 +506,7 @@ export class Backup {
     }
     if (this.#store?.store !== store) {
       const ends = [
-        store.events.records.subscribe(() => this.stir()),
+        store.events.records.subscribe(() => this.wake()),
         store.events.closing.subscribe(() => this.#store?.forget()),
       ];
       this.#store = { store, forget: () => (this.#store = undefined, ends.forEach((end) => end())) };

@@ -15,7 +15,7 @@ const RETRY = { firstMs: 2000, lastMs: 60_000 };
 
 /** Decides when a backup updates its vault in the background. */
 export class Schedule {
-  #wake = new AbortController();
+  #polling = new AbortController();
   #restMs = -Infinity;
 
   /** Calls `update` until the signal aborts. */
@@ -26,13 +26,13 @@ export class Schedule {
   ): Promise<void> {
     const isBucket = "bucket" in place;
     for (let failures = 0; !signal.aborted;) {
-      this.#wake = new AbortController();
+      this.#polling = new AbortController();
       const outcome = await update();
       const backsOff = outcome === "failed" || outcome === "unreachable" && isBucket;
       failures = backsOff ? failures + 1 : 0;
       const pollMs = "path" in place ? POLL_MS.path : isBucket ? POLL_MS.bucket : POLL_MS.node;
       if (failures > 0) await pause(backOffMs(RETRY, failures), signal);
-      else await pause(pollMs, AbortSignal.any([signal, this.#wake.signal]));
+      else await pause(pollMs, AbortSignal.any([signal, this.#polling.signal]));
       await pause(
         Math.max(isBucket ? BUCKET_GATHER_MS : GATHER_MS, this.#restMs - performance.now()),
         signal,
@@ -41,8 +41,8 @@ export class Schedule {
   }
 
   /** Ends the wait for the next poll. */
-  stir(): void {
-    this.#wake.abort();
+  wake(): void {
+    this.#polling.abort();
   }
 
   /** Call after an update that nobody asked for, so that these take only a part of the machine's time. */

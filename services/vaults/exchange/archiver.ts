@@ -18,8 +18,8 @@ import {
   type NewPoint,
   noteLackingContents,
   recordTree,
+  removeHistory,
   ReplicaTree,
-  thin,
 } from "../archive/mod.ts";
 import { type ArchiveClock, type Head, type Memory, partsOfArchive, type Point } from "../head/mod.ts";
 import { Damaged, Objects, OpenVault } from "../objects/mod.ts";
@@ -232,12 +232,12 @@ export class Archiver implements Disposable {
   }
 
   /** Whether a checkpoint would free something. */
-  get isThinningDue(): boolean {
+  get isRemovalDue(): boolean {
     return this.#purges.length > 0 ||
       this.#clock.ageSec - this.#thinnedSec >= THINNING_SEC && this.#expired().size > 0;
   }
 
-  /** Call it before `thin`, after which the purges count as done. A first backup has no versions from before them. */
+  /** Call it before `removeExpired`, after which the purges count as done. A first backup has no versions from before them. */
   async reportForgottenPurges(): Promise<void> {
     if (this.#forgottenPurges === 0 || this.vault.head.checkpoint === undefined) return;
     const remembered = this.#purges.length;
@@ -251,7 +251,7 @@ export class Archiver implements Disposable {
   }
 
   /** Removes the expired points, those with these ids, and the purged versions. Call it after `record`, and before a checkpoint. */
-  thin(ids: readonly string[] = []): void {
+  removeExpired(ids: readonly string[] = []): void {
     const { table, vault: { head, objects } } = this;
     const points = table.points();
     // The check protects earlier versions. A first backup has none, and has only just made its rows.
@@ -261,7 +261,7 @@ export class Archiver implements Disposable {
     const parts = partsOfArchive(head.archive);
     const isUntidy = parts.some((ref) => objects.isWeak(ref)) ||
       parts.filter(({ bytes, zstd }) => !zstd && bytes < SMALL_PART_BYTES).length > SMALL_PARTS_MAX;
-    if (removed.size > 0 || this.#purges.length > 0 || isUntidy) thin(table, removed, this.#purges);
+    if (removed.size > 0 || this.#purges.length > 0 || isUntidy) removeHistory(table, removed, this.#purges);
     if (this.#recorded?.point === table.lastPoint!.id) {
       this.#recorded = { ...this.#recorded, generation: table.generation };
     }

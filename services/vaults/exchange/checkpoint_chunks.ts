@@ -8,14 +8,13 @@ import {
 } from "../../../state/chunks/mod.ts";
 import type { Piece } from "../../../state/sync/mod.ts";
 import { type Claim, type Head, LACKING_MAX } from "../head/mod.ts";
+import { fateOfPack } from "./deletion_rules.ts";
 import { ARCHIVED, type LiveChunk, type LiveChunks } from "./live_chunks.ts";
 import type { Pass } from "./uploads.ts";
 import { NineError } from "../../../os/mod.ts";
 import { idOfKey, type OpenVault, partsOf, type StoredChunks } from "../objects/mod.ts";
 import type { ExternalReaderOfVolume } from "../../../state/external/mod.ts";
 
-/** Smaller packs are stored again together, and so are packs that are less than half in use. */
-const SMALL_BYTES = 512 * 1024;
 const PASSED_AT_ONCE = 64;
 
 export interface CheckpointChunksOptions {
@@ -47,7 +46,7 @@ export class CheckpointChunks {
   /** The damaged packs that have the last copy of a chunk. */
   readonly #irreplaceable = new Set<string>();
   /** A list cannot be read, so any pack may have its chunks. */
-  #isUncertain = false;
+  #hasUnreadableList = false;
   readonly #scratch = new Uint8Array(CHUNK_MAX);
 
   constructor(options: CheckpointChunksOptions) {
@@ -91,7 +90,8 @@ export class CheckpointChunks {
     const bytes = await this.#list(id);
     if (bytes === undefined) {
       // A list that never reached the vault will come with its chunks, from a replica that has or claims them.
-      this.#isUncertain ||= !pass || chunks.catalog.hasDamagedPart || chunks.catalog.placesOf(id).length > 0;
+      this.#hasUnreadableList ||= !pass || chunks.catalog.hasDamagedPart ||
+        chunks.catalog.placesOf(id).length > 0;
       live.addAbsent(piece);
       return this.#noteLacking(id, live.root(root));
     }
@@ -110,7 +110,7 @@ export class CheckpointChunks {
     if (depth === 0) return live.add({ id, length: size, root: ARCHIVED }, location);
     const bytes = await this.#list(id);
     if (bytes === undefined) {
-      this.#isUncertain ||= isStored;
+      this.#hasUnreadableList ||= isStored;
       return;
     }
     live.add({ id, length: bytes.length, root: ARCHIVED }, location);
@@ -129,13 +129,18 @@ export class CheckpointChunks {
   }
 
   async #choosePacks(): Promise<void> {
-    const { vault, live, chunks, claims } = this.#options;
+    const { vault, live, chunks, claims, keepsDamaged } = this.#options;
     for (const { name, ref } of chunks.catalog.packs) {
-      const isSparse = (live.liveBytes.get(name) ?? 0) < Math.max(SMALL_BYTES, ref.bytes / 2);
-      const isWorthless = vault.objects.damage.has(name)
-        ? !(this.#isUncertain && this.#options.keepsDamaged)
-        : isSparse && !this.#isUncertain;
-      if (isWorthless && (claims.hasOwn || this.isFree(name))) this.unneeded.add(name);
+      const fate = fateOfPack({
+        bytes: ref.bytes,
+        liveBytes: live.liveBytes.get(name) ?? 0,
+        isDamaged: vault.objects.damage.has(name),
+        hasUnreadableList: this.#hasUnreadableList,
+        keepsDamaged,
+        isClaimedByOthers: !this.isFree(name),
+        hasOwnClaim: claims.hasOwn,
+      });
+      if (fate !== "keep") this.unneeded.add(name);
     }
     // By the catalog itself: an index that has lost a row must not cost the only copy of a chunk.
     for await (const listing of chunks.catalog.listings((name) => this.unneeded.has(name))) {

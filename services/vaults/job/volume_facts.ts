@@ -16,7 +16,7 @@ export function volumeFacts(store: VolumeStore, name: string): UpdateJob["volume
     isThin: store.thin.isOn,
     incarnation: incarnationOf(store),
     isBounded: store.cache.isBounded,
-    thinned: Number(index.meta("thinned") ?? 0),
+    historyDeletions: Number(index.meta("thinned") ?? 0),
     lacking: index.lacking(),
     snapshots: snapshotsDigest(store),
     seq: index.seq,

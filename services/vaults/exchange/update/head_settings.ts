@@ -60,7 +60,7 @@ export async function withClaims(state: UpdateState, found: Head, seen: Head | u
     if (!state.claim(head)) {
       await state.host.notice("Another node had removed this node's claim, so evicted history may be gone");
     }
-    state.isUnited = true;
+    state.hasMergedCatalog = true;
     head = withClaim({ ...head, catalog: unitedCatalog(head, seen!) }, incarnation, {
       ...state.claim(seen)!,
       released: [],

@@ -161,6 +161,6 @@ async function withoutTrust(state: UpdateState, head: Head, by: string): Promise
 /** Keeps the packs that claimants of another state rely on. */
 function unite(state: UpdateState, head: Head, other: Head): Head {
   const united = withClaimsOf(head, other, state.job.volume.incarnation);
-  state.isUnited ||= united !== head;
+  state.hasMergedCatalog ||= united !== head;
   return united;
 }

@@ -3,12 +3,14 @@ import { NineError } from "../../../../os/mod.ts";
 import { identityOf } from "../../format/mod.ts";
 import { guestRefusal, type Head, mayAdminister } from "../../head/mod.ts";
 import { writeCheckpoint } from "../checkpoint.ts";
+import { reasonToKeepLeftovers } from "../deletion_rules.ts";
 import { sweep } from "../../store/mod.ts";
 import { CatalogIndex, findHead, type FoundHead, OpenVault } from "../../objects/mod.ts";
 import { ArchiveTable } from "../../archive/mod.ts";
 import type { UpdateHost, UpdateJob } from "./update_job.ts";
 import { hasUnwantedChanges, isCheckpointDue } from "./update_rules.ts";
 import { exchangeRecords } from "./exchange_records.ts";
+import { finalStep } from "./final_step.ts";
 import { readersFor, withClaims, withFormat, withOwnFacts, withSource } from "./head_settings.ts";
 import { openArchive } from "./open_archive.ts";
 import { startingHead } from "./starting_head.ts";
@@ -68,9 +70,11 @@ async function runUpdate(state: UpdateState, found: FoundHead): Promise<void> {
   if (head.serial === 0 && !state.passedOver) await vault.commit({});
   if (job.onlyBegins) return;
   // A long rebuild writes heads that name lost objects. If it is interrupted, the next update must not rely on them.
-  if (state.isRebuilt || state.isUnited) await state.remember({ damaged: state.memory.damaged ?? [] });
+  if (state.isRebuilt || state.hasMergedCatalog) {
+    await state.remember({ damaged: state.memory.damaged ?? [] });
+  }
   const audit = job.audit ?? (state.memory.damaged ? 0 : undefined);
-  const unused = audit === undefined
+  const leftovers = audit === undefined
     ? undefined
     : await vault.audit(audit, new Set([...state.memory.damaged ?? [], ...head.damaged ?? []]));
   if (audit === undefined) {
@@ -86,22 +90,23 @@ async function runUpdate(state: UpdateState, found: FoundHead): Promise<void> {
       "The vault keeps no restore points yet: lux9 vault ls names the step to take",
     );
   }
-  // A rebuild may fail, and the objects of the head that is still in force are not known here.
-  if (
-    unused && state.mayWrite && !state.isRebuilt && !state.passedOver && state.objects.damage.size === 0 &&
-    !head.claims?.some(({ isStale }) => isStale)
-  ) {
-    await sweep(state.host.store, unused);
-  }
+  const reasonToKeep = reasonToKeepLeftovers({
+    mayWrite: state.mayWrite,
+    isRebuilt: state.isRebuilt,
+    hasPassedOverHead: state.passedOver !== undefined,
+    hasDamage: state.objects.damage.size > 0,
+    hasStaleClaim: head.claims?.some(({ isStale }) => isStale) ?? false,
+  });
+  if (leftovers && reasonToKeep === undefined) await sweep(state.host.store, leftovers);
   const by = found.opened?.by;
-  const isEven = !state.isRebuilt && !overrules && head.checkpoint !== undefined &&
+  const isLogComplete = !state.isRebuilt && !overrules && head.checkpoint !== undefined &&
     await exchangeRecords(
       state,
       vault,
       by !== undefined && job.members?.writers.includes(by) ? by : undefined,
     );
   await state.remember({ unmerged: undefined });
-  await finish(state, vault, isEven);
+  await finish(state, vault, isLogComplete);
   await state.remember({
     wasSource: job.isSource || undefined,
     readers: digest,
@@ -136,61 +141,69 @@ async function overrule(state: UpdateState, vault: OpenVault): Promise<void> {
 }
 
 /** Writes a checkpoint if one is needed or due, and otherwise a head that is due. */
-async function finish(state: UpdateState, vault: OpenVault, isEven: boolean): Promise<void> {
-  const { volume } = state.job;
+async function finish(state: UpdateState, vault: OpenVault, isLogComplete: boolean): Promise<void> {
+  const hasDamageChanged = new Set(vault.head.damaged).symmetricDifference(state.objects.damage).size > 0;
   // The loss of objects that a rebuild no longer needs is no news.
-  const known = new Set(vault.head.damaged);
-  const isDamageKnown = known.symmetricDifference(state.objects.damage).size === 0;
-  const damage = state.isRebuilt || isDamageKnown ? undefined : state.objects.damageText;
-  if (damage !== undefined) {
-    await state.host.notice(damage);
+  const newDamage = hasDamageChanged && !state.isRebuilt ? state.objects.damageText : undefined;
+  if (newDamage !== undefined) {
+    await state.host.notice(newDamage);
     await state.remember({ damaged: [...state.objects.damage.keys()] });
   }
-  const isNeeded = !isEven || damage !== undefined;
-  const archiver = state.archiver;
-  // The checkpoint of an earlier format has no spare.
-  const isRaised = archiver !== undefined && !vault.head.checkpoint?.rows[0].spare;
-  if (
-    state.mayCheckpoint(vault.head) &&
-    (isNeeded || isRaised || state.isUnited || !isDamageKnown || archiver?.isThinningDue ||
-      isCheckpointDue(state.job, state.memory, vault.head))
-  ) {
-    await archiver?.record({ bringsContents: true });
-    if (state.job.forgets) archiver?.forgetHolder(state.job.forgets);
-    await archiver?.reportForgottenPurges();
-    archiver?.thin(state.job.prunes?.points);
-    if (state.claim(vault.head)) await state.remember({ isFreeing: true });
-    const { replica, pass } = state.host;
-    const { hasUnreadable } = await writeCheckpoint(vault, {
-      ...volume,
-      replica,
-      archiver,
-      forgetsDamaged: state.job.prunes?.forgetsDamaged,
-      ...(!volume.isWhole || volume.isThin) && { pass },
-    });
-    if (damage !== undefined && vault.head.damaged === undefined && vault.head.lacking.length === 0) {
-      await state.host.notice(`${damage}. That is repaired now`);
-    } else if (damage !== undefined && !vault.head.claims && vault.head.lacking.length === 0) {
-      await state.host.notice(
-        `${damage}. The present state is stored again, but earlier restore points have lost contents. ` +
-          "Put the objects back from a copy, or give them up with lux9 vault prune --damaged",
-      );
-    }
-    return await state.remember({
-      snapshots: volume.snapshots,
-      hasUnreadable,
-      thinned: volume.thinned,
-      lastPurge: volume.lastPurge,
-    });
-  }
+  const { archiver } = state;
+  const { writes, waitsForOtherNode } = finalStep({
+    mayWrite: state.mayWrite,
+    mayCheckpoint: state.mayCheckpoint(vault.head),
+    isLogComplete,
+    isRebuilt: state.isRebuilt,
+    hasDamageChanged,
+    needsRepair: newDamage !== undefined,
+    hasMergedCatalog: state.hasMergedCatalog,
+    // The checkpoint of an earlier format has no spare.
+    hasOldFormatCheckpoint: archiver !== undefined && !vault.head.checkpoint?.rows[0].spare,
+    isHeadDue: state.isHeadDue,
+    isCleanupDue: () => archiver?.isRemovalDue || isCheckpointDue(state.job, state.memory, vault.head),
+  });
+  if (writes === "checkpoint") return await checkpoint(state, vault, newDamage);
   // The date belongs to the state, so it stays while the vault lacks changes.
-  const date = isEven ? {} : { time: vault.head.time };
-  if (state.mayWrite && state.isHeadDue && !state.isRebuilt) await vault.commit(date);
-  if (!isNeeded) return;
-  throw new NineError(
-    "EAGAIN",
-    "The vault waits for a node that may change the volume and has all its contents",
-  );
+  if (writes === "head") await vault.commit(isLogComplete ? {} : { time: vault.head.time });
+  if (waitsForOtherNode) {
+    throw new NineError(
+      "EAGAIN",
+      "The vault waits for a node that may change the volume and has all its contents",
+    );
+  }
+}
+
+/** Removes expired restore points, writes a checkpoint, and reports whether that has repaired `damage`. */
+async function checkpoint(state: UpdateState, vault: OpenVault, damage: string | undefined): Promise<void> {
+  const { archiver, job: { volume, forgets, prunes }, host: { replica, pass } } = state;
+  await archiver?.record({ bringsContents: true });
+  if (forgets) archiver?.forgetHolder(forgets);
+  await archiver?.reportForgottenPurges();
+  archiver?.removeExpired(prunes?.points);
+  if (state.claim(vault.head)) await state.remember({ isFreeing: true });
+  const hasContentsElsewhere = !volume.isWhole || volume.isThin;
+  const { hasUnreadable } = await writeCheckpoint(vault, {
+    ...volume,
+    replica,
+    archiver,
+    forgetsDamaged: prunes?.forgetsDamaged,
+    ...hasContentsElsewhere && { pass },
+  });
+  if (damage !== undefined && vault.head.damaged === undefined && vault.head.lacking.length === 0) {
+    await state.host.notice(`${damage}. That is repaired now`);
+  } else if (damage !== undefined && !vault.head.claims && vault.head.lacking.length === 0) {
+    await state.host.notice(
+      `${damage}. The present state is stored again, but earlier restore points have lost contents. ` +
+        "Put the objects back from a copy, or give them up with lux9 vault prune --damaged",
+    );
+  }
+  await state.remember({
+    snapshots: volume.snapshots,
+    hasUnreadable,
+    thinned: volume.historyDeletions,
+    lastPurge: volume.lastPurge,
+  });
 }
 
 function readersDigest(keys: readonly string[]): string {

@@ -19,7 +19,7 @@ export interface UpdateJob {
     readonly isThin?: boolean;
     readonly isBounded: boolean;
     /** Grows when it deletes history. */
-    readonly thinned: number;
+    readonly historyDeletions: number;
     /** The number of chunks that it lacks, not counting those on demand. */
     readonly lacking: number;
     /** Changes when a snapshot is made or removed. Empty if there is none. */

@@ -20,7 +20,7 @@ export function isCheckpointDue(
 ): boolean {
   const { checkpoint, addedBytes, lacking } = head;
   const claim = claimOf(head, volume.incarnation);
-  const mayFree = claim && volume.thinned !== (memory.thinned ?? 0);
+  const mayFree = claim && volume.historyDeletions !== (memory.thinned ?? 0);
   if (
     checkpoints === "now" ||
     mayFree && (checkpoints || Math.abs(Date.now() / 1000 - claim.time) > CHECKPOINT_SEC)

@@ -8,7 +8,7 @@ import type { UpdateHost, UpdateJob } from "./update_job.ts";
 export class UpdateState implements AsyncDisposable {
   vault: OpenVault | undefined;
   /** The catalog has the parts of two heads, and may name packs that are gone. */
-  isUnited = false;
+  hasMergedCatalog = false;
   readonly objects: Objects;
   readonly keys: string[];
   readonly mayWrite: boolean;

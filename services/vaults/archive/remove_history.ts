@@ -8,7 +8,11 @@ import { isPinned } from "./retention.ts";
 import type { ArchiveTable } from "./table.ts";
 
 /** Deletes these points, and the versions that the purges cover. The last point must stay. */
-export function thin(table: ArchiveTable, removed: ReadonlySet<number>, purges: readonly NotedPurge[]): void {
+export function removeHistory(
+  table: ArchiveTable,
+  removed: ReadonlySet<number>,
+  purges: readonly NotedPurge[],
+): void {
   const points = table.points();
   const kept = points.filter(({ number }) => !removed.has(number));
   const isPurged = purgeTest(points, purges);
