@@ -1,4 +1,5 @@
-import { BLOCK_BYTES, SMALL_PATCH_BLOCKS, split } from "../entry.ts";
+import type { ChunkSource, SpoolWriter } from "../../../../state/ingest/mod.ts";
+import { BLOCK_BYTES, split } from "../entry.ts";
 import type { Source, TreeChange } from "../tree/tree_writer.ts";
 import type { Entry } from "../types.ts";
 import { attributesFor } from "./attributes.ts";
@@ -8,7 +9,7 @@ import type { Pass } from "./pass.ts";
 import { hashBlocks, type Name, recorded, type Seen } from "./seen.ts";
 import { hasCuts } from "../block_hashes.ts";
 import { addToSpool, fillPart, listChunks } from "./ingest.ts";
-import { LONG_BYTES } from "../pending/long_jobs.ts";
+import { chooseSendMethod, type SendMethod } from "./send_method.ts";
 
 const decoder = new TextDecoder();
 
@@ -34,13 +35,15 @@ export async function sendFile(pass: Pass, name: Name, local: Seen, remote: Seen
   done(await pass.sendNow(change));
 }
 
+/** Reads the file as far as `chooseSendMethod` requires, and returns the change that puts it into the tree. */
 export async function prepareSend(
   pass: Pass,
-  { path, base, isAlone }: Name,
+  name: Name,
   local: Seen,
   remote: Seen | undefined,
 ): Promise<OutgoingFile> {
-  const { index, tree, disk, thin } = pass.options;
+  const { path, base } = name;
+  const { index, disk } = pass.options;
   const { attributes: wanted, record } = attributesFor(local, "folder", remote, base);
   const attributes = wanted.mode === remote?.entry.mode
     ? wanted
@@ -64,49 +67,77 @@ export async function prepareSend(
     return { change, done, planned };
   };
   const put = (source: Source): OutgoingFile => outgoing({ ...common, op: "put", source });
-  const link = local.entry.nlink > 1 ? await otherName(pass, path, local) : undefined;
-  if (link) return put(link);
-  if (kind === "symlink") return put({ target: decoder.decode(local.bytes) });
-  const source = isAlone ? thin.sourceOf(disk, path, local.entry) : undefined;
-  if (source && size <= LONG_BYTES) {
-    const listed = await listChunks(pass, source, local.entry);
-    hashes = listed.hashes;
-    return put({ chunks: listed.chunks });
+  const method = await methodFor(pass, name, local, remote);
+  switch (method.kind) {
+    case "hard link":
+      return put(method.link);
+    case "symlink":
+      return put({ target: decoder.decode(local.bytes) });
+    case "chunk list": {
+      const listed = await listChunks(pass, method.thinSource, local.entry);
+      hashes = listed.hashes;
+      return put({ chunks: listed.chunks });
+    }
+    case "patch":
+      return outgoing({ ...common, op: "patch", blocks: local.changed!, size });
+    case "shared spool": {
+      const added = await addToSpool(pass, method.spool, path, local.entry, local.bytes);
+      if (!local.bytes) hashes = added.hashes;
+      return put({ chunks: added.chunks });
+    }
+    case "inline":
+      return put({ bytes: local.bytes! });
+    case "temporary file": {
+      const filled = await fillTemporaryFile(pass, path, local, method);
+      hashes = filled.hashes;
+      return put({ part: filled.part, size });
+    }
   }
-  // In place, the patch would also change the file's other names. In a thin folder, the old bytes around it are gone.
-  const blocks = local.changed && !source && !await thin.hasRows(path) && remote?.entry.nlink === 1 &&
-      remote.hashes === base?.hashes
-    ? local.changed
-    : undefined;
-  const isSmallEdit = blocks
-    ? blocks.size <= SMALL_PATCH_BLOCKS
-    : remote !== undefined && size <= BLOCK_BYTES;
-  const mayBeLong = isAlone && local.entry.nlink === 1;
-  // Within the pass, a file that waits for a slow vault would hold up all later edits.
-  const waitsForRoom = mayBeLong && !isSmallEdit && size <= LONG_BYTES &&
-    (pass.options.jobs.has("send", path) || !await pass.fitsCache(size));
-  if (blocks && !waitsForRoom) return outgoing({ ...common, op: "patch", blocks, size });
-  const spool = isAlone && size <= LONG_BYTES && !waitsForRoom ? await pass.sharedSpool(size) : undefined;
-  if (spool) {
-    const added = await addToSpool(pass, spool, path, local.entry, local.bytes);
-    if (!local.bytes) hashes = added.hashes;
-    return put({ chunks: added.chunks });
-  }
-  if (local.bytes && !waitsForRoom) return put({ bytes: local.bytes });
-  // The part's directory may be among the queued changes.
+}
+
+function methodFor(
+  pass: Pass,
+  { path, base, isAlone = false }: Name,
+  local: Seen,
+  remote: Seen | undefined,
+): Promise<SendMethod<Source, ChunkSource, SpoolWriter>> {
+  const { disk, thin, jobs } = pass.options;
+  const { kind, size, nlink } = local.entry;
+  return chooseSendMethod({
+    isSymlink: kind === "symlink",
+    size,
+    nlink,
+    isAlone,
+    isInMemory: local.bytes !== undefined,
+    changedBlocks: local.changed?.size,
+    replaced: remote && { nlink: remote.entry.nlink, equalsBase: remote.hashes === base?.hashes },
+  }, {
+    linkInTree: () => otherName(pass, path, local),
+    thinSource: () => thin.sourceOf(disk, path, local.entry),
+    hasThinContents: () => thin.hasRows(path),
+    hasLongJob: () => jobs.has("send", path),
+    fitsCache: () => pass.fitsCache(size),
+    sharedSpool: () => pass.sharedSpool(size),
+  });
+}
+
+/** As a long job, this throws Unfinished until the file is filled. */
+async function fillTemporaryFile(
+  pass: Pass,
+  path: string,
+  { entry, isRacy }: Seen,
+  { thinSource, isLongJob }: { thinSource: ChunkSource | undefined; isLongJob: boolean },
+): Promise<{ part: string; hashes: string }> {
+  // The file's directory may be among the queued changes.
   await pass.drainSends();
-  const fill = (own: Pass) => fillPart(own, path, local.entry, source);
-  const inputs = `${local.entry.stamp} ${local.isRacy}`;
-  const filled = await (waitsForRoom || mayBeLong && size > LONG_BYTES
-    ? pass.long({
-      kind: "send",
-      path,
-      inputs,
-      discard: ({ part }: { part: string; hashes: string }) => tree.dropPart(part),
-    }, fill)
-    : fill(pass));
-  hashes = filled.hashes;
-  return put({ part: filled.part, size });
+  const fill = (own: Pass) => fillPart(own, path, entry, thinSource);
+  if (!isLongJob) return await fill(pass);
+  return await pass.long({
+    kind: "send",
+    path,
+    inputs: `${entry.stamp} ${isRacy}`,
+    discard: ({ part }: { part: string; hashes: string }) => pass.options.tree.dropPart(part),
+  }, fill);
 }
 
 /** A hard link of the folder's file that the tree has already, with these contents. */
