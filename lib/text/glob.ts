@@ -41,6 +41,11 @@ export function parseGlob(pattern: string, { escape, sets }: GlobSyntax = {}): G
   return tokens;
 }
 
+/** A pattern that matches only this name or path, in a syntax with `escape`. Ignore files drop a last blank unless it is escaped. */
+export function escapeGlob(path: string): string {
+  return path.replace(/[\\*?[\]]| $/g, "\\$&");
+}
+
 /**
  * Backtracks to the last star only, so it takes at most the product of both lengths. A regular expression could take
  * exponential time.

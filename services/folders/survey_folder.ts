@@ -4,7 +4,7 @@ import { splitCompanion } from "../../state/store/sqlite_files.ts";
 import { Disk } from "./sync/disk/disk.ts";
 import { isTemporary } from "./sync/disk/replacer.ts";
 import { childOf } from "./sync/entry.ts";
-import { CACHE_TAG, Exclusions } from "./sync/ignore/exclusions.ts";
+import { CACHE_TAG, Exclusions, rulesOfPatterns } from "./sync/ignore/exclusions.ts";
 import { IGNORE_FILE, type IgnoreRules } from "./sync/ignore/ignore_rules.ts";
 import { rulesIn, syncthingRulesIn } from "./sync/ignore/rule_files.ts";
 import type { SyncthingRules } from "./sync/ignore/syncthing_rules.ts";
@@ -16,6 +16,8 @@ export interface Survey {
   bytes: number;
   /** Paths from the top of the folder. A directory stands for everything in it. */
   readonly leftOut: { readonly path: string; readonly reason: string }[];
+  /** The patterns of `backup.exclude` that match no name. Directories that are left out are not searched. */
+  readonly unmatchedPatterns: readonly string[];
 }
 
 interface SurveyOptions {
@@ -38,7 +40,8 @@ export function surveyFolder(folder: string, { home, backup, only = "", opensFil
   using disk = new Disk(folder);
   const exclusions = new Exclusions(backup);
   const privatePath = home?.replace(/(\.encrypted)\/open\/home$/, "$1");
-  const survey: Survey = { files: 0, bytes: 0, leftOut: [] };
+  const survey: Omit<Survey, "unmatchedPatterns"> = { files: 0, bytes: 0, leftOut: [] };
+  const unmatched = new Map(backup?.exclude?.map((pattern) => [pattern, rulesOfPatterns([pattern])]));
   const isWanted = (path: string) =>
     only === "" || isWithin(`/${path}`, `/${only}`) || isWithin(`/${only}`, `/${path}`);
 
@@ -86,6 +89,7 @@ export function surveyFolder(folder: string, { home, backup, only = "", opensFil
   function count(path: string, rules: Rules): void {
     const entry = disk.find(path);
     if (entry === undefined) return;
+    noteMatches(path, entry);
     const reason = reasonToSkip(path, entry, rules);
     if (reason !== undefined) survey.leftOut.push({ path, reason });
     else if (entry.kind === "directory") visit(path, rules);
@@ -96,6 +100,14 @@ export function surveyFolder(folder: string, { home, backup, only = "", opensFil
     }
   }
 
+  function noteMatches(path: string, { kind }: Entry): void {
+    const isDirectory = kind === "directory" || kind === "mount";
+    if (unmatched.size === 0 || !exclusions.patterns?.hasRuleFor(path, isDirectory)) return;
+    for (const [pattern, rules] of unmatched) {
+      if (rules.hasRuleFor(path, isDirectory)) unmatched.delete(pattern);
+    }
+  }
+
   visit("", { syncthing: [] });
-  return survey;
+  return { ...survey, unmatchedPatterns: [...unmatched.keys()] };
 }

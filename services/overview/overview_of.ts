@@ -1,6 +1,7 @@
 import { folderGap, type Gap, gapText, vaultGap } from "../../lib/stages/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { counted } from "../../lib/text/counted.ts";
+import { escapeGlob } from "../../lib/text/glob.ts";
 import { massDeletionText } from "../folders/mass_deletion_text.ts";
 import type { FolderRow } from "../folders/settings.ts";
 import type { VaultRow } from "../vaults/mod.ts";
@@ -196,7 +197,9 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
         `leaves out the files in ${
           row.skippedMounts.join(", ")
         }, where another file system or subvolume begins. ` +
-        `To accept that, add each path to ${name}/.lux9ignore`,
+        `To accept that, add to ${name}/.lux9ignore a line for each: ${
+          row.skippedMounts.map((mount) => `/${escapeGlob(mount)}`).join(", ")
+        }`,
       isSent: true,
     };
   }

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import type { FolderRow } from "../folders/settings.ts";
+import { idleStatus } from "../folders/sync/mod.ts";
 import type { MeshStatus } from "../mesh/mod.ts";
 import type { VaultRow } from "../vaults/mod.ts";
 import type { Facts } from "./facts.ts";
@@ -15,6 +17,10 @@ function vault(row: Partial<VaultRow> = {}): Partial<Facts> {
       ...row,
     }],
   };
+}
+
+function folder(row: Partial<FolderRow> = {}): FolderRow {
+  return { ...idleStatus("synced"), folder: "/home/ada", path: "/data/ada", direction: "both", ...row };
 }
 
 function copy(status: object = {}, way = "direct"): Partial<Facts> {
@@ -125,4 +131,9 @@ Deno.test("overviewOf: a link that waits or fails is a warning", () => {
   const linkTrouble = "~/.bashrc: a change waits for lux9 link approve";
   const { level, lines } = overviewOf({ failures: [], ...vault(), status: { linkTrouble } });
   assert.deepEqual([level, lines.find(({ isWarning }) => isWarning)?.text], ["ok", linkTrouble]);
+});
+
+Deno.test("overviewOf: the rule that it suggests for a skipped mount matches that path alone", () => {
+  const { lines } = overviewOf({ failures: [], folders: [folder({ skippedMounts: ["#disk [2]"] })] });
+  assert.ok(lines[0].text.endsWith(String.raw`: /#disk \[2\]`), lines[0].text);
 });

@@ -1,4 +1,5 @@
 import { bytesText } from "../../../lib/text/bytes_text.ts";
+import { escapeGlob } from "../../../lib/text/glob.ts";
 import { FORECAST_DAYS } from "../disk_trend.ts";
 import type { DiskHealth, Health } from "../health.ts";
 import { type Check, DAY_MS, type Problem, spanText } from "./check.ts";
@@ -108,7 +109,7 @@ function remedyFor(health: Health): Problem["remedy"] {
   }
   const kibibytes = Math.ceil(bytes * LARGE_PART / 1024);
   return {
-    argv: ["du", "-ahx", `--threshold=${kibibytes}K`, `--exclude=${home}/volumes`, mount],
+    argv: ["du", "-ahx", `--threshold=${kibibytes}K`, `--exclude=${escapeGlob(home)}/volumes`, mount],
     effect: "Lists the large files and folders on this disk, without the volumes. " +
       `Delete ${bytesText(missing)} of them, or move them to another disk, but leave ${home} in place.`,
   };

@@ -13,11 +13,13 @@ import { volumeNameOf } from "../folders/default_place.ts";
 import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
+import { escapeGlob } from "../../../lib/text/glob.ts";
 import { inVolume } from "../volume_path.ts";
 import type { FrontEnd } from "../front_end.ts";
 
 /** They must fit one line of `/vaults.ctl`. */
 const EXCLUSIONS_BYTES_MAX = 100_000;
+const SHOWN_PATTERNS_MAX = 10;
 
 export interface SourceOptions {
   readonly thin?: boolean;
@@ -80,7 +82,30 @@ export function findSource(
   if (gap) {
     throw failure(`${folder} would not be backed up, since ${top} leaves out ${gap.path}: ${gap.reason}`);
   }
-  return { ...source, named: { folder, top, survey } };
+  // A pattern may match only outside the directory that the user has named.
+  const whole = only !== "" && survey.unmatchedPatterns.length > 0
+    ? surveyFolder(realFolder(top), { home: known.home, backup })
+    : survey;
+  const { unmatchedPatterns } = whole;
+  warnOfUnmatched(ui, top, unmatchedPatterns);
+  return { ...source, named: { folder, top, survey: { ...survey, unmatchedPatterns } } };
+}
+
+/** Such a pattern is kept, since it may be meant for later files. But a mistyped one lets private files into the vault. */
+function warnOfUnmatched(ui: FrontEnd, folder: string, patterns: readonly string[]): void {
+  if (patterns.length === 0) return;
+  const shown = patterns.slice(0, SHOWN_PATTERNS_MAX).map(shellWord).join(", ");
+  const more = patterns.length > SHOWN_PATTERNS_MAX
+    ? ` and ${patterns.length - SHOWN_PATTERNS_MAX} more`
+    : "";
+  const subject = patterns.length === 1
+    ? `The pattern ${shown} matches`
+    : `The patterns ${shown}${more} match`;
+  ui.warn(
+    visible(
+      `${subject} nothing that would be backed up from ${folder}. To exclude an existing file or directory, give its full path`,
+    ),
+  );
 }
 
 function volumeSource(
@@ -198,13 +223,29 @@ function patternIn(folder: string, pattern: string): string {
   for (let end = 2; end < names.length; end++) {
     const above = names.slice(0, end).join("/");
     const real = ignoreErrnoSync(["ENOENT", "ENOTDIR", "EACCES"], () => Deno.realPathSync(above));
-    if (real === realFolder(folder)) return path.slice(above.length) + (pattern.endsWith("/") ? "/" : "");
+    if (real !== realFolder(folder)) continue;
+    return escapeExisting(real, names.slice(end)) + (pattern.endsWith("/") ? "/" : "");
   }
   if (pattern.startsWith("/")) return pattern;
   throw new Exit(
     "usage",
     visible(`--exclude ${pattern} is not inside ${folder}: write /NAME for a name at its top`),
   );
+}
+
+/** The pattern for a path below the folder. Its names stand for themselves as far as they exist, and the others keep their wildcards. */
+function escapeExisting(folder: string, names: readonly string[]): string {
+  let path = folder;
+  let pattern = "";
+  for (const name of names) {
+    path += `/${name}`;
+    const found = ignoreErrnoSync(
+      ["ENOENT", "ENOTDIR", "EACCES", "ELOOP", "ENAMETOOLONG"],
+      () => Deno.lstatSync(path),
+    );
+    pattern += `/${found ? escapeGlob(name) : name}`;
+  }
+  return pattern;
 }
 
 function checked(entry: FolderEntry): FolderEntry {

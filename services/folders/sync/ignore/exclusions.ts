@@ -13,9 +13,7 @@ export class Exclusions {
   readonly excludesCaches: boolean;
 
   constructor({ exclude = [], excludeCaches = false }: BackupSettings = {}) {
-    // In a list, no pattern is meant as a comment.
-    const lines = exclude.map((pattern) => pattern.replace(/^#/, "\\#"));
-    this.patterns = lines.length > 0 ? new IgnoreRules(lines.join("\n"), "") : undefined;
+    this.patterns = exclude.length > 0 ? rulesOfPatterns(exclude) : undefined;
     this.excludesCaches = excludeCaches;
   }
 
@@ -29,4 +27,9 @@ export class Exclusions {
     );
     return head !== undefined && new TextDecoder().decode(head) === SIGNATURE;
   }
+}
+
+export function rulesOfPatterns(patterns: readonly string[]): IgnoreRules {
+  // In a list, no pattern is meant as a comment.
+  return new IgnoreRules(patterns.map((pattern) => pattern.replace(/^#/, "\\#")).join("\n"), "");
 }

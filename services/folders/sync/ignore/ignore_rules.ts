@@ -47,15 +47,24 @@ export class IgnoreRules {
     return this.#matches(path.split("/"), isDirectory, true);
   }
 
+  /** Whether one of this file's own rules is about the path, be it negated or not. */
+  hasRuleFor(path: string, isDirectory: boolean): boolean {
+    return this.#ruleFor(path.split("/"), isDirectory, false) !== undefined;
+  }
+
   #matches(path: readonly string[], isDirectory: boolean, isByPath = false): boolean {
-    const names = path.slice(this.#depth);
-    const rule = this.#rules.find(({ tokens, isForDirectories }) =>
-      (isDirectory || !isForDirectories) && !(isByPath && tokens.at(-2) === STAR) &&
-      matchesGlob(tokens, names)
-    );
+    const rule = this.#ruleFor(path, isDirectory, isByPath);
     return rule
       ? !rule.isNegated
       : this.#above !== undefined && this.#above.#matches(path, isDirectory, isByPath);
+  }
+
+  #ruleFor(path: readonly string[], isDirectory: boolean, isByPath: boolean): Rule | undefined {
+    const names = path.slice(this.#depth);
+    return this.#rules.find(({ tokens, isForDirectories }) =>
+      (isDirectory || !isForDirectories) && !(isByPath && tokens.at(-2) === STAR) &&
+      matchesGlob(tokens, names)
+    );
   }
 }
 

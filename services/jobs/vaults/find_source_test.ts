@@ -1,0 +1,59 @@
+import assert from "node:assert/strict";
+import { dirname } from "node:path";
+import { inFolder } from "../../../tests/support/lux9_command.ts";
+import type { FrontEnd } from "../front_end.ts";
+import { findSource } from "./find_source.ts";
+
+const NOTHING_KNOWN = { home: undefined, folders: [], volumes: [] };
+
+async function create(top: string, paths: readonly string[]): Promise<void> {
+  for (const path of paths) {
+    await Deno.mkdir(dirname(`${top}/${path}`), { recursive: true });
+    await Deno.writeTextFile(`${top}/${path}`, "");
+  }
+}
+
+function excluding(top: string, ...exclude: string[]): { leftOut: string[]; warnings: string[] } {
+  const warnings: string[] = [];
+  const ui = { warn: (text: string) => warnings.push(text) } as unknown as FrontEnd;
+  const { named } = findSource(ui, top, undefined, { exclude }, NOTHING_KNOWN);
+  return { leftOut: named!.survey.leftOut.map(({ path }) => path), warnings };
+}
+
+Deno.test("findSource: the path of an existing name excludes that name alone", () =>
+  inFolder(async (top) => {
+    const names = ["Holiday [1080p]", "open [", "what?", "all*", "**", "a\\b", "blank ", "#1", "!x"];
+    await create(
+      top,
+      [...names, "Holiday 1", "whats", "allowed", "ab", "blank"].map((name) => `${name}/file`),
+    );
+    for (const name of names) {
+      for (const end of ["", "/"]) {
+        assert.deepEqual(excluding(top, `${top}/${name}${end}`), { leftOut: [name], warnings: [] });
+      }
+    }
+  }));
+
+Deno.test("findSource: patterns, and the rest of a path, keep their wildcards", () =>
+  inFolder(async (top) => {
+    await create(top, ["Films [HD]/a.iso", "Films [HD]/b.txt", "Films H/c.iso", "v1", "v2"]);
+    const cases: [string, string[]][] = [
+      [`${top}/Films [HD]/*.iso`, ["Films [HD]/a.iso"]],
+      [`${top}/*/*.iso`, ["Films H/c.iso", "Films [HD]/a.iso"]],
+      [`${top}/v[12]`, ["v1", "v2"]],
+      [`${top}/Films \\[HD\\]`, ["Films [HD]"]],
+      ["Films [HD]", ["Films H"]],
+      ["/Films [HD]", ["Films H"]],
+    ];
+    for (const [pattern, leftOut] of cases) {
+      assert.deepEqual(excluding(top, pattern), { leftOut, warnings: [] }, pattern);
+    }
+  }));
+
+Deno.test("findSource: each pattern that matches nothing is named", () =>
+  inFolder(async (top) => {
+    await create(top, ["Holiday [1080p]/a.iso", "keep.iso"]);
+    assert.deepEqual(excluding(top, "*.iso", "a.*", "!keep.iso").warnings, []);
+    const { warnings } = excluding(top, "*.iso", "Holiday [1080p]", `${top}/Dowloads`, "keep.iso/");
+    assert.match(warnings.join(), /^The patterns 'Holiday \[1080p\]', \/Dowloads, keep.iso\/ match nothing/);
+  }));
