@@ -4,7 +4,8 @@ import { commandOf, type Line } from "./line.ts";
 
 /** The files that no vault of this node has. Only a volume's single copy is an alarm, unless its finding is muted. */
 export function backupLines(facts: Facts): Line[] {
-  const { health, advice, mesh, vaults = [], folders = [], served = [], unmounted = [] } = facts;
+  const { health, advice, mesh, vaults = [], folders = [], served = [], unmounted = [], servers = [] } =
+    facts;
   const line = (name: string, text: string): Line => ({ kind: "backup", name, level: "ok", text });
   // The vault that takes evicted contents is a backup too, if a synced folder still has them.
   const isInFolders = (name: string) =>
@@ -13,6 +14,8 @@ export function backupLines(facts: Facts): Line[] {
     !vaults.some(({ volume, takesEvicted, sameAs }) =>
       volume === name && !sameAs && (!takesEvicted || isInFolders(name))
     );
+  const isUnsynced = (path: string) => !folders.some(({ folder }) => `${path}/`.startsWith(`${folder}/`));
+  const written = new Set(servers.flatMap(({ writtenPaths }) => writtenPaths)).difference(new Set(served));
   const volumes = health?.volumes.filter(({ name, names }) => names > 0 && hasNoVault(name)) ?? [];
   return [
     ...volumes.map(({ name, at, otherCopies, cache }): Line => {
@@ -40,8 +43,17 @@ export function backupLines(facts: Facts): Line[] {
     }),
     ...unmounted.filter((name) => hasNoVault(name) && !mesh?.volumes.some(({ here }) => here?.name === name))
       .map((name) => line(name, "is not mounted, and has no vault")),
-    ...served.filter((name) => !folders.some(({ folder }) => `${name}/`.startsWith(`${folder}/`)))
+    ...served.filter(isUnsynced)
       .map((name) => line(name, "not backed up: Lux9 only serves this folder, and keeps no copy")),
+    ...[...written].filter(isUnsynced).map((name): Line => ({
+      ...line(name, "not backed up: a server may write here, and Lux9 keeps no copy"),
+      data: "server-files",
+    })),
+    ...servers.filter(({ hasState }) => hasState).map(({ name }): Line => ({
+      ...line(`server ${name}`, "not backed up: vaults do not hold a server's state, so export it regularly"),
+      data: "server-state",
+      command: `${commandOf("server", "export", name, "FILE")} # FILE: in a folder that is backed up`,
+    })),
   ];
 }
 

@@ -13,6 +13,7 @@ export interface Facts {
   /** The volumes of the home that are not mounted, and the served folders of the machine. */
   readonly unmounted?: readonly string[];
   readonly served?: readonly string[];
+  readonly servers?: readonly ServerState[];
   /** The fields of `/status.json` that name listeners and mounts which wait for an address, a disk or a server, and other troubles. */
   readonly status?: {
     readonly listenWaiting?: string;
@@ -37,4 +38,13 @@ export interface Facts {
     readonly isMissing?: boolean;
   }[];
   readonly failures: readonly Line[];
+}
+
+/** The data that a server keeps outside the volumes. */
+export interface ServerState {
+  readonly name: string;
+  /** Its state folder has files. That folder is in the node's home, which no synced folder sends. */
+  readonly hasState: boolean;
+  /** The files and non-empty folders of the machine that it may write. */
+  readonly writtenPaths: readonly string[];
 }

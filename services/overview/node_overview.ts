@@ -2,6 +2,7 @@ import { type Duplex, type Listener, NineError, Tree, type User } from "../../9p
 import { markMissing, ShareLinks } from "../../faces/access/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { splitWords } from "../../lib/text/words.ts";
+import type { Config } from "../../node/config/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { ownClient } from "../../node/service/own_client.ts";
 import type { FolderRow } from "../folders/settings.ts";
@@ -12,6 +13,7 @@ import { reportReader } from "./read_overview.ts";
 import { nodeMetrics } from "./metrics.ts";
 import { type Problems, problemsOf } from "./problems.ts";
 import { refill } from "./refill.ts";
+import { serverStates } from "./server_states.ts";
 
 interface Host {
   readonly home: string;
@@ -19,6 +21,7 @@ interface Host {
   serve(duplex: Duplex, who: Listener): void;
   isInMesh(): boolean;
   places(): Pick<Facts, "volumes" | "unmounted" | "served">;
+  servers(): Config["servers"];
   vaults(isPassive?: boolean): Promise<Facts["vaults"]>;
   passiveMesh(): Promise<Facts["mesh"]>;
   passiveAdvice(): Promise<Pick<Facts, "health" | "advice">>;
@@ -39,6 +42,7 @@ export class NodeOverview {
       // In the order in which a change travels, so that it cannot slip between two reports.
       const overview = overviewOf({
         ...host.places(),
+        servers: await serverStates(host.home, host.servers()),
         folders: await read("/folders.json"),
         health: await read("/health.json"),
         mesh: host.isInMesh() ? await read("/mesh/status.json") : undefined,
@@ -84,6 +88,7 @@ export class NodeOverview {
       const { read, failures } = reportReader(tree);
       return {
         ...host.places(),
+        servers: await serverStates(host.home, host.servers()),
         folders: await read("/folders.json"),
         mesh: await read("/mesh/status.json", host.passiveMesh),
         vaults: await read("/vaults.json", () => host.vaults(true)),

@@ -155,7 +155,9 @@ function verdictOf(level: Level, lines: readonly Line[], { vaults = [], health }
       } not backed up`;
   }
   // A node that is away may have changes of its own.
-  const all = lines.some(({ isAway }) => isAway) ? "All is sent" : "All is in sync";
+  const state = lines.some(({ isAway }) => isAway) ? "sent" : "in sync";
+  // Such data is in no volume, so it is not in sync with anything either.
+  const all = bare.some(({ data }) => data) ? `Changes are ${state}` : `All is ${state}`;
   if (bare.length > 0) return `${all}, but this node makes no backup of ${namesOf(bare)}`;
   if (vaults.length === 0) return `${all}, but this node makes no backup`;
   const hasLocalFiles = health?.volumes.some((volume) => volume.hasLocalFiles);

@@ -3,7 +3,7 @@ import type { FolderRow } from "../folders/settings.ts";
 import { idleStatus } from "../folders/sync/mod.ts";
 import type { MeshStatus } from "../mesh/mod.ts";
 import type { VaultRow } from "../vaults/mod.ts";
-import type { Facts } from "./facts.ts";
+import type { Facts, ServerState } from "./facts.ts";
 import { overviewOf } from "./overview_of.ts";
 
 function vault(row: Partial<VaultRow> = {}): Partial<Facts> {
@@ -136,4 +136,27 @@ Deno.test("overviewOf: a link that waits or fails is a warning", () => {
 Deno.test("overviewOf: the rule that it suggests for a skipped mount matches that path alone", () => {
   const { lines } = overviewOf({ failures: [], folders: [folder({ skippedMounts: ["#disk [2]"] })] });
   assert.ok(lines[0].text.endsWith(String.raw`: /#disk \[2\]`), lines[0].text);
+});
+
+Deno.test("overviewOf: servers' state is named without an alarm, and the verdict does not say all", () => {
+  const judged = (server: Partial<ServerState>) =>
+    overviewOf({
+      failures: [],
+      ...vault(),
+      folders: [folder()],
+      servers: [{ name: "kv", hasState: false, writtenPaths: [], ...server }],
+    });
+  const { level, verdict, lines } = judged({ hasState: true });
+  assert.deepEqual([level, verdict], [
+    "ok",
+    "Changes are in sync, but this node makes no backup of server kv",
+  ]);
+  assert.match(lines.at(-1)!.command!, /^lux9 server export kv FILE/);
+  assert.match(
+    judged({ writtenPaths: ["/srv/shop.db"] }).verdict,
+    /^Changes .* no backup of \/srv\/shop.db$/,
+  );
+  for (const server of [{}, { writtenPaths: ["/home/ada/shop.db"] }]) {
+    assert.equal(judged(server).verdict, "All is in sync and backed up");
+  }
 });

@@ -33,6 +33,7 @@ export const overview = declareService({
         passiveMesh: mesh.passiveStatus,
         passiveAdvice: advice.passive,
         isInMesh: () => mesh.running !== undefined,
+        servers: () => node.config.servers,
         places: () => ({
           volumes: volumes.names().filter((name) => volumes.served().includes(name)),
           unmounted: volumes.names().filter((name) => !volumes.served().includes(name)),

@@ -8,6 +8,7 @@ export interface Line {
   readonly command?: string;
   readonly succeeded?: string;
   readonly isWarning?: boolean;
+  readonly data?: string;
   readonly awaySince?: string;
   readonly progress?: { readonly bytes: number; readonly bytesAll?: number };
   readonly folder?: {

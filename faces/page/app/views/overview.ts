@@ -81,8 +81,9 @@ function row(line: Line, refresh: () => Promise<void>): Child {
   const { kind, name, level, text, command, succeeded, awaySince, progress, folder } = line;
   const hasTag = level !== "ok" || kind !== "link" && kind !== "backup";
   const path = pathOf(line);
+  const needsVault = kind === "backup" && line.data === undefined;
   const hasButton = folder?.state === "paused" || folder?.state === "held" || folder?.canRefill ||
-    kind === "backup" && command?.startsWith("lux9 vault add");
+    needsVault && command?.startsWith("lux9 vault add");
   return div(
     "row",
     div(
@@ -106,7 +107,7 @@ function row(line: Line, refresh: () => Promise<void>): Child {
         ),
     ),
     folder && div("row", folderActions(line, folder, refresh)),
-    kind === "backup" && formButton("backup", name),
+    needsVault && formButton("backup", name),
     kind === "conflicts"
       ? linkButton("conflicts", "Resolve", link("conflicts"))
       : (level === "attention" || kind === "backup" || kind === "check") && !hasButton && command &&
