@@ -41,6 +41,11 @@ export function defineAdd(command: Command): void {
       (pattern: string, all: string[] = []) => [...all, pattern],
     )
     .option("--exclude-caches", "for a folder: leave out directories with a CACHEDIR.TAG")
+    .option(
+      "--include-ignored <folder>",
+      "also back up what .lux9ignore leaves out in this synced folder inside the folder (repeatable)",
+      (folder: string, all: string[] = []) => [...all, folder],
+    )
     .option("--two-way", "let other machines change the folder through its vaults")
     .option("--no-two-way", "let only this machine change it (default for a new folder)")
     .option("--take-over", "continue the backup of a machine that is gone")
@@ -54,7 +59,8 @@ The first vault of a home prints a paper key, and later ones use the same. The c
 ^C a running node goes on with it. From then on the node stores each change within seconds. The other nodes that have a
 shared volume use a vault node by themselves.
 A folder that is not synced yet gets a new volume, which is shared with nobody. No other machine can change it or its backup,
-and deletions need no confirmation. It may contain synced folders. The exclusions are kept in lux9.yaml.
+and deletions need no confirmation. It may contain synced folders, whose ignore rules hold for the backup too, unless you
+name them with --include-ignored. The exclusions are kept in lux9.yaml.
 A bucket's keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and the node keeps them.
 
 ${THIN_HELP}

@@ -26,6 +26,7 @@ import {
   volumeAt,
 } from "./namespace_access.ts";
 import { checkPlace, type FolderLocation, realPath } from "./check_place.ts";
+import { ignoredByInner } from "./ignored_by_inner.ts";
 import { folderIn } from "./edits.ts";
 import { checkNoDependents, checkThin } from "./check_thin.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
@@ -78,10 +79,15 @@ export class NodeFolders {
   readonly #engine: FolderRunner;
   readonly #serial = new Serial();
   /** All that run, by the path of the folder. */
-  readonly #running = new Map<string, RunningFolder & { readonly spec: FolderSpec }>();
+  readonly #running = new Map<string, RunningFolder & { readonly spec: FolderSpec; readonly real: string }>();
   #declared = new Map<
     string,
-    { readonly entry: FolderEntry; readonly running?: RunningFolder; readonly failure?: string }
+    {
+      readonly entry: FolderEntry;
+      readonly real: string;
+      readonly running?: RunningFolder;
+      readonly failure?: string;
+    }
   >();
 
   constructor(options: NodeFoldersOptions) {
@@ -101,7 +107,8 @@ export class NodeFolders {
   start(spec: FolderSpec): RunningFolder {
     const { folder } = spec;
     this.checkPlace(spec);
-    const running = Object.assign(this.#engine.start(spec, this.#access), { spec });
+    const real = realPath(folder, spec.isSingle ?? false);
+    const running = Object.assign(this.#engine.start(spec, this.#access), { spec, real });
     this.#running.set(folder, running);
     const ending = (end: () => Promise<void>) => async () => {
       await end();
@@ -242,6 +249,7 @@ export class NodeFolders {
 
   #begin(name: string, entry: FolderEntry) {
     const { paused, ...spec } = entry;
+    const real = realPath(entry.folder, false);
     const coverage = () => this.#coverageOf(entry);
     const placeInVolume = async () => {
       const volume = await volumeAt(this.#options, spec.path);
@@ -251,27 +259,32 @@ export class NodeFolders {
     try {
       return {
         entry,
+        real,
         running: paused ? undefined : this.start({ name, coverage, placeInVolume, ...spec }),
       };
     } catch (thrown) {
       this.#options.onError(entry.folder, entry.path, reasonOf(thrown));
-      return { entry, failure: reasonOf(thrown) };
+      return { entry, real, failure: reasonOf(thrown) };
     }
   }
 
   rows(): Promise<FolderRow[]> {
-    return Promise.all(
-      [...this.#declared.values()].map(async (
-        { entry: { folder, path, direction = "both", thin, backup }, running, failure },
-      ) => ({
+    const synced = [...this.#declared.values(), ...this.#running.values()].map(({ real }) => real);
+    return Promise.all([...this.#declared.values()].map(async ({ entry, real, running, failure }) => {
+      const { folder, path, direction = "both", thin, backup } = entry;
+      const { ignoredBelow = [], ...status } = await running?.status() ??
+        idleStatus(failure === undefined ? "paused" : "failing", failure);
+      const ignored = ignoredByInner(real, ignoredBelow, synced);
+      return {
         folder,
         path,
         direction,
         ...thin && { thin },
         ...backup && { backup },
-        ...await running?.status() ?? idleStatus(failure === undefined ? "paused" : "failing", failure),
-      })),
-    );
+        ...status,
+        ...ignored.length > 0 && { ignoredByInner: ignored },
+      };
+    }));
   }
 
   /** The facts of a volume's folders and links. */

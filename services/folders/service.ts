@@ -166,6 +166,7 @@ function describe({ folder, path, direction = "both", paused, thin, backup }: Fo
     ...backup ? [backup.twoWay ? "two-way backup" : "backup"] : [],
     ...backup?.exclude?.map((pattern) => `without ${pattern}`) ?? [],
     ...backup?.excludeCaches ? ["without caches"] : [],
+    ...backup?.includeIgnored?.map((dir) => `with the ignored files of ${dir}`) ?? [],
     ...paused ? ["paused"] : [],
   ];
   return `the folder ${folder} with ${path}${settings.length > 0 ? ` (${settings.join(", ")})` : ""}`;

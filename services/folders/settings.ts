@@ -1,7 +1,7 @@
 import { normalize } from "node:path";
 import { z } from "zod";
 import { withUserFolder } from "../../node/users/mod.ts";
-import type { FolderStatus } from "./sync/mod.ts";
+import type { FolderStatus, IgnoredNames } from "./sync/mod.ts";
 
 const ABSOLUTE = z.string().max(4095).regex(/^(\/(?!\.\.?(\/|$))[^/\0]+)+$/, {
   error: "write an absolute path, without . or .. and without a slash at its end",
@@ -11,6 +11,11 @@ const FOLDER = z.string().max(4095).regex(/^~?(\/(?!\.\.?(\/|$))[^/\0]+)+$/, {
   error: "write an absolute path or one that begins with ~/, without . or .. and without a slash at its end",
 }).transform(expandedFolder).pipe(ABSOLUTE);
 
+const RELATIVE = z.string().max(4095).refine((path) => ABSOLUTE.safeParse(`/${path}`).success, {
+  error: "write a path from the top of the folder, without . or .. and without a slash at either end",
+});
+
+export const INCLUSIONS_MAX = 256;
 export const EXCLUSIONS_MAX = 1000;
 const PATTERN = z.string().max(4095).regex(/^[^\0\r\n]+$/, { error: "write one line, as in .gitignore" });
 
@@ -24,6 +29,7 @@ export const FOLDER_ENTRY = z.lazy(() =>
     backup: z.strictObject({
       exclude: z.array(PATTERN).max(EXCLUSIONS_MAX).optional(),
       excludeCaches: z.boolean().optional(),
+      includeIgnored: z.array(RELATIVE).max(INCLUSIONS_MAX).optional(),
       twoWay: z.boolean().optional(),
     }).optional(),
   })
@@ -36,9 +42,13 @@ export type FolderEntry = NonNullable<z.output<typeof FOLDERS>>[number];
 
 /** An entry of `/folders.json`. */
 export type FolderRow =
-  & FolderStatus
+  & Omit<FolderStatus, "ignoredBelow">
   & Pick<Required<FolderEntry>, "folder" | "path" | "direction">
-  & Pick<FolderEntry, "thin" | "backup">;
+  & Pick<FolderEntry, "thin" | "backup">
+  & {
+    /** Of a backup folder: the names that only the ignore rules of a synced folder in it keep out. `dir` is that folder. */
+    readonly ignoredByInner?: readonly IgnoredNames[];
+  };
 
 /** The absolute path of an entry's `folder`. It is normalized because HOME may end with a slash. */
 export function expandedFolder(written: string): string {

@@ -70,7 +70,7 @@ export function surveyFolder(folder: string, { home, backup, only = "", opensFil
       throw new NineError("EINVAL", `${IGNORE_FILE} is a symlink: replace it with a copy of the rules`);
     }
     const rules = {
-      own: rulesIn(disk, dir, names, above.own),
+      own: rulesIn(disk, dir, names, above.own, exclusions),
       syncthing: [...above.syncthing, ...syncthingRulesIn(disk, dir, names)],
     };
     const isCache = exclusions.isCache(disk, dir);

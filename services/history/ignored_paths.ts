@@ -70,7 +70,7 @@ async function isIgnored(
     const inside = dir === "" ? name : `${dir}/${name}`;
     if (!known.has(dir)) {
       const text = await ignoreErrno(["ENOENT", "EISDIR"], readRules(dir));
-      known.set(dir, new IgnoreRules(text ?? "", dir, rules));
+      known.set(dir, new IgnoreRules(text ?? "", dir, rules, new Exclusions(row.backup).waivesRulesIn(dir)));
     }
     rules = known.get(dir)!;
     if (await matches(tree, row, rules, inside)) return true;

@@ -1,4 +1,6 @@
 import type { Finding } from "../../faces/client/advice/mod.ts";
+import { ignoredByInnerText } from "../folders/ignored_by_inner_text.ts";
+import type { FolderRow } from "../folders/settings.ts";
 import type { Facts } from "./facts.ts";
 import { commandOf, type Line } from "./line.ts";
 
@@ -43,6 +45,7 @@ export function backupLines(facts: Facts): Line[] {
     }),
     ...unmounted.filter((name) => hasNoVault(name) && !mesh?.volumes.some(({ here }) => here?.name === name))
       .map((name) => line(name, "is not mounted, and has no vault")),
+    ...folders.flatMap((row) => ignoredLines(row, facts)),
     ...served.filter(isUnsynced)
       .map((name) => line(name, "not backed up: Lux9 only serves this folder, and keeps no copy")),
     ...[...written].filter(isUnsynced).map((name): Line => ({
@@ -55,6 +58,29 @@ export function backupLines(facts: Facts): Line[] {
       command: `${commandOf("server", "export", name, "FILE")} # FILE: in a folder that is backed up`,
     })),
   ];
+}
+
+/** The files that a backup folder lacks only because of the ignore rules of a synced folder in it. */
+function ignoredLines(
+  { folder, path, ignoredByInner = [] }: FolderRow,
+  { health, vaults = [] }: Facts,
+): Line[] {
+  if (ignoredByInner.length === 0) return [];
+  const volumes = health?.volumes.filter(({ at }) => at.some((place) => `${path}/`.startsWith(`${place}/`)));
+  const row = vaults.find(({ volume, sameAs }) => !sameAs && volumes?.some(({ name }) => name === volume));
+  // Without a vault, the line of its volume names the whole folder.
+  if (row === undefined) return [];
+  return ignoredByInner.map((names) => {
+    const { text, command } = ignoredByInnerText(folder, row.vault, names);
+    return {
+      kind: "backup",
+      name: `ignored files in ${folder}/${names.dir}`,
+      level: "ok",
+      data: "ignored-files",
+      text: `not backed up: ${text}. Leave them out with --exclude, or include them with this command`,
+      command,
+    };
+  });
 }
 
 const DIR_HINT = "DIR: a folder on another disk";

@@ -24,7 +24,7 @@ export function* syncedFiles(folder: string, home: string, backup?: BackupSettin
     enter(dir, listed) {
       const names = new Set(listed);
       return filterOf(
-        rulesIn(disk, dir, names, rules),
+        rulesIn(disk, dir, names, rules, exclusions),
         [...held, ...syncthingRulesIn(disk, dir, names)],
         exclusions.isCache(disk, dir),
       );

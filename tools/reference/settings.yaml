@@ -50,6 +50,7 @@ folders[].thin: Makes it a [thin folder](../how-to/thin-folders.md)
 folders[].backup: Makes it a [backup folder](vaults.md#backup-folders)
 folders[].backup.exclude: Patterns to leave out, as in `.gitignore`
 folders[].backup.excludeCaches: Leaves out directories that are tagged as caches
+folders[].backup.includeIgnored: Directories, from the top of the folder, whose `.lux9ignore` files [do not apply to this backup](vaults.md#synced-folders-inside-a-backup)
 folders[].backup.twoWay: Accepts other machines' changes
 
 links: The [synced dotfiles](../how-to/dotfiles.md)

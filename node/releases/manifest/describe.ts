@@ -51,10 +51,10 @@ export async function knowsThinFolders(folder: string): Promise<boolean> {
   return /^export const THIN_FORMAT = \d+;$/m.test(source ?? "");
 }
 
-/** Whether a release reads the setting `backup` of a folder. */
-export async function knowsBackupFolders(folder: string): Promise<boolean> {
+/** Whether a release reads this setting of a folder. */
+export async function knowsFolderSetting(folder: string, key: "backup" | "includeIgnored"): Promise<boolean> {
   const source = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${folder}/services/folders/settings.ts`));
-  return /^ +backup: /m.test(source ?? "");
+  return new RegExp(`^ +${key}: `, "m").test(source ?? "");
 }
 
 async function constant(folder: string, path: string, pattern: RegExp): Promise<string> {

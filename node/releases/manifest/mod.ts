@@ -9,7 +9,7 @@ export {
   describeRelease,
   knownRuleSet,
   knownVaultFormat,
-  knowsBackupFolders,
+  knowsFolderSetting,
   knowsThinFolders,
   releaseFacts,
 } from "./describe.ts";

@@ -1,7 +1,7 @@
 /** Whether a home uses something that an older program cannot read. The keeper loads neither mesh nor vaults, so it reads their files. */
 import { z } from "zod";
 import { ignoreErrno } from "../../../os/mod.ts";
-import { knownRuleSet, knownVaultFormat, knowsBackupFolders, knowsThinFolders } from "../manifest/mod.ts";
+import { knownRuleSet, knownVaultFormat, knowsFolderSetting, knowsThinFolders } from "../manifest/mod.ts";
 import { thinVolumes } from "./thin_volumes.ts";
 
 /** The part of `BackupFile` that matters here. */
@@ -29,9 +29,14 @@ export async function whyOutgrown(home: string, program: string): Promise<string
   if (thin !== undefined) {
     return `cannot open the volume ${thin}, which has a thin folder (lux9 folder add FOLDER --no-thin makes it ordinary)`;
   }
-  const folder = await knowsBackupFolders(program) ? undefined : await firstBackupFolder(home);
+  const backups = await backupFolders(home);
+  const folder = await knowsFolderSetting(program, "backup") ? undefined : backups[0]?.folder;
   if (folder !== undefined) {
     return `would stop backing up ${folder} (removing its setting "backup" from lux9.yaml makes it an ordinary synced folder)`;
+  }
+  const including = backups.find(({ backup }) => Object.hasOwn(backup!, "includeIgnored"));
+  if (including && !await knowsFolderSetting(program, "includeIgnored")) {
+    return `would stop backing up ${including.folder} (remove its setting "includeIgnored" from lux9.yaml first)`;
   }
 }
 
@@ -45,11 +50,11 @@ export async function convertibleVaults(home: string, previous: string, current:
 }
 
 /** Going back drops an entry of `folders` that has an unknown setting. The vault would then look current, and get no more changes. */
-async function firstBackupFolder(home: string): Promise<string | undefined> {
+async function backupFolders(home: string): Promise<z.infer<typeof CONFIG>["folders"]> {
   const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${home}/lux9.yaml`));
-  if (!text?.includes("backup")) return undefined;
+  if (!text?.includes("backup")) return [];
   const { parseDocument } = await import("yaml");
-  return CONFIG.safeParse(parseDocument(text).toJS()).data?.folders.find(({ backup }) => backup)?.folder;
+  return CONFIG.safeParse(parseDocument(text).toJS()).data?.folders.filter(({ backup }) => backup) ?? [];
 }
 
 async function activeLinks(home: string): Promise<z.infer<typeof LINK>[]> {

@@ -12,6 +12,7 @@ export type {
   FolderReport,
   FolderSpec,
   FolderStatus,
+  IgnoredNames,
   IncomingChange,
   Notes,
   RightsCursor,

@@ -8,6 +8,8 @@ export interface BackupSettings {
   /** Lines as in `.gitignore`, from the top of the folder. */
   readonly exclude?: readonly string[];
   readonly excludeCaches?: boolean;
+  /** Directories, from the top of the folder, in and below which ignore files keep nothing out of this backup. */
+  readonly includeIgnored?: readonly string[];
   /** Other machines may change the folder through its vaults. */
   readonly twoWay?: boolean;
 }
@@ -91,12 +93,21 @@ export interface FolderStatus {
   readonly notice?: string;
   /** Says that the volume has files that the folder ignores, and how to remove them. */
   readonly ignoreWarning?: string;
+  /** Of a backup folder: the names that ignore files below its top keep out, by the directory of those files. */
+  readonly ignoredBelow?: readonly IgnoredNames[];
   /** Set where inotify cannot see all changes. */
   readonly scanSeconds?: number;
   /** Another machine can overwrite a file here without a trace in its attributes. Only a thorough scan finds that. */
   readonly lacksChangeTimes?: boolean;
   /** The folder is gone from its disk, and `confirm` would fill it from the volume. */
   readonly canRefill?: boolean;
+}
+
+/** Some of the names that the ignore files of a directory keep out. All paths begin at the top of the folder. */
+export interface IgnoredNames {
+  readonly dir: string;
+  readonly paths: readonly string[];
+  readonly hasMore: boolean;
 }
 
 /** How far the engine has come. The times are by a clock that never goes back. */

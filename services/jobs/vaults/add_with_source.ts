@@ -19,7 +19,7 @@ const UNFINISHED =
 export async function addWithSource(
   ui: FrontEnd,
   tree: Tree,
-  { entry, named, isNew }: Source,
+  { entry, top, named, isNew }: Source,
   command: object,
 ): Promise<Synced> {
   // This also tells the user what a thin folder changes in a volume that exists.
@@ -28,7 +28,7 @@ export async function addWithSource(
   return await ui.interruptible(() => UNFINISHED, async (signal) => {
     const over = new AbortController();
     const adding = askVaults<Synced>(ui, tree, { ...command, source: entry }).finally(() => over.abort());
-    const showing = named && showScan(ui, tree, named.top, named.survey.bytes, over.signal);
+    const showing = top && named && showScan(ui, tree, top, named.survey.bytes, over.signal);
     const [row] = await orAborted(Promise.all([adding, showing]), signal).finally(() => over.abort());
     return row;
   });

@@ -121,14 +121,14 @@ async function addPlanned(
   try {
     reportSynced(ui, [row], { isQuiet: json });
   } catch (thrown) {
-    await reportSource(ui, tree, source, { isComplete: false, json });
+    await reportSource(ui, tree, source, { vault: row.vault, isComplete: false, json });
     throw thrown;
   }
   const mayBeUnseen = row.isGuest || row.risks?.some(({ kind }) => kind === "guest-key");
   if (!json && !made && !given && !mayBeUnseen) {
     ui.print(`It opens with the paper key ${visible(row.paperKey!)}, which was printed earlier`);
   } else if (!json && made) ui.print(`lux9 vault ls calls this paper key ${visible(row.paperKey!)}`);
-  await reportSource(ui, tree, source, { isComplete: true, json });
+  await reportSource(ui, tree, source, { vault: row.vault, isComplete: true, json });
   checkCompression(row, compress);
   if (renewLocks && !row.objectLock?.isRenewed) {
     throw new Exit("failed", "The node runs a version that renews no locks: upgrade and restart it");

@@ -4,7 +4,7 @@ import { volumesOf, type VolumeStatus } from "../../../faces/client/control/mod.
 import { withUserFolder } from "../../../node/users/mod.ts";
 import { Exit, ignoreErrnoSync, isWithin, statIfThere } from "../../../os/mod.ts";
 import { checkPlace } from "../../folders/check_place.ts";
-import { EXCLUSIONS_MAX, FOLDER_ENTRY, type FolderEntry } from "../../folders/settings.ts";
+import { EXCLUSIONS_MAX, FOLDER_ENTRY, type FolderEntry, INCLUSIONS_MAX } from "../../folders/settings.ts";
 import { type Survey, surveyFolder } from "../../folders/survey_folder.ts";
 import { localHomeOf } from "../../space/copy_space.ts";
 import { vaultsOf } from "./client.ts";
@@ -25,6 +25,7 @@ export interface SourceOptions {
   readonly thin?: boolean;
   readonly exclude?: readonly string[];
   readonly excludeCaches?: boolean;
+  readonly includeIgnored?: readonly string[];
   readonly twoWay?: boolean;
   readonly takeOver?: boolean;
   readonly dryRun?: boolean;
@@ -36,6 +37,7 @@ export interface Known {
   readonly home: string | undefined;
   readonly folders: readonly FolderEntry[];
   readonly volumes: readonly VolumeStatus[];
+  readonly vaults?: readonly { readonly volume: string; readonly vault: string }[];
 }
 
 export interface Source {
@@ -44,8 +46,10 @@ export interface Source {
   readonly isNew?: boolean;
   /** The folder's settings, if the node has to add or change them. */
   readonly entry?: FolderEntry;
-  /** If the user has named a folder: its path, the synced folder that has it, and its files. */
-  readonly named?: { readonly folder: string; readonly top: string; readonly survey: Survey };
+  /** The synced folder that has the named folder, or that fills the named volume. */
+  readonly top?: string;
+  /** If the user has named a folder: its path and its files. */
+  readonly named?: { readonly folder: string; readonly survey: Survey };
 }
 
 /** Finds what the first argument of `lux9 vault add` means, and changes nothing. `vault` is the vault's path, if it has one. */
@@ -59,7 +63,7 @@ export function findSource(
   const isDirectory = ignoreErrnoSync(["EACCES"], () => statIfThere(what))?.isDirectory === true;
   const isVolume = what === "data" || known.volumes.some(({ name }) => name === what);
   if (!what.includes("/") && (isVolume || !isDirectory)) {
-    return volumeSource(ui, what, isDirectory, options, known);
+    return volumeSource(ui, what, vault, isDirectory, options, known);
   }
   if (!isDirectory) throw failure(`${what} is not a folder: name one, or a volume without a slash`);
   const folder = realFolder(what);
@@ -71,6 +75,7 @@ export function findSource(
     ? syncedSource(ui, synced, options, known)
     : newSource(ui, folder, vault, options, known);
   const { folder: top, backup } = source.entry ?? synced!;
+  checkVaultsStayOut(source.entry ?? synced!, source.volume, vault, known);
   const only = relative(realFolder(top), folder);
   const survey = surveyFolder(realFolder(top), {
     home: known.home,
@@ -88,7 +93,7 @@ export function findSource(
     : survey;
   const { unmatchedPatterns } = whole;
   warnOfUnmatched(ui, top, unmatchedPatterns);
-  return { ...source, named: { folder, top, survey: { ...survey, unmatchedPatterns } } };
+  return { ...source, top, named: { folder, survey: { ...survey, unmatchedPatterns } } };
 }
 
 /** Such a pattern is kept, since it may be meant for later files. But a mistyped one lets private files into the vault. */
@@ -111,6 +116,7 @@ function warnOfUnmatched(ui: FrontEnd, folder: string, patterns: readonly string
 function volumeSource(
   ui: FrontEnd,
   volume: string,
+  vault: string | undefined,
   isDirectory: boolean,
   options: SourceOptions,
   known: Known,
@@ -128,15 +134,37 @@ function volumeSource(
     );
   }
   const own = folders.find(({ backup }) => backup) ?? (folders.length === 1 ? folders[0] : undefined);
-  if (options.thin || options.exclude || options.excludeCaches || options.twoWay === false && !own) {
+  if (
+    options.thin || options.exclude || options.excludeCaches || options.includeIgnored ||
+    options.twoWay === false && !own
+  ) {
     throw new Exit(
       "usage",
       `${
-        options.thin ? "--thin is" : "--exclude, --exclude-caches and --no-two-way are"
+        options.thin ? "--thin is" : "--exclude, --exclude-caches, --include-ignored and --no-two-way are"
       } for a folder: write its path with a slash, such as ./Photos`,
     );
   }
-  return { volume, entry: own && changedEntry(own, options) };
+  if (own) checkVaultsStayOut(own, volume, vault, known);
+  return { volume, top: own?.folder, entry: own && changedEntry(own, options) };
+}
+
+/** A vault may lie in its own folder if an ignore rule keeps it out. Without that rule, it would store itself until the disk is full. */
+function checkVaultsStayOut(
+  { folder, backup }: FolderEntry,
+  volume: string,
+  added: string | undefined,
+  { vaults = [] }: Known,
+): void {
+  const paths = [added, ...vaults.filter((row) => row.volume === volume).map(({ vault }) => vault)];
+  for (const dir of backup?.includeIgnored ?? []) {
+    const included = `${realFolder(folder)}/${dir}`;
+    const inside = paths.find((path) => path?.startsWith("/") && isWithin(realFolder(path), included));
+    if (inside === undefined) continue;
+    throw failure(
+      `${inside} is inside ${included}, so with its ignored files the vault would store itself: keep the vault outside that folder`,
+    );
+  }
 }
 
 function syncedSource(ui: FrontEnd, synced: FolderEntry, options: SourceOptions, known: Known): Source {
@@ -160,7 +188,7 @@ function syncedSource(ui: FrontEnd, synced: FolderEntry, options: SourceOptions,
 function changedEntry(before: FolderEntry, options: SourceOptions): FolderEntry | undefined {
   const { folder, path, direction } = before;
   const isBackup = before.backup !== undefined || options.twoWay === false || options.takeOver;
-  if (!isBackup && (options.exclude || options.excludeCaches)) {
+  if (!isBackup && (options.exclude || options.excludeCaches || options.includeIgnored)) {
     throw failure(
       `${folder} is a synced folder, which leaves out only what .lux9ignore names. To make it a backup folder, add --no-two-way`,
     );
@@ -207,11 +235,27 @@ function backupSettings(
 ): FolderEntry["backup"] {
   const added = options.exclude?.map((pattern) => patternIn(folder, pattern)) ?? [];
   const exclude = [...new Set([...before.exclude ?? [], ...added])];
+  const included = options.includeIgnored?.map((path) => directoryIn(folder, path)) ?? [];
+  const includeIgnored = [...new Set([...before.includeIgnored ?? [], ...included])];
   return {
     ...exclude.length > 0 && { exclude },
     ...(options.excludeCaches || before.excludeCaches) && { excludeCaches: true },
+    ...includeIgnored.length > 0 && { includeIgnored },
     ...(options.twoWay ?? before.twoWay) && { twoWay: true },
   };
+}
+
+/** The path from the top of the folder to a directory that `--include-ignored` names. */
+function directoryIn(folder: string, path: string): string {
+  const top = realFolder(folder);
+  const real = realFolder(withUserFolder(path));
+  if (statIfThere(real)?.isDirectory && real !== top && isWithin(real, top)) return relative(top, real);
+  throw new Exit(
+    "usage",
+    visible(
+      `--include-ignored ${path} is no directory inside ${folder}: give the path of a synced folder in it`,
+    ),
+  );
 }
 
 /** Turns a path of the machine, such as `~/Downloads`, into a pattern from the top of the folder. As typed it would match nothing. */
@@ -258,6 +302,13 @@ function checked(entry: FolderEntry): FolderEntry {
         `and ${EXCLUSIONS_BYTES_MAX} bytes. Use wildcards, or move patterns to .lux9ignore files`,
     );
   }
+  const included = entry.backup?.includeIgnored?.length ?? 0;
+  if (included > INCLUSIONS_MAX) {
+    throw new Exit(
+      "usage",
+      `--include-ignored: the folder would have ${included} directories; the limit is ${INCLUSIONS_MAX}. Name a directory above them`,
+    );
+  }
   const [issue] = FOLDER_ENTRY.safeParse(entry).error?.issues ?? [];
   if (issue === undefined) return entry;
   if (issue.path[0] === "backup") throw new Exit("usage", `--exclude: ${issue.message}`);
@@ -286,6 +337,11 @@ function failure(text: string): Exit {
 
 export async function knownOf(tree: Tree): Promise<Known> {
   // Its refusal says best why somebody may not use vaults.
-  await vaultsOf(tree);
-  return { home: await localHomeOf(tree), folders: await foldersOf(tree), volumes: await volumesOf(tree) };
+  const { vaults } = await vaultsOf(tree);
+  return {
+    home: await localHomeOf(tree),
+    folders: await foldersOf(tree),
+    volumes: await volumesOf(tree),
+    vaults,
+  };
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { inFolder } from "../../../tests/support/lux9_command.ts";
 import type { FrontEnd } from "../front_end.ts";
-import { findSource } from "./find_source.ts";
+import { findSource, type Known } from "./find_source.ts";
 
 const NOTHING_KNOWN = { home: undefined, folders: [], volumes: [] };
 
@@ -56,4 +56,22 @@ Deno.test("findSource: each pattern that matches nothing is named", () =>
     assert.deepEqual(excluding(top, "*.iso", "a.*", "!keep.iso").warnings, []);
     const { warnings } = excluding(top, "*.iso", "Holiday [1080p]", `${top}/Dowloads`, "keep.iso/");
     assert.match(warnings.join(), /^The patterns 'Holiday \[1080p\]', \/Dowloads, keep.iso\/ match nothing/);
+  }));
+
+Deno.test("findSource: --include-ignored takes a directory of the folder that has no vault in it", () =>
+  inFolder(async (top) => {
+    await create(top, ["Photos/usb/head", "Photos/a.CR2"]);
+    const entry = { folder: top, path: "/vol/ada", backup: { exclude: ["*.CR2"] } };
+    const known = { home: undefined, folders: [entry], volumes: [{ name: "ada", at: ["/vol/ada"] }] };
+    const including = (path: string | undefined, vault = "/usb") =>
+      findSource({} as FrontEnd, top, "/other", { includeIgnored: path ? [path] : undefined }, {
+        ...known,
+        vaults: [{ volume: "ada", vault }],
+      } as unknown as Known).entry;
+    assert.equal(including(undefined), undefined);
+    assert.deepEqual(including(`${top}/Photos/`)?.backup, { exclude: ["*.CR2"], includeIgnored: ["Photos"] });
+    for (const path of [top, dirname(top), `${top}/Fotos`, `${top}/Photos/a.CR2`]) {
+      assert.throws(() => including(path), /is no directory inside/);
+    }
+    assert.throws(() => including(`${top}/Photos`, `${top}/Photos/usb`), /would store itself/);
   }));

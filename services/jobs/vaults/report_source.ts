@@ -1,4 +1,5 @@
 import type { Tree } from "../../../9p/mod.ts";
+import { ignoredByInnerText } from "../../folders/ignored_by_inner_text.ts";
 import type { Survey } from "../../folders/survey_folder.ts";
 import { foldersOf } from "../folders/folder_files.ts";
 import { fullDiskAdvice } from "../folders/full_disk_watch.ts";
@@ -15,11 +16,16 @@ const SHOWN_MAX = 10;
 export async function reportSource(
   ui: FrontEnd,
   tree: Tree,
-  { named, entry }: Source,
-  { isComplete, json }: { isComplete: boolean; json?: boolean },
+  { named, entry, top }: Source,
+  { vault, isComplete, json }: { vault: string; isComplete: boolean; json?: boolean },
 ): Promise<void> {
-  const row = named && (await foldersOf(tree)).find(({ folder }) => folder === named.top);
-  if (!named || !row) return;
+  const row = top && (await foldersOf(tree)).find(({ folder }) => folder === top);
+  if (!row) return;
+  for (const names of row.ignoredByInner ?? []) {
+    const { text, command } = ignoredByInnerText(row.folder, vault, names);
+    ui.warn(visible(`Not backed up: ${text}. To include them: ${command}`));
+  }
+  if (!named) return;
   const { folder, survey } = named;
   for (const text of [row.notice, row.ignoreWarning, await fullDiskAdvice(tree, row)]) {
     if (text !== undefined) ui.warn(visible(text));

@@ -75,6 +75,48 @@ Deno.test("a backup records its folder", (t) =>
       assert.deepEqual((await stored()).filter((path) => path.endsWith("/new")), ["later/new", "notes/new"]);
     });
 
+    const named = async () => /also keep (.*) out of the backup/.exec(await status())?.[1];
+    const inNotes = async () => (await stored()).filter((path) => path.startsWith("notes/"));
+
+    await t.step("what only a synced folder's rules keep out is named, and not uploaded", async () => {
+      await on("vault", "add", "data", usb, ...key);
+      sh(
+        "cd ada; mkdir own; echo '*.o' >own/.lux9ignore; touch own/a.o; cd notes; echo 1 | tee old.raw gone.raw",
+      );
+      await on("vault", "sync");
+      assert.match(await status(), /^All is in sync and backed up/);
+      sh("cd ada/notes; mkdir a; printf '*.raw\\n*.iso\\n' >.lux9ignore; touch a/new.raw b.iso");
+      assert.equal(await named(), "notes/a/new.raw, notes/gone.raw, notes/old.raw");
+      sh("cd ada/notes; mv a b; rm gone.raw; echo 2 >old.raw");
+      assert.equal(await named(), "notes/b/new.raw, notes/old.raw");
+      assert.match(
+        await on("status", "--wait", "--check"),
+        /^Changes are in sync, but .* ignored files in \S+notes\n/,
+      );
+      for (const what of [ada, "ada"]) {
+        const { code, err } = await lux9("vault", "add", what, usb, "--home", home);
+        assert.equal(code, 0);
+        assert.ok(err.includes(`lux9 vault add ${ada} ${usb} --include-ignored ${ada}/notes\n`), err);
+      }
+      assert.ok(!(await inNotes()).includes("notes/b/new.raw"));
+      assert.doesNotMatch(Deno.readTextFileSync(`${home}/lux9.yaml`), /includeIgnored/);
+    });
+
+    await t.step("the command that status gives includes them, and changes no file", async () => {
+      const before = textsIn(ada);
+      await on(...(await status()).match(/lux9 (vault add \S+ \S+ --include-ignored \S+)/)![1].split(" "));
+      assert.match(await status(), /^All is in sync and backed up/);
+      assert.deepEqual(textsIn(ada), before);
+      assert.deepEqual((await inNotes()).filter((path) => /raw|iso/.test(path)), [
+        "notes/b/new.raw",
+        "notes/old.raw",
+      ]);
+      assert.equal((await latest(node, "ada"))["notes/old.raw"], "2");
+      assert.doesNotMatch(await on("ls", "/data/notes/b"), /raw/);
+      await on("restore", "/vol/ada/notes/gone.raw");
+      assert.equal(textsIn(ada)["notes/gone.raw"], "1");
+    });
+
     await t.step("this node's tree changes it", async () => {
       await on("rm", "/vol/ada/text");
       await on("folder", "scan", ada);
@@ -101,6 +143,8 @@ Deno.test("a backup records its folder", (t) =>
         `mkdir -p older/services; for part in state mesh services/vaults; do ln -s '${PROGRAM_ROOT}'/$part older/$part; done`,
       );
       assert.match(await whyOutgrown(home, `${top}/older`) ?? "", /would stop backing up/);
+      sh("mkdir older/services/folders; echo '  backup: ' >older/services/folders/settings.ts");
+      assert.match(await whyOutgrown(home, `${top}/older`) ?? "", /remove its setting "includeIgnored"/);
       assert.equal(await whyOutgrown(home, PROGRAM_ROOT), undefined);
     });
   }));

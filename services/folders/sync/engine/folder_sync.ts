@@ -264,6 +264,7 @@ export class FolderSync implements Watcher {
       ignoreWarning: this.#options.direction === "receive-only"
         ? undefined
         : this.#backlog.leftovers.warning(this.#options.path),
+      ignoredBelow: this.#backlog.ignoredBelow.list(),
       scanSeconds,
       lacksChangeTimes,
       canRefill: this.#failure?.error instanceof Missing && this.#failure.error.canRefill || undefined,

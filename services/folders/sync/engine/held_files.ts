@@ -66,7 +66,7 @@ export async function holdIgnored(pass: Pass, top: string, movedTo = top): Promi
     }
     // The neighbours of a single linked name have no say.
     if (dir !== "" || only === undefined) {
-      rules = rulesIn(disk, dir, names, rules);
+      rules = rulesIn(disk, dir, names, rules, exclusions);
       syncthing = [...syncthing, ...syncthingRulesIn(disk, dir, names)];
     }
     if (dir.length < top.length) {

@@ -1,4 +1,4 @@
-import { NineError } from "../../../../os/mod.ts";
+import { Errno, errnoOf, isWithin, NineError } from "../../../../os/mod.ts";
 import {
   COMPANIONS,
   HEAD_BYTES,
@@ -32,6 +32,8 @@ const BATCH_NAMES = 256;
 const BATCH_BYTES = 4 << 20;
 const DEPTH_MAX = 512;
 const SQLITE_PAGE_BYTES_MIN = 512;
+/** The key under which the index of a backup folder has the `includeIgnored` of its last full pass. */
+const INCLUDED = "includeIgnored";
 
 interface Directory extends Partial<Descent> {
   readonly path: string;
@@ -54,8 +56,10 @@ class LinkedRules extends NineError {
 
 /** Visits the marked paths from the top down, and reconciles each name whose stamps differ from its base. */
 export async function walk(pass: Pass, marks: Marks): Promise<void> {
-  const { disk, backlog } = pass.options;
+  const { disk, backlog, index, exclusions } = pass.options;
+  backlog.ignoredBelow.begin(marks);
   const objectsFirst = new ObjectsFirst(pass);
+  let hasPassedAll = exclusions.isOfBackup && marks.look === Look.ALL;
   const made: Directory[] = [];
   const waiting: Directory[] = [{
     path: "",
@@ -82,8 +86,12 @@ export async function walk(pass: Pass, marks: Marks): Promise<void> {
       // A failed pass would never receive the file that replaces the symlink.
       if (dir.path === "" && !(thrown instanceof LinkedRules)) throw thrown;
       pass.failed(dir.path, thrown);
+      // The retry has yet to drop this directory's outdated files. But one that cannot be read may never get there.
+      if (exclusions.waivesRulesIn(dir.path) && errnoOf(thrown) !== Errno.EACCES) hasPassedAll = false;
     }
   }
+  for (const dir of backlog.ignoredBelow.end()) pass.options.mark(dir, Look.FOLDER_BELOW);
+  if (hasPassedAll) index.setMeta(INCLUDED, JSON.stringify(exclusions.includeIgnored));
   await objectsFirst.finish();
   await pass.drainStaged();
   for (const { path, madeIn, mtime } of made) {
@@ -126,11 +134,12 @@ class Visit {
   }
 
   async run(): Promise<void> {
-    const { disk, tree, index, only, watch, replacer, exclusions } = this.#pass.options;
+    const { disk, tree, index, only, watch, replacer, exclusions, backlog } = this.#pass.options;
     const { path, marks, madeIn } = this.#dir;
     const single = path === "" ? only : undefined;
     if (marks?.children.keys().some(mayChangeRules) && single === undefined) this.#look |= BELOW;
     if (exclusions.excludesCaches && marks?.children.has(CACHE_TAG)) this.#look |= BELOW;
+    if (this.#look !== this.#dir.look) backlog.ignoredBelow.doubtBelow(path);
     disk.release();
     // Before the listing, so that no change falls between the two.
     watch(path);
@@ -166,6 +175,7 @@ class Visit {
     // The rules come first, so that a new folder does not send what they exclude.
     await this.#readRules(await this.#syncRules([...names].filter(holdsRules)));
     this.#syncthing = [...this.#syncthing, ...syncthingRulesIn(disk, path, this.#local)];
+    await this.#dropOutdated();
     // A journal comes before its database, which could otherwise be copied alone.
     const all = [
       ...names.values().filter(isCompanion),
@@ -211,7 +221,8 @@ class Visit {
   }
 
   async #readRules(names: readonly string[]): Promise<void> {
-    const { disk } = this.#pass.options;
+    const { disk, exclusions } = this.#pass.options;
+    const isWaived = exclusions.waivesRulesIn(this.#dir.path);
     const all: (Uint8Array | undefined)[] = [];
     let isAtRest = false;
     for (const name of names.toSorted()) {
@@ -231,8 +242,32 @@ class Visit {
     // Later rules decide first.
     for (const bytes of all.reverse()) {
       if (!bytes) continue;
-      this.#rules = new IgnoreRules(decodeRules(bytes), this.#dir.path, this.#rules);
+      this.#rules = new IgnoreRules(decodeRules(bytes), this.#dir.path, this.#rules, isWaived);
     }
+  }
+
+  /**
+   * The volume may still have files from before a rule that the user has just waived. They have no base, so they would come back
+   * into the folder, or replace its newer versions. They leave the volume first, and stay in the earlier restore points.
+   */
+  async #dropOutdated(): Promise<void> {
+    const { index, exclusions } = this.#pass.options;
+    const dir = this.#dir.path;
+    const listed = this.#listed;
+    if (!listed || !exclusions.waivesRulesIn(dir)) return;
+    // A new index has no earlier setting, and its folder may be waiting for the volume's files.
+    const earlier: string[] | null = JSON.parse(index.meta(INCLUDED) ?? "null");
+    if (earlier === null || earlier.some((top) => isWithin(`/${dir}`, `/${top}`))) return;
+    for (const [name, { kind }] of listed) {
+      const path = childOf(dir, name);
+      const isDirectory = kind === "directory";
+      const wasIgnored = [path, splitCompanion(path).database].some((one) =>
+        this.#rules?.wouldIgnore(one, isDirectory)
+      );
+      if (!wasIgnored || index.stamps(path) || this.#ignores(path, isDirectory)) continue;
+      if (await dropExcluded(this.#pass, path)) listed.delete(name);
+    }
+    await this.#pass.drainSends();
   }
 
   /** The tree's ignore file, if the folder has had it and its deletion has not been made. */
@@ -275,6 +310,7 @@ class Visit {
           index.setHold(path, undefined);
           backlog.ignored(path, isDirectory && stamps !== undefined);
           if (excluded.includes(path)) continue;
+          this.#noteIgnored(path, folder);
           if (stamps && this.#excludes(path, isDirectory) && await dropExcluded(pass, path)) continue;
           if (this.#listed?.has(name)) backlog.leftovers.found(path);
           else if (!this.#listed && (stamps || (marks?.children.get(name)?.look ?? 0) & Look.TREE)) {
@@ -327,6 +363,15 @@ class Visit {
     }
   }
 
+  /** Notes an ignored name that the backup would have, but for an ignore file. */
+  #noteIgnored(path: string, folder: Entry | undefined): void {
+    const { exclusions, backlog } = this.#pass.options;
+    if (!exclusions.isOfBackup || !folder || folder.kind === "mount" || folder.kind === "special") return;
+    const isDirectory = folder.kind === "directory";
+    if (!this.#rules || this.#excludes(path, isDirectory)) return;
+    backlog.ignoredBelow.found(path, this.#rules.directoryIgnoring(path, isDirectory));
+  }
+
   /** Notes those of the ignored names that the tree has. */
   async #noteLeftovers(names: string[]): Promise<void> {
     const { tree, backlog } = this.#pass.options;
@@ -363,6 +408,7 @@ class Visit {
     if (suffix !== "" && this.#ignores(path, (folder ?? tree)?.kind === "directory")) {
       if (base) pass.options.index.forget(path);
       pass.options.index.setHold(path, undefined);
+      this.#noteIgnored(path, folder);
       return;
     }
     if (suffix !== "" && folder && !base) checkNotHeld(pass, path, this.#syncthing);

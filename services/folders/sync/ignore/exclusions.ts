@@ -1,3 +1,4 @@
+import { isWithin } from "../../../../os/mod.ts";
 import { attempt, type Disk } from "../disk/disk.ts";
 import { childOf } from "../entry.ts";
 import type { BackupSettings } from "../types.ts";
@@ -11,10 +12,20 @@ const SIGNATURE = "Signature: 8a477f597d28d172789f06886806bc55";
 export class Exclusions {
   readonly patterns: IgnoreRules | undefined;
   readonly excludesCaches: boolean;
+  readonly includeIgnored: readonly string[];
+  readonly isOfBackup: boolean;
 
-  constructor({ exclude = [], excludeCaches = false }: BackupSettings = {}) {
+  constructor(backup?: BackupSettings) {
+    const { exclude = [], excludeCaches = false, includeIgnored = [] } = backup ?? {};
+    this.isOfBackup = backup !== undefined;
+    this.includeIgnored = includeIgnored;
     this.patterns = exclude.length > 0 ? rulesOfPatterns(exclude) : undefined;
     this.excludesCaches = excludeCaches;
+  }
+
+  /** Whether the user wants the files backed up that this directory's ignore file leaves out. */
+  waivesRulesIn(dir: string): boolean {
+    return this.includeIgnored.some((top) => isWithin(`/${dir}`, `/${top}`));
   }
 
   /** Whether everything in the directory is left out. As in tar and restic, the tag itself stays. */

@@ -23,10 +23,15 @@ const WHOLE_NAME_BYTES_MAX = 243;
 /** The ignore file of one directory, as gitignore(5) describes it, before those of the directories above. */
 export class IgnoreRules {
   readonly #rules: readonly Rule[];
+  readonly #dir: string;
   readonly #depth: number;
   readonly #above: IgnoreRules | undefined;
+  readonly #isWaived: boolean;
 
-  constructor(text: string, dir: string, above?: IgnoreRules) {
+  /** Rules that are waived ignore nothing themselves. Their negations still hold, so that waiving never ignores more. */
+  constructor(text: string, dir: string, above?: IgnoreRules, isWaived = false) {
+    this.#dir = dir;
+    this.#isWaived = isWaived;
     this.#rules = text.split(/\r?\n/).flatMap(parseRule).reverse();
     this.#depth = dir === "" ? 0 : dir.split("/").length;
     this.#above = above;
@@ -47,6 +52,19 @@ export class IgnoreRules {
     return this.#matches(path.split("/"), isDirectory, true);
   }
 
+  /** For an ignored path: the directory whose ignore file keeps it out, while the files above would let it in. */
+  directoryIgnoring(path: string, isDirectory: boolean): string {
+    return this.#above?.ignores(path, isDirectory)
+      ? this.#above.directoryIgnoring(path, isDirectory)
+      : this.#dir;
+  }
+
+  /** Whether the path would be ignored if no rules were waived. */
+  wouldIgnore(path: string, isDirectory: boolean): boolean {
+    const rule = this.#ruleFor(path.split("/"), isDirectory, false);
+    return rule ? !rule.isNegated : this.#above?.wouldIgnore(path, isDirectory) ?? false;
+  }
+
   /** Whether one of this file's own rules is about the path, be it negated or not. */
   hasRuleFor(path: string, isDirectory: boolean): boolean {
     return this.#ruleFor(path.split("/"), isDirectory, false) !== undefined;
@@ -54,9 +72,9 @@ export class IgnoreRules {
 
   #matches(path: readonly string[], isDirectory: boolean, isByPath = false): boolean {
     const rule = this.#ruleFor(path, isDirectory, isByPath);
-    return rule
-      ? !rule.isNegated
-      : this.#above !== undefined && this.#above.#matches(path, isDirectory, isByPath);
+    if (rule?.isNegated) return false;
+    if (rule && !this.#isWaived) return true;
+    return this.#above !== undefined && this.#above.#matches(path, isDirectory, isByPath);
   }
 
   #ruleFor(path: readonly string[], isDirectory: boolean, isByPath: boolean): Rule | undefined {

@@ -47,3 +47,15 @@ Deno.test("mayIgnoreMore is false only for changes that cannot exclude another f
     assert.equal(mayIgnoreMore(before, after), true, after);
   }
 });
+
+Deno.test("IgnoreRules that are waived let in exactly the names that they alone kept out", () => {
+  const outer = new IgnoreRules("*.log\n*.tmp", "");
+  const text = "*.CR2\n*.tmp\n!keep.log";
+  const inner = new IgnoreRules(text, "Photos", outer);
+  const waived = new IgnoreRules(text, "Photos", outer, true);
+  const paths = ["a.CR2", "a.tmp", "a.log", "keep.log", "a.jpg"].map((name) => `Photos/${name}`);
+  const ignored = paths.filter((path) => inner.ignores(path, false));
+  assert.deepEqual(ignored.map((path) => inner.directoryIgnoring(path, false)), ["Photos", "", ""]);
+  assert.deepEqual(paths.filter((path) => waived.ignores(path, false)), ["Photos/a.tmp", "Photos/a.log"]);
+  assert.deepEqual(paths.filter((path) => waived.wouldIgnore(path, false)), ignored);
+});

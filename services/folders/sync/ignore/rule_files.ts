@@ -4,6 +4,7 @@ import { textOf } from "../../../../lib/text/saved_text.ts";
 import { attempt, type Disk } from "../disk/disk.ts";
 import { BLOCK_BYTES, childOf } from "../entry.ts";
 import { ignoreErrnoSync } from "../../../../os/mod.ts";
+import type { Exclusions } from "./exclusions.ts";
 import { holdsRules, IGNORE_FILE, IgnoreRules } from "./ignore_rules.ts";
 import { hasSyncthingSyntax, SyncthingRules } from "./syncthing_rules.ts";
 
@@ -21,10 +22,16 @@ export function rulesIn(
   dir: string,
   names: ReadonlySet<string>,
   above: IgnoreRules | undefined,
+  exclusions: Exclusions,
 ): IgnoreRules | undefined {
   let rules = above;
   for (const name of [...names].filter(holdsRules).sort().reverse()) {
-    rules = new IgnoreRules(readText(disk, childOf(dir, name)) ?? "", dir, rules);
+    rules = new IgnoreRules(
+      readText(disk, childOf(dir, name)) ?? "",
+      dir,
+      rules,
+      exclusions.waivesRulesIn(dir),
+    );
   }
   return rules;
 }

@@ -1,3 +1,4 @@
+import { IgnoredBelow } from "./ignored_below.ts";
 import { Leftovers } from "./leftovers.ts";
 import { type BackOff, backOffMs, Errno, NineError } from "../../../../os/mod.ts";
 import { split } from "../entry.ts";
@@ -100,6 +101,7 @@ export class Backlog {
   /** The directories into which a first copy is putting files. */
   readonly filling = new Set<string>();
   readonly leftovers = new Leftovers();
+  readonly ignoredBelow = new IgnoredBelow();
   readonly #items = new Map<string, Item>();
   /** The items that the running pass is looking at again. */
   readonly #reviewed = new Map<string, Item>();
