@@ -6,7 +6,7 @@ import { fileClosed, fileOpened } from "../../../../lib/supervisor/mod.ts";
 import { BLOCK_BYTES, changedMeanwhile, copiedBits, kindOf, parseTime } from "../entry.ts";
 import type { Attributes, Entry, Xattrs } from "../types.ts";
 import { hasLocalOpener, hasLocalWriter } from "./local_writers.ts";
-import { settleMs } from "../../../../lib/time/racy_times.ts";
+import { isCoarse, settleMs } from "../../../../lib/time/racy_times.ts";
 import { isOnNetwork, setLease, type Use, useOf } from "../../../../os/libc/file_use.ts";
 
 const scratch = new Uint8Array(new ArrayBuffer(XATTR_LIST_MAX));
@@ -178,8 +178,23 @@ export function lastEntry(): Entry {
  */
 export function racyMs({ mtime, stamp }: Entry, nowMs = Date.now()): number {
   const { sec, nsec } = parseTime(mtime);
-  const ctime = parseTime(stamp.slice(stamp.lastIndexOf(" ") + 1));
+  const ctime = parseTime(ctimeOf({ stamp }));
   return settleMs({ mtimeSec: sec, mtimeNsec: nsec, ctimeSec: 0, ctimeNsec: ctime.nsec }, nowMs);
+}
+
+/**
+ * Like `racyMs`, but also for a write after which the program puts the old mtime back. Only the ctime shows that. Where ticks
+ * last seconds, it is not worth the wait.
+ */
+export function racyChangeMs(entry: Entry, nowMs: number = Date.now()): number {
+  const { sec, nsec } = parseTime(ctimeOf(entry));
+  const times = { mtimeSec: 0, mtimeNsec: 0, ctimeSec: sec, ctimeNsec: nsec };
+  return Math.max(racyMs(entry, nowMs), isCoarse(times) ? 0 : settleMs(times, nowMs));
+}
+
+/** `SECONDS.NANOSECONDS`, or empty for an empty stamp. */
+export function ctimeOf({ stamp }: Pick<Entry, "stamp">): string {
+  return stamp.slice(stamp.lastIndexOf(" ") + 1);
 }
 
 /** For utimensat(2). Valid until the next call. */

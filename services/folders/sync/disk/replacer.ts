@@ -163,6 +163,9 @@ export class Replacer {
     if (now?.id !== old.id || now.mode !== old.mode || printOf(now) !== printOf(old)) {
       throw changedMeanwhile(path);
     }
+    // Only the ctime shows an edit that keeps the size and the mtime. But Lux9's own work on other links sets it too.
+    const hasOneName = old.nlink === 1 && now.nlink === 1;
+    if (hasOneName && now.stamp !== old.stamp) throw changedMeanwhile(path);
   }
 
   /** `.lux9-old-TAG RANDOM PRINT PRINT NAME`, without the spaces. */

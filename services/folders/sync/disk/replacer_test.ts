@@ -3,6 +3,7 @@ import { RENAME_EXCHANGE } from "../../../../os/libc/mod.ts";
 import { NineError } from "../../../../os/mod.ts";
 import { authorOf } from "../../../../state/tree/mod.ts";
 import { filesIn, plain } from "../../../../tests/folders/synced_folder.ts";
+import { inFolder } from "../../../../tests/support/lux9_command.ts";
 import { Disk } from "./disk.ts";
 import { Replacer } from "./replacer.ts";
 
@@ -159,3 +160,24 @@ Deno.test("no path leads through a symlink", () => {
   assert.deepEqual([...Deno.readDirSync(`${root}/outside`)], []);
   Deno.removeSync(root, { recursive: true });
 });
+
+Deno.test("a file that was rewritten with its old size and time is neither replaced nor removed", () =>
+  inFolder((root) => {
+    using disk = new Disk(root);
+    using stack = new DisposableStack();
+    const replacer = stack.adopt(newReplacer(root), (replacer) => replacer.close());
+    const write = (text: string) => {
+      Deno.writeTextFileSync(`${root}/f`, text);
+      Deno.utimeSync(`${root}/f`, 1000, 1000);
+      return disk.stat("f")!;
+    };
+    const old = write("old");
+    // The clock of the file system has to tick.
+    while (write("new").stamp === old.stamp);
+    const staged = replacer.stage("f");
+    Deno.writeTextFileSync(`${root}/${staged}`, "incoming");
+    assert.throws(() => replacer.place(disk, staged, disk.stat(staged)!, "f", old), /keeps changing/);
+    assert.throws(() => replacer.remove(disk, "f", old), /keeps changing/);
+    assert.equal(Deno.readTextFileSync(`${root}/f`), "new");
+    return Promise.resolve();
+  }));

@@ -2,7 +2,7 @@ import { Errno, ignoreErrnoSync } from "../../../../os/mod.ts";
 import { lostName } from "../../../../state/entries/mod.ts";
 import { COMPANIONS } from "../../../../state/store/sqlite_files.ts";
 import { move } from "../disk/replacer.ts";
-import { BLOCK_BYTES, split } from "../entry.ts";
+import { split } from "../entry.ts";
 import type { Entry, Side } from "../types.ts";
 import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
@@ -38,6 +38,7 @@ export async function followRename(pass: Pass, name: Name, side: Side): Promise<
     await pass.drainSends();
     const sides = { folder: disk.find(from), tree: await findInTree(pass, from) };
     if (sides[side] || sides[side === "tree" ? "folder" : "tree"]?.kind !== entry.kind) continue;
+    let beforeMove: Entry | undefined;
     if (side === "folder") await pass.sendNow({ op: "rename", from, path });
     else {
       // These are copied and deleted instead, since a deletion has the checks that they need.
@@ -47,6 +48,7 @@ export async function followRename(pass: Pass, name: Name, side: Side): Promise<
       await pass.drainStaged();
       // On other file systems the name may be refused only after the move, so the file is copied instead.
       if (!disk.keepsNames && /[^\w]$/.test(path)) return false;
+      beforeMove = disk.find(from);
       try {
         move(disk, from, path);
       } catch {
@@ -59,9 +61,9 @@ export async function followRename(pass: Pass, name: Name, side: Side): Promise<
     const base = index.get(from)!;
     index.move(from, path);
     const now = disk.find(path);
-    // The rename has changed the stamp. Reading a large file again for that would make renames slow.
-    if (now?.kind === "file" && now.size > BLOCK_BYTES && isOnlyRenamed(now, base.folder.stamp)) {
-      index.set(path, { ...base, folder: { ...base.folder, stamp: now.stamp } });
+    if (now?.kind === "file") {
+      const stamp = stampAfterRename(base.folder.stamp, beforeMove?.stamp, now.stamp);
+      index.set(path, { ...base, folder: { ...base.folder, stamp } });
     }
     backlog.resolved(from);
     for (const one of [from, path]) pass.options.mark(one, Look.ALL);
@@ -78,9 +80,17 @@ function resembles({ options: { index, disk } }: Pass, { path, folder }: Name, f
   return index.children(from).every(([name]) => names.has(name));
 }
 
-/** Whether the stamps differ only in their last part, the ctime. */
-function isOnlyRenamed({ stamp }: Entry, before: string): boolean {
-  return before.startsWith(stamp.slice(0, stamp.lastIndexOf(" ") + 1));
+/**
+ * The stamp for the base of a renamed file. The file is read again unless that is its present stamp.
+ *
+ * A rename sets the ctime, which is the only trace of an edit that keeps the size and the mtime, as those of tag editors do.
+ * So the new ctime is excused only if Lux9 has moved the file itself, and `beforeMove` shows that it was unchanged until then.
+ */
+export function stampAfterRename(inBase: string, beforeMove: string | undefined, now: string): string {
+  const withoutCtime = now.slice(0, now.lastIndexOf(" ") + 1);
+  if (beforeMove === inBase && inBase.startsWith(withoutCtime)) return now;
+  // On some file systems, a rename leaves the stamp as it is.
+  return now === inBase ? "" : inBase;
 }
 
 export async function findInTree({ options: { tree } }: Pass, path: string): Promise<Entry | undefined> {

@@ -1,4 +1,4 @@
-import { type LocalFile, openForWriting, racyMs } from "../disk/local_file.ts";
+import { type LocalFile, openForWriting, racyChangeMs } from "../disk/local_file.ts";
 import { BLOCK_BYTES, blockCount, changedMeanwhile, hashOf, parseTime, split } from "../entry.ts";
 import type { Entry, Loaded, Xattrs } from "../types.ts";
 import type { Base, Recorded } from "../bases/base_index.ts";
@@ -62,7 +62,7 @@ export async function seeLocal(
   if (entry.kind === "directory") return { entry: file.entry, xattrs: file.xattrs(), hashes: "" };
   const { size } = file.entry;
   const isOpen = file.isOpenForWriting();
-  const racy = racyMs(file.entry);
+  const racy = racyChangeMs(file.entry);
   if (isOpen && waitsForRest(pass, path, file.entry)) return undefined;
   if (racy > 0 && size > BLOCK_BYTES && !isOpen) {
     backlog.postpone(path, racy);
@@ -138,7 +138,7 @@ export function isSteady(
   { entry, isRacy, isOpen }: Seen,
 ): boolean {
   if (isOpen) throw openForWriting();
-  if (isRacy) backlog.postpone(path, racyMs(entry));
+  if (isRacy) backlog.postpone(path, racyChangeMs(entry));
   return !isRacy;
 }
 
