@@ -3,6 +3,9 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { order } from "../../faces/client/control/mod.ts";
+import { BaseIndex } from "../../services/folders/sync/bases/base_index.ts";
+import { Disk } from "../../services/folders/sync/disk/disk.ts";
+import { indexFilesIn } from "../../services/folders/sync/index_files.ts";
 import { assertBytes } from "../support/assert_bytes.ts";
 import { flip } from "../support/flip.ts";
 import { FolderNode, settle, type SyncedFolder } from "./synced_folder.ts";
@@ -16,6 +19,24 @@ function retag(file: string): Buffer {
   flip(file, 100);
   fs.utimesSync(file, TIME_SEC, TIME_SEC);
   return fs.readFileSync(file);
+}
+
+/** Damages `d/a` as a failing disk does. No program can keep a ctime, so the folder's index is given the new one instead. */
+async function rot(f: SyncedFolder): Promise<void> {
+  await f.whilePaused(() => {
+    retag(f.at("d/a"));
+    using disk = new Disk(f.folder);
+    const { id, stamp } = disk.find("d/a")!;
+    // The indexes of running folders have a log, and are locked.
+    for (const file of indexFilesIn(`${f.node.home}/folders`).filter((one) => !fs.existsSync(`${one}-wal`))) {
+      using index = new BaseIndex(file);
+      for (const path of index.pathsOf("folder", id)) {
+        const base = index.get(path)!;
+        index.set(path, { ...base, folder: { ...base.folder, stamp } });
+      }
+      index.commit();
+    }
+  });
 }
 
 /** All that this process, and so its node, has read. */
@@ -85,4 +106,26 @@ Deno.test("hashes beat time stamps", async (t) => {
       },
     );
   }
+
+  await t.step("a new version takes no damaged block from the old one", async () => {
+    const photo = randomBytes(PHOTO_BYTES);
+    const sender = await withFile(photo);
+    const f = await lab.folder({}, sender.path).add();
+    await rot(f);
+    fs.appendFileSync(sender.at("d/a"), "five stars");
+    await settle(sender);
+    await bothHave(f, "d/a", Buffer.concat([photo, Buffer.from("five stars")]));
+  });
+
+  await t.step("a new name is not linked to a damaged file", async () => {
+    const photo = randomBytes(PHOTO_BYTES);
+    const sender = await withFile(photo);
+    const f = await lab.folder({}, sender.path).add();
+    await rot(f);
+    fs.linkSync(sender.at("d/a"), sender.at("d/b"));
+    await settle(sender);
+    await f.order("wait");
+    assertBytes(fs.readFileSync(f.at("d/b")), photo);
+    assertBytes(await client.readFile(`${f.path}/d/a`), photo);
+  });
 });

@@ -1,6 +1,6 @@
 import { AT, c } from "../../../../os/libc/mod.ts";
 import { EMPTY } from "../../../../servers/host/libc/mod.ts";
-import { Errno, errnoOf, NineError } from "../../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError } from "../../../../os/mod.ts";
 import { attempt, Disk } from "../disk/disk.ts";
 import { type LocalFile, racyMs } from "../disk/local_file.ts";
 import { BLOCK_BYTES, blockCount, changedMeanwhile, split } from "../entry.ts";
@@ -10,8 +10,8 @@ import type { Base } from "../bases/base_index.ts";
 import { Look } from "../pending/marks.ts";
 import type { Pass, Staged } from "./pass.ts";
 import { LackingContents, UnfitName } from "../pending/backlog.ts";
-import { isSteady, type Name, recorded, sameBlocks, type Seen, withBytes } from "./seen.ts";
-import { blocksOf, hashPieces, isHashOfZeros } from "../block_hashes.ts";
+import { hashBlocks, isSteady, type Name, recorded, sameBlocks, type Seen, withBytes } from "./seen.ts";
+import { blocksOf, hashLike, hashPieces, isHashOfZeros } from "../block_hashes.ts";
 import { LONG_BYTES } from "../pending/long_jobs.ts";
 import { equalBlocks, resumedBlocks, treeBlock } from "./tree_block.ts";
 import { keepAcl } from "../rights/restored_rights.ts";
@@ -30,6 +30,7 @@ const NO_SYMLINKS: readonly number[] = [Errno.EPERM, Errno.ENOSYS, Errno.EOPNOTS
 const WRITEBACK_BLOCKS = 4;
 /** The page faults of a new buffer cost more than the copy into it. */
 const spareBuffers: Uint8Array[] = [];
+let reusedBuffer: Uint8Array<ArrayBuffer> | undefined;
 const decoder = new TextDecoder();
 
 /** Copies the tree's file or symlink into the folder, in place of `local` if there is one, which has the base's contents. */
@@ -222,7 +223,7 @@ async function reviveKept(
   };
 }
 
-/** Takes unchanged blocks from the old file, and the others from the tree. */
+/** Takes unchanged blocks from the old file if they are intact there, and the others from the tree. */
 async function writeBlocks(
   pass: Pass,
   name: Name,
@@ -259,7 +260,9 @@ async function writeBlocks(
       if (block % WRITEBACK_BLOCKS === 0 && pass.options.disk.room() < 0) {
         pass.reserve(BLOCK_BYTES * WRITEBACK_BLOCKS);
       }
-      if (!file.copyFrom(old!, start, Math.min(BLOCK_BYTES, size - start))) hash = undefined;
+      const isReused = hasBlock(pass, old!, block, size, hash) &&
+        file.copyFrom(old!, start, Math.min(BLOCK_BYTES, size - start));
+      if (!isReused) hash = undefined;
     }
     if (hash === undefined) {
       const wanted = ahead?.block === block ? ahead : fetch(block);
@@ -276,6 +279,12 @@ async function writeBlocks(
     await pass.yieldIfDue(BLOCK_BYTES);
   }
   return { hashes, content };
+}
+
+/** Whether a block can be read, and has this hash. The file's stamp does not show damage on the disk. */
+function hasBlock(pass: Pass, file: LocalFile, block: number, size: number, hash: string): boolean {
+  const bytes = attempt(() => file.readBlock(block, size, reusedBuffer ??= new Uint8Array(BLOCK_BYTES)));
+  return bytes !== undefined && hashLike(hash, block, bytes, pass.options.keys.idOf) === hash;
 }
 
 /** Links to another name of the tree's file, if the folder has one with these contents. */
@@ -299,7 +308,9 @@ async function linkOtherName(
     const before = disk.find(other);
     if (!isAsBefore(before) || base.folder.stamp !== "" && before.stamp !== base.folder.stamp) continue;
     // A rename onto another name of the same file would do nothing.
-    if (disk.stat(path)?.id === before.id || !attempt(() => (disk.link(other, staged), true))) continue;
+    if (disk.stat(path)?.id === before.id) continue;
+    const found = await ignoreErrno(["EIO", "EACCES"], hashBlocks(pass, other, before, base.hashes));
+    if (found?.hashes !== base.hashes || !attempt(() => (disk.link(other, staged), true))) continue;
     using file = disk.open(staged);
     if (!isAsBefore(file.entry)) throw changedMeanwhile(path);
     // The link has changed the other name's stamp.
