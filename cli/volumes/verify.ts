@@ -18,8 +18,9 @@ export function defineVerify(command: Command): void {
     .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
     .option("--json", "as JSON")
     .details(`
-Reads the volume's files in a home on this machine, and changes nothing. It works whether a node is running or not. It
-checks every checksum, name and chunk. Exit code 1 if there is a problem.
+Reads the volume's files in a home on this machine, and changes no data. It works whether a node is running or not. It
+checks every checksum, name and chunk. Exit code 1 if there is a problem. A damaged file of a thin folder is reported
+to the node, and lux9 status names it from then on.
 
 Examples:
   lux9 volume verify data`)
@@ -88,7 +89,8 @@ function explainThin(ofCurrent: number, absent: number, hasProblems: boolean): v
   }
   if (hasProblems) {
     print(
-      "Large files are read from the thin folder. If it is unplugged or was just changed, run lux9 folder scan FOLDER and verify again",
+      "Large files are read from the thin folder. If it is unplugged or was just changed, run lux9 folder scan FOLDER and verify again. " +
+        "If the scan names a damaged file, lux9 folder revert FOLDER repairs it from a peer or a vault",
     );
   }
 }

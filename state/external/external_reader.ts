@@ -4,7 +4,8 @@ import { isExternal } from "../chunks/chunk_index.ts";
 import { chunkIds, type ChunkLocation, type IdOf } from "../chunks/mod.ts";
 import { DATABASE } from "../guard/mod.ts";
 import { ChunkRows, metaOf } from "../store/mod.ts";
-import { type ThinFile, ThinRows } from "../store/thin_rows.ts";
+import { isKept, type ThinFile, ThinRows } from "../store/thin_rows.ts";
+import { MismatchNotes } from "./mismatch_notes.ts";
 import { SourceFile } from "./source_file.ts";
 
 /** Reads external chunks. It waits for the folder's disk, so the main isolate must not use it. */
@@ -35,8 +36,13 @@ export class ExternalReader {
     return file?.read(id, offset, into) ?? false;
   }
 
-  open(file: Pick<ThinFile, "root" | "path">): SourceFile | undefined {
-    return SourceFile.open(this.pathOf(file), this.#idOf);
+  /** With `content`, the folder is told if the file lacks a chunk of that version. */
+  open(file: Pick<ThinFile, "root" | "path"> & { readonly content?: Uint8Array }): SourceFile | undefined {
+    const { root, path, content } = file;
+    return SourceFile.open(this.pathOf(file), this.#idOf, (ctime) => {
+      if (content === undefined || isKept(file)) return;
+      new MismatchNotes(this.volume, root).add({ path, content: content.toBase64(), ctime });
+    });
   }
 
   /** The absolute path on the machine. */

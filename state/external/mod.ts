@@ -8,4 +8,5 @@ export { isExternal } from "../chunks/chunk_index.ts";
 export { ExternalReader, ExternalReaderOfVolume } from "./external_reader.ts";
 export { ExternalRows, pinPrefix } from "./external_rows.ts";
 export { type Leaf, leavesOf } from "./leaves.ts";
+export { MismatchNotes } from "./mismatch_notes.ts";
 export { cPath, SourceFile } from "./source_file.ts";

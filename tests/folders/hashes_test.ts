@@ -8,6 +8,8 @@ import { Disk } from "../../services/folders/sync/disk/disk.ts";
 import { indexFilesIn } from "../../services/folders/sync/index_files.ts";
 import { assertBytes } from "../support/assert_bytes.ts";
 import { flip } from "../support/flip.ts";
+import { lux9, ok } from "../support/lux9_command.ts";
+import { until } from "../support/slowness.ts";
 import { FolderNode, settle, type SyncedFolder } from "./synced_folder.ts";
 
 const MIB = 1 << 20;
@@ -62,6 +64,15 @@ Deno.test("hashes beat time stamps", async (t) => {
     await settle(f);
     assertBytes(fs.readFileSync(f.at(name)), bytes, `${name} in the folder`);
     assertBytes(await client.readFile(`${f.path}/${name}`), bytes, `${name} in the tree`);
+  }
+
+  async function reportsDamage(f: SyncedFolder, name: string, verb = "wait"): Promise<string> {
+    await f.order(verb);
+    await until("the folder is at rest", async () => (await f.status()).state !== "syncing");
+    const { state, failures, reason = "" } = await f.status();
+    assert.deepEqual([state, failures], ["incomplete", 1]);
+    assert.ok(reason.startsWith(`${name}: It is damaged`), reason);
+    return reason;
   }
 
   for (const mode of ["ordinary", "thin"]) {
@@ -127,5 +138,70 @@ Deno.test("hashes beat time stamps", async (t) => {
     await f.order("wait");
     assertBytes(fs.readFileSync(f.at("d/b")), photo);
     assertBytes(await client.readFile(`${f.path}/d/a`), photo);
+    await reportsDamage(f, "d/a");
+    await f.order("revert");
+    await bothHave(f, "d/a", photo);
+  });
+
+  for (const size of [1000, PHOTO_BYTES]) {
+    await t.step(`damage in ${size} bytes is remembered and not sent, until it is repaired`, async () => {
+      const photo = randomBytes(size);
+      const f = await withFile(photo);
+      await rot(f);
+      await client.setattr(`${f.path}/d/a`, { mode: 0o640 });
+      assert.match(await reportsDamage(f, "d/a"), /lux9 folder revert .*lux9 folder confirm/);
+      await f.whilePaused(() => {
+        fs.chmodSync(f.at("d/a"), 0o600);
+        fs.renameSync(f.at("d/a"), f.at("b"));
+      });
+      await reportsDamage(f, "b");
+      assertBytes(await client.readFile(`${f.path}/b`), photo);
+      await f.order("revert");
+      await bothHave(f, "b", photo);
+      assert.deepEqual(fs.readdirSync(f.folder).sort(), ["b", "d"]);
+    });
+  }
+
+  await t.step("a repair keeps an edit of the damaged file as a conflict file", async () => {
+    const photo = randomBytes(PHOTO_BYTES);
+    const f = await withFile(photo);
+    await rot(f);
+    await client.setattr(`${f.path}/d/a`, { mode: 0o640 });
+    await reportsDamage(f, "d/a");
+    fs.appendFileSync(f.at("d/a"), "five stars");
+    const edited = fs.readFileSync(f.at("d/a"));
+    assert.match(await reportsDamage(f, "d/a"), /edited since/);
+    await f.order("revert");
+    await bothHave(f, "d/a", photo);
+    await bothHave(f, `d/${fs.readdirSync(f.at("d")).find((name) => name.includes("conflict"))}`, edited);
+  });
+
+  await t.step("a thin file without a good copy stays reported, until the user accepts it", async () => {
+    const f = await withFile(randomBytes(PHOTO_BYTES), "thin");
+    await rot(f);
+    const damaged = fs.readFileSync(f.at("d/a"));
+    await assert.rejects(client.readFile(`${f.path}/d/a`));
+    await reportsDamage(f, "d/a");
+    assert.match(await reportsDamage(f, "d/a", "revert"), /no good copy/);
+    await f.order("confirm");
+    await bothHave(f, "d/a", damaged);
+  });
+
+  await t.step("damage that verify finds in a thin file fails status, and a vault repairs it", async () => {
+    const attempt = (...words: string[]) => lux9(...words, "--home", lab.node.home);
+    const photo = randomBytes(PHOTO_BYTES);
+    const f = await withFile(photo, "thin");
+    await ok("vault", "add", "data", `${lab.scratch}/usb`, "--home", lab.node.home);
+    await rot(f);
+    await f.whilePaused(async () => {
+      assert.match((await attempt("volume", "verify", "data")).out, /lux9 folder revert/);
+      fs.chmodSync(f.at("d/a"), 0o600);
+    });
+    await reportsDamage(f, "d/a");
+    const { code, out } = await attempt("status", "--check");
+    assert.match(out, /It is damaged/);
+    assert.equal(code, 1);
+    await f.order("revert");
+    await bothHave(f, "d/a", photo);
   });
 });

@@ -159,6 +159,9 @@ export interface Notes {
   }[];
 }
 
+/** `edited`: a program has changed a damaged file, and some of the damage is still there. */
+export type Damage = "damaged" | "edited";
+
 export type Side = "folder" | "tree";
 export type Kind = "file" | "directory" | "symlink";
 

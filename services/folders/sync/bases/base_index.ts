@@ -13,6 +13,8 @@ export interface Base {
   readonly tree: Recorded;
   /** The volume's name for the contents of a large file, in base64. */
   readonly content?: string;
+  /** The hashes that the folder's file had when it was found damaged, or `SUSPECTED`. See damage.ts. */
+  readonly damaged?: string;
 }
 
 /** Each side has its own attributes here, since a file system may not hold those of the other. */
@@ -108,7 +110,7 @@ export class BaseIndex implements Disposable {
       ...split(path),
     ) as [Kind, number, string, string, string, string, string] | undefined;
     if (row === undefined) return undefined;
-    const [hashes, content, folder, tree] = JSON.parse(row[6]);
+    const [hashes, content, folder, tree, damaged] = JSON.parse(row[6]);
     const recorded = (
       id: string,
       stamp: string,
@@ -119,14 +121,15 @@ export class BaseIndex implements Disposable {
       size: row[1],
       hashes,
       content: content ?? undefined,
+      damaged,
       folder: recorded(row[2], row[3], folder),
       tree: recorded(row[4], row[5], tree),
     };
   }
 
-  set(path: string, { kind, size, hashes, content, folder, tree }: Base): void {
+  set(path: string, { kind, size, hashes, content, damaged, folder, tree }: Base): void {
     const packed = ({ mode, mtime, xattrs, version }: Recorded) => [mode, mtime, xattrs, version];
-    const rest = JSON.stringify([hashes, content, packed(folder), packed(tree)]);
+    const rest = JSON.stringify([hashes, content, packed(folder), packed(tree), ...damaged ? [damaged] : []]);
     const values = [folder.stamp, tree.stamp, folder.id, tree.id, kind, size, rest];
     this.onSet?.(path, false);
     const totals = this.#totals;

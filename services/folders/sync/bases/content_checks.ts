@@ -49,7 +49,7 @@ export class ContentChecks {
 }
 
 /** Whether an unchanged stamp proves unchanged contents. If not, the file has to be read before it is replaced or removed. */
-export function isStampProof(disk: Disk, entry: Entry): boolean {
+export function isStampProof(disk: Disk, entry: Pick<Entry, "stamp" | "mtime">): boolean {
   return disk.keepsChangeTimes ?? hasChangeTime(entry);
 }
 

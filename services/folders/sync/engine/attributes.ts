@@ -75,6 +75,12 @@ export async function syncAttributes(
   index.set(path, { ...next, folder, tree });
 }
 
+/** Whether a file's attributes differ from those that one side of its base has. */
+export function hasNewAttributes(before: Recorded, { entry, xattrs }: Seen): boolean {
+  const now = recorded(entry, xattrs);
+  return FIELDS.file.some((field) => now[field] !== before[field]);
+}
+
 /**
  * The attributes for new contents that replace `target`'s. Those that the source's side has not changed stay as the
  * target has them. `record` keeps the target's own changes visible, so that the next pass copies them back.

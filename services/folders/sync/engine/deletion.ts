@@ -27,7 +27,8 @@ export async function isUnchanged(pass: Pass, name: Name, side: Side): Promise<b
   const local = await seeLocal(pass, name);
   if (local === undefined) return undefined;
   if (local.entry.stamp !== entry.stamp) throw changedMeanwhile(name.path);
-  if (local.hashes !== base.hashes) return false;
+  // Damage is no edit, and so does not win over a deletion.
+  if (local.hashes !== base.hashes && local.hashes !== base.damaged) return false;
   return isSteady(pass, name.path, local) || undefined;
 }
 

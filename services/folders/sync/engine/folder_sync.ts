@@ -3,7 +3,7 @@ import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import type { Disk } from "../disk/disk.ts";
 import { Replacer } from "../disk/replacer.ts";
 import type { Watcher, Watches } from "../disk/watches.ts";
-import { split } from "../entry.ts";
+import { childOf, split } from "../entry.ts";
 import { removeIndexFile } from "../index_files.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
 import type {
@@ -32,6 +32,7 @@ import { forgetRemovedHolds } from "./held_files.ts";
 import type { Remote } from "../../../../lib/supervisor/mod.ts";
 import { Exclusions } from "../ignore/exclusions.ts";
 import { dismissMassDeletion, noteMassDeletion, recentMassDeletion } from "../bases/mass_deletion.ts";
+import { acceptDamage } from "../bases/damage.ts";
 import { ThinFolder } from "../thin/thin_folder.ts";
 import type { ThinSide } from "../tree/thin_side.ts";
 import { RestoredRights } from "../rights/restored_rights.ts";
@@ -196,8 +197,9 @@ export class FolderSync implements Watcher {
     this.#orders.push(async (index) => {
       if (question === undefined) dismissMassDeletion(index);
       for (const path of paths) {
-        if (question !== "send ignored") this.#backlog.released.add(path);
-        else index.setHold(path, "released");
+        if (question === "send ignored") index.setHold(path, "released");
+        else if (question === "accept damage") acceptDamage(index, path);
+        else this.#backlog.released.add(path);
         this.#marks.add(path, Look.ALL);
       }
       for (const side of SIDES) if (held[side] > 0) this.#guards[side].allow(held[side], performance.now());
@@ -212,10 +214,24 @@ export class FolderSync implements Watcher {
     return this.settled();
   }
 
-  /** Undoes the held deletions, and the changes that the direction keeps back. Without a base, both sides keep all they have. */
+  /**
+   * Repairs the damaged files, or else undoes the held deletions and the changes that the direction keeps back. Without a
+   * base, both sides keep all they have.
+   */
   async revert(): Promise<void> {
     // After a start, the held deletions are known only once a pass has found them again.
     await this.settled();
+    const damaged = this.#options.direction === "send-only" ? [] : this.#backlog.damagedPaths();
+    // While deletions are held, the status names only those.
+    if (damaged.length > 0 && SIDES.every((side) => this.#held[side] === 0)) {
+      this.#orders.push(() => {
+        for (const path of damaged) {
+          this.#backlog.repairing.add(path);
+          this.#marks.add(path, Look.ALL);
+        }
+      });
+      return this.settled();
+    }
     const paths = SIDES.flatMap((side) =>
       this.#held[side] > 0
         ? [...this.#backlog.deletions(side)].flatMap(([path, { isRoutine }]) => isRoutine ? [] : [path])
@@ -273,6 +289,7 @@ export class FolderSync implements Watcher {
 
   progress(): FolderProgress {
     this.#watches.read();
+    if (this.#thin.hasSuspects) this.#mark("", 0, 0);
     const { failures, sinceMs } = this.#backlog.tally();
     const isSynced = this.#isSettled() && sinceMs === Infinity;
     const { state = isSynced ? "synced" : "syncing", reason } = this.#errorStatus() ?? {};
@@ -348,6 +365,9 @@ export class FolderSync implements Watcher {
           `Another node has changed the ignore rules in ${names}. They do not apply here yet, as ignored files get no backup. ${unconfirmed.reason}. To accept the rules: ${command}`,
         "send ignored":
           `Files that were ignored until now are not sent: ${names}. Name them in .lux9ignore, or send them with ${command}`,
+        "accept damage": `${names}: ${unconfirmed.reason}. ${
+          this.#repairAdvice(paths[0])
+        }. To accept the present contents as an edit instead: ${command}`,
       };
       return { state: "incomplete", reason: reasons[question] };
     }
@@ -361,6 +381,16 @@ export class FolderSync implements Watcher {
         advice ? `. ${advice}` : ""
       }`,
     };
+  }
+
+  #repairAdvice(path: string): string {
+    const { folder, path: top, direction, isSingle } = this.#options;
+    if (direction !== "send-only") {
+      return `To repair it from the volume, a peer or a vault: lux9 folder revert ${shellWord(folder)}`;
+    }
+    // The node writes nothing to a send-only folder.
+    const sides = [top, folder].map((side) => shellWord(isSingle ? side : childOf(side, path)));
+    return `To repair it: lux9 get ${sides.join(" ")}`;
   }
 
   #isSettled(): boolean {
@@ -481,6 +511,7 @@ export class FolderSync implements Watcher {
       `${opened.opening.id} ${opened.identity}`,
       opened.isThin && !this.#only,
     );
+    for (const path of this.#thin.takeSuspects({ disk, index })) this.#marks.add(path, 0);
     for (const order of this.#orders.splice(0)) await order(index);
     if (performance.now() >= this.#scanDueMs) this.#marks.add("", Look.ALL);
     if (this.#contentChecks.prepare(disk, index)) this.#marks.add("", Look.FOLDER_BELOW);

@@ -14,6 +14,8 @@ import { hashBlocks, isSteady, type Name, recorded, sameBlocks, type Seen, withB
 import { blocksOf, hashLike, hashPieces, isHashOfZeros } from "../block_hashes.ts";
 import { LONG_BYTES } from "../pending/long_jobs.ts";
 import { equalBlocks, resumedBlocks, treeBlock } from "./tree_block.ts";
+import { isStampProof } from "../bases/content_checks.ts";
+import { suspectPath } from "./check_damage.ts";
 import { keepAcl } from "../rights/restored_rights.ts";
 
 /** A file under its temporary name. */
@@ -33,7 +35,7 @@ const spareBuffers: Uint8Array[] = [];
 let reusedBuffer: Uint8Array<ArrayBuffer> | undefined;
 const decoder = new TextDecoder();
 
-/** Copies the tree's file or symlink into the folder, in place of `local` if there is one, which has the base's contents. */
+/** Copies the tree's file or symlink into the folder, in place of `local` if there is one, which has the base's contents or is damaged. */
 export async function receiveFile(
   pass: Pass,
   name: Name,
@@ -298,7 +300,7 @@ async function linkOtherName(
   await pass.drainStaged();
   for (const other of index.pathsOf("tree", remote.entry.id)) {
     const base = other === path ? undefined : index.get(other);
-    if (base?.kind !== "file") continue;
+    if (base?.kind !== "file" || base.damaged !== undefined) continue;
     // A link that another node has made gives the file a new version.
     const hasSameContents = base.tree.version === remote.entry.version ||
       base.content !== undefined && base.content === (await tree.contentOf(remote.entry))?.toBase64();
@@ -310,7 +312,11 @@ async function linkOtherName(
     // A rename onto another name of the same file would do nothing.
     if (disk.stat(path)?.id === before.id) continue;
     const found = await ignoreErrno(["EIO", "EACCES"], hashBlocks(pass, other, before, base.hashes));
-    if (found?.hashes !== base.hashes || !attempt(() => (disk.link(other, staged), true))) continue;
+    if (found?.hashes !== base.hashes) {
+      if (before.stamp === base.folder.stamp && isStampProof(disk, before)) suspectPath(pass, other);
+      continue;
+    }
+    if (!attempt(() => (disk.link(other, staged), true))) continue;
     using file = disk.open(staged);
     if (!isAsBefore(file.entry)) throw changedMeanwhile(path);
     // The link has changed the other name's stamp.

@@ -1,7 +1,8 @@
+import { Errno, NineError } from "../../../../os/mod.ts";
 import { openForWriting } from "../disk/local_file.ts";
 import { BLOCK_BYTES, changedMeanwhile, NOT_ARRIVED, split } from "../entry.ts";
-import type { Side } from "../types.ts";
-import { syncAttributes } from "./attributes.ts";
+import type { Damage, Side } from "../types.ts";
+import { hasNewAttributes, syncAttributes } from "./attributes.ts";
 import { deleted, isUnchanged } from "./deletion.ts";
 import { followRename } from "./follow_rename.ts";
 import { Look } from "../pending/marks.ts";
@@ -14,6 +15,8 @@ import { sendFile } from "./send.ts";
 import { blocksOf } from "../block_hashes.ts";
 import { holdIgnored } from "./held_files.ts";
 import { move } from "../disk/replacer.ts";
+import { SUSPECTED } from "../bases/damage.ts";
+import { checkDamage } from "./check_damage.ts";
 
 /** A directory that both sides have now. `madeIn`: that side has just got it, and it is empty there. */
 export interface Descent {
@@ -29,6 +32,7 @@ export interface Descent {
  * 1. A side that differs from the base has changed, and its change is copied. Only contents count, not times.
  * 2. A name is deleted only if it has a base, and the remaining side is as the base has it. So an edit wins over a deletion.
  * 3. If both changed, the texts merge, or the folder's version becomes a conflict file.
+ * 4. Damage is no change. Nothing is copied from or onto a damaged file until the user has decided.
  */
 export async function reconcile(pass: Pass, name: Name): Promise<Descent | undefined> {
   const { path, folder, tree, base } = name;
@@ -94,7 +98,8 @@ async function inBoth(pass: Pass, name: Name): Promise<Descent | undefined> {
   return { isDeep: folder!.id !== base?.folder.id || tree!.id !== base.tree.id };
 }
 
-async function inBothFiles(pass: Pass, name: Name): Promise<void> {
+/** A large file with the base's stamp is read only if it `mustRead`. */
+async function inBothFiles(pass: Pass, name: Name, { mustRead = false } = {}): Promise<void> {
   const { path, folder, base } = name;
   const { disk, direction } = pass.options;
   const isLocalAsBase = folder!.stamp === base?.folder.stamp &&
@@ -104,18 +109,37 @@ async function inBothFiles(pass: Pass, name: Name): Promise<void> {
   if (name.ahead && "errno" in name.ahead && name.ahead.errno === NOT_ARRIVED) {
     return pass.options.backlog.awaited(path);
   }
-  const read = await seeLocal(pass, name, !isLocalAsBase);
+  const read = await seeLocal(pass, name, mustRead || !isLocalAsBase || base.damaged === SUSPECTED);
   if (read === undefined) return;
   if (read.hashes === undefined && read.entry.stamp !== base!.folder.stamp) throw changedMeanwhile(path);
-  const local = { ...read, hashes: read.hashes ?? base!.hashes };
+  const local = { ...read, hashes: read.hashes ?? base!.damaged ?? base!.hashes };
+  const damage = checkDamage(pass, name, local);
+  if (damage) return await holdOrRepair(pass, name, local, damage);
   try {
-    await compareWithTree(pass, name, local);
+    await compareWithTree(pass, name, local, read.hashes !== undefined);
   } catch (thrown) {
     await replaceUnreadable(pass, name, local, thrown);
   }
 }
 
-async function compareWithTree(pass: Pass, name: Name, local: Seen): Promise<void> {
+/** Lists a damaged file as a problem, or replaces it with the tree's if the user has asked for that. */
+async function holdOrRepair(pass: Pass, name: Name, local: Seen, damage: Damage): Promise<void> {
+  const { path } = name;
+  const { backlog } = pass.options;
+  if (!backlog.repairing.has(path)) return backlog.damaged(path, damage);
+  try {
+    const remote = await seeTree(pass, name);
+    if (damage === "damaged") return await receiveFile(pass, name, remote, local);
+    // The edit is kept as a conflict file, but must not be moved aside for a version that nobody has.
+    if (!remote.bytes) await treeHashes(pass, { ...name, base: undefined }, { ...remote, hashes: undefined });
+    await conflict(pass, name);
+  } catch (thrown) {
+    if (!(thrown instanceof NineError) || thrown.errno !== Errno.EIO) throw thrown;
+    backlog.damaged(path, damage, thrown.message);
+  }
+}
+
+async function compareWithTree(pass: Pass, name: Name, local: Seen, isRead: boolean): Promise<void> {
   const { base } = name;
   let remote = await seeTree(pass, name);
   const hasLocalChange = local.hashes !== base?.hashes;
@@ -129,7 +153,13 @@ async function compareWithTree(pass: Pass, name: Name, local: Seen): Promise<voi
   if (size === local.entry.size || hasLocalChange && base && size <= Math.max(base.size, local.entry.size)) {
     remote = { ...remote, hashes: await treeHashes(pass, name, remote) };
   }
-  if (remote.hashes === local.hashes) return await syncAttributes(pass, name, local, remote);
+  if (remote.hashes === local.hashes) {
+    // New attributes change the file's stamp, after which damage would pass for an edit.
+    if (!isRead && pass.options.direction !== "send-only" && hasNewAttributes(base!.tree, remote)) {
+      return await inBothFiles(pass, name, { mustRead: true });
+    }
+    return await syncAttributes(pass, name, local, remote);
+  }
   if (!hasLocalChange) return await receiveFile(pass, name, remote, local);
   if (base && addsNothing(remote, local, base.hashes) || !base && remote.entry.size === 0) {
     return await sendFile(pass, name, local, remote);

@@ -2,7 +2,7 @@ import { IgnoredBelow } from "./ignored_below.ts";
 import { Leftovers } from "./leftovers.ts";
 import { type BackOff, backOffMs, Errno, NineError } from "../../../../os/mod.ts";
 import { split } from "../entry.ts";
-import type { Notes, Side } from "../types.ts";
+import type { Damage, Notes, Side } from "../types.ts";
 import { Look, type Marks } from "./marks.ts";
 import { mergePointGaps, type PointGap } from "../../../../lib/stages/mod.ts";
 
@@ -29,12 +29,19 @@ export type Item =
     readonly isFailure?: boolean;
     readonly isMount?: boolean;
     readonly isSpecial?: boolean;
+    readonly damage?: Damage;
     readonly question?: Question;
   }
   | Deletion;
 
 /** The changes other than deletions that only the user can allow, in the order in which they are asked about. */
-const QUESTIONS = ["replace database", "send ignored", "replace unreadable", "accept rules"] as const;
+const QUESTIONS = [
+  "replace database",
+  "send ignored",
+  "replace unreadable",
+  "accept rules",
+  "accept damage",
+] as const;
 export type Question = typeof QUESTIONS[number];
 
 export interface Deletion {
@@ -98,6 +105,8 @@ export class Backlog {
   readonly databases = new Set<string>();
   /** The files that the user has allowed to be replaced. That holds until their waiting change is made. */
   readonly released = new Set<string>();
+  /** The damaged files that the user has asked to repair. That holds for one repair, whether it succeeds or not. */
+  readonly repairing = new Set<string>();
   /** The directories into which a first copy is putting files. */
   readonly filling = new Set<string>();
   readonly leftovers = new Leftovers();
@@ -124,6 +133,7 @@ export class Backlog {
     }
     for (const path of this.databases) if (!this.#items.has(path)) this.databases.delete(path);
     for (const path of this.released) if (!this.#items.has(path)) this.released.delete(path);
+    for (const path of this.repairing) if (!this.isRetried(path)) this.repairing.delete(path);
     this.#reviewed.clear();
   }
 
@@ -217,6 +227,19 @@ export class Backlog {
     { isFailure = false, isMount = false, isSpecial = false } = {},
   ): void {
     this.#items.set(path, { kind, reason, isFailure, isMount, isSpecial });
+  }
+
+  /** `repairError` says why a repair has failed. */
+  damaged(path: string, damage: Damage, repairError?: string): void {
+    const sentences = ["It is damaged: its contents changed although no program wrote to it"];
+    if (damage === "edited") sentences.push("It was edited since, and that edit is not synced");
+    if (repairError !== undefined) sentences.push(`The repair found no good copy. ${repairError}`);
+    const reason = sentences.join(". ");
+    this.#items.set(path, { kind: "skipped", reason, isFailure: true, question: "accept damage", damage });
+  }
+
+  damagedPaths(): string[] {
+    return [...this.#all()].flatMap(([path, item]) => "damage" in item ? [path] : []);
   }
 
   deleted(path: string, side: Side, files: number, isRoutine: boolean): void {
@@ -358,6 +381,8 @@ function gapKindOf(item: Item, holdsDeletions: boolean): PointGap["kind"] | unde
   if (item.kind === "deletion") {
     return holdsDeletions && item.side === "tree" && !item.isRoutine ? "held" : undefined;
   }
+  // The volume has the good version of a damaged file.
+  if ("damage" in item) return item.damage === "edited" ? "held" : undefined;
   // The other questions are about changes on their way into the folder.
   if (item.question) {
     return ["send ignored", "replace unreadable"].includes(item.question) ? "held" : undefined;

@@ -1,6 +1,7 @@
 import type { Remote } from "../../../../lib/supervisor/mod.ts";
 import { Errno, errnoOf, reasonOf } from "../../../../os/mod.ts";
 import { decodeDescriptor } from "../../../../state/chunks/mod.ts";
+import type { MismatchNotes } from "../../../../state/external/mod.ts";
 import type { ChunkSource } from "../../../../state/ingest/mod.ts";
 import {
   hasDatabaseSize,
@@ -11,6 +12,9 @@ import {
 import { isInGit, isKept, STORED_BYTES_MAX, type ThinFile } from "../../../../state/store/thin_rows.ts";
 import type { SyncedFile } from "../../../../state/volume/thin_jobs.ts";
 import type { Base, BaseIndex } from "../bases/base_index.ts";
+import { isStampProof } from "../bases/content_checks.ts";
+import { suspect } from "../bases/damage.ts";
+import { ctimeOf } from "../disk/local_file.ts";
 import { attempt, type Disk } from "../disk/disk.ts";
 import type { Replacer } from "../disk/replacer.ts";
 import { FOLDER_FULL, parseTime } from "../entry.ts";
@@ -18,6 +22,10 @@ import type { Backlog } from "../pending/backlog.ts";
 import type { ThinSide } from "../tree/thin_side.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
 import type { Entry } from "../types.ts";
+
+/** Ordinary folders do not need its modules. */
+const loadExternal = (): Promise<typeof import("../../../../state/external/mod.ts")> =>
+  import(import.meta.resolve("../../../../state/external/mod.ts"));
 
 const BATCH_FILES = 256;
 const STEP_MS = 1000;
@@ -53,6 +61,7 @@ export class ThinFolder {
   #root: number | undefined;
   /** The opening of the volume, and the directory in it, for which `#root` is known. */
   #attachedTo: string | undefined;
+  #mismatches: MismatchNotes | undefined;
   /** The paths at or below which files may be new to the volume, and those at which files may be gone. */
   readonly #toRefer = new Set<string>();
   readonly #toCheck = new Set<string>();
@@ -91,10 +100,32 @@ export class ThinFolder {
     this.#root = staysThin || isVolumeThin ? await this.#working(volume.attach(signal)) : undefined;
     this.#attachedTo = volumeName;
     if (!this.isOn) return;
+    const place = await this.#options.tree.placeInVolume();
+    const { MismatchNotes } = await loadExternal();
+    this.#mismatches = place && new MismatchNotes(place.volumeFolder, this.#root!);
     await volume.setPresent(true);
     this.changed("");
     await this.refer(opened);
     await this.#working(volume.compact());
+  }
+
+  /** Whether `takeSuspects` has work to do. */
+  get hasSuspects(): boolean {
+    return this.isOn && this.#mismatches?.isEmpty === false;
+  }
+
+  /** Call before a round's first pass. Returns the files in which a reader has found other contents than their stamps promise. */
+  takeSuspects({ disk, index }: Opened): string[] {
+    if (!this.hasSuspects) return [];
+    const paths: string[] = [];
+    for (const { path, content, ctime } of this.#mismatches!.take()) {
+      const base = index.get(path);
+      // Most mismatches come from edits that the folder had not sent yet.
+      if (base?.content !== content || ctimeOf(base.folder) !== ctime) continue;
+      if (isStampProof(disk, base.folder) && suspect(index, path)) paths.push(path);
+    }
+    index.commit();
+    return paths;
   }
 
   /** Call when a round has failed, as for a missing disk. */
