@@ -162,6 +162,17 @@ Deno.test("hashes beat time stamps", async (t) => {
     });
   }
 
+  await t.step("damage that a chmod hides before it is found is synced, with a notice", async () => {
+    const f = await withFile(randomBytes(PHOTO_BYTES));
+    await rot(f);
+    fs.chmodSync(f.at("d/a"), 0o600);
+    await bothHave(f, "d/a", fs.readFileSync(f.at("d/a")));
+    assert.match((await f.whilePaused(() => {})).notice ?? "", /contents of d\/a changed.*lux9 restore/);
+    await f.order("confirm");
+    fs.appendFileSync(f.at("d/a"), "an ordinary edit");
+    assert.equal((await f.order("wait")).notice, undefined);
+  });
+
   await t.step("a repair keeps an edit of the damaged file as a conflict file", async () => {
     const photo = randomBytes(PHOTO_BYTES);
     const f = await withFile(photo);

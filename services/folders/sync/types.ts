@@ -89,7 +89,7 @@ export interface FolderStatus {
   readonly skippedMounts?: readonly string[];
   /** How many of `problems` the next confirmation would release. `reason` then says what it would do. */
   readonly unconfirmed?: number;
-  /** Says that one side was found to be a copy or a replacement since the folder was started, and what followed from it. */
+  /** Explains a surprise, such as a side that was found to be a copy or a replacement, or an edit that may be damage. */
   readonly notice?: string;
   /** Says that the volume has files that the folder ignores, and how to remove them. */
   readonly ignoreWarning?: string;

@@ -1,6 +1,7 @@
 import { isStampProof } from "../bases/content_checks.ts";
-import { damageOf, suspect } from "../bases/damage.ts";
-import { hashLike } from "../block_hashes.ts";
+import { damageOf, looksUnwritten, suspect } from "../bases/damage.ts";
+import { noteSilentEdit } from "../bases/silent_edits.ts";
+import { hasCuts, hashLike } from "../block_hashes.ts";
 import type { Damage } from "../types.ts";
 import type { Pass } from "./pass.ts";
 import type { Name, Seen } from "./seen.ts";
@@ -11,10 +12,14 @@ export function checkDamage(pass: Pass, { path, base }: Name, local: Seen): Dama
   const { disk, index, keys } = pass.options;
   const { entry, bytes, isOpen } = local;
   const hashes = local.hashes!;
-  // Writes through a mapping need not change the stamp.
-  let damage = damageOf(base, entry, hashes, !isOpen && isStampProof(disk, entry));
   // A small file is hashed in one piece, but its base may have cuts.
-  if (damage && bytes && hashLike(base.hashes, 0, bytes, keys.idOf) === base.hashes) damage = undefined;
+  const isIntact = hashes === base.hashes ||
+    bytes !== undefined && hasCuts(base.hashes) && hashLike(base.hashes, 0, bytes, keys.idOf) === base.hashes;
+  // Writes through a mapping need not change the stamp.
+  const damage = isIntact ? undefined : damageOf(base, entry, hashes, !isOpen && isStampProof(disk, entry));
+  if (!isIntact && !damage && !isOpen && base.folder.stamp !== "" && looksUnwritten(base, entry)) {
+    noteSilentEdit(index, path, Date.now());
+  }
   if (damage === undefined && base.damaged !== undefined) index.set(path, { ...base, damaged: undefined });
   if (damage !== "damaged") return damage;
 

@@ -33,6 +33,7 @@ import type { Remote } from "../../../../lib/supervisor/mod.ts";
 import { Exclusions } from "../ignore/exclusions.ts";
 import { dismissMassDeletion, noteMassDeletion, recentMassDeletion } from "../bases/mass_deletion.ts";
 import { acceptDamage } from "../bases/damage.ts";
+import { dismissSilentEdits, silentEditsNotice } from "../bases/silent_edits.ts";
 import { ThinFolder } from "../thin/thin_folder.ts";
 import type { ThinSide } from "../tree/thin_side.ts";
 import { RestoredRights } from "../rights/restored_rights.ts";
@@ -195,7 +196,10 @@ export class FolderSync implements Watcher {
     this.#sides.acceptsOther = this.#failure?.error instanceof Missing;
     const { question, paths = [] } = this.#unconfirmed() ?? {};
     this.#orders.push(async (index) => {
-      if (question === undefined) dismissMassDeletion(index);
+      if (question === undefined) {
+        dismissMassDeletion(index);
+        dismissSilentEdits(index);
+      }
       for (const path of paths) {
         if (question === "send ignored") index.setHold(path, "released");
         else if (question === "accept damage") acceptDamage(index, path);
@@ -251,10 +255,12 @@ export class FolderSync implements Watcher {
     const scanSeconds = this.#isUnwatched ? UNWATCHED_SCAN_MS / 1000 : undefined;
     let totals = { files: 0, bytes: 0 };
     let massDeletion: FolderStatus["massDeletion"];
+    let silentEdits: string | undefined;
     let lacksChangeTimes: boolean | undefined;
     try {
       totals = this.#index?.totals() ?? totals;
       massDeletion = this.#index && recentMassDeletion(this.#index, Date.now());
+      silentEdits = this.#index && silentEditsNotice(this.#index, Date.now());
       if (this.#index && this.#contentChecks.mayMissEdits(this.#index)) lacksChangeTimes = true;
     } catch {
       // The next pass meets the same error, and reports it.
@@ -276,7 +282,7 @@ export class FolderSync implements Watcher {
       failures,
       skippedMounts: mounts.length > 0 ? mounts : undefined,
       unconfirmed: this.#unconfirmed()?.paths.length,
-      notice: this.#thin.advice ?? this.#sides.notice ?? this.#restored.notice,
+      notice: this.#thin.advice ?? this.#sides.notice ?? this.#restored.notice ?? silentEdits,
       ignoreWarning: this.#options.direction === "receive-only"
         ? undefined
         : this.#backlog.leftovers.warning(this.#options.path),
