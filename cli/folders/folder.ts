@@ -42,7 +42,7 @@ interface AddOptions extends ConnectOptions {
 /** The commands that remove or replace, for their dry runs. */
 const EFFECTS: Readonly<Record<string, string>> = {
   confirm: "carry out any held deletion or other change that waits for a confirmation",
-  revert: "undo any held deletion and changes against the direction",
+  revert: "repair any damaged files, or else undo any held deletion and changes against the direction",
 };
 
 const COMMANDS: readonly SubcommandRow[] = [
@@ -73,9 +73,9 @@ sshfs it reads every file, since these keep no change times.`,
       `History keeps the deleted files. If another directory has taken the folder's
 place, as after a new disk, this fills it from the volume, and deletes nothing.
 It also replaces databases that may be in use, sends files that were ignored,
-sends files in place of those whose contents the volume has lost, and accepts
-another node's ignore rules. In a backup folder, it ends the warning about a
-large deletion.
+sends files in place of those whose contents the volume has lost, accepts
+another node's ignore rules, and accepts damaged files as edits. In a backup
+folder, it ends the warning about a large deletion.
 Each call confirms one kind of change: the one that lux9 folder ls names first.`,
     ),
   ],
@@ -85,7 +85,9 @@ Each call confirms one kind of change: the one that lux9 folder ls names first.`
     orderOf(
       "revert",
       `A receive-only folder gets the volume's files back, and a send-only folder
-sends its own again. Files that differ are kept as conflict files.`,
+sends its own again. Files that differ are kept as conflict files.
+If the folder has damaged files, this repairs only those, from the volume, a
+peer or a vault.`,
     ),
   ],
 ];
