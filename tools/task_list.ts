@@ -9,7 +9,8 @@ const GROUPS: Readonly<Record<string, RegExp>> = {
   "Examples": /^(example|meter)$/,
   "Compatibility": /^(conformance|interop|wasi|webdav-clients|test-aarch64|.+-suites?)$/,
   "Simulations": /^(simulate.*|finality-model)$/,
-  "Faults and long runs": /^(fuzz.*|soak.*|crash|power-loss|damage|nemesis|mesh-lab|mesh-churn)$/,
+  "Faults and long runs":
+    /^(fuzz.*|soak.*|crash|power-loss|damage|judge-backups|nemesis|mesh-lab|mesh-churn)$/,
   "Benchmarks": /^(bench.*|scale)$/,
 };
 

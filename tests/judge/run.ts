@@ -1,0 +1,141 @@
+/**
+ * The judge of backups: `./lux9 task judge-backups`. It treats folders as real programs and users do. Whenever Lux9 reports
+ * success, it restores them with only the paper key, and compares the result with the disk.
+ *
+ * It imports nothing of Lux9, and sees only the output of commands and the disk. So it cannot share a mistake with
+ * the code that it judges, and it can judge another checkout.
+ */
+import { spawn, spawnSync } from "node:child_process";
+import { randomInt } from "node:crypto";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, rmdirSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import process from "node:process";
+import { parseArgs } from "node:util";
+import { EDITS } from "./edits.ts";
+import { EVENTS } from "./events.ts";
+import { FOLDER_KINDS, type FolderKind } from "./folder.ts";
+import type { Plan } from "./judge_seed.ts";
+
+const HERE = import.meta.dirname!;
+const ACTIONS = [...Object.keys(EDITS), ...Object.keys(EVENTS)];
+/** When the first process of these namespaces ends, the kernel ends the others and unmounts their disks. */
+const NAMESPACES = ["--mount", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
+
+const USAGE = `Usage: ./lux9 task judge-backups [OPTION…]
+  --seed N         the first seed (default: a random one)
+  --count N        how many seeds (default: 1)
+  --rounds N       how many events each seed has, each with edits and a checkpoint (default: 3)
+  --actions A,B    only these edits and events. If no edit is among them, files are still saved
+  --folders A,B    only these kinds of folder (default: ordinary, backup, and the thin kinds in turn)
+  --without A,B    leave out these edits, events or kinds of folder
+  --launcher FILE  the lux9 to judge (default: $LUX9, or that of this checkout)
+  --verbose        print every action, command and output
+Edits: ${Object.keys(EDITS).join(", ")}
+Events: ${Object.keys(EVENTS).join(", ")}
+Folders: ${FOLDER_KINDS.join(", ")}`;
+
+const options = readOptions();
+if (options.help) {
+  console.log(USAGE);
+  process.exit(0);
+}
+const firstSeed = wholeNumber("seed", options.seed ?? String(randomInt(1_000_000)), 0);
+const count = wholeNumber("count", options.count, 1);
+const rounds = wholeNumber("rounds", options.rounds, 1);
+const without = namesIn("without", options.without, [...ACTIONS, ...FOLDER_KINDS]) ?? [];
+const isWanted = (name: string): boolean => !without.includes(name);
+const actions = (namesIn("actions", options.actions, ACTIONS) ?? ACTIONS).filter(isWanted);
+const folders = (namesIn("folders", options.folders, FOLDER_KINDS) ?? FOLDER_KINDS).filter(isWanted);
+const launcher = resolve(options.launcher ?? process.env.LUX9 ?? join(HERE, "../../lux9"));
+if (folders.length === 0) refuse("No kind of folder is left: name fewer in --without");
+if (!existsSync(launcher)) refuse(`There is no ${launcher}: give --launcher the file lux9 of a checkout`);
+if (spawnSync("unshare", [...NAMESPACES, "ip", "link", "set", "lo", "up"]).status !== 0) {
+  refuse("The judge needs root, unshare and ip, to unplug disks in mount and network namespaces of its own");
+}
+// A checkout's first start needs the network, which the namespaces lack.
+if (spawnSync(launcher, ["--version"], { stdio: ["ignore", "ignore", "inherit"] }).status !== 0) {
+  refuse(`${launcher} --version failed`);
+}
+
+const failed: number[] = [];
+for (let seed = firstSeed; seed < firstSeed + count; seed++) if (!await passes(seed)) failed.push(seed);
+const repeat = failed.length > 0
+  ? `. To repeat one, keep the other options and pass --count 1 --seed N: `
+  : "";
+console.log(`${count - failed.length} passed, ${failed.length} failed${repeat}${failed.join(", ")}`);
+process.exit(failed.length > 0 ? 1 : 0);
+
+async function passes(seed: number): Promise<boolean> {
+  const edits = actions.filter((name) => name in EDITS);
+  const plan: Plan = {
+    seed,
+    rounds,
+    folders: foldersOf(seed),
+    edits: edits.length > 0 ? edits : ["save"],
+    events: actions.filter((name) => name in EVENTS),
+    launcher,
+    top: mkdtempSync(join(tmpdir(), "lux9-judge-")),
+    isVerbose: options.verbose,
+  };
+  const program = [process.execPath, "run", "-A", join(HERE, "judge_seed.ts"), JSON.stringify(plan)];
+  const child = spawn("unshare", [...NAMESPACES, ...program], { stdio: ["ignore", "inherit", "inherit"] });
+  // Both unshare and the first process of a namespace ignore these signals.
+  const signals = ["SIGINT", "SIGTERM"] as const;
+  const interrupt = (): boolean => child.kill("SIGKILL");
+  for (const signal of signals) process.on(signal, interrupt);
+  const [code] = await once(child, "exit");
+  for (const signal of signals) process.off(signal, interrupt);
+  rmdirSync(plan.top);
+  if (child.killed) refuse(`Interrupted in seed ${seed}`);
+  return code === 0;
+}
+
+/** Each folder costs a restore at every checkpoint, so by default the two thin kinds take turns. */
+function foldersOf(seed: number): FolderKind[] {
+  if (options.folders !== undefined || folders.length < FOLDER_KINDS.length) return folders;
+  return folders.filter((kind) => kind !== (seed % 2 === 0 ? "thin" : "thin-backup"));
+}
+
+function readOptions() {
+  try {
+    return parseArgs({
+      options: {
+        seed: { type: "string" },
+        count: { type: "string", default: "1" },
+        rounds: { type: "string", default: "3" },
+        actions: { type: "string" },
+        folders: { type: "string" },
+        without: { type: "string" },
+        launcher: { type: "string" },
+        verbose: { type: "boolean", default: false },
+        help: { type: "boolean" },
+      },
+    }).values;
+  } catch (thrown) {
+    return refuse(`${(thrown as Error).message}\n${USAGE}`);
+  }
+}
+
+function wholeNumber(option: string, text: string, least: number): number {
+  if (/^\d{1,15}$/.test(text) && Number(text) >= least) return Number(text);
+  return refuse(`--${option} takes a whole number from ${least} on, not ${text}`);
+}
+
+function namesIn<T extends string>(
+  option: string,
+  list: string | undefined,
+  known: readonly T[],
+): T[] | undefined {
+  if (list === undefined) return undefined;
+  const names = list.split(",");
+  const unknown = names.find((name) => !known.includes(name as T));
+  if (unknown !== undefined) refuse(`--${option} takes ${known.join(", ")}, but not "${unknown}"`);
+  return known.filter((name) => names.includes(name));
+}
+
+function refuse(message: string): never {
+  console.error(message);
+  process.exit(2);
+}
