@@ -23,6 +23,7 @@ export async function checkRecovery(world: World): Promise<void> {
   let report = await askForReport(world);
   for (const [attempt, seconds] of RETRY_SECONDS.entries()) {
     if (isGreen(report)) break;
+    checkUnchanged(world);
     // The first report may still be about the trouble, and offer to fill a folder whose disk has just come back.
     if (attempt > 0) await answerQuestions(world, report.status.output);
     await sleep(seconds * 1000);

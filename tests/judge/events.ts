@@ -178,7 +178,9 @@ function withoutFolder(configuration: string, path: string): string {
   if (kept.length !== parts.length - 1) {
     throw new Error(`Cannot find ${path} in lux9.yaml:\n${configuration}`);
   }
-  return kept.join("").replace(/^folders:\n(?! {2}- )/m, "");
+  const rest = kept.join("").replace(/^folders:\n(?! {2}- )/m, "");
+  // Lux9 refuses an empty file, as that is usually an accident.
+  return /^\w/m.test(rest) ? rest : "{}\n";
 }
 
 /** The files go on changing. For the folders' disk, that stands for work on another computer. */
