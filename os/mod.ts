@@ -10,15 +10,17 @@ export { denoPath } from "./deno_path.ts";
 export { Errno, type ErrnoName, errnoName } from "./errno.ts";
 export {
   errnoOf,
+  type ErrorKind,
+  errorKindOf,
   Exit,
   EXITS,
   ignoreErrno,
   ignoreErrnoSync,
   NineError,
   reasonOf,
+  SpecificError,
   withoutStack,
 } from "./error.ts";
-export { type ErrorKind, errorKindOf, SpecificError } from "./error_kind.ts";
 export { exists, isPresent, statIfThere } from "./exists.ts";
 export { isWithin, joinPath, resolvePath } from "./path.ts";
 export { removeQuietly } from "./remove_quietly.ts";
