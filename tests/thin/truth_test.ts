@@ -61,6 +61,9 @@ Deno.test("commands tell the truth about a thin folder", (t) =>
     });
 
     await t.step("a revert leaves a file in place whose old version nobody has", async () => {
+      // The node may still have the version that was just read in its memory.
+      write("a.jpg");
+      await run("folder", "scan", photos);
       await run("folder", "add", photos, "--receive-only");
       const original = readFileSync(`${photos}/a.jpg`);
       Deno.writeTextFileSync(`${photos}/a.jpg`, "edited");
