@@ -1,3 +1,4 @@
+import type { StorageMode } from "../../lib/contents/mod.ts";
 import type { Subscribers } from "../../os/mod.ts";
 import type { LeftFile, Logged, Operation } from "../../state/operation/mod.ts";
 import type { FileUse, IndexReader } from "../../state/store/mod.ts";
@@ -54,6 +55,8 @@ export interface VolumeStore {
   /** Opens settled contents by their descriptor from the index. */
   openContent(content: Uint8Array): StoredContent;
   readonly hasAbsent: boolean;
+  /** Undefined for a store that has all contents. */
+  readonly mode?: StorageMode;
   /** Whether `append` takes the operation `file`. */
   readonly takesWholeFiles?: boolean;
   /**

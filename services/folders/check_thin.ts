@@ -1,3 +1,4 @@
+import { isLastCopy, storesEverything } from "../../lib/contents/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
@@ -25,10 +26,10 @@ export function checkThin(store: VolumeStore | undefined, { endsLimit = false } 
 export async function checkNoDependents(
   copy: Pick<MeshVolume, "store" | "otherCopies"> | undefined,
 ): Promise<void> {
-  if (copy === undefined || copy.store.thin.isOn || copy.store.index.meta("contents") === "on-demand") return;
+  if (copy === undefined || !storesEverything(copy.store.mode)) return;
   const others = await copy.otherCopies();
   const dependent = others.find(({ needsWholeCopy, hasUnknownBound }) => needsWholeCopy || hasUnknownBound);
-  if (dependent === undefined || others.some(({ isWhole }) => isWhole)) return;
+  if (dependent === undefined || !isLastCopy(others, "history")) return;
   const { node, hasUnknownBound } = dependent;
   const remedy = hasUnknownBound
     ? "Its version does not say whether it has a vault. First upgrade Lux9 there, or end that limit"

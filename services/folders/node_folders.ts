@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { fetchesByItself } from "../../lib/contents/mod.ts";
 import { NineError, Qt, type RequestContext } from "../../9p/mod.ts";
 import {
   type Coverage,
@@ -398,7 +399,7 @@ export class NodeFolders {
   /** A whole copy fetches the contents that it has given up from peers and vaults, which must not fill its disk. */
   async #checkRefetchFits({ volume, store, root }: ThinSource): Promise<void> {
     const hasSource = this.#options.copyOf(volume) || this.#options.vaults.hasVault?.(volume);
-    if (!hasSource || store.index.meta("contents") === "on-demand") return;
+    if (!hasSource || !fetchesByItself(store.mode)) return;
     if (await ignoreErrno(["ENOSPC"], store.thin.run("checkDetach", [root]).then(() => true))) return;
     throw new NineError(
       "ENOSPC",

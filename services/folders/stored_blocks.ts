@@ -1,5 +1,6 @@
 /** A volume's chunks, seen in the blocks by which folders compare and copy. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { fetchesByItself } from "../../lib/contents/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { Slice } from "../../lib/async/turns.ts";
 import { CHUNK_MAX, type Content, decodeDescriptor, type Descriptor } from "../../state/chunks/mod.ts";
@@ -127,7 +128,7 @@ export async function arrival(
 ): Promise<void> {
   for (let ms = 0; ms < ARRIVAL_MS; ms += LOOK_MS) {
     const content = contentOf();
-    if (content === null || !store.hasAbsent || store.index.meta("contents") === "on-demand") return;
+    if (content === null || !store.hasAbsent || !fetchesByItself(store.mode)) return;
     const { size } = decodeDescriptor(content);
     if (size <= LONG_BYTES || store.thin.isOn) return;
     if (!store.isHurried) {

@@ -1,4 +1,5 @@
 /** A backup's dealings with the contents that its replica does not have. */
+import { fetchesByItself } from "../../lib/contents/mod.ts";
 import { Slice } from "../../lib/async/turns.ts";
 import { decodeDescriptor } from "../../state/chunks/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
@@ -10,8 +11,8 @@ const PASSED_AT_ONCE = 32;
 const SLOW_FAILURE_MS = 2000;
 const FILES_AT_ONCE = 500;
 
-export function hasAllContents({ index, thin }: VolumeStore): boolean {
-  return index.meta("contents") !== "on-demand" && index.lacking() === 0 && thin.away().length === 0;
+export function hasAllContents({ index, thin, mode }: VolumeStore): boolean {
+  return fetchesByItself(mode) && index.lacking() === 0 && thin.away().length === 0;
 }
 
 /** For one update. It waits only once for a source that is away, and then stores the rest. */

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { Held } from "../../../lib/contents/mod.ts";
 import { type Duplex, NineError } from "../../../9p/mod.ts";
 import { accessTo, type Key, type Member, type Membership, type OperationId } from "../../membership/mod.ts";
 import { type CopyFacts, type FolderFacts, type Gap, summaryGaps } from "../../../lib/stages/mod.ts";
@@ -222,18 +223,16 @@ export class MeshVolume {
 
   /** Asks the other holders which contents they keep. One that has never said so counts as whole, which is the default. */
   async otherCopies(): Promise<
-    { node: string; isWhole: boolean; isThin: boolean; needsWholeCopy: boolean; hasUnknownBound: boolean }[]
+    { node: string; holds: Held; needsWholeCopy: boolean; hasUnknownBound: boolean }[]
   > {
     await this.#antiEntropy.survey.run();
     const peers = this.#antiEntropy.peers();
     const { choices } = this.#antiEntropy.survey;
     return this.#otherHolders().map(({ key, name }) => {
-      const choice = choices.of(key) ?? "whole";
       const holding = peers.find(({ peer }) => peer.key === key)?.holding;
       return {
         node: name,
-        isWhole: choice === "whole",
-        isThin: choice === "thin" || choice === "thin-incomplete",
+        holds: choices.of(key) ?? "whole",
         needsWholeCopy: choices.needsWholeCopy(key),
         // Versions up to 0.3.0 do not say where they evict to.
         hasUnknownBound: holding?.isBounded === true && holding.needsWholeCopy === undefined,

@@ -1,3 +1,4 @@
+import { mayHaveLost } from "../../../lib/contents/mod.ts";
 import { type MaybePromise, NineError, type RequestContext, S, type User } from "../../../9p/mod.ts";
 import {
   type IndexReader,
@@ -145,9 +146,8 @@ function encodeVersions(
     const all: FileVersions = { volume: name, ...found, versions };
     return new TextEncoder().encode(JSON.stringify(all));
   };
-  // A copy on demand lacks most versions, and has left them with another holder.
-  const mayHaveLost = store.hasAbsent && (store.thin?.isOn || store.index.meta("contents") !== "on-demand");
-  return mayHaveLost ? markAbsent(store, found.versions).then(encode) : encode(found.versions);
+  const isInDoubt = store.hasAbsent && (store.mode === undefined || mayHaveLost(store.mode));
+  return isInDoubt ? markAbsent(store, found.versions).then(encode) : encode(found.versions);
 }
 
 async function markAbsent(

@@ -399,7 +399,7 @@ export class Backup {
         wasReadOnly: mode === "read",
         wasAudit: job.audit !== undefined,
         hadOfferedAll: this.#hasOfferedAll,
-        isWhole: job.volume.isWhole,
+        isWhole: !job.volume.isOnDemand,
         isThin: job.volume.isThin ?? false,
         hasUnreadable,
         lacksOnlyHistory: () => lacksOnlyHistory(store, lacking),
@@ -437,7 +437,7 @@ export class Backup {
       exchange: () => store.exchange(),
       spare: this.host.spare,
       isFollowed: () =>
-        store.cache.isDue && job.audit === undefined || job.paperKey !== undefined && !job.volume.isWhole ||
+        store.cache.isDue && job.audit === undefined || job.paperKey !== undefined && job.volume.isOnDemand ||
         this.#isClaiming,
       pass: passFrom(store, signal),
       remember: async (memory) => {

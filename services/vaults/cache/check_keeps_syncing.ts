@@ -1,12 +1,10 @@
+import { type Holder, isLastCopy, isThin } from "../../../lib/contents/mod.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { NineError } from "../../../os/mod.ts";
 
 /** Another node's copy of a shared volume, by its last news. */
-export interface OtherCopy {
+export interface OtherCopy extends Holder {
   readonly node: string;
-  /** False for a thin copy, since no cache evicts to one. */
-  readonly isWhole: boolean;
-  readonly isThin?: boolean;
   /** It has a bound and no vault. Only a node that is newer than 0.3.0 says so. */
   readonly needsWholeCopy: boolean;
 }
@@ -16,7 +14,7 @@ export interface OtherCopy {
  * changes once it is full. A share without subscribers passes, since the first one is whole by default.
  */
 export function checkKeepsSyncing(volume: string, hasVault: boolean, others: readonly OtherCopy[]): void {
-  if (others.length === 0 || others.some(({ isWhole }) => isWhole)) return;
+  if (others.length === 0 || !isLastCopy(others, "history")) return;
   const name = shellWord(volume);
   const dependents = others.filter(({ needsWholeCopy }) => needsWholeCopy).map(({ node }) => node).join(
     " and ",
@@ -35,7 +33,7 @@ export function checkKeepsSyncing(volume: string, hasVault: boolean, others: rea
       `First run lux9 vault add ${name} VAULT, or keep all contents on ${
         others.map(({ node }) => node).join(" or ")
       }${
-        others.some(({ isThin }) => isThin)
+        others.some(isThin)
           ? ". A thin copy does not count, but this one can be thin too: lux9 folder add FOLDER --thin"
           : ""
       }`,

@@ -1,3 +1,4 @@
+import { heldBy, isThin } from "../../../lib/contents/mod.ts";
 import { within } from "../../../lib/async/pause.ts";
 import { accessTo, type SharedVolume } from "../../../mesh/membership/mod.ts";
 import { NineError } from "../../../os/mod.ts";
@@ -84,7 +85,7 @@ export class LastCopyGuard {
     // A thin copy is whole only while its folder is there, so its last news is not enough.
     const isRemoval = change.kind !== "mesh" ||
       ["unsubscribe", "contents"].includes(change.words[0]) && change.words[1] === share?.name;
-    if (isRemoval && members.some(({ key, name }) => copyHolder(name, copy?.contentsOn(key)).isThin)) {
+    if (isRemoval && members.some(({ key, name }) => isThin(copyHolder(name, copy?.contentsOn(key))))) {
       await copy!.otherCopies();
     }
     const copies = members
@@ -93,11 +94,10 @@ export class LastCopyGuard {
     if (local !== undefined && this.host.volumes.has(local)) {
       // A volume that does not open holds nothing.
       const store = await this.host.volumes.store(local).catch(() => undefined);
-      copies.push({
-        node: self,
-        isWhole: store !== undefined && (hasAllContents(store) || await this.#isThinAndComplete(store)),
-        isThin: store?.thin.isOn,
-      });
+      const holds = store
+        ? heldBy(store.mode, hasAllContents(store) || await this.#isThinAndComplete(store))
+        : "lacking";
+      copies.push({ node: self, holds });
     }
     const vaultNodes = members.filter(({ isVault }) => isVault);
     const isTarget = ({ name }: Backup) => "vault" in change && change.vault === name;
@@ -147,11 +147,12 @@ export class LastCopyGuard {
       }
     }
     const { place, memory: { head }, incarnation } = backup.file;
+    const isComplete = head?.checkpoint !== undefined && backup.row().state !== "failed" &&
+      !(dropped?.isClaimed && head.lacking.length > 0);
     return {
       name: backup.name,
       isNode: "node" in place,
-      isComplete: head?.checkpoint !== undefined && backup.row().state !== "failed" &&
-        !(dropped?.isClaimed && head.lacking.length > 0),
+      holds: isComplete ? "whole" : "lacking",
       hasEvicted,
       claims: head?.claims?.filter(({ by }) => by !== incarnation).map(shortClaim) ?? [],
       relation,

@@ -7,9 +7,16 @@
  * 3. Every other change that leaves contents without a known holder gets a warning.
  * 4. A thin copy holds the current files while its folder is there, but not their history.
  */
+import {
+  canSupply,
+  type Held,
+  type Holder,
+  isLastCopy,
+  isThin,
+  suppliersOf,
+} from "../../../lib/contents/mod.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import type { HolderChange, Loss } from "./changes.ts";
-import type { CopyFacts } from "../../../lib/stages/mod.ts";
 
 /** Who has the contents of one volume, as far as this node knows. */
 export interface Holders {
@@ -24,16 +31,13 @@ export interface Holders {
   readonly unreadVaults: readonly string[];
 }
 
-export interface CopyHolder {
+export interface CopyHolder extends Holder {
   readonly node: string;
-  readonly isWhole: boolean;
-  readonly isThin?: boolean;
 }
 
-export interface VaultHolder {
+export interface VaultHolder extends Holder {
   readonly name: string;
   readonly isNode: boolean;
-  readonly isComplete: boolean;
   /** This node's contents leave to it, or are not all back yet. */
   readonly hasEvicted: boolean;
   /** The claims of other bounded copies. */
@@ -51,7 +55,7 @@ export interface VaultHolder {
 /** The part of `Holders` that says where a copy on demand can get contents. */
 interface Sources extends Pick<Holders, "volume" | "self" | "copies"> {
   readonly share?: { readonly name: string };
-  readonly vaults: readonly Pick<VaultHolder, "isNode" | "isComplete">[];
+  readonly vaults: readonly Pick<VaultHolder, "isNode" | "holds">[];
 }
 
 /** The nodes that a change takes out of a volume's exchange. */
@@ -62,12 +66,8 @@ interface Cut {
 }
 
 /** Another node's copy. One that has never said what it keeps counts as whole, which is the default. */
-export function copyHolder(node: string, contents: CopyFacts["contents"] = "whole"): CopyHolder {
-  return {
-    node,
-    isWhole: contents === "whole" || contents === "thin",
-    isThin: contents === "thin" || contents === "thin-incomplete",
-  };
+export function copyHolder(node: string, holds: Held = "whole"): CopyHolder {
+  return { node, holds };
 }
 
 /** What a change would make unreachable of one volume. */
@@ -151,9 +151,9 @@ function cutBy([verb, name, ...rest]: readonly string[], holders: Holders): Cut 
 function lossesByCut({ nodes, mayRefuse, isTemporary }: Cut, holders: Holders): Loss[] {
   const { volume, self, copies, vaults, unreadVaults } = holders;
   const areParted = (one: string, other: string) => nodes.includes(one) || nodes.includes(other);
-  const whole = copies.filter(({ isWhole }) => isWhole).map(({ node }) => node);
-  const hasAllHere = copies.some(({ node, isWhole, isThin }) => node === self && isWhole && !isThin) ||
-    vaults.some(({ isNode, isComplete }) => !isNode && isComplete);
+  const whole = suppliersOf(copies, "current files").map(({ node }) => node);
+  const here = [...copies.filter(({ node }) => node === self), ...vaults.filter(({ isNode }) => !isNode)];
+  const hasAllHere = !isLastCopy(here, "history");
   const losses: Loss[] = [];
   for (const vault of vaults.filter(({ isNode }) => isNode)) {
     if (vault.hasEvicted && areParted(self, vault.name)) {
@@ -173,12 +173,13 @@ function lossesByCut({ nodes, mayRefuse, isTemporary }: Cut, holders: Holders): 
     ));
   }
   // A node without a copy loses the volume too, when all others that have it are cut off.
-  const dependents = copies.filter(({ isWhole }) => !isWhole).map(({ node }) => node);
+  const dependents = copies.filter((copy) => !canSupply(copy, "current files")).map(({ node }) => node);
   if (!copies.some(({ node }) => node === self) && !nodes.includes(self)) dependents.push(self);
   const stranded = dependents.filter((node) =>
     whole.length > 0 && whole.every((source) => areParted(node, source)) &&
-    !vaults.some(({ name, isNode, isComplete }) =>
-      isComplete && (isNode ? !areParted(node, name) : node === self)
+    isLastCopy(
+      vaults.filter(({ name, isNode }) => isNode ? !areParted(node, name) : node === self),
+      "current files",
     )
   );
   if (stranded.length > 0) losses.push(strandedLoss(whole, stranded, holders));
@@ -215,8 +216,8 @@ function lossesWithoutVault(vault: VaultHolder, drops: boolean, holders: Holders
   if (drops && vault.claims.length > 0) {
     return vault.claims.map((claim) => refusal(claimText(vault, claim, volume)));
   }
-  const unsure = others.find(({ hasEvicted, isComplete, relation }) =>
-    hasEvicted && (!isComplete || relation === "unknown")
+  const unsure = others.find((other) =>
+    other.hasEvicted && (!canSupply(other, "history") || other.relation === "unknown")
   );
   if (drops && unsure) {
     return [refusal(
@@ -224,8 +225,9 @@ function lossesWithoutVault(vault: VaultHolder, drops: boolean, holders: Holders
         `lux9 vault sync ${shellWord(volume)} completes it. Without --drop, this command deletes nothing`,
     )];
   }
-  if (others.some(({ isComplete }) => isComplete)) return [];
-  if (copies.some(({ isWhole }) => isWhole)) return lossesOfHistory(vault.name, volume, copies);
+  const remaining = [...others, ...copies];
+  if (!isLastCopy(remaining, "history")) return [];
+  if (!isLastCopy(remaining, "current files")) return [lossOfHistory(vault.name, volume, copies)];
   return [
     warning(
       `${vault.name} may have the only copy of contents of ${volume}: no node or other vault is known to have them all`,
@@ -237,21 +239,21 @@ function lossesWithoutVault(vault: VaultHolder, drops: boolean, holders: Holders
 export function lossesWithoutCopy(holders: Sources): Loss[] {
   const { self, copies, vaults } = holders;
   const others = copies.filter(({ node }) => node !== self);
-  const isKept = vaults.some(({ isNode, isComplete }) => isNode && isComplete);
-  if (isKept || others.length === 0 || others.length === copies.length) return [];
-  if (others.some(({ isWhole }) => isWhole)) return lossesOfHistory(self, holders.volume, others);
+  if (others.length === 0 || others.length === copies.length) return [];
+  // The other nodes cannot reach a vault that is only this node's.
+  const remaining = [...others, ...vaults.filter(({ isNode }) => isNode)];
+  if (!isLastCopy(remaining, "history")) return [];
+  if (!isLastCopy(remaining, "current files")) return [lossOfHistory(self, holders.volume, others)];
   return [strandedLoss([self], others.map(({ node }) => node), holders)];
 }
 
-/** Warns if all whole copies that remain without `holder` are thin. */
-function lossesOfHistory(holder: string, volume: string, remaining: readonly CopyHolder[]): Loss[] {
-  const whole = remaining.filter(({ isWhole }) => isWhole);
-  if (whole.some(({ isThin }) => !isThin)) return [];
-  const nodes = whole.map(({ node }) => node).join(" and ");
-  return [warning(
+/** The warning for a `holder` without which only thin copies would be left. */
+function lossOfHistory(holder: string, volume: string, remaining: readonly CopyHolder[]): Loss {
+  const nodes = suppliersOf(remaining, "current files").map(({ node }) => node).join(" and ");
+  return warning(
     `${holder} may have the only copy of earlier versions and deleted files of ${volume}. ` +
       `The volume is thin on ${nodes}, where files above 1 MiB are only in the synced folder`,
-  )];
+  );
 }
 
 function strandedLoss(
@@ -259,7 +261,7 @@ function strandedLoss(
   stranded: readonly string[],
   { volume, share, copies }: Sources,
 ): Loss {
-  const areThin = stranded.every((name) => copies.some(({ node, isThin }) => node === name && isThin));
+  const areThin = stranded.every((name) => copies.some((copy) => copy.node === name && isThin(copy)));
   const remedy = areThin
     ? `The thin folder on ${
       stranded.join(" and ")

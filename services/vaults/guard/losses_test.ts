@@ -1,13 +1,15 @@
 import assert from "node:assert/strict";
 import type { HolderChange } from "./changes.ts";
-import { type Holders, lossesOf, type VaultHolder } from "./losses.ts";
+import { copyHolder, type Holders, lossesOf, type VaultHolder } from "./losses.ts";
 
-const ATTIC: VaultHolder = { name: "attic", isNode: true, isComplete: true, hasEvicted: false, claims: [] };
+const ATTIC: VaultHolder = { name: "attic", isNode: true, holds: "whole", hasEvicted: false, claims: [] };
 const USB: VaultHolder = { ...ATTIC, name: "/usb", isNode: false };
 const CLAIMS = [{ id: "12345678", node: "beta" }];
 
 function holders(whole: readonly string[], ...vaults: VaultHolder[]): Holders {
-  const copies = ["alpha", "beta"].map((node) => ({ node, isWhole: whole.includes(node) }));
+  const copies = ["alpha", "beta"].map((node) =>
+    copyHolder(node, whole.includes(node) ? "whole" : "on-demand")
+  );
   return {
     volume: "pics",
     self: "alpha",
@@ -86,7 +88,7 @@ Deno.test("lossesOf drops a backup only if the evicted contents are known to be 
   const drop = { kind: "drop-vault", volume: "pics", vault: "/usb" } as const;
   const first = { ...ATTIC, hasEvicted: true, relation: "separate" } as const;
   expect("passes", holders([], USB, first), drop);
-  for (const doubt of [{ relation: "same" }, { relation: "unknown" }, { isComplete: false }] as const) {
+  for (const doubt of [{ relation: "same" }, { relation: "unknown" }, { holds: "lacking" }] as const) {
     expect("refuses", holders([], USB, { ...first, ...doubt }), drop);
   }
 });

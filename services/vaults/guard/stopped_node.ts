@@ -22,7 +22,8 @@ export async function removalLossesAtRest(home: string, volume: string): Promise
     const name = backupName({ place: { node: key }, folder: folderName(share.id) });
     const file = await ignoreErrno(["ENOENT"], readBackup(`${home}/vaults/links/${name}`));
     const head = file?.isRemoved ? undefined : file?.memory.head;
-    return { isNode: true, isComplete: head?.checkpoint !== undefined && head.lacking.length === 0 };
+    const isComplete = head?.checkpoint !== undefined && head.lacking.length === 0;
+    return { isNode: true, holds: isComplete ? "whole" : "lacking" } as const;
   });
   return lossesWithoutCopy({
     volume,

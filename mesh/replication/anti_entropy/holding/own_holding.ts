@@ -1,3 +1,4 @@
+import { fetchesByItself, storesEverything } from "../../../../lib/contents/mod.ts";
 import { S } from "../../../../9p/mod.ts";
 import type { VolumeStore } from "../../../../state/volume/mod.ts";
 import { Slice } from "../../../../lib/async/turns.ts";
@@ -34,17 +35,17 @@ export class OwnHolding {
 
   /** The holding by the last count. An outdated count never sets `hasAll`. */
   now(): Holding {
-    const { index, hasAbsent, thin } = this.#store;
+    const { index, hasAbsent, thin, mode } = this.#store;
     const missing = hasAbsent ? this.#counted?.missing : NOTHING;
     return {
       has: index.heads(),
       // A program can destroy the contents of a thin replica, so no cache of any release may evict to it.
-      contents: index.meta("contents") === "on-demand" || thin.isOn ? "on-demand" : "whole",
-      ...thin.isOn && index.meta("contents") !== "on-demand" && { isThin: true },
+      contents: storesEverything(mode) ? "whole" : "on-demand",
+      ...mode.isThin && fetchesByItself(mode) && { isThin: true },
       unsent: this.#store.unrecorded?.() ?? NOTHING,
       ...missing !== undefined && { missing },
       ...this.#store.isReceiveOnly && { isReceiveOnly: true },
-      ...this.#store.cache.isBounded && { isBounded: true },
+      ...mode.isBounded && { isBounded: true },
       hasAll: missing?.files === 0 && this.#isCounted && thin.away().length === 0,
     };
   }

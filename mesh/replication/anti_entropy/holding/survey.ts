@@ -1,3 +1,4 @@
+import { canSupply, type Held } from "../../../../lib/contents/mod.ts";
 import type { VolumeStore } from "../../../../state/volume/mod.ts";
 import { NineError } from "../../../../os/mod.ts";
 import type { ConnectedPeers } from "../connected_peers.ts";
@@ -174,12 +175,9 @@ export class Survey {
       const { store } = this.#options;
       await within(SURVEY_MS, Promise.resolve(store.lag()));
       const answers: Holding[] = [];
-      // A thin folder with unread changes may have lost files that its volume still counts on.
-      const isUnsure = ({ isThin, folders }: Holding) =>
-        isThin && folders?.gaps.some((gap) => gap === "behind" || gap === "unknown");
+      const need = needsWhole ? "history" : "current files";
       const isKept = (one: Holding) =>
-        !this.own.isClosed && one.hasAll && !isUnsure(one) && (one.contents === "whole" || !needsWhole) &&
-        one.has === store.index.heads();
+        !this.own.isClosed && canSupply({ holds: heldByAnswer(one, store.index.heads()) }, need);
       await this.#askUntil(this.#options.holders.sources(), KEPT_MS, async (questions) => {
         const answer = await questions.askAnew();
         answers.push(answer);
@@ -222,4 +220,12 @@ export class Survey {
 /** A summary from before the last change cannot say that the folders are in sync. */
 function outdated(summary: FolderSummary | undefined, state: Gap["state"]): FolderSummary | undefined {
   return summary?.count && summary.gaps.length === 0 ? { ...summary, gaps: [state] } : summary;
+}
+
+/** What a peer holds of the changes up to `heads`, by the answer that it has just given. */
+function heldByAnswer({ has, hasAll, contents, isThin, folders }: Holding, heads: string): Held {
+  // A thin folder with unread changes may have lost files that its volume still counts on.
+  const isUnsure = isThin && folders?.gaps.some((gap) => gap === "behind" || gap === "unknown");
+  if (!hasAll || isUnsure || has !== heads) return "lacking";
+  return contents === "whole" ? "whole" : isThin ? "thin" : "cached";
 }

@@ -1,3 +1,4 @@
+import { storesEverything } from "../../../../lib/contents/mod.ts";
 import { NineError } from "../../../../os/mod.ts";
 import { admit } from "../conversation.ts";
 import { mergeState } from "./merge_state.ts";
@@ -35,7 +36,7 @@ export async function exchangeRecords(
       vault,
       host.replica,
       `${job.work}/merge`,
-      job.volume.isWhole && !job.volume.isThin,
+      storesEverything(job.volume),
       unmerged,
     ).catch(
       (thrown) => {

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { storesEverything } from "../../../../lib/contents/mod.ts";
 import { NineError } from "../../../../os/mod.ts";
 import { identityOf } from "../../format/mod.ts";
 import { guestRefusal, type Head, mayAdminister } from "../../head/mod.ts";
@@ -182,13 +183,12 @@ async function checkpoint(state: UpdateState, vault: OpenVault, damage: string |
   await archiver?.reportForgottenPurges();
   archiver?.removeExpired(prunes?.points);
   if (state.claim(vault.head)) await state.remember({ isFreeing: true });
-  const hasContentsElsewhere = !volume.isWhole || volume.isThin;
   const { hasUnreadable } = await writeCheckpoint(vault, {
     ...volume,
     replica,
     archiver,
     forgetsDamaged: prunes?.forgetsDamaged,
-    ...hasContentsElsewhere && { pass },
+    ...!storesEverything(volume) && { pass },
   });
   if (damage !== undefined && vault.head.damaged === undefined && vault.head.lacking.length === 0) {
     await state.host.notice(`${damage}. That is repaired now`);

@@ -1,4 +1,5 @@
 /** What an update of a vault is told, and what it can call. */
+import type { StorageMode } from "../../../../lib/contents/mod.ts";
 import type { KnownPapers, Memory, Numbers, Readiness, RetentionDays } from "../../head/mod.ts";
 import type { LockedStore } from "../../objects/mod.ts";
 import type { Replica } from "../conversation.ts";
@@ -6,7 +7,7 @@ import type { Pass } from "../uploads.ts";
 import type { BackedUpFolder } from "../../../folders/mod.ts";
 
 export interface UpdateJob {
-  readonly volume: {
+  readonly volume: StorageMode & {
     readonly id: string;
     readonly name: string;
     readonly folder: string;
@@ -14,10 +15,6 @@ export interface UpdateJob {
     readonly key: string;
     /** Its name in claims. */
     readonly incarnation: string;
-    readonly isWhole: boolean;
-    /** It reads large files from thin folders. */
-    readonly isThin?: boolean;
-    readonly isBounded: boolean;
     /** Grows when it deletes history. */
     readonly historyDeletions: number;
     /** The number of chunks that it lacks, not counting those on demand. */

@@ -1,4 +1,5 @@
 /** The decisions of an update that need neither the vault nor the replica. */
+import { fetchesByItself } from "../../../../lib/contents/mod.ts";
 import {
   claimOf,
   type Head,
@@ -28,7 +29,8 @@ export function isCheckpointDue(
   const rowBytes = checkpoint!.rows.reduce((sum, { bytes, zstd }) => sum + (zstd?.plainBytes ?? bytes), 0);
   return addedBytes > Math.max(ADDED_BYTES_MIN, rowBytes) ||
     addedBytes > 0 && Math.abs(Date.now() / 1000 - checkpoint!.time) > CHECKPOINT_SEC ||
-    lacking.length >= LACKING_MAX && (volume.isWhole && volume.lacking === 0 || audit !== undefined) ||
+    lacking.length >= LACKING_MAX &&
+      (fetchesByItself(volume) && volume.lacking === 0 || audit !== undefined) ||
     // Only a checkpoint tells damaged contents from those that were purged or have expired.
     lacking.length > 0 && audit !== undefined &&
       (volume.lacking === 0 || memory.hasUnreadable === true) ||

@@ -1,3 +1,4 @@
+import { fetchesByItself } from "../../../../lib/contents/mod.ts";
 import { signingKey } from "../../../../lib/signing/mod.ts";
 import { type Claim, claimOf, type Head, type Memory, paperSuspects } from "../../head/mod.ts";
 import { Objects, type OpenVault } from "../../objects/mod.ts";
@@ -41,7 +42,8 @@ export class UpdateState implements AsyncDisposable {
   mayCheckpoint(head: Head): boolean {
     // Before format 3, a checkpoint replaces the vault's history with that of its writer.
     if (this.isGuest && !head.archive) return false;
-    return this.mayWrite && (this.job.volume.isWhole || this.isCache || head.checkpoint === undefined);
+    return this.mayWrite &&
+      (fetchesByItself(this.job.volume) || this.isCache || head.checkpoint === undefined);
   }
 
   claim(head: Head | undefined): Claim | undefined {

@@ -262,7 +262,10 @@ Deno.test("an update that fails at any write leaves a whole state, and a checkpo
     if (failure === undefined) break;
     assert.equal(failure.message, "full");
     // Reads everything, and writes no checkpoint.
-    await alpha.update({ audit: Infinity, volume: { ...volumeFacts(alpha.store, "data"), isWhole: false } });
+    await alpha.update({
+      audit: Infinity,
+      volume: { ...volumeFacts(alpha.store, "data"), isOnDemand: true },
+    });
     assert.deepEqual(alpha.notices, []);
   }
   assert(sizeOf(world) < 200_000, `${sizeOf(world)} bytes`);
