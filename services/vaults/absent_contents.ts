@@ -32,20 +32,31 @@ export function passFrom(store: VolumeStore, signal: AbortSignal): JobHost["pass
   };
 }
 
-/** Whether the contents that a vault lacks after an update are only history. */
-export async function lacksOnlyHistory(store: VolumeStore, lacking: Head["lacking"]): Promise<boolean> {
+/** Whether the contents that a vault lacks after an update are only history. A node that only reads has offered it none. */
+export async function lacksOnlyHistory(
+  store: VolumeStore,
+  lacking: Head["lacking"],
+  { wasReadOnly }: { wasReadOnly: boolean },
+): Promise<boolean> {
+  const { thin, cache, contents } = store;
   // The replica believes that it has these, so the file or the disk of a thin folder was missing.
   const isUnread = (piece: Head["lacking"][number]) =>
-    store.contents.lacking({ ...piece, id: Uint8Array.fromHex(piece.id) }).next().done;
-  if (store.thin.isOn && (store.thin.away().length > 0 || lacking.some(isUnread))) return false;
-  if (!store.hasAbsent) return true;
-  // A cache lacks most contents, and has offered those that it could get.
-  const ids = store.cache.isBounded ? new Set(lacking.map(({ id }) => id)) : undefined;
-  if (ids && lacking.length >= LACKING_MAX) return false;
-  const isLacking = (content: Uint8Array, size: number) =>
-    ids
-      ? store.contents.ids(decodeDescriptor(content)).some((id) => ids.has(id.toHex()))
-      : store.lacks(content, 0, size);
+    contents.lacking({ ...piece, id: Uint8Array.fromHex(piece.id) }).next().done;
+  const hasUnread = thin.isOn && (thin.away().length > 0 || lacking.some(isUnread));
+  const hasOfferedStored = !wasReadOnly && !hasUnread;
+  if (hasOfferedStored && !store.hasAbsent) return true;
+  const isListFull = lacking.length >= LACKING_MAX;
+  if (isListFull && (cache.isBounded || !hasOfferedStored)) return false;
+  // A cache or a thin folder may lack a current file that the vault has got earlier, so there the vault's list decides.
+  const ids = new Set(lacking.map(({ id }) => id));
+  const isListed = (content: Uint8Array) =>
+    contents.ids(decodeDescriptor(content)).some((id) => ids.has(id.toHex()));
+  const isLacking = (content: Uint8Array, size: number): boolean => {
+    if (cache.isBounded) return isListed(content);
+    // Without its lists of chunks, a file cannot be looked up in the vault's list.
+    if (thin.isOn && !isListFull) return isListed(content) || store.lacks(content, 0, 0, true);
+    return store.lacks(content, 0, size) || wasReadOnly && isListed(content);
+  };
   const slice = new Slice();
   for (let after = 0;;) {
     const rows = store.index.nodesAfter(after, FILES_AT_ONCE);

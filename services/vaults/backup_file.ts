@@ -29,6 +29,8 @@ const BACKUP = z.object({
   /** For a folder: its mount point, the file systems that have had it there, and whether the last has the volume's files too. */
   disk: z.object({ mount: z.string(), ids: z.array(z.string()), hasFiles: z.boolean() }).optional(),
   memory: MEMORY,
+  /** While the vault lacks contents: whether only history needs them, and the digest of the list that was judged. */
+  lacking: z.object({ digest: z.string(), isOnlyHistory: z.boolean() }).optional(),
   /** The memories of other disks that take turns at this path, the latest first. */
   otherDisks: z.array(MEMORY).optional(),
   /** The link that leads to the same store. Without proof, this vault is away and its last head was found there. */

@@ -16,11 +16,18 @@ import { hasAllContents, lacksOnlyHistory, passFrom } from "../absent_contents.t
 import { changedDisk } from "../changed_disk.ts";
 import { readinessOf } from "../format_upgrade.ts";
 import { knownPapers, retirePaper } from "../home_paper.ts";
-import { claimAction, hasOfferedAllFiles, isAuditDue, lockModeFor, reasonToWrite } from "./backup_rules.ts";
+import {
+  claimAction,
+  hasOfferedAllFiles,
+  headsSeen,
+  isAuditDue,
+  lockModeFor,
+  reasonToWrite,
+} from "./backup_rules.ts";
 import { ObjectLocks } from "./object_locks.ts";
 import { Schedule } from "./schedule.ts";
 import { VaultAccess } from "./vault_access.ts";
-import { hasLongerRetention, hasUnstoredChanges } from "./unstored.ts";
+import { hasLongerRetention, hasUnstoredChanges, lackingDigest } from "./unstored.ts";
 import { type BackupFailure, backupFailureOf, backupRow, incompleteness } from "./backup_row.ts";
 import { sighting, VaultAbsent, withDisk } from "./vault_disk.ts";
 
@@ -83,8 +90,6 @@ export class Backup {
   /** The index's last operation and transaction when the last update began. */
   #appliedAtStart = 0;
   #seqAtStart = 0;
-  /** The last update could give the vault the contents of all current files. */
-  #hasOfferedAll = true;
   /** A folder's rights or gaps have changed since the last update began. The volume shows neither. */
   #isFolderChanged = false;
   #lastAuditMs = -Infinity;
@@ -281,6 +286,7 @@ export class Backup {
       store,
       hasChanges: this.#hasChanges(),
       hasOfferedAll: this.#hasOfferedAll,
+      isLackingJudged: this.#isLackingJudged,
       isSettled: this.#lastVaultState !== undefined && !(this.#isFolderChanged && this.access.mayWrite()),
       takesEvicted: store !== undefined && !store.thin.isOn && this.hasContentsOf(store),
       bytes: this.#transferredBytes,
@@ -300,6 +306,37 @@ export class Backup {
 
   #hasChanges(): boolean {
     return hasUnstoredChanges(this.#store?.store, this.file.memory, this.access.mayWrite());
+  }
+
+  /** The vault had the contents of all current files, when that was last judged. */
+  get #hasOfferedAll(): boolean {
+    return this.file.lacking?.isOnlyHistory ?? true;
+  }
+
+  get #isLackingJudged(): boolean {
+    return this.file.lacking?.digest === lackingDigest(this.file.memory.head);
+  }
+
+  /** Finds out whether current files need the contents that the vault lacks. The answer must outlast a restart. */
+  async #judgeLacking(store: VolumeStore, { wasAudit }: { wasAudit: boolean }): Promise<void> {
+    const { head, hasUnreadable = false } = this.file.memory;
+    const pieces = head?.lacking ?? [];
+    const wasReadOnly = !this.access.mayWrite();
+    const isOnlyHistory = await hasOfferedAllFiles({
+      lackingCount: pieces.length,
+      wasReadOnly,
+      wasAudit,
+      hadOfferedAll: this.#hasOfferedAll,
+      isWhole: volumeFacts(store, this.file.volume).isWhole,
+      isThin: store.thin.isOn,
+      hasUnreadable,
+      lacksOnlyHistory: () => lacksOnlyHistory(store, pieces, { wasReadOnly }),
+    });
+    const digest = lackingDigest(head);
+    if (digest === this.file.lacking?.digest && isOnlyHistory === this.#hasOfferedAll) return;
+    // On a full disk the answer stays in memory, and the update goes on.
+    await this.save({ lacking: digest === undefined ? undefined : { digest, isOnlyHistory } })
+      .catch(this.host.onError);
   }
 
   /** Sharing a volume is the consent that other machines change its backup folder. */
@@ -357,6 +394,9 @@ export class Backup {
     const { volume, place, folder } = this.file;
     const { signal } = this.#stop;
     const store = await this.#volume();
+    // The last update was interrupted, or made by an earlier release, and the vault may be away now.
+    // Damage in the replica must not keep this update from running, and is reported after it.
+    if (!this.#isLackingJudged) await ignoreErrno(["EIO"], this.#judgeLacking(store, { wasAudit: false }));
     if ("node" in place) this.access.checkShare(shareOf(this.host.mesh(), volume)?.id);
     const vault = await connect(this.host, place, signal);
     try {
@@ -392,19 +432,9 @@ export class Backup {
       } finally {
         if (request === undefined) this.#schedule.rest(beganMs);
       }
-      const { head, hasUnreadable = false } = this.file.memory;
-      const lacking = head?.lacking ?? [];
-      this.#hasOfferedAll = await hasOfferedAllFiles({
-        lackingCount: lacking.length,
-        wasReadOnly: mode === "read",
-        wasAudit: job.audit !== undefined,
-        hadOfferedAll: this.#hasOfferedAll,
-        isWhole: !job.volume.isOnDemand,
-        isThin: job.volume.isThin ?? false,
-        hasUnreadable,
-        lacksOnlyHistory: () => lacksOnlyHistory(store, lacking),
-      });
-      this.#lastVaultState = JSON.stringify([await heads(), job.members]);
+      await this.#judgeLacking(store, { wasAudit: job.audit !== undefined });
+      const handled = headsSeen({ before: found, after: await heads(), lastRead: this.file.memory.headName });
+      this.#lastVaultState = JSON.stringify([handled, job.members]);
       if (job.members && this.file.incident?.isOutsider) await this.save({ incident: undefined });
       if (job.audit !== undefined) this.#lastAuditMs = performance.now();
       const seen = await sighting(this.host, this.file);

@@ -26,6 +26,8 @@ interface BackupState {
   readonly hasChanges: boolean;
   /** The last update could give the vault the contents of all current files. */
   readonly hasOfferedAll: boolean;
+  /** `hasOfferedAll` is about the contents that the vault lacks now. */
+  readonly isLackingJudged: boolean;
   /** The vault is as the last update left it. */
   readonly isSettled: boolean;
   readonly takesEvicted: boolean;
@@ -37,15 +39,16 @@ interface BackupState {
 /** The row of a backup in `/vaults`. */
 export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState): VaultRow {
   const { volume, place, memory: { head }, incident } = file;
-  const { store, hasChanges, hasOfferedAll, isSettled, takesEvicted, bytes, trouble } = state;
+  const { store, hasOfferedAll, isLackingJudged, isSettled, takesEvicted, bytes, trouble } = state;
   const isAway = "node" in place && host.mesh()?.peer(place.node)?.way === "away";
   const date = (sec: number) => new Date(sec * 1000).toISOString();
   const lacks = head?.lacking.length
     ? "The vault lacks contents of earlier versions, which this node does not have either"
     : undefined;
-  const failure = trouble?.state === "failed"
-    ? trouble
-    : incompleteness(file, hasOfferedAll, store?.thin.isOn);
+  const incomplete = incompleteness(file, hasOfferedAll, store?.thin.isOn);
+  const failure = trouble?.state === "failed" ? trouble : incomplete;
+  // A vault that lacks files must not pass for complete when it is unplugged, or while an update is ending.
+  const hasChanges = state.hasChanges || incomplete !== undefined || !isLackingJudged;
   const risks = guestRisks(host, file);
   return {
     volume,

@@ -79,6 +79,23 @@ export function claimAction(facts: ClaimFacts): "hold" | "end" | "leave as it is
   return facts.isClaimed && !facts.isClaiming && facts.hasAllContents() ? "end" : "leave as it is";
 }
 
+export interface HeadListings {
+  /** The names of the vault's heads before and after an update. */
+  readonly before: readonly string[];
+  readonly after: readonly string[];
+  /** The head that the update has last read or written. The names of its files begin with this. */
+  readonly lastRead: string | undefined;
+}
+
+/**
+ * The heads that an update has dealt with. A node that only reads a bucket holds no lock, so another one may write a head
+ * meanwhile. The next update must find that head new.
+ */
+export function headsSeen({ before, after, lastRead }: HeadListings): readonly string[] {
+  const newest = after.toSorted().at(-1);
+  return lastRead !== undefined && newest?.startsWith(lastRead) ? after : before;
+}
+
 /** The outcome of an update that has ended well. */
 export interface OfferFacts {
   /** The length of the head's list of contents that the vault lacks. */
@@ -99,10 +116,9 @@ export interface OfferFacts {
 /** Whether the update could give the vault the contents of all current files. */
 export async function hasOfferedAllFiles(facts: OfferFacts): Promise<boolean> {
   if (facts.lackingCount === 0) return true;
-  if (facts.wasReadOnly) return false;
   // A full list stands for more contents, which only a checkpoint finds.
   if (facts.lackingCount >= LACKING_MAX) {
-    if (!facts.isWhole) return false;
+    if (facts.wasReadOnly || !facts.isWhole) return false;
     // An audit of a vault with a full list writes a checkpoint.
     if (!facts.wasAudit && !facts.hadOfferedAll) return false;
     // The unread file of a thin folder may be one that the list has no room for.

@@ -5,6 +5,7 @@ import {
   claimAction,
   type ClaimFacts,
   hasOfferedAllFiles,
+  headsSeen,
   isAuditDue,
   lockModeFor,
   type OfferFacts,
@@ -112,7 +113,9 @@ Deno.test("hasOfferedAllFiles holds only if the vault is known to lack no more t
     [{ isWhole: false }, true],
     [{ lacksOnlyHistory: () => Promise.resolve(false) }, false],
     [{ lackingCount: 0, wasReadOnly: true, lacksOnlyHistory: notAsked }, true],
-    [{ wasReadOnly: true, lacksOnlyHistory: notAsked }, false],
+    [{ wasReadOnly: true }, true],
+    [{ wasReadOnly: true, lacksOnlyHistory: () => Promise.resolve(false) }, false],
+    [{ ...fullList, wasReadOnly: true, lacksOnlyHistory: notAsked }, false],
     [fullList, true],
     [{ ...fullList, lacksOnlyHistory: () => Promise.resolve(false) }, false],
     [{ ...fullList, wasAudit: false }, false],
@@ -125,4 +128,12 @@ Deno.test("hasOfferedAllFiles holds only if the vault is known to lack no more t
   for (const [i, [facts, expected]] of cases.entries()) {
     assert.equal(await hasOfferedAllFiles({ ...lacksHistory, ...facts }), expected, `case ${i}`);
   }
+});
+
+Deno.test("headsSeen leaves out a head that another node wrote during the update", () => {
+  const before = ["01-aa.1"];
+  const written = ["02-bb.2", "02-bb.1"];
+  assert.deepEqual(headsSeen({ before, after: written, lastRead: "02-bb" }), written);
+  assert.deepEqual(headsSeen({ before, after: written, lastRead: "01-aa" }), before);
+  assert.deepEqual(headsSeen({ before, after: [...before, ...written], lastRead: "01-aa" }), before);
 });

@@ -1,3 +1,4 @@
+import { hash } from "node:crypto";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { type Head, longestRetention } from "../head/mod.ts";
 import { snapshotsDigest } from "../job/mod.ts";
@@ -25,4 +26,9 @@ export function hasLongerRetention({ retention }: VolumeStore, head: Head | unde
   const stored = head?.retention;
   return stored !== undefined &&
     JSON.stringify(longestRetention(retention, stored)) !== JSON.stringify(stored);
+}
+
+/** Identifies the list of contents that the vault lacks. Undefined if it lacks none. */
+export function lackingDigest(head: Head | undefined): string | undefined {
+  return head?.lacking.length ? hash("sha256", head.lacking.map(({ id }) => id).join(), "hex") : undefined;
 }
