@@ -50,6 +50,23 @@ const COMMANDS: readonly SubcommandRow[] = [
   ["ls", "list the folders, and what is not in sync", defineList],
   ["rm", "stop syncing a folder; all files stay", defineRemove],
   [
+    "retire",
+    "accept that a removed folder is no longer backed up",
+    onFolder(
+      "retire",
+      `When a folder with a backup is removed, lux9 status --check fails until you add it again or run this command.
+No file is deleted, and the vault keeps the folder's last state.`,
+      async (tree, folder) => {
+        await orderFolder(tree, ["retire", folder]);
+        print(
+          visible(
+            `The backup of ${folder} is retired. The volume and its vaults keep the files that they have`,
+          ),
+        );
+      },
+    ),
+  ],
+  [
     "pause",
     "stop syncing a folder for now",
     edit("pause", (folder) => `is paused. To continue: lux9 folder resume ${shellWord(folder)}`),

@@ -1,6 +1,6 @@
 import { Option } from "commander";
 import type { Tree } from "../../9p/mod.ts";
-import { exists } from "../../os/mod.ts";
+import { exists, ignoreErrno } from "../../os/mod.ts";
 import type { Command } from "../command_line/command.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
@@ -13,6 +13,8 @@ import {
   foldersOf,
   orderFolder,
 } from "../../services/jobs/folders/folder_files.ts";
+import { vaultsOf } from "../../services/jobs/vaults/client.ts";
+import { lostFolderText } from "../../services/folders/lost_folder_text.ts";
 import { addFlags } from "../../services/folders/sync/add_flags.ts";
 
 interface Options extends ConnectOptions {
@@ -60,7 +62,10 @@ async function remove(given: string, { force, forget, ...options }: Options): Pr
     outcome = "The volume has given up its files above 1 MiB, except for those that a peer or vault has";
   }
   print(visible(`${folder} is not synced any more. ${outcome}`));
-  if (row?.backup) {
+  const { vaults = [] } = await ignoreErrno(["ENOENT"], vaultsOf(tree)) ?? {};
+  const lost = vaults.flatMap(({ lostFolders = [] }) => lostFolders).find((one) => one.folder === folder);
+  if (lost) warn(visible(`${lostFolderText(lost)}. Until you do either, lux9 status --check fails`));
+  else if (row?.backup) {
     warn(
       "Its backup gets no more changes. lux9 folder add would make it an ordinary synced folder, without its exclusions",
     );

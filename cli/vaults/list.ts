@@ -4,6 +4,7 @@ import { withNode } from "../mesh/with_mesh.ts";
 import { print, printJson, printTable, shellWord, visible } from "../output.ts";
 import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { momentText } from "../text/field_text.ts";
+import { lostFolderText } from "../../services/folders/lost_folder_text.ts";
 import { askVaults, vaultsOf } from "../../services/jobs/vaults/client.ts";
 import { reportSynced, type Synced } from "../../services/jobs/vaults/report_synced.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
@@ -81,6 +82,9 @@ async function list({ json, ...options }: ConnectAndJsonOptions): Promise<void> 
       if (text) print(visible(`${volume} in ${vault}: ${text}`));
     }
     for (const { text } of risks) print(visible(`${volume} in ${vault}: ${text}`));
+    for (const lost of row.lostFolders ?? []) {
+      print(visible(`${volume} in ${vault}: ${lostFolderText(lost)}`));
+    }
     if (objectLock) print(visible(`${volume} in ${vault}: ${objectLock.text}`));
     if (upgrade) print(visible(`${volume} in ${vault}: ${upgrade}`));
     if (incident) print(visible(`${volume} in ${vault}, ${momentText(incident.time)}: ${incident.text}`));

@@ -12,6 +12,7 @@ import {
 } from "./sync/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { Serial } from "../../lib/async/serial.ts";
+import { shellWord } from "../../lib/text/shell_word.ts";
 import { splitWords } from "../../lib/text/words.ts";
 import { ignoreErrno, isWithin, reasonOf, statIfThere } from "../../os/mod.ts";
 import { readMounts } from "../../servers/host/mounts/mount_table.ts";
@@ -51,6 +52,10 @@ export interface NodeFoldersOptions extends FolderHost {
     hasVault?(volume: string): boolean;
     /** Whether the volume's backup was taken over from a lost machine, and has no folder here yet. */
     awaitsFolder?(volume: string): boolean;
+    /** The settings with which the folder, or an earlier one with its path, was a backup folder until it left lux9.yaml. */
+    lostSettings?(volume: string, entry: FolderEntry): Promise<FolderEntry["backup"]>;
+    /** False if no vault has lost the folder. */
+    retireFolder?(folder: string): Promise<boolean>;
     reportChanged?(volume: string): void;
     /** Only for a volume that has a vault. */
     isShared?(volume: string): boolean;
@@ -64,7 +69,7 @@ export interface NodeFoldersOptions extends FolderHost {
 }
 
 const USAGE =
-  "add FOLDER PATH [both|receive-only|send-only [thin|ordinary]], check-thin FOLDER PATH, rm or check-rm FOLDER [force|forget], or pause, resume, wait, scan, reread, confirm or revert and a FOLDER";
+  "add FOLDER PATH [both|receive-only|send-only [thin|ordinary]], check-thin FOLDER PATH, rm or check-rm FOLDER [force|forget], or pause, resume, wait, scan, reread, confirm, revert or retire and a FOLDER";
 /** Without a mode, a folder keeps the one that it has. */
 const MODES = [undefined, "thin", "ordinary"];
 /** A volume takes the files of a thin folder back by default. With `force` it goes on reading them there, and with `forget` it gives them up. */
@@ -137,6 +142,11 @@ export class NodeFolders {
       if (backup && !backup.twoWay && await volumeAt(this.#options, path) === volume) return true;
     }
     return false;
+  }
+
+  async entriesIn(volume: string, entries: readonly FolderEntry[]): Promise<FolderEntry[]> {
+    const volumes = await Promise.all(entries.map(({ path }) => volumeAt(this.#options, path)));
+    return entries.filter((_, i) => volumes[i] === volume);
   }
 
   async #coverageOf(own: FolderEntry): Promise<Coverage> {
@@ -351,6 +361,7 @@ export class NodeFolders {
       return await this.#remove(folder, rest[0], verb === "check-rm", call.signal);
     }
     if (folder === undefined || rest.length > 0) throw new NineError("EINVAL", `The lines are: ${USAGE}`);
+    if (verb === "retire") return await this.#retire(folder);
     const entry = this.#entryOf(folder);
     const running = this.#running.get(folder);
     const edits = {
@@ -371,6 +382,20 @@ export class NodeFolders {
     if (verb in edits) return await this.#edit(verb, folder, edits[verb as keyof typeof edits]);
     if (!running) throw new NineError("EBUSY", `${folder} is not running: lux9 folder resume continues`);
     await orAborted(orders[verb as keyof typeof orders](), call.signal);
+  }
+
+  async #retire(folder: string): Promise<void> {
+    if (await this.#options.vaults.retireFolder?.(folder)) return;
+    if (this.#entryOf(folder)) {
+      throw new NineError(
+        "EBUSY",
+        `${folder} is still synced: first run lux9 folder rm ${shellWord(folder)}`,
+      );
+    }
+    throw new NineError(
+      "ENOENT",
+      `No backup has lost ${folder}: lux9 status --short names those that were lost`,
+    );
   }
 
   async #remove(
@@ -449,6 +474,9 @@ export class NodeFolders {
     }
     if (!before) {
       const volume = direction === "receive-only" ? undefined : await volumeAt(this.#options, path);
+      if (volume !== undefined) {
+        backup ??= await this.#options.vaults.lostSettings?.(volume, { folder, path });
+      }
       if (volume !== undefined && this.#options.vaults.awaitsFolder?.(volume)) backup ??= {};
       this.checkPlace({ folder, path, backup });
       checkFolder(folder);

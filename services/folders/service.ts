@@ -95,6 +95,10 @@ export const folders = declareService({
         return await all.value?.reports(volume, cursors) ?? [];
       },
       declared: () => declared,
+      async declaredIn(volume: string): Promise<FolderEntry[]> {
+        await starting;
+        return await all.value?.entriesIn(volume, declared) ?? [];
+      },
       vaults,
       async add(entry: FolderEntry): Promise<void> {
         await starting;

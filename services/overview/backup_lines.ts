@@ -1,5 +1,6 @@
 import type { Finding } from "../../faces/client/advice/mod.ts";
 import { ignoredByInnerText } from "../folders/ignored_by_inner_text.ts";
+import { lostFolderCommands } from "../folders/lost_folder_text.ts";
 import type { FolderRow } from "../folders/settings.ts";
 import type { Facts } from "./facts.ts";
 import { commandOf, type Line } from "./line.ts";
@@ -45,6 +46,7 @@ export function backupLines(facts: Facts): Line[] {
     }),
     ...unmounted.filter((name) => hasNoVault(name) && !mesh?.volumes.some(({ here }) => here?.name === name))
       .map((name) => line(name, "is not mounted, and has no vault")),
+    ...lostFolderLines(facts),
     ...folders.flatMap((row) => ignoredLines(row, facts)),
     ...served.filter(isUnsynced)
       .map((name) => line(name, "not backed up: Lux9 only serves this folder, and keeps no copy")),
@@ -58,6 +60,23 @@ export function backupLines(facts: Facts): Line[] {
       command: `${commandOf("server", "export", name, "FILE")} # FILE: in a folder that is backed up`,
     })),
   ];
+}
+
+/** The folders whose backups get no more changes. Nothing else would notice, since their volumes and vaults agree. */
+function lostFolderLines({ vaults = [] }: Facts): Line[] {
+  const lost = new Map(vaults.flatMap(({ lostFolders = [] }) => lostFolders).map((one) => [one.folder, one]));
+  return Array.from(lost.values(), (one) => {
+    const { mend, retire } = lostFolderCommands(one);
+    return {
+      kind: "backup",
+      name: one.folder,
+      level: "attention",
+      data: "lost-folder",
+      text: `not backed up any more: it no longer sends its changes to ${one.path}. ` +
+        `Accept that with ${retire}, or continue the backup with this command`,
+      command: mend,
+    };
+  });
 }
 
 /** The files that a backup folder lacks only because of the ignore rules of a synced folder in it. */

@@ -32,7 +32,7 @@ export interface Line {
   /** When it was last confirmed to have all changes. */
   readonly succeeded?: string;
   /** Set on a `backup` line that is not about a whole volume or a served folder. */
-  readonly data?: "server-state" | "server-files" | "ignored-files";
+  readonly data?: "server-state" | "server-files" | "ignored-files" | "lost-folder";
   /** The id of the observer's finding that this line shows. */
   readonly finding?: string;
   /** A problem that puts neither data nor the quorum at risk. Its level is `ok`, so it does not fail `status --check`. */

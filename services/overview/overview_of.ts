@@ -291,12 +291,28 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
     } (${incident.text}). This warning lasts a week, or until a check finds no problem`;
     return { ...line("attention", text), isSent: true, command: commandOf("vault", "check", volume, vault) };
   }
+  if (row.damagedObjects) {
+    const text = `has the latest changes, but earlier restore points need ${
+      counted(row.damagedObjects, "damaged or missing object")
+    }. Give up their contents with ${
+      commandOf("vault", "prune", volume, vault, "--damaged")
+    }, or put the objects back from a copy and run this command`;
+    return {
+      ...line("attention", text),
+      isSent: true,
+      command: commandOf("vault", "sync", volume, "--heal"),
+    };
+  }
   if (state === "away" || state === "paused") {
     if (row.takesEvicted) {
       return { ...line("attention", `${state}, so evicted contents cannot be read from it`), isSent: true };
     }
     const text = `${state}, and nothing has changed since its last backup`;
     return row.warning ? { ...line("ok", `${text}. ${row.warning}`), isWarning: true } : line("ok", text);
+  }
+  if (row.lostFolders) {
+    const names = row.lostFolders.map(({ folder }) => folder).join(", ");
+    return line("ok", `has the volume, but not the later changes of ${names}`);
   }
   // A version that was replaced before its contents arrived leaves a gap in history, which no sync fills.
   const stored = row.takesEvicted && !measured?.hasAllInFolders

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
 import { NineError, reasonOf, replaceFile } from "../../os/mod.ts";
+import { SOURCE_FOLDER } from "./backup/source_folders.ts";
 import { MEMORY } from "./head/mod.ts";
 import { FOLDER } from "./store/mod.ts";
 
@@ -24,6 +25,8 @@ const BACKUP = z.object({
   lockedUntilMs: z.number().optional(),
   /** This node has taken over another machine's backup, and the volume's next folder becomes the backup folder. */
   awaitsFolder: z.boolean().optional(),
+  /** The synced folders that send to the volume, and those that did until they were lost. */
+  sources: z.array(SOURCE_FOLDER).optional(),
   /** When the vault was last reached, to within a day. Seconds since 1970. */
   seen: z.number().optional(),
   /** For a folder: its mount point, the file systems that have had it there, and whether the last has the volume's files too. */

@@ -5,6 +5,8 @@ import type { Key } from "../../mesh/membership/mod.ts";
 import { ignoreErrno, NineError } from "../../os/mod.ts";
 import { type FolderFacts, folderGap } from "../../lib/stages/mod.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
+import { lostFolderText } from "../folders/lost_folder_text.ts";
+import type { FolderEntry } from "../folders/settings.ts";
 import { shareOf, storedFolder } from "./locations.ts";
 import { Restores } from "./restores.ts";
 import { VaultServer } from "./serve_vault.ts";
@@ -109,6 +111,26 @@ export class NodeVaults implements VaultParts {
     }
   }
 
+  /** The settings of a backup folder that the volume's vaults have lost, for its return to the same or a new place. */
+  async lostSettings(volume: string, { folder, path }: FolderEntry): Promise<FolderEntry["backup"]> {
+    const backups = this.backups.active.filter(({ file }) => file.volume === volume);
+    const lost = (await Promise.all(backups.map((backup) => backup.noteFolders()))).flat();
+    return (lost.find((one) => one.folder === folder) ?? lost.find((one) => one.path === path))?.backup;
+  }
+
+  /** Accepts that the vaults which have lost a folder get no more of its changes. Returns whether there was such a vault. */
+  retireFolder(folder: string): Promise<boolean> {
+    return this.backups.turn.run(async () => {
+      let isFound = false;
+      for (const backup of this.backups.active) {
+        if (!(await backup.noteFolders()).some((one) => one.folder === folder)) continue;
+        await backup.save({ sources: backup.file.sources?.filter((one) => one.folder !== folder) });
+        isFound = true;
+      }
+      return isFound;
+    });
+  }
+
   serve(key: Key, duplex: Duplex): void {
     const mesh = this.host.mesh();
     if (mesh === undefined) return duplex.close();
@@ -124,6 +146,7 @@ export class NodeVaults implements VaultParts {
     return Promise.all(this.backups.active.map(async (backup) => {
       const [folders] = await Promise.all([
         this.host.foldersOf(backup.file.volume),
+        backup.noteFolders(),
         within(
           LOOK_MS,
           backup.look().then(() => isPassive ? undefined : ignoreErrno(["EINTR"], this.aliases.survey()))
@@ -141,14 +164,14 @@ export class NodeVaults implements VaultParts {
   get summary(): string | undefined {
     const isRecent = (time: string) => Date.now() - Date.parse(time) < WEEK_MS;
     const [first, ...others] = this.rows().flatMap(
-      ({ volume, vault, state, reason, hasChanges, time, incident, risks, isGone }) => {
+      ({ volume, vault, state, reason, hasChanges, time, incident, risks, isGone, lostFolders }) => {
         const text = state === "failed" || isGone
           ? reason
           : incident && isRecent(incident.time)
           ? incident.text
           : state === "away" && hasChanges && time && !isRecent(time) &&
             `its state is of ${time.slice(0, 10)}`;
-        const shown = text || risks?.[0].text;
+        const shown = text || risks?.[0].text || lostFolders && lostFolderText(lostFolders[0]);
         return shown ? [`${volume} in ${vault}: ${shown}`] : [];
       },
     );

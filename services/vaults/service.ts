@@ -51,6 +51,7 @@ export const vaults = declareService({
         mesh: () => needs.mesh.running,
         copyOf: needs.mesh.copyOf,
         foldersOf: needs.folders.facts,
+        declaredFolders: needs.folders.declaredIn,
         folderReports: needs.folders.reports,
         addFolder: needs.folders.add,
         hasOneWayBackup: needs.folders.hasOneWayBackup,
@@ -114,6 +115,10 @@ export const vaults = declareService({
     };
     needs.folders.vaults.checkFolder = async (...args) =>
       await (await loaded.settled())?.checkFolder(...args);
+    needs.folders.vaults.lostSettings = async (...args) =>
+      await (await loaded.settled())?.lostSettings(...args);
+    needs.folders.vaults.retireFolder = async (folder) =>
+      await (await loaded.settled())?.retireFolder(folder) ?? false;
     needs.folders.vaults.replaceLimit = async (...args) => await (await load()).caches.replaceByThin(...args);
     needs.folders.vaults.reportChanged = (volume) => {
       for (const backup of loaded.value?.backups.active ?? []) {

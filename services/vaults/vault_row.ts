@@ -1,4 +1,5 @@
 import type { Gap } from "../../lib/stages/mod.ts";
+import type { LostFolder } from "../folders/lost_folder_text.ts";
 import type { RetentionDays } from "./head/mod.ts";
 
 /** A line of `lux9 vault ls`. */
@@ -52,6 +53,10 @@ export interface VaultRow {
   /** For a vault that is away: a reason to look after it, which fails no command. */
   readonly warning?: string;
   readonly risks?: readonly VaultRisk[];
+  /** The folders whose changes it no longer gets, and that the user has not retired. */
+  readonly lostFolders?: readonly LostFolder[];
+  /** How many of its objects are known to be damaged or missing, and are neither repaired nor given up. */
+  readonly damagedObjects?: number;
 }
 
 /** A reason not to rely on a vault, even if it has all changes. */

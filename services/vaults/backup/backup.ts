@@ -26,6 +26,7 @@ import {
 } from "./backup_rules.ts";
 import { ObjectLocks } from "./object_locks.ts";
 import { Schedule } from "./schedule.ts";
+import { type SourceFolder, sourceFolders } from "./source_folders.ts";
 import { VaultAccess } from "./vault_access.ts";
 import { hasLongerRetention, hasUnstoredChanges, lackingDigest } from "./unstored.ts";
 import { type BackupFailure, backupFailureOf, backupRow, incompleteness } from "./backup_row.ts";
@@ -142,7 +143,22 @@ export class Backup {
     this.#schedule.wake();
   }
 
+  /** Compares the remembered folders with lux9.yaml, and returns those that the backup has lost. */
+  async noteFolders(): Promise<SourceFolder[]> {
+    const declared = await this.host.declaredFolders(this.file.volume);
+    const before = this.file.sources ?? [];
+    const sources = sourceFolders(before, declared);
+    // The settings of a backup that has not begun, or has ended, must not appear in the home.
+    const isActive = this.file.memory.head !== undefined && !this.#stop.signal.aborted;
+    if (isActive && JSON.stringify(sources) !== JSON.stringify(before)) {
+      // On a full disk they stay in memory, and the next update stores them.
+      await this.save({ sources }).catch(this.host.onError);
+    }
+    return sources.filter(({ isLost }) => isLost);
+  }
+
   folderChanged(): void {
+    this.noteFolders().catch(this.host.onError);
     const { head } = this.file.memory;
     const recordsRights = this.#transferredBytes !== undefined || head === undefined || head.format >= 4;
     if (!recordsRights || !this.access.mayWrite()) return;
@@ -394,6 +410,7 @@ export class Backup {
     const { volume, place, folder } = this.file;
     const { signal } = this.#stop;
     const store = await this.#volume();
+    await orAborted(this.noteFolders(), signal);
     // The last update was interrupted, or made by an earlier release, and the vault may be away now.
     // Damage in the replica must not keep this update from running, and is reported after it.
     if (!this.#isLackingJudged) await ignoreErrno(["EIO"], this.#judgeLacking(store, { wasAudit: false }));
@@ -437,6 +454,7 @@ export class Backup {
       this.#lastVaultState = JSON.stringify([handled, job.members]);
       if (job.members && this.file.incident?.isOutsider) await this.save({ incident: undefined });
       if (job.audit !== undefined) this.#lastAuditMs = performance.now();
+      await orAborted(this.noteFolders(), signal);
       const seen = await sighting(this.host, this.file);
       if (seen) await this.save(seen);
     } finally {

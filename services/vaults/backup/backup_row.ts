@@ -50,6 +50,8 @@ export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState
   // A vault that lacks files must not pass for complete when it is unplugged, or while an update is ending.
   const hasChanges = state.hasChanges || incomplete !== undefined || !isLackingJudged;
   const risks = guestRisks(host, file);
+  const lostFolders = file.sources?.filter(({ isLost }) => isLost)
+    .map(({ folder, path, direction, thin }) => ({ folder, path, direction, thin })) ?? [];
   return {
     volume,
     vault: nameOf(host, place),
@@ -83,6 +85,8 @@ export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState
     ...head?.source && { isOneWay: true },
     ...file.memory.isGuest && { isGuest: true },
     ...risks.length > 0 && { risks },
+    ...lostFolders.length > 0 && { lostFolders },
+    ...head?.damaged?.length && { damagedObjects: head.damaged.length },
     ...incident && { incident: { time: date(incident.time), text: incident.text } },
   };
 }
