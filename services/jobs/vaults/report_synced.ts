@@ -1,6 +1,7 @@
 import { gapText } from "../../../lib/stages/mod.ts";
 import { Exit } from "../../../os/mod.ts";
 import { visible } from "../../../lib/text/escape.ts";
+import { lostFolderText } from "../../folders/lost_folder_text.ts";
 import type { VaultRow } from "../../vaults/mod.ts";
 import type { FrontEnd } from "../front_end.ts";
 
@@ -14,10 +15,11 @@ export function reportSynced(
   { isQuiet }: { isQuiet?: boolean },
 ): void {
   let hasFailed = false;
-  for (const { volume, vault, state, reason, incidents, gaps = [], risks = [] } of rows) {
+  for (const { volume, vault, state, reason, incidents, gaps = [], risks = [], lostFolders = [] } of rows) {
     const about = visible(`${volume} in ${vault}`);
     for (const text of incidents) ui.warn(`${about}: ${visible(text)}`);
     for (const { text } of risks) ui.warn(`${about}: ${visible(text)}`);
+    for (const lost of lostFolders) ui.warn(`${about}: ${visible(lostFolderText(lost))}`);
     // Changes that were made after the exchange began are no failure.
     const isDone = ["current", "behind", "working"].includes(state);
     if (!isDone || reason !== undefined) ui.warn(`${about}: ${visible(reason ?? state)}`);
