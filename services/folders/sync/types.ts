@@ -97,6 +97,8 @@ export interface FolderStatus {
   readonly ignoredBelow?: readonly IgnoredNames[];
   /** Set where inotify cannot see all changes. */
   readonly scanSeconds?: number;
+  /** There, when the last complete scan began. Later changes may be unknown. */
+  readonly scannedAt?: string;
   /** Another machine can overwrite a file here without a trace in its attributes. Only a thorough scan finds that. */
   readonly lacksChangeTimes?: boolean;
   /** The folder is gone from its disk, and `confirm` would fill it from the volume. */

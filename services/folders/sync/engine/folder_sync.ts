@@ -106,6 +106,7 @@ export class FolderSync implements Watcher {
   #deletionsDueMs = Infinity;
   #failure: { readonly error: unknown; readonly count: number } | undefined;
   #isUnwatched = false;
+  #scannedAt: string | undefined;
   /** Sticks from one image cannot be told apart, so all deletions are held that are found when a stick appears. */
   #mayBeClone = false;
   #lastError: string | undefined;
@@ -288,6 +289,7 @@ export class FolderSync implements Watcher {
         : this.#backlog.leftovers.warning(this.#options.path),
       ignoredBelow: this.#backlog.ignoredBelow.list(),
       scanSeconds,
+      scannedAt: this.#isUnwatched ? this.#scannedAt : undefined,
       lacksChangeTimes,
       canRefill: this.#failure?.error instanceof Missing && this.#failure.error.canRefill || undefined,
     };
@@ -526,7 +528,9 @@ export class FolderSync implements Watcher {
     const isFull = isScan && (this.#marks.look & Look.TREE_BELOW) !== 0;
     const wasUnwatched = this.#isUnwatched;
     if (isFull) forgetRemovedHolds(disk, index);
+    const beganAt = new Date().toISOString();
     await this.#pass(disk, index, new Map());
+    if (isScan) this.#scannedAt = beganAt;
     endFirstSync(index, this.#backlog);
     if (isFull) noteJournalsSeen(index);
     this.#replacer.dropPartials(disk, () => this.#backlog.pathsOf("retry"));
