@@ -20,7 +20,8 @@ import { keptForCopies } from "./file_rows.ts";
 import { dropFromHistory, excessOf } from "./history_bound.ts";
 import { LiveIds } from "./live_ids.ts";
 import { Purge } from "./purge.ts";
-import type { PurgeReport, Question, Retention, UsageReport } from "../volume/mod.ts";
+import { snapshotGaps } from "./snapshot_gaps.ts";
+import type { Question, Reports, Retention } from "../volume/mod.ts";
 import { isThin } from "../store/thin_rows.ts";
 
 const DAY_SEC = 24 * 3600;
@@ -190,7 +191,8 @@ export class Collector {
     this.#db.exec("DROP TABLE told");
   }
 
-  report({ about, path }: Question): UsageReport | PurgeReport {
+  report({ about, path }: Question): Reports[keyof Reports] {
+    if (about === "snapshots") return snapshotGaps(this.#db, this.#contents.reader);
     return about === "usage"
       ? diskUsage(this.#db, this.#contents, path)
       : new Purge(this.#db, this.#contents, path).report();

@@ -36,7 +36,7 @@ export {
 } from "./messages.ts";
 export { now } from "./now.ts";
 export type { VolumeStoreOptions } from "./options.ts";
-export type { PurgeReport, Question, Usage, UsageReport } from "./reports.ts";
+export type { PurgeReport, Question, Reports, SnapshotsReport, Usage, UsageReport } from "./reports.ts";
 export { VolumeStore } from "./volume_store.ts";
 export type { FetchSearch } from "./copies/on_demand.ts";
 

@@ -44,6 +44,11 @@ export interface PurgeReport {
   readonly snapshots: readonly string[];
 }
 
+/** The snapshots that lack the contents of some files. `paths` has the first of those, from the volume's root. */
+export interface SnapshotsReport {
+  readonly incomplete: readonly { readonly name: string; readonly files: number; readonly paths: string[] }[];
+}
+
 /** A query from the main isolate to the Worker. `path` lists the names from the root on. */
 export interface Question {
   readonly about: keyof Reports;
@@ -53,4 +58,5 @@ export interface Question {
 export interface Reports {
   readonly usage: UsageReport;
   readonly purge: PurgeReport;
+  readonly snapshots: SnapshotsReport;
 }

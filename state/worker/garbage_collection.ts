@@ -2,7 +2,7 @@ import type { DatabaseSync } from "node:sqlite";
 import type { Disk } from "../disk/mod.ts";
 import type { DatabaseGuard } from "../guard/mod.ts";
 import { type IndexWriter, mayBeBehind, type ReplicaRows } from "../store/mod.ts";
-import type { PurgeReport, Question, Retention, UsageReport } from "../volume/mod.ts";
+import type { Question, Reports, Retention } from "../volume/mod.ts";
 import type { DocumentManager } from "../documents/mod.ts";
 import type { Checkpoints, Transactions } from "../apply/mod.ts";
 import { type Collector, FreePages } from "../collect/mod.ts";
@@ -105,8 +105,8 @@ export class GarbageCollection {
     return true;
   }
 
-  /** Reports a path's disk usage, or the effect of purging it. */
-  report(question: Question): UsageReport | PurgeReport {
+  /** Reports a path's disk usage, the effect of purging it, or the incomplete snapshots. */
+  report(question: Question): Reports[keyof Reports] {
     return this.#options.collector.report(question);
   }
 }

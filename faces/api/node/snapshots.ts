@@ -1,5 +1,5 @@
 import { createRoute, z } from "@hono/zod-openapi";
-import { insideOf, order, restoreSnapshot, volumeOf } from "../../client/control/mod.ts";
+import { insideOf, order, restoreSnapshot, snapshotsOf, volumeOf } from "../../client/control/mod.ts";
 import { type Api, json, jsonBody, TreePath } from "../schemas.ts";
 import { load } from "./lazy.ts";
 import { Word } from "./word.ts";
@@ -8,7 +8,17 @@ import { THIN_SNAPSHOTS } from "../../../lib/text/thin_snapshots.ts";
 const tags = ["snapshots"];
 const path = "/api/v1/volumes/{volume}/snapshots/{name}";
 const params = z.object({ volume: Word, name: Word });
-const Snapshot = z.object({ name: z.string(), time: z.iso.datetime(), by: z.string() }).openapi("Snapshot");
+const Snapshot = z.object({
+  name: z.string(),
+  time: z.iso.datetime(),
+  by: z.string(),
+  isIncomplete: z.boolean().optional().describe(
+    "This node lacks contents of its files. A peer or vault may have them",
+  ),
+  lacking: z.object({ files: z.int(), paths: z.array(z.string()) }).optional().describe(
+    "The number of those files, and the first paths",
+  ),
+}).openapi("Snapshot");
 
 const LIST = createRoute({
   method: "get",
@@ -61,8 +71,10 @@ const RESTORE = createRoute({
 
 export function snapshotRoutes(api: Api): void {
   api.openapi(LIST, async (c) => {
-    const { snapshots } = await volumeOf(c.env.caller.files.tree, c.req.valid("param").volume);
-    return c.json({ snapshots: [...snapshots] }, 200);
+    return c.json(
+      { snapshots: await snapshotsOf(c.env.caller.files.tree, c.req.valid("param").volume) },
+      200,
+    );
   });
   api.openapi(CREATE, async (c) => {
     const { volume, name } = c.req.valid("param");

@@ -6,5 +6,5 @@
 export { type LoggedError, readErrors, reasonOnPath } from "./error_log.ts";
 export { ask, order } from "./order.ts";
 export { askServers, type ServerRow } from "./servers.ts";
-export { checkSnapshot, insideOf, restoreSnapshot } from "./snapshots.ts";
+export { checkSnapshot, insideOf, restoreSnapshot, type Snapshot, snapshotsOf } from "./snapshots.ts";
 export { purgeOf, usageOf, volumeOf, volumesOf, type VolumeStatus } from "./volume_status.ts";

@@ -1,10 +1,36 @@
 import { NineError, type Tree } from "../../../9p/mod.ts";
-import { order } from "./order.ts";
-import { volumeOf } from "./volume_status.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
+import type { SnapshotsReport } from "../../../state/volume/mod.ts";
+import { ask, order } from "./order.ts";
+import { volumeOf, type VolumeStatus } from "./volume_status.ts";
 
 /** A snapshot's name has at most 200 characters. */
 const NAME_MAX = 150;
 const UTC_TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/;
+
+export type Snapshot = VolumeStatus["snapshots"][number] & {
+  /** This node lacks the contents of some of its files. A peer or a vault may have them. */
+  readonly isIncomplete?: boolean;
+  /** How many files that is, and the first of their paths. */
+  readonly lacking?: { readonly files: number; readonly paths: string[] };
+};
+
+/** The snapshots of a volume, oldest first. Only the owner learns which are incomplete, and nodes up to 0.4.0 do not say. */
+export async function snapshotsOf(tree: Tree, volume: string): Promise<Snapshot[]> {
+  const { snapshots } = await volumeOf(tree, volume);
+  if (snapshots.length === 0) return [];
+  const answer = await ignoreErrno(
+    ["EINVAL", "EACCES", "ENOENT"],
+    ask(tree, ["snapshots", volume], "/volumes.query"),
+  );
+  const { incomplete }: SnapshotsReport = answer ? JSON.parse(answer) : { incomplete: [] };
+  return snapshots.map((snapshot) => {
+    const gap = incomplete.find(({ name }) => name === snapshot.name);
+    return gap
+      ? { ...snapshot, isIncomplete: true, lacking: { files: gap.files, paths: gap.paths } }
+      : snapshot;
+  });
+}
 
 /** Restores atomically, from a snapshot or a time. Returns the path inside the volume, and the new snapshot that undoes the restore. */
 export async function restoreSnapshot(

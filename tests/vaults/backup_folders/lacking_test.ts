@@ -32,6 +32,14 @@ Deno.test("a vault that lacks contents", (t) =>
       assert.match(await on("vault", "check", usb, ...key), /can be restored/);
     });
 
+    await t.step("a snapshot that has lost the overwritten files is marked", async () => {
+      await on("rm", "/vol/photos/stored");
+      await on("snapshot", "create", "photos", "tuesday");
+      assert.match(await on("snapshot", "ls", "photos"), /^monday .* incomplete\ntuesday +\S+ +\S+\n$/);
+      const [monday] = JSON.parse(await on("snapshot", "ls", "photos", "--json"));
+      assert.deepEqual(monday.lacking, { files: 2, paths: ["/draft", "/stored"] });
+    });
+
     await t.step("fails for a current file, which the node remembers for its next start", async () => {
       sh("mv disk away");
       newPhoto("lost");

@@ -71,7 +71,11 @@ async function folder(context: ViewContext): Promise<Child> {
     button([icon("links"), "Share"], async () => (await loadActions()).share(path)),
     await pinButton(path, user),
   ];
-  if (!mayChange) return [pathHeading("files", path, forReaders && menu(signal, forReaders)), element];
+  if (!mayChange) {
+    const warnings = path.startsWith("/snap/") &&
+      await (await import("../history/snapshot_warnings.ts")).snapshotWarnings(path, signal);
+    return [pathHeading("files", path, forReaders && menu(signal, forReaders)), warnings, element];
+  }
   const chooser = h("input", { type: "file", multiple: true, hidden: true, onchange });
   const folderChooser = h("input", { type: "file", webkitdirectory: true, hidden: true, onchange });
   async function onchange({ target }: { target: HTMLInputElement }): Promise<void> {
