@@ -26,6 +26,7 @@ import {
 import type { Tree } from "../../9p/mod.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { runAttached } from "../command_line/attached.ts";
+import { momentText } from "../text/field_text.ts";
 import { THIN_HELP, thinOption } from "./thin.ts";
 import { massDeletionText } from "../../services/folders/mass_deletion_text.ts";
 import { setUpFolder } from "../../services/jobs/folders/set_up_folder.ts";
@@ -206,8 +207,8 @@ async function list(given: string | undefined, { json, ...options }: ConnectAndJ
   }
 }
 
-function stateOf({ state, direction, thin, backup }: FolderRow): string {
-  const words: string[] = [state];
+function stateOf({ state, direction, thin, backup, scannedAt }: FolderRow): string {
+  const words: string[] = [state === "synced" && scannedAt ? "synced as of the last scan" : state];
   if (direction !== "both") words.push(direction);
   if (thin) words.push("thin");
   if (backup) words.push(backup.twoWay ? "two-way backup" : "backup");
@@ -215,7 +216,8 @@ function stateOf({ state, direction, thin, backup }: FolderRow): string {
 }
 
 function detailsOf(
-  { state, reason, notice, ignoreWarning, unconfirmed, problems, unsynced, scanSeconds }: FolderRow,
+  { state, reason, notice, ignoreWarning, unconfirmed, problems, unsynced, scanSeconds, scannedAt }:
+    FolderRow,
   max: number,
 ): string[] {
   return [
@@ -227,6 +229,7 @@ function detailsOf(
     ...scanSeconds === undefined ? [] : [
       `Scanned every ${scanSeconds} s: it is on a network file system, or fs.inotify.max_user_watches is too low`,
     ],
+    ...scannedAt === undefined ? [] : [`Its state is as of the last scan, ${momentText(scannedAt)}`],
   ];
 }
 

@@ -4,7 +4,18 @@ import { ask, order } from "../../faces/client/control/mod.ts";
 import { awaitStage, STALL_MS } from "../../lib/stages/mod.ts";
 import { realClock } from "../../lib/time/real_clock.ts";
 import { reasonOf } from "../../os/mod.ts";
-import { type Line, type Overview, readOverview } from "../../services/overview/mod.ts";
+import {
+  copiesAwaited,
+  copiesDone,
+  isAway,
+  type Line,
+  lineKey,
+  linesOf,
+  type Overview,
+  passesCheck,
+  readOverview,
+  unsentLines,
+} from "../../services/overview/mod.ts";
 import { Exit } from "../exit.ts";
 import { note, print, printJson, shellWord, visible, warn } from "../output.ts";
 import type { ConnectAndJsonOptions, ConnectOptions } from "../connect.ts";
@@ -15,9 +26,6 @@ const WARNING_MARK = "*";
 /** `--check` gives changes that are on their way this long, so that a passing scan raises no alarm. */
 const SETTLE_MS = 3000;
 const LOOK_MS = 250;
-const keyOf = ({ kind, name }: Line): string => `${kind} ${name}`;
-/** Nodes up to 0.2.0 send only `awaySince`. */
-const isAway = (line: Line): boolean => line.isAway ?? line.awaySince !== undefined;
 
 /** Prints the verdict of `lux9 status`, and the lines behind it. */
 export async function summary(
@@ -38,11 +46,9 @@ export async function summary(
     overview.lines.forEach(printLine);
   }
   if (unsent.length > 0) {
-    throw new Exit("failed", visible(`Not all is known to be sent: see ${unsent.map(keyOf).join(", ")}`));
+    throw new Exit("failed", visible(`Not all is known to be sent: see ${unsent.map(lineKey).join(", ")}`));
   }
-  // After a wait, the changes that are on their way are newer than this command.
-  const isSafe = lines.every(({ level }) => level === "ok" || wait && level === "working");
-  if (check && !isSafe) throw new Exit("failed", "");
+  if (check && !passesCheck(overview, { hasWaited: wait ?? false })) throw new Exit("failed", "");
 }
 
 async function readSettled(tree: Tree, ms: number): Promise<Overview> {
@@ -63,14 +69,15 @@ function withTarget(command: string, { home }: ConnectOptions): string {
 }
 
 function printLine(line: Line): void {
-  const { kind, level, text, command, succeeded, awaySince } = line;
+  const { kind, level, text, command, succeeded, awaySince, scannedAt } = line;
   const times = [
     awaySince && `not seen since ${momentText(awaySince)}`,
+    scannedAt && level === "ok" && `last scan ${momentText(scannedAt)}`,
     succeeded && (level !== "ok" || kind === "vault") && `last success ${momentText(succeeded)}`,
   ];
   print(
     visible(
-      `${line.isWarning ? WARNING_MARK : MARKS[level]} ${keyOf(line)}: ${
+      `${line.isWarning ? WARNING_MARK : MARKS[level]} ${lineKey(line)}: ${
         [text, ...times].filter(Boolean).join("; ")
       }`,
     ),
@@ -82,12 +89,11 @@ function printLine(line: Line): void {
 async function awaitSent(tree: Tree): Promise<{ overview: Overview; unsent: Line[] }> {
   let overview = await readOverview(tree);
   const done = new Set<string>();
-  const linesOf = (...kinds: Line["kind"][]) => overview.lines.filter(({ kind }) => kinds.includes(kind));
 
   await Promise.all(
-    linesOf("folder").filter(({ folder }) => folder?.state !== "paused").map((line) =>
+    linesOf(overview, "folder").filter(({ folder }) => folder?.state !== "paused").map((line) =>
       order(tree, ["scan", line.name], "/folders.ctl").then(
-        () => done.add(keyOf(line)),
+        () => done.add(lineKey(line)),
         (thrown) => warn(reasonOf(thrown)),
       )
     ),
@@ -96,16 +102,10 @@ async function awaitSent(tree: Tree): Promise<{ overview: Overview; unsent: Line
   // A node that fails again and again repeats its states, which is no progress.
   const states = new Set<string>();
   const awaited = new Set<string>();
-  const isVaultBehind = (node: string) =>
-    linesOf("vault").some(({ name, level }) => level !== "ok" && name.endsWith(` in ${node}`));
   await awaitStage(async () => {
     overview = await readOverview(tree);
-    const copies = linesOf("volume", "node");
-    for (const line of copies) if (line.level === "ok" || line.isSent) done.add(keyOf(line));
-    const busy = copies.filter((line) =>
-      (line.level === "working" || line.isPending) && !done.has(keyOf(line)) ||
-      isAway(line) && isVaultBehind(line.name)
-    );
+    for (const line of copiesDone(overview)) done.add(lineKey(line));
+    const busy = copiesAwaited(overview, done);
     for (const line of busy) {
       const { name, text, progress } = line;
       if (!isAway(line)) states.add(JSON.stringify([name, text, progress]));
@@ -118,7 +118,7 @@ async function awaitSent(tree: Tree): Promise<{ overview: Overview; unsent: Line
   }, realClock(new AbortController().signal));
 
   // A vault that was current at the last contact is asked too, since it may have lost objects since.
-  if (linesOf("vault").length > 0) {
+  if (linesOf(overview, "vault").length > 0) {
     const rows: { volume: string; vault: string; gaps?: unknown }[] = JSON.parse(
       await ask(tree, ['{"do":"sync","onlyLists":true}'], "/vaults.ctl").catch((thrown) => {
         warn(reasonOf(thrown));
@@ -128,10 +128,5 @@ async function awaitSent(tree: Tree): Promise<{ overview: Overview; unsent: Line
     for (const { volume, vault, gaps } of rows) if (!gaps) done.add(`vault ${volume} in ${vault}`);
     overview = await readOverview(tree);
   }
-  const unsent = linesOf("folder", "volume", "node", "vault", "check").filter((line) => {
-    // On a slow disk, a stage that has passed the changes on may be too busy to answer the next question in time.
-    const isBusy = line.level === "unknown" && !line.isSent && (line.kind === "folder" || line.isPending);
-    return line.level === "working" || isBusy ? !done.has(keyOf(line)) : line.level !== "ok" && !line.isSent;
-  });
-  return { overview, unsent };
+  return { overview, unsent: unsentLines(overview, done) };
 }

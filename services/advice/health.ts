@@ -73,6 +73,10 @@ export interface VolumeHealth {
   readonly secondCopies?: readonly { readonly folder: string; readonly bytes: number }[];
   /** Vaults, and the other holders of a shared volume, or else the copies that `lux9 sync` still waits for. Those with a lasting gap do not count. */
   readonly otherCopies: number;
+  /** The synced folders and links that have their paths in it. */
+  readonly folders?: readonly string[];
+  /** Only if it has no vault of its own, and has a synced folder inside a backup folder. */
+  readonly outerBackups?: OuterBackups;
   /** The other members that hold it, and its vaults, whether they count or not. */
   readonly keptBy?: readonly string[];
   /** The folders, copies and vaults that do not have all changes, and this volume if it is on demand. */
@@ -82,6 +86,24 @@ export interface VolumeHealth {
   readonly conflicts: number;
   /** The oldest conflict files, by their paths in the tree. */
   readonly oldestConflicts: readonly { readonly path: string; readonly writtenMs: number }[];
+}
+
+/** Some files. `paths` has the first of them. */
+export interface FileSample {
+  count: number;
+  readonly paths: string[];
+}
+
+/** The result of comparing a volume's files with those of the backup folders around its synced folders. */
+export interface OuterBackups {
+  /** The synced folders of which a backup folder has files. `leftOut` are the others, by their paths in the folder. */
+  readonly folders: readonly {
+    readonly folder: string;
+    readonly outer: { readonly folder: string; readonly volume: string };
+    readonly leftOut: FileSample;
+  }[];
+  /** The volume's files in none of these folders, by their paths in the volume. */
+  readonly elsewhere: FileSample;
 }
 
 export interface Crashes {

@@ -25,12 +25,14 @@ import type {
   DiskHealth,
   Health,
   MeshHealth,
+  OuterBackups,
   QuorumHealth,
   TokenHealth,
   VolumeHealth,
 } from "./health.ts";
 import type { GaugedStore, VolumeGauge } from "./volume_gauge.ts";
 import type { VotersStatus } from "../../mesh/consensus/agreed/mod.ts";
+import type { NestedFolder } from "../folders/mod.ts";
 import { metadataOf } from "./metadata_of.ts";
 import { tokensRestoredMs } from "./restored_tokens.ts";
 
@@ -54,6 +56,7 @@ export interface Gauged {
     })[]
   >;
   foldersOf(volume: string): Promise<FolderFacts[]>;
+  nestedFoldersOf(volume: string): Promise<NestedFolder[]>;
   secondCopiesOf(volume: string, at: readonly string[]): Promise<VolumeHealth["secondCopies"]>;
   hasLocalFiles(volume: string): Promise<boolean>;
   contentsOn(volume: string, member: string): CopyFacts["contents"];
@@ -85,6 +88,11 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
     const disk = diskOf(node);
     const mesh = node.mesh();
     const allVaults = await node.vaults(effort !== "thorough");
+    const goodVaultsOf = (name: string): number =>
+      allVaults.filter((row) => {
+        const gap = vaultGap(row);
+        return row.volume === name && row.time && !row.sameAs && !(gap && needsAttention(gap));
+      }).length;
     const volumes = await Promise.all(
       node.volumes().map(async ({ name, at, isOpen, store: open }) => {
         if (isQuick && !isOpen) return [];
@@ -117,9 +125,12 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
           ...one,
           gap: vaultGap(one),
         }));
-        const good = vaults.filter(({ time, gap, sameAs }) =>
-          time && !sameAs && !(gap && needsAttention(gap))
-        );
+        const comparing = vaults.length === 0 ? outerBackupsOf(node, name, gauge, isQuick) : undefined;
+        const outerBackups = await (isQuick && comparing ? within(QUICK_MS, comparing) : comparing);
+        // The vaults of backup folders are copies of this volume if it has no files outside those folders.
+        const outerCopies = outerBackups?.elsewhere.count === 0
+          ? Math.min(...outerBackups.folders.map(({ outer }) => goodVaultsOf(outer.volume)))
+          : 0;
         const gaps = [
           ...folders.map(folderGap),
           ...thin?.gaps ?? [],
@@ -147,9 +158,11 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
           ...!store.isFull && store.hasStuckWrites?.() && { hasStuckWrites: true },
           ...await node.hasLocalFiles(name) && { hasLocalFiles: true },
           ...!isQuick && isShort(disk) && { secondCopies: await node.secondCopiesOf(name, at) },
+          folders: folders.map(({ folder }) => folder),
+          outerBackups,
           gaps,
           keptBy: [...facts.keptBy ?? [], ...vaults.map(({ vault }) => vault)],
-          otherCopies: facts.otherCopies + good.length,
+          otherCopies: facts.otherCopies + goodVaultsOf(name) + outerCopies,
         }];
       }),
     );
@@ -171,6 +184,30 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
       rulesChangedMs: rulesChangedMs(home),
     };
   };
+}
+
+/** Undefined if no backup folder has files of the volume, or if that cannot be found out. */
+async function outerBackupsOf(
+  node: Gauged,
+  volume: string,
+  gauge: VolumeGauge,
+  isQuick: boolean,
+): Promise<OuterBackups | undefined> {
+  try {
+    const compared = await Promise.all((await node.nestedFoldersOf(volume)).map(async (nested) => {
+      const store = await node.volumes().find(({ name }) => name === nested.outer.volume)!.store();
+      const lag = !isQuick && store.lag();
+      if (lag) await within(LAG_MS, lag);
+      return { ...nested, outerIndex: store.index };
+    }));
+    const result = compared.length > 0
+      ? await gauge.outerBackups.measure(gauge.store.index, compared)
+      : undefined;
+    return result?.folders.length ? result : undefined;
+  } catch {
+    // One of the volumes is closing or damaged, and has a report of its own. This one then counts as not backed up.
+    return undefined;
+  }
 }
 
 function diskOf({ home, diskSamples }: Gauged): DiskHealth {

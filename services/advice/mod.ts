@@ -4,4 +4,4 @@
  * @module
  */
 export { adviceFiles } from "./advice_files.ts";
-export type { Health } from "./health.ts";
+export type { FileSample, Health, VolumeHealth } from "./health.ts";

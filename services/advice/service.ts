@@ -91,6 +91,7 @@ export const advice = declareService({
           vaults: async (isQuick) => isQuick ? vaults.rows() : await vaults.report(),
           hasLocalFiles: (volume) => volumes.hasLocalFiles(volume),
           foldersOf: folders.facts,
+          nestedFoldersOf: folders.nestedIn,
           async secondCopiesOf(volume, at) {
             const { secondCopies }: typeof import("../space/second_copies.ts") = await import(
               import.meta.resolve("../space/second_copies.ts")

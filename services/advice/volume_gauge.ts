@@ -6,6 +6,7 @@ import { COPY_DAYS, type VolumeStore } from "../../state/volume/mod.ts";
 import { DAY_MS } from "./checks/check.ts";
 import type { VolumeHealth } from "./health.ts";
 import { namesTo } from "./names_to.ts";
+import { OuterBackupsGauge } from "./outer_backups.ts";
 import { thinHealth } from "./thin_health.ts";
 
 export type GaugedStore = Pick<
@@ -30,6 +31,7 @@ const HOME_OR_ADDRESS = /[:!/]/;
 export class VolumeGauge {
   /** The members that have a claim in a vault. One that is away may have got its bound after its last news. */
   claimants: readonly string[] = [];
+  readonly outerBackups = new OuterBackupsGauge();
   #counts: Pick<VolumeHealth, "names" | "contentBytes" | "folderBytes"> | undefined;
   #conflicts: Pick<VolumeHealth, "conflicts" | "oldestConflicts"> | undefined;
   #countedUntilMs = 0;

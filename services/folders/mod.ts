@@ -6,4 +6,5 @@
 export { NodeFolders } from "./node_folders.ts";
 export { foldersInVolume } from "./namespace_access.ts";
 export type { BackedUpFolder } from "./folder_reports.ts";
+export type { NestedFolder } from "./nested_folders.ts";
 export type { RightsCursor } from "./sync/mod.ts";

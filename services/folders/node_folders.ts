@@ -29,6 +29,7 @@ import {
 } from "./namespace_access.ts";
 import { checkPlace, type FolderLocation, realPath } from "./check_place.ts";
 import { ignoredByInner } from "./ignored_by_inner.ts";
+import { type NestedFolder, nestedFolders } from "./nested_folders.ts";
 import { folderIn } from "./edits.ts";
 import { checkNoDependents, checkThin } from "./check_thin.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
@@ -147,6 +148,11 @@ export class NodeFolders {
   async entriesIn(volume: string, entries: readonly FolderEntry[]): Promise<FolderEntry[]> {
     const volumes = await Promise.all(entries.map(({ path }) => volumeAt(this.#options, path)));
     return entries.filter((_, i) => volumes[i] === volume);
+  }
+
+  nestedIn(volume: string): Promise<NestedFolder[]> {
+    const hasVault = (name: string) => this.#options.vaults.hasVault?.(name) ?? false;
+    return nestedFolders(this.#options, volume, [...this.#declared.values()], hasVault);
   }
 
   async #coverageOf(own: FolderEntry): Promise<Coverage> {

@@ -14,6 +14,7 @@ import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { requireDirectOwner } from "../../node/users/mod.ts";
 import { AtFirstUse } from "../../node/service/at_first_use.ts";
+import type { NestedFolder } from "./nested_folders.ts";
 import type { BackedUpFolder } from "./folder_reports.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
@@ -95,6 +96,7 @@ export const folders = declareService({
         return await all.value?.reports(volume, cursors) ?? [];
       },
       declared: () => declared,
+      nestedIn: async (volume: string): Promise<NestedFolder[]> => await all.value?.nestedIn(volume) ?? [],
       async declaredIn(volume: string): Promise<FolderEntry[]> {
         await starting;
         return await all.value?.entriesIn(volume, declared) ?? [];

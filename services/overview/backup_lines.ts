@@ -1,65 +1,120 @@
 import type { Finding } from "../../faces/client/advice/mod.ts";
+import type { FileSample, VolumeHealth } from "../advice/mod.ts";
 import { ignoredByInnerText } from "../folders/ignored_by_inner_text.ts";
 import { lostFolderCommands } from "../folders/lost_folder_text.ts";
 import type { FolderRow } from "../folders/settings.ts";
 import type { Facts } from "./facts.ts";
-import { commandOf, type Line } from "./line.ts";
+import { volumeOfFolder } from "./inventory.ts";
+import { commandOf, type Item, type Line } from "./line.ts";
 
-/** The files that no vault of this node has. Only a volume's single copy is an alarm, unless its finding is muted. */
-export function backupLines(facts: Facts): Line[] {
-  const { health, advice, mesh, vaults = [], folders = [], served = [], unmounted = [], servers = [] } =
-    facts;
+const NAMED_MAX = 10;
+
+/**
+ * Names the data of the inventory that no vault of this node has. Only a lost folder and a volume's single copy are alarms,
+ * the latter unless its finding is muted.
+ */
+export function backupLines(facts: Facts, items: readonly Item[]): Line[] {
+  const { folders = [], unmounted = [] } = facts;
   const line = (name: string, text: string): Line => ({ kind: "backup", name, level: "ok", text });
-  // The vault that takes evicted contents is a backup too, if a synced folder still has them.
-  const isInFolders = (name: string) =>
-    health?.volumes.find((volume) => volume.name === name)?.hasAllInFolders;
-  const hasNoVault = (name: string) =>
-    !vaults.some(({ volume, takesEvicted, sameAs }) =>
-      volume === name && !sameAs && (!takesEvicted || isInFolders(name))
+  // The line of a volume stands for the paths that a synced folder sends to it.
+  const withoutBackup = (kind: Item["kind"]) =>
+    items.filter((item) => item.kind === kind && item.backup === "none" && !item.through).map(({ name }) =>
+      name
     );
-  const isUnsynced = (path: string) => !folders.some(({ folder }) => `${path}/`.startsWith(`${folder}/`));
-  const written = new Set(servers.flatMap(({ writtenPaths }) => writtenPaths)).difference(new Set(served));
-  const volumes = health?.volumes.filter(({ name, names }) => names > 0 && hasNoVault(name)) ?? [];
+  const volumes = withoutBackup("volume");
   return [
-    ...volumes.map(({ name, at, otherCopies, cache }): Line => {
-      const finding = advice?.findings.find(({ id }) => id === `only-copy:${name}`);
-      const inside = folders.filter(({ path }) => at.some((place) => `${path}/`.startsWith(`${place}/`)));
-      const state = cache?.vault
-        ? otherCopies < 2
-          ? `not backed up: ${cache.vault} may have the only copy of its contents`
-          : "has a copy elsewhere, but no second vault here"
-        : otherCopies === 0
-        ? "not backed up: no vault, and no second copy that is known to be complete"
-        : finding
-        ? "not backed up: no vault, and only one copy is complete"
-        : "has a copy elsewhere, but no vault here";
-      const holds = inside.length > 0 ? `; it holds ${inside.map(({ folder }) => folder).join(", ")}` : "";
-      return {
-        ...line(name, state + holds),
-        ...finding && { finding: finding.id },
-        level: finding ? "attention" : "ok",
-        // A share would publish the volume, and take a further step on another node.
-        command: finding && finding.remedy.argv[1] !== "share"
-          ? remedyText(finding)
-          : `${commandOf("vault", "add", name, "DIR")} # ${DIR_HINT}`,
-      };
-    }),
-    ...unmounted.filter((name) => hasNoVault(name) && !mesh?.volumes.some(({ here }) => here?.name === name))
+    ...facts.health?.volumes.filter(({ name }) => volumes.includes(name)).map((one) =>
+      volumeLine(one, facts)
+    ) ?? [],
+    ...unmounted.filter((name) => volumes.includes(name))
       .map((name) => line(name, "is not mounted, and has no vault")),
     ...lostFolderLines(facts),
-    ...folders.flatMap((row) => ignoredLines(row, facts)),
-    ...served.filter(isUnsynced)
+    ...folders.flatMap((row) => [...ignoredLines(row, facts), ...exceptionLines(row, facts, items)]),
+    ...withoutBackup("served-folder")
       .map((name) => line(name, "not backed up: Lux9 only serves this folder, and keeps no copy")),
-    ...[...written].filter(isUnsynced).map((name): Line => ({
+    ...withoutBackup("server-files").map((name): Line => ({
       ...line(name, "not backed up: a server may write here, and Lux9 keeps no copy"),
       data: "server-files",
     })),
-    ...servers.filter(({ hasState }) => hasState).map(({ name }): Line => ({
+    ...withoutBackup("server-state").map((name): Line => ({
       ...line(`server ${name}`, "not backed up: vaults do not hold a server's state, so export it regularly"),
       data: "server-state",
       command: `${commandOf("server", "export", name, "FILE")} # FILE: in a folder that is backed up`,
     })),
   ];
+}
+
+function volumeLine(volume: VolumeHealth, { advice, folders = [] }: Facts): Line {
+  const { name, at, otherCopies, cache, outerBackups } = volume;
+  const finding = advice?.findings.find(({ id }) => id === `only-copy:${name}`);
+  const inside = folders.filter(({ path }) => at.some((place) => `${path}/`.startsWith(`${place}/`)));
+  const state = cache?.vault
+    ? otherCopies < 2
+      ? `not backed up: ${cache.vault} may have the only copy of its contents`
+      : "has a copy elsewhere, but no second vault here"
+    : otherCopies === 0
+    ? "not backed up: no vault, and no second copy that is known to be complete"
+    : finding
+    ? "not backed up: no vault, and only one copy is complete"
+    : "has a copy elsewhere, but no vault here";
+  const holds = inside.length > 0 ? `; it holds ${inside.map(({ folder }) => folder).join(", ")}` : "";
+  const rest = outerBackups?.elsewhere.count
+    ? `. The backup around ${
+      outerBackups.folders.map(({ folder }) => folder).join(", ")
+    } lacks the volume's other files: ${sampleText(outerBackups.elsewhere)}`
+    : "";
+  return {
+    kind: "backup",
+    name,
+    text: state + holds + rest,
+    ...finding && { finding: finding.id },
+    level: finding ? "attention" : "ok",
+    // A share would publish the volume, and take a further step on another node.
+    command: finding && finding.remedy.argv[1] !== "share" ? remedyText(finding) : addVaultCommand(name),
+  };
+}
+
+/** The files of a synced folder that its confirmed backup lacks. */
+function exceptionLines(row: FolderRow, facts: Facts, items: readonly Item[]): Line[] {
+  const { folder, unsynced, direction } = row;
+  const except = items.find(({ kind, name }) => kind === "folder" && name === folder)?.except ?? [];
+  const volume = volumeOfFolder(facts, folder);
+  const nested = volume?.outerBackups?.folders.find((one) => one.folder === folder);
+  const lines: Line[] = [];
+  if (volume && nested && except.includes("left-out-files")) {
+    lines.push({
+      kind: "backup",
+      name: `some files in ${folder}`,
+      level: "ok",
+      data: "left-out-files",
+      text: `not backed up: the backup of ${nested.outer.folder} has this folder, but leaves out ${
+        sampleText(nested.leftOut)
+      }`,
+      command: addVaultCommand(volume.name),
+    });
+  }
+  if (except.includes("unsent-changes")) {
+    const paths = unsynced.first.slice(0, NAMED_MAX).map(({ path }) => path);
+    lines.push({
+      kind: "backup",
+      name: `changes in ${folder}`,
+      level: "ok",
+      data: "unsent-changes",
+      text: `not backed up: this ${direction === "both" ? "" : `${direction} `}folder does not send ${
+        sampleText({ count: unsynced.count, paths })
+      }`,
+      command: commandOf("folder", "ls", folder),
+    });
+  }
+  return lines;
+}
+
+function sampleText({ count, paths }: FileSample): string {
+  return paths.toSorted().join(", ") + (count > paths.length ? ` and ${count - paths.length} more` : "");
+}
+
+function addVaultCommand(volume: string): string {
+  return `${commandOf("vault", "add", volume, "DIR")} # ${DIR_HINT}`;
 }
 
 /** The folders whose backups get no more changes. Nothing else would notice, since their volumes and vaults agree. */

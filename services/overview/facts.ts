@@ -14,6 +14,8 @@ export interface Facts {
   readonly unmounted?: readonly string[];
   readonly served?: readonly string[];
   readonly servers?: readonly ServerState[];
+  /** The served folders and servers' files that were found in a volume, each with the synced folder that sends it there. */
+  readonly syncedPaths?: ReadonlyMap<string, string>;
   /** The fields of `/status.json` that name listeners and mounts which wait for an address, a disk or a server, and other troubles. */
   readonly status?: {
     readonly listenWaiting?: string;

@@ -10,6 +10,31 @@ export interface Overview {
   readonly level: Level;
   readonly verdict: string;
   readonly lines: readonly Line[];
+  /** The inventory behind the verdict. Nodes up to 0.4.0 do not send it. */
+  readonly items?: readonly Item[];
+}
+
+/** Something that holds users' data. */
+export interface Item {
+  readonly kind: "volume" | "folder" | "lost-folder" | "served-folder" | "server-files" | "server-state";
+  readonly name: string;
+  /** `none`: no vault of this node stores it. `unconfirmed`: one may, but is not known to have its present state. */
+  readonly backup: "confirmed" | "unconfirmed" | "none";
+  /** Set if the backup is confirmed. */
+  readonly evidence?: Evidence;
+  /** The parts that the evidence does not cover. */
+  readonly except?:
+    readonly ("local-folders" | "ignored-files" | "left-out-files" | "unsent-changes" | "skipped-files")[];
+  /** For a served folder or a server's files: the synced folder that has them. */
+  readonly through?: string;
+}
+
+export interface Evidence {
+  readonly vault: string;
+  /** When the vault got the state that the item still has. */
+  readonly time: string;
+  /** The vault has the files as part of this backup folder, which lies around their own. */
+  readonly backupFolder?: string;
 }
 
 /** A `backup` line names files that are in no vault of this node. */
@@ -31,8 +56,18 @@ export interface Line {
   readonly command?: string;
   /** When it was last confirmed to have all changes. */
   readonly succeeded?: string;
+  /** Of a folder whose changes only scans find: when the last one began. */
+  readonly scannedAt?: string;
+  /** Of a folder or vault: it lacks changes. */
+  readonly isBehind?: boolean;
   /** Set on a `backup` line that is not about a whole volume or a served folder. */
-  readonly data?: "server-state" | "server-files" | "ignored-files" | "lost-folder";
+  readonly data?:
+    | "server-state"
+    | "server-files"
+    | "ignored-files"
+    | "lost-folder"
+    | "left-out-files"
+    | "unsent-changes";
   /** The id of the observer's finding that this line shows. */
   readonly finding?: string;
   /** A problem that puts neither data nor the quorum at risk. Its level is `ok`, so it does not fail `status --check`. */

@@ -1,22 +1,22 @@
-import { folderGap } from "../../lib/stages/mod.ts";
 import { gauge, type Samples } from "../../lib/text/prometheus.ts";
 import type { Health } from "../advice/mod.ts";
 import type { FolderRow } from "../folders/settings.ts";
 import type { VaultRow } from "../vaults/mod.ts";
 import type { Facts } from "./facts.ts";
-import type { Problem } from "./problems.ts";
+import { type Line, type Overview, vaultLineName } from "./line.ts";
+import { type Problem, problemsOf } from "./problems.ts";
 
 /** A node that is in no mesh loads nothing of one. */
 const loadMesh = (): Promise<typeof import("../../mesh/control/mod.ts")> =>
   import(import.meta.resolve("../../mesh/control/mod.ts"));
 
-/** The contents of `/metrics`. */
-export async function nodeMetrics(facts: Facts, problems: readonly Problem[]): Promise<string> {
+/** The contents of `/metrics`: the judgements of the overview, and figures from its facts. */
+export async function nodeMetrics(facts: Facts, { lines }: Overview): Promise<string> {
   const { folders = [], vaults = [], health, mesh } = facts;
   return [
-    ...problemMetrics(problems),
-    ...folderMetrics(folders),
-    ...vaultMetrics(vaults),
+    ...problemMetrics(problemsOf(lines, facts).present),
+    ...folderMetrics(folders, lines),
+    ...vaultMetrics(vaults, lines),
     ...health ? [...storageMetrics(health), ...memberMetrics(health)] : [],
     mesh ? (await loadMesh()).metricsText(mesh) : "",
   ].join("");
@@ -40,14 +40,14 @@ function problemMetrics(problems: readonly Problem[]): string[] {
   ];
 }
 
-function folderMetrics(rows: readonly FolderRow[]): string[] {
+function folderMetrics(rows: readonly FolderRow[], lines: readonly Line[]): string[] {
   const each = (value: (row: FolderRow) => number): Samples =>
     rows.map((row) => [{ folder: row.folder }, value(row)]);
   return [
     gauge(
       "lux9_folder_synced",
       "1 if the folder and its path in the tree are in sync.",
-      each((row) => folderGap(row) ? 0 : 1),
+      each((row) => isBehind(lines, "folder", row.folder) ? 0 : 1),
     ),
     gauge("lux9_folder_files", "Files that are in sync.", each(({ files }) => files)),
     gauge("lux9_folder_bytes", "The size of the files that are in sync.", each(({ bytes }) => bytes)),
@@ -55,7 +55,7 @@ function folderMetrics(rows: readonly FolderRow[]): string[] {
   ];
 }
 
-function vaultMetrics(rows: readonly VaultRow[]): string[] {
+function vaultMetrics(rows: readonly VaultRow[], lines: readonly Line[]): string[] {
   const each = (value: (row: VaultRow) => number | boolean): Samples =>
     rows.map((row) => [{ volume: row.volume, vault: row.vault }, Number(value(row))]);
   return [
@@ -67,7 +67,7 @@ function vaultMetrics(rows: readonly VaultRow[]): string[] {
     gauge(
       "lux9_vault_behind",
       "1 if the vault lacks changes.",
-      each(({ hasChanges, time, gaps }) => hasChanges || time === undefined || gaps !== undefined),
+      each((row) => isBehind(lines, "vault", vaultLineName(row))),
     ),
     gauge(
       "lux9_vault_last_backup_timestamp_seconds",
@@ -75,6 +75,10 @@ function vaultMetrics(rows: readonly VaultRow[]): string[] {
       each(({ time }) => time ? Date.parse(time) / 1000 : 0),
     ),
   ];
+}
+
+function isBehind(lines: readonly Line[], kind: Line["kind"], name: string): boolean {
+  return lines.some((line) => line.kind === kind && line.name === name && line.isBehind);
 }
 
 function storageMetrics({ disk, volumes, metadata = [] }: Health): string[] {

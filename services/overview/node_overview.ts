@@ -14,6 +14,7 @@ import { nodeMetrics } from "./metrics.ts";
 import { type Problems, problemsOf } from "./problems.ts";
 import { refill } from "./refill.ts";
 import { serverStates } from "./server_states.ts";
+import { syncedPaths } from "./synced_paths.ts";
 
 interface Host {
   readonly home: string;
@@ -41,9 +42,7 @@ export class NodeOverview {
       const { read, failures } = reportReader(tree);
       // In the order in which a change travels, so that it cannot slip between two reports.
       const overview = overviewOf({
-        ...host.places(),
-        servers: await serverStates(host.home, host.servers()),
-        folders: await read("/folders.json"),
+        ...await this.#holdersOfData(tree, await read("/folders.json")),
         health: await read("/health.json"),
         mesh: host.isInMesh() ? await read("/mesh/status.json") : undefined,
         vaults: await host.vaults(),
@@ -65,7 +64,7 @@ export class NodeOverview {
   /** Scrapes that overlap share one measurement. */
   metrics(): Promise<string> {
     return this.#metrics ??= this.#passiveFacts()
-      .then((facts) => nodeMetrics(facts, problemsOf(overviewOf(facts).lines, facts).present))
+      .then((facts) => nodeMetrics(facts, overviewOf(facts)))
       .finally(() => this.#metrics = undefined);
   }
 
@@ -87,9 +86,7 @@ export class NodeOverview {
     return this.#asOwner(async (tree): Promise<Facts> => {
       const { read, failures } = reportReader(tree);
       return {
-        ...host.places(),
-        servers: await serverStates(host.home, host.servers()),
-        folders: await read("/folders.json"),
+        ...await this.#holdersOfData(tree, await read("/folders.json")),
         mesh: await read("/mesh/status.json", host.passiveMesh),
         vaults: await read("/vaults.json", () => host.vaults(true)),
         ...await read("/health.json", host.passiveAdvice),
@@ -97,6 +94,14 @@ export class NodeOverview {
         failures,
       };
     });
+  }
+
+  async #holdersOfData(tree: Tree, folders: Facts["folders"]): Promise<Omit<Facts, "failures">> {
+    const { host } = this;
+    const places = host.places();
+    const servers = await serverStates(host.home, host.servers());
+    const paths = [...places.served ?? [], ...servers.flatMap(({ writtenPaths }) => writtenPaths)];
+    return { ...places, servers, folders, syncedPaths: await syncedPaths(tree, paths, folders) };
   }
 
   /** The part of `/folders.ctl` that a token may use: no line makes the node sync another directory of the machine. */

@@ -9,6 +9,7 @@ import { backupLines, remedyText } from "./backup_lines.ts";
 import type { Facts } from "./facts.ts";
 import {
   commandOf,
+  type Item,
   type Level,
   levelBehind,
   levelOf,
@@ -17,6 +18,7 @@ import {
   vaultLineName,
   worst,
 } from "./line.ts";
+import { hasAllChanges, inventoryOf, lacksChanges, volumeOfFolder } from "./inventory.ts";
 import { meshLines } from "./mesh_lines.ts";
 import { cacheLines } from "./cache_lines.ts";
 import { withoutConsequences } from "./problems.ts";
@@ -31,19 +33,22 @@ const OUTDATED: Line = {
   text: "runs an older version, which cannot confirm that changes have arrived, and lists no public links",
 };
 
+/** The one place that decides what is safe. Commands, the web UI, metrics and notifications present its result. */
 export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
   const { health, folders = [], vaults = [], links = [], mesh } = facts;
   const gaps = health?.volumes.flatMap(({ gaps = [] }) => gaps).filter(({ stage }) => stage === "folder") ??
     [];
   const vaultLines = vaults.map((row) => vaultLine(row, facts, now));
-  const backedUp = vaults.filter((_, i) => vaultLines[i].level === "ok").map(({ volume }) => volume);
-  const backups = backupLines(facts);
+  const sound = vaults.filter((row, i) => hasAllChanges(row) && vaultLines[i].level === "ok");
+  const items = inventoryOf(facts, sound);
+  const backups = backupLines(facts, items);
   const stages = [
     ...folders.map((row) => {
       const line = folderLine(row, gaps.find(({ name }) => name === row.folder));
       return {
         ...line,
-        succeeded: line.level === "ok" ? now.toISOString() : undefined,
+        text: line.text + retirementText(row, facts),
+        succeeded: line.level === "ok" ? row.scannedAt ?? now.toISOString() : undefined,
       };
     }),
     // The files of `lux9 link` have no row.
@@ -64,7 +69,9 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
       command: commandOf("volume", "verify", name),
     })),
     ...cacheLines(facts),
-    ...mesh ? meshLines(mesh, backedUp, now, vaults.map(({ volume }) => volume)) : [],
+    ...mesh
+      ? meshLines(mesh, sound.map(({ volume }) => volume), now, vaults.map(({ volume }) => volume))
+      : [],
     ...vaultLines,
   ].map((line): Line =>
     facts.isOutdated && line.level === "ok"
@@ -100,9 +107,14 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
   const level = worst(lines.map(({ level }) => level));
   const verdict = level === "ok" && stages.length === 0
     ? "Nothing is synced or backed up yet"
-    : verdictOf(level, lines, facts);
+    : verdictOf(level, lines, items, facts);
   const warnings = lines.filter(({ isWarning }) => isWarning).length;
-  return { level, verdict: warnings > 0 ? `${verdict} (${counted(warnings, "warning")})` : verdict, lines };
+  return {
+    level,
+    verdict: warnings > 0 ? `${verdict} (${counted(warnings, "warning")})` : verdict,
+    lines,
+    items,
+  };
 }
 
 function warningLines({ status, advice, folders = [] }: Facts): Line[] {
@@ -139,9 +151,14 @@ function waitingLines({ status }: Facts): Line[] {
   );
 }
 
-function verdictOf(level: Level, lines: readonly Line[], { vaults = [], health }: Facts): string {
+function verdictOf(
+  level: Level,
+  lines: readonly Line[],
+  items: readonly Item[],
+  { vaults = [] }: Facts,
+): string {
   const bare = lines.filter(({ kind }) => kind === "backup");
-  const namesOf = (some: readonly Line[]) => some.map(({ name }) => name).join(", ");
+  const namesOf = (some: readonly { name: string }[]) => some.map(({ name }) => name).join(", ");
   if (level === "working") return "Changes are on their way";
   if (level === "unknown") return "Not everything is confirmed";
   if (level === "attention") {
@@ -158,10 +175,29 @@ function verdictOf(level: Level, lines: readonly Line[], { vaults = [], health }
   const state = lines.some(({ isAway }) => isAway) ? "sent" : "in sync";
   // Such data is in no volume, so it is not in sync with anything either.
   const all = bare.some(({ data }) => data) ? `Changes are ${state}` : `All is ${state}`;
-  if (bare.length > 0) return `${all}, but this node makes no backup of ${namesOf(bare)}`;
-  if (vaults.length === 0) return `${all}, but this node makes no backup`;
-  const hasLocalFiles = health?.volumes.some((volume) => volume.hasLocalFiles);
-  return `${all} and backed up${hasLocalFiles ? ", except for local folders" : ""}`;
+  const asOf = lines.some(({ scannedAt }) => scannedAt) ? " as of the last scan" : "";
+  if (bare.length > 0) return `${all}${asOf}, but this node makes no backup of ${namesOf(bare)}`;
+  if (vaults.length === 0) return `${all}${asOf}, but this node makes no backup`;
+  const unproven = items.filter(({ evidence, except = [] }) =>
+    !evidence || except.some((part) => part !== "local-folders")
+  );
+  if (unproven.length > 0) {
+    return `${all}${asOf}, but no complete backup of ${namesOf(unproven)} is confirmed`;
+  }
+  return `${all} and backed up${asOf}${
+    items.some(({ except }) => except) ? ", except for local folders" : ""
+  }`;
+}
+
+/** A folder whose directory is gone has lost its backup too. Its reason says how to mend that, and this how to accept it. */
+function retirementText({ folder, state, direction, thin }: FolderRow, facts: Facts): string {
+  const volume = volumeOfFolder(facts, folder)?.name;
+  const hasVault = facts.vaults?.some((row) => row.volume === volume);
+  if (state !== "missing" || direction === "receive-only" || !hasVault) return "";
+  const remove = commandOf("folder", "rm", folder, ...thin ? ["--forget"] : []);
+  return `. If it is gone for good, end its backup with ${remove} && ${
+    commandOf("folder", "retire", folder)
+  }`;
 }
 
 function folderLine(row: FolderRow, measured: Gap | undefined): Line {
@@ -173,6 +209,8 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
     kind: "folder",
     name,
     level,
+    ...gap && { isBehind: true },
+    ...row.scannedAt && { scannedAt: row.scannedAt },
     folder: {
       path,
       state,
@@ -212,9 +250,12 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
       } compares the contents`
       : "";
     const warning = row.ignoreWarning ? `. ${row.ignoreWarning}` : "";
+    const asOf = row.scannedAt ? " as of its last scan" : "";
     return {
       ...line,
-      text: `in sync with ${path}, ${row.thin ? "thin, " : ""}${size}${doubt}${unsyncedText(row)}${warning}`,
+      text: `in sync with ${path}${asOf}, ${row.thin ? "thin, " : ""}${size}${doubt}${
+        unsyncedText(row)
+      }${warning}`,
     };
   }
   if (level === "working") return { ...line, text: `syncing, ${size} so far`, progress: { bytes } };
@@ -250,6 +291,7 @@ function vaultLine(row: VaultRow, { health, mesh }: Facts, now: Date): Line {
     level,
     text: level === "ok" ? text + oneWay : text,
     succeeded: isPartial ? undefined : time,
+    ...lacksChanges(row) && { isBehind: true },
     ...level !== "ok" && { command: commandOf("vault", "sync", volume) },
     ...level === "working" && { progress: { bytes: bytes ?? 0 } },
   });

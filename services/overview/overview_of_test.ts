@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { Health } from "../advice/mod.ts";
 import type { FolderRow } from "../folders/settings.ts";
 import { idleStatus } from "../folders/sync/mod.ts";
 import type { MeshStatus } from "../mesh/mod.ts";
@@ -21,6 +22,12 @@ function vault(row: Partial<VaultRow> = {}): Partial<Facts> {
 
 function folder(row: Partial<FolderRow> = {}): FolderRow {
   return { ...idleStatus("synced"), folder: "/home/ada", path: "/data/ada", direction: "both", ...row };
+}
+
+/** A folder that is synced with the volume `data`. */
+function synced(row: Partial<FolderRow> = {}, ...others: object[]): Partial<Facts> {
+  const data = { name: "data", at: ["/data"], names: 1, otherCopies: 1, gaps: [], folders: ["/home/ada"] };
+  return { folders: [folder(row)], health: { volumes: [data, ...others] } as unknown as Health };
 }
 
 function copy(status: object = {}, way = "direct"): Partial<Facts> {
@@ -143,7 +150,8 @@ Deno.test("overviewOf: servers' state is named without an alarm, and the verdict
     overviewOf({
       failures: [],
       ...vault(),
-      folders: [folder()],
+      ...synced(),
+      syncedPaths: new Map([["/home/ada/shop.db", "/home/ada"]]),
       servers: [{ name: "kv", hasState: false, writtenPaths: [], ...server }],
     });
   const { level, verdict, lines } = judged({ hasState: true });
@@ -159,4 +167,53 @@ Deno.test("overviewOf: servers' state is named without an alarm, and the verdict
   for (const server of [{}, { writtenPaths: ["/home/ada/shop.db"] }]) {
     assert.equal(judged(server).verdict, "All is in sync and backed up");
   }
+});
+
+Deno.test("overviewOf: without evidence nothing is backed up, although no part complains", () => {
+  const judged = (facts: Partial<Facts>) => overviewOf({ failures: [], ...vault(), ...synced(), ...facts });
+  const evidence = { vault: "/usb", time: "2026-01-01T00:00:00Z" };
+  for (const state of ["current", "away"] as const) {
+    assert.deepEqual(judged(vault({ state })).items, [
+      { kind: "volume", name: "data", backup: "confirmed", evidence },
+      { kind: "folder", name: "/home/ada", backup: "confirmed", evidence },
+    ]);
+  }
+  const one = { count: 1, first: [{ path: "draft", reason: "" }] };
+  const cases: [Partial<Facts>, RegExp][] = [
+    [{ health: undefined }, /no complete backup of \/home\/ada is confirmed$/],
+    [synced({ state: "incomplete", problems: one }), /no complete backup of \/home\/ada is confirmed$/],
+    [synced({ direction: "receive-only", unsynced: one }), /no backup of changes in \/home\/ada$/],
+    [{ served: ["/home/ada/excluded"] }, /no backup of \/home\/ada\/excluded$/],
+    [vault({ state: "a later state" as "away" }), /no complete backup of data, \/home\/ada is confirmed$/],
+  ];
+  for (const [facts, expected] of cases) {
+    assert.match(judged(facts).verdict, expected);
+    assert.equal(judged(facts).level, "ok");
+  }
+});
+
+Deno.test("overviewOf: a lost folder and known damage need attention, with a way to mend and to retire each", () => {
+  const lostFolders = [{ folder: "/home/ada", path: "/data/ada", thin: true }];
+  const cases: [Partial<Facts>, RegExp][] = [
+    [vault({ lostFolders }), /folder retire \/home\/ada.*folder add \/home\/ada \/data\/ada --thin$/],
+    [vault({ lostFolders, state: "away" }), /folder retire.*folder add/],
+    [synced({ state: "missing" }), /folder rm \/home\/ada && lux9 folder retire \/home\/ada.*folder scan/],
+    [
+      vault({ damagedObjects: 1, state: "away" }),
+      /vault prune data \/usb --damaged.*vault sync data --heal$/,
+    ],
+  ];
+  for (const [facts, expected] of cases) {
+    const { lines } = overviewOf({ failures: [], ...vault(), ...facts });
+    const alarms = lines.filter(({ level }) => level === "attention");
+    assert.match(alarms.map(({ text, command }) => `${text} ${command}`).join("\n"), expected);
+  }
+});
+
+Deno.test("overviewOf: a folder whose changes only scans find is in sync as of the last one", () => {
+  const scannedAt = "2026-02-02T00:00:00Z";
+  const { verdict, lines: [line] } = overviewOf({ failures: [], ...vault(), ...synced({ scannedAt }) });
+  assert.equal(verdict, "All is in sync and backed up as of the last scan");
+  assert.match(line.text, /^in sync with \/data\/ada as of its last scan/);
+  assert.equal(line.succeeded, scannedAt);
 });

@@ -41,7 +41,12 @@ export function problemsOf(lines: readonly Line[], { advice, failures }: Facts):
 export function withoutConsequences(lines: readonly Line[], { advice, health, vaults = [] }: Facts): Line[] {
   const alarms = new Set(lines.filter(({ level, isSent }) => level === "attention" && !isSent).map(idOf));
   const failing = vaults.filter((row) => alarms.has(`vault:${vaultLineName(row)}`));
+  const withFailingOuter = health?.volumes.filter(({ outerBackups }) =>
+    outerBackups?.elsewhere.count === 0 &&
+    outerBackups.folders.some(({ outer }) => failing.some(({ volume }) => volume === outer.volume))
+  );
   const consequences = new Set([
+    ...withFailingOuter?.map(({ name }) => `only-copy:${name}`) ?? [],
     ...failing.flatMap(({ volume, vault }) => [`only-copy:${volume}`, `node-unseen:${vault}`]),
     ...advice?.findings.flatMap(({ id, explains = [] }) => alarms.has(id) ? explains : []) ?? [],
   ]);

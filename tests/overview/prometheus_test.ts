@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import type { Facts } from "../../services/overview/facts.ts";
 import { nodeMetrics } from "../../services/overview/metrics.ts";
+import { overviewOf } from "../../services/overview/overview_of.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { ROOT } from "../docs/page.ts";
 import { inFolder, ok } from "../support/lux9_command.ts";
@@ -35,7 +36,7 @@ Deno.test(name, { ignore: !skipUnless(name, PROMETHEUS) }, () =>
 
     let isStrained = true;
     await using staged = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async () =>
-      new Response(await nodeMetrics(stagedFacts(isStrained), [])));
+      new Response(await nodeMetrics(stagedFacts(isStrained), overviewOf(stagedFacts(isStrained)))));
     const stagedAddress = `127.0.0.1:${staged.addr.port}`;
     await using prometheus = await startPrometheus(folder, [address, stagedAddress], token);
     const has = (query: string) =>
@@ -62,6 +63,7 @@ Deno.test(name, { ignore: !skipUnless(name, PROMETHEUS) }, () =>
 /** States that would take a real node a day, a small disk and three voters. */
 function stagedFacts(isStrained: boolean): Facts {
   return {
+    failures: [],
     vaults: [{
       volume: "photos",
       vault: "nas",

@@ -14,7 +14,14 @@ const Line = z.looseObject({
   command: text.optional().describe("The next step"),
   succeeded: text.optional().describe("When it was last confirmed to have all changes"),
 }).openapi("OverviewLine");
-const Overview = z.object({ level, verdict: text, lines: z.array(Line) }).openapi("Overview");
+const Item = z.looseObject({
+  kind: text,
+  name: text,
+  backup: z.enum(["confirmed", "unconfirmed", "none"]),
+  evidence: z.looseObject({ vault: text, time: text }).optional().describe("Set if the backup is confirmed"),
+}).openapi("OverviewItem");
+const Overview = z.object({ level, verdict: text, lines: z.array(Line), items: z.array(Item).optional() })
+  .openapi("Overview");
 
 const FolderOrder = z.strictObject({
   folder: text.min(1).max(4096).refine(

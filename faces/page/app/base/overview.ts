@@ -7,6 +7,7 @@ export interface Line {
   readonly text: string;
   readonly command?: string;
   readonly succeeded?: string;
+  readonly scannedAt?: string;
   readonly isWarning?: boolean;
   readonly data?: string;
   readonly awaySince?: string;

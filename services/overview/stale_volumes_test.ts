@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { VolumeStatus } from "../../services/mesh/mod.ts";
+import type { VolumeStatus } from "../mesh/mod.ts";
 import { staleVolumes } from "./stale_volumes.ts";
 
 function warningsFor(copy: object, lastHolder?: string): string[] {

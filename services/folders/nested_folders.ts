@@ -1,0 +1,46 @@
+import { isWithin } from "../../os/mod.ts";
+import { type FolderHost, foldersInVolume, volumeAt } from "./namespace_access.ts";
+import type { FolderEntry } from "./settings.ts";
+
+/** A synced folder that lies inside a backup folder. `top` is its directory in its own volume: "" or `/a/b`. */
+export interface NestedFolder {
+  readonly folder: string;
+  readonly top: string;
+  /** The backup folder, its volume, and the inner folder's directory in that volume. */
+  readonly outer: { readonly folder: string; readonly volume: string; readonly top: string };
+}
+
+interface Declared {
+  readonly entry: FolderEntry;
+  /** The folder's path without symlinks. */
+  readonly real: string;
+}
+
+/** The folders of a volume that are inside a backup folder with a vault. Of several such backup folders, the nearest counts. */
+export async function nestedFolders(
+  host: FolderHost,
+  volume: string,
+  declared: readonly Declared[],
+  hasVault: (volume: string) => boolean,
+): Promise<NestedFolder[]> {
+  const backups = declared.filter(({ entry }) => entry.backup && entry.direction !== "receive-only")
+    .sort((a, b) => b.real.length - a.real.length);
+  const found: NestedFolder[] = [];
+  for (const inner of declared) {
+    for (const { entry, real } of backups.filter((one) => one !== inner && isWithin(inner.real, one.real))) {
+      const outerVolume = await volumeAt(host, entry.path);
+      if (outerVolume === undefined || !hasVault(outerVolume)) continue;
+      const [own] = await foldersInVolume(host, volume, [inner.entry]);
+      const [outer] = own ? await foldersInVolume(host, outerVolume, [entry]) : [];
+      if (outer === undefined) continue;
+      const top = outer.path + inner.real.slice(real.length);
+      found.push({
+        folder: own.folder,
+        top: own.path,
+        outer: { folder: entry.folder, volume: outerVolume, top },
+      });
+      break;
+    }
+  }
+  return found;
+}

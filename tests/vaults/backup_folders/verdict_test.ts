@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import { inFolder, lux9 } from "../../support/lux9_command.ts";
+import { startNode } from "../vault_node.ts";
+import { shellIn } from "./files.ts";
+
+Deno.test("the verdict on a backup folder", (t) =>
+  inFolder(async (top) => {
+    const sh = shellIn(top);
+    await using node = await startNode();
+    const { on, usb, key, home } = node;
+    const ada = `${top}/ada`;
+    async function check(code: number, expected: RegExp): Promise<void> {
+      const result = await lux9("status", "--wait", "--check", "--home", home);
+      assert.match(result.out, expected);
+      assert.equal(result.code, code, result.out);
+    }
+    sh("mkdir -p ada/notes/old; echo 1 >ada/notes/old/monday; ln -s old ada/notes/link");
+    await on("folder", "add", `${ada}/notes`, "/data/notes");
+    await on("vault", "add", ada, usb, "--exclude", "*.iso", ...key);
+
+    await t.step("a synced folder in it is backed up, and the rest is named", async () => {
+      await check(0, /^All is in sync and backed up\n/);
+      assert.equal(await on("advise"), "");
+      sh("echo 1 >ada/notes/disk.iso");
+      await check(0, /no backup of some files in \S+notes\n.*leaves out disk.iso\n/s);
+      sh("rm ada/notes/disk.iso");
+      await node.write("/data/elsewhere", "text");
+      await check(1, /data is not backed up\n.*other files: \/elsewhere\n/s);
+      await on("rm", "/data/elsewhere");
+      await on("folder", "rm", `${ada}/notes`);
+      await on("rm", "-r", "/data/notes");
+    });
+
+    await t.step("its loss fails the check until it is back, with its exclusions", async () => {
+      sh("echo '{}' >deployed.yaml");
+      await on("apply", `${top}/deployed.yaml`);
+      await check(
+        1,
+        /ada is not backed up\n.*lux9 folder retire \S+ada,.*lux9 folder add \S+ada \/vol\/ada /s,
+      );
+      await on("folder", "add", ada, "/vol/ada");
+      assert.deepEqual((await node.json("/folders.json"))[0].backup, { exclude: ["*.iso"] });
+      await check(0, /^All is in sync and backed up\n/);
+    });
+
+    await t.step("or until it is retired", async () => {
+      await node.fails(/still synced/, "folder", "retire", ada);
+      assert.match((await lux9("folder", "rm", ada, "--home", home)).err, /folder add .*folder retire/);
+      await on("folder", "retire", ada);
+      await check(0, /^All is in sync and backed up\n/);
+    });
+  }));
