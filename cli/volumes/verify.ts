@@ -5,6 +5,8 @@ import { volumeFolder } from "../../node/home/mod.ts";
 import { plural, print, printJson, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
+import { reasonOf } from "../../os/mod.ts";
+import type { Verified } from "../../state/verify/mod.ts";
 import { hasBound } from "./has_bound.ts";
 
 interface Options {
@@ -19,8 +21,8 @@ export function defineVerify(command: Command): void {
     .option("--json", "as JSON")
     .details(`
 Reads the volume's files in a home on this machine, and changes no data. It works whether a node is running or not. It
-checks every checksum, name and chunk. Exit code 1 if there is a problem. A damaged file of a thin folder is reported
-to the node, and lux9 status names it from then on.
+checks every checksum, name and chunk. Exit code 1 if there is a problem. Damage is reported to the node, and
+lux9 status --check fails from then on. After repairing the volume's own files, run this command again.
 
 Examples:
   lux9 volume verify data`)
@@ -34,6 +36,7 @@ async function check(name: string, { home, json }: Options): Promise<void> {
     volumeFolder(homeOf(home), name),
     ({ files, bytes }) => progress.tell(`${plural(files, "file")}, ${bytesText(bytes)}`),
   );
+  await remember(volumeFolder(homeOf(home), name), found);
   if (json) printJson(found);
   else {
     const { files, names, chunks, bytes, absent, olderFormat } = found;
@@ -69,6 +72,16 @@ async function check(name: string, { home, json }: Options): Promise<void> {
     );
   }
   if (found.problems.length > 0) throw new Exit("failed", "");
+}
+
+/** A thin folder remembers its own damaged files. */
+async function remember(folder: string, { problems, thinProblems = [] }: Verified): Promise<void> {
+  const { noteDamage } = await import("../../state/verify/damage_note.ts");
+  try {
+    noteDamage(folder, problems.filter((one) => !thinProblems.includes(one)));
+  } catch (thrown) {
+    warn(`lux9 status will not know this result: ${reasonOf(thrown)}`);
+  }
 }
 
 function explainThin(ofCurrent: number, absent: number, hasProblems: boolean): void {

@@ -2,6 +2,7 @@ import type { VersionDifference } from "../../faces/client/modules/mod.ts";
 import type { Scope } from "../../9p/mod.ts";
 import type { ErrorKind } from "../../os/mod.ts";
 import type { Gap } from "../../lib/stages/mod.ts";
+import type { DamageNote } from "../../state/verify/damage_note.ts";
 import type { CacheStatus } from "../../state/volume/mod.ts";
 
 /** `/health.json`: the facts that the checks need. Reading it creates no volume and dials no node. */
@@ -61,6 +62,8 @@ export interface VolumeHealth {
   readonly hasAllInFolders?: boolean;
   /** Writes stay in the log without a version, so no copy or vault gets them. */
   readonly hasStuckWrites?: boolean;
+  /** The finding of the last `lux9 volume verify`, if that found damage. */
+  readonly damage?: DamageNote;
   /** When a peer or vault last showed that this copy had gone back in time. */
   readonly rolledBackMs?: number;
   /** It has local folders, which no copy or vault gets. */

@@ -22,6 +22,7 @@ import type { Health } from "./health.ts";
 import { unseenNotes } from "./checks/unseen_notes.ts";
 import { rolledBack } from "./checks/rolled_back.ts";
 import { hiddenOutputs } from "./checks/hidden_outputs.ts";
+import { damagedVolume } from "./checks/damaged_volume.ts";
 import { detachedFolder } from "./checks/detached_folder.ts";
 
 /** Findings of one severity are shown in this order. */
@@ -32,6 +33,7 @@ export const CHECKS: readonly Check[] = [
   certificateExpiring,
   notSynced,
   detachedFolder,
+  damagedVolume,
   onlyCopy,
   rolledBack,
   nodeUnseen,

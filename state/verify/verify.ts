@@ -3,6 +3,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { S } from "../../9p/qid.ts";
 import { ChunkReader, decodeDescriptor, type Descriptor, Packs } from "../chunks/mod.ts";
+import { isExternal } from "../chunks/chunk_index.ts";
 import { type Disk, readingDisk } from "../disk/mod.ts";
 import { DATABASE, DatabaseGuard, LOG, PACKS } from "../guard/mod.ts";
 import { type LogDamage, LogReader } from "../log/mod.ts";
@@ -48,6 +49,8 @@ export interface Verified {
   readonly olderFormat?: number;
   /** Each problem and its location, at most `PROBLEMS_MAX`. */
   readonly problems: readonly string[];
+  /** Those of `problems` that are about a file of a thin folder, which may only have been edited or unplugged. */
+  readonly thinProblems?: readonly string[];
 }
 
 /** Reports the work so far. Called often, because a check blocks its thread. */
@@ -144,6 +147,8 @@ class Verification {
   /** Chunks that were checked. */
   readonly #seen = new Set<string>();
   readonly #absent = new Set<string>();
+  readonly #rows: ChunkRows;
+  readonly #thinProblems: string[] = [];
   #bytes = 0;
   #names = 0;
   #absentOfCurrent = 0;
@@ -158,9 +163,10 @@ class Verification {
     folder: string,
   ) {
     const key = metaOf(this.db, "key") as Uint8Array | undefined;
+    this.#rows = new ChunkRows(db);
     this.#chunks = new ChunkReader({
       packs: new Packs(disk, PACKS),
-      index: new ChunkRows(db),
+      index: this.#rows,
       key: key ?? new Uint8Array(32),
       external: key && new ExternalReader(db, folder, key),
     });
@@ -202,6 +208,7 @@ class Verification {
       ...this.format === THIN_FORMAT && { absentOfCurrent: this.#absentOfCurrent },
       ...isOlder ? { olderFormat: this.format } : {},
       problems: this.problems,
+      ...this.#thinProblems.length > 0 && { thinProblems: this.#thinProblems },
     };
   }
 
@@ -354,7 +361,10 @@ class Verification {
         continue;
       }
       this.#seen.add(key);
+      const count = this.problems.length;
       this.#attempt(what, () => this.#bytes += this.#chunks.chunk(id).byteLength);
+      const location = this.problems.length > count ? this.#rows.find(id) : undefined;
+      if (location && isExternal(location)) this.#thinProblems.push(this.problems[count]);
     }
   }
 

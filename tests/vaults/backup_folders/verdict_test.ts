@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { inFolder, lux9 } from "../../support/lux9_command.ts";
 import { startNode } from "../vault_node.ts";
 import { shellIn } from "./files.ts";
@@ -48,5 +49,23 @@ Deno.test("the verdict on a backup folder", (t) =>
       assert.match((await lux9("folder", "rm", ada, "--home", home)).err, /folder add .*folder retire/);
       await on("folder", "retire", ada);
       await check(0, /^All is in sync and backed up\n/);
+    });
+
+    await t.step("damage that a check has found fails it until the next one finds none", async () => {
+      await node.write("/vol/ada/text", randomBytes(5000).toString("hex"));
+      await on("snapshot", "create", "ada", "settled");
+      sh(`cp -r ${home}/volumes/ada/packs .`);
+      const overwrite = (source: string) =>
+        sh(
+          `for pack in packs/*; do dd if=${source} of=${home}/volumes/ada/$pack bs=1k count=4 conv=notrunc 2>&1; done`,
+        );
+      overwrite("/dev/zero");
+      await node.fails(/is damaged/, "volume", "verify", "ada");
+      const { code, out } = await lux9("status", "--check", "--home", home);
+      assert.match(out, /! advice damaged-volume: .*--heal.*--mute damaged-volume:ada:\w+\n/);
+      assert.equal(code, 1);
+      overwrite("$pack");
+      await on("volume", "verify", "ada");
+      assert.doesNotMatch(await on("advise"), /damaged/);
     });
   }));
