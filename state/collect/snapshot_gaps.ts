@@ -47,7 +47,8 @@ function pathAt(db: DatabaseSync, file: number, seq: number): string | undefined
       "SELECT parent, name FROM edge_past WHERE ino = :ino AND since <= :seq AND until > :seq LIMIT 1",
   );
   let path = "";
-  for (let ino = file, depth = 0; ino !== ROOT_INO; depth++) {
+  let ino = file;
+  for (let depth = 0; ino !== ROOT_INO; depth++) {
     const edge = edgeTo.get({ ino, seq }) as { parent: number; name: string } | undefined;
     if (edge === undefined || depth > DEPTH_MAX) return undefined;
     path = `/${edge.name}${path}`;
