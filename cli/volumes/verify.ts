@@ -76,7 +76,7 @@ async function check(name: string, { home, json }: Options): Promise<void> {
 
 /** A thin folder remembers its own damaged files. */
 async function remember(folder: string, { problems, thinProblems = [] }: Verified): Promise<void> {
-  const { noteDamage } = await import("../../state/verify/damage_note.ts");
+  const { noteDamage } = await import("../../state/guard/mod.ts");
   try {
     noteDamage(folder, problems.filter((one) => !thinProblems.includes(one)));
   } catch (thrown) {

@@ -2,7 +2,7 @@ import type { VersionDifference } from "../../faces/client/modules/mod.ts";
 import type { Scope } from "../../9p/mod.ts";
 import type { ErrorKind } from "../../os/mod.ts";
 import type { Gap } from "../../lib/stages/mod.ts";
-import type { DamageNote } from "../../state/verify/damage_note.ts";
+import type { DamageNote } from "../../state/guard/mod.ts";
 import type { CacheStatus } from "../../state/volume/mod.ts";
 
 /** `/health.json`: the facts that the checks need. Reading it creates no volume and dials no node. */

@@ -14,7 +14,6 @@ import {
   vaultGap,
 } from "../../lib/stages/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
-import { damageNoteOf } from "../../state/verify/damage_note.ts";
 import { children } from "../../lib/supervisor/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { certificatesOf } from "./certificates_of.ts";
@@ -161,7 +160,7 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
           ...!isQuick && isShort(disk) && { secondCopies: await node.secondCopiesOf(name, at) },
           folders: folders.map(({ folder }) => folder),
           outerBackups,
-          damage: damageNoteOf(join(home, "volumes", name)),
+          damage: gauge.damage(),
           gaps,
           keptBy: [...facts.keptBy ?? [], ...vaults.map(({ vault }) => vault)],
           otherCopies: facts.otherCopies + goodVaultsOf(name) + outerCopies,

@@ -1,6 +1,7 @@
 import { within } from "../../lib/async/pause.ts";
 import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import { type CopyFacts, copyGap, type FolderFacts, type Gap } from "../../lib/stages/mod.ts";
+import { damageNoteOf } from "../../state/guard/mod.ts";
 import type { IndexReader } from "../../state/store/mod.ts";
 import { COPY_DAYS, type VolumeStore } from "../../state/volume/mod.ts";
 import { DAY_MS } from "./checks/check.ts";
@@ -11,7 +12,16 @@ import { thinHealth } from "./thin_health.ts";
 
 export type GaugedStore = Pick<
   VolumeStore,
-  "cache" | "hasStuckWrites" | "index" | "isFull" | "lag" | "report" | "state" | "syncedFolders" | "thin"
+  | "cache"
+  | "folder"
+  | "hasStuckWrites"
+  | "index"
+  | "isFull"
+  | "lag"
+  | "report"
+  | "state"
+  | "syncedFolders"
+  | "thin"
 >;
 type Membership = RunningMesh["kept"];
 
@@ -66,6 +76,10 @@ export class VolumeGauge {
       this.#conflicts = conflictsOf(this.store.index, place);
     }
     return this.#counts && this.#conflicts && { ...this.#counts, ...this.#copies(mesh), ...this.#conflicts };
+  }
+
+  damage(): VolumeHealth["damage"] {
+    return damageNoteOf(this.store.folder);
   }
 
   thinHealth(place: string | undefined, folders: readonly FolderFacts[]): ReturnType<typeof thinHealth> {
