@@ -13,14 +13,18 @@ export async function snapshotWarnings(path: string, signal: AbortSignal): Promi
   if (!volume) return undefined;
   const route = `volumes/${encodeURIComponent(volume)}/snapshots`;
   // A token may be able to read a snapshot, but not the list of them.
-  const { snapshots } = await get<{ snapshots: Snapshot[] }>(route, {}, signal).catch(() => ({ snapshots: [] }));
+  const { snapshots } = await get<{ snapshots: Snapshot[] }>(route, {}, signal).catch(() => ({
+    snapshots: [],
+  }));
   return snapshots.map(({ name, lacking }) =>
     lacking && (shown ?? name) === name && div(
       "banner",
       visible(
         `The snapshot ${name} is incomplete: it lacks the contents of ${plural(lacking.files, "file")} (${
           lacking.paths.join(", ")
-        }${lacking.files > lacking.paths.length ? ", …" : ""}). They are lost, unless another node or a vault has them.`,
+        }${
+          lacking.files > lacking.paths.length ? ", …" : ""
+        }). They are lost, unless another node or a vault has them.`,
       ),
     )
   );

@@ -102,7 +102,9 @@ function row(line: Line, refresh: () => Promise<void>): Child {
         div(
           "muted",
           `Last success: ${
-            level === "ok" && kind !== "vault" && !awaySince && !line.scannedAt ? "just now" : timeText(succeeded)
+            level === "ok" && kind !== "vault" && !awaySince && !line.scannedAt
+              ? "just now"
+              : timeText(succeeded)
           }`,
         ),
     ),
