@@ -343,7 +343,7 @@ export class Backup {
       wasReadOnly,
       wasAudit,
       hadOfferedAll: this.#hasOfferedAll,
-      isWhole: volumeFacts(store, this.file.volume).isWhole,
+      isWhole: !store.mode.isOnDemand,
       isThin: store.thin.isOn,
       hasUnreadable,
       lacksOnlyHistory: () => lacksOnlyHistory(store, pieces, { wasReadOnly }),

@@ -17,7 +17,7 @@ export function hasUnstoredChanges(
   const { index } = store;
   return index.applied < store.log.last || (store.unrecorded?.().files ?? 0) > 0 ||
     index.authors().some(({ author, number }) => number > (stored.get(author)?.number ?? 0)) ||
-    mayWrite && (index.meta("contents") !== "on-demand" || store.cache.isBounded) &&
+    mayWrite && (!store.mode.isOnDemand || store.mode.isBounded) &&
       snapshotsDigest(store) !== snapshots;
 }
 
