@@ -74,6 +74,8 @@ export function ignoreErrnoSync<T>(codes: readonly ErrnoName[], act: () => T): T
 export type ErrorKind =
   /** A vault's bucket is over its quota. A full local disk has the same errno. */
   | "bucket-full"
+  /** The disk of a synced folder has no room for an incoming file. A full volume has the same errno. */
+  | "folder-full"
   /** A volume has ended an exchange for a reason of its own, so a new exchange can succeed. */
   | "left-exchange"
   /** A volume that was rolled back cannot merge with its vault, and no further attempt can help. */

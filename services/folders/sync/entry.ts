@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { S } from "../../../9p/qid.ts";
-import { Errno, NineError } from "../../../os/mod.ts";
+import { Errno, NineError, SpecificError } from "../../../os/mod.ts";
 import type { Entry } from "./types.ts";
 
 /** Large files are compared and moved in blocks of this size. */
@@ -58,4 +58,6 @@ export function changedMeanwhile(path: string): NineError {
 /** A patch of up to this many blocks is a small edit. A database changes its first block with every commit. */
 export const SMALL_PATCH_BLOCKS = 2;
 
-export const FOLDER_FULL = "The folder's disk is full";
+export function folderFull(): NineError {
+  return new SpecificError("ENOSPC", "The folder's disk is full", "folder-full");
+}
