@@ -30,7 +30,7 @@ export async function folderReports(
     const { running, isSingle } = sending.find((one) => one.folder === folder)!;
     // The folder's status reports a Worker that has ended.
     const answer = running && await within(ANSWER_MS, running.report(cursors).catch(() => undefined));
-    const { gaps, isScanned, rights } = answer ?? NO_ANSWER;
+    const { gaps, unfinished, isScanned, rights } = answer ?? NO_ANSWER;
     const only = isSingle ? basename(folder) : undefined;
     const inVolume = (path: string) => top + (only ? path.slice(only.length) : path && `/${path}`);
     return {
@@ -38,6 +38,7 @@ export async function folderReports(
       only,
       top,
       isScanned,
+      unfinished: unfinished?.map(inVolume),
       gaps: [
         ...gaps.map((gap) => ({ ...gap, paths: gap.paths.map(inVolume) })),
         ...isScanned ? [] : [{ kind: "unfinished" as const, count: 1, paths: [top] }],

@@ -2,12 +2,17 @@ import type { DatabaseSync } from "node:sqlite";
 import { S } from "../../9p/qid.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import { type ChunkRowsWriter, isPartName, nodesIn, unpackNode } from "../store/mod.ts";
+import { UNFINISHED_PREFIX } from "../store/unfinished_copies.ts";
 import { ContentTally } from "./content_tally.ts";
 import { IN_SNAPSHOT, keptForCopies, pastRows } from "./file_rows.ts";
 
-/** An SQL condition on a row `gone` of `edge_past`: its file never had another name, and has none now. */
+/**
+ * An SQL condition on a row `gone` of `edge_past`: its file has no name now, and never had another one. An unfinished copy of a
+ * busy file has had two hidden names, which count as one.
+ */
 const IS_ONLY_NAME = "NOT EXISTS (SELECT 1 FROM edge WHERE ino = gone.ino) AND NOT EXISTS " +
-  "(SELECT 1 FROM edge_past WHERE ino = gone.ino AND (parent <> gone.parent OR name <> gone.name))";
+  "(SELECT 1 FROM edge_past WHERE ino = gone.ino AND (parent <> gone.parent OR name <> gone.name AND " +
+  `NOT (gone.name GLOB '${UNFINISHED_PREFIX}*' AND name GLOB '.lux9-part-*')))`;
 
 /**
  * Deletes failed uploads from history, in the open transaction. Otherwise an upload that was too large would

@@ -81,6 +81,8 @@ export interface FolderStatus {
   readonly unsynced: Notes;
   /** How many of `unsynced` are devices, fifos and sockets, which are no changes. */
   readonly specialFiles?: number;
+  /** The first files of a backup folder that are backed up as they were read while a program was rewriting them. */
+  readonly unfinished?: readonly string[];
   /** A backup folder has lately recorded a large deletion of at least so many files. */
   readonly massDeletion?: { readonly files: number; readonly time: string };
   /** How many of `problems` are failures. The others are skipped by a rule, such as a mount in the folder. */
@@ -138,6 +140,8 @@ export interface RightsCursor {
 /** The facts about a folder that go into a restore point. */
 export interface FolderReport {
   readonly gaps: readonly PointGap[];
+  /** As in `FolderStatus`. */
+  readonly unfinished?: readonly string[];
   /** False before the first scan has ended, and while the folder is paused or fails. */
   readonly isScanned: boolean;
   /** Absent while the folder cannot be read. */

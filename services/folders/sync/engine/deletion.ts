@@ -1,5 +1,6 @@
 import { Errno } from "../../../../os/mod.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
+import { isUnfinishedName } from "../../../../state/store/unfinished_copies.ts";
 import { changedMeanwhile, childOf, split } from "../entry.ts";
 import type { Entry, Side } from "../types.ts";
 import { isLockFile } from "../pending/deletion_guard.ts";
@@ -90,6 +91,9 @@ async function remove(pass: Pass, name: Name, side: Side): Promise<void> {
   const entry = name[side]!;
   if (entry.kind === "directory") {
     const listed = side === "tree" ? await tree.list(path) : undefined;
+    for (const hidden of listed?.keys().filter(isUnfinishedName) ?? []) {
+      await pass.sendNow({ op: "remove", path: childOf(path, hidden) });
+    }
     const inUse = await databasesInUse(pass, path, side, listed);
     const names = index.children(path).map(([name]) => name).filter((name) =>
       !inUse.has(splitCompanion(name).database)

@@ -47,6 +47,7 @@ export async function listChunks(
   source: ChunkSource,
   entry: Entry,
   onFull?: (chunks: Chunks) => Promise<void>,
+  blocks: AsyncIterable<Uint8Array> = blocksOfFile(pass, source.path, entry),
 ): Promise<{ chunks: Chunks; hashes: string }> {
   const writer = new TableWriter(source);
   const { cutter, hashes } = cutterFor(pass, entry, () => writer);
@@ -55,7 +56,7 @@ export async function listChunks(
   const synced = c.fdatasyncInThread(file.fd);
   try {
     let listed = 0;
-    for await (const block of blocksOfFile(pass, source.path, entry)) {
+    for await (const block of blocks) {
       if (onFull && writer.bytes >= spoolBytesAfter(listed)) {
         listed += writer.bytes;
         await onFull(writer.take());
@@ -79,6 +80,7 @@ export async function fillPart(
   path: string,
   entry: Entry,
   source?: ChunkSource,
+  blocks: AsyncIterable<Uint8Array> = blocksOfFile(pass, path, entry),
 ): Promise<{ part: string; hashes: string }> {
   const { tree } = pass.options;
   const part = await tree.beginPart(path, entry.size);
@@ -89,12 +91,12 @@ export async function fillPart(
         source,
         entry,
         (full) => tree.appendToPart(part, full, true),
+        blocks,
       );
       await tree.appendToPart(part, chunks, false);
       return { part, hashes };
     }
     const writer = await pass.openSpool(entry.size);
-    const blocks = blocksOfFile(pass, path, entry);
     return {
       part,
       hashes: await (writer ? bySpools(pass, part, blocks, entry, writer) : byWrites(pass, part, blocks)),

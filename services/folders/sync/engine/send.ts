@@ -24,10 +24,19 @@ interface OutgoingFile extends Outgoing {
   readonly planned: Base;
 }
 
+/** Contents that have been read already: a filled temporary file in the tree, or the blocks that differ from the base. */
+export type ReadContents = { readonly part: string } | { readonly blocks: ReadonlyMap<number, Uint8Array> };
+
 /** Copies the folder's file or symlink into the tree, in place of `remote` if there is one. */
-export async function sendFile(pass: Pass, name: Name, local: Seen, remote: Seen | undefined): Promise<void> {
+export async function sendFile(
+  pass: Pass,
+  name: Name,
+  local: Seen,
+  remote: Seen | undefined,
+  read?: ReadContents,
+): Promise<void> {
   if (!pass.maySend(name.path)) return;
-  const { change, done, planned } = await prepareSend(pass, name, local, remote);
+  const { change, done, planned } = await prepareSend(pass, name, local, remote, read);
   pass.noteSend({ path: name.path, base: planned });
   if (change.op === "put" && !("link" in change.source) && !("part" in change.source)) {
     return pass.send(change, done);
@@ -41,6 +50,7 @@ export async function prepareSend(
   name: Name,
   local: Seen,
   remote: Seen | undefined,
+  read?: ReadContents,
 ): Promise<OutgoingFile> {
   const { path, base } = name;
   const { index, disk } = pass.options;
@@ -67,6 +77,8 @@ export async function prepareSend(
     return { change, done, planned };
   };
   const put = (source: Source): OutgoingFile => outgoing({ ...common, op: "put", source });
+  if (read && "part" in read) return put({ part: read.part, size });
+  if (read) return outgoing({ ...common, op: "patch", blocks: read.blocks, size });
   const method = await methodFor(pass, name, local, remote);
   switch (method.kind) {
     case "hard link":

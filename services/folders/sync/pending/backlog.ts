@@ -1,6 +1,14 @@
 import { IgnoredBelow } from "./ignored_below.ts";
 import { Leftovers } from "./leftovers.ts";
-import { type BackOff, backOffMs, Errno, NineError } from "../../../../os/mod.ts";
+import {
+  type BackOff,
+  backOffMs,
+  Errno,
+  type ErrorKind,
+  errorKindOf,
+  NineError,
+} from "../../../../os/mod.ts";
+import { BusyFiles } from "../busy/busy_files.ts";
 import { split } from "../entry.ts";
 import type { Damage, Notes, Side } from "../types.ts";
 import { Look, type Marks } from "./marks.ts";
@@ -19,6 +27,9 @@ export type Item =
     /** It waits for a long job, or for its contents. */
     readonly isUnfinished?: boolean;
     readonly lacksContents?: boolean;
+    /** The file changed while it was being read. */
+    readonly isSpoilt?: boolean;
+    readonly errorKind?: ErrorKind;
     readonly isFailure?: boolean;
     readonly question?: Question;
   }
@@ -109,6 +120,7 @@ export class Backlog {
   readonly repairing = new Set<string>();
   /** The directories into which a first copy is putting files. */
   readonly filling = new Set<string>();
+  readonly busy = new BusyFiles();
   readonly leftovers = new Leftovers();
   readonly ignoredBelow = new IgnoredBelow();
   readonly #items = new Map<string, Item>();
@@ -134,6 +146,7 @@ export class Backlog {
     for (const path of this.databases) if (!this.#items.has(path)) this.databases.delete(path);
     for (const path of this.released) if (!this.#items.has(path)) this.released.delete(path);
     for (const path of this.repairing) if (!this.isRetried(path)) this.repairing.delete(path);
+    this.busy.keepOnly((path) => this.isRetried(path));
     this.#reviewed.clear();
   }
 
@@ -166,7 +179,38 @@ export class Backlog {
       isFailure,
       question,
       lacksContents,
+      isSpoilt: errno === Errno.ESTALE,
+      errorKind: errorKindOf(error),
     });
+  }
+
+  /** Whether a path has failed with an error of this kind. */
+  hasFailure(kind: ErrorKind): boolean {
+    return this.#all().values().some((item) => item.kind === "retry" && item.errorKind === kind);
+  }
+
+  /** Looks at a busy file again after a time. The volume lacks its writes since `sinceMs`. */
+  awaitWriter(
+    path: string,
+    { ms, sinceMs, reason, isFailure }: { ms: number; sinceMs: number; reason: string; isFailure: boolean },
+  ): void {
+    const dueMs = performance.now() + ms;
+    this.#items.set(path, {
+      kind: "retry",
+      dueMs,
+      tries: 0,
+      sinceMs,
+      reason,
+      isHarmless: !isFailure,
+      isFailure,
+    });
+  }
+
+  /** Defined if the running pass looks at a path that was put off. `wasCopying`: it was being read at that time. */
+  earlierTry(path: string): { sinceMs: number; wasCopying: boolean } | undefined {
+    const item = this.#reviewed.get(path);
+    if (item?.kind !== "retry") return undefined;
+    return { sinceMs: item.sinceMs, wasCopying: item.isSpoilt === true || item.isUnfinished === true };
   }
 
   /** Looks at the path again after a time. */
@@ -333,6 +377,12 @@ export class Backlog {
     return this.#all().entries().filter(([, item]) => "isMount" in item && item.isMount).take(SHOWN_MAX).map((
       [path],
     ) => path).toArray();
+  }
+
+  /** The first files of which the backup has unfinished copies. Undefined if there are none. */
+  unfinishedCopies(): string[] | undefined {
+    const paths = [...this.busy.unfinished].sort().slice(0, SHOWN_MAX);
+    return paths.length > 0 ? paths : undefined;
   }
 
   /** The number of devices, fifos and sockets. */

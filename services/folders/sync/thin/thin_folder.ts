@@ -17,7 +17,7 @@ import { suspect } from "../bases/damage.ts";
 import { ctimeOf } from "../disk/local_file.ts";
 import { attempt, type Disk } from "../disk/disk.ts";
 import type { Replacer } from "../disk/replacer.ts";
-import { FOLDER_FULL, parseTime } from "../entry.ts";
+import { parseTime } from "../entry.ts";
 import type { Backlog } from "../pending/backlog.ts";
 import type { ThinSide } from "../tree/thin_side.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
@@ -143,7 +143,7 @@ export class ThinFolder {
     for (const path of heldBack.symmetricDifference(this.#heldBack)) this.changed(path);
     this.#heldBack = heldBack;
     this.lastError = undefined;
-    const isFull = backlog.notes("problems").first.some(({ reason }) => reason === FOLDER_FULL);
+    const isFull = backlog.hasFailure("folder-full");
     this.advice = isFull && staysThin ? await volume.lacksRoom(this.#root!) : undefined;
     // In this order, so that the chunks of a renamed or edited file are never without a source.
     await this.refer(opened);
@@ -299,7 +299,11 @@ export class ThinFolder {
     const hasStamp = stampOf(found.entry) === file.stamp;
     if (hasStamp && !isOtherVersion) return "there";
     // Until the edit has been read, the file may still have most of its chunks.
-    const isWhole = file.stamp.startsWith(`${decodeDescriptor(file.content).size} `);
+    const { size } = decodeDescriptor(file.content);
+    const isWhole = file.stamp.startsWith(`${size} `);
+    // A log still has all bytes of the volume's version, which is the only one until the next has been read.
+    const isLatest = base?.content === file.content.toBase64() && !this.#heldBack.has(file.path);
+    if (isWhole && isLatest && found.entry.size > size) return "unknown";
     return (isWhole || hasStamp) && this.#options.backlog.isRetried(file.path) ? "unknown" : "gone";
   }
 

@@ -1,0 +1,56 @@
+import { PERIOD_MS } from "./busy_rules.ts";
+
+/** What a folder knows about a file that has been put off. The times are those of `performance.now()`. */
+export interface BusyFile {
+  /** Its stamp at the last look. */
+  stamp: string;
+  /** When a look last found another stamp. Undefined until one has. */
+  changedMs?: number;
+  /** The volume has the writes from before this time. */
+  sinceMs: number;
+  /** When its next copy is due, and the earliest time for one that a command asks for. */
+  dueMs: number;
+  earliestMs: number;
+  spoiltCopies: number;
+  /** The number of copies that were begun while it was busy, and how many of the last ones have failed. */
+  attempts: number;
+  failures: number;
+  isCopying: boolean;
+  /** Why the last copy has failed. */
+  error?: string;
+}
+
+/** The files of a folder that programs keep writing. Like the backlog, this is not stored. */
+export class BusyFiles {
+  /** The paths of which the volume has unfinished copies. */
+  readonly unfinished = new Set<string>();
+  readonly #files = new Map<string, BusyFile>();
+
+  /** Begins to follow a file, unless that is done already. */
+  follow(path: string, stamp: string, sinceMs: number): BusyFile {
+    const dueMs = sinceMs + PERIOD_MS;
+    return this.#files.getOrInsert(path, {
+      stamp,
+      sinceMs,
+      dueMs,
+      earliestMs: dueMs,
+      spoiltCopies: 0,
+      attempts: 0,
+      failures: 0,
+      isCopying: false,
+    });
+  }
+
+  /** Shortens the pauses after costly copies, because a command waits for the files. */
+  hurry(): void {
+    for (const file of this.#files.values()) file.dueMs = file.earliestMs;
+  }
+
+  forget(path: string): void {
+    this.#files.delete(path);
+  }
+
+  keepOnly(isWaiting: (path: string) => boolean): void {
+    for (const path of this.#files.keys()) if (!isWaiting(path)) this.#files.delete(path);
+  }
+}
