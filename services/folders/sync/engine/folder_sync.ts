@@ -179,6 +179,7 @@ export class FolderSync implements Watcher {
   /** Compares everything, and resolves when nothing is left that can be done now. */
   scan({ withTree = true, isThorough }: ScanOptions): Promise<void> {
     if (isThorough) this.#contentChecks.requestAll();
+    this.#backlog.busy.hurry();
     this.#mark("", withTree ? Look.ALL : Look.FOLDER_BELOW, 0);
     return this.settled();
   }
@@ -279,6 +280,7 @@ export class FolderSync implements Watcher {
       problems,
       unsynced,
       specialFiles: this.#backlog.specialFiles() || undefined,
+      unfinished: this.#backlog.unfinishedCopies(),
       massDeletion,
       failures,
       skippedMounts: mounts.length > 0 ? mounts : undefined,
@@ -315,7 +317,12 @@ export class FolderSync implements Watcher {
     if (!this.#rights.isUsed) this.#reported = this.#reportState();
     // The backup must hear of the end of this round.
     if (!isScanned || this.#reported !== this.#reportState()) this.#reported = undefined;
-    return { isScanned, gaps, rights: this.#rights.since(cursors) };
+    return {
+      isScanned,
+      gaps,
+      unfinished: this.#backlog.unfinishedCopies(),
+      rights: this.#rights.since(cursors),
+    };
   }
 
   #reportState(): string {
