@@ -42,7 +42,8 @@ export function choosePoint(points: readonly Point[], at: string | undefined, no
   }
   // A typed time has no fraction, and includes its whole second.
   const endMs = (Math.floor(time.getTime() / 1000) + 1) * 1000;
-  const byTime = trusted.toSorted((a, b) => a.timeMs - b.timeMs);
+  // A remnant is no state that the volume ever had.
+  const byTime = trusted.filter(({ isRemnant }) => !isRemnant).sort((a, b) => a.timeMs - b.timeMs);
   const found = byTime.findLast(({ timeMs }) => timeMs < endMs);
   if (found) return found;
   throw new Exit(

@@ -23,7 +23,11 @@ import {
   openVolumes,
   type PointsOptions,
 } from "./open_points.ts";
+import { incompleteFiles } from "../../services/vaults/points/mod.ts";
+import { mountedText } from "./incomplete_text.ts";
 import { marksOf, pointRow } from "./point_text.ts";
+
+const FILES_NAMED_MAX = 20;
 
 export interface VaultMountOptions extends PointsOptions {
   home?: string;
@@ -71,6 +75,15 @@ async function findVolumes(opening: Opening): Promise<Map<string, string>> {
     const latest = archive && (latestPoint(archive.recentPoints) ?? latestPoint(await points.list()));
     const marks = latest && marksOf(pointRow(latest));
     if (marks) warn(visible(`${name}/latest: ${marks}. See lux9 vault history`));
+    if (latest?.gaps?.some(({ kind }) => kind === "contents" || kind === "unfinished")) {
+      const files = await incompleteFiles(
+        points,
+        await points.list(),
+        latest,
+        await points.entries(latest, [""]),
+      );
+      for (const file of files.slice(0, FILES_NAMED_MAX)) warn(visible(mountedText(name, file)));
+    }
     for (const problem of points.problems) warn(visible(`${name}: ${problem}`));
   }
   return named;

@@ -27,6 +27,8 @@ import { otherKeysText } from "../../services/vaults/other_keys.ts";
 
 export interface PointsOptions extends ConnectOptions, BucketOptions {
   key?: string;
+  /** The key itself, if the command has read it already. */
+  paperKey?: string;
   json?: boolean;
 }
 
@@ -46,7 +48,7 @@ export async function withPoints(
   act: (volumes: readonly OpenedVolume[], signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
   const vault = vaultWithSettings(name, options);
-  const paperKey = await readPaperKey(options.key ?? "-");
+  const paperKey = options.paperKey ?? await readPaperKey(options.key ?? "-");
   const home = homeOf(options.home);
   await interruptible(() => "Stopped. The same command goes on from here", async (signal) => {
     const run = async (connect: () => Reader | Promise<Reader>) => {

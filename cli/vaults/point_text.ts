@@ -22,11 +22,13 @@ export interface PointRow {
   readonly isUntrusted?: boolean;
   readonly isIncomplete?: boolean;
   readonly isPurged?: boolean;
+  /** It has expired, and only has the last complete versions of some files. */
+  readonly isRemnant?: boolean;
   readonly gaps?: Point["gaps"];
 }
 
 export function pointRow(
-  { id, timeMs, node, files, bytes, snapshot, isForeign, isIncomplete, isPurged, gaps }: Point,
+  { id, timeMs, node, files, bytes, snapshot, isForeign, isIncomplete, isPurged, isRemnant, gaps }: Point,
 ): PointRow {
   const time = new Date(timeMs).toISOString();
   return {
@@ -39,16 +41,20 @@ export function pointRow(
     isUntrusted: isForeign,
     isIncomplete,
     isPurged,
+    isRemnant,
     gaps,
   };
 }
 
-export function marksOf({ snapshot, isUntrusted, isIncomplete, isPurged, gaps = [] }: PointRow): string {
+export function marksOf(
+  { snapshot, isUntrusted, isIncomplete, isPurged, isRemnant, gaps = [] }: PointRow,
+): string {
   return [
     snapshot !== undefined && `snapshot ${snapshot}`,
     isUntrusted && "untrusted",
     isIncomplete && "incomplete",
-    isPurged && "without purged files",
+    isRemnant && "only last complete versions",
+    isPurged && !isRemnant && "without purged files",
     ...gaps.map(({ kind, count }) => `${count} ${GAP_MARKS[kind]}`),
   ].filter(Boolean).join(", ");
 }

@@ -122,6 +122,14 @@ async function restore(
     return { rows, mesh: await meshStatusIfAny(tree) };
   });
   if (connectOptions.dryRun) return preview(rows, json);
+  for (const [i, row] of rows.entries()) {
+    if (!row.at?.length || row.problems.length === 0 && !row.hasUnfinished) continue;
+    const { completeVolume }: typeof import("./complete_volume.ts") = await import(
+      import.meta.resolve("./complete_volume.ts")
+    );
+    const inVault = volume ?? (as === undefined ? row.volume : undefined);
+    rows[i] = await completeVolume(row, inVault, name, { ...connectOptions, paperKey });
+  }
   report(rows, json, ({ volume, at = [], retention, isShared, source }) => {
     const add = `lux9 vault add ${shellWord(volume)} ${shellWord(name)} --key -`;
     let next = source === undefined ? add : `${add} --take-over # only if ${source} is gone for good`;

@@ -11,6 +11,8 @@ import {
   ContentsLost,
   type Extracted,
   extractPoint,
+  type IncompleteFile,
+  incompleteFiles,
   type RestorePoints,
 } from "../../services/vaults/points/mod.ts";
 import { COMPANIONS } from "../../state/store/sqlite_files.ts";
@@ -23,6 +25,7 @@ import { progress } from "../terminal/mod.ts";
 import { Pace } from "../../services/jobs/pace.ts";
 import { momentText } from "../text/field_text.ts";
 import { choosePoint } from "./choose_point.ts";
+import { olderVersionText, unfinishedText } from "./incomplete_text.ts";
 import { type PointsOptions, withPoints } from "./open_points.ts";
 import { marksOf, pointRow } from "./point_text.ts";
 import { restoreShortage } from "../../services/vaults/archive/restore_shortage.ts";
@@ -70,6 +73,10 @@ export function restorePoint(
     if (options.dryRun) {
       return would([`restore ${describe(point)} to ${options.to ?? `the new volume ${name}`}`], options.json);
     }
+    const incomplete = await incompleteFiles(points, all, point, entries);
+    for (const { path, kind, earlier } of incomplete) {
+      if (kind === "lost" && earlier) entries.set(path, earlier.entry);
+    }
     await checkFits(points, entries, name, options);
     const trust = trustIn(point, points.head);
     const pace = new Pace();
@@ -87,7 +94,7 @@ export function restorePoint(
       const warnings = options.to === undefined
         ? await rightsForVolume(name, entries, trust, options)
         : rightsWarnings(extracted, folder);
-      report({ points, all, point, vault, folder, extracted, warnings }, options);
+      report({ points, all, point, vault, folder, extracted, incomplete, warnings }, options);
     };
     if (options.to === undefined) {
       return await withNode(
@@ -188,22 +195,38 @@ interface Outcome {
   readonly vault: string;
   readonly folder: string;
   readonly extracted: Extracted;
+  readonly incomplete: readonly IncompleteFile[];
   readonly warnings: readonly string[];
 }
 
-/** Exits with 1 unless every file is there. */
+/** Exits with 1 unless every file is there, in the version that the point names. */
 function report(
-  { points, all, point, vault, folder, extracted, warnings }: Outcome,
+  { points, all, point, vault, folder, extracted, incomplete, warnings }: Outcome,
   { json, at }: PointOptions,
 ): void {
   const { files, bytes, failures, lost } = extracted;
   const volume = points.head.name;
-  const problems = [...points.problems, ...failures.map(({ path, reason }) => `${path.slice(1)}: ${reason}`)];
+  const failed = new Set(failures.map(({ path }) => path));
+  const { lost: withoutContents = [], unfinished = [] } = Object.groupBy(
+    incomplete.filter(({ path }) => !failed.has(path)),
+    ({ kind }) => kind,
+  );
+  const older = withoutContents.flatMap(({ path, earlier }) =>
+    earlier ? [olderVersionText(path, earlier.point)] : []
+  );
+  const problems = [
+    ...points.problems,
+    ...failures.map(({ path, reason }) => `${path.slice(1)}: ${reason}`),
+    ...older,
+  ];
   const passedOver = !point.isForeign && at !== point.id &&
     all.findLast(({ isForeign, isKept }) => isForeign && isKept);
   const incidents = [
     points.vault.objects.damageText,
     ...point.gaps?.map(pointGapText) ?? [],
+    ...unfinished.map(unfinishedText),
+    point.isRemnant &&
+    "This restore point has expired, and only has the last complete versions of some files",
     ...warnings,
     ...Array.from(lost, ([what, count]) => `A file could not keep ${what} (${plural(count, "time")})`),
     passedOver &&
@@ -219,11 +242,12 @@ function report(
       );
     }
     const left = failures.length > 0 ? `; ${plural(failures.length, "name")} could not be restored` : "";
+    const outdated = older.length > 0 ? `; ${plural(older.length, "file")} in an older version` : "";
     print(
       visible(
         `${volume} in ${vault}: ${describe(point)}, ${plural(files, "file")}, ${
           bytesText(bytes)
-        }, restored to ${folder}${left}`,
+        }, restored to ${folder}${left}${outdated}`,
       ),
     );
   }

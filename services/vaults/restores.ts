@@ -41,6 +41,8 @@ export interface RestoreRow {
   readonly problems: readonly string[];
   /** After a check: all current files whose contents the vault lacks. */
   readonly lackingFiles?: readonly string[];
+  /** After a restore: the volume has unfinished copies of busy files, which are still under their hidden names. */
+  readonly hasUnfinished?: boolean;
   /** Damage that cost nothing, and warnings from adding the vault, which a restore with a bound does too. */
   readonly incidents?: readonly string[];
   /** The vault's retention, if the restored volume got it in place of a shorter one. */
@@ -223,16 +225,27 @@ export class Restores {
     const { volumes } = this.host;
     return this.#inTurn(folder, signal, async () => {
       if (!isCheck) await this.#checkFree(name);
-      const { time, files, fileBytes, bytes, lacking, problems, warnings, retention, isShared, source } =
-        await this
-          .#build(
-            place,
-            folder,
-            { paperKey },
-            signal,
-            isCheck,
-            await bounded?.workOf(folder),
-          );
+      const {
+        time,
+        files,
+        fileBytes,
+        bytes,
+        lacking,
+        problems,
+        warnings,
+        retention,
+        isShared,
+        source,
+        hasUnfinished,
+      } = await this
+        .#build(
+          place,
+          folder,
+          { paperKey },
+          signal,
+          isCheck,
+          await bounded?.workOf(folder),
+        );
       const row = {
         time: dateOf(time),
         files,
@@ -261,6 +274,7 @@ export class Restores {
         at: volumes.placesOf(name),
         retention: lengthened,
         isShared,
+        ...hasUnfinished && { hasUnfinished },
         source: source?.node,
       };
     });

@@ -45,6 +45,7 @@ const RestorePoint = z.object({
   snapshot: text.optional(),
   isUntrusted: z.boolean().optional(),
   isIncomplete: z.boolean().optional(),
+  isUnfinished: z.boolean().optional(),
 }).openapi("RestorePoint");
 const RestorePoints = z.object({
   points: z.array(RestorePoint),

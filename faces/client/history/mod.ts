@@ -18,4 +18,10 @@ export {
   type Settling,
   type SyncedFolders,
 } from "./queries.ts";
-export { POINT_XATTR, type PointFacts, RESTORE_POINTS, restorePointsOf } from "./restore_points.ts";
+export {
+  POINT_XATTR,
+  type PointFacts,
+  RESTORE_POINTS,
+  restorePointsOf,
+  UNFINISHED_COPY_XATTR,
+} from "./restore_points.ts";

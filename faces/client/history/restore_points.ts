@@ -6,6 +6,8 @@ import { locationOf } from "./queries.ts";
 export const RESTORE_POINTS = "/restore-points";
 /** The unlisted attribute of a point's directory that holds its `PointFacts` as JSON. */
 export const POINT_XATTR = "user.lux9.point";
+/** The unlisted attribute of a point's file that was stored as it was read while a program was rewriting it. */
+export const UNFINISHED_COPY_XATTR = "user.lux9.unfinished";
 const PAGE = 50;
 /** The other names, such as `latest`, show the same points again. */
 const DATED_NAME = /^[\d-]+T[\d.]+Z-[0-9a-f]{12}/;
@@ -23,7 +25,8 @@ export interface PointFacts {
 
 export interface RestorePoints {
   /** Newest first. `source` is the path in that point. */
-  points: (PointFacts & { vault: string; source: string; type: "file" | "directory" })[];
+  points:
+    (PointFacts & { vault: string; source: string; type: "file" | "directory"; isUnfinished?: boolean })[];
   unreachable: { vault: string; reason: string }[];
   next?: string;
 }
@@ -55,9 +58,11 @@ export async function restorePointsOf(tree: Tree, path: string, cursor?: string)
     await using dir = await tree.walk(top);
     const facts: PointFacts = JSON.parse(new TextDecoder().decode(await dir.getxattr(POINT_XATTR)));
     const ofFile = !entry.isDirectory && { files: undefined, size: (await entry.getattr()).size };
+    const isUnfinished = ofFile && await ignoreErrno(["ENODATA"], entry.getxattr(UNFINISHED_COPY_XATTR));
     page.points.push({
       ...facts,
       ...ofFile,
+      ...isUnfinished && { isUnfinished: true },
       vault,
       type: entry.isDirectory ? "directory" : "file",
       source: top + inside,

@@ -19,6 +19,8 @@ export interface Entry {
   /** The same for all names of a file that has several, and otherwise empty. */
   readonly link: string;
   readonly xattrs: ReadonlyMap<string, Uint8Array>;
+  /** It was stored as it was read while a program was rewriting it. */
+  readonly isUnfinished?: boolean;
   /** Only for the file of a folder, and from format 4 on. All other fields are the volume's. */
   readonly rights?: RecordedRights | "unknown";
 }
@@ -35,6 +37,9 @@ export interface RecordedRights extends FileRights {
 
 const Flag = { PLAIN: 1, HAS_TIME: 2 } as const;
 
+/** `isUnfinished` is stored as an attribute, which earlier releases can read. No file of a volume can have this one. */
+const UNFINISHED = "lux9.unfinished";
+
 const packer = new FixedPacker();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
@@ -42,6 +47,7 @@ export function packEntry(entry: Entry): Uint8Array {
   packer.begin().u32(entry.mode).integer(entry.size).bytes(entry.content).time(entry.mtime)
     .text(entry.uid).text(entry.gid).integer(entry.rdev).text(entry.target).text(entry.link);
   for (const [name, value] of entry.xattrs) packer.text(name).bytes(value);
+  if (entry.isUnfinished) packer.text(UNFINISHED).bytes(new Uint8Array());
   // No attribute of a volume can have an absent name, so none can pass for rights.
   if (entry.rights) packer.bytes(null);
   if (typeof entry.rights === "object") packRights(entry.rights);
@@ -90,6 +96,7 @@ export function unpackEntry(bytes: Uint8Array): Entry {
       return Object.assign(entry, { rights: from.left > 0 ? readRights(from) : "unknown" as const });
     }
     entry.xattrs.set(decoder.decode(name), from.bytes() ?? new Uint8Array());
+    if (entry.xattrs.delete(UNFINISHED)) Object.assign(entry, { isUnfinished: true });
   }
   return entry;
 }

@@ -12,6 +12,8 @@ export { expiredPoints } from "./retention.ts";
 export { ArchiveTable, type NewPoint } from "./table.ts";
 export { removeHistory } from "./remove_history.ts";
 export { deletablePoint } from "./deletable_point.ts";
+export { findRemnants } from "./last_complete.ts";
+export { hasAllChunks } from "./has_all_chunks.ts";
 export { readPoints } from "./parts.ts";
 export { FolderRights } from "./folder_rights.ts";
 export { FolderGaps, noteLackingContents } from "./known_gaps.ts";

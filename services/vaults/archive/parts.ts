@@ -82,6 +82,26 @@ export async function readPoints(
   return { points: [...byNumber.values()].sort((a, b) => a.number - b.number), isWhole };
 }
 
+/** The changes of each of these paths, in the order of their points. Those in a lost object are left out. */
+export async function readChanges(
+  objects: Objects,
+  archive: Archive,
+  paths: ReadonlySet<string>,
+): Promise<Map<string, Change[]>> {
+  const changes = new Map<string, Change[]>();
+  const add = (bytes: Uint8Array) => {
+    for (const { path, point, entry } of unpackChanges(bytes)) {
+      if (paths.has(path)) changes.getOrInsert(path, []).push({ path, point, entry: entry && entry.slice() });
+    }
+  };
+  for (const { ref, first, last } of archive.changes) {
+    if (!paths.values().some((path) => last >= path.slice(0, BOUND_LENGTH) && first <= path)) continue;
+    add(await objects.read(ref) ?? new Uint8Array());
+  }
+  add(Uint8Array.fromBase64(archive.recentChanges));
+  return changes;
+}
+
 /** The packed entries that a point has at and below these paths. It reads only the objects that can have any. */
 export async function readTree(
   objects: Objects,

@@ -1,5 +1,6 @@
 import { type NodeRow, ROOT_INO } from "../../../state/store/mod.ts";
-import { isFolder, packEntry, startOf } from "./entry.ts";
+import { UNFINISHED_XATTR } from "../../../state/store/unfinished_copies.ts";
+import { isFolder, packEntry, startOf, unpackEntry } from "./entry.ts";
 import type { ReplicaTree } from "./replica_tree.ts";
 import type { ArchiveTable } from "./table.ts";
 import type { FolderRights } from "./folder_rights.ts";
@@ -21,7 +22,7 @@ interface Visit {
 
 /**
  * Makes the table's next point equal to a tree of the replica. With a base, it compares only the paths that the replica or other
- * writers have changed since, and those that are `touched` in a folder.
+ * writers have changed since, and those that are `touched` in a folder. An unfinished copy takes the place of its file.
  */
 export function recordTree(
   table: ArchiveTable,
@@ -31,8 +32,10 @@ export function recordTree(
   rights?: FolderRights,
   touched: readonly { readonly path: string; readonly isDeep: boolean }[] = [],
 ): void {
+  const unfinished = tree.unfinishedCopies(seq);
   if (base === undefined || base.seq > seq || touched.some(({ path, isDeep }) => path === "" && isDeep)) {
-    return compare({ path: "", ino: ROOT_INO, names: "all below" });
+    compare({ path: "", ino: ROOT_INO, names: "all below" });
+    return compareUnfinished();
   }
   for (const path of new Set(table.changes(base.point + 1).map(({ path }) => path))) {
     compare({ path, ino: tree.inoAt(path, seq), names: "none" });
@@ -47,16 +50,27 @@ export function recordTree(
       compare({ path, ino: tree.inoAt(path, seq), names: isDeep ? "all below" : "none" });
     }
   }
+  compareUnfinished();
+
+  /** A file that was never complete has no name in the tree. */
+  function compareUnfinished(): void {
+    for (const [path, ino] of unfinished) compare({ path, ino, names: "none" });
+  }
 
   function packed(path: string, node: NodeRow, before: Uint8Array | null): Uint8Array {
     const entry = tree.entryOf(node, seq);
     const recorded = rights?.rightsOf(path, entry, before, node.author === tree.author);
+    if (unfinished.has(path)) {
+      const xattrs = new Map(entry.xattrs.entries().filter(([name]) => name !== UNFINISHED_XATTR));
+      Object.assign(entry, { xattrs, isUnfinished: true });
+    }
     return packEntry(Object.assign(entry, { rights: recorded }));
   }
 
   function compare(first: Visit): void {
     for (const visits = [first]; visits.length > 0;) {
-      const { path, ino, names, before = table.latest(path) } = visits.pop()!;
+      const { path, ino: named, names, before = table.latest(path) } = visits.pop()!;
+      const ino = unfinished.get(path) ?? named;
       const node = ino === undefined ? undefined : tree.past.node(ino, seq);
       table.set(path, node ? packed(path, node, before) : null, before);
       const wasFolder = before !== null && isFolder(startOf(before));
@@ -67,7 +81,9 @@ export function recordTree(
         const before = stored.get(name) ?? null;
         stored.delete(name);
         // A new name may lead to another folder than it did, whose files have not changed themselves.
-        if (names === "changed" && before !== null && since <= base!.seq) continue;
+        const isAsBefore = names === "changed" && before !== null && since <= base!.seq;
+        // The removal of an unfinished copy changes only its folder.
+        if (isAsBefore && !unpackEntry(before).isUnfinished) continue;
         visits.push({ path: `${path}/${name}`, ino, names: "all below", before });
       }
       for (const [name, before] of stored) {

@@ -3,20 +3,28 @@ import { type NotedPurge, purgeMarkOf, purgePathHash } from "../../../state/stor
 import { sameBytes } from "../../../state/store/mod.ts";
 import type { Point } from "../head/mod.ts";
 import { isFolder, startOf, tally } from "./entry.ts";
+import { byPath, firstFrom, type Remnants } from "./last_complete.ts";
 import type { Change } from "./parts.ts";
 import { isPinned } from "./retention.ts";
 import type { ArchiveTable } from "./table.ts";
 
-/** Deletes these points, and the versions that the purges cover. The last point must stay. */
+/**
+ * Deletes the expired points, and the versions that the purges cover. The last point must stay. The `remnants` among the expired
+ * points stay too, but lose all files except the protected ones.
+ */
 export function removeHistory(
   table: ArchiveTable,
-  removed: ReadonlySet<number>,
+  expired: ReadonlySet<number>,
   purges: readonly NotedPurge[],
+  remnants: Remnants,
 ): void {
+  const removed = expired.difference(remnants.points);
   const points = table.points();
   const kept = points.filter(({ number }) => !removed.has(number));
   const isPurged = purgeTest(points, purges);
   const pinned = kept.flatMap((point, index) => isPinned(point) ? [index] : []);
+  const reduced = kept.flatMap(({ number }, index) => remnants.points.has(number) ? [index] : []);
+  const inRemnants = withFoldersAbove(remnants.paths);
   const steps = kept.map(() => ({ files: 0, bytes: 0 }));
   const edits: [Change[], Change[]][] = [];
   for (const changes of byPath(table.changes())) {
@@ -34,7 +42,7 @@ export function removeHistory(
       }
     }
     const after: Change[] = [];
-    for (const [index, entry] of byIndex) {
+    for (const [index, entry] of inRemnants.has(changes[0].path) ? byIndex : absentAt(reduced, byIndex)) {
       const before = after.at(-1)?.entry ?? null;
       if (sameBytes(entry, before)) continue;
       tally(steps[index], before, -1);
@@ -52,11 +60,41 @@ export function removeHistory(
   for (const [i, point] of kept.entries()) {
     files += steps[i].files;
     bytes = Math.max(0, bytes + steps[i].bytes);
+    if (remnants.points.has(point.number)) {
+      const { snapshot: _snapshot, gaps: _gaps, ...rest } = point;
+      table.putPoint({ ...rest, files, bytes, isRemnant: true, isPurged: true });
+      continue;
+    }
     if (files === point.files && bytes === point.bytes) continue;
     table.putPoint({ ...point, files, bytes, ...purges.length > 0 && { isPurged: true } });
   }
   table.beginPoint();
   table.rewriteAll();
+}
+
+/** The changes of a path by the indexes of their points, after the path has been taken out of the points with these indexes. */
+function absentAt(
+  indexes: readonly number[],
+  changes: ReadonlyMap<number, Uint8Array | null>,
+): ReadonlyMap<number, Uint8Array | null> {
+  if (indexes.length === 0) return changes;
+  const absent = new Set(indexes);
+  const all = new Set([...changes.keys(), ...indexes, ...indexes.map((index) => index + 1)]);
+  const result = new Map<number, Uint8Array | null>();
+  let entry: Uint8Array | null = null;
+  for (const index of [...all].sort((a, b) => a - b)) {
+    if (changes.has(index)) entry = changes.get(index) ?? null;
+    result.set(index, absent.has(index) ? null : entry);
+  }
+  return result;
+}
+
+function withFoldersAbove(paths: Iterable<string>): Set<string> {
+  const all = new Set([""]);
+  for (let path of paths) {
+    for (; !all.has(path); path = path.slice(0, path.lastIndexOf("/"))) all.add(path);
+  }
+  return all;
 }
 
 /**
@@ -84,27 +122,4 @@ function purgeTest(
       )
     );
   };
-}
-
-/** The index of the first point with this number or a higher one. */
-function firstFrom(points: readonly Point[], number: number): number {
-  let low = 0;
-  for (let high = points.length; low < high;) {
-    const middle = low + high >>> 1;
-    if (points[middle].number < number) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
-function* byPath(changes: Iterable<Change>): Generator<Change[]> {
-  let group: Change[] = [];
-  for (const change of changes) {
-    if (group.length > 0 && group[0].path !== change.path) {
-      yield group;
-      group = [];
-    }
-    group.push(change);
-  }
-  if (group.length > 0) yield group;
 }

@@ -29,6 +29,7 @@ import {
   unpackKept,
 } from "../../../state/store/mod.ts";
 import { type NotedPurge, notedPurges } from "../../../state/store/noted_purges.ts";
+import { UNFINISHED_XATTR, unpackNote, versionTag } from "../../../state/store/unfinished_copies.ts";
 import { keyOf, type OpenVault, partsOf, type StoredChunks } from "../objects/mod.ts";
 import { type Entry, isFolder } from "./entry.ts";
 
@@ -49,6 +50,8 @@ export class ReplicaTree implements Disposable {
   readonly #chunks: ChunkReader;
   readonly #hasXattrs: boolean;
   #written: { readonly after: number; readonly bySeq: Map<number, { ino: number }[]> } | undefined;
+  /** The files that have ever had the attribute of an unfinished copy. */
+  #noted: number[] | undefined;
   readonly past: PastReader;
   readonly seq: number;
   readonly chunkKey: Uint8Array;
@@ -112,6 +115,24 @@ export class ReplicaTree implements Disposable {
     const rows = this.#sql.names.all({ parent, seq }) as unknown as (Name & { eid: number; sum: number })[];
     for (const { eid, name, ino, sum } of rows) checkEdge({ eid, parent, name, ino, sum });
     return rows.filter(({ name }) => !isPartName(name));
+  }
+
+  /** The unfinished copies that are newer than their files, by the paths of those files. */
+  unfinishedCopies(seq: number): Map<string, number> {
+    const copies = new Map<string, number>();
+    this.#noted ??= this.#sql.noted.all({ name: UNFINISHED_XATTR }).map(({ ino }) => ino as number);
+    for (const ino of this.#noted) {
+      for (const { parent, name } of this.#changes.namesOf(ino, seq)) {
+        const note = unpackNote(name, this.past.xattrs(ino, seq).get(UNFINISHED_XATTR));
+        if (note === undefined || (this.past.node(ino, seq)!.mode & S.IFMT) !== S.IFREG) continue;
+        const file = this.past.edge(parent, note.name, seq);
+        if (versionTag(file && this.past.node(file.ino, seq)) !== note.after) continue;
+        for (const folder of this.#folderPaths(parent, seq, new Map())) {
+          copies.set(`${folder}/${note.name}`, ino);
+        }
+      }
+    }
+    return copies;
   }
 
   /** `folders` caches the paths of folders for one `seq`. */
@@ -261,6 +282,7 @@ export class ReplicaTree implements Disposable {
 
 const SQL = {
   anyXattr: "SELECT 1 FROM xattr UNION ALL SELECT 1 FROM xattr_past LIMIT 1",
+  noted: "SELECT ino FROM xattr WHERE name = :name UNION SELECT ino FROM xattr_past WHERE name = :name",
   id: "SELECT id FROM node WHERE ino = ?",
   time: "SELECT time FROM moment WHERE seq <= ? ORDER BY seq DESC LIMIT 1",
   writers: "SELECT seq, name FROM journal JOIN author USING (author) JOIN copy ON copy.key = author.key",

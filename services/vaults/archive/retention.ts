@@ -23,6 +23,11 @@ export function expiredPoints(
   const nextOfNode = new Map<string, Point>();
   let replacedSec: number | undefined;
   for (const point of points.toReversed()) {
+    // It stays only while it has a protected version, whatever the retention is now.
+    if (point.isRemnant) {
+      expired.add(point.number);
+      continue;
+    }
     if (point.snapshot) {
       if (!isPinned(point)) expired.add(point.number);
       continue;

@@ -150,7 +150,7 @@ export class OpenVolume implements AsyncDisposable {
 }
 
 function factsOf(
-  { timeMs, node, files, bytes, snapshot, isForeign, isIncomplete, gaps = [] }: Point,
+  { timeMs, node, files, bytes, snapshot, isForeign, isIncomplete, isRemnant, gaps = [] }: Point,
 ): PointFacts {
   return {
     time: new Date(timeMs).toISOString(),
@@ -159,6 +159,7 @@ function factsOf(
     size: bytes,
     snapshot: snapshot?.name,
     isUntrusted: isForeign,
-    isIncomplete: isIncomplete || gaps.some(({ kind }) => kind === "contents" || kind === "unreadable"),
+    isIncomplete: isIncomplete || isRemnant ||
+      gaps.some(({ kind }) => kind === "contents" || kind === "unreadable"),
   };
 }

@@ -12,7 +12,7 @@ import {
 } from "../../../9p/mod.ts";
 import { Serial } from "../../../lib/async/serial.ts";
 import { type BrowseNode, type Folders, Group, Stored } from "./browse_nodes.ts";
-import { POINT_XATTR } from "../../../faces/client/history/mod.ts";
+import { POINT_XATTR, UNFINISHED_COPY_XATTR } from "../../../faces/client/history/mod.ts";
 import { Access } from "../../../policies/mod.ts";
 import { isFolder } from "../archive/entry.ts";
 
@@ -115,6 +115,7 @@ export function pointTree(
       }
       const entry = entryOf(node, call);
       if (name === CONTENT_XATTR && entry?.content) return new TextEncoder().encode(entry.content.toHex());
+      if (name === UNFINISHED_COPY_XATTR && entry?.isUnfinished) return new Uint8Array();
       const value = entry?.xattrs.get(name);
       if (value === undefined) throw new NineError("ENODATA", `No attribute ${JSON.stringify(name)}`);
       return value;

@@ -12,8 +12,10 @@ import {
   DAY_SEC,
   deletablePoint,
   expiredPoints,
+  findRemnants,
   FolderGaps,
   FolderRights,
+  hasAllChunks,
   importPoints,
   type NewPoint,
   noteLackingContents,
@@ -250,18 +252,31 @@ export class Archiver implements Disposable {
     );
   }
 
-  /** Removes the expired points, those with these ids, and the purged versions. Call it after `record`, and before a checkpoint. */
-  removeExpired(ids: readonly string[] = []): void {
+  /**
+   * Removes the expired points, those with these ids, and the purged versions. The last complete version of an existing file
+   * does not expire. Call it after `record`, and before a checkpoint.
+   */
+  async removeExpired(ids: readonly string[] = []): Promise<void> {
     const { table, vault: { head, objects } } = this;
     const points = table.points();
     // The check protects earlier versions. A first backup has none, and has only just made its rows.
     if (head.archive || points.length > 1) table.verify();
-    const removed = this.#expired();
-    for (const id of ids) removed.add(deletablePoint(id, points, this.#recorded!.incarnation).number);
+    const named = new Set(ids.map((id) => deletablePoint(id, points, this.#recorded!.incarnation).number));
+    const removed = this.#expired().union(named);
+    const stored = await this.vault.chunks();
+    using tree = new ReplicaTree(this.options.folder);
+    const remnants = await findRemnants(
+      table.changes(),
+      points.filter(({ number }) => !named.has(number)),
+      removed,
+      (content) => hasAllChunks(stored, content, (id) => tree.chunk(id)),
+    );
     const parts = partsOfArchive(head.archive);
     const isUntidy = parts.some((ref) => objects.isWeak(ref)) ||
       parts.filter(({ bytes, zstd }) => !zstd && bytes < SMALL_PART_BYTES).length > SMALL_PARTS_MAX;
-    if (removed.size > 0 || this.#purges.length > 0 || isUntidy) removeHistory(table, removed, this.#purges);
+    if (removed.size > 0 || this.#purges.length > 0 || isUntidy) {
+      removeHistory(table, removed, this.#purges, remnants);
+    }
     if (this.#recorded?.point === table.lastPoint!.id) {
       this.#recorded = { ...this.#recorded, generation: table.generation };
     }

@@ -30,6 +30,8 @@ export async function previewPrune(job: PrunePreviewJob, store: LockedStore): Pr
   const { ageSec } = advanceClock(head.archive.clock, key, Math.floor(Date.now() / 1000));
   const retention = longestRetention(job.retention, job.shortens ? undefined : head.retention);
   const removed = expiredPoints(points, retention, ageSec);
+  // An earlier prune has already left only the protected files in these.
+  for (const { number, isRemnant } of points) if (isRemnant) removed.delete(number);
   for (const id of job.points) removed.add(deletablePoint(id, points, job.incarnation).number);
   return points.filter(({ number }) => removed.has(number));
 }

@@ -19,6 +19,7 @@ import {
 import { resumeRestore } from "./restore_progress.ts";
 import { dirname } from "node:path";
 import { checkRestoreFits } from "./check_restore_fits.ts";
+import { ReplicaTree } from "../archive/replica_tree.ts";
 import { saveLatestRights } from "../archive/save_rights.ts";
 
 /** A problem is one line, which may go to the log. `lacking` has all names. */
@@ -64,6 +65,8 @@ export interface Restored extends Described {
   readonly bytes: number;
   /** Current files whose contents the vault lacks. */
   readonly lacking: LackingFiles;
+  /** Whether the replica has unfinished copies of busy files. */
+  readonly hasUnfinished: boolean;
   /** The objects that were found missing or changed. */
   readonly damaged: readonly string[];
   /** Empty if the vault is intact and the replica complete. */
@@ -146,6 +149,7 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
     fileBytes,
     bytes,
     lacking,
+    hasUnfinished: hasUnfinishedCopies(job.into),
     damaged: [...vault.objects.damage.keys()],
     ...problem !== undefined && { time: opened.head.checkpoint!.time },
     warnings: [...warnings, ...omissions],
@@ -163,6 +167,11 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
       ...problems,
     ].filter((each) => typeof each === "string"),
   };
+}
+
+function hasUnfinishedCopies(folder: string): boolean {
+  using tree = new ReplicaTree(folder);
+  return tree.unfinishedCopies(tree.seq).size > 0;
 }
 
 function isNearlyFull(folder: string): boolean {

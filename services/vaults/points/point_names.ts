@@ -11,9 +11,9 @@ export function latestPoint(points: readonly Point[]): Point | undefined {
 }
 
 /** As `2026-12-31T21.06.18.000Z-f182238f76b6`. It has no colon, which rsync and scp would take for the end of a host's name. */
-export function datedName({ timeMs, id, isForeign, isIncomplete }: Point): string {
+export function datedName({ timeMs, id, isForeign, isIncomplete, isRemnant }: Point): string {
   const time = new Date(timeMs).toISOString().replaceAll(":", ".");
-  return `${time}-${id}${isForeign ? "-untrusted" : ""}${isIncomplete ? "-incomplete" : ""}`;
+  return `${time}-${id}${isForeign ? "-untrusted" : ""}${isIncomplete || isRemnant ? "-incomplete" : ""}`;
 }
 
 /** The id in a `datedName`. */

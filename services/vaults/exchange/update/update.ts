@@ -181,7 +181,7 @@ async function checkpoint(state: UpdateState, vault: OpenVault, damage: string |
   await archiver?.record({ bringsContents: true });
   if (forgets) archiver?.forgetHolder(forgets);
   await archiver?.reportForgottenPurges();
-  archiver?.removeExpired(prunes?.points);
+  await archiver?.removeExpired(prunes?.points);
   if (state.claim(vault.head)) await state.remember({ isFreeing: true });
   const { hasUnreadable } = await writeCheckpoint(vault, {
     ...volume,

@@ -1,0 +1,32 @@
+import type { Point } from "../../services/vaults/head/mod.ts";
+import type { IncompleteFile } from "../../services/vaults/points/mod.ts";
+import { datedName, LATEST } from "../../services/vaults/points/point_names.ts";
+import { momentText } from "../text/field_text.ts";
+
+/** For a file that a restore has given as it was read. */
+export function unfinishedText({ path, earlier }: IncompleteFile): string {
+  const advice = earlier
+    ? `Its last complete version is from ${timeOf(earlier.point)}: restore it with --at ${earlier.point.id}`
+    : "The vault has no complete version of it";
+  return `${path.slice(1)} is unfinished: a program was rewriting it while it was read. ${advice}`;
+}
+
+/** For a file of which a restore has given the version of an earlier point. */
+export function olderVersionText(path: string, point: Point): string {
+  return `${path.slice(1)}: The vault lacks its latest contents, so this is its older version from ${
+    timeOf(point)
+  } (${point.id})`;
+}
+
+/** A mount cannot warn at a read, so it never shows an older version in a file's place. */
+export function mountedText(volume: string, { path, kind, earlier }: IncompleteFile): string {
+  const fault = kind === "lost" ? "cannot be read, as the vault lacks its contents" : "is unfinished";
+  const advice = earlier
+    ? `Its last complete version is ${volume}/${datedName(earlier.point)}${path}`
+    : "The vault has no complete version of it";
+  return `${volume}/${LATEST}${path} ${fault}. ${advice}`;
+}
+
+function timeOf({ timeMs }: Point): string {
+  return momentText(new Date(timeMs).toISOString());
+}

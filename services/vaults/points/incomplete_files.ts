@@ -1,0 +1,57 @@
+import { COMPANIONS, splitCompanion } from "../../../state/store/sqlite_files.ts";
+import { unpackEntry } from "../archive/entry.ts";
+import { hasAllChunks } from "../archive/has_all_chunks.ts";
+import { lastComplete, type Version, versionsIn } from "../archive/last_complete.ts";
+import { readChanges } from "../archive/parts.ts";
+import type { Point } from "../head/mod.ts";
+import type { RestorePoints } from "./restore_points.ts";
+
+/** A file that a restore point does not have in a complete version. */
+export interface IncompleteFile {
+  readonly path: string;
+  /** `unfinished`: it was stored as it was read while a program was rewriting it. `lost`: the vault lacks its contents. */
+  readonly kind: "unfinished" | "lost";
+  /** Its last complete version before that point, if the vault has one. */
+  readonly earlier: Version | undefined;
+}
+
+/** Finds the incomplete files among the entries of a point. `all` are the vault's points. */
+export async function incompleteFiles(
+  points: RestorePoints,
+  all: readonly Point[],
+  point: Point,
+  entries: ReadonlyMap<string, Uint8Array>,
+): Promise<IncompleteFile[]> {
+  const { head, vault } = points;
+  if (head.archive === undefined) return [];
+  const stored = await vault.chunks();
+  const hasContents = (content: Uint8Array) => hasAllChunks(stored, content);
+  const mayLack = mayLackContents(point, head.lacking.length > 0);
+  const kinds = new Map<string, IncompleteFile["kind"]>();
+  for (const [path, packed] of entries) {
+    const { content, isUnfinished } = unpackEntry(packed);
+    if (content && mayLack(path) && !await hasContents(content)) {
+      // SQLite would apply a journal to a database from another time.
+      const isOfDatabase = splitCompanion(path).suffix !== "" ||
+        COMPANIONS.some((end) => entries.has(path + end));
+      if (!isOfDatabase) kinds.set(path, "lost");
+    } else if (isUnfinished) kinds.set(path, "unfinished");
+  }
+  if (kinds.size === 0) return [];
+
+  const changes = await readChanges(vault.objects, head.archive, new Set(kinds.keys()));
+  const before = all.filter(({ number, isForeign }) => number <= point.number && !isForeign);
+  return await Array.fromAsync(kinds, async ([path, kind]) => ({
+    path,
+    kind,
+    earlier: await lastComplete(versionsIn(changes.get(path) ?? [], before), hasContents),
+  }));
+}
+
+/** Looking at the chunks of all files would slow every restore down. */
+function mayLackContents({ gaps = [], hasRights }: Point, isAnyLacking: boolean): (path: string) => boolean {
+  const gap = gaps.find(({ kind }) => kind === "contents");
+  // Points from before format 4 have no gaps.
+  if (gap === undefined) return () => isAnyLacking && !hasRights;
+  return (path) => gap.count > gap.paths.length || gap.paths.includes(path);
+}
