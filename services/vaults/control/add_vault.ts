@@ -18,6 +18,7 @@ import { keyWarnings } from "./key_warnings.ts";
 import type { Head } from "../head/mod.ts";
 import { peekSignedHead } from "../peek_head.ts";
 import { homePaper, isRetiredPaper, setHomePaper } from "../home_paper.ts";
+import { unfinishedWarnings } from "../unfinished_warnings.ts";
 import type { VaultParts } from "./vault_parts.ts";
 import { accessTo } from "../../../mesh/membership/mod.ts";
 import { checkMounted } from "../backup/vault_disk.ts";
@@ -165,6 +166,7 @@ export async function addVault(
     // For a new key, the command has announced the losses already.
     if (isOtherKey) incidents.push(...(await vaults.guard.preview(change)).map(({ text }) => text));
     incidents.push(...await keyWarnings(backup, former));
+    incidents.push(...await unfinishedWarnings(vaults.host, volume));
     const wasThere = !wasEmpty && backup.foundHeads.length > 0;
     if (notesOnNews && wasThere) incidents.push(...await notesOnNews());
     if (isNew && wasThere) incidents.push(...await otherMachineWarnings(backup, takesOver));

@@ -2,6 +2,7 @@ import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Gap } from "../../../lib/stages/mod.ts";
 import { type VaultRow, withGaps } from "../vault_row.ts";
 import { backupFailureOf } from "../backup/backup_row.ts";
+import { unfinishedWarnings } from "../unfinished_warnings.ts";
 import type { Command } from "./commands.ts";
 import type { VaultParts } from "./vault_parts.ts";
 
@@ -36,7 +37,8 @@ export async function syncVaults(
       const folders = hasNews && before.length === 0
         ? await vaults.host.flush(backup.file.volume, signal)
         : before;
-      return { backup, incidents, gaps: [...folders, ...gaps] };
+      const unfinished = await unfinishedWarnings(vaults.host, backup.file.volume);
+      return { backup, incidents: [...incidents, ...unfinished], gaps: [...folders, ...gaps] };
     } catch (thrown) {
       return { backup, incidents: [], gaps: before, trouble: backupFailureOf(thrown) };
     }
