@@ -258,7 +258,12 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
       }${warning}`,
     };
   }
-  if (level === "working") return { ...line, text: `syncing, ${size} so far`, progress: { bytes } };
+  if (level === "working") {
+    const unfinished = row.unfinished
+      ? `; unfinished in the backup, as a program keeps rewriting: ${row.unfinished.join(", ")}`
+      : "";
+    return { ...line, text: `syncing, ${size} so far${unfinished}`, progress: { bytes } };
+  }
   if (state === "paused") return { ...line, text: "paused", command: commandOf("folder", "resume", name) };
   if (held > 0) {
     // `deletions` counts by the side that still has the files.

@@ -18,6 +18,7 @@ interface Point {
   readonly snapshot?: string;
   readonly isUntrusted?: boolean;
   readonly isIncomplete?: boolean;
+  readonly isUnfinished?: boolean;
 }
 
 interface Page {
@@ -60,7 +61,7 @@ export function backupList(context: ViewContext): Child {
 }
 
 function pointRow(
-  { time, vault, source, type, node, files, size, snapshot, isUntrusted, isIncomplete }: Point,
+  { time, vault, source, type, node, files, size, snapshot, isUntrusted, isIncomplete, isUnfinished }: Point,
   { path, mayChange }: ViewContext,
 ): HTMLElement {
   const when = timeText(time, { withSeconds: true });
@@ -70,6 +71,7 @@ function pointRow(
     snapshot && span("tag", visible(snapshot)),
     isUntrusted && span("tag removed", "Untrusted"),
     isIncomplete && span("tag removed", "Lacks files"),
+    isUnfinished && span("tag removed", "Unfinished"),
   ];
   const sizes = size !== undefined &&
     (files === undefined ? sizeText(size) : `${plural(files, "file")}, ${sizeText(size)} in all`);
