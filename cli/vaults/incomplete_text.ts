@@ -3,11 +3,13 @@ import type { IncompleteFile } from "../../services/vaults/points/mod.ts";
 import { datedName, LATEST } from "../../services/vaults/points/point_names.ts";
 import { momentText } from "../text/field_text.ts";
 
+const NO_EARLIER = "No earlier restore point has a complete version under this name";
+
 /** For a file that a restore has given as it was read. */
 export function unfinishedText({ path, earlier }: IncompleteFile): string {
   const advice = earlier
     ? `Its last complete version is from ${timeOf(earlier.point)}: restore it with --at ${earlier.point.id}`
-    : "The vault has no complete version of it";
+    : NO_EARLIER;
   return `${path.slice(1)} is unfinished: a program was rewriting it while it was read. ${advice}`;
 }
 
@@ -23,7 +25,7 @@ export function mountedText(volume: string, { path, kind, earlier }: IncompleteF
   const fault = kind === "lost" ? "cannot be read, as the vault lacks its contents" : "is unfinished";
   const advice = earlier
     ? `Its last complete version is ${volume}/${datedName(earlier.point)}${path}`
-    : "The vault has no complete version of it";
+    : NO_EARLIER;
   return `${volume}/${LATEST}${path} ${fault}. ${advice}`;
 }
 

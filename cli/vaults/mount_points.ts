@@ -72,7 +72,8 @@ async function findVolumes(opening: Opening): Promise<Map<string, string>> {
     const { name, archive } = points.head;
     const isAmbiguous = volumes.some((other) => other.folder !== folder && other.points.head.name === name);
     named.set(isAmbiguous || !isFileName(name) ? folder : name, folder);
-    const latest = archive && (latestPoint(archive.recentPoints) ?? latestPoint(await points.list()));
+    const recent = archive?.recentPoints.toSorted((a, b) => a.number - b.number);
+    const latest = recent && (latestPoint(recent) ?? latestPoint(await points.list()));
     const marks = latest && marksOf(pointRow(latest));
     if (marks) warn(visible(`${name}/latest: ${marks}. See lux9 vault history`));
     if (latest?.gaps?.some(({ kind }) => kind === "contents" || kind === "unfinished")) {

@@ -24,8 +24,7 @@ export async function incompleteFiles(
 ): Promise<IncompleteFile[]> {
   const { head, vault } = points;
   if (head.archive === undefined) return [];
-  const stored = await vault.chunks();
-  const hasContents = (content: Uint8Array) => hasAllChunks(stored, content);
+  const hasContents = async (content: Uint8Array) => hasAllChunks(await vault.chunks(), content);
   const mayLack = mayLackContents(point, head.lacking.length > 0);
   const kinds = new Map<string, IncompleteFile["kind"]>();
   for (const [path, packed] of entries) {
