@@ -101,7 +101,9 @@ async function copy(pass: Pass, name: Name, file: BusyFile): Promise<void> {
   file.isCopying = false;
   file.failures = copy ? 0 : file.failures + 1;
   file.error = error;
-  const writtenBytes = copy && !thin.isOn ? writtenBytesOf(copy) : 0;
+  // The first copy of a log says nothing about the next, which writes only its tail.
+  const isFirst = copy?.isComplete && tree === undefined;
+  const writtenBytes = copy && !thin.isOn && !isFirst ? writtenBytesOf(copy) : 0;
   file.dueMs = performance.now() + pauseAfter({ tookMs, writtenBytes, failures: file.failures });
   file.earliestMs = beganMs + PERIOD_MS;
   if (copy?.isComplete) {
