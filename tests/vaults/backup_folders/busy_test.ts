@@ -1,0 +1,50 @@
+/** A backup of files that programs keep writing. */
+import assert from "node:assert/strict";
+import { randomBytes, randomInt } from "node:crypto";
+import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
+import { inFolder, lux9 } from "../../support/lux9_command.ts";
+import { startNode } from "../vault_node.ts";
+
+/** Large enough that a write falls between two reads, even on a busy machine. */
+const SIZE = 16_000_000;
+
+Deno.test("a backup has a growing log, an unfinished copy, and its last complete version", () =>
+  inFolder(async (top) => {
+    await using node = await startNode();
+    const { on, usb, key, home } = node;
+    const attempt = (...words: string[]) => lux9(...words, "--home", home);
+    const restore = (volume: string, ...words: string[]) =>
+      attempt("vault", "restore", volume, usb, ...key, ...words);
+    const complete = randomBytes(SIZE);
+
+    Deno.mkdirSync(`${top}/busy`);
+    for (const name of ["disk.img", "app.log"]) writeFileSync(`${top}/busy/${name}`, complete);
+    await on("vault", "add", `${top}/busy`, usb, ...key);
+    {
+      using stack = new DisposableStack();
+      const image = stack.adopt(openSync(`${top}/busy/disk.img`, "r+"), closeSync);
+      const log = stack.adopt(openSync(`${top}/busy/app.log`, "a"), closeSync);
+      const write = () => {
+        writeSync(image, randomBytes(16), 0, 16, randomInt(SIZE - 16));
+        writeSync(log, "a line\n");
+      };
+      write();
+      stack.adopt(setInterval(write, 1), clearInterval);
+
+      const synced = await attempt("vault", "sync");
+      assert.equal(synced.code, 0, synced.err);
+      assert.match(synced.err, /disk.img is unfinished/);
+      assert.doesNotMatch(synced.err, /app.log/);
+      const { code, err } = await restore("busy", "--to", `${top}/latest`);
+      assert.equal(code, 0, err);
+      const restoredLog = readFileSync(`${top}/latest/app.log`);
+      assert.ok(restoredLog.length > SIZE);
+      assert.ok(restoredLog.equals(readFileSync(`${top}/busy/app.log`).subarray(0, restoredLog.length)));
+      assert.ok(!readFileSync(`${top}/latest/disk.img`).equals(complete));
+      const [, id] = err.match(/disk.img is unfinished.*--at (\w+)/)!;
+      await restore("busy", "--at", id, "--to", `${top}/earlier`);
+      assert.ok(readFileSync(`${top}/earlier/disk.img`).equals(complete));
+    }
+    assert.equal((await attempt("vault", "sync")).err, "");
+    assert.equal(await on("ls", "-a", "/vol/busy").then((names) => names.includes(".lux9-part")), false);
+  }));
