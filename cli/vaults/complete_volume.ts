@@ -1,6 +1,6 @@
 /** Gives a restored volume the same files as `vault restore --to` would write. */
+import { basename, dirname } from "node:path";
 import { remoteSide } from "../../9p/client/copy/mod.ts";
-import { splitPath } from "../../9p/client/path.ts";
 import { CONTENT_XATTR, type Tree } from "../../9p/mod.ts";
 import { ignoreErrno, reasonOf } from "../../os/mod.ts";
 import { startOf } from "../../services/vaults/archive/entry.ts";
@@ -79,8 +79,7 @@ export async function completeVolume(
 }
 
 async function revealCopy(tree: Tree, path: string): Promise<void> {
-  const { dir, name } = splitPath(path);
-  await tree.rename(`${dir}/${unfinishedName(name)}`, path);
+  await tree.rename(`${dirname(path)}/${unfinishedName(basename(path))}`, path);
   await using file = await tree.walk(path);
   await file.setxattr(UNFINISHED_XATTR, null);
 }

@@ -8,7 +8,7 @@ import {
   errorKindOf,
   NineError,
 } from "../../../../os/mod.ts";
-import { BusyFiles } from "../busy/busy_files.ts";
+import { BusyFiles } from "./busy_files.ts";
 import { split } from "../entry.ts";
 import type { Damage, Notes, Side } from "../types.ts";
 import { Look, type Marks } from "./marks.ts";

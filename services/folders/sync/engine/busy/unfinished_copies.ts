@@ -6,11 +6,11 @@ import {
   unfinishedName,
   unpackNote,
   versionTag,
-} from "../../../../state/store/unfinished_copies.ts";
-import { findInTree } from "../engine/follow_rename.ts";
-import type { Pass } from "../engine/pass.ts";
-import type { Name } from "../engine/seen.ts";
-import { childOf, parseTime, split } from "../entry.ts";
+} from "../../../../../state/store/unfinished_copies.ts";
+import { findInTree } from "../follow_rename.ts";
+import type { Pass } from "../pass.ts";
+import type { Name } from "../seen.ts";
+import { childOf, parseTime, split } from "../../entry.ts";
 import type { BusyCopy } from "./read_busy.ts";
 
 /** Puts the copy beside the volume's file, in place of an earlier one. The file and its base stay as they are. */

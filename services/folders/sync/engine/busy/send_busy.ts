@@ -1,14 +1,14 @@
 /** Sends the files that programs keep writing, whose ordinary copies would be given up again and again. */
-import { Errno, NineError } from "../../../../os/mod.ts";
-import { HEAD_BYTES, journalModeOf } from "../../../../state/store/sqlite_files.ts";
-import { blocksOf } from "../block_hashes.ts";
-import type { Pass } from "../engine/pass.ts";
-import { type Name, REST_MS, seeTree } from "../engine/seen.ts";
-import { sendFile } from "../engine/send.ts";
-import { BLOCK_BYTES } from "../entry.ts";
-import { Unfinished } from "../pending/backlog.ts";
-import type { BusyFile } from "./busy_files.ts";
-import { busyStep, pauseAfter, PERIOD_MS } from "./busy_rules.ts";
+import { Errno, NineError } from "../../../../../os/mod.ts";
+import { HEAD_BYTES, journalModeOf } from "../../../../../state/store/sqlite_files.ts";
+import { blocksOf } from "../../block_hashes.ts";
+import type { Pass } from "../pass.ts";
+import { type Name, REST_MS, seeTree } from "../seen.ts";
+import { sendFile } from "../send.ts";
+import { BLOCK_BYTES } from "../../entry.ts";
+import { Unfinished } from "../../pending/backlog.ts";
+import type { BusyFile } from "../../pending/busy_files.ts";
+import { busyStep, pauseAfter, PERIOD_MS } from "../../pending/busy_rules.ts";
 import { type BusyCopy, readBusy } from "./read_busy.ts";
 import { dropCopy, storeUnfinished } from "./unfinished_copies.ts";
 

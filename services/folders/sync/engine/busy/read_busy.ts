@@ -2,13 +2,13 @@
  * Reads a file that a program keeps writing. Its stamp changes all the time, so a second read takes its place: if both find
  * the same bytes, the file began with those bytes at one moment. That is so for a log, to which a program only appends.
  */
-import { blocksOf, hashLike } from "../block_hashes.ts";
-import type { LocalFile } from "../disk/local_file.ts";
-import { fillPart } from "../engine/ingest.ts";
-import type { Pass } from "../engine/pass.ts";
-import { hashBlocks, type Seen } from "../engine/seen.ts";
-import type { ReadContents } from "../engine/send.ts";
-import { BLOCK_BYTES, blockCount, changedMeanwhile } from "../entry.ts";
+import { blocksOf, hashLike } from "../../block_hashes.ts";
+import type { LocalFile } from "../../disk/local_file.ts";
+import { fillPart } from "../ingest.ts";
+import type { Pass } from "../pass.ts";
+import { hashBlocks, type Seen } from "../seen.ts";
+import type { ReadContents } from "../send.ts";
+import { BLOCK_BYTES, blockCount, changedMeanwhile } from "../../entry.ts";
 
 export interface BusyRead {
   /** The hashes of the volume's version, if a few changed blocks may be written into that. */
