@@ -1,8 +1,10 @@
 /** `lux9 put`: copies files of this machine, or the standard input, into the tree. */
 import type { Command } from "../command_line/command.ts";
-import { reasonOf, resolvePath } from "../../os/mod.ts";
+import { ignoreErrno, reasonOf, resolvePath } from "../../os/mod.ts";
+import { Qt, splitPath } from "../../9p/client_only.ts";
 import { remoteSide } from "../../9p/client/copy/mod.ts";
 import type { CopyLocation, Tree } from "../../9p/mod.ts";
+import { syncFile, syncTree } from "../../faces/files/durable.ts";
 import { loadControl } from "../load_control.ts";
 import { isAgreed } from "../agreed/ask.ts";
 import { type AgreedOptions, parseFence, parseVersion, putAgreed } from "../agreed/put_agreed.ts";
@@ -87,13 +89,12 @@ async function put(
   if (remarks) tree.client.amendError = undefined;
   if (isInput && isAgreedChange) return await putAgreed(tree, "-", target.path, options);
   if (isInput) {
-    return await putInput(tree, { side: await inputSide(machine), path: INPUT_PATH }, target, {
-      clobber,
-      verbose,
-    });
+    await putInput(tree, { side: await inputSide(machine), path: INPUT_PATH }, target, { clobber, verbose });
+    return await makeDurable(tree, [target.path]);
   }
   const isTargetDirectory = () => isDirectory(tree, target.path);
   const nameOf = (file: string) => resolvePath(file).split("/").at(-1)!;
+  const copied: string[] = [];
   await eachSource(operands, {
     isDirectory: isTargetDirectory,
     nameOf,
@@ -112,8 +113,21 @@ async function put(
       await (remarks
         ? transfer(source, to, settings)
         : transferWithReason(tree, ["target"], source, to, settings));
+      if (!options.dryRun) copied.push(to.path);
     },
-  });
+  }).finally(() => makeDurable(tree, copied));
+}
+
+/** Waits for the disk once for all copies, since the user may delete the sources next. They are in one directory. */
+async function makeDurable(tree: Tree, paths: readonly string[]): Promise<void> {
+  const [first] = paths;
+  // In /agreed that is the job of --final.
+  if (first === undefined || await isAgreed(tree, first)) return;
+  if (paths.length > 1) return await syncTree(tree, splitPath(first).dir);
+  const attr = await ignoreErrno(["ENOENT", "EACCES", "ELOOP"], tree.stat(first, { follow: true }));
+  if (attr && attr.qid.type & Qt.DIR) await syncTree(tree, first);
+  // A control file stores nothing.
+  else if (attr?.qid.version) await syncFile(tree, first);
 }
 
 /**

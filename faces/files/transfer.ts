@@ -14,6 +14,7 @@ import {
 import { ignoreErrno } from "../../os/mod.ts";
 import { copyAttributes, timestampOf } from "./attributes.ts";
 import { checkCondition, type Condition, inTurn } from "./condition.ts";
+import { syncFile, syncName, syncTree } from "./durable.ts";
 import { childPath, type FileInfo, find, stat } from "./info.ts";
 import { checkRegular } from "./open_file.ts";
 import { isPartName, Part, type PartJournal } from "./part.ts";
@@ -41,7 +42,10 @@ export function move(
     const old = await checkTransfer(tree, source, to, options);
     const renamed = replacing(tree, source, old, () => tree.rename(from, to)).then(() => true);
     if (!await ignoreErrno(["EXDEV"], renamed)) await moveAcross(tree, journal, source, to, options);
-    return { info: await stat(tree, to, false), created: !old };
+    const info = await stat(tree, to, false);
+    // Many clients upload under a temporary name, and then move the file.
+    if (!isAgreed(to)) await syncName(tree, to);
+    return { info, created: !old };
   });
 }
 
@@ -99,8 +103,15 @@ export async function copy(
   return await inTurn(to, async () => {
     const old = await checkTransfer(tree, source, to, options);
     await replacing(tree, source, old, () => part.commit(to));
-    return { info: await stat(tree, to, false), created: !old };
+    const info = await stat(tree, to, false);
+    if (!isAgreed(to)) await (info.type === "directory" ? syncTree : syncFile)(tree, to);
+    return { info, created: !old };
   });
+}
+
+/** There, fsync would wait for the voters. */
+function isAgreed(path: string): boolean {
+  return path.startsWith("/agreed/");
 }
 
 /** 9P has no access(2), so this tries what changes nothing. Permissions were checked by the rename that gave EXDEV. */

@@ -17,6 +17,7 @@ import { ignoreErrno } from "../../os/mod.ts";
 import { copyAttributes, timestampOf } from "./attributes.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { checkCondition, type Condition, ConditionFailed, inTurn } from "./condition.ts";
+import { syncFile } from "./durable.ts";
 import { type FileInfo, find, stat } from "./info.ts";
 import { checkRegular } from "./open_file.ts";
 import { partBeside, type PartJournal, removePart } from "./part.ts";
@@ -57,7 +58,7 @@ const REFUSALS = ["EACCES", "EPERM", "EROFS", "EINVAL", "EOPNOTSUPP", "EXDEV", "
 /** These servers judge a file by its name, and take it whole when it is closed. */
 const WHOLE_AT_CLOSE = /^\/(agreed|policies|quota)\//;
 
-/** Gives a file new contents, all of them or none. */
+/** Gives a file new contents, all of them or none. They are on disk when it resolves. */
 export async function write(
   tree: Tree,
   journal: PartJournal | undefined,
@@ -150,7 +151,9 @@ export class Draft {
         await this.discard();
         return written;
       }
-      return { info: await stat(tree, path, false), created: !old };
+      const info = await stat(tree, path, false);
+      await syncFile(tree, path);
+      return { info, created: !old };
     });
   }
 
@@ -304,7 +307,10 @@ async function writeInPlace(
     await ignoreErrno(REFUSALS, tree.setattr(path, { mtime: timestampOf(modified) }));
   }
   // A control file may vanish with its command, as a transaction's ctl does at the commit.
-  return { info: old ? await find(tree, path, false) ?? old : await stat(tree, path, false), created: !old };
+  const info = old ? await find(tree, path, false) ?? old : await stat(tree, path, false);
+  // In /agreed, fsync would wait for the voters.
+  if (info.etag !== undefined && !WHOLE_AT_CLOSE.test(path)) await syncFile(tree, path);
+  return { info, created: !old };
 }
 
 function isView(tree: Tree, path: string): Promise<boolean> {
