@@ -24,8 +24,8 @@ export function defineRetention(command: Command): void {
     .option("--json", "as JSON")
     .option(...DRY_RUN)
     .details(`
-Prints the bounds of a volume's history on this node, after it has written the given ones to lux9.yaml. The oldest
-versions go first when history is larger than --size. Snapshots are kept, and do not count.
+Prints the bounds of a volume's history on this node, after it has written the given ones to lux9.yaml. When history
+is larger than --size, large versions go before small ones, and old ones before new ones. Snapshots are kept, and do not count.
 
 Examples:
   lux9 volume retention data
@@ -54,7 +54,7 @@ async function retention(name: string, options: Options): Promise<void> {
   const { retention, cache, folderBytes } = await volumeOf(tree, name);
   if (folderBytes !== undefined && !options.json && options.size === undefined) {
     note(
-      "The volume has a thin folder. Unless you set a size, its history may grow by a tenth of that folder's disk",
+      "The volume has a thin folder. Unless you set a size, its history may grow by a tenth of that folder's disk, and beyond that keeps last copies for a week",
     );
   }
   if (cache?.bytesMax && typeof retention.bytesMax === "number") {
@@ -64,7 +64,7 @@ async function retention(name: string, options: Options): Promise<void> {
   }
   if (options.size !== undefined && !options.json && typeof retention.bytesMax === "number") {
     note(
-      "Removing many files, or overwriting a large one in place, can fill this size at once and end all earlier history. Snapshots are kept",
+      "Versions that do not fit this size are deleted, large ones first, even if they are the last copies. Snapshots are kept",
     );
   }
   if (options.json) return printJson(retention);

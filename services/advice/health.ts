@@ -1,3 +1,4 @@
+import type { Shortened } from "../../state/store/history/shortened_history.ts";
 import type { VersionDifference } from "../../faces/client/modules/mod.ts";
 import type { Scope } from "../../9p/mod.ts";
 import type { ErrorKind } from "../../os/mod.ts";
@@ -66,6 +67,8 @@ export interface VolumeHealth {
   readonly damage?: DamageNote;
   /** When a peer or vault last showed that this copy had gone back in time. */
   readonly rolledBackMs?: number;
+  /** The size limit of history has lately deleted young versions. */
+  readonly historyShortened?: Shortened;
   /** It has local folders, which no copy or vault gets. */
   readonly hasLocalFiles?: boolean;
   /** Its folder is a link or a mount that leads off the disk of the home. */

@@ -34,6 +34,8 @@ const BACKUP = z.object({
   memory: MEMORY,
   /** While the vault lacks contents: whether only history needs them, and the digest of the list that was judged. */
   lacking: z.object({ digest: z.string(), isOnlyHistory: z.boolean() }).optional(),
+  /** For a thin volume: records of the replica whose trees this vault has as restore points. */
+  storedRecords: z.object({ incarnation: z.string(), records: z.array(z.number()) }).optional(),
   /** The memories of other disks that take turns at this path, the latest first. */
   otherDisks: z.array(MEMORY).optional(),
   /** The link that leads to the same store. Without proof, this vault is away and its last head was found there. */

@@ -142,6 +142,9 @@ export const vaults = declareService({
       fetch: async (volume, attempt) =>
         await (await loaded.settled())?.caches.fetch(volume, attempt) ?? false,
       evict: async (volume) => (await load()).caches.evict(volume),
+      backedUpRecords: (volume, incarnation) =>
+        loaded.value?.backups.active.filter(({ file }) => file.volume === volume)
+          .flatMap((backup) => backup.storedRecords(incarnation)).sort((a, b) => a - b) ?? [],
       async guardRemoval(volume) {
         if (needs.mesh.copyOf(volume)) await (await load()).guard.check({ kind: "remove-volume", volume });
       },

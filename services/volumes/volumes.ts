@@ -44,7 +44,11 @@ export interface VolumesOptions {
   readonly onError: (volume: string, message: string) => void;
   readonly onConflict?: (volume: string, what: "conflict" | "resolved", path: string, of: string) => void;
   /** Called when other copies changed something in a volume, as `VolumeStoreOptions` has it. */
-  readonly onReceived?: (volume: string, store: VolumeStore, span: Span) => void;
+  readonly onReceived?: (
+    volume: string,
+    store: VolumeStore,
+    span: Span & { readonly isLocal?: true },
+  ) => void;
   /** Why other copies' changes must not be merged into a volume now. */
   readonly mergeRefusal?: (volume: string) => string | undefined;
   /** Called when an idle volume's Worker has exited. */
@@ -91,6 +95,7 @@ export class Volumes {
   vaults: {
     fetch(volume: string, attempt: () => Promise<boolean>): Promise<boolean>;
     evict(volume: string): Promise<void>;
+    backedUpRecords(volume: string, incarnation: string): readonly number[];
     /** Passes the deletion of a volume through the guard for the last copy. */
     guardRemoval(volume: string): Promise<void>;
   } | undefined;
@@ -334,6 +339,7 @@ export class Volumes {
       onTrouble: (message) => onError(name, message),
       mergeRefusal: () => this.options.mergeRefusal?.(name),
       fromVaults: async (attempt) => await this.vaults?.fetch(name, attempt) ?? false,
+      backedUpRecords: (incarnation) => this.vaults?.backedUpRecords(name, incarnation) ?? [],
       findFolders: () => this.findFolders?.(name),
       onCacheDue: async () => await this.vaults?.evict(name),
       onRested,

@@ -223,6 +223,8 @@ class Restorer {
     const { past, index, seq } = this.#options;
     const row = past.node(then, seq);
     if (row === undefined) {
+      // The size limit of history may have taken this version, but never one of a snapshot.
+      if (!past.snapshots().some((snapshot) => snapshot.seq === seq)) return;
       throw new NineError(
         "EIO",
         `A name in the history refers to file ${then}, which is missing: run lux9 volume verify`,

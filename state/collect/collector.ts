@@ -17,12 +17,13 @@ import { dropAbandonedParts } from "./abandoned_parts.ts";
 import { ChunkList } from "./chunk_list.ts";
 import { diskUsage } from "./disk_usage.ts";
 import { keptForCopies } from "./file_rows.ts";
-import { dropFromHistory, excessOf } from "./history_bound.ts";
+import { dropFromHistory, excessOf, noteShortened } from "./history_bound.ts";
+import { SPARED_DAYS } from "./limit_rules.ts";
 import { LiveIds } from "./live_ids.ts";
 import { Purge } from "./purge.ts";
 import { snapshotGaps } from "./snapshot_gaps.ts";
-import type { Question, Reports, Retention } from "../volume/mod.ts";
-import { isThin } from "../store/thin_rows.ts";
+import type { Protection, Question, Reports, Retention } from "../volume/mod.ts";
+import { isThin, THIN_SPARED_BYTES } from "../store/thin_rows.ts";
 
 const DAY_SEC = 24 * 3600;
 /** A pack is rewritten if less than this fraction of it is live. */
@@ -97,23 +98,62 @@ export class Collector {
   }
 
   /**
-   * Thins out history: deletes the past rows that belong to no snapshot and to no record that the retention
-   * rule keeps. Returns their number. `nowSec` is in seconds since 1970, from a clock that may be wrong.
+   * Thins out history by its periods, and then fits it into its size limit. Returns the number of deleted rows.
+   * `nowSec` is in seconds since 1970, from a clock that may be wrong.
+   */
+  thin(retention: Retention, nowSec: number, protection: Protection = {}): number {
+    const db = this.#db;
+    const lastOlderThan = recordsByAge(db, nowSec);
+    const { everything, hourly, daily, bytesMax } = retention;
+    const ends = [everything, hourly, daily].map((days) => lastOlderThan(days));
+    const pinned = protection.keptVersions?.map(({ seq }) => seq) ?? [];
+    const expired = this.#thinOut(ends, pinned);
+    if (this.#isMore) return expired;
+    // Time passes for a volume only while it is used, and a change that waits for room must not wait for that.
+    const youngAfter = protection.isRoomNeeded
+      ? this.#lastRecordUpTo(nowSec - SPARED_DAYS * DAY_SEC)
+      : lastOlderThan(SPARED_DAYS);
+    const excess = bytesMax === undefined
+      ? undefined
+      : excessOf(db, this.#contents, bytesMax, protection, youngAfter);
+    this.#noteSpared(excess?.sparedBytes ?? 0);
+    if (excess === undefined) return expired;
+    const dropped = excess.dropped.toSorted((a, b) => b.size - a.size).slice(0, this.#rowsMax);
+    if (dropped.length > 0) {
+      transaction(db, () => {
+        noteShortened(db, dropped.filter(({ until }) => until > youngAfter), nowSec);
+        dropFromHistory(db, dropped);
+        this.#countThinning();
+      });
+    }
+    this.#isMore = dropped.length < excess.dropped.length;
+    const endsAboveFloor = ends.map((end) => Math.max(end, excess.floor));
+    return expired + dropped.length + (this.#isMore ? 0 : this.#thinOut(endsAboveFloor, pinned));
+  }
+
+  /** The last record up to which all are dated no later than `sec`. */
+  #lastRecordUpTo(sec: number): number {
+    return this.#db.prepare(
+      "SELECT coalesce((SELECT min(seq) - 1 FROM moment WHERE time > ?), (SELECT max(seq) FROM moment), 0) AS seq",
+    ).get(sec)!.seq as number;
+  }
+
+  #noteSpared(bytes: number): void {
+    if (bytes === Number(metaOf(this.#db, THIN_SPARED_BYTES) ?? 0)) return;
+    transaction(this.#db, () => {
+      this.#db.prepare("REPLACE INTO meta(key, value) VALUES(?, ?)").run(THIN_SPARED_BYTES, bytes);
+    });
+  }
+
+  /**
+   * Deletes the past rows that belong to no snapshot, to no `pinned` record, and to no record that the retention
+   * rule keeps. Returns their number. The three periods of the rule end at the given records.
    *
    * Only a record whose tree is still complete can be kept, and the last record of an hour may already have
    * been thinned out by an earlier run. So the rule chooses among the records that were kept before or never
    * thinned, and its choice is stored.
    */
-  thin(
-    { everything, hourly, daily, bytesMax }: Retention,
-    nowSec: number,
-    warn?: (message: string) => void,
-  ): number {
-    const lastOlderThan = recordsByAge(this.#db, nowSec);
-    const excess = bytesMax === undefined ? undefined : excessOf(this.#db, this.#contents, bytesMax);
-    const [horizon, endOfHours, endOfDays] = [everything, hourly, daily].map((days) =>
-      Math.max(excess?.floor ?? 0, lastOlderThan(days))
-    );
+  #thinOut([horizon, endOfHours, endOfDays]: readonly number[], pinned: readonly number[]): number {
     return transaction(this.#db, () => {
       this.#db.exec(
         "CREATE TEMP TABLE kept(seq INTEGER PRIMARY KEY); CREATE TEMP TABLE whole(seq INTEGER PRIMARY KEY)",
@@ -130,6 +170,8 @@ export class Collector {
       );
       keep.run(endOfHours, horizon, before.from, 3600);
       keep.run(endOfDays, endOfHours, before.from, DAY_SEC);
+      const pin = this.#db.prepare("INSERT OR IGNORE INTO kept VALUES(?)");
+      for (const seq of pinned) if (seq >= before.from || before.points.includes(seq)) pin.run(seq);
       // If retention was lengthened, keep every record from the horizon on that survived earlier thinning.
       this.#db.prepare("INSERT OR IGNORE INTO kept SELECT seq FROM whole WHERE seq >= ?").run(horizon);
       let gone = 0;
@@ -143,13 +185,7 @@ export class Collector {
         packKept({ from, points: (points as { seq: number }[]).map(({ seq }) => seq) }),
       );
       if (!this.#isMore) this.#forgetMoments(from);
-      for (const ino of excess?.oversized ?? []) {
-        const name = JSON.stringify(dropFromHistory(this.#db, ino));
-        warn?.(
-          `The removed or replaced file ${name} is larger than the size limit of history, and is not kept`,
-        );
-      }
-      if (gone > 0 || excess?.oversized.size) this.#countThinning();
+      if (gone > 0) this.#countThinning();
       this.#db.exec("DROP TABLE kept; DROP TABLE whole");
       return gone;
     });

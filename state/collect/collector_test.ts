@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { S } from "../../9p/qid.ts";
+import { encodeDescriptor } from "../chunks/mod.ts";
+import { newNode, packNode } from "../store/node_row.ts";
 import { realDisk } from "../disk/mod.ts";
 import { LogReader } from "../log/mod.ts";
 import { ChunkRowsWriter, openDatabase, PastReader, RecordTimes, transaction } from "../store/mod.ts";
@@ -56,6 +59,23 @@ Deno.test("Collector.thin: every time leads to a complete tree, however often hi
     }
   }
   assert.ok(thinned > 100 && older > 100, `${thinned} rows went, ${older} times were found`);
+});
+
+Deno.test("Collector.thin: in an unused volume, the clock alone ends the week of a last copy only if room is needed", () => {
+  using store = newStore();
+  const { db, collector } = store;
+  const sec = 1_700_000_000;
+  const fields = { ino: 2, mode: S.IFREG, uid: "me", gid: "us", flags: 0, rdev: 0, target: "" };
+  const content = encodeDescriptor({ id: randomBytes(32), depth: 0, size: 5000 });
+  const row = packNode({ ...newNode(fields, { sec, nsec: 0 }, 1), size: 5000, content });
+  db.prepare("INSERT INTO node_past VALUES(2, 1, 2, ?)").run(row);
+  for (const seq of [1, 2]) new RecordTimes(db).add(seq, sec);
+  const thin = (days: number, isRoomNeeded: boolean) =>
+    collector.thin({ everything: 30, hourly: 30, daily: 30, bytesMax: 0 }, sec + days * DAY_SEC, {
+      backedUp: [],
+      isRoomNeeded,
+    });
+  assert.deepEqual([thin(6, true), thin(8, false), thin(8, true)], [0, 0, 1]);
 });
 
 Deno.test("Collector.move: keeps no object for each dead chunk of a pack", () => {

@@ -1,47 +1,97 @@
+/** Applies the size limit of history to the database. `limit_rules.ts` has the decisions. */
 import type { DatabaseSync } from "node:sqlite";
 import type { ContentWriter } from "../contents/mod.ts";
-import { nodesIn } from "../store/mod.ts";
+import { isDirectory, isPartName, metaOf, nodesIn } from "../store/mod.ts";
+import { SHORTENED, type Shortened, shortenedOf } from "../store/history/shortened_history.ts";
+import type { Protection } from "../volume/mod.ts";
 import { ContentTally } from "./content_tally.ts";
-import { IN_SNAPSHOT, pastRows } from "./file_rows.ts";
+import { pastRows } from "./file_rows.ts";
+import { isLastCopy, type LimitPlan, type OldVersion, planLimit, ROW_BYTES } from "./limit_rules.ts";
 
-/** The approximate size of a past row in the database, with its indexes. */
-const ROW_BYTES = 256;
+const NAMES_MAX = 3;
 
-/** What history must lose to fit its size. */
-export interface Excess {
-  /** Removed files that could never fit. They go alone, and older history stays. */
-  readonly oversized: ReadonlySet<number>;
-  /** The record up to which all history must be deleted, or 0 if the rest fits. */
-  readonly floor: number;
+export interface PastVersion extends OldVersion {
+  readonly rowid: number;
+  readonly version: number;
+  readonly content: Uint8Array | null;
 }
 
-/** Contents that current files or snapshots share are not counted. */
-export function excessOf(db: DatabaseSync, contents: ContentWriter, bytesMax: number): Excess {
-  const tally = new ContentTally(contents);
-  for (const { content } of nodesIn(db)) tally.add(content);
-  for (const { node } of pastRows(db, "snapshots")) tally.add(node.content);
-  // Such a file keeps its names, and each name needs a row in every kept state.
-  const isStillUsed = db.prepare(
-    `SELECT 1 FROM node WHERE ino = :ino UNION ALL SELECT 1 FROM node_past WHERE ino = :ino AND ${IN_SNAPSHOT}`,
+/**
+ * What history must lose to fit its size, or undefined if it fits. Contents that current files or snapshots share are not
+ * counted. Versions that ended after the record `youngAfter` are young enough to be spared.
+ */
+export function excessOf(
+  db: DatabaseSync,
+  contents: ContentWriter,
+  bytesMax: number,
+  { backedUp, keptVersions = [] }: Protection,
+  youngAfter: number,
+): LimitPlan<PastVersion> | undefined {
+  const present = new ContentTally(contents);
+  for (const { content } of nodesIn(db)) present.add(content);
+  for (const { node } of pastRows(db, "snapshots")) present.add(node.content);
+  if (fits(db, new ContentTally(contents, present), bytesMax)) return undefined;
+
+  const preferred = new Set(keptVersions.map(({ ino, version }) => `${ino}.${version}`));
+  const rows = [...pastRows(db, "history")];
+  // A rename or a change of attributes gives the same contents another row.
+  const inVaults = new Set(
+    rows.filter((row) => backedUp && !isLastCopy(row, backedUp)).map(({ node }) => node.content?.toHex()),
   );
-  const oversized = new Set<number>();
-  let bytes = 0;
-  for (const { node: { ino, size, content }, until } of pastRows(db, "history")) {
-    if (size > bytesMax && !oversized.has(ino) && !isStillUsed.get({ ino })) {
-      if (new ContentTally(contents, tally).add(content) > bytesMax) oversized.add(ino);
+  const versions = rows.map(({ rowid, since, until, node }): PastVersion => {
+    const { ino, version, content } = node;
+    const size = content === null || present.has(content) ? 0 : node.size;
+    let standing: OldVersion["standing"] = preferred.has(`${ino}.${version}`) ? "preferred" : "ordinary";
+    if (backedUp && size > 0 && until > youngAfter && !inVaults.has(content!.toHex())) {
+      standing = "spared";
     }
-    if (oversized.has(ino)) continue;
-    bytes += ROW_BYTES + tally.add(content);
-    if (bytes > bytesMax) return { oversized, floor: until };
-  }
-  return { oversized, floor: 0 };
+    return { rowid, ino, version, since, until, content, size, standing, isDirectory: isDirectory(node) };
+  });
+  return planLimit(versions, bytesMax, {
+    measure: ({ content }) => new ContentTally(contents, present).add(content),
+    add: ({ content }) => present.add(content),
+  });
 }
 
-/** Deletes a removed file from history, in the open transaction. Returns its last name. */
-export function dropFromHistory(db: DatabaseSync, ino: number): string {
-  const last = db.prepare("SELECT name FROM edge_past WHERE ino = ? ORDER BY +until DESC").get(ino);
-  for (const table of ["node_past", "xattr_past", "edge_past"]) {
-    db.prepare(`DELETE FROM ${table} WHERE ino = ?`).run(ino);
+function fits(db: DatabaseSync, tally: ContentTally, bytesMax: number): boolean {
+  let bytes = 0;
+  for (const { node } of pastRows(db, "history")) {
+    bytes += ROW_BYTES + tally.add(node.content);
+    if (bytes > bytesMax) return false;
   }
-  return String(last?.name ?? ino);
+  return true;
+}
+
+/** Deletes versions in the open transaction. A removed file that has none left loses its names and attributes too. */
+export function dropFromHistory(db: DatabaseSync, versions: readonly PastVersion[]): void {
+  const remove = db.prepare("DELETE FROM node_past WHERE rowid = ?");
+  for (const { rowid } of versions) remove.run(rowid);
+  const hasRow = db.prepare(
+    "SELECT 1 FROM node WHERE ino = :ino UNION ALL SELECT 1 FROM node_past WHERE ino = :ino",
+  );
+  const removals = ["xattr_past", "edge_past"].map((table) =>
+    db.prepare(`DELETE FROM ${table} WHERE ino = ?`)
+  );
+  for (const ino of new Set(versions.map(({ ino }) => ino))) {
+    if (!hasRow.get({ ino })) { for (const removal of removals) removal.run(ino); }
+  }
+}
+
+/** Notes for the status that these versions are about to be deleted. Call it while they still have their names. */
+export function noteShortened(db: DatabaseSync, versions: readonly PastVersion[], nowSec: number): void {
+  const nameOf = db.prepare(
+    "SELECT name FROM edge WHERE ino = :ino UNION ALL SELECT * FROM (SELECT name FROM edge_past WHERE ino = :ino ORDER BY +until DESC)",
+  );
+  const lost = versions.filter(({ size }) => size > 0);
+  if (lost.length === 0) return;
+  const before = shortenedOf(metaOf(db, SHORTENED), nowSec);
+  const names = new Set(lost.map(({ ino }) => ino)).values()
+    .map((ino) => nameOf.get({ ino })?.name as string | undefined)
+    .filter((name) => name !== undefined && !isPartName(name)).take(NAMES_MAX).toArray() as string[];
+  const shortened: Shortened = {
+    time: new Date(nowSec * 1000).toISOString(),
+    versions: (before?.versions ?? 0) + new Set(lost.map(({ ino, version }) => `${ino}.${version}`)).size,
+    names: [...new Set([...names, ...before?.names ?? []])].slice(0, NAMES_MAX),
+  };
+  db.prepare("REPLACE INTO meta(key, value) VALUES(?, ?)").run(SHORTENED, JSON.stringify(shortened));
 }

@@ -14,6 +14,8 @@ export const KEPT_DIRECTORY = ".lux9-00000000";
 export const OWN_ROOT = 0;
 /** A key of `meta`: the size limit of history, unless the user sets one. */
 export const THIN_HISTORY_BYTES = "thinHistoryBytes";
+/** A key of `meta`: the size of the young last copies, if they kept history above that limit at the last garbage collection. */
+export const THIN_SPARED_BYTES = "thinSparedBytes";
 
 /** A thin folder. */
 export interface ThinRoot {

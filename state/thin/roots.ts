@@ -11,7 +11,7 @@ import { protect, renewPins } from "./pins.ts";
 import { forget } from "./refer.ts";
 import { storeChunks } from "./take_back.ts";
 
-/** Unless the user sets a limit, history may grow by this part of the folder's disk. */
+/** Unless the user sets a limit, history may grow by this part of the folder's disk. Young last copies may exceed it. */
 const HISTORY_PART = 1 / 10;
 const SAMPLE_FILES = 64;
 

@@ -107,8 +107,27 @@ export interface Retention {
   readonly everything: number;
   readonly hourly: number;
   readonly daily: number;
-  /** The oldest history is deleted sooner if all history takes more bytes than this. */
+  /** Versions are deleted sooner if all history takes more bytes than this. */
   readonly bytesMax?: number;
+}
+
+/** The versions that garbage collection treats with more care than `Retention` alone would. */
+export interface Protection {
+  /**
+   * Given if the size limit is a thin volume's default, which spares young last copies: the records whose trees are restore points
+   * in a vault, in ascending order.
+   */
+  readonly backedUp?: readonly number[];
+  /** A change to a thin folder waits for room. */
+  readonly isRoomNeeded?: boolean;
+  readonly keptVersions?: readonly KeptVersion[];
+}
+
+/** A version of a file, and a record after which the file had it. */
+export interface KeptVersion {
+  readonly ino: number;
+  readonly version: number;
+  readonly seq: number;
 }
 
 export const RETENTION: Retention = { everything: 2, hourly: 14, daily: 180 };
@@ -150,6 +169,7 @@ export type ToWorker =
     readonly kind: "collect";
     readonly retention: Retention;
     readonly purged: readonly string[] | undefined;
+    readonly protection: Protection;
   }
   /** A call of one of `StateCalls`. */
   | CallMessage

@@ -26,6 +26,7 @@ export {
   type LostWrite,
   type News,
   type Owned,
+  type Protection,
   RETENTION,
   type Retention,
   type Rights,

@@ -27,6 +27,8 @@ export interface VolumeStoreOptions {
    * and returns whether it did. It throws if a vault that may have them cannot be read.
    */
   readonly fromVaults?: (attempt: () => Promise<boolean>) => Promise<boolean>;
+  /** The records of this incarnation whose trees are restore points in a vault, in ascending order. */
+  readonly backedUpRecords?: (incarnation: string) => readonly number[];
   /** Called when a bounded volume needs `cache.evict`, and resolves after that. */
   readonly onCacheDue?: () => Promise<void>;
   /** The owner and group of a new volume's root directory. */

@@ -3,6 +3,7 @@ import { DISK_FULL, realDisk } from "../disk/mod.ts";
 import { PACKS } from "../guard/mod.ts";
 import type { Log } from "../log/mod.ts";
 import type { IndexReader } from "../store/mod.ts";
+import { SHORTENED, shortenedOf } from "../store/history/shortened_history.ts";
 import type { Retention } from "./messages.ts";
 
 export interface StatusOptions {
@@ -26,6 +27,7 @@ export interface StatusOptions {
 export function statusOf(options: StatusOptions): Record<string, unknown> {
   const { folder, index, log, nowSec, copyRetentionSec, isAtRest, trouble, isFull } = options;
   const { waitingBytes, retention } = options;
+  const historyShortened = shortenedOf(index.meta(SHORTENED), nowSec);
   return {
     folder,
     volume: index.meta("volume"),
@@ -43,6 +45,7 @@ export function statusOf(options: StatusOptions): Record<string, unknown> {
     contents: index.meta("contents") ?? "whole",
     copies: index.copies(nowSec, copyRetentionSec),
     retention,
+    ...historyShortened && { historyShortened },
     ...options.cache && { cache: options.cache },
     isAtRest,
     ...(isFull ? { disk: DISK_FULL } : {}),

@@ -2,7 +2,7 @@ import type { DatabaseSync } from "node:sqlite";
 import type { Disk } from "../disk/mod.ts";
 import type { DatabaseGuard } from "../guard/mod.ts";
 import { type IndexWriter, mayBeBehind, type ReplicaRows } from "../store/mod.ts";
-import type { Question, Reports, Retention } from "../volume/mod.ts";
+import type { Protection, Question, Reports, Retention } from "../volume/mod.ts";
 import type { DocumentManager } from "../documents/mod.ts";
 import type { Checkpoints, Transactions } from "../apply/mod.ts";
 import { type Collector, FreePages } from "../collect/mod.ts";
@@ -57,6 +57,7 @@ export class GarbageCollection {
   collect(
     retention: Retention,
     purged?: readonly string[],
+    protection?: Protection,
   ): CollectionResult {
     const { disk, db, guard, copies, collector, transactions, documents } = this.#options;
     guard.recordCheckpoint();
@@ -65,7 +66,7 @@ export class GarbageCollection {
     collector.beginRound(disk.room?.().available);
     if (purged !== undefined) collector.purge(purged);
     if (!collector.isMore) collector.dropParts();
-    if (!collector.isMore) collector.thin(retention, nowSec, (text) => problems.push(text));
+    if (!collector.isMore) collector.thin(retention, nowSec, protection);
     if (!mayBeBehind(db, nowSec)) transactions.write(() => copies.noteNow(nowSec));
     const packs = collector.move((reason) => problems.push(reason));
     const { isMore } = collector;

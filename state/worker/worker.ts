@@ -162,7 +162,9 @@ function take(message: ToWorker): void {
       return resume();
     case "collect":
       // Collect even while applying fails: it may make the room that applying needs.
-      beginRound(() => currentWriter().garbage.collect(message.retention, message.purged));
+      beginRound(() =>
+        currentWriter().garbage.collect(message.retention, message.purged, message.protection)
+      );
       // Disks also corrupt data while a node runs.
       return checks.again();
     case "call":

@@ -9,6 +9,7 @@ import {
   KEPT_DIRECTORY,
   OWN_ROOT,
   THIN_HISTORY_BYTES,
+  THIN_SPARED_BYTES,
   type ThinFile,
   type ThinRoot,
 } from "../../store/thin_rows.ts";
@@ -30,6 +31,8 @@ const GROWN_PART = 1 / 8;
 const FETCHING_MS = 3000;
 const AWAITED_MS_MAX = 20_000;
 const LOOK_MS = 100;
+/** A folder that lacks room says so after each of its rounds. */
+const LACKING_MS = 5 * 60_000;
 const COUNTED_FILES_MAX = 2000;
 
 export interface ThinVolumeOptions {
@@ -44,6 +47,8 @@ export interface ThinVolumeOptions {
   /** Shows the Worker's latest commits. */
   renew(): void;
   historyBytesMax(): number | undefined;
+  /** Whether the user has left the size limit of history as it is. */
+  hasDefaultLimit(): boolean;
   onError(message: string): void;
 }
 
@@ -60,6 +65,7 @@ export class ThinVolume {
   #releasedBytes = 0;
   #keptBytes = 0;
   #fetchedMs = -Infinity;
+  #lackedRoomMs = -Infinity;
   /** The contents that are known to have no external chunks, or are being taken back. */
   readonly #takenBack = new Map<string, Promise<void> | undefined>();
   #protectedSeq: number | undefined;
@@ -92,6 +98,19 @@ export class ThinVolume {
   /** The size limit of history where the user has set none. */
   get historyBytes(): number | undefined {
     return this.isOn ? this.#options.index().meta(THIN_HISTORY_BYTES) as number | undefined : undefined;
+  }
+
+  /** The size of the young last copies, if they keep history above its default limit, and that limit. */
+  get spared(): { bytes: number; bytesMax: number } | undefined {
+    const bytesMax = this.#options.hasDefaultLimit() ? this.historyBytes : undefined;
+    if (bytesMax === undefined) return undefined;
+    const bytes = Number(this.#options.index().meta(THIN_SPARED_BYTES) ?? 0);
+    return bytes > 0 ? { bytes, bytesMax } : undefined;
+  }
+
+  /** Whether a change to one of the folders waits for room. */
+  get isRoomNeeded(): boolean {
+    return performance.now() - this.#lackedRoomMs < LACKING_MS;
   }
 
   roots(): ThinRoot[] {
@@ -172,10 +191,11 @@ export class ThinVolume {
 
   /** Call while a folder's disk is full. Has expired versions removed, and returns the size of the old versions in files. */
   lacksRoom(root: number): number {
+    this.#lackedRoomMs = performance.now();
     const kept = [root, OWN_ROOT].flatMap((one) =>
       this.#options.index().thin.filesBelow(one, KEPT_DIRECTORY, COUNTED_FILES_MAX)
     );
-    if (kept.length > 0) this.#options.collections.collectLater();
+    if (kept.length > 0 || this.spared) this.#options.collections.collectLater();
     return kept.reduce((bytes, { content }) => bytes + decodeDescriptor(content).size, 0);
   }
 

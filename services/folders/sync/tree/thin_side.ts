@@ -65,7 +65,17 @@ export class ThinSide {
 
   /** Call while the folder's disk is full. Returns advice if old versions take room. */
   lacksRoom(root: number): string | undefined {
-    const bytes = this.#files.volume.thin.lacksRoom(root);
+    const { thin, name } = this.#files.volume;
+    const bytes = thin.lacksRoom(root);
+    const { spared } = thin;
+    if (spared) {
+      const retention = `lux9 volume retention ${shellWord(name)}`;
+      return `History keeps ${
+        bytesText(spared.bytes)
+      } of replaced or deleted files for a week, because they may be the last copies. ` +
+        `If you did not expect these changes, get the files back with lux9 restore. Otherwise make room, or give up the old versions: ` +
+        `${retention} --size ${spared.bytesMax} (afterwards, ${retention} --reset returns to the defaults)`;
+    }
     if (bytes === 0) return undefined;
     return `Files that other nodes deleted or replaced still take at least ${
       bytesText(bytes)
