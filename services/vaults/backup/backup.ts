@@ -27,6 +27,7 @@ import {
 import { ObjectLocks } from "./object_locks.ts";
 import { Schedule } from "./schedule.ts";
 import { type SourceFolder, sourceFolders } from "./source_folders.ts";
+import { storedRecordsOf, withLatestRecord } from "./stored_records.ts";
 import { VaultAccess } from "./vault_access.ts";
 import { hasLongerRetention, hasUnstoredChanges, lackingDigest } from "./unstored.ts";
 import { type BackupFailure, backupFailureOf, backupRow, incompleteness } from "./backup_row.ts";
@@ -125,6 +126,11 @@ export class Backup {
   hasContentsOf(store: VolumeStore): boolean {
     const { vault } = store.cache.settings;
     return vault === undefined ? this.isClaimed && !hasAllContents(store) : vault === backupName(this.file);
+  }
+
+  /** The records of this incarnation of the replica whose trees the vault has as restore points. */
+  storedRecords(incarnation: string): number[] {
+    return storedRecordsOf(this.file, incarnation, Date.now() / 1000);
   }
 
   /** Updates the vault in the background from now on. */
@@ -450,6 +456,8 @@ export class Backup {
         if (request === undefined) this.#schedule.rest(beganMs);
       }
       await this.#judgeLacking(store, { wasAudit: job.audit !== undefined });
+      const storedRecords = job.volume.isThin && this.#hasOfferedAll && withLatestRecord(this.file);
+      if (storedRecords) await this.save({ storedRecords });
       const handled = headsSeen({ before: found, after: await heads(), lastRead: this.file.memory.headName });
       this.#lastVaultState = JSON.stringify([handled, job.members]);
       if (job.members && this.file.incident?.isOutsider) await this.save({ incident: undefined });
