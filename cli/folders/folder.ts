@@ -92,8 +92,8 @@ sshfs it reads every file, since these keep no change times.`,
 place, as after a new disk, this fills it from the volume, and deletes nothing.
 It also replaces databases that may be in use, sends files that were ignored,
 sends files in place of those whose contents the volume has lost, accepts
-another node's ignore rules, and accepts damaged files as edits. In a backup
-folder, it ends the warning about a large deletion.
+another node's ignore rules, and accepts damaged files as edits. It ends the
+warnings about overwritten edits, and about a large deletion in a backup folder.
 Each call confirms one kind of change: the one that lux9 folder ls names first.`,
     ),
   ],

@@ -85,6 +85,8 @@ export interface FolderStatus {
   readonly unfinished?: readonly string[];
   /** A backup folder has lately recorded a large deletion of at least so many files. */
   readonly massDeletion?: { readonly files: number; readonly time: string };
+  /** The recent saves that have undone an incoming edit, newest first. */
+  readonly undoneEdits?: readonly UndoneEdit[];
   /** How many of `problems` are failures. The others are skipped by a rule, such as a mount in the folder. */
   readonly failures: number;
   /** Mount points and Btrfs subvolumes in the folder that no ignore rule covers. Their files are not synced. */
@@ -105,6 +107,13 @@ export interface FolderStatus {
   readonly lacksChangeTimes?: boolean;
   /** The folder is gone from its disk, and `confirm` would fill it from the volume. */
   readonly canRefill?: boolean;
+}
+
+/** A save at `time` has overwritten the file's incoming version, which has this number in its history. */
+export interface UndoneEdit {
+  readonly path: string;
+  readonly version: number;
+  readonly time: string;
 }
 
 /** Some of the names that the ignore files of a directory keep out. All paths begin at the top of the folder. */

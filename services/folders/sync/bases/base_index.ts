@@ -15,6 +15,17 @@ export interface Base {
   readonly content?: string;
   /** The hashes that the folder's file had when it was found damaged, or `SUSPECTED`. See damage.ts. */
   readonly damaged?: string;
+  /** If these contents came from the tree: the earlier ones that an editor may still show, oldest first. */
+  readonly replaced?: readonly Replaced[];
+}
+
+/** A version that the folder had before an incoming one. */
+export interface Replaced {
+  /** Its file in the tree. */
+  readonly id: string;
+  readonly size: number;
+  /** The hash of its `hashes`. */
+  readonly digest: string;
 }
 
 /** Each side has its own attributes here, since a file system may not hold those of the other. */
@@ -110,7 +121,7 @@ export class BaseIndex implements Disposable {
       ...split(path),
     ) as [Kind, number, string, string, string, string, string] | undefined;
     if (row === undefined) return undefined;
-    const [hashes, content, folder, tree, damaged] = JSON.parse(row[6]);
+    const [hashes, content, folder, tree, damaged, replaced] = JSON.parse(row[6]);
     const recorded = (
       id: string,
       stamp: string,
@@ -121,15 +132,17 @@ export class BaseIndex implements Disposable {
       size: row[1],
       hashes,
       content: content ?? undefined,
-      damaged,
+      damaged: damaged || undefined,
+      ...replaced && { replaced },
       folder: recorded(row[2], row[3], folder),
       tree: recorded(row[4], row[5], tree),
     };
   }
 
-  set(path: string, { kind, size, hashes, content, damaged, folder, tree }: Base): void {
+  set(path: string, { kind, size, hashes, content, damaged, replaced, folder, tree }: Base): void {
     const packed = ({ mode, mtime, xattrs, version }: Recorded) => [mode, mtime, xattrs, version];
-    const rest = JSON.stringify([hashes, content, packed(folder), packed(tree), ...damaged ? [damaged] : []]);
+    const optional = replaced ? [damaged ?? "", replaced] : damaged ? [damaged] : [];
+    const rest = JSON.stringify([hashes, content, packed(folder), packed(tree), ...optional]);
     const values = [folder.stamp, tree.stamp, folder.id, tree.id, kind, size, rest];
     this.onSet?.(path, false);
     const totals = this.#totals;

@@ -59,6 +59,7 @@ export async function syncAttributes(
     size: local.entry.size,
     hashes: local.hashes!,
     content: isSameVersion ? base.content : undefined,
+    replaced: base?.hashes === local.hashes ? base?.replaced : undefined,
   };
   if (toTree.length > 0 && pass.maySend(path)) {
     const expected = kind === "directory" ? undefined : remote.entry.stamp;
