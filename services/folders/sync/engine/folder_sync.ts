@@ -34,6 +34,7 @@ import { Exclusions } from "../ignore/exclusions.ts";
 import { dismissMassDeletion, noteMassDeletion, recentMassDeletion } from "../bases/mass_deletion.ts";
 import { acceptDamage } from "../bases/damage.ts";
 import { dismissSilentEdits, silentEditsNotice } from "../bases/silent_edits.ts";
+import { dismissUndoneEdits, undoneEdits } from "../bases/undone_edits.ts";
 import { ThinFolder } from "../thin/thin_folder.ts";
 import type { ThinSide } from "../tree/thin_side.ts";
 import { RestoredRights } from "../rights/restored_rights.ts";
@@ -201,6 +202,7 @@ export class FolderSync implements Watcher {
       if (question === undefined) {
         dismissMassDeletion(index);
         dismissSilentEdits(index);
+        dismissUndoneEdits(index);
       }
       for (const path of paths) {
         if (question === "send ignored") index.setHold(path, "released");
@@ -257,11 +259,13 @@ export class FolderSync implements Watcher {
     const scanSeconds = this.#isUnwatched ? UNWATCHED_SCAN_MS / 1000 : undefined;
     let totals = { files: 0, bytes: 0 };
     let massDeletion: FolderStatus["massDeletion"];
+    let undone: FolderStatus["undoneEdits"];
     let silentEdits: string | undefined;
     let lacksChangeTimes: boolean | undefined;
     try {
       totals = this.#index?.totals() ?? totals;
       massDeletion = this.#index && recentMassDeletion(this.#index, Date.now());
+      undone = this.#index && undoneEdits(this.#index, Date.now());
       silentEdits = this.#index && silentEditsNotice(this.#index, Date.now());
       if (this.#index && this.#contentChecks.mayMissEdits(this.#index)) lacksChangeTimes = true;
     } catch {
@@ -282,6 +286,7 @@ export class FolderSync implements Watcher {
       specialFiles: this.#backlog.specialFiles() || undefined,
       unfinished: this.#backlog.unfinishedCopies(),
       massDeletion,
+      undoneEdits: undone,
       failures,
       skippedMounts: mounts.length > 0 ? mounts : undefined,
       unconfirmed: this.#unconfirmed()?.paths.length,
