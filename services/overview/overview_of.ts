@@ -4,6 +4,8 @@ import { counted } from "../../lib/text/counted.ts";
 import { escapeGlob } from "../../lib/text/glob.ts";
 import { massDeletionText } from "../folders/mass_deletion_text.ts";
 import type { FolderRow } from "../folders/settings.ts";
+import { shortenedText } from "../volumes/shortened_text.ts";
+import { undoneEditReports } from "../folders/undone_edit_text.ts";
 import type { VaultRow } from "../vaults/mod.ts";
 import { backupLines, remedyText } from "./backup_lines.ts";
 import type { Facts } from "./facts.ts";
@@ -117,7 +119,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
   };
 }
 
-function warningLines({ status, advice, folders = [] }: Facts): Line[] {
+function warningLines({ status, advice, health, folders = [] }: Facts): Line[] {
   const lines: Line[] = [];
   const warning = { kind: "check", level: "ok", isWarning: true } as const;
   const isUpdateExplained = [...advice?.findings ?? [], ...advice?.muted ?? []].some(({ id, severity }) =>
@@ -128,6 +130,14 @@ function warningLines({ status, advice, folders = [] }: Facts): Line[] {
   for (const row of folders) {
     const text = massDeletionText(row);
     if (text) lines.push({ ...warning, name: `deletion in ${row.folder}`, text });
+    for (const { file, ...report } of undoneEditReports(row)) {
+      lines.push({ ...warning, name: `overwritten edit of ${file}`, ...report });
+    }
+  }
+  for (const { name, historyShortened } of health?.volumes ?? []) {
+    if (!historyShortened) continue;
+    const command = `${commandOf("volume", "retention", name)} --size SIZE # a larger limit keeps more`;
+    lines.push({ ...warning, name: `history of ${name}`, text: shortenedText(historyShortened), command });
   }
   if (status?.serverNotice) lines.push({ ...warning, name: "documents", text: status.serverNotice });
   if (status?.linkTrouble) {
