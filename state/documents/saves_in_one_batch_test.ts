@@ -31,3 +31,14 @@ for (const [program, save] of Object.entries(SAVES)) {
       copy.write("f~", "older\n");
     }));
 }
+
+Deno.test("a ref that git removes under its lock comes back under its own name after a concurrent write", () =>
+  World.with(2, ([a, b]) => {
+    a.writeNew("main.lock", "first");
+    a.mv("main.lock", "main");
+    meet([a, b]);
+    a.writeNew("main.lock", "");
+    for (const name of ["main", "main.lock"]) a.rm(name);
+    b.write("main", "second");
+    assert.deepEqual(meet([a, b]), ["main = second"]);
+  }));

@@ -132,6 +132,8 @@ export class SaveWriter {
 
   /** Call before each move. */
   noteMove(at: At, to: Name, time: Time): void {
+    // git creates `f` by moving `f.lock` there, and takes that lock again to remove `f`. That is no save of `f.lock`.
+    if (at.name === `${to.name}.lock`) return;
     this.#keys.updateIndex();
     const row = this.#names.onlyName(at);
     const before = row && this.#keys.factsOf(at.node).places.get(row.slot)?.[0];
