@@ -13,6 +13,10 @@ import { runAll, valueChanges } from "../../node/service/changes.ts";
 import { log } from "../log/service.ts";
 import { declareService, DESCRIPTION, type Service } from "../../node/service/declaration.ts";
 
+/** A node without replicas does not need it. */
+const loadHiddenCommits = (): Promise<typeof import("./hidden_commits.ts")> =>
+  import(import.meta.resolve("./hidden_commits.ts"));
+
 export interface VolumeService extends Service, VolumeMounts {
   /** Writes the bounds of a volume's history to lux9.yaml. */
   changeRetention(name: string, change: (before: RetentionConfig) => RetentionConfig): Promise<void>;
@@ -49,6 +53,7 @@ export const volumes = declareService({
     const { home, users, namespace, owned, call, configuration, onRested, restMs } = node;
     /** Keeps the events of other replicas' changes in arrival order. */
     let telling = Promise.resolve();
+    let keeping = Promise.resolve();
     let running = node.config;
     const volumes = new Volumes({
       home,
@@ -69,6 +74,19 @@ export const volumes = declareService({
         }
       },
       onReceived(name, store, span) {
+        if (!span.isLocal) {
+          keeping = keeping.then(async () => {
+            const [place] = mounts.placesOf(name);
+            const { keepHiddenCommits } = await loadHiddenCommits();
+            if (place !== undefined) await keepHiddenCommits(store, span, { namespace, place, call });
+          }).catch((thrown) =>
+            reportVolumeError(
+              name,
+              "EIO",
+              `A conflict in a git repository may be hidden, so run git fsck: ${reasonOf(thrown)}`,
+            )
+          );
+        }
         if (!namespace.events.isWatched) return;
         telling = telling.then(async () => {
           const changes = await receivedChanges(store, span);
@@ -131,7 +149,10 @@ export const volumes = declareService({
         const differing = volumes.opened().filter((name) => !haveSameSettings(before, config, name));
         await runAll(differing.map((name) => () => volumes.renew(name)));
       },
-      stop: () => volumes.close(),
+      async stop() {
+        await keeping;
+        await volumes.close();
+      },
     };
   },
 });

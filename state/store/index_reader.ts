@@ -4,6 +4,7 @@ import { ChangeReader } from "./history/change_reader.ts";
 import { ChunkRows } from "./chunk_rows.ts";
 import { type MeshNames, nodeNames } from "./copies/node_names.ts";
 import { copiesSeen, type CopySeen } from "./copies/copies_seen.ts";
+import { areConcurrent, type Written } from "./copies/concurrent_records.ts";
 import { checkEdge, type EdgeRow } from "./edge_row.ts";
 import { type NodeHead, type NodeRow, unpackHead, unpackNode, xattrSum } from "./node_row.ts";
 import { PastReader } from "./history/past_reader.ts";
@@ -94,6 +95,11 @@ export class IndexReader implements Disposable {
   /** Pages of the files that changed since the replica with these keys last had all records. */
   unseenBy(keys: readonly Uint8Array[]): Generator<NodeHead[]> {
     return unseenFiles(this.#db, keys);
+  }
+
+  /** See `areConcurrent`. */
+  areConcurrent(earlier: Written, later: Written): boolean {
+    return areConcurrent(this.#db, earlier, later);
   }
 
   /** The authors whose records are here, each with its key and its number of records. */

@@ -132,6 +132,31 @@ interopTest(
       assert.equal(await sh(f, popAll), "a c b");
     });
 
+    await t.step(
+      "without reflogs, a commit that gc has packed stays on a branch, and gc alone makes none",
+      async () => {
+        for (
+          const [here, there, subjects, branches] of [
+            ["commit a; git gc -q", "commit b", "a b first", "2"],
+            ["commit a", "commit b; git gc -q", "a b first", "2"],
+            ["git gc -q", "commit b", "b first", "1"],
+          ]
+        ) {
+          const [f, g] = await pair();
+          await sh(f, "git config core.logAllRefUpdates false; rm -r .git/logs");
+          await settle(f, g);
+          await g.whilePaused(async () => {
+            await sh(f, here);
+            await sh(g, there);
+            await f.order("wait");
+          });
+          await agree(f, g);
+          assert.equal(await sh(f, "git log --branches --format=%s | sort | xargs"), subjects);
+          assert.equal(await sh(f, "git branch | wc -l"), branches);
+        }
+      },
+    );
+
     await t.step("commits that were made apart all stay on a branch", async () => {
       for (
         const [here, there] of [["commit a", "commit b"], ["commit a; git gc -q", "commit b"], [

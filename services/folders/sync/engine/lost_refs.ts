@@ -5,12 +5,10 @@ import { BLOCK_BYTES, childOf, hashOf, split } from "../entry.ts";
 import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import { type Name, seeTree, withBytes } from "./seen.ts";
-import { ignoreErrnoSync, NineError } from "../../../../os/mod.ts";
+import { ignoreErrno, ignoreErrnoSync, NineError } from "../../../../os/mod.ts";
 import type { Entry } from "../types.ts";
+import { conflictRef, newlyPacked, PACKED_REFS, refsIn } from "../../../../lib/git_refs.ts";
 import { gitPathOf } from "./git.ts";
-
-const PACKED = "packed-refs";
-const REF = /^([0-9a-f]{40,64}) (refs\/(?:heads|tags)\/.+)\n/gm;
 
 const REFLOG = /^logs\/(refs\/(?:stash|heads\/.+))$/;
 const REFLOG_LINE = /^([0-9a-f]{40,64}) ([0-9a-f]{40,64}) (.*)\n/gm;
@@ -41,9 +39,9 @@ interface LogEntry {
 export async function keepLostRefs(pass: Pass, name: Name): Promise<void> {
   const { tree } = pass.options;
   const [dir, own] = split(name.path);
-  const lost = lostName(own) === PACKED && await ownLostVersion(pass, name);
+  const lost = lostName(own) === PACKED_REFS && await ownLostVersion(pass, name);
   if (!lost) return;
-  const [winner] = await tree.load(dir, [PACKED]);
+  const [winner] = await tree.load(dir, [PACKED_REFS]);
   if (!("entry" in winner) || !winner.bytes) return;
   const kept = refsIn(winner.bytes);
   for (const [ref, id] of refsIn(lost)) {
@@ -51,9 +49,47 @@ export async function keepLostRefs(pass: Pass, name: Name): Promise<void> {
     // A loose ref that is in the way is the newer one.
     ignoreErrnoSync(
       ["EEXIST", "ESTALE", "ENAMETOOLONG", "EINVAL"],
-      () => writeRef(pass, childOf(dir, kept.has(ref) ? ref + own.slice(PACKED.length) : ref), id),
+      () => writeRef(pass, childOf(dir, kept.has(ref) ? ref + own.slice(PACKED_REFS.length) : ref), id),
     );
     await pass.yieldIfDue();
+  }
+}
+
+/**
+ * Keeps the commits that one side has packed while the other wrote the same branch. It needs no reflog, which a bare repository
+ * lacks. Call it before `packed-refs` and the refs are reconciled. Changes that the folder had already sent meet in the volume,
+ * which makes the same check.
+ *
+ *     A: pushes to main, and runs git gc
+ *     B: pushes to main
+ *     Both show: B's main, and A's commit as main.conflict-…
+ */
+export async function keepPackedCommits(pass: Pass, name: Name): Promise<void> {
+  const { disk, index, tree, direction } = pass.options;
+  const { path, base } = name;
+  if (direction !== "both" || gitPathOf(pass, path)?.rest !== PACKED_REFS) return;
+  if (base && name.folder?.stamp === base.folder.stamp && name.tree?.stamp === base.tree.stamp) return;
+  async function inTree(path: string): Promise<Uint8Array> {
+    const [dir, own] = split(path);
+    const [found] = await ignoreErrno(["ESTALE"], tree.load(dir, [own])) ?? [];
+    return found && "entry" in found && found.entry.kind === "file" && found.bytes || new Uint8Array();
+  }
+  const read = { folder: (path: string) => bytesAt(disk, path), tree: inTree };
+  const packed = { folder: read.folder(path), tree: await read.tree(path) };
+  const isAsBase = (bytes: Uint8Array) => base ? hashOf(bytes) === base.hashes : bytes.length === 0;
+  // If both have changed, `keepLostRefs` sees the conflict.
+  if (isAsBase(packed.folder) === isAsBase(packed.tree)) return;
+  const [packer, other] = isAsBase(packed.tree) ? ["folder", "tree"] as const : ["tree", "folder"] as const;
+  for (const [ref, id] of newlyPacked(packed[other], packed[packer])) {
+    await pass.yieldIfDue();
+    const refPath = childOf(split(path)[0], ref);
+    const loose = await read[other](refPath);
+    if (loose.length === 0 || (await read[packer](refPath)).length > 0) continue;
+    const [asPacked, asLoose, asBase] = [hashOf(`${id}\n`), hashOf(loose), index.get(refPath)?.hashes];
+    // An unchanged loose ref is about to be deleted, and a value that both sides had is no new work.
+    if (asLoose !== asBase && asPacked !== asBase && asPacked !== asLoose) {
+      writeConflictRef(pass, refPath, id);
+    }
   }
 }
 
@@ -75,14 +111,14 @@ export async function findLostLog(pass: Pass, name: Name): Promise<LostLog | und
  *     Both show: B's main, and A's commit as main.conflict-…
  */
 export function keepLoggedCommits(pass: Pass, { dir, ref, path }: LostLog): void {
-  const { disk, replacer } = pass.options;
+  const { disk } = pass.options;
   const refPath = childOf(dir, ref);
   const logPath = childOf(dir, `logs/${ref}`);
   const logFile = disk.find(logPath);
   const kept = logAt(disk, logPath);
   const lost = logAt(disk, path);
   const idAt = (path: string) => bytesAt(disk, path).toString().trim();
-  const current = idAt(refPath) || refsIn(bytesAt(disk, childOf(dir, PACKED))).get(ref);
+  const current = idAt(refPath) || refsIn(bytesAt(disk, childOf(dir, PACKED_REFS))).get(ref);
   if (ref === "refs/stash") {
     if (logFile) writeFile(pass, logPath, unitedStashes(kept, lost, current), logFile);
     return;
@@ -93,7 +129,7 @@ export function keepLoggedCommits(pass: Pass, { dir, ref, path }: LostLog): void
   );
   const visible = new Set([current, ...conflicts.map((name) => idAt(childOf(parent, name)))]);
   for (const id of new Set([...tipsOf(kept, lost), ...tipsOf(lost, kept)]).difference(visible)) {
-    writeRef(pass, replacer.conflictPath(refPath), id);
+    writeConflictRef(pass, refPath, id);
   }
 }
 
@@ -145,8 +181,12 @@ function bytesAt(disk: Disk, path: string): Buffer {
   return Buffer.from(file.readAt(0, new Uint8Array(file.entry.size)));
 }
 
-function refsIn(bytes: Uint8Array): Map<string, string> {
-  return new Map(new TextDecoder().decode(bytes).matchAll(REF).map(([, id, ref]) => [ref, id]));
+/** Does nothing if the folder has that conflict branch already. */
+function writeConflictRef(pass: Pass, refPath: string, id: string): void {
+  const path = conflictRef(refPath, id);
+  ignoreErrnoSync(["EEXIST", "ESTALE", "ENAMETOOLONG"], () => {
+    if (!pass.options.disk.find(path)) writeRef(pass, path, id);
+  });
 }
 
 function writeRef(pass: Pass, path: string, id: string): void {

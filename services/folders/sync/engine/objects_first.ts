@@ -1,6 +1,13 @@
+import { PACKED_REFS } from "../../../../lib/git_refs.ts";
 import { childOf } from "../entry.ts";
 import { gitPathOf, noteSentObject } from "./git.ts";
-import { findLostLog, keepLoggedCommits, keepLostRefs, type LostLog } from "./lost_refs.ts";
+import {
+  findLostLog,
+  keepLoggedCommits,
+  keepLostRefs,
+  keepPackedCommits,
+  type LostLog,
+} from "./lost_refs.ts";
 import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
 import { reconcile } from "./reconcile.ts";
@@ -58,8 +65,9 @@ export class ObjectsFirst {
       const missing = retries.filter(({ path }) => path.startsWith(`${objects}/`));
       const isStuck = missing.some(({ reason }) => reason !== undefined);
       // A conflict file is recognised as this folder's by the base that its original name had before the pass.
-      const isConflict = ({ path }: Name) => Number(path.includes(".conflict-"));
-      for (const name of names.sort((a, b) => isConflict(b) - isConflict(a))) {
+      // Likewise, `packed-refs` is compared with the refs while they have their old bases.
+      const rank = ({ path }: Name) => path.includes(".conflict-") ? 0 : path.endsWith(PACKED_REFS) ? 1 : 2;
+      for (const name of names.sort((a, b) => rank(a) - rank(b))) {
         const { path } = name;
         try {
           if (isStuck) backlog.postpone(path, LATER_MS, "It waits for the objects of its repository");
@@ -69,6 +77,7 @@ export class ObjectsFirst {
           else if (name.base && !index.stamps(path)) mark(path, Look.ALL);
           else {
             await keepLostRefs(pass, name);
+            await keepPackedCommits(pass, name);
             const lostLog = await findLostLog(pass, name);
             if (lostLog) lostLogs.push(lostLog);
             if (await reconcile(pass, name)) mark(path, Look.ALL);
