@@ -121,7 +121,14 @@ export class Collector {
     const dropped = excess.dropped.toSorted((a, b) => b.size - a.size).slice(0, this.#rowsMax);
     if (dropped.length > 0) {
       transaction(db, () => {
-        noteShortened(db, dropped.filter(({ until }) => until > youngAfter), nowSec);
+        // The default limit of a thin volume drops a young version only if a vault has it.
+        if (!protection.backedUp) {
+          noteShortened(
+            db,
+            dropped.filter(({ until }) => until > youngAfter),
+            nowSec,
+          );
+        }
         dropFromHistory(db, dropped);
         this.#countThinning();
       });

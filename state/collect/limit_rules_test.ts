@@ -64,6 +64,20 @@ Deno.test("a size limit holds after large removals and overwrites, keeps a note'
     assert.deepEqual([versions, names.toSorted()], [2, ["a", "b"]]);
   }));
 
+Deno.test("a restore leaves out a removed file whose version of that time was dropped", () =>
+  World.with(1, ([copy]) => {
+    copy.write("note", "one");
+    copy.write("file", photo());
+    const { seq } = copy.index;
+    copy.write("note", "two");
+    copy.write("file", "small");
+    copy.rm("file");
+    collect(copy, { bytesMax: 15_000 });
+    copy.log("restore", { snapshot: `@${seq}`, path: "", source: undefined, held: [] });
+    copy.apply();
+    assert.deepEqual(copy.tree(), ["note = one"]);
+  }));
+
 Deno.test("a thin volume's default limit spares last copies until a vault has them", () =>
   World.with(1, ([copy], world) => {
     world.sec = Math.floor(Date.now() / 1000) - 3600;

@@ -85,7 +85,9 @@ export async function keepPackedCommits(pass: Pass, name: Name): Promise<void> {
     const refPath = childOf(split(path)[0], ref);
     const loose = await read[other](refPath);
     if (loose.length === 0 || (await read[packer](refPath)).length > 0) continue;
-    const [asPacked, asLoose, asBase] = [hashOf(`${id}\n`), hashOf(loose), index.get(refPath)?.hashes];
+    const asPacked = hashOf(`${id}\n`);
+    const asLoose = hashOf(loose);
+    const asBase = index.get(refPath)?.hashes;
     // An unchanged loose ref is about to be deleted, and a value that both sides had is no new work.
     if (asLoose !== asBase && asPacked !== asBase && asPacked !== asLoose) {
       writeConflictRef(pass, refPath, id);
