@@ -4,7 +4,7 @@ import { ignoreErrno, reasonOf, resolvePath } from "../../os/mod.ts";
 import { Qt, splitPath } from "../../9p/client_only.ts";
 import { remoteSide } from "../../9p/client/copy/mod.ts";
 import type { CopyLocation, Tree } from "../../9p/mod.ts";
-import { syncFile, syncTree } from "../../faces/files/durable.ts";
+import { syncFile, syncTree } from "../../faces/files/mod.ts";
 import { loadControl } from "../load_control.ts";
 import { isAgreed } from "../agreed/ask.ts";
 import { type AgreedOptions, parseFence, parseVersion, putAgreed } from "../agreed/put_agreed.ts";

@@ -19,3 +19,5 @@ export {
   /** @deprecated Use `Dentry`. */
   Dentry as Place,
 } from "./tree/dentry.ts";
+export { filesAt } from "./history/history.ts";
+export { inoAfter } from "./history/lineage.ts";

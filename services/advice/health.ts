@@ -1,4 +1,4 @@
-import type { Shortened } from "../../state/store/history/shortened_history.ts";
+import type { Shortened } from "../../state/store/mod.ts";
 import type { VersionDifference } from "../../faces/client/modules/mod.ts";
 import type { Scope } from "../../9p/mod.ts";
 import type { ErrorKind } from "../../os/mod.ts";

@@ -1,4 +1,3 @@
-import { SHORTENED, shortenedOf } from "../../state/store/history/shortened_history.ts";
 import { readdirSync, realpathSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { User } from "../../9p/mod.ts";
@@ -156,7 +155,7 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
           ...cache,
           ...hasAllInFolders && { hasAllInFolders },
           rolledBackMs: Number(store.index.meta("rolledBack") ?? 0) * 1000 || undefined,
-          historyShortened: shortenedOf(store.index.meta(SHORTENED), Date.now() / 1000),
+          historyShortened: store.index.historyShortened(Date.now() / 1000),
           ...!store.isFull && store.hasStuckWrites?.() && { hasStuckWrites: true },
           ...await node.hasLocalFiles(name) && { hasLocalFiles: true },
           ...!isQuick && isShort(disk) && { secondCopies: await node.secondCopiesOf(name, at) },

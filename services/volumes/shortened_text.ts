@@ -1,5 +1,5 @@
 import { counted } from "../../lib/text/counted.ts";
-import type { Shortened } from "../../state/store/history/shortened_history.ts";
+import type { Shortened } from "../../state/store/mod.ts";
 
 /** The report that the size limit of a volume's history has deleted young versions. */
 export function shortenedText({ time, versions, names }: Shortened): string {

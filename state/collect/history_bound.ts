@@ -1,8 +1,15 @@
 /** Applies the size limit of history to the database. `limit_rules.ts` has the decisions. */
 import type { DatabaseSync } from "node:sqlite";
 import type { ContentWriter } from "../contents/mod.ts";
-import { isDirectory, isPartName, metaOf, nodesIn } from "../store/mod.ts";
-import { SHORTENED, type Shortened, shortenedOf } from "../store/history/shortened_history.ts";
+import {
+  isDirectory,
+  isPartName,
+  metaOf,
+  nodesIn,
+  SHORTENED,
+  type Shortened,
+  shortenedOf,
+} from "../store/mod.ts";
 import type { Protection } from "../volume/mod.ts";
 import { ContentTally } from "./content_tally.ts";
 import { pastRows } from "./file_rows.ts";

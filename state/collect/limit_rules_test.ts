@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { type Copy, World } from "../testing/copies.ts";
-import { SHORTENED, shortenedOf } from "../store/history/shortened_history.ts";
+import { SHORTENED, shortenedOf } from "../store/mod.ts";
 import { type Protection, RETENTION, type Retention, type UsageReport } from "../volume/mod.ts";
 import { isLastCopy, type OldVersion, planLimit } from "./limit_rules.ts";
 

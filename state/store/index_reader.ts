@@ -1,6 +1,7 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { NineError } from "../../os/mod.ts";
 import { ChangeReader } from "./history/change_reader.ts";
+import { SHORTENED, type Shortened, shortenedOf } from "./history/shortened_history.ts";
 import { ChunkRows } from "./chunk_rows.ts";
 import { type MeshNames, nodeNames } from "./copies/node_names.ts";
 import { copiesSeen, type CopySeen } from "./copies/copies_seen.ts";
@@ -95,6 +96,11 @@ export class IndexReader implements Disposable {
   /** Pages of the files that changed since the replica with these keys last had all records. */
   unseenBy(keys: readonly Uint8Array[]): Generator<NodeHead[]> {
     return unseenFiles(this.#db, keys);
+  }
+
+  /** Defined if the size limit of history has deleted young versions within the last week. */
+  historyShortened(nowSec: number): Shortened | undefined {
+    return shortenedOf(this.meta(SHORTENED), nowSec);
   }
 
   /** See `areConcurrent`. */

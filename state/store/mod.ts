@@ -94,3 +94,4 @@ export {
 } from "./sqlite_files.ts";
 export { isPartName } from "./part_names.ts";
 export { onDemandName } from "./copies/copy_name.ts";
+export { SHORTENED, type Shortened, shortenedOf } from "./history/shortened_history.ts";

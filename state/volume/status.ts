@@ -3,7 +3,6 @@ import { DISK_FULL, realDisk } from "../disk/mod.ts";
 import { PACKS } from "../guard/mod.ts";
 import type { Log } from "../log/mod.ts";
 import type { IndexReader } from "../store/mod.ts";
-import { SHORTENED, shortenedOf } from "../store/history/shortened_history.ts";
 import type { Retention } from "./messages.ts";
 
 export interface StatusOptions {
@@ -27,7 +26,7 @@ export interface StatusOptions {
 export function statusOf(options: StatusOptions): Record<string, unknown> {
   const { folder, index, log, nowSec, copyRetentionSec, isAtRest, trouble, isFull } = options;
   const { waitingBytes, retention } = options;
-  const historyShortened = shortenedOf(index.meta(SHORTENED), nowSec);
+  const historyShortened = index.historyShortened(nowSec);
   return {
     folder,
     volume: index.meta("volume"),

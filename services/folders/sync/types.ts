@@ -109,6 +109,15 @@ export interface FolderStatus {
   readonly canRefill?: boolean;
 }
 
+/** A version that the folder had before an incoming one. */
+export interface Replaced {
+  /** Its file in the tree. */
+  readonly id: string;
+  readonly size: number;
+  /** The hash of the `hashes` of its base. */
+  readonly digest: string;
+}
+
 /** A save at `time` has overwritten the file's incoming version, which has this number in its history. */
 export interface UndoneEdit {
   readonly path: string;

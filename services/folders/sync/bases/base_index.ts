@@ -1,7 +1,7 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { killPoint } from "../../../../lib/supervisor/mod.ts";
 import { BLOCK_BYTES, childOf, split } from "../entry.ts";
-import type { Kind, Side } from "../types.ts";
+import type { Kind, Replaced, Side } from "../types.ts";
 
 /** A name as it was when both sides last agreed. A side that differs from it has changed. */
 export interface Base {
@@ -17,15 +17,6 @@ export interface Base {
   readonly damaged?: string;
   /** If these contents came from the tree: the earlier ones that an editor may still show, oldest first. */
   readonly replaced?: readonly Replaced[];
-}
-
-/** A version that the folder had before an incoming one. */
-export interface Replaced {
-  /** Its file in the tree. */
-  readonly id: string;
-  readonly size: number;
-  /** The hash of its `hashes`. */
-  readonly digest: string;
 }
 
 /** Each side has its own attributes here, since a file system may not hold those of the other. */

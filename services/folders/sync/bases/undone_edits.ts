@@ -3,8 +3,8 @@
  * save is synced as usual. The overwritten version is noted in the index, so that the report outlasts a restart.
  */
 import { hashOf } from "../entry.ts";
-import type { UndoneEdit } from "../types.ts";
-import type { Base, BaseIndex, Replaced } from "./base_index.ts";
+import type { Replaced, UndoneEdit } from "../types.ts";
+import type { Base, BaseIndex } from "./base_index.ts";
 
 const KEY = "undoneEdits";
 const REPORTED_MS = 7 * 86_400_000;

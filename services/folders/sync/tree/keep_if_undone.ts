@@ -1,8 +1,16 @@
 import { mergeableText } from "../../../../state/tree/mod.ts";
-import type { Base, Replaced } from "../bases/base_index.ts";
-import { undoesEdit } from "../bases/undoes_edit.ts";
+import type { Replaced } from "../types.ts";
+import { undoesEdit } from "./undoes_edit.ts";
 import { hashOf } from "../entry.ts";
 import type { VolumeAccess } from "./tree_access.ts";
+
+/** The part of a file's base that describes its incoming version, and the versions that this has replaced. */
+export interface Incoming {
+  readonly tree: { readonly id: string };
+  readonly size: number;
+  readonly hashes: string;
+  readonly replaced?: readonly Replaced[];
+}
 
 /** The folder's file that is about to be sent. `digest` is as in `Replaced`. */
 export interface Saved {
@@ -17,7 +25,7 @@ export interface Saved {
 export async function keepIfUndone(
   volume: VolumeAccess,
   node: object,
-  base: Base,
+  base: Incoming,
   saved: Saved,
 ): Promise<number | undefined> {
   const { replaced = [] } = base;
@@ -26,7 +34,7 @@ export async function keepIfUndone(
   return isUndone ? await volume.keepVersion(node) : undefined;
 }
 
-async function undoesText(volume: VolumeAccess, base: Base, { bytes }: Saved): Promise<boolean> {
+async function undoesText(volume: VolumeAccess, base: Incoming, { bytes }: Saved): Promise<boolean> {
   const saved = bytes && mergeableText(bytes);
   if (saved === undefined) return false;
   const incoming = await textOf(volume, { id: base.tree.id, size: base.size, digest: hashOf(base.hashes) });
