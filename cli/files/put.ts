@@ -2,9 +2,8 @@
 import type { Command } from "../command_line/command.ts";
 import { ignoreErrno, reasonOf, resolvePath } from "../../os/mod.ts";
 import { Qt, splitPath } from "../../9p/client_only.ts";
-import { remoteSide } from "../../9p/client/copy/mod.ts";
+import { remoteSide, syncFile, syncTree } from "../../9p/client/copy/mod.ts";
 import type { CopyLocation, Tree } from "../../9p/mod.ts";
-import { syncFile, syncTree } from "../../faces/files/mod.ts";
 import { loadControl } from "../load_control.ts";
 import { isAgreed } from "../agreed/ask.ts";
 import { type AgreedOptions, parseFence, parseVersion, putAgreed } from "../agreed/put_agreed.ts";

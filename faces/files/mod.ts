@@ -13,4 +13,3 @@ export { isOutput } from "./transfer.ts";
 export { type Contents, Draft, SaveRefused } from "./write.ts";
 export { LIKELY_CONTROL_PATHS, unsearchedPaths } from "./unsearched_paths.ts";
 export { isEvicted } from "./evicted.ts";
-export { syncFile, syncTree } from "./durable.ts";

@@ -14,7 +14,7 @@ import {
 import { ignoreErrno } from "../../os/mod.ts";
 import { copyAttributes, timestampOf } from "./attributes.ts";
 import { checkCondition, type Condition, inTurn } from "./condition.ts";
-import { syncFile, syncName, syncTree } from "./durable.ts";
+import { syncFile, syncName, syncTree } from "../../9p/client/copy/mod.ts";
 import { childPath, type FileInfo, find, stat } from "./info.ts";
 import { checkRegular } from "./open_file.ts";
 import { isPartName, Part, type PartJournal } from "./part.ts";

@@ -17,7 +17,7 @@ import { ignoreErrno } from "../../os/mod.ts";
 import { copyAttributes, timestampOf } from "./attributes.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { checkCondition, type Condition, ConditionFailed, inTurn } from "./condition.ts";
-import { syncFile } from "./durable.ts";
+import { syncFile } from "../../9p/client/copy/mod.ts";
 import { type FileInfo, find, stat } from "./info.ts";
 import { checkRegular } from "./open_file.ts";
 import { partBeside, type PartJournal, removePart } from "./part.ts";

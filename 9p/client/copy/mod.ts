@@ -8,3 +8,4 @@ export { besidePath } from "./listed.ts";
 export { moveTree } from "./move.ts";
 export { remoteSide } from "./remote_side.ts";
 export { serverSide } from "./server_side.ts";
+export { syncFile, syncName, syncTree } from "./durable.ts";

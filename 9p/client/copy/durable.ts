@@ -1,6 +1,8 @@
 /** Waits until a file is on disk. Its sender may delete its own copy as soon as it has the reply. */
-import { O, splitPath, type Tree } from "../../9p/client_only.ts";
-import { ignoreErrno } from "../../os/mod.ts";
+import { O } from "../../qid.ts";
+import { splitPath } from "../path.ts";
+import type { Tree } from "../tree.ts";
+import { ignoreErrno } from "../../../os/mod.ts";
 
 /** The server has no such call or does not allow it, or another client has already moved or removed the file. */
 const CANNOT_SYNC = [
