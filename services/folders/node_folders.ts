@@ -5,6 +5,7 @@ import {
   type Coverage,
   FolderRunner,
   type FolderSpec,
+  hasFiles,
   idleStatus,
   type RightsCursor,
   type RunningFolder,
@@ -42,6 +43,7 @@ import {
   removalRefusal,
   type ThinSource,
 } from "./thin_removal.ts";
+import { isFormerBackupOf, markFormerBackup, unmarkFormerBackup } from "./former_backup.ts";
 import { type BackedUpFolder, folderReports } from "./folder_reports.ts";
 
 export interface NodeFoldersOptions extends FolderHost {
@@ -87,6 +89,8 @@ export class NodeFolders {
   readonly #serial = new Serial();
   /** All that run, by the path of the folder. */
   readonly #running = new Map<string, RunningFolder & { readonly spec: FolderSpec; readonly real: string }>();
+  /** The folders with which `lux9 vault add --take-over` has continued a backup. */
+  readonly #takenOver = new Set<string>();
   #declared = new Map<
     string,
     {
@@ -160,7 +164,13 @@ export class NodeFolders {
     const real = realPath(own.folder, false);
     const around = Array.from(this.#declared.values(), ({ entry }) => entry)
       .filter((entry) => entry !== own && entry.backup && isWithin(real, realPath(entry.folder, false)));
-    const coverage = { isBackedUp: false, excludesCaches: false, isExclusive: false };
+    const coverage = {
+      isBackedUp: false,
+      excludesCaches: false,
+      isExclusive: false,
+      isOneWay: await this.#isOneWay(own),
+      isTakenOver: this.#takenOver.has(own.folder),
+    };
     for (const entry of [own, ...around]) {
       const { path, direction, backup } = entry;
       const volume = await volumeAt(this.#options, path);
@@ -170,6 +180,41 @@ export class NodeFolders {
       if (entry === own && backup && !backup.twoWay) coverage.isExclusive = !vaults.isShared!(volume);
     }
     return coverage;
+  }
+
+  /** Whether this is a backup folder that no other machine may change. Sharing its volume is the consent that they do. */
+  async #isOneWay({ path, direction, backup }: FolderEntry): Promise<boolean> {
+    if (!backup || backup.twoWay || direction === "receive-only") return false;
+    const { vaults, copyOf } = this.#options;
+    const volume = await volumeAt(this.#options, path);
+    return volume !== undefined && !vaults.isShared?.(volume) && copyOf(volume) === undefined;
+  }
+
+  /** Whether a folder that is being added continues the backup that its volume has recorded. An empty one is filled instead. */
+  async #continuesBackup(entry: FolderEntry): Promise<boolean> {
+    const volume = await volumeAt(this.#options, entry.path);
+    return volume !== undefined && await isFormerBackupOf(this.#directoryOf(volume), entry.folder) &&
+      await this.#isOneWay({ ...entry, backup: {} }) && await hasFiles(entry.folder);
+  }
+
+  /** Marks the volume of a backup folder that is removed, or ends the mark of a volume that gets a folder. */
+  async #updateMark(entry: FolderEntry, change: "added" | "removed"): Promise<void> {
+    const { folder, path } = entry;
+    try {
+      const volume = await volumeAt(this.#options, path);
+      if (volume === undefined) return;
+      if (change === "added") await unmarkFormerBackup(this.#directoryOf(volume));
+      else if (await this.#isOneWay(entry)) {
+        await ignoreErrno(["ENOENT"], markFormerBackup(this.#directoryOf(volume), folder));
+      }
+    } catch (thrown) {
+      // A full disk must not keep a folder from being removed.
+      this.#options.onError(folder, path, reasonOf(thrown));
+    }
+  }
+
+  #directoryOf(volume: string): string {
+    return `${this.#options.volumes.folder}/${volume}`;
   }
 
   /** Refuses a folder around a vault of its volume. One that sends already passes, so that it blocks no other edit. */
@@ -242,6 +287,9 @@ export class NodeFolders {
         if (failure === undefined && JSON.stringify(wanted.get(name)) === JSON.stringify(entry)) continue;
         await running?.stop();
         this.#declared.delete(name);
+        if (wanted.has(name)) continue;
+        this.#takenOver.delete(entry.folder);
+        await this.#updateMark(entry, "removed");
       }
       // With an old index, a folder that is added again would pass on the deletions of the time between.
       this.#engine.retireIndexes((name) => name.startsWith(PREFIX) && !wanted.has(name));
@@ -250,7 +298,9 @@ export class NodeFolders {
         [...wanted].map(([name, entry]) => [name, before.get(name) ?? this.#begin(name, entry)]),
       );
       for (const [name, entry] of wanted) {
-        if (entry.paused && !before.has(name)) await this.#notePaused(name, entry);
+        if (before.has(name)) continue;
+        if (entry.paused) await this.#notePaused(name, entry);
+        if (entry.direction !== "receive-only") await this.#updateMark(entry, "added");
       }
     });
   }
@@ -459,7 +509,8 @@ export class NodeFolders {
   }
 
   /** Adds a folder, or changes the settings that `entry` has. */
-  add({ folder, path, direction, thin, backup }: FolderEntry): Promise<void> {
+  add({ folder, path, direction, thin, backup }: FolderEntry, takesOver = false): Promise<void> {
+    if (takesOver && !this.#entryOf(folder)) this.#takenOver.add(folder);
     return this.#add(folder, path, direction, thin ? "thin" : undefined, backup);
   }
 
@@ -484,6 +535,7 @@ export class NodeFolders {
         backup ??= await this.#options.vaults.lostSettings?.(volume, { folder, path });
       }
       if (volume !== undefined && this.#options.vaults.awaitsFolder?.(volume)) backup ??= {};
+      if (volume !== undefined && await this.#continuesBackup({ folder, path })) backup ??= {};
       this.checkPlace({ folder, path, backup });
       checkFolder(folder);
       await this.#checkPath(path);

@@ -102,9 +102,9 @@ export const folders = declareService({
         return await all.value?.entriesIn(volume, declared) ?? [];
       },
       vaults,
-      async add(entry: FolderEntry): Promise<void> {
+      async add(entry: FolderEntry, takesOver?: boolean): Promise<void> {
         await starting;
-        await (await all.get()).add(entry);
+        await (await all.get()).add(entry, takesOver);
       },
       hasOneWayBackup: async (volume: string): Promise<boolean> =>
         declared.some(({ backup }) => backup) && await (await all.get()).hasOneWayBackup(volume, declared),

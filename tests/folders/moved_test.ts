@@ -41,6 +41,7 @@ Deno.test("a folder is recognised", async (t) => {
       };
       for (const step of steps.split(" ")) await acts[step]();
       await g.has(steps.startsWith("copy") ? { ...AFTER, gone: "4" } : AFTER);
+      if (steps.startsWith("copy")) assert.match((await g.order("wait")).notice!, /brought back.*: gone$/);
     });
   }
 

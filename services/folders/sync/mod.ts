@@ -1,11 +1,12 @@
 /**
  * Plain folders: keeps a folder of the machine and a path of the tree equal, in both directions. `engine` decides, in a
  * Worker. `bases` has the last agreed state of each name, and `pending` the waiting work.
- * `disk` is the folder's side, and `tree` the other one, in the main isolate.
+ * `disk` is the folder's side, and `tree` the other one, in the main isolate. `backup` keeps older states out of backup folders.
  *
  * @module
  */
 export { FolderRunner, idleStatus, type RunningFolder } from "./folder_runner.ts";
+export { hasFiles } from "./backup/has_files.ts";
 export type { TreeAccess, VolumeAccess } from "./tree/tree_access.ts";
 export type {
   Coverage,

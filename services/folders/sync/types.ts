@@ -22,6 +22,10 @@ export interface Coverage {
   readonly excludesCaches: boolean;
   /** No other machine gets the volume's changes. */
   readonly isExclusive: boolean;
+  /** It is a backup folder that no other machine may change, with or without a vault. */
+  readonly isOneWay: boolean;
+  /** The user has just taken over a backup with this folder, so it is not filled even if it is empty. */
+  readonly isTakenOver: boolean;
 }
 
 /** A folder of the machine and a path of the tree that follow each other. */

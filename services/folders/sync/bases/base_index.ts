@@ -19,6 +19,9 @@ export interface Base {
   readonly replaced?: readonly Replaced[];
 }
 
+/** In place of a base's hashes: they are those of the tree's file, which has not been read. See backup/adopt_tree.ts. */
+export const UNREAD = "unread";
+
 /** Each side has its own attributes here, since a file system may not hold those of the other. */
 export interface Recorded {
   readonly id: string;

@@ -13,6 +13,7 @@ import type { Pass } from "./pass.ts";
 import { isSteady, type Name, seeLocal, seeTree, treeHashes } from "./seen.ts";
 import { databaseUse, mayBeOpenDatabase } from "./database_files.ts";
 import { attempt } from "../disk/disk.ts";
+import { adoptLeftBehind } from "../backup/left_behind.ts";
 import { isIgnoredElsewhere } from "./incoming_rules.ts";
 
 /** Whether a side has the base's contents. Undefined if that cannot be told yet. */
@@ -93,6 +94,10 @@ async function remove(pass: Pass, name: Name, side: Side): Promise<void> {
     const listed = side === "tree" ? await tree.list(path) : undefined;
     for (const hidden of listed?.keys().filter(isUnfinishedName) ?? []) {
       await pass.sendNow({ op: "remove", path: childOf(path, hidden) });
+    }
+    // Otherwise the ignored files that the volume still has would bring their directory back into a backup folder.
+    for (const [childName, child] of listed ?? []) {
+      await adoptLeftBehind(pass, childOf(path, childName), child);
     }
     const inUse = await databasesInUse(pass, path, side, listed);
     const names = index.children(path).map(([name]) => name).filter((name) =>

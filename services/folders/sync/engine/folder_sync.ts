@@ -38,6 +38,8 @@ import { dismissUndoneEdits, undoneEdits } from "../bases/undone_edits.ts";
 import { ThinFolder } from "../thin/thin_folder.ts";
 import type { ThinSide } from "../tree/thin_side.ts";
 import { RestoredRights } from "../rights/restored_rights.ts";
+import { continuedFiles, endContinuation } from "../backup/continuation.ts";
+import { noteLeftBehind } from "../backup/left_behind.ts";
 import { RightsJournal } from "../rights/rights_journal.ts";
 
 export interface SyncOptions extends Omit<FolderSpec, "admit" | "coverage" | "placeInVolume"> {
@@ -110,6 +112,8 @@ export class FolderSync implements Watcher {
   #scannedAt: string | undefined;
   /** Sticks from one image cannot be told apart, so all deletions are held that are found when a stick appears. */
   #mayBeClone = false;
+  /** The waiting deletions are the first since the folder was joined to an existing backup. */
+  #isContinuing = false;
   #lastError: string | undefined;
   /** When the oldest change was noticed that waits for the next round, and the oldest of the running round. */
   readonly #noticedMs = { next: Infinity, running: Infinity };
@@ -214,6 +218,7 @@ export class FolderSync implements Watcher {
       this.#deletionsDueMs = 0;
       if (held.tree === 0) return;
       this.#mayBeClone = false;
+      endContinuation(index);
       await this.#learnConfirmed(index);
       const count = Number(index.meta("confirmed")) + held.tree;
       // Without it, as on a full disk, the other nodes ask too.
@@ -355,6 +360,15 @@ export class FolderSync implements Watcher {
     const error = this.#failure?.error;
     if (error) return { state: error instanceof Missing ? "missing" : "failing", reason: reasonOf(error) };
     const side = SIDES.find((side) => this.#held[side] > 0);
+    if (side === "tree" && this.#isContinuing) {
+      const word = shellWord(folder);
+      return {
+        state: "held",
+        reason:
+          `The folder lacks ${this.#held.tree} of the backup's files: lux9 folder confirm ${word} records ` +
+          `that they were deleted, and lux9 folder revert ${word} restores them into the folder`,
+      };
+    }
     if (side) {
       const files = this.#held[side] === 1 ? "1 file was" : `${this.#held[side]} files were`;
       const doubt = this.#mayBeClone ? ", or its disk is a clone of the one that was synced" : "";
@@ -556,6 +570,7 @@ export class FolderSync implements Watcher {
         this.#deletionsDueMs = performance.now() + DELETION_MS;
       }
     }
+    if (this.#backlog.deletions("tree").size === 0) endContinuation(index);
     this.#rights.finish(disk);
     if (isFull) this.#thin.changed("");
     await this.#thin.finish({ disk, index });
@@ -610,6 +625,7 @@ export class FolderSync implements Watcher {
         if (thrown === this.#stopping.signal.reason) await pass.commit();
         throw thrown;
       }
+      await noteLeftBehind(pass);
       await pass.commit();
     } finally {
       this.#notDurable = pass.touched;
@@ -632,13 +648,17 @@ export class FolderSync implements Watcher {
         continue;
       }
       if (side === "folder") await this.#learnConfirmed(index);
+      const continued = side === "tree" ? continuedFiles(index) : undefined;
+      if (side === "tree") this.#isContinuing = continued !== undefined;
       // The earlier restore points keep the files that a backup folder has lost.
-      const neverHolds = side === "tree" && this.#options.backup && (await this.#tree.coverage()).isBackedUp;
+      const neverHolds = side === "tree" && this.#options.backup && continued === undefined &&
+        (await this.#tree.coverage()).isBackedUp;
       const all = [...waiting];
       const files = all.reduce((sum, [, item]) => sum + (item.isRoutine ? 0 : item.files), 0);
       const nowMs = performance.now();
-      const total = index.totals().files;
-      const isLarge = this.#guards[side].holds(files, total, nowMs);
+      const total = continued ?? index.totals().files;
+      // A directory that has none of the backup's files may be the wrong one, however few they are.
+      const isLarge = this.#guards[side].holds(files, total, nowMs) || files >= (continued ?? Infinity);
       const isDoubtful = isLarge || side === "tree" && this.#mayBeClone;
       const isHeld = isDoubtful && !neverHolds &&
         (this.#held[side] > 0 || dueMsOf(all) <= nowMs);

@@ -6,7 +6,7 @@ import type { Base, BaseIndex } from "../bases/base_index.ts";
 import { recorded } from "./seen.ts";
 import { isFirstBlock } from "../block_hashes.ts";
 
-/** A `copy` was restored from a backup, or moved from another disk. Files that it lacks were not deleted. */
+/** A `copy` was restored from a backup, or moved from another disk. Files that it lacks may not have been deleted. */
 export type Verdict = "same" | "copy" | "other";
 
 /** FAT keeps even seconds. */
@@ -61,13 +61,15 @@ export function noteSigns(disk: Disk, index: BaseIndex): void {
 /**
  * Fits the index to a copy of its folder. Unchanged files keep their bases, so the tree's edits and deletions reach them.
  * Newer files count as edits only if the copy has kept its times and has no older file. All other bases are forgotten.
+ * Returns the names that the copy lacks.
  */
 export async function fitToCopy(
   disk: Disk,
   index: BaseIndex,
   yieldIfDue: () => Promise<void> | undefined,
-): Promise<void> {
+): Promise<string[]> {
   const newer: string[] = [];
+  const lacking: string[] = [];
   let isCurrent = true;
   const dirs = [""];
   for (let dir = dirs.pop(); dir !== undefined; dir = dirs.pop()) {
@@ -78,6 +80,7 @@ export async function fitToCopy(
       const base = index.get(path)!;
       // Also for an unreadable file: without a base, both versions are kept.
       if (found?.kind !== base.kind) {
+        if (attempt(() => disk.find(path) === undefined)) lacking.push(path);
         index.forget(path);
         continue;
       }
@@ -95,6 +98,7 @@ export async function fitToCopy(
     }
   }
   if (!isCurrent) newer.forEach((path) => index.forget(path));
+  return lacking;
 }
 
 /** A large file is judged by its size, its time and its first block. */

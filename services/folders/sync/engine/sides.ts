@@ -12,10 +12,16 @@ import { fitToCopy, noteSigns, recognise } from "./recognise.ts";
 import { removeSendNotes } from "../bases/send_notes.ts";
 import { followRenumbering, idDifference } from "../bases/renumber.ts";
 import { addFlags } from "../add_flags.ts";
+import { adoptTree } from "../backup/adopt_tree.ts";
+import { beginContinuation } from "../backup/continuation.ts";
+import { hasFiles } from "../backup/has_files.ts";
+import { returningText } from "../bases/returning_files.ts";
 
 const SLICE_MS = 10;
 const COPIED_FOLDER = "The folder is a copy of the one that was synced, as after a move to another disk. " +
-  "Files that it lacked were brought back, and changed files that may be outdated became conflict files";
+  "Changed files that may be outdated became conflict files";
+const CONTINUED = "The backup continues from the folder as it was found. " +
+  "Earlier versions, and files that the folder lacked, stay in the earlier restore points";
 const OTHER_VOLUME = "The volume or its directory was replaced, as from a backup. " +
   "Each side got the files that it lacked. Where they differed, both versions were kept: see lux9 conflicts";
 
@@ -45,6 +51,7 @@ export class Sides {
   /** Explains why files have come back or have become conflict files. */
   notice: string | undefined;
   readonly #options: SidesOptions;
+  readonly #slice = new Slice(SLICE_MS);
   /** While the directory has this watch, it is the one that was recognised, whatever has become of its files. */
   #watch: number | undefined;
 
@@ -82,11 +89,17 @@ export class Sides {
     }
     await followRenumbering(index, tree, treeRoot);
     if (index.meta("tree") !== identity) {
-      if (!this.acceptsOther && index.totals().files > 0) this.notice = OTHER_VOLUME;
+      const hadFiles = index.totals().files > 0;
       // Without bases, each side gets the other's files.
       index.forgetAll();
       removeSendNotes(index);
       beginFirstSync(index);
+      if (await this.#diskWins(isNew)) {
+        await adoptTree({ tree, index, yieldIfDue: () => this.#yieldIfDue() });
+        // The index must never be ahead of the volume.
+        index.setMeta("position", await tree.sync());
+        if (beginContinuation(index)) this.notice = CONTINUED;
+      } else if (hadFiles && !this.acceptsOther) this.notice = OTHER_VOLUME;
       index.setMeta("confirmed", String(await tree.confirmed()));
       index.setMeta("tree", identity);
       needsScan = true;
@@ -101,23 +114,46 @@ export class Sides {
 
   /** Otherwise it fits the index to the directory, or throws. */
   async #isSame(disk: Disk, index: BaseIndex): Promise<boolean> {
-    const { root, folder, isSingle, signal, onStep } = this.#options;
+    const { root, folder, isSingle, tree } = this.#options;
     const verdict = recognise(disk, index, isSingle);
     if (verdict === "same") return true;
-    const slice = new Slice(SLICE_MS);
-    if (this.acceptsOther) index.setMeta("tree", "");
-    else if (verdict === "copy") {
-      this.notice = COPIED_FOLDER;
-      removeSendNotes(index);
-      await fitToCopy(disk, index, () => (signal.throwIfAborted(), onStep(), slice.yieldIfDue()));
-    } else {
+    const diskWins = await this.#diskWins(false);
+    if (verdict === "other" && !this.acceptsOther) {
+      const effect = diskWins
+        ? "continues the backup from this one as it is"
+        : "fills this one from the volume, and sends its files";
       throw new Missing(
         `${root} is not the folder that was synced: is its disk mounted? Nothing is deleted. ` +
-          `lux9 folder confirm ${folder} fills this one from the volume, and sends its files`,
-        this.#canRefill,
+          `lux9 folder confirm ${folder} ${effect}`,
+        this.#canRefill && !diskWins,
       );
     }
+    if (diskWins) {
+      // The bases stay, so every difference counts as a change that was made in the folder.
+      index.clearFolderStamps();
+      if (beginContinuation(index)) this.notice = CONTINUED;
+    } else if (this.acceptsOther) index.setMeta("tree", "");
+    else {
+      removeSendNotes(index);
+      const lacking = await fitToCopy(disk, index, () => this.#yieldIfDue());
+      const returning = this.#canRefill ? await returningText(tree, lacking) : undefined;
+      this.notice = returning ? `${COPIED_FOLDER}. ${returning}` : COPIED_FOLDER;
+    }
     return false;
+  }
+
+  /** Whether the folder stays as it is, although it is not known to be the one that the volume has recorded. An empty one is filled. */
+  async #diskWins(isNew: boolean): Promise<boolean> {
+    const { backup, tree, root } = this.#options;
+    if (!backup) return false;
+    const { isOneWay = false, isTakenOver = false } = await tree.coverage();
+    return isOneWay && (isNew && isTakenOver || await hasFiles(root));
+  }
+
+  #yieldIfDue(): Promise<void> | undefined {
+    this.#options.signal.throwIfAborted();
+    this.#options.onStep();
+    return this.#slice.yieldIfDue();
   }
 
   get #canRefill(): boolean {

@@ -13,6 +13,7 @@ export class Leftovers {
   readonly #paths = new Set<string>();
   /** The paths that the running pass looks at again, and has not found yet. */
   readonly #doubted = new Set<string>();
+  readonly #new = new Set<string>();
 
   begin(marks: Marks): void {
     for (const path of this.#paths) if (marks.covers(path)) this.#doubted.add(path);
@@ -21,7 +22,15 @@ export class Leftovers {
 
   found(path: string): void {
     this.#doubted.delete(path);
+    if (!this.#paths.has(path)) this.#new.add(path);
     if (this.#paths.size < KEPT_MAX) this.#paths.add(path);
+  }
+
+  /** The paths that were found since the last call, and were not in the list. */
+  takeNew(): string[] {
+    const paths = [...this.#new];
+    this.#new.clear();
+    return paths;
   }
 
   end(): void {

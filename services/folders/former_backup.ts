@@ -1,0 +1,21 @@
+/**
+ * A volume that has recorded a backup folder, and has none now, is marked by a file in its directory: after `lux9 vault restore`,
+ * or after the folder was removed. `lux9 folder add` then continues the backup, and does not sync the older state into the folder.
+ */
+import { ignoreErrno, replaceFile } from "../../os/mod.ts";
+
+const FILE = "former-backup";
+
+/** `folder` is the only folder that continues the backup. Without it, any folder does, as the path may differ on a new machine. */
+export function markFormerBackup(volumeFolder: string, folder = ""): Promise<void> {
+  return replaceFile(`${volumeFolder}/${FILE}`, folder);
+}
+
+export async function isFormerBackupOf(volumeFolder: string, folder: string): Promise<boolean> {
+  const marked = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${volumeFolder}/${FILE}`));
+  return marked === "" || marked === folder;
+}
+
+export async function unmarkFormerBackup(volumeFolder: string): Promise<void> {
+  await ignoreErrno(["ENOENT"], Deno.remove(`${volumeFolder}/${FILE}`));
+}
