@@ -43,6 +43,7 @@ export const vaults = declareService({
         folder,
         onError,
         volumes: volumeHost(node, needs.volumes),
+        volumeNames: () => volumes.names(),
         buckets: new Buckets(`${folder}/buckets`, () => node.config.mesh),
         spare: new SpareWorker(),
         isAttested: needs.mesh.isAttested,

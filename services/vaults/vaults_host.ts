@@ -12,6 +12,7 @@ export interface VaultsHost {
   /** The folder `vaults` of the home. */
   readonly folder: string;
   readonly volumes: VolumeHost;
+  volumeNames(): readonly string[];
   readonly buckets: Buckets;
   readonly spare: SpareWorker;
   /** False for a node that runs for one command, which does nothing unasked. */
@@ -26,8 +27,8 @@ export interface VaultsHost {
   declaredFolders(volume: string): Promise<FolderEntry[]>;
   /** The folders that send to a volume, with their gaps, and their changes of rights since the cursors. */
   folderReports(volume: string, cursors: readonly RightsCursor[]): Promise<BackedUpFolder[]>;
-  /** Adds a folder or changes its settings, and does not wait for its files. */
-  addFolder(entry: FolderEntry): Promise<void>;
+  /** Adds a folder or changes its settings, and does not wait for its files. One that `takesOver` a backup is never filled from it. */
+  addFolder(entry: FolderEntry, takesOver?: boolean): Promise<void>;
   /** Whether the volume has a backup folder that other machines must not change through a vault. */
   hasOneWayBackup(volume: string): Promise<boolean>;
   /** Waits for the stages before the volume. Returns those that failed, or are unknown. */

@@ -48,8 +48,9 @@ export class SourceSimulation implements AsyncDisposable {
     await assert.rejects(second.update({ paperKey }), /Another machine/);
     await this.#checkPoints();
     await second.update({ paperKey, takesOver: true, isSource: this.random.chance(0.5), checkpoints: "now" });
-    await source.update({ isSource: true });
-    await assert.rejects(second.update({ isSource: true }), /not sealed/);
+    await assert.rejects(source.update({ isSource: true }), /has taken over/);
+    await source.update({ isSource: true, takesOver: true });
+    await assert.rejects(second.update({ isSource: true }), /Another machine/);
     await assert.rejects(second.update({ paperKey, isSource: true }), /Another machine/);
     await second.close();
     assert.deepEqual(source.dump(), before, "the second machine has changed the source");

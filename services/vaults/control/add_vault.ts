@@ -26,6 +26,10 @@ import { checkMounted } from "../backup/vault_disk.ts";
 const TEMPORARY_KEYS =
   "The keys are temporary (AWS_SESSION_TOKEN), so backups stop when they expire. Run lux9 vault add again with keys that last";
 
+const TAKEN_BACK =
+  "This machine continues the backup again, and the other one stops writing to this vault. " +
+  "lux9 vault history lists that machine's states as untrusted";
+
 /** The answer to `plan`, which precedes `add`. */
 export interface VaultPlan {
   /** Neither the vault nor this home has a paper key yet. */
@@ -126,7 +130,9 @@ export async function addVault(
     if (isOtherKey || renewsLocks || takesOver) await backup.access.checkMayAdminister(vaults.stopped);
     if (isNewKey) await setHomePaper(vaults.host.folder, recipient);
     const paper = recipient ?? await homePaper(vaults.host.folder);
+    const hasNoFolder = !source && !await vaults.host.hasOneWayBackup(volume);
     if (command.isTwoWay) {
+      if (isNew) await forgetTakeover(backup);
       for (const one of vaults.backups.active) {
         if (one.file.volume === volume && one.file.awaitsFolder) await one.save({ awaitsFolder: undefined });
       }
@@ -138,7 +144,7 @@ export async function addVault(
       creates: true,
       isWithoutMesh,
       compresses,
-      takesOver,
+      takesOver: takesOver && hasNoFolder ? "before the folder" as const : takesOver,
       paper,
       paperKey,
       replacesPaper: recipient !== undefined,
@@ -150,12 +156,15 @@ export async function addVault(
     if (begins) await backup.send({ ...request, onlyBegins: true });
     const wasEmpty = begins && backup.foundHeads.length === 0;
     if (source) {
-      await vaults.host.addFolder(source).catch(async (thrown) => {
+      await vaults.host.addFolder(source, takesOver).catch(async (thrown) => {
         // A head without a state would make every restore of the whole vault report a problem.
         if (wasEmpty) await dropVault(vaults, backup, vaults.stopped);
         throw thrown;
       });
     }
+    // A backup that runs must not write before its folder is two-way.
+    if (command.isTwoWay && !isNew) await forgetTakeover(backup);
+    const takesBack = takesOver && backup.file.memory.takenOverBy !== undefined;
     const before = await vaults.host.flush(volume, vaults.stopped);
     const notesOnNews = isNew ? await watchForNews(backup) : undefined;
     const { incidents, gaps } = await backup.sync(request);
@@ -169,7 +178,8 @@ export async function addVault(
     incidents.push(...await unfinishedWarnings(vaults.host, volume));
     const wasThere = !wasEmpty && backup.foundHeads.length > 0;
     if (notesOnNews && wasThere) incidents.push(...await notesOnNews());
-    if (isNew && wasThere) incidents.push(...await otherMachineWarnings(backup, takesOver));
+    if (takesBack) incidents.push(TAKEN_BACK);
+    else if (isNew && wasThere) incidents.push(...await otherMachineWarnings(backup, takesOver));
     if (isNew && wasThere) incidents.push(...await replaceOldAddresses(vaults, backup));
     const { place, folder } = backup.file;
     if ("bucket" in place) {
@@ -193,6 +203,13 @@ export async function addVault(
     if (backup.file.memory.head === undefined) await vaults.backups.forget(backup);
     else if (isNew) backup.start();
   }
+}
+
+/** A machine that was taken over may sync with its successor. The update still refuses that while the successor's mark is there. */
+function forgetTakeover(backup: Backup): Promise<void> {
+  return backup.betweenUpdates(() =>
+    backup.save({ memory: { ...backup.file.memory, takenOverBy: undefined, wasSource: undefined } })
+  );
 }
 
 /** The vault's head, if this node's own keys open it. Another node may have written it since the last update. */

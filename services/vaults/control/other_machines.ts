@@ -9,7 +9,7 @@ export async function otherMachineWarnings(backup: Backup, takesOver = false): P
   if (head.readers.every((key) => ownKeys.includes(key))) return [];
   return [
     takesOver
-      ? "This machine continues the backup. If the other machine still exists, run lux9 vault rm there, or it will write to the vault again. " +
+      ? "This machine continues the backup. If the other machine still exists, it stops writing to this vault. " +
         "Its --exclude options and its notifications were local settings: set them again here"
       : "Another machine has used this vault. If it still does, the two will sync: edits and deletions here also change its files. " +
         "If you only meant to try a restore, run lux9 vault rm here before you change anything",

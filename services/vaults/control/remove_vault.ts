@@ -2,6 +2,10 @@ import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { lockWhenFree } from "../store/mod.ts";
 import type { Backup } from "../backup/backup.ts";
 import { connect, isSameLocation } from "../locations.ts";
+import { signingKey } from "../../../lib/signing/mod.ts";
+import { NineError } from "../../../os/mod.ts";
+import { takenOverBy } from "../head/mod.ts";
+import { peekSignedHead } from "../peek_head.ts";
 import type { Command } from "./commands.ts";
 import type { VaultParts } from "./vault_parts.ts";
 
@@ -33,6 +37,7 @@ export function removeVault(
 /** Changes nothing if the vault is away, or refuses. Returns warnings about data that stays. */
 export async function dropVault(vaults: VaultParts, backup: Backup, signal: AbortSignal): Promise<string[]> {
   await backup.access.checkMayAdminister(signal);
+  await checkNotTakenOver(vaults, backup, signal);
   const checkClaims = await orAborted(vaults.guard.checkDrop(backup), signal);
   const store = await connect(vaults.host, backup.file.place, signal);
   try {
@@ -51,4 +56,19 @@ export async function dropVault(vaults: VaultParts, backup: Backup, signal: Abor
     await vaults.host.buckets.forget(place);
   }
   return warnings;
+}
+
+/** Whoever clears up a replaced machine must not delete the backup that its successor continues. */
+async function checkNotTakenOver(vaults: VaultParts, backup: Backup, signal: AbortSignal): Promise<void> {
+  const { memory } = backup.file;
+  if (memory.head?.source === undefined && memory.takenOverBy === undefined) return;
+  const secrets = await backup.access.secrets();
+  const opened = await peekSignedHead(vaults.host, backup.file, { secrets }, signal);
+  const ownKeys = secrets.map((secret) => signingKey(secret).publicKey.toHex());
+  if ((opened ? takenOverBy(opened, memory, ownKeys) : memory.takenOverBy) === undefined) return;
+  throw new NineError(
+    "EPERM",
+    "Another machine has taken over this backup, so this one may not delete it. " +
+      "Leave out --drop, or first take the backup back with lux9 vault add --take-over",
+  );
 }

@@ -92,8 +92,6 @@ export const HEAD_SCHEMA = z.object({
     key: KEY,
     incarnation: hex(8),
     node: z.string().max(255),
-    /** It has taken over, and so gives way if the earlier machine comes back. */
-    hasTakenOver: z.boolean().optional(),
   }).optional(),
   archive: ARCHIVE.optional(),
 });

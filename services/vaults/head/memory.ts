@@ -9,8 +9,10 @@ export const MEMORY = z.object({
   paperSuspects: z.array(z.string()).optional(),
   /** This node is a guest, and the vault is somebody else's. */
   isGuest: z.boolean().optional(),
-  /** This node has stored a backup folder here, so it goes on even if another machine has taken over. */
+  /** This node has stored a backup folder here with its last update. */
   wasSource: z.boolean().optional(),
+  /** The machine that has taken this node's backup over, or "" if its name is unknown. This node writes nothing until it takes it back. */
+  takenOverBy: z.string().optional(),
   /** Set while the replica has yet to exchange with `head`. */
   unmerged: z.object({
     /** The vault's records at the last exchange. */

@@ -36,6 +36,6 @@ export {
   paperSuspects,
   withoutGuestSettings,
 } from "./guests.ts";
-export { checkNoOtherSource } from "./source.ts";
+export { checkNoOtherSource, takenOverBy, takenOverText } from "./source.ts";
 export { copiesOf, type Ref } from "./fields.ts";
 export { type Readiness, unreadyNodes, upgradeRefusal } from "./readiness.ts";

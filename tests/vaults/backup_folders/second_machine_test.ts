@@ -27,17 +27,22 @@ Deno.test("a second machine changes a backup folder only with consent", (t) =>
       );
     });
 
-    await t.step("a machine that takes over continues the backup, until the first one is back", async () => {
-      await first.on("vault", "rm", "docs", usb);
-      await second.on(...add, "--take-over");
-      assert.deepEqual(await latest(first, "docs"), { tax: "spoiled" });
-      assert.match((await lux9(...add, "--home", first.home)).err, /were not applied here/);
-      await second.fails(/not sealed/, "vault", "sync");
-      await first.on("vault", "sync");
-      assert.deepEqual(textsIn(`${top}/docs`), original);
-      assert.deepEqual(await latest(first, "docs"), original);
-      assert.match(await first.on("vault", "history", usb, ...key), /untrusted/);
-    });
+    await t.step(
+      "a machine that takes over continues the backup, until the first one takes it back",
+      async () => {
+        await first.on("vault", "rm", "docs", usb);
+        await second.on(...add, "--take-over");
+        assert.deepEqual(await latest(first, "docs"), { tax: "spoiled" });
+        await first.fails(/has taken over/, ...add);
+        assert.deepEqual(await latest(first, "docs"), { tax: "spoiled" });
+        await first.on(...add, "--take-over");
+        await second.fails(/has taken over/, "vault", "sync");
+        await first.on("vault", "sync");
+        assert.deepEqual(textsIn(`${top}/docs`), original);
+        assert.deepEqual(await latest(first, "docs"), original);
+        assert.match(await first.on("vault", "history", usb, ...key), /untrusted/);
+      },
+    );
 
     await t.step("after --two-way they sync, and the second machine is warned", async () => {
       await first.on(...add, "--two-way");
@@ -65,9 +70,9 @@ Deno.test("a backup that is taken over before its folder is added stays protecte
     assert.deepEqual(JSON.parse(await heir.on("folder", "ls", "--json"))[0].backup, {});
     assert.deepEqual(textsIn(`${top}/again`), textsIn(`${top}/docs`));
 
-    // The lost machine comes back, and the two do not take turns.
+    // The lost machine comes back, and leaves the backup alone.
     await heir.on("mkdir", "/vol/docs/later");
     await heir.on("vault", "sync");
-    await lux9("vault", "sync", "--home", `${top}/lost`);
-    await heir.fails(/Another machine|not sealed/, "vault", "sync");
+    assert.match((await lux9("vault", "sync", "--home", `${top}/lost`)).err, /has taken over/);
+    await heir.on("vault", "sync");
   }));

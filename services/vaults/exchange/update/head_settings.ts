@@ -7,13 +7,13 @@ import type { UpdateState } from "./update_state.ts";
 /** The head with this node's mark as the source of a backup folder, or without a mark. */
 export function withSource(state: UpdateState, head: Head, overrules: boolean): Head {
   const { isSource, takesOver, node, volume: { incarnation } } = state.job;
-  const hasTakenOver = takesOver || head.source?.key === state.keys[0] && head.source.hasTakenOver;
-  const source = isSource ? { key: state.keys[0], incarnation, node, hasTakenOver } : undefined;
+  const source = isSource ? { key: state.keys[0], incarnation, node } : undefined;
   state.isHeadDue ||= source?.incarnation !== head.source?.incarnation;
   if (!overrules) return { ...head, source };
   // As a reader, an older release would store its changes again after each update. A claimant needs its contents.
-  const hasOtherClaims = head.claims?.some(({ by }) => by !== incarnation);
-  return { ...head, source, writers: [], readers: hasOtherClaims ? head.readers : [] };
+  // And a machine that is taken over learns that from the head.
+  const keepsReaders = takesOver || head.claims?.some(({ by }) => by !== incarnation);
+  return { ...head, source, writers: [], readers: keepsReaders ? head.readers : [] };
 }
 
 /** The head with this node's retention, and with the news that this node reads formats 3 and 4. */

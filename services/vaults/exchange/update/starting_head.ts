@@ -4,6 +4,8 @@ import {
   type Head,
   longestRetention,
   regression,
+  takenOverBy,
+  takenOverText,
   withoutGuestSettings,
 } from "../../head/mod.ts";
 import { unmergedAt } from "./rollback.ts";
@@ -25,11 +27,15 @@ export async function startingHead(
 ): Promise<Head> {
   const { job, host } = state;
   const seen = state.memory.head;
+  if (!job.takesOver) await checkNotTakenOver(state, opened);
   if (name !== undefined && opened === undefined) {
     throw new NineError(
       "EACCES",
       job.paperKey
         ? "This paper key does not open the vault"
+        : state.memory.wasSource && !job.members
+        ? "The vault is not sealed for this node any more, as after a takeover by another machine. " +
+          "To take the backup back, run lux9 vault add FOLDER VAULT --key - --take-over"
         : job.members
         ? "The vault is not sealed for this node yet: run lux9 vault sync on a node that uses it, or add it with --key"
         : "The vault is not sealed for this node: add it with --key, which asks for the paper key. If a mesh still uses it, join that and subscribe instead",
@@ -60,10 +66,7 @@ export async function startingHead(
   }
   // A head that a member does not trust must not stop its backup.
   const isUntrusted = job.members && seen && !isTrusted(job, seen, head, by);
-  // A source that comes back after a takeover goes on, unless the present one has shut it out.
-  const isBack = job.isSource && state.memory.wasSource && head.source?.hasTakenOver &&
-    head.readers.includes(state.keys[0]);
-  if (!job.takesOver && !isUntrusted && !isBack) checkNoOtherSource(head, state.keys);
+  if (!job.takesOver && !isUntrusted) checkNoOtherSource(head, state.keys);
   if (isDamaged) await host.notice(loss ?? "One of the two copies of the vault's head is damaged");
   const old = regression(head, seen);
   if (old !== undefined) await host.notice(old);
@@ -93,6 +96,17 @@ export async function startingHead(
     return unite(state, { ...head, ...continued(head, seen!), paper, readers, compresses, retention }, seen!);
   }
   return await trusting(state, head, by, name);
+}
+
+/** Remembers a takeover, so that it holds while the vault is away, and after the other machine has removed its mark. */
+async function checkNotTakenOver(state: UpdateState, opened: FoundHead["opened"]): Promise<void> {
+  const { job, memory, keys } = state;
+  const machine = opened && isTrusted(job, memory.head, opened.head, opened.by)
+    ? takenOverBy(opened, memory, keys)
+    : memory.takenOverBy;
+  if (machine === undefined) return;
+  await state.remember({ takenOverBy: machine, wasSource: undefined });
+  throw new NineError("EPERM", takenOverText(machine));
 }
 
 /** Goes on from the vault's present head, but not with a paper key or a shorter retention from a guest. */

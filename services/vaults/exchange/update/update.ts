@@ -110,6 +110,7 @@ async function runUpdate(state: UpdateState, found: FoundHead): Promise<void> {
   await finish(state, vault, isLogComplete);
   await state.remember({
     wasSource: job.isSource || undefined,
+    takenOverBy: undefined,
     readers: digest,
     damaged: undefined,
     isFreeing: undefined,
@@ -137,6 +138,8 @@ async function overrule(state: UpdateState, vault: OpenVault): Promise<void> {
   // An intermediate head would put this node's mark on the other machine's records.
   vault.savesProgress = false;
   state.archiver?.distrustLaterPoints();
+  // The user has asked for this, so it is no incident of the vault.
+  if (state.job.takesOver) return;
   const kept = state.archiver ? ", and lux9 vault history lists the other states as untrusted" : "";
   await state.host.notice(`${text}. This machine's folder becomes the latest state again${kept}. ${advice}`);
 }

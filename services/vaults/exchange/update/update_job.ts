@@ -69,8 +69,8 @@ export interface UpdateJob {
   readonly isWithoutMesh?: boolean;
   /** The volume records a backup folder, so it takes no changes from the vault, and other machines must not write there. */
   readonly isSource?: boolean;
-  /** The user has said that the vault's source is gone. */
-  readonly takesOver?: boolean;
+  /** The user has said that the vault's source is gone. A node that has no folder yet still takes that machine's last changes. */
+  readonly takesOver?: boolean | "before the folder";
   /** Writes the first head of a new vault, and stores no state yet. */
   readonly onlyBegins?: boolean;
   /** Deletes on purpose. `paper` is the recipient of the paper key that the user has shown. */

@@ -66,7 +66,8 @@ export function hasUnwantedChanges(
   { isSource, takesOver, volume }: UpdateJob,
   { source, vector }: Head,
 ): boolean {
-  return isSource === true && !takesOver && source?.incarnation !== volume.incarnation &&
+  return isSource === true && takesOver !== "before the folder" &&
+    source?.incarnation !== volume.incarnation &&
     hasNews(volume, vector);
 }
 
