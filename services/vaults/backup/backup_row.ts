@@ -1,6 +1,6 @@
 import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
-import { FORMAT, paperName } from "../head/mod.ts";
+import { FORMAT, paperName, takenOverText } from "../head/mod.ts";
 import type { BackupFile } from "../backup_file.ts";
 import { nameOf } from "../locations.ts";
 import type { VaultRow } from "../vault_row.ts";
@@ -38,7 +38,7 @@ interface BackupState {
 
 /** The row of a backup in `/vaults`. */
 export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState): VaultRow {
-  const { volume, place, memory: { head }, incident } = file;
+  const { volume, place, memory: { head, takenOverBy }, incident } = file;
   const { store, hasOfferedAll, isLackingJudged, isSettled, takesEvicted, bytes, trouble } = state;
   const isAway = "node" in place && host.mesh()?.peer(place.node)?.way === "away";
   const date = (sec: number) => new Date(sec * 1000).toISOString();
@@ -63,6 +63,8 @@ export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState
       ? { state: "away" }
       : trouble ?? failure ??
         { state: hasChanges || !isSettled ? "behind" : "current", reason: lacks },
+    // This holds while the vault is away too.
+    ...takenOverBy !== undefined && { state: "failed", reason: takenOverText(takenOverBy) },
     ...head?.checkpoint && { time: date(head.time) },
     ..."bucket" in place && { requests: host.buckets.requestsOf(place) },
     ...head && { paperKey: paperName(head.paper) },
