@@ -48,7 +48,7 @@ export function defineAdd(command: Command): void {
     )
     .option("--two-way", "let other machines change the folder through its vaults")
     .option("--no-two-way", "let only this machine change it (default for a new folder)")
-    .option("--take-over", "continue the backup of a machine that is gone")
+    .option("--take-over", "continue an earlier backup from the folder as it is, as after a reinstall")
     .option("--json", "as JSON")
     .option(
       "--dry-run",
@@ -61,6 +61,9 @@ shared volume use a vault node by themselves.
 A folder that is not synced yet gets a new volume, which is shared with nobody. No other machine can change it or its backup,
 and deletions need no confirmation. It may contain synced folders, whose ignore rules hold for the backup too, unless you
 name them with --include-ignored. The exclusions are kept in lux9.yaml.
+With --take-over and --key, the folder continues the vault's backup of the same name, and none of its files is changed. If it
+lacks many of the backup's files, the node waits for lux9 folder confirm, or restores them after lux9 folder revert. The machine
+that made the backup stops writing to this vault.
 A bucket's keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and the node keeps them.
 
 ${THIN_HELP}
@@ -69,6 +72,7 @@ Examples:
   lux9 vault add data /media/usb/backup
   lux9 vault add ~/Documents /media/usb/backup
   lux9 vault add ~ /media/usb --exclude '*.iso' --exclude-caches --dry-run
+  lux9 vault add ~/Documents /media/usb/backup --key - --take-over
   lux9 vault add photos attic
   lux9 vault add photos s3://backups/home --endpoint https://s3.example.org
   lux9 vault add photos attic --new-key`)

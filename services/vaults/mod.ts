@@ -6,6 +6,7 @@
 export type { VaultRow } from "./vault_row.ts";
 export { NodeVaults } from "./node_vaults.ts";
 export type { VaultPlan } from "./control/add_vault.ts";
+export type { FoundBackup, FoundBackups } from "./control/find_backups.ts";
 export type { RestoreRow } from "./restores.ts";
 export { volumeHost } from "../mesh/volume_host.ts";
 export { Buckets } from "./buckets.ts";

@@ -20,3 +20,8 @@ export async function meshSyncWords(tree: Tree, folder: string): Promise<string[
 export function volumeNameOf(folder: string): string {
   return basename(folder).replace(/[^A-Za-z0-9._-]+/g, "-").replace(/^[^A-Za-z0-9]+/, "").slice(0, 64);
 }
+
+/** The name of a new backup folder's volume. It leaves room for a number, which is added if the name is in use. */
+export function backupNameOf(folder: string): string {
+  return volumeNameOf(folder).slice(0, 60) || "folder";
+}

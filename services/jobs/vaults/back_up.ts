@@ -10,6 +10,7 @@ import type { FrontEnd } from "../front_end.ts";
 import { addWithSource } from "./add_with_source.ts";
 import { findSource, knownOf, type Source, type SourceOptions } from "./find_source.ts";
 import { reportSource } from "./report_source.ts";
+import { restoreEarlierBackup, type VaultAndKey, warnOfEarlierBackup } from "./take_over.ts";
 import { withVolume } from "./with_volume.ts";
 import { counted } from "../../../lib/text/counted.ts";
 
@@ -45,34 +46,47 @@ export async function backUp(
   backup: Backup,
   options: BackupOptions,
 ): Promise<void> {
-  const { newKey, compress, json } = options;
-  const { name, path } = vaultArgument(backup.name);
-  const source = findSource(ui, backup.what, path, options, await knownOf(tree));
-  const { volume } = source;
-  await withVolume(ui, tree, source, {
-    vault: path,
+  const { compress, takeOver, json } = options;
+  const vault = { ...vaultArgument(backup.name), settings: backup.settings };
+  const where = { vault, paperKey: backup.given };
+  const found = findSource(ui, backup.what, vault.path, options, await knownOf(tree));
+  if (takeOver && found.isNew) {
+    const source = await restoreEarlierBackup(ui, tree, found, where, options);
+    const plan = await planVault(ui, tree, source, vault, options);
+    return await addPlanned(ui, tree, { ...backup, source, plan }, options);
+  }
+  await withVolume(ui, tree, found, {
+    vault: vault.path,
     compress,
     json,
     async plan() {
-      const plan = await askVaults<VaultPlan>(ui, tree, {
-        do: "plan",
-        volume,
-        vault: { name, path, settings: backup.settings },
-        isNewKey: newKey,
-      });
-      if (source.entry && !plan.takesSource) {
-        throw new Exit(
-          "failed",
-          "The node runs a version without backup folders: restart it with lux9 down && lux9 up --detach",
-        );
-      }
-      if (plan.isEmpty && path !== undefined) {
-        await checkSpace(ui, tree, { volume, vault: path, compresses: compress });
-      }
+      const plan = await planVault(ui, tree, found, vault, options);
+      // The folder may have got a separate backup by an earlier command without --take-over.
+      if (found.named && (plan.isEmpty || takeOver)) await warnOfEarlierBackup(ui, tree, found, where);
       return plan;
     },
     add: (source, plan) => addPlanned(ui, tree, { ...backup, source, plan }, options),
   });
+}
+
+async function planVault(
+  ui: FrontEnd,
+  tree: Tree,
+  { volume, entry }: Source,
+  vault: VaultAndKey["vault"],
+  { newKey, compress }: BackupOptions,
+): Promise<VaultPlan> {
+  const plan = await askVaults<VaultPlan>(ui, tree, { do: "plan", volume, vault, isNewKey: newKey });
+  if (entry && !plan.takesSource) {
+    throw new Exit(
+      "failed",
+      "The node runs a version without backup folders: restart it with lux9 down && lux9 up --detach",
+    );
+  }
+  if (plan.isEmpty && vault.path !== undefined) {
+    await checkSpace(ui, tree, { volume, vault: vault.path, compresses: compress });
+  }
+  return plan;
 }
 
 async function addPlanned(

@@ -9,7 +9,7 @@ import { type Survey, surveyFolder } from "../../folders/survey_folder.ts";
 import { localHomeOf } from "../../space/copy_space.ts";
 import { vaultsOf } from "./client.ts";
 import { foldersOf } from "../folders/folder_files.ts";
-import { volumeNameOf } from "../folders/default_place.ts";
+import { backupNameOf } from "../folders/default_place.ts";
 import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
@@ -42,7 +42,7 @@ export interface Known {
 
 export interface Source {
   readonly volume: string;
-  /** Neither the volume nor the folder's entry exists yet. */
+  /** The folder's entry does not exist yet. Neither does the volume, unless the folder takes over a backup. */
   readonly isNew?: boolean;
   /** The folder's settings, if the node has to add or change them. */
   readonly entry?: FolderEntry;
@@ -211,10 +211,16 @@ function newSource(
       `${vault} is inside ${folder}, so the vault would store itself: choose a folder on another disk`,
     );
   }
-  const volume = freeName(ui, known.volumes, volumeNameOf(folder).slice(0, 60) || "folder");
-  if (options.takeOver) {
-    throw failure(
-      `${folder} has no backup to take over: first run lux9 vault restore, and then lux9 folder add`,
+  const wanted = backupNameOf(folder);
+  const volume = freeName(known.volumes, wanted);
+  const [namesake] = known.volumes.find(({ name }) => name === wanted)?.at ?? [];
+  if (namesake && !options.takeOver) {
+    ui.note(
+      visible(
+        `This node has a volume ${wanted}, so the folder gets the new volume ${volume}. To go on with a restored volume instead, use lux9 folder add FOLDER ${
+          shellWord(namesake)
+        }`,
+      ),
     );
   }
   const entry = checked({
@@ -315,19 +321,9 @@ function checked(entry: FolderEntry): FolderEntry {
   throw failure(`${entry.folder} cannot be backed up as one folder: add the folders in it`);
 }
 
-function freeName(ui: FrontEnd, volumes: readonly VolumeStatus[], wanted: string): string {
+function freeName(volumes: readonly VolumeStatus[], wanted: string): string {
   let name = wanted;
   for (let i = 2; name === "data" || volumes.some((one) => one.name === name); i++) name = `${wanted}-${i}`;
-  const [namesake] = volumes.find((one) => one.name === wanted)?.at ?? [];
-  if (namesake) {
-    ui.note(
-      visible(
-        `This node has a volume ${wanted}, so the folder gets the new volume ${name}. To go on with a restored volume instead, use lux9 folder add FOLDER ${
-          shellWord(namesake)
-        }`,
-      ),
-    );
-  }
   return name;
 }
 

@@ -7,6 +7,7 @@ import { afterCheck } from "./after_check.ts";
 import { readSealed } from "./read_sealed.ts";
 import type { VaultParts } from "./vault_parts.ts";
 import { addVault, planVault } from "./add_vault.ts";
+import { findBackups } from "./find_backups.ts";
 import { removeVault } from "./remove_vault.ts";
 import { restoreBounded } from "./restore_bounded.ts";
 import { changePoints, syncVaults } from "./sync_vaults.ts";
@@ -41,6 +42,8 @@ export async function answer(vaults: VaultParts, line: string, by: AbortSignal):
   switch (command.do) {
     case "plan":
       return await planVault(vaults, command, signal);
+    case "find":
+      return await findBackups(vaults, command, signal);
     case "add":
       return await orAborted(addVault(vaults, command), signal);
     case "sync":

@@ -15,6 +15,7 @@ const PAPER_KEY = z.string().regex(/^AGE-SECRET-KEY-1[0-9A-Z]{58}$/);
 /** A line of `/vaults.ctl`. */
 export const COMMAND = z.discriminatedUnion("do", [
   z.object({ do: z.literal("plan"), volume: z.string(), vault: VAULT, isNewKey: z.boolean().optional() }),
+  z.object({ do: z.literal("find"), vault: VAULT, paperKey: PAPER_KEY.optional() }),
   z.object({
     do: z.literal("add"),
     volume: z.string(),

@@ -1,0 +1,106 @@
+import type { Tree } from "../../../9p/mod.ts";
+import { volumeOf } from "../../../faces/client/control/mod.ts";
+import { visible } from "../../../lib/text/escape.ts";
+import { Errno, errnoOf, Exit } from "../../../os/mod.ts";
+import type { FoundBackup, FoundBackups, RestoreRow } from "../../vaults/mod.ts";
+import { checkFolder } from "../folders/folder_space.ts";
+import type { FrontEnd } from "../front_end.ts";
+import { askVaults, loadFormat } from "./client.ts";
+import { backupText, chooseBackup, separateBackupWarning } from "./earlier_backup.ts";
+import type { Source } from "./find_source.ts";
+
+/** The cache limit of a volume between its restore and the start of its thin folder, which ends the limit. */
+const INTERIM_CACHE_BYTES = 100e6;
+
+/** A vault as the node's commands take it, and the paper key that the user has entered. */
+export interface VaultAndKey {
+  readonly vault: { readonly name: string; readonly path?: string; readonly settings?: object };
+  readonly paperKey: string | undefined;
+}
+
+/**
+ * The first step of `--take-over` for a folder that is not synced yet: it restores the volume of the folder's earlier backup,
+ * unless the node has it already. Returns the source with that volume. The folder is not touched.
+ */
+export async function restoreEarlierBackup(
+  ui: FrontEnd,
+  tree: Tree,
+  source: Source,
+  { vault, paperKey }: VaultAndKey,
+  { withoutMesh, json }: { withoutMesh?: boolean; json?: boolean },
+): Promise<Source> {
+  if (paperKey === undefined) {
+    throw new Exit("usage", "--take-over needs the paper key to find the earlier backup: add --key -");
+  }
+  const entry = source.entry!;
+  const found = await findBackups(ui, tree, { vault, paperKey });
+  if (found === undefined) {
+    throw new Exit("failed", "The node runs an older version: restart it with lux9 down && lux9 up --detach");
+  }
+  const backup = chooseBackup(found, { folder: entry.folder, vault: vault.name });
+  if (backup.isShared && !withoutMesh) {
+    throw new Exit(
+      "failed",
+      visible(
+        `A mesh stored ${backupText(backup)}. If it still exists, use lux9 join and lux9 subscribe. ` +
+          "If it is gone, add --without-mesh",
+      ),
+    );
+  }
+  const volume = backup.volume ?? source.volume;
+  const plan = { volume, backup: entry.backup };
+  const thin = await checkFolder(ui, tree, { ...entry, direction: "both" }, plan, { isQuiet: json });
+  ui.note(visible(`${entry.folder} continues the backup ${backupText(backup)}`));
+  if (backup.volume === undefined) await restore(ui, tree, backup, { vault, paperKey, volume, thin });
+  const [path] = (await volumeOf(tree, volume)).at;
+  if (path === undefined) {
+    throw new Exit("failed", `The backup's volume ${volume} is not mounted: mount it, and run this again`);
+  }
+  return { ...source, volume, entry: { ...entry, path, thin } };
+}
+
+/** Warns if the vault has a backup that may be the folder's, and that this command does not continue. */
+export async function warnOfEarlierBackup(
+  ui: FrontEnd,
+  tree: Tree,
+  { volume, top }: Source,
+  { vault: { name, path }, paperKey }: VaultAndKey,
+): Promise<void> {
+  // Without a bucket's settings, which the node has by now.
+  const found = await findBackups(ui, tree, { vault: { name, path }, paperKey });
+  const about = { folder: top!, vault: name, volume, hasKey: paperKey !== undefined };
+  const warning = found && separateBackupWarning(found, about);
+  if (warning) ui.warn(warning);
+}
+
+/** Undefined for a node up to 0.4.0, which lacks the command. */
+function findBackups(ui: FrontEnd, tree: Tree, where: VaultAndKey): Promise<FoundBackups | undefined> {
+  return askVaults<FoundBackups>(ui, tree, { do: "find", ...where }).catch(async (thrown) => {
+    if (errnoOf(thrown) !== Errno.EINVAL) throw thrown;
+    // Bad settings of a bucket have the same errno, and make this fail too.
+    if (where.vault.settings) await askVaults(ui, tree, { do: "read", vault: where.vault });
+    return undefined;
+  });
+}
+
+/** The volume of a thin folder may not fit the node's disk, so it gets only the names. */
+async function restore(
+  ui: FrontEnd,
+  tree: Tree,
+  { id }: FoundBackup,
+  { vault, paperKey, volume, thin }: VaultAndKey & { paperKey: string; volume: string; thin?: boolean },
+): Promise<void> {
+  const recipient = await (await loadFormat()).paperRecipient(paperKey);
+  const how = thin
+    ? { do: "restore-bounded", bytes: INTERIM_CACHE_BYTES, recipient, takesOver: true }
+    : { do: "restore" };
+  const [row] = await askVaults<RestoreRow[]>(ui, tree, { ...how, vault, paperKey, volume: id, as: volume });
+  if (row.at === undefined) {
+    const advice = thin ? "" : `. If there is no room for the backup's history: ${ui.commandWith("--thin")}`;
+    throw new Exit("failed", visible(`The backup was not taken over: ${row.problems.join("; ")}${advice}`));
+  }
+  // The folder supplies the current files that a damaged vault lacks.
+  for (const text of [...row.incidents ?? [], ...row.problems]) {
+    ui.warn(visible(`${volume} in ${row.vault}: ${text}`));
+  }
+}
