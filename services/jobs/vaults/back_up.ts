@@ -62,7 +62,9 @@ export async function backUp(
     async plan() {
       const plan = await planVault(ui, tree, found, vault, options);
       // The folder may have got a separate backup by an earlier command without --take-over.
-      if (found.named && (plan.isEmpty || takeOver)) await warnOfEarlierBackup(ui, tree, found, where);
+      if (found.named && (plan.isEmpty || takeOver)) {
+        await warnOfEarlierBackup(ui, tree, found, where, { isStored: !plan.isEmpty });
+      }
       return plan;
     },
     add: (source, plan) => addPlanned(ui, tree, { ...backup, source, plan }, options),

@@ -57,6 +57,19 @@ export function separateBackupWarning(
   );
 }
 
+/** The warning for `--take-over` with a folder that has its `volume` in the vault already, as after a command without that option. */
+export function otherBackupWarning(
+  { backups }: FoundBackups,
+  { folder, vault, volume }: Pair & { readonly volume: string },
+): string | undefined {
+  const named = namesakes(backups, folder).filter((backup) => backup.volume !== volume);
+  if (named.length === 0) return undefined;
+  return visible(
+    `${folder} keeps the backup that it has, and does not continue ${listOf(named)} in ${vault}. ` +
+      "To change that, first remove the folder with lux9 folder rm, and its present backup with lux9 vault rm --drop",
+  );
+}
+
 export function backupText({ id, name, machine, time }: FoundBackup): string {
   return `${name} (${machine === undefined ? "" : `from ${machine}, `}last changed ${time}, ID ${id})`;
 }

@@ -6,7 +6,7 @@ import type { FoundBackup, FoundBackups, RestoreRow } from "../../vaults/mod.ts"
 import { checkFolder } from "../folders/folder_space.ts";
 import type { FrontEnd } from "../front_end.ts";
 import { askVaults, loadFormat } from "./client.ts";
-import { backupText, chooseBackup, separateBackupWarning } from "./earlier_backup.ts";
+import { backupText, chooseBackup, otherBackupWarning, separateBackupWarning } from "./earlier_backup.ts";
 import type { Source } from "./find_source.ts";
 
 /** The cache limit of a volume between its restore and the start of its thin folder, which ends the limit. */
@@ -65,11 +65,12 @@ export async function warnOfEarlierBackup(
   tree: Tree,
   { volume, top }: Source,
   { vault: { name, path }, paperKey }: VaultAndKey,
+  { isStored }: { isStored: boolean },
 ): Promise<void> {
   // Without a bucket's settings, which the node has by now.
   const found = await findBackups(ui, tree, { vault: { name, path }, paperKey });
   const about = { folder: top!, vault: name, volume, hasKey: paperKey !== undefined };
-  const warning = found && separateBackupWarning(found, about);
+  const warning = found && (isStored ? otherBackupWarning : separateBackupWarning)(found, about);
   if (warning) ui.warn(warning);
 }
 
