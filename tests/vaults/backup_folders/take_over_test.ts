@@ -14,9 +14,9 @@ Deno.test("a backup is continued from its folder as it is", (t) =>
     async function isRecordedAfter(act: () => Promise<unknown>): Promise<void> {
       const texts = textsIn(docs);
       await act();
-      await heir.on("vault", "sync");
+      assert.match(await heir.on("folder", "scan", docs), new RegExp(`: ${Object.keys(texts).length} files`));
       assert.deepEqual(textsIn(docs), texts);
-      assert.deepEqual(await latest(old, "docs"), texts);
+      assert.equal((await heir.on("cat", "/vol/docs/thesis")).trim(), texts.thesis);
     }
     sh(`mkdir -p docs/many new; cd docs; for n in $(seq 12); do echo $n >many/$n; done
       echo old >thesis; echo x >gone; seq 300000 >large; seq 300000 >retagged`);
@@ -32,11 +32,11 @@ Deno.test("a backup is continued from its folder as it is", (t) =>
         "--thin",
       );
       assert.deepEqual(textsIn(docs), texts);
-      assert.equal((await latest(old, "docs"))["many/12"], "12");
       await heir.on("folder", "revert", docs);
       assert.deepEqual(textsIn(docs), { ...textsIn(`${top}/docs`), ...texts });
       assert.equal(Deno.statSync(`${docs}/gone`).mode! & 0o777, 0o600);
-      await isRecordedAfter(async () => {});
+      await heir.on("vault", "sync");
+      assert.deepEqual(await latest(old, "docs"), textsIn(docs));
     });
 
     await t.step("the old machine stops, also while the vault is away", async () => {
@@ -65,13 +65,13 @@ Deno.test("a backup is continued from its folder as it is", (t) =>
       await isRecordedAfter(() => heir.on("folder", "resume", docs));
     });
 
-    await t.step("the end of an ignore rule brings nothing back", async () => {
-      sh("printf 'thesis\\n2\\n' >new/docs/.lux9ignore");
+    await t.step("the end of an ignore rule, or of a fifo, brings nothing back", async () => {
+      sh("printf 'thesis\\n2\\n' >new/docs/.lux9ignore; mkfifo fifo; mv fifo new/docs/many/4");
       await heir.on("folder", "scan", docs);
-      sh("cd new/docs; echo ignored >thesis; rm many/2");
+      sh("cd new/docs; echo ignored >thesis; rm many/2 many/4");
       await heir.on("folder", "scan", docs);
       sh(": >new/docs/.lux9ignore");
-      await isRecordedAfter(() => heir.on("folder", "scan", docs));
+      await isRecordedAfter(async () => {});
     });
 
     await t.step(

@@ -4,7 +4,7 @@
  */
 import { type Base, type BaseIndex, UNREAD } from "../bases/base_index.ts";
 import { isTemporary } from "../disk/replacer.ts";
-import { recorded } from "../engine/seen.ts";
+import { recorded } from "../bases/recorded.ts";
 import { BLOCK_BYTES, childOf, hashOf, split } from "../entry.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
 import type { Entry, Loaded } from "../types.ts";

@@ -1,9 +1,9 @@
 import { ignoreErrno } from "../../../../os/mod.ts";
-import { syncAttributes } from "../engine/attributes.ts";
-import type { Pass } from "../engine/pass.ts";
-import type { Name, Seen } from "../engine/seen.ts";
-import { sendFile } from "../engine/send.ts";
-import { equalBlocks } from "../engine/tree_block.ts";
+import { syncAttributes } from "./attributes.ts";
+import type { Pass } from "./pass.ts";
+import type { Name, Seen } from "./seen.ts";
+import { sendFile } from "./send.ts";
+import { equalBlocks } from "./tree_block.ts";
 import { blockCount, changedMeanwhile } from "../entry.ts";
 
 /**
