@@ -17,7 +17,7 @@ export function hasUnstoredChanges(
   const { index } = store;
   return index.applied < store.log.last || (store.unrecorded?.().files ?? 0) > 0 ||
     index.authors().some(({ author, number }) => number > (stored.get(author)?.number ?? 0)) ||
-    mayWrite && (!store.mode.isOnDemand || store.mode.isBounded) &&
+    mayWrite && (!store.mode.isOnDemand || store.cache.isBounded) &&
       snapshotsDigest(store) !== snapshots;
 }
 
