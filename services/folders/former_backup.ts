@@ -2,9 +2,11 @@
  * A volume that has recorded a backup folder, and has none now, is marked by a file in its directory: after `lux9 vault restore`,
  * or after the folder was removed. `lux9 folder add` then continues the backup, and does not sync the older state into the folder.
  */
+import { BACKUP_EXCLUSIONS, type BackupExclusions } from "../../lib/backup_exclusions.ts";
 import { ignoreErrno, replaceFile } from "../../os/mod.ts";
 
 const FILE = "former-backup";
+const EXCLUSIONS_FILE = "former-exclusions.json";
 
 /** `folder` is the only folder that continues the backup. Without it, any folder does, as the path may differ on a new machine. */
 export function markFormerBackup(volumeFolder: string, folder = ""): Promise<void> {
@@ -18,4 +20,18 @@ export async function isFormerBackupOf(volumeFolder: string, folder: string): Pr
 
 export async function unmarkFormerBackup(volumeFolder: string): Promise<void> {
   await ignoreErrno(["ENOENT"], Deno.remove(`${volumeFolder}/${FILE}`));
+}
+
+/** Keeps the exclusions of a restored backup until its volume gets a backup folder again. */
+export function keepFormerExclusions(volumeFolder: string, exclusions: BackupExclusions): Promise<void> {
+  return replaceFile(`${volumeFolder}/${EXCLUSIONS_FILE}`, JSON.stringify(exclusions));
+}
+
+export async function formerExclusions(volumeFolder: string): Promise<BackupExclusions> {
+  const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${volumeFolder}/${EXCLUSIONS_FILE}`));
+  return text === undefined ? {} : BACKUP_EXCLUSIONS.parse(JSON.parse(text));
+}
+
+export async function forgetFormerExclusions(volumeFolder: string): Promise<void> {
+  await ignoreErrno(["ENOENT"], Deno.remove(`${volumeFolder}/${EXCLUSIONS_FILE}`));
 }

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { addExclusions } from "../../lib/backup_exclusions.ts";
 import { fetchesByItself } from "../../lib/contents/mod.ts";
 import { NineError, Qt, type RequestContext } from "../../9p/mod.ts";
 import {
@@ -29,7 +30,7 @@ import {
   volumeAt,
 } from "./namespace_access.ts";
 import { checkPlace, type FolderLocation, realPath } from "./check_place.ts";
-import { ignoredByInner } from "./ignored_by_inner.ts";
+import { groupIgnored } from "./group_ignored.ts";
 import { type NestedFolder, nestedFolders } from "./nested_folders.ts";
 import { folderIn } from "./edits.ts";
 import { checkNoDependents, checkThin } from "./check_thin.ts";
@@ -43,7 +44,13 @@ import {
   removalRefusal,
   type ThinSource,
 } from "./thin_removal.ts";
-import { isFormerBackupOf, markFormerBackup, unmarkFormerBackup } from "./former_backup.ts";
+import {
+  forgetFormerExclusions,
+  formerExclusions,
+  isFormerBackupOf,
+  markFormerBackup,
+  unmarkFormerBackup,
+} from "./former_backup.ts";
 import { type BackedUpFolder, folderReports } from "./folder_reports.ts";
 
 export interface NodeFoldersOptions extends FolderHost {
@@ -341,7 +348,6 @@ export class NodeFolders {
       const { folder, path, direction = "both", thin, backup } = entry;
       const { ignoredBelow = [], ...status } = await running?.status() ??
         idleStatus(failure === undefined ? "paused" : "failing", failure);
-      const ignored = ignoredByInner(real, ignoredBelow, synced);
       return {
         folder,
         path,
@@ -349,7 +355,7 @@ export class NodeFolders {
         ...thin && { thin },
         ...backup && { backup },
         ...status,
-        ...ignored.length > 0 && { ignoredByInner: ignored },
+        ...groupIgnored(real, ignoredBelow, backup ? synced : []),
       };
     }));
   }
@@ -529,8 +535,8 @@ export class NodeFolders {
         `${folder} is synced with ${before.path} already: lux9 folder rm ends that`,
       );
     }
+    const volume = direction === "receive-only" ? undefined : await volumeAt(this.#options, path);
     if (!before) {
-      const volume = direction === "receive-only" ? undefined : await volumeAt(this.#options, path);
       if (volume !== undefined) {
         backup ??= await this.#options.vaults.lostSettings?.(volume, { folder, path });
       }
@@ -540,20 +546,27 @@ export class NodeFolders {
       checkFolder(folder);
       await this.#checkPath(path);
     }
+    // A backup that is continued must not upload what it has always left out.
+    const continued = backup && !before?.backup && volume !== undefined
+      ? this.#directoryOf(volume)
+      : undefined;
+    if (continued) backup = { ...backup, ...addExclusions(await formerExclusions(continued), backup!) };
     // The edit checks this too, but its refusal would name a line of lux9.yaml that the user has not written.
     if (mode === "thin") await this.#checkThin(path, { endsLimit: true });
     else if (mode) await this.checkMode({ folder, path }, entries);
     const store = mode === "thin" ? await this.#storeAt(path) : undefined;
     // On a disk without a free block, lux9.yaml could not be written.
     store?.makeRoom();
-    const edit = () =>
-      this.#edit("add", folder, {
+    const edit = async () => {
+      await this.#edit("add", folder, {
         folder,
         path,
         direction: direction === "both" ? undefined : direction,
         ...backup && { backup },
         ...mode && { thin: mode === "thin" || undefined },
       });
+      if (continued) await forgetFormerExclusions(continued);
+    };
     if (!store?.cache.isBounded) return await edit();
     await this.#options.vaults.replaceLimit!((await volumeAt(this.#options, path))!, async () => {
       await edit();

@@ -1,5 +1,6 @@
 import { normalize } from "node:path";
 import { z } from "zod";
+import { EXCLUSIONS_MAX, INCLUSIONS_MAX } from "../../lib/backup_exclusions.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import type { FolderStatus, IgnoredNames } from "./sync/mod.ts";
 
@@ -15,8 +16,6 @@ const RELATIVE = z.string().max(4095).refine((path) => ABSOLUTE.safeParse(`/${pa
   error: "write a path from the top of the folder, without . or .. and without a slash at either end",
 });
 
-export const INCLUSIONS_MAX = 256;
-export const EXCLUSIONS_MAX = 1000;
 const PATTERN = z.string().max(4095).regex(/^[^\0\r\n]+$/, { error: "write one line, as in .gitignore" });
 
 export const FOLDER_ENTRY = z.lazy(() =>
@@ -46,6 +45,8 @@ export type FolderRow =
   & Pick<Required<FolderEntry>, "folder" | "path" | "direction">
   & Pick<FolderEntry, "thin" | "backup">
   & {
+    /** The first of the names that the folder's own ignore rules keep out. */
+    readonly ignored?: Omit<IgnoredNames, "dir">;
     /** Of a backup folder: the names that only the ignore rules of a synced folder in it keep out. `dir` is that folder. */
     readonly ignoredByInner?: readonly IgnoredNames[];
   };

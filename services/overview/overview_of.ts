@@ -27,6 +27,8 @@ import { withoutConsequences } from "./problems.ts";
 import { membershipLines, shareLines } from "./membership_lines.ts";
 
 const INCIDENT_MS = 7 * 86_400_000;
+const SHOWN_PATTERNS_MAX = 5;
+
 const OUTDATED: Line = {
   kind: "check",
   name: "this node",
@@ -49,7 +51,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
       const line = folderLine(row, gaps.find(({ name }) => name === row.folder));
       return {
         ...line,
-        text: line.text + retirementText(row, facts),
+        text: line.text + (line.level === "ok" ? leftOutText(row, facts) : retirementText(row, facts)),
         succeeded: line.level === "ok" ? row.scannedAt ?? now.toISOString() : undefined,
       };
     }),
@@ -199,11 +201,29 @@ function verdictOf(
   }`;
 }
 
+/** Names what a restore of this folder would lack because of the user's own rules. */
+function leftOutText({ folder, ignored, backup }: FolderRow, facts: Facts): string {
+  if (!hasVault(facts, folder)) return "";
+  const patterns = backup?.exclude ?? [];
+  const listOf = (names: readonly string[], hasMore: boolean): string =>
+    names.join(", ") + (hasMore ? " and more" : "");
+  const parts = [
+    ignored && `; .lux9ignore leaves out ${listOf(ignored.paths, ignored.hasMore)}`,
+    patterns.length > 0 &&
+    `; excludes ${listOf(patterns.slice(0, SHOWN_PATTERNS_MAX), patterns.length > SHOWN_PATTERNS_MAX)}`,
+    backup?.excludeCaches && "; excludes caches",
+  ];
+  return parts.filter(Boolean).join("");
+}
+
+function hasVault(facts: Facts, folder: string): boolean {
+  const volume = volumeOfFolder(facts, folder)?.name;
+  return facts.vaults?.some((row) => row.volume === volume) ?? false;
+}
+
 /** A folder whose directory is gone has lost its backup too. Its reason says how to mend that, and this how to accept it. */
 function retirementText({ folder, state, direction, thin }: FolderRow, facts: Facts): string {
-  const volume = volumeOfFolder(facts, folder)?.name;
-  const hasVault = facts.vaults?.some((row) => row.volume === volume);
-  if (state !== "missing" || direction === "receive-only" || !hasVault) return "";
+  if (state !== "missing" || direction === "receive-only" || !hasVault(facts, folder)) return "";
   const remove = commandOf("folder", "rm", folder, ...thin ? ["--forget"] : []);
   return `. If it is gone for good, end its backup with ${remove} && ${
     commandOf("folder", "retire", folder)

@@ -18,7 +18,7 @@ import {
 } from "./store/mod.ts";
 import { connect, nameOf, type VaultLocation, vaultsThere } from "./locations.ts";
 import type { VaultsHost } from "./vaults_host.ts";
-import { markFormerBackup } from "../folders/former_backup.ts";
+import { keepFormerExclusions, markFormerBackup } from "../folders/former_backup.ts";
 import { otherKeysText } from "./other_keys.ts";
 
 /** The work of an interrupted restore is kept for this long. */
@@ -257,7 +257,9 @@ export class Restores {
       };
       if (isCheck) return lacking.count > 0 ? { ...row, lackingFiles: lacking.paths } : row;
       await this.#checkFree(name);
-      if (source) await markFormerBackup(`${this.#scratch}/${folder}/volume`);
+      const restored = `${this.#scratch}/${folder}/volume`;
+      if (source) await markFormerBackup(restored);
+      if (source?.exclusions) await keepFormerExclusions(restored, source.exclusions);
       await volumes.mount(name, (await this.#install(folder, name))[0]);
       const lengthened = retention && await this.#lengthenRetention(name, retention);
       const unfinished = await bounded?.finish(name, folder).then(

@@ -101,7 +101,7 @@ export interface FolderStatus {
   readonly notice?: string;
   /** Says that the volume has files that the folder ignores, and how to remove them. */
   readonly ignoreWarning?: string;
-  /** Of a backup folder: the names that ignore files below its top keep out, by the directory of those files. */
+  /** Some of the names that ignore files keep out, by the directory of those files. */
   readonly ignoredBelow?: readonly IgnoredNames[];
   /** Set where inotify cannot see all changes. */
   readonly scanSeconds?: number;

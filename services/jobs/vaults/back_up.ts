@@ -8,9 +8,14 @@ import { Exit } from "../../../os/mod.ts";
 import { checkSpace } from "../folders/check_space.ts";
 import type { FrontEnd } from "../front_end.ts";
 import { addWithSource } from "./add_with_source.ts";
-import { findSource, knownOf, type Source, type SourceOptions } from "./find_source.ts";
+import { findSource, knownOf, type Source, type SourceOptions, unsyncedFolder } from "./find_source.ts";
 import { reportSource } from "./report_source.ts";
-import { restoreEarlierBackup, type VaultAndKey, warnOfEarlierBackup } from "./take_over.ts";
+import {
+  findEarlierBackup,
+  restoreEarlierBackup,
+  type VaultAndKey,
+  warnOfEarlierBackup,
+} from "./take_over.ts";
 import { withVolume } from "./with_volume.ts";
 import { counted } from "../../../lib/text/counted.ts";
 
@@ -49,9 +54,20 @@ export async function backUp(
   const { compress, takeOver, json } = options;
   const vault = { ...vaultArgument(backup.name), settings: backup.settings };
   const where = { vault, paperKey: backup.given };
-  const found = findSource(ui, backup.what, vault.path, options, await knownOf(tree));
-  if (takeOver && found.isNew) {
-    const source = await restoreEarlierBackup(ui, tree, found, where, options);
+  const known = await knownOf(tree);
+  const folder = takeOver ? unsyncedFolder(backup.what, known) : undefined;
+  const earlier = folder === undefined
+    ? undefined
+    : await findEarlierBackup(ui, tree, folder, where, options);
+  const found = findSource(
+    ui,
+    backup.what,
+    vault.path,
+    { ...options, inherited: earlier?.exclusions },
+    known,
+  );
+  if (earlier) {
+    const source = await restoreEarlierBackup(ui, tree, found, earlier, where, options);
     const plan = await planVault(ui, tree, source, vault, options);
     return await addPlanned(ui, tree, { ...backup, source, plan }, options);
   }

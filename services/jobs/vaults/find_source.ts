@@ -1,10 +1,16 @@
 import { relative, resolve } from "node:path";
+import {
+  addExclusions,
+  type BackupExclusions,
+  EXCLUSIONS_MAX,
+  INCLUSIONS_MAX,
+} from "../../../lib/backup_exclusions.ts";
 import type { Tree } from "../../../9p/mod.ts";
 import { volumesOf, type VolumeStatus } from "../../../faces/client/control/mod.ts";
 import { withUserFolder } from "../../../node/users/mod.ts";
 import { Exit, ignoreErrnoSync, isWithin, statIfThere } from "../../../os/mod.ts";
 import { checkPlace } from "../../folders/check_place.ts";
-import { EXCLUSIONS_MAX, FOLDER_ENTRY, type FolderEntry, INCLUSIONS_MAX } from "../../folders/settings.ts";
+import { FOLDER_ENTRY, type FolderEntry } from "../../folders/settings.ts";
 import { type Survey, surveyFolder } from "../../folders/survey_folder.ts";
 import { localHomeOf } from "../../space/copy_space.ts";
 import { vaultsOf } from "./client.ts";
@@ -28,6 +34,8 @@ export interface SourceOptions {
   readonly includeIgnored?: readonly string[];
   readonly twoWay?: boolean;
   readonly takeOver?: boolean;
+  /** The exclusions of the backup that a new folder takes over. */
+  readonly inherited?: BackupExclusions;
   readonly dryRun?: boolean;
   readonly json?: boolean;
 }
@@ -60,17 +68,11 @@ export function findSource(
   options: SourceOptions,
   known: Known,
 ): Source {
-  const isDirectory = ignoreErrnoSync(["EACCES"], () => statIfThere(what))?.isDirectory === true;
-  const isVolume = what === "data" || known.volumes.some(({ name }) => name === what);
-  if (!what.includes("/") && (isVolume || !isDirectory)) {
-    return volumeSource(ui, what, vault, isDirectory, options, known);
-  }
+  const isDirectory = namesDirectory(what);
+  if (meansVolume(what, known)) return volumeSource(ui, what, vault, isDirectory, options, known);
   if (!isDirectory) throw failure(`${what} is not a folder: name one, or a volume without a slash`);
   const folder = realFolder(what);
-  // A part of a backup folder gets a backup of its own, so that the new vault does not store all the rest.
-  const synced = known.folders.find((one) =>
-    one.backup ? realFolder(one.folder) === folder : isWithin(folder, realFolder(one.folder))
-  );
+  const synced = syncedFolderOf(folder, known);
   const source = synced
     ? syncedSource(ui, synced, options, known)
     : newSource(ui, folder, vault, options, known);
@@ -94,6 +96,29 @@ export function findSource(
   const { unmatchedPatterns } = whole;
   warnOfUnmatched(ui, top, unmatchedPatterns);
   return { ...source, top, named: { folder, survey: { ...survey, unmatchedPatterns } } };
+}
+
+/** The real path of `what`, if `findSource` would make a new backup folder of it. */
+export function unsyncedFolder(what: string, known: Known): string | undefined {
+  if (meansVolume(what, known) || !namesDirectory(what)) return undefined;
+  const folder = realFolder(what);
+  return syncedFolderOf(folder, known) ? undefined : folder;
+}
+
+function namesDirectory(what: string): boolean {
+  return ignoreErrnoSync(["EACCES"], () => statIfThere(what))?.isDirectory === true;
+}
+
+function meansVolume(what: string, { volumes }: Known): boolean {
+  const isVolume = what === "data" || volumes.some(({ name }) => name === what);
+  return !what.includes("/") && (isVolume || !namesDirectory(what));
+}
+
+/** A part of a backup folder gets a backup of its own, so that the new vault does not store all the rest. */
+function syncedFolderOf(folder: string, { folders }: Known): FolderEntry | undefined {
+  return folders.find((one) =>
+    one.backup ? realFolder(one.folder) === folder : isWithin(folder, realFolder(one.folder))
+  );
 }
 
 /** Such a pattern is kept, since it may be meant for later files. But a mistyped one lets private files into the vault. */
@@ -227,7 +252,7 @@ function newSource(
     folder,
     path: `/vol/${volume}`,
     thin: options.thin,
-    backup: backupSettings(folder, options),
+    backup: backupSettings(folder, options, options.inherited),
   });
   if (known.home !== undefined) checkPlace(entry, known.folders, known.home);
   return { volume, isNew: true, entry };
@@ -239,14 +264,13 @@ function backupSettings(
   options: SourceOptions,
   before: FolderEntry["backup"] = {},
 ): FolderEntry["backup"] {
-  const added = options.exclude?.map((pattern) => patternIn(folder, pattern)) ?? [];
-  const exclude = [...new Set([...before.exclude ?? [], ...added])];
-  const included = options.includeIgnored?.map((path) => directoryIn(folder, path)) ?? [];
-  const includeIgnored = [...new Set([...before.includeIgnored ?? [], ...included])];
+  const added = {
+    exclude: options.exclude?.map((pattern) => patternIn(folder, pattern)),
+    excludeCaches: options.excludeCaches,
+    includeIgnored: options.includeIgnored?.map((path) => directoryIn(folder, path)),
+  };
   return {
-    ...exclude.length > 0 && { exclude },
-    ...(options.excludeCaches || before.excludeCaches) && { excludeCaches: true },
-    ...includeIgnored.length > 0 && { includeIgnored },
+    ...addExclusions(before, added),
     ...(options.twoWay ?? before.twoWay) && { twoWay: true },
   };
 }

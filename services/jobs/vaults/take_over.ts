@@ -18,26 +18,22 @@ export interface VaultAndKey {
   readonly paperKey: string | undefined;
 }
 
-/**
- * The first step of `--take-over` for a folder that is not synced yet: it restores the volume of the folder's earlier backup,
- * unless the node has it already. Returns the source with that volume. The folder is not touched.
- */
-export async function restoreEarlierBackup(
+/** Finds the backup that `--take-over` continues for a folder that is not synced yet. */
+export async function findEarlierBackup(
   ui: FrontEnd,
   tree: Tree,
-  source: Source,
+  folder: string,
   { vault, paperKey }: VaultAndKey,
-  { withoutMesh, json }: { withoutMesh?: boolean; json?: boolean },
-): Promise<Source> {
+  { withoutMesh, exclude }: { withoutMesh?: boolean; exclude?: readonly string[] },
+): Promise<FoundBackup> {
   if (paperKey === undefined) {
     throw new Exit("usage", "--take-over needs the paper key to find the earlier backup: add --key -");
   }
-  const entry = source.entry!;
   const found = await findBackups(ui, tree, { vault, paperKey });
   if (found === undefined) {
     throw new Exit("failed", "The node runs an older version: restart it with lux9 down && lux9 up --detach");
   }
-  const backup = chooseBackup(found, { folder: entry.folder, vault: vault.name });
+  const backup = chooseBackup(found, { folder, vault: vault.name });
   if (backup.isShared && !withoutMesh) {
     throw new Exit(
       "failed",
@@ -47,11 +43,32 @@ export async function restoreEarlierBackup(
       ),
     );
   }
+  if (backup.exclusions === undefined && exclude === undefined) {
+    ui.warn(
+      "This backup does not record its exclusions, so the whole folder will be uploaded. " +
+        "If you had excluded anything, press Ctrl-C now, and repeat the command with those --exclude options",
+    );
+  }
+  return backup;
+}
+
+/** Restores the volume of the earlier backup, unless the node has it already. Returns the source with that volume. The folder is not touched. */
+export async function restoreEarlierBackup(
+  ui: FrontEnd,
+  tree: Tree,
+  source: Source,
+  backup: FoundBackup,
+  { vault, paperKey }: VaultAndKey,
+  { json }: { json?: boolean },
+): Promise<Source> {
+  const entry = source.entry!;
   const volume = backup.volume ?? source.volume;
   const plan = { volume, backup: entry.backup };
   const thin = await checkFolder(ui, tree, { ...entry, direction: "both" }, plan, { isQuiet: json });
   ui.note(visible(`${entry.folder} continues the backup ${backupText(backup)}`));
-  if (backup.volume === undefined) await restore(ui, tree, backup, { vault, paperKey, volume, thin });
+  if (backup.volume === undefined) {
+    await restore(ui, tree, backup, { vault, paperKey: paperKey!, volume, thin });
+  }
   const [path] = (await volumeOf(tree, volume)).at;
   if (path === undefined) {
     throw new Exit("failed", `The backup's volume ${volume} is not mounted: mount it, and run this again`);

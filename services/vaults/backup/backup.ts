@@ -26,7 +26,7 @@ import {
 } from "./backup_rules.ts";
 import { ObjectLocks } from "./object_locks.ts";
 import { Schedule } from "./schedule.ts";
-import { type SourceFolder, sourceFolders } from "./source_folders.ts";
+import { exclusionsOf, type SourceFolder, sourceFolders } from "./source_folders.ts";
 import { storedRecordsOf, withLatestRecord } from "./stored_records.ts";
 import { VaultAccess } from "./vault_access.ts";
 import { hasLongerRetention, hasUnstoredChanges, lackingDigest } from "./unstored.ts";
@@ -368,6 +368,13 @@ export class Backup {
     return (hasFolder || this.file.awaitsFolder === true) && !this.access.members();
   }
 
+  async #hasSourceChanged(): Promise<boolean> {
+    const recorded = this.file.memory.head?.source;
+    if (await this.#isSource() !== (recorded !== undefined)) return true;
+    const exclusions = recorded && exclusionsOf(await this.host.declaredFolders(this.file.volume));
+    return exclusions !== undefined && JSON.stringify(exclusions) !== JSON.stringify(recorded!.exclusions);
+  }
+
   get #takesEvicted(): boolean {
     return this.#store?.store.cache.settings.vault === backupName(this.file);
   }
@@ -478,7 +485,7 @@ export class Backup {
       hasOfferedAll: this.#hasOfferedAll,
       hasUnstoredChanges: () => this.#hasChanges(),
       mayEndClaim: () => this.#claimFor(store) === "none",
-      hasSourceChanged: async () => await this.#isSource() !== (this.file.memory.head?.source !== undefined),
+      hasSourceChanged: () => this.#hasSourceChanged(),
       hasLongerRetention: () => hasLongerRetention(store, this.file.memory.head),
       hasIndexChanged: () => this.#seqAtStart !== store.index.seq,
     });
@@ -542,6 +549,7 @@ export class Backup {
       work: this.work,
       members,
       isSource: await this.#isSource(),
+      exclusions: exclusionsOf(await this.host.declaredFolders(this.file.volume)),
       isReadOnly: this.access.isGuestOfNode,
       papers: await knownPapers(this.host.folder),
       secrets,

@@ -1,9 +1,12 @@
 /** A backup remembers the synced folders that it has stored, so that it can report one that has left lux9.yaml. */
 import { z } from "zod";
+import { addExclusions, BACKUP_EXCLUSIONS, type BackupExclusions } from "../../../lib/backup_exclusions.ts";
 import type { FolderEntry } from "../../folders/settings.ts";
 
 /** Twice the number of folders that lux9.yaml may have. */
 const REMEMBERED_MAX = 512;
+/** Every update uploads the exclusions again. `vault add` allows no longer ones, but lux9.yaml does. */
+const RECORDED_LENGTH_MAX = 200_000;
 
 export const SOURCE_FOLDER = z.object({
   folder: z.string(),
@@ -11,12 +14,7 @@ export const SOURCE_FOLDER = z.object({
   direction: z.enum(["both", "receive-only", "send-only"]).optional(),
   thin: z.boolean().optional(),
   /** Kept so that the folder gets its exclusions back when it is added again. */
-  backup: z.object({
-    exclude: z.array(z.string()).optional(),
-    excludeCaches: z.boolean().optional(),
-    includeIgnored: z.array(z.string()).optional(),
-    twoWay: z.boolean().optional(),
-  }).optional(),
+  backup: BACKUP_EXCLUSIONS.extend({ twoWay: z.boolean().optional() }).optional(),
   /** It no longer sends to the volume, and the user has not retired it. */
   isLost: z.boolean().optional(),
 });
@@ -45,4 +43,10 @@ export function sourceFolders(
     })),
     ...lost.map((one) => ({ ...one, isLost: true })),
   ].slice(0, REMEMBERED_MAX);
+}
+
+/** The exclusions that a vault records for a volume with these folders. Undefined unless exactly one is a backup folder. */
+export function exclusionsOf(declared: readonly FolderEntry[]): BackupExclusions | undefined {
+  const all = declared.flatMap(({ backup }) => backup ? [addExclusions({}, backup)] : []);
+  return all.length === 1 && JSON.stringify(all[0]).length <= RECORDED_LENGTH_MAX ? all[0] : undefined;
 }

@@ -1,3 +1,4 @@
+import type { BackupExclusions } from "../../../lib/backup_exclusions.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
 import { connect, locationOf } from "../locations.ts";
@@ -16,6 +17,8 @@ export interface FoundBackup {
   /** The machine that backs up a folder there. */
   readonly machine?: string;
   readonly isOfThisHostName: boolean;
+  /** What that machine left out. Backups of 0.4.0 do not record it. */
+  readonly exclusions?: BackupExclusions;
   /** A mesh stored it. */
   readonly isShared?: boolean;
   /** The name of the volume on this node, if it has been restored here. */
@@ -62,6 +65,7 @@ export async function findBackups(
       time: new Date(head.time * 1000).toISOString(),
       machine,
       isOfThisHostName: machine === Deno.hostname() || machine === (host.mesh()?.kept.self?.name ?? ""),
+      exclusions: head.source?.exclusions,
       isShared: head.isShared,
       volume,
     });

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { BACKUP_EXCLUSIONS } from "../../../lib/backup_exclusions.ts";
 import { ARCHIVE, RETENTION_DAYS } from "./archive.ts";
 import { copiesOf, count, hex, REF, type Ref } from "./fields.ts";
 
@@ -92,6 +93,8 @@ export const HEAD_SCHEMA = z.object({
     key: KEY,
     incarnation: hex(8),
     node: z.string().max(255),
+    /** What its folder leaves out. 0.4.0 drops this field. */
+    exclusions: BACKUP_EXCLUSIONS.optional(),
   }).optional(),
   archive: ARCHIVE.optional(),
 });

@@ -20,7 +20,7 @@ Deno.test("a backup is continued from its folder as it is", (t) =>
     }
     sh(`mkdir -p docs/many new; cd docs; for n in $(seq 12); do echo $n >many/$n; done
       echo old >thesis; echo x >gone; seq 300000 >large; seq 300000 >retagged`);
-    await old.on("vault", "add", `${top}/docs`, usb, ...key);
+    await old.on("vault", "add", `${top}/docs`, usb, ...key, "--exclude", "*.key");
 
     await t.step("a large deletion waits, and the missing files can be restored", async () => {
       sh(`cp -a docs new; cd new/docs; rm -r many; echo new >thesis; chmod 600 gone
@@ -37,6 +37,14 @@ Deno.test("a backup is continued from its folder as it is", (t) =>
       assert.equal(Deno.statSync(`${docs}/gone`).mode! & 0o777, 0o600);
       await heir.on("vault", "sync");
       assert.deepEqual(await latest(old, "docs"), textsIn(docs));
+    });
+
+    await t.step("the earlier backup's exclusions still hold", async () => {
+      sh("echo secret >new/docs/private.key");
+      await heir.on("vault", "sync");
+      assert.equal((await latest(old, "docs"))["private.key"], undefined);
+      assert.match(await heir.on("status", "--check"), /; excludes \*\.key/);
+      sh("rm new/docs/private.key");
     });
 
     await t.step("the old machine stops, also while the vault is away", async () => {
@@ -82,6 +90,7 @@ Deno.test("a backup is continued from its folder as it is", (t) =>
         await old.fails(/has taken over/, "vault", "sync");
         sh("cd new/docs; echo later >thesis; rm many/3");
         await isRecordedAfter(() => heir.on("folder", "add", docs, "/vol/docs", "--thin"));
+        await heir.on("vault", "sync");
       },
     );
 

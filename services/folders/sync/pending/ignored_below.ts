@@ -16,8 +16,8 @@ interface Sample {
 }
 
 /**
- * A sample of the names that each ignore file below the top of a backup folder keeps out. Such a file may belong to a synced
- * folder, whose user meant it only for syncing. The samples are not stored: the scan at a start finds them again.
+ * A sample of the names that each ignore file of a folder keeps out, so that the status can say what a backup lacks.
+ * The samples are not stored: the scan at a start finds them again.
  */
 export class IgnoredBelow {
   /** By the directory of the ignore file. */
@@ -40,7 +40,6 @@ export class IgnoredBelow {
   }
 
   found(path: string, dir: string): void {
-    if (dir === "") return;
     const sample = this.#samples.getOrInsertComputed(
       dir,
       () => ({ paths: new Set(), doubted: new Set(), hasDropped: false }),

@@ -7,8 +7,12 @@ import type { UpdateState } from "./update_state.ts";
 /** The head with this node's mark as the source of a backup folder, or without a mark. */
 export function withSource(state: UpdateState, head: Head, overrules: boolean): Head {
   const { isSource, takesOver, node, volume: { incarnation } } = state.job;
-  const source = isSource ? { key: state.keys[0], incarnation, node } : undefined;
-  state.isHeadDue ||= source?.incarnation !== head.source?.incarnation;
+  const exclusions = state.job.exclusions ?? head.source?.exclusions;
+  const source = isSource
+    ? { key: state.keys[0], incarnation, node, ...exclusions && { exclusions } }
+    : undefined;
+  state.isHeadDue ||= source?.incarnation !== head.source?.incarnation ||
+    JSON.stringify(source?.exclusions) !== JSON.stringify(head.source?.exclusions);
   if (!overrules) return { ...head, source };
   // As a reader, an older release would store its changes again after each update. A claimant needs its contents.
   // And a machine that is taken over learns that from the head.

@@ -1,4 +1,5 @@
 /** What an update of a vault is told, and what it can call. */
+import type { BackupExclusions } from "../../../../lib/backup_exclusions.ts";
 import type { StorageMode } from "../../../../lib/contents/mod.ts";
 import type { KnownPapers, Memory, Numbers, Readiness, RetentionDays } from "../../head/mod.ts";
 import type { LockedStore } from "../../objects/mod.ts";
@@ -69,6 +70,8 @@ export interface UpdateJob {
   readonly isWithoutMesh?: boolean;
   /** The volume records a backup folder, so it takes no changes from the vault, and other machines must not write there. */
   readonly isSource?: boolean;
+  /** What the backup folder leaves out. Without it, the vault keeps what it has recorded. */
+  readonly exclusions?: BackupExclusions;
   /** The user has said that the vault's source is gone. A node that has no folder yet still takes that machine's last changes. */
   readonly takesOver?: boolean | "before the folder";
   /** Writes the first head of a new vault, and stores no state yet. */

@@ -1,6 +1,6 @@
 import { BLOCK_BYTES } from "../entry.ts";
 import { holdsRules } from "../ignore/ignore_rules.ts";
-import type { TreeCalls } from "../tree/tree_side.ts";
+import type { TreeCalls } from "./tree_side.ts";
 import type { Entry, Loaded } from "../types.ts";
 
 /** What is read of one directory. */
