@@ -25,8 +25,12 @@ export function reportSynced(
     if (!isDone || reason !== undefined) ui.warn(`${about}: ${visible(reason ?? state)}`);
     for (const gap of gaps) ui.warn(`${about}: ${visible(gapText(gap))}`);
     const isComplete = isDone && gaps.every(({ state }) => state === "unknown");
-    if (isComplete && !isQuiet) ui.print(`${about} is up to date${gaps.length > 0 ? " with this node" : ""}`);
-    else if (isDone && !isQuiet) ui.print(`${about} may lack changes, and has the rest`);
+    const result = !isComplete
+      ? "may lack changes, and has the rest"
+      : lostFolders.length > 0
+      ? `lacks the later changes of ${visible(lostFolders.map(({ folder }) => folder).join(", "))}`
+      : `is up to date${gaps.length > 0 ? " with this node" : ""}`;
+    if (isDone && !isQuiet) ui.print(`${about} ${result}`);
     hasFailed ||= !isComplete || risks.some(({ kind }) => kind === "object-lock");
   }
   if (hasFailed) throw new Exit("failed", "");

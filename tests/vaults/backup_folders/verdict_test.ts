@@ -39,6 +39,7 @@ Deno.test("the verdict on a backup folder", (t) =>
         1,
         /ada is not backed up\n.*lux9 folder retire \S+ada,.*lux9 folder add \S+ada \/vol\/ada /s,
       );
+      assert.match(await on("vault", "sync"), /lacks the later changes of \S+ada$/m);
       await on("folder", "add", ada, "/vol/ada");
       assert.deepEqual((await node.json("/folders.json"))[0].backup, { exclude: ["*.iso"] });
       await check(0, /^All is in sync and backed up\n/);
