@@ -1,5 +1,13 @@
 import assert from "node:assert/strict";
-import { type Held, heldBy, isLastCopy, mayHaveLost, storesEverything, suppliersOf } from "./mod.ts";
+import {
+  type Held,
+  heldBy,
+  isLastCopy,
+  isLastCopyOfVersion,
+  mayHaveLost,
+  storesEverything,
+  suppliersOf,
+} from "./mod.ts";
 
 const holders = (...all: Held[]) => all.map((holds) => ({ holds }));
 
@@ -33,5 +41,12 @@ Deno.test("what each storage mode holds, and whether it can lose contents", () =
   for (const [mode, expected] of table) {
     const found = [heldBy(mode, true), heldBy(mode, false), storesEverything(mode), mayHaveLost(mode)];
     assert.deepEqual(found, expected, JSON.stringify(mode));
+  }
+});
+
+Deno.test("isLastCopyOfVersion is false only if a restore point was made while the file had the version", () => {
+  const cases: [number[], boolean][] = [[[], true], [[4, 8], true], [[5], false], [[1, 7, 9], false]];
+  for (const [backedUp, expected] of cases) {
+    assert.equal(isLastCopyOfVersion({ since: 5, until: 8 }, backedUp), expected, String(backedUp));
   }
 });

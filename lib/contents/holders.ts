@@ -45,3 +45,15 @@ export function isLastCopy(others: readonly Holder[], need: Need): boolean {
 export function isThin({ holds }: Holder): boolean {
   return holds === "thin" || holds === "thin-incomplete";
 }
+
+/**
+ * Whether only this replica is known to have an old version, which lasted from record `since` to `until`.
+ * `backedUp` lists, in ascending order, the records whose trees are restore
+ * points in a vault. A peer does not count: nothing tells how much history it keeps, and a thin one may have overwritten its file.
+ */
+export function isLastCopyOfVersion(
+  { since, until }: { readonly since: number; readonly until: number },
+  backedUp: readonly number[],
+): boolean {
+  return (backedUp.find((record) => record >= since) ?? Infinity) >= until;
+}

@@ -5,5 +5,14 @@
  *
  * @module
  */
-export { canSupply, type Held, type Holder, isLastCopy, isThin, type Need, suppliersOf } from "./holders.ts";
+export {
+  canSupply,
+  type Held,
+  type Holder,
+  isLastCopy,
+  isLastCopyOfVersion,
+  isThin,
+  type Need,
+  suppliersOf,
+} from "./holders.ts";
 export { fetchesByItself, heldBy, mayHaveLost, type StorageMode, storesEverything } from "./storage_mode.ts";

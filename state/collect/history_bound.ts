@@ -1,5 +1,6 @@
 /** Applies the size limit of history to the database. `limit_rules.ts` has the decisions. */
 import type { DatabaseSync } from "node:sqlite";
+import { isLastCopyOfVersion } from "../../lib/contents/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import {
   isDirectory,
@@ -13,7 +14,7 @@ import {
 import type { Protection } from "../volume/mod.ts";
 import { ContentTally } from "./content_tally.ts";
 import { pastRows } from "./file_rows.ts";
-import { isLastCopy, type LimitPlan, type OldVersion, planLimit, ROW_BYTES } from "./limit_rules.ts";
+import { type LimitPlan, type OldVersion, planLimit, ROW_BYTES } from "./limit_rules.ts";
 
 const NAMES_MAX = 3;
 
@@ -43,7 +44,9 @@ export function excessOf(
   const rows = [...pastRows(db, "history")];
   // A rename or a change of attributes gives the same contents another row.
   const inVaults = new Set(
-    rows.filter((row) => backedUp && !isLastCopy(row, backedUp)).map(({ node }) => node.content?.toHex()),
+    rows.filter((row) => backedUp && !isLastCopyOfVersion(row, backedUp)).map(({ node }) =>
+      node.content?.toHex()
+    ),
   );
   const versions = rows.map(({ rowid, since, until, node }): PastVersion => {
     const { ino, version, content } = node;

@@ -119,14 +119,3 @@ function floorBelow(kept: ReadonlySet<OldVersion>, dropped: readonly OldVersion[
   }
   return dropped.find(({ until }) => until < oldest)?.until ?? 0;
 }
-
-/**
- * Whether only this replica is known to have a version. `backedUp` lists, in ascending order, the records whose trees are restore
- * points in a vault. A peer does not count: nothing tells how much history it keeps, and a thin one may have overwritten its file.
- */
-export function isLastCopy(
-  { since, until }: Pick<OldVersion, "since" | "until">,
-  backedUp: readonly number[],
-): boolean {
-  return (backedUp.find((record) => record >= since) ?? Infinity) >= until;
-}

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { type Copy, World } from "../testing/copies.ts";
 import { SHORTENED, shortenedOf } from "../store/mod.ts";
 import { type Protection, RETENTION, type Retention, type UsageReport } from "../volume/mod.ts";
-import { isLastCopy, type OldVersion, planLimit } from "./limit_rules.ts";
+import { type OldVersion, planLimit } from "./limit_rules.ts";
 
 const MB = 1_000_000;
 
@@ -30,13 +30,6 @@ Deno.test("planLimit drops large versions before small ones, and old ones before
       [dropped, end === undefined ? 0 : 100 - end],
       JSON.stringify(given),
     );
-  }
-});
-
-Deno.test("isLastCopy is false only if a restore point was made while the file had the version", () => {
-  const cases: [number[], boolean][] = [[[], true], [[4, 8], true], [[5], false], [[1, 7, 9], false]];
-  for (const [backedUp, expected] of cases) {
-    assert.equal(isLastCopy({ since: 5, until: 8 }, backedUp), expected, String(backedUp));
   }
 });
 
