@@ -51,7 +51,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
       const line = folderLine(row, gaps.find(({ name }) => name === row.folder));
       return {
         ...line,
-        text: line.text + (line.level === "ok" ? leftOutText(row, facts) : retirementText(row, facts)),
+        text: line.text + (line.level === "attention" ? retirementText(row, facts) : leftOutText(row, facts)),
         succeeded: line.level === "ok" ? row.scannedAt ?? now.toISOString() : undefined,
       };
     }),
