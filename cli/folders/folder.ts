@@ -94,6 +94,7 @@ It also replaces databases that may be in use, sends files that were ignored,
 sends files in place of those whose contents the volume has lost, accepts
 another node's ignore rules, and accepts damaged files as edits. It ends the
 warnings about overwritten edits, and about a large deletion in a backup folder.
+A folder that waits to continue a backup is recorded as it is.
 Each call confirms one kind of change: the one that lux9 folder ls names first.`,
     ),
   ],
@@ -103,7 +104,8 @@ Each call confirms one kind of change: the one that lux9 folder ls names first.`
     orderOf(
       "revert",
       `A receive-only folder gets the volume's files back, and a send-only folder
-sends its own again. Files that differ are kept as conflict files.
+sends its own again. A folder that waits to continue a backup gets the backup's
+files. Files that differ are kept as conflict files.
 If the folder has damaged files, this repairs only those, from the volume, a
 peer or a vault.`,
     ),

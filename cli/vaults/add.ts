@@ -62,7 +62,7 @@ A folder that is not synced yet gets a new volume, which is shared with nobody. 
 and deletions need no confirmation. It may contain synced folders, whose ignore rules hold for the backup too, unless you
 name them with --include-ignored. The exclusions are kept in lux9.yaml.
 With --take-over and --key, the folder continues the vault's backup of the same name, and none of its files is changed. If it
-lacks many of the backup's files, the node waits for lux9 folder confirm, or restores them after lux9 folder revert. The machine
+lacks many files or looks like an older copy, the node waits for lux9 folder confirm or lux9 folder revert. The machine
 that made the backup stops writing to this vault.
 A bucket's keys come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and the node keeps them.
 

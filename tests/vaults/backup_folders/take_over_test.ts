@@ -22,22 +22,36 @@ Deno.test("a backup is continued from its folder as it is", (t) =>
       echo old >thesis; echo x >gone; seq 300000 >large; seq 300000 >retagged`);
     await old.on("vault", "add", `${top}/docs`, usb, ...key, "--exclude", "*.key");
 
-    await t.step("a large deletion waits, and the missing files can be restored", async () => {
-      sh(`cp -a docs new; cd new/docs; rm -r many; echo new >thesis; chmod 600 gone
+    await t.step(
+      "a large loss waits, and a revert keeps both versions",
+      async () => {
+        sh(`cp -a docs new; cd new/docs; rm -r many; echo new >thesis; chmod 600 gone
         printf X | dd of=retagged conv=notrunc status=none; touch -r ../../docs/retagged retagged`);
-      const texts = textsIn(docs);
-      await heir.fails(
-        /lacks 12 of the backup's files.*folder confirm.*folder revert/,
-        ...takeOver,
-        "--thin",
-      );
-      assert.deepEqual(textsIn(docs), texts);
-      await heir.on("folder", "revert", docs);
-      assert.deepEqual(textsIn(docs), { ...textsIn(`${top}/docs`), ...texts });
-      assert.equal(Deno.statSync(`${docs}/gone`).mode! & 0o777, 0o600);
-      await heir.on("vault", "sync");
-      assert.deepEqual(await latest(old, "docs"), textsIn(docs));
-    });
+        const texts = textsIn(docs);
+        await heir.fails(
+          /lacks 12 of the backup's files.*folder confirm.*folder revert/,
+          ...takeOver,
+          "--thin",
+        );
+        assert.deepEqual(textsIn(docs), texts);
+        await heir.on("folder", "pause", docs);
+        await heir.on("folder", "resume", docs);
+        await heir.fails(/other contents for 1 of the backup's files \(thesis\)/, "folder", "scan", docs);
+        assert.equal(await heir.on("cat", "/vol/docs/thesis"), "old\n");
+        await heir.on("folder", "revert", docs);
+        assert.match(await heir.on("folder", "ls"), /other contents for 2 .*retagged.*conflict files/);
+        const restored = textsIn(docs);
+        for (const name of ["thesis", "retagged"]) {
+          const conflict = Object.keys(restored).find((one) => one.startsWith(`${name}.conflict-`))!;
+          assert.equal(restored[conflict], texts[name]);
+          Deno.removeSync(`${docs}/${conflict}`);
+        }
+        assert.deepEqual(textsIn(docs), textsIn(`${top}/docs`));
+        assert.equal(Deno.statSync(`${docs}/gone`).mode! & 0o777, 0o600);
+        await heir.on("vault", "sync");
+        assert.deepEqual(await latest(old, "docs"), textsIn(docs));
+      },
+    );
 
     await t.step("the earlier backup's exclusions still hold", async () => {
       sh("echo secret >new/docs/private.key");
@@ -64,13 +78,19 @@ Deno.test("a backup is continued from its folder as it is", (t) =>
       assert.equal(textsIn(docs)["many/1"], undefined);
     });
 
-    await t.step("an edited copy in the folder's place is recorded", async () => {
+    await t.step("an older copy in the folder's place is recorded once it is confirmed", async () => {
       await heir.on("folder", "pause", docs);
       sh(
         "cd new; cp -a docs copy; rm -r docs copy/gone; echo older >copy/thesis; touch -d 2001-01-01 copy/thesis",
       );
       sh("mv new/copy new/docs");
-      await isRecordedAfter(() => heir.on("folder", "resume", docs));
+      await heir.on("folder", "resume", docs);
+      await heir.fails(/looks like an older copy/, "folder", "scan", docs);
+      sh("echo saved >new/docs/recent");
+      await heir.fails(/looks like an older copy/, "folder", "scan", docs);
+      await isRecordedAfter(() => heir.on("folder", "confirm", docs));
+      const notice = await heir.on("folder", "ls");
+      assert.match(notice, /deletes 1 .*\(gone\), and replaces 1 .*\(thesis\).*lux9 restore/);
     });
 
     await t.step("the end of an ignore rule, or of a fifo, brings nothing back", async () => {
@@ -88,7 +108,7 @@ Deno.test("a backup is continued from its folder as it is", (t) =>
         await heir.on("folder", "rm", docs, "--force");
         await heir.on("vault", "sync");
         await old.fails(/has taken over/, "vault", "sync");
-        sh("cd new/docs; echo later >thesis; rm many/3");
+        sh("cd new/docs; echo later >thesis; rm many/3; mv many moved");
         await isRecordedAfter(() => heir.on("folder", "add", docs, "/vol/docs", "--thin"));
         await heir.on("vault", "sync");
       },

@@ -23,6 +23,7 @@ import { Pass, type PassOptions } from "./pass.ts";
 import { recoverSends } from "./recover_sends.ts";
 import { Missing, Sides } from "./sides.ts";
 import { noteJournalsSeen } from "./stale_journal.ts";
+import { equalBlocks } from "./tree_block.ts";
 import { walk } from "./walk.ts";
 import { LongJobs } from "../pending/long_jobs.ts";
 import { chunkIds, gearTable } from "../../../../state/chunks/mod.ts";
@@ -38,7 +39,14 @@ import { dismissUndoneEdits, undoneEdits } from "../bases/undone_edits.ts";
 import { ThinFolder } from "../thin/thin_folder.ts";
 import type { ThinSide } from "../tree/thin_side.ts";
 import { RestoredRights } from "../rights/restored_rights.ts";
-import { continuedFiles, endContinuation } from "../backup/continuation.ts";
+import {
+  answerContinuation,
+  awaitsDecision,
+  type ContinuationQuestion,
+  decideContinuation,
+  endContinuation,
+  isAccepted,
+} from "../backup/continuation.ts";
 import { noteLeftBehind } from "../backup/left_behind.ts";
 import { RightsJournal } from "../rights/rights_journal.ts";
 
@@ -112,8 +120,8 @@ export class FolderSync implements Watcher {
   #scannedAt: string | undefined;
   /** Sticks from one image cannot be told apart, so all deletions are held that are found when a stick appears. */
   #mayBeClone = false;
-  /** The waiting deletions are the first since the folder was joined to an existing backup. */
-  #isContinuing = false;
+  /** While it is open, no pass runs. */
+  #continuationQuestion: ContinuationQuestion | undefined;
   #lastError: string | undefined;
   /** When the oldest change was noticed that waits for the next round, and the oldest of the running round. */
   readonly #noticedMs = { next: Infinity, running: Infinity };
@@ -199,6 +207,7 @@ export class FolderSync implements Watcher {
 
   /** Lets the held deletions go, or else other changes that wait for the user, or accepts another directory at the folder's path. */
   confirm(): Promise<void> {
+    if (this.#continuationQuestion && !this.#failure) return this.#answerContinuation("confirmed");
     const held = { ...this.#held };
     this.#sides.acceptsOther = this.#failure?.error instanceof Missing;
     const { question, paths = [] } = this.#unconfirmed() ?? {};
@@ -218,7 +227,6 @@ export class FolderSync implements Watcher {
       this.#deletionsDueMs = 0;
       if (held.tree === 0) return;
       this.#mayBeClone = false;
-      endContinuation(index);
       await this.#learnConfirmed(index);
       const count = Number(index.meta("confirmed")) + held.tree;
       // Without it, as on a full disk, the other nodes ask too.
@@ -234,6 +242,7 @@ export class FolderSync implements Watcher {
   async revert(): Promise<void> {
     // After a start, the held deletions are known only once a pass has found them again.
     await this.settled();
+    if (this.#continuationQuestion && !this.#failure) return this.#answerContinuation("reverted");
     const damaged = this.#options.direction === "send-only" ? [] : this.#backlog.damagedPaths();
     // While deletions are held, the status names only those.
     if (damaged.length > 0 && SIDES.every((side) => this.#held[side] === 0)) {
@@ -256,6 +265,14 @@ export class FolderSync implements Watcher {
         index.forget(path);
         this.#marks.add(path, Look.ALL);
       }
+    });
+    return this.settled();
+  }
+
+  #answerContinuation(answer: "confirmed" | "reverted"): Promise<void> {
+    this.#orders.push((index) => {
+      answerContinuation(index, answer);
+      this.#marks.add("", Look.ALL);
     });
     return this.settled();
   }
@@ -323,7 +340,7 @@ export class FolderSync implements Watcher {
 
   report(cursors: readonly RightsCursor[]): FolderReport {
     const isScanned = this.#isScanned && performance.now() - this.#noticedMs.running < LONG_ROUND_MS;
-    const gaps = this.#backlog.gaps(this.#held.tree > 0);
+    const gaps = this.#gaps();
     if (!this.#rights.isUsed) this.#reported = this.#reportState();
     // The backup must hear of the end of this round.
     if (!isScanned || this.#reported !== this.#reportState()) this.#reported = undefined;
@@ -335,8 +352,13 @@ export class FolderSync implements Watcher {
     };
   }
 
+  #gaps(): FolderReport["gaps"] {
+    if (this.#continuationQuestion) return [{ kind: "held", count: 1, paths: [""] }];
+    return this.#backlog.gaps(this.#held.tree > 0);
+  }
+
   #reportState(): string {
-    return JSON.stringify([this.#rights.serial, this.#backlog.gaps(this.#held.tree > 0)]);
+    return JSON.stringify([this.#rights.serial, this.#gaps()]);
   }
 
   /** Tells the backups if a round has changed rights or gaps. The first round does, since they may not know this folder yet. */
@@ -359,16 +381,8 @@ export class FolderSync implements Watcher {
     const { folder } = this.#options;
     const error = this.#failure?.error;
     if (error) return { state: error instanceof Missing ? "missing" : "failing", reason: reasonOf(error) };
+    if (this.#continuationQuestion) return { state: "held", reason: this.#continuationQuestion.text };
     const side = SIDES.find((side) => this.#held[side] > 0);
-    if (side === "tree" && this.#isContinuing) {
-      const word = shellWord(folder);
-      return {
-        state: "held",
-        reason:
-          `The folder lacks ${this.#held.tree} of the backup's files: lux9 folder confirm ${word} records ` +
-          `that they were deleted, and lux9 folder revert ${word} restores them into the folder`,
-      };
-    }
     if (side) {
       const files = this.#held[side] === 1 ? "1 file was" : `${this.#held[side]} files were`;
       const doubt = this.#mayBeClone ? ", or its disk is a clone of the one that was synced" : "";
@@ -548,6 +562,7 @@ export class FolderSync implements Watcher {
     for (const path of this.#thin.takeSuspects({ disk, index })) this.#marks.add(path, 0);
     for (const order of this.#orders.splice(0)) await order(index);
     if (performance.now() >= this.#scanDueMs) this.#marks.add("", Look.ALL);
+    if (await this.#waitsForAnswer(disk, index)) return;
     if (this.#contentChecks.prepare(disk, index)) this.#marks.add("", Look.FOLDER_BELOW);
     const isScan = (this.#marks.look & Look.FOLDER_BELOW) !== 0;
     if (isScan) this.#isUnwatched = disk.isShared;
@@ -576,20 +591,37 @@ export class FolderSync implements Watcher {
     await this.#thin.finish({ disk, index });
   }
 
-  async #pass(disk: Disk, index: BaseIndex, deleting: ReadonlyMap<string, Deletion>): Promise<void> {
+  /** Decides about a folder that has just been joined to a backup. Each full scan brings an open question up to date. */
+  async #waitsForAnswer(disk: Disk, index: BaseIndex): Promise<boolean> {
+    if (!awaitsDecision(index)) {
+      this.#continuationQuestion = undefined;
+      return false;
+    }
+    if (!this.#continuationQuestion || this.#marks.look & Look.FOLDER_BELOW) {
+      const pass = this.#newPass(disk, index, new Map());
+      const { question, notice } = await decideContinuation({
+        options: pass.options,
+        yieldIfDue: () => pass.yieldIfDue(),
+        equalBlocks: (path, entry, file) => equalBlocks(pass, path, entry, file),
+      }, this.#options.folder);
+      this.#continuationQuestion = question;
+      this.#sides.notice = notice;
+      this.#held.tree = question?.files ?? 0;
+      this.#scanDueMs = performance.now() + SCAN_MS;
+    }
+    this.#marks = new Marks();
+    this.#deletionsDueMs = Infinity;
+    if (!this.#continuationQuestion) this.#marks.add("", Look.ALL);
+    return this.#continuationQuestion !== undefined;
+  }
+
+  #newPass(disk: Disk, index: BaseIndex, deleting: ReadonlyMap<string, Deletion>): Pass {
     const { direction = "both", hasAdmit } = this.#options;
     const root = realPath(this.#root);
     const excluded = this.#options.excluded.flatMap((one) =>
       one.startsWith(`${root}/`) ? [one.slice(root.length + 1)] : []
     );
-    const nowMs = performance.now();
-    const marks = this.#marks;
-    this.#marks = new Marks();
-    this.#backlog.begin(
-      marks,
-      (path, item) => deleting.has(path) || item.kind === "retry" && item.dueMs <= nowMs + 1,
-    );
-    const pass = new Pass({
+    return new Pass({
       disk,
       index,
       direction,
@@ -614,6 +646,17 @@ export class FolderSync implements Watcher {
       watch: (dir) =>
         void (this.#isUnwatched = !this.#watches.add(this, disk.directory(dir), dir) || this.#isUnwatched),
     });
+  }
+
+  async #pass(disk: Disk, index: BaseIndex, deleting: ReadonlyMap<string, Deletion>): Promise<void> {
+    const nowMs = performance.now();
+    const marks = this.#marks;
+    this.#marks = new Marks();
+    this.#backlog.begin(
+      marks,
+      (path, item) => deleting.has(path) || item.kind === "retry" && item.dueMs <= nowMs + 1,
+    );
+    const pass = this.#newPass(disk, index, deleting);
     for (const path of this.#notDurable) pass.touched.add(path);
     try {
       // The first pass after a start or a failure looks at everything.
@@ -648,18 +691,16 @@ export class FolderSync implements Watcher {
         continue;
       }
       if (side === "folder") await this.#learnConfirmed(index);
-      const continued = side === "tree" ? continuedFiles(index) : undefined;
-      if (side === "tree") this.#isContinuing = continued !== undefined;
+      const isDecided = side === "tree" && isAccepted(index);
       // The earlier restore points keep the files that a backup folder has lost.
-      const neverHolds = side === "tree" && this.#options.backup && continued === undefined &&
+      const neverHolds = side === "tree" && this.#options.backup &&
         (await this.#tree.coverage()).isBackedUp;
       const all = [...waiting];
       const files = all.reduce((sum, [, item]) => sum + (item.isRoutine ? 0 : item.files), 0);
       const nowMs = performance.now();
-      const total = continued ?? index.totals().files;
-      // A directory that has none of the backup's files may be the wrong one, however few they are.
-      const isLarge = this.#guards[side].holds(files, total, nowMs) || files >= (continued ?? Infinity);
-      const isDoubtful = isLarge || side === "tree" && this.#mayBeClone;
+      const total = index.totals().files;
+      const isLarge = !isDecided && this.#guards[side].holds(files, total, nowMs);
+      const isDoubtful = isLarge || side === "tree" && this.#mayBeClone && !isDecided;
       const isHeld = isDoubtful && !neverHolds &&
         (this.#held[side] > 0 || dueMsOf(all) <= nowMs);
       this.#held[side] = isHeld ? files : 0;
@@ -668,7 +709,7 @@ export class FolderSync implements Watcher {
       if (dueMs > nowMs) this.#deletionsDueMs = Math.min(this.#deletionsDueMs, dueMs);
       else {
         if (isLarge && neverHolds) noteMassDeletion(index, files, total, Date.now());
-        if (!isHeld) this.#guards[side].passed(files, total, nowMs);
+        if (!isHeld && !isDecided) this.#guards[side].passed(files, total, nowMs);
         for (const [path, item] of passing) due.set(path, item);
       }
     }

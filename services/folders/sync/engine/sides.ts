@@ -20,8 +20,6 @@ import { returningText } from "../bases/returning_files.ts";
 const SLICE_MS = 10;
 const COPIED_FOLDER = "The folder is a copy of the one that was synced, as after a move to another disk. " +
   "Changed files that may be outdated became conflict files";
-const CONTINUED = "The backup continues from the folder as it was found. " +
-  "Earlier versions, and files that the folder lacked, stay in the earlier restore points";
 const OTHER_VOLUME = "The volume or its directory was replaced, as from a backup. " +
   "Each side got the files that it lacked. Where they differed, both versions were kept: see lux9 conflicts";
 
@@ -98,7 +96,7 @@ export class Sides {
         await adoptTree({ tree, index, yieldIfDue: () => this.#yieldIfDue() });
         // The index must never be ahead of the volume.
         index.setMeta("position", await tree.sync());
-        if (beginContinuation(index)) this.notice = CONTINUED;
+        beginContinuation(index);
       } else if (hadFiles && !this.acceptsOther) this.notice = OTHER_VOLUME;
       index.setMeta("confirmed", String(await tree.confirmed()));
       index.setMeta("tree", identity);
@@ -131,7 +129,7 @@ export class Sides {
     if (diskWins) {
       // The bases stay, so every difference counts as a change that was made in the folder.
       index.clearFolderStamps();
-      if (beginContinuation(index)) this.notice = CONTINUED;
+      beginContinuation(index);
     } else if (this.acceptsOther) index.setMeta("tree", "");
     else {
       removeSendNotes(index);
