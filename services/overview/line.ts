@@ -88,6 +88,8 @@ export interface Line {
     readonly state: string;
     readonly held: number;
     readonly isOneWay: boolean;
+    /** `held` counts the files of a continued backup that the folder would delete or replace. */
+    readonly isContinuing?: boolean;
     readonly canRefill?: boolean;
   };
 }

@@ -246,6 +246,7 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
       state,
       held,
       isOneWay: row.direction !== "both",
+      ...row.isContinuing && { isContinuing: true },
       ...row.canRefill && { canRefill: true },
     },
   } as const;
@@ -295,6 +296,7 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
     return { ...line, text: `syncing, ${size} so far${unfinished}`, progress: { bytes } };
   }
   if (state === "paused") return { ...line, text: "paused", command: commandOf("folder", "resume", name) };
+  if (row.isContinuing && row.reason) return { ...line, text: row.reason };
   if (held > 0) {
     // `deletions` counts by the side that still has the files.
     const sides = [deletions.tree > 0 && "this folder", deletions.folder > 0 && path].filter(Boolean);

@@ -97,6 +97,8 @@ export interface FolderStatus {
   readonly skippedMounts?: readonly string[];
   /** How many of `problems` the next confirmation would release. `reason` then says what it would do. */
   readonly unconfirmed?: number;
+  /** The folder continues a backup but does not look like it, and waits for a decision. `deletions` then counts replacements too. */
+  readonly isContinuing?: boolean;
   /** Explains a surprise, such as a side that was found to be a copy or a replacement, or an edit that may be damage. */
   readonly notice?: string;
   /** Says that the volume has files that the folder ignores, and how to remove them. */

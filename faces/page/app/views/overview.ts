@@ -125,7 +125,7 @@ function pathOf({ kind, name, folder }: Line): string | undefined {
 
 function folderActions(
   { name: folder, text }: Line,
-  { path, state, held, isOneWay, canRefill }: NonNullable<Line["folder"]>,
+  { path, state, held, isOneWay, isContinuing, canRefill }: NonNullable<Line["folder"]>,
   refresh: () => Promise<void>,
 ): Child {
   const order = (action: string, held?: number) => post("overview/folder", { folder, action, held });
@@ -146,6 +146,11 @@ function folderActions(
         "In a one-way folder, bringing them back also undoes other changes against its direction.",
       ),
     ], { "Bring them back": () => order("revert", held), "Delete them": () => order("confirm", held) });
+  const decideBackup = () =>
+    dialog("Continue the backup from this folder?", [h("p", {}, visible(text))], {
+      "Restore the backup's files": () => order("revert", held),
+      "Record the folder as it is": () => order("confirm", held),
+    });
   const refill = () =>
     dialog(`Refill ${visible(folder)}?`, [
       h("p", {}, "If its disk is only unplugged, cancel and plug it in: syncing then goes on by itself."),
@@ -153,7 +158,7 @@ function folderActions(
     ], { Refill: () => order("refill") });
   return [
     canRefill && action("Refill", refill, "primary"),
-    held > 0 && action("Decide", decide, "primary"),
+    held > 0 && action("Decide", isContinuing ? decideBackup : decide, "primary"),
     state === "paused"
       ? action("Resume", () => order("resume"), "primary")
       : action("Pause", () => order("pause")),

@@ -3,7 +3,7 @@ import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import type { Disk } from "../disk/disk.ts";
 import { Replacer } from "../disk/replacer.ts";
 import type { Watcher, Watches } from "../disk/watches.ts";
-import { childOf, split } from "../entry.ts";
+import { split } from "../entry.ts";
 import { removeIndexFile } from "../index_files.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
 import type {
@@ -28,7 +28,7 @@ import { walk } from "./walk.ts";
 import { LongJobs } from "../pending/long_jobs.ts";
 import { chunkIds, gearTable } from "../../../../state/chunks/mod.ts";
 import { ContentChecks } from "../bases/content_checks.ts";
-import { shellWord } from "../../../../lib/text/shell_word.ts";
+import { heldReason, problemsReason, unconfirmedReason } from "../pending/reasons.ts";
 import { forgetRemovedHolds } from "./held_files.ts";
 import type { Remote } from "../../../../lib/supervisor/mod.ts";
 import { Exclusions } from "../ignore/exclusions.ts";
@@ -303,6 +303,7 @@ export class FolderSync implements Watcher {
       ...totals,
       copyingBytes: this.#jobs.bytes || undefined,
       deletions: { ...this.#held },
+      isContinuing: this.#continuationQuestion && true,
       problems,
       unsynced,
       specialFiles: this.#backlog.specialFiles() || undefined,
@@ -378,67 +379,20 @@ export class FolderSync implements Watcher {
   }
 
   #errorStatus(): { state?: FolderStatus["state"]; reason: string } | undefined {
-    const { folder } = this.#options;
     const error = this.#failure?.error;
     if (error) return { state: error instanceof Missing ? "missing" : "failing", reason: reasonOf(error) };
     if (this.#continuationQuestion) return { state: "held", reason: this.#continuationQuestion.text };
     const side = SIDES.find((side) => this.#held[side] > 0);
     if (side) {
-      const files = this.#held[side] === 1 ? "1 file was" : `${this.#held[side]} files were`;
-      const doubt = this.#mayBeClone ? ", or its disk is a clone of the one that was synced" : "";
-      const where = side === "tree" ? `in the folder${doubt}` : "in the volume";
-      const advice = `lux9 folder confirm ${folder} deletes them ${
-        side === "tree" ? "everywhere" : "here too"
-      }`;
-      const limit = this.#thin.isOn && side === "tree"
-        ? ". The folder is thin, so files above 1 MiB come back only if another node or a vault has them"
-        : "";
-      return {
-        state: "held",
-        reason: `${files} deleted ${where}: ${advice}, lux9 folder revert brings them back${limit}`,
-      };
+      const facts = { side, files: this.#held[side], mayBeClone: this.#mayBeClone, isThin: this.#thin.isOn };
+      return { state: "held", reason: heldReason(this.#options.folder, facts) };
     }
     if (this.#thin.lastError) return { state: "failing", reason: this.#thin.lastError };
     const unconfirmed = this.#unconfirmed();
-    if (unconfirmed) {
-      const { question, paths } = unconfirmed;
-      const names = paths.length > 1 ? `${paths[0]} and ${paths.length - 1} more` : paths[0];
-      const command = `lux9 folder confirm ${shellWord(folder)}`;
-      const reasons = {
-        "replace unreadable":
-          `${names}: ${unconfirmed.reason}. If the volume's version is lost, replace it with the folder's: ${command}`,
-        "replace database":
-          `Changes wait for databases that may be in use: ${names}. Close their programs, and then run ${command}`,
-        "accept rules":
-          `Another node has changed the ignore rules in ${names}. They do not apply here yet, as ignored files get no backup. ${unconfirmed.reason}. To accept the rules: ${command}`,
-        "send ignored":
-          `Files that were ignored until now are not sent: ${names}. Name them in .lux9ignore, or send them with ${command}`,
-        "accept damage": `${names}: ${unconfirmed.reason}. ${
-          this.#repairAdvice(paths[0])
-        }. To accept the present contents as an edit instead: ${command}`,
-      };
-      return { state: "incomplete", reason: reasons[question] };
-    }
-    const { count, first: [first] } = this.#backlog.notes("problems");
-    if (count === 0) return undefined;
-    const advice = this.#thin.advice || first.lacksContents &&
-        "If a file's contents are lost for good, lux9 restore FILE brings back its previous version, and lux9 rm with its path in the volume gives it up";
-    return {
-      state: "incomplete",
-      reason: `${first.path}: ${first.reason}${count > 1 ? `, and ${count - 1} more` : ""}${
-        advice ? `. ${advice}` : ""
-      }`,
-    };
-  }
-
-  #repairAdvice(path: string): string {
-    const { folder, path: top, direction, isSingle } = this.#options;
-    if (direction !== "send-only") {
-      return `To repair it from the volume, a peer or a vault: lux9 folder revert ${shellWord(folder)}`;
-    }
-    // The node writes nothing to a send-only folder.
-    const sides = [top, folder].map((side) => shellWord(isSingle ? side : childOf(side, path)));
-    return `To repair it: lux9 get ${sides.join(" ")}`;
+    if (unconfirmed) return { state: "incomplete", reason: unconfirmedReason(this.#options, unconfirmed) };
+    const problems = this.#backlog.notes("problems");
+    if (problems.count === 0) return undefined;
+    return { state: "incomplete", reason: problemsReason(problems, this.#thin.advice) };
   }
 
   #isSettled(): boolean {
