@@ -2,7 +2,7 @@ import { ignoreErrno } from "../../../../os/mod.ts";
 import { syncAttributes } from "./attributes.ts";
 import type { Pass } from "./pass.ts";
 import type { Name, Seen } from "./seen.ts";
-import { sendFile } from "./send.ts";
+import { sendFile } from "./send/send.ts";
 import { equalBlocks } from "./tree_block.ts";
 import { blockCount, changedMeanwhile } from "../entry.ts";
 

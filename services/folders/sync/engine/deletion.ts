@@ -4,7 +4,7 @@ import { isUnfinishedName } from "../../../../state/store/unfinished_copies.ts";
 import { changedMeanwhile, childOf, split } from "../entry.ts";
 import type { Entry, Side } from "../types.ts";
 import { isLockFile } from "../pending/deletion_guard.ts";
-import { isGitCleanup, isNeededByCommits } from "./git.ts";
+import { isGitCleanup, isNeededByCommits } from "./git/git.ts";
 import { holdsRules } from "../ignore/ignore_rules.ts";
 import { LONG_BYTES } from "../pending/long_jobs.ts";
 import { Look } from "../pending/marks.ts";

@@ -20,7 +20,7 @@ import { BaseIndex } from "../bases/base_index.ts";
 import { DeletionGuard } from "../pending/deletion_guard.ts";
 import { Look, Marks } from "../pending/marks.ts";
 import { Pass, type PassOptions } from "./pass.ts";
-import { recoverSends } from "./recover_sends.ts";
+import { recoverSends } from "./send/recover_sends.ts";
 import { Missing, Sides } from "./sides.ts";
 import { noteJournalsSeen } from "./stale_journal.ts";
 import { equalBlocks } from "./tree_block.ts";

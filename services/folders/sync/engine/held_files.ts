@@ -10,7 +10,7 @@ import type { SyncthingRules } from "../ignore/syncthing_rules.ts";
 import { Unconfirmed } from "../pending/backlog.ts";
 import type { BaseIndex, Hold } from "../bases/base_index.ts";
 import { Errno, errnoOf } from "../../../../os/mod.ts";
-import { isIgnoredByChance } from "./git.ts";
+import { isIgnoredByChance } from "./git/git.ts";
 import type { Pass } from "./pass.ts";
 
 const REASONS = {

@@ -21,7 +21,7 @@ import type { Pass, Staged } from "./pass.ts";
 import { stageFile } from "./receive.ts";
 import { addsNothing, markOtherNames } from "./reconcile.ts";
 import { waitForWriter, waitsForRest } from "./seen.ts";
-import { type Outgoing, prepareSend } from "./send.ts";
+import { type Outgoing, prepareSend } from "./send/send.ts";
 import { isFromBeforeRule, isLeftBehind } from "./stale_journal.ts";
 import type { Use } from "../../../../os/libc/file_use.ts";
 import { NineError } from "../../../../os/mod.ts";

@@ -2,7 +2,7 @@ import { Errno, NineError } from "../../../../os/mod.ts";
 import { Unconfirmed } from "../pending/backlog.ts";
 import type { Pass } from "./pass.ts";
 import type { Name, Seen } from "./seen.ts";
-import { sendFile } from "./send.ts";
+import { sendFile } from "./send/send.ts";
 import { isInFolder } from "./tree_block.ts";
 
 /**

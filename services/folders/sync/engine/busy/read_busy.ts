@@ -4,10 +4,10 @@
  */
 import { blocksOf, hashLike } from "../../block_hashes.ts";
 import type { LocalFile } from "../../disk/local_file.ts";
-import { fillPart } from "../ingest.ts";
+import { fillPart } from "../send/ingest.ts";
 import type { Pass } from "../pass.ts";
 import { hashBlocks, type Seen } from "../seen.ts";
-import type { ReadContents } from "../send.ts";
+import type { ReadContents } from "../send/send.ts";
 import { BLOCK_BYTES, blockCount, changedMeanwhile } from "../../entry.ts";
 
 export interface BusyRead {

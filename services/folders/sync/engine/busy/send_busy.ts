@@ -4,7 +4,7 @@ import { HEAD_BYTES, journalModeOf } from "../../../../../state/store/sqlite_fil
 import { blocksOf } from "../../block_hashes.ts";
 import type { Pass } from "../pass.ts";
 import { type Name, REST_MS, seeTree } from "../seen.ts";
-import { sendFile } from "../send.ts";
+import { sendFile } from "../send/send.ts";
 import { BLOCK_BYTES } from "../../entry.ts";
 import { Unfinished } from "../../pending/backlog.ts";
 import type { BusyFile } from "../../pending/busy_files.ts";

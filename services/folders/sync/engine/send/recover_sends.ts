@@ -1,8 +1,8 @@
-import { Errno, NineError } from "../../../../os/mod.ts";
-import { split } from "../entry.ts";
-import type { Pass } from "./pass.ts";
-import { seeTree, treeHashes } from "./seen.ts";
-import { readSendNotes, removeSendNotes, type SendNote } from "../bases/send_notes.ts";
+import { Errno, NineError } from "../../../../../os/mod.ts";
+import { split } from "../../entry.ts";
+import type { Pass } from "../pass.ts";
+import { seeTree, treeHashes } from "../seen.ts";
+import { readSendNotes, removeSendNotes, type SendNote } from "../../bases/send_notes.ts";
 
 /** Records the sends that reached the tree but not the index. They would otherwise look like another writer's changes. */
 export async function recoverSends(pass: Pass): Promise<void> {

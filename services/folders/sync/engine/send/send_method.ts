@@ -1,5 +1,5 @@
-import { BLOCK_BYTES, SMALL_PATCH_BLOCKS } from "../entry.ts";
-import { LONG_BYTES } from "../pending/long_jobs.ts";
+import { BLOCK_BYTES, SMALL_PATCH_BLOCKS } from "../../entry.ts";
+import { LONG_BYTES } from "../../pending/long_jobs.ts";
 
 /** What is known about a file of the folder without any further work. */
 export interface SendFacts {

@@ -1,5 +1,5 @@
-import { PACKED_REFS } from "../../../../lib/git_refs.ts";
-import { childOf } from "../entry.ts";
+import { PACKED_REFS } from "../../../../../lib/git_refs.ts";
+import { childOf } from "../../entry.ts";
 import { gitPathOf, noteSentObject } from "./git.ts";
 import {
   findLostLog,
@@ -8,10 +8,10 @@ import {
   keepPackedCommits,
   type LostLog,
 } from "./lost_refs.ts";
-import { Look } from "../pending/marks.ts";
-import type { Pass } from "./pass.ts";
-import { reconcile } from "./reconcile.ts";
-import type { Name } from "./seen.ts";
+import { Look } from "../../pending/marks.ts";
+import type { Pass } from "../pass.ts";
+import { reconcile } from "../reconcile.ts";
+import type { Name } from "../seen.ts";
 
 /** `objects/info` and the index of several packs refer to objects, as refs do. */
 const OBJECT = /^objects\/(?!info\/|pack\/multi-pack-index)/;

@@ -6,12 +6,12 @@ import {
   SCRATCH,
   splitGitPath,
   STATE,
-} from "../../../../lib/git_layout.ts";
-import { childOf, parseTime, split } from "../entry.ts";
-import type { Entry, Side } from "../types.ts";
-import { findInTree } from "./follow_rename.ts";
-import type { IgnoreRules } from "../ignore/ignore_rules.ts";
-import type { Pass } from "./pass.ts";
+} from "../../../../../lib/git_layout.ts";
+import { childOf, parseTime, split } from "../../entry.ts";
+import type { Entry, Side } from "../../types.ts";
+import { findInTree } from "../follow_rename.ts";
+import type { IgnoreRules } from "../../ignore/ignore_rules.ts";
+import type { Pass } from "../pass.ts";
 
 /** Objects, refs and their logs. The log of `refs/stash` is the only list of the stashes. */
 const HISTORY = /^(worktrees\/[^/]+\/)?(objects|refs|reftable|logs)(\/|$)/;

@@ -1,13 +1,13 @@
-import type { ChunkSource, SpoolWriter } from "../../../../state/ingest/mod.ts";
-import { BLOCK_BYTES, split } from "../entry.ts";
-import type { Source, TreeChange } from "../tree/tree_writer.ts";
-import type { Entry } from "../types.ts";
-import { attributesFor } from "./attributes.ts";
-import type { Base } from "../bases/base_index.ts";
-import { Look } from "../pending/marks.ts";
-import type { Pass } from "./pass.ts";
-import { hashBlocks, type Name, recorded, type Seen } from "./seen.ts";
-import { hasCuts } from "../block_hashes.ts";
+import type { ChunkSource, SpoolWriter } from "../../../../../state/ingest/mod.ts";
+import { BLOCK_BYTES, split } from "../../entry.ts";
+import type { Source, TreeChange } from "../../tree/tree_writer.ts";
+import type { Entry } from "../../types.ts";
+import { attributesFor } from "../attributes.ts";
+import type { Base } from "../../bases/base_index.ts";
+import { Look } from "../../pending/marks.ts";
+import type { Pass } from "../pass.ts";
+import { hashBlocks, type Name, recorded, type Seen } from "../seen.ts";
+import { hasCuts } from "../../block_hashes.ts";
 import { addToSpool, fillPart, listChunks } from "./ingest.ts";
 import { chooseSendMethod, type SendMethod } from "./send_method.ts";
 

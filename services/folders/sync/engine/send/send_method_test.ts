@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { BLOCK_BYTES, SMALL_PATCH_BLOCKS } from "../entry.ts";
-import { LONG_BYTES } from "../pending/long_jobs.ts";
+import { BLOCK_BYTES, SMALL_PATCH_BLOCKS } from "../../entry.ts";
+import { LONG_BYTES } from "../../pending/long_jobs.ts";
 import { chooseSendMethod, type SendFacts, type SendQuestions } from "./send_method.ts";
 
 type Question = keyof SendQuestions<true, true, true>;

@@ -1,13 +1,13 @@
 import { Buffer } from "node:buffer";
-import { isName, lostName } from "../../../../state/entries/mod.ts";
-import type { Disk } from "../disk/disk.ts";
-import { BLOCK_BYTES, childOf, hashOf, split } from "../entry.ts";
-import { Look } from "../pending/marks.ts";
-import type { Pass } from "./pass.ts";
-import { type Name, seeTree, withBytes } from "./seen.ts";
-import { ignoreErrno, ignoreErrnoSync, NineError } from "../../../../os/mod.ts";
-import type { Entry } from "../types.ts";
-import { conflictRef, newlyPacked, PACKED_REFS, refsIn } from "../../../../lib/git_refs.ts";
+import { isName, lostName } from "../../../../../state/entries/mod.ts";
+import type { Disk } from "../../disk/disk.ts";
+import { BLOCK_BYTES, childOf, hashOf, split } from "../../entry.ts";
+import { Look } from "../../pending/marks.ts";
+import type { Pass } from "../pass.ts";
+import { type Name, seeTree, withBytes } from "../seen.ts";
+import { ignoreErrno, ignoreErrnoSync, NineError } from "../../../../../os/mod.ts";
+import type { Entry } from "../../types.ts";
+import { conflictRef, newlyPacked, PACKED_REFS, refsIn } from "../../../../../lib/git_refs.ts";
 import { gitPathOf } from "./git.ts";
 
 const REFLOG = /^logs\/(refs\/(?:stash|heads\/.+))$/;

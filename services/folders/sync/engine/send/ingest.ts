@@ -1,17 +1,17 @@
 /** Reads a folder's file into the volume. Each byte is read, cut, hashed and written once. */
-import { Cutter } from "../../../../state/chunks/mod.ts";
+import { Cutter } from "../../../../../state/chunks/mod.ts";
 import {
   type Chunks,
   type ChunkSource,
   type SpoolWriter,
   TableWriter,
-} from "../../../../state/ingest/mod.ts";
-import { Errno, withoutStack } from "../../../../os/mod.ts";
-import { BlockHashes, isHashOfZeros } from "../block_hashes.ts";
-import { BLOCK_BYTES, blockCount, changedMeanwhile, hashOf } from "../entry.ts";
-import type { Entry } from "../types.ts";
-import type { Pass, Spool } from "./pass.ts";
-import { c } from "../../../../os/libc/mod.ts";
+} from "../../../../../state/ingest/mod.ts";
+import { Errno, withoutStack } from "../../../../../os/mod.ts";
+import { BlockHashes, isHashOfZeros } from "../../block_hashes.ts";
+import { BLOCK_BYTES, blockCount, changedMeanwhile, hashOf } from "../../entry.ts";
+import type { Entry } from "../../types.ts";
+import type { Pass, Spool } from "../pass.ts";
+import { c } from "../../../../../os/libc/mod.ts";
 
 /**
  * Each spool of a large file becomes a version of its hidden part, which other nodes fetch meanwhile. They walk all chunks
