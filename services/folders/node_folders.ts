@@ -51,6 +51,7 @@ import {
   markFormerBackup,
   unmarkFormerBackup,
 } from "./former_backup.ts";
+import { noteFilledFolder } from "./filled_folder.ts";
 import { type BackedUpFolder, folderReports } from "./folder_reports.ts";
 
 export interface NodeFoldersOptions extends FolderHost {
@@ -551,6 +552,9 @@ export class NodeFolders {
       ? this.#directoryOf(volume)
       : undefined;
     if (continued) backup = { ...backup, ...addExclusions(await formerExclusions(continued), backup!) };
+    const directory = !before && volume !== undefined ? this.#directoryOf(volume) : undefined;
+    const isFilled = directory !== undefined && !this.#takenOver.has(folder) &&
+      await isFormerBackupOf(directory, folder) && !await hasFiles(folder);
     // The edit checks this too, but its refusal would name a line of lux9.yaml that the user has not written.
     if (mode === "thin") await this.#checkThin(path, { endsLimit: true });
     else if (mode) await this.checkMode({ folder, path }, entries);
@@ -566,6 +570,7 @@ export class NodeFolders {
         ...mode && { thin: mode === "thin" || undefined },
       });
       if (continued) await forgetFormerExclusions(continued);
+      if (directory && (isFilled || backup)) await noteFilledFolder(directory, isFilled);
     };
     if (!store?.cache.isBounded) return await edit();
     await this.#options.vaults.replaceLimit!((await volumeAt(this.#options, path))!, async () => {
