@@ -83,7 +83,7 @@ function printRows(rows: readonly (PointRow & { volume: string })[]): void {
   }
   if (rows.some(({ isUntrusted }) => isUntrusted)) {
     note(
-      "An untrusted point came from a revoked node or an outsider. It is not in the mesh; lux9 vault restore --at ID --to DIR gets it",
+      "An untrusted point was not merged into the volume: a takeover displaced it, or it came from a revoked node or an outsider. lux9 vault restore --at ID --to DIR gets it",
     );
   }
 }

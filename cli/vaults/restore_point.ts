@@ -230,7 +230,9 @@ function report(
     ...warnings,
     ...Array.from(lost, ([what, count]) => `A file could not keep ${what} (${plural(count, "time")})`),
     passedOver &&
-    `A revoked node or an outsider left ${describe(passedOver)}: --at ${passedOver.id} restores that`,
+    `The vault also has ${
+      describe(passedOver)
+    }, which was not merged, as after a takeover or a revocation: --at ${passedOver.id} restores that`,
   ].filter((line) => typeof line === "string");
   if (json) {
     printJson([{ volume, vault, ...pointRow(point), files, bytes, at: [folder], problems, incidents }]);

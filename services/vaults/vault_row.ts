@@ -1,5 +1,6 @@
 import type { Gap } from "../../lib/stages/mod.ts";
 import type { LostFolder } from "../folders/lost_folder_text.ts";
+import type { FolderEntry } from "../folders/settings.ts";
 import type { RetentionDays } from "./head/mod.ts";
 
 /** A line of `lux9 vault ls`. */
@@ -54,7 +55,7 @@ export interface VaultRow {
   readonly warning?: string;
   readonly risks?: readonly VaultRisk[];
   /** The folders whose changes it no longer gets, and that the user has not retired. */
-  readonly lostFolders?: readonly LostFolder[];
+  readonly lostFolders?: readonly (LostFolder & Pick<FolderEntry, "backup">)[];
   /** How many of its objects are known to be damaged or missing, and are neither repaired nor given up. */
   readonly damagedObjects?: number;
 }

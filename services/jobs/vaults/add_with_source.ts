@@ -19,12 +19,13 @@ const UNFINISHED =
 export async function addWithSource(
   ui: FrontEnd,
   tree: Tree,
-  { entry, top, named, isNew }: Source,
+  { entry, top, named, isNew, isReturning }: Source,
   command: object,
 ): Promise<Synced> {
   // This also tells the user what a thin folder changes in a volume that exists.
-  if (entry?.thin && !isNew) await addFolder(ui, tree, { ...entry, direction: entry.direction ?? "both" });
-  else if (entry) await warnIfExposed(ui, tree, entry);
+  if (entry?.thin && !isNew && !isReturning) {
+    await addFolder(ui, tree, { ...entry, direction: entry.direction ?? "both" });
+  } else if (entry) await warnIfExposed(ui, tree, entry);
   return await ui.interruptible(() => UNFINISHED, async (signal) => {
     const over = new AbortController();
     const adding = askVaults<Synced>(ui, tree, { ...command, source: entry }).finally(() => over.abort());

@@ -7,6 +7,8 @@ import type { FoundBackup, FoundBackups } from "../../vaults/mod.ts";
 import { backupNameOf } from "../folders/default_place.ts";
 
 const SHOWN_MAX = 10;
+const CHANGE_BY_HAND =
+  "To change that, first remove the folder with lux9 folder rm, and its present backup with lux9 vault rm --drop in each vault";
 
 /** The folder and the vault of a `lux9 vault add`. */
 interface Pair {
@@ -36,24 +38,36 @@ export function chooseBackup({ backups, unopened }: FoundBackups, { folder, vaul
   throw new Exit("failed", visible(text));
 }
 
-/** The warning before a folder's `volume` is stored beside a backup that may be its earlier one. */
+/**
+ * The warning before a folder's `volume` is stored beside a backup that may be its earlier one. It gives the commands that delete
+ * the volume only if that `isNew`, and so has no history to lose.
+ */
 export function separateBackupWarning(
   { backups, unopened }: FoundBackups,
-  { folder, vault, volume, hasKey }: Pair & { readonly volume: string; readonly hasKey: boolean },
+  { folder, vault, volume, hasKey, isNew }: Pair & {
+    readonly volume: string;
+    readonly hasKey: boolean;
+    readonly isNew?: boolean;
+  },
 ): string | undefined {
   const named = namesakes(backups, folder).filter((backup) => backup.volume !== volume);
   if (named.length === 0 && (hasKey || unopened === 0)) return undefined;
   const found = named.length > 0
     ? `${vault} already has an earlier backup of that name: ${listOf(named)}`
     : `${vault} already has ${counted(unopened, "backup")} that this node cannot open without --key`;
+  const separate = `${found}. ${folder} gets a separate backup, which stores all its files again`;
+  if (!isNew) return visible(`${separate}. ${CHANGE_BY_HAND}, and then add it with --key - --take-over`);
   const commands = [
     `lux9 folder rm ${shellWord(folder)}`,
     `lux9 vault rm ${shellWord(volume)} ${shellWord(vault)} --drop --yes`,
+    `lux9 unmount ${shellWord(`/vol/${volume}`)}`,
+    `lux9 volume rm ${shellWord(volume)} --yes`,
     `lux9 vault add ${shellWord(folder)} ${shellWord(vault)} --key - --take-over`,
   ];
   return visible(
-    `${found}. ${folder} gets a separate backup, which stores all its files again. ` +
-      `To delete the new backup and continue an earlier one of this folder instead: ${commands.join(" && ")}`,
+    `${separate}. To delete the new backup and continue an earlier one of this folder instead: ${
+      commands.join(" && ")
+    }`,
   );
 }
 
@@ -66,7 +80,7 @@ export function otherBackupWarning(
   if (named.length === 0) return undefined;
   return visible(
     `${folder} keeps the backup that it has, and does not continue ${listOf(named)} in ${vault}. ` +
-      "To change that, first remove the folder with lux9 folder rm, and its present backup with lux9 vault rm --drop",
+      CHANGE_BY_HAND,
   );
 }
 

@@ -33,9 +33,11 @@ Deno.test("chooseBackup: finds the backup by the folder's name, and never guesse
 
 Deno.test("separateBackupWarning: names namesakes, and without a key the backups that may be one", () => {
   const warning = (backups: FoundBackups, hasKey: boolean) =>
-    separateBackupWarning(backups, { ...PAIR, volume: "My-Docs", hasKey });
+    separateBackupWarning(backups, { ...PAIR, volume: "My-Docs", hasKey, isNew: true });
   assert.match(warning(found(["My-Docs@old"]), true)!, /earlier backup.*from old.*--take-over/);
   assert.match(warning(found([], 1), false)!, /1 backup that this node cannot open.*--take-over/);
   assert.equal(warning(found(["Photos@old"], 1), true), undefined);
   assert.equal(warning(found([]), false), undefined);
+  const old = separateBackupWarning(found(["My-Docs@old"]), { ...PAIR, volume: "data", hasKey: true });
+  assert.doesNotMatch(old!, /volume rm|--yes/);
 });

@@ -45,13 +45,19 @@ export interface Known {
   readonly home: string | undefined;
   readonly folders: readonly FolderEntry[];
   readonly volumes: readonly VolumeStatus[];
-  readonly vaults?: readonly { readonly volume: string; readonly vault: string }[];
+  readonly vaults?: readonly {
+    readonly volume: string;
+    readonly vault: string;
+    readonly lostFolders?: readonly FolderEntry[];
+  }[];
 }
 
 export interface Source {
   readonly volume: string;
   /** The folder's entry does not exist yet. Neither does the volume, unless the folder takes over a backup. */
   readonly isNew?: boolean;
+  /** The folder has left lux9.yaml, and returns to the volume that it had. */
+  readonly isReturning?: boolean;
   /** The folder's settings, if the node has to add or change them. */
   readonly entry?: FolderEntry;
   /** The synced folder that has the named folder, or that fills the named volume. */
@@ -75,7 +81,7 @@ export function findSource(
   const synced = syncedFolderOf(folder, known);
   const source = synced
     ? syncedSource(ui, synced, options, known)
-    : newSource(ui, folder, vault, options, known);
+    : returningSource(ui, folder, vault, options, known) ?? newSource(ui, folder, vault, options, known);
   const { folder: top, backup } = source.entry ?? synced!;
   checkVaultsStayOut(source.entry ?? synced!, source.volume, vault, known);
   const only = relative(realFolder(top), folder);
@@ -102,7 +108,7 @@ export function findSource(
 export function unsyncedFolder(what: string, known: Known): string | undefined {
   if (meansVolume(what, known) || !namesDirectory(what)) return undefined;
   const folder = realFolder(what);
-  return syncedFolderOf(folder, known) ? undefined : folder;
+  return syncedFolderOf(folder, known) || lostFolderOf(folder, undefined, known) ? undefined : folder;
 }
 
 function namesDirectory(what: string): boolean {
@@ -224,6 +230,50 @@ function changedEntry(before: FolderEntry, options: SourceOptions): FolderEntry 
   return checked({ folder, path, direction, thin, backup });
 }
 
+/** The settings and the volume that a vault remembers for a folder which has left lux9.yaml. The memory of `vault` comes first. */
+function lostFolderOf(
+  folder: string,
+  vault: string | undefined,
+  { vaults = [], volumes }: Known,
+): { volume: string; lost: FolderEntry } | undefined {
+  const rows = [...vaults.filter((row) => row.vault === vault), ...vaults];
+  for (const { volume, lostFolders = [] } of rows) {
+    const lost = lostFolders.find((one) => realFolder(one.folder) === folder);
+    if (lost && volumes.some(({ name }) => name === volume)) return { volume, lost };
+  }
+  return undefined;
+}
+
+/** A new volume would store all files again, including those that the folder's backup has always left out. */
+function returningSource(
+  ui: FrontEnd,
+  folder: string,
+  vault: string | undefined,
+  options: SourceOptions,
+  known: Known,
+): Source | undefined {
+  const found = lostFolderOf(folder, vault, known);
+  if (found === undefined) return undefined;
+  const { volume, lost } = found;
+  checkVaultIsOutside(folder, vault);
+  const entry = { ...lost, ...changedEntry(lost, options), thin: lost.thin || options.thin };
+  if (known.home !== undefined) checkPlace(entry, known.folders, known.home);
+  if (!options.json) {
+    const text = entry.backup
+      ? `${folder} continues its backup ${volume}, with its earlier settings`
+      : `${folder} syncs with ${lost.path} again, and the vault stores the whole volume ${volume}`;
+    ui.note(visible(text));
+  }
+  return { volume, isReturning: true, entry };
+}
+
+function checkVaultIsOutside(folder: string, vault: string | undefined): void {
+  if (vault === undefined || !isWithin(realFolder(vault), folder)) return;
+  throw failure(
+    `${vault} is inside ${folder}, so the vault would store itself: choose a folder on another disk`,
+  );
+}
+
 function newSource(
   ui: FrontEnd,
   folder: string,
@@ -231,11 +281,7 @@ function newSource(
   options: SourceOptions,
   known: Known,
 ): Source {
-  if (vault !== undefined && isWithin(realFolder(vault), folder)) {
-    throw failure(
-      `${vault} is inside ${folder}, so the vault would store itself: choose a folder on another disk`,
-    );
-  }
+  checkVaultIsOutside(folder, vault);
   const wanted = backupNameOf(folder);
   const volume = freeName(known.volumes, wanted);
   const [namesake] = known.volumes.find(({ name }) => name === wanted)?.at ?? [];

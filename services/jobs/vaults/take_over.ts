@@ -80,13 +80,13 @@ export async function restoreEarlierBackup(
 export async function warnOfEarlierBackup(
   ui: FrontEnd,
   tree: Tree,
-  { volume, top }: Source,
+  { volume, top, isNew }: Source,
   { vault: { name, path }, paperKey }: VaultAndKey,
   { isStored }: { isStored: boolean },
 ): Promise<void> {
   // Without a bucket's settings, which the node has by now.
   const found = await findBackups(ui, tree, { vault: { name, path }, paperKey });
-  const about = { folder: top!, vault: name, volume, hasKey: paperKey !== undefined };
+  const about = { folder: top!, vault: name, volume, isNew, hasKey: paperKey !== undefined };
   const warning = found && (isStored ? otherBackupWarning : separateBackupWarning)(found, about);
   if (warning) ui.warn(warning);
 }

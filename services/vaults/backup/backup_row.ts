@@ -51,7 +51,7 @@ export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState
   const hasChanges = state.hasChanges || incomplete !== undefined || !isLackingJudged;
   const risks = guestRisks(host, file);
   const lostFolders = file.sources?.filter(({ isLost }) => isLost)
-    .map(({ folder, path, direction, thin }) => ({ folder, path, direction, thin })) ?? [];
+    .map(({ folder, path, direction, thin, backup }) => ({ folder, path, direction, thin, backup })) ?? [];
   return {
     volume,
     vault: nameOf(host, place),

@@ -12,6 +12,7 @@ import type { Command, VaultArgument } from "./commands.ts";
 import { recognize } from "../identity/recognize.ts";
 import { checkMayReplaceKey, type OtherVolumes, otherVolumesIn } from "./plan_new_key.ts";
 import { watchForNews } from "./watch_for_news.ts";
+import { displacedWarnings, takeoverKind } from "./later_changes.ts";
 import { otherMachineWarnings } from "./other_machines.ts";
 import { dropVault } from "./remove_vault.ts";
 import { keyWarnings } from "./key_warnings.ts";
@@ -130,7 +131,7 @@ export async function addVault(
     if (isOtherKey || renewsLocks || takesOver) await backup.access.checkMayAdminister(vaults.stopped);
     if (isNewKey) await setHomePaper(vaults.host.folder, recipient);
     const paper = recipient ?? await homePaper(vaults.host.folder);
-    const hasNoFolder = !source && !await vaults.host.hasOneWayBackup(volume);
+    const takeover = takesOver && await takeoverKind(vaults, volume, source?.folder);
     if (command.isTwoWay) {
       if (isNew) await forgetTakeover(backup);
       for (const one of vaults.backups.active) {
@@ -144,7 +145,7 @@ export async function addVault(
       creates: true,
       isWithoutMesh,
       compresses,
-      takesOver: takesOver && hasNoFolder ? "before the folder" as const : takesOver,
+      takesOver: takeover,
       paper,
       paperKey,
       replacesPaper: recipient !== undefined,
@@ -166,7 +167,7 @@ export async function addVault(
     if (command.isTwoWay && !isNew) await forgetTakeover(backup);
     const takesBack = takesOver && backup.file.memory.takenOverBy !== undefined;
     const before = await vaults.host.flush(volume, vaults.stopped);
-    const notesOnNews = isNew ? await watchForNews(backup) : undefined;
+    const notesOnNews = isNew || takesOver ? await watchForNews(backup) : undefined;
     const { incidents, gaps } = await backup.sync(request);
     await backup.save({});
     if (recipient !== undefined && !await isRetiredPaper(vaults.host.folder, recipient)) {
@@ -178,6 +179,7 @@ export async function addVault(
     incidents.push(...await unfinishedWarnings(vaults.host, volume));
     const wasThere = !wasEmpty && backup.foundHeads.length > 0;
     if (notesOnNews && wasThere) incidents.push(...await notesOnNews());
+    incidents.push(...await displacedWarnings(backup));
     if (takesBack) incidents.push(TAKEN_BACK);
     else if (isNew && wasThere) incidents.push(...await otherMachineWarnings(backup, takesOver));
     if (isNew && wasThere) incidents.push(...await replaceOldAddresses(vaults, backup));

@@ -215,8 +215,8 @@ export class Archiver implements Disposable {
     };
   }
 
-  /** Marks the points after this node's last one as untrusted. The last of them never expires, as no replica here has it. */
-  distrustLaterPoints(): void {
+  /** Marks the points after this node's last one as untrusted. Returns the last of them, which never expires, as no replica here has it. */
+  distrustLaterPoints(): Point | undefined {
     const points = this.table.points();
     let own = points.findLastIndex(({ id }) => id === this.#recorded?.point);
     // The memory may be that of another disk. Names are a weaker sign, since two machines can have the same one.
@@ -224,6 +224,7 @@ export class Archiver implements Disposable {
     for (const point of points.slice(own < 0 ? -1 : own + 1)) {
       this.table.putPoint({ ...point, isForeign: true, ...point === points.at(-1) && { isKept: true } });
     }
+    return points.at(-1);
   }
 
   /** Whether the archive needs a new head. */

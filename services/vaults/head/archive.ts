@@ -33,7 +33,7 @@ export const POINT = z.object({
    * tells it from one that another node made under the same name in the same second.
    */
   snapshot: z.object({ name: z.string().max(1024), seq: count, holders: z.array(hex(8)) }).optional(),
-  /** It comes from a head that a revoked node or an outsider signed. */
+  /** It comes from a head that a revoked node or an outsider signed, or a backup folder has displaced it. */
   isForeign: z.boolean().optional(),
   /** The last state of such a node. No replica has it, so it never expires. */
   isKept: z.boolean().optional(),

@@ -13,6 +13,9 @@ export const MEMORY = z.object({
   wasSource: z.boolean().optional(),
   /** The machine that has taken this node's backup over, or "" if its name is unknown. This node writes nothing until it takes it back. */
   takenOverBy: z.string().optional(),
+  /** The state that a takeover by this node has replaced without merging it, until a command has told the user. */
+  displaced: z.object({ point: z.string().optional(), node: z.string().optional(), timeMs: z.number() })
+    .optional(),
   /** Set while the replica has yet to exchange with `head`. */
   unmerged: z.object({
     /** The vault's records at the last exchange. */

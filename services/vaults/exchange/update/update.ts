@@ -40,7 +40,7 @@ async function runUpdate(state: UpdateState, found: FoundHead): Promise<void> {
   const seen = state.memory.head;
   const starting = await startingHead(state, found);
   await checkRights(state, starting);
-  const overrules = hasUnwantedChanges(job, starting);
+  const overrules = hasUnwantedChanges(job, starting, state.keys);
   let head = withSource(state, withOwnFacts(state, await withClaims(state, starting, seen)), overrules);
   // The next head may take over packs and points from either of these.
   if (seen?.format === 4 || found.opened?.head.format === 4) head = { ...head, format: 4 };
@@ -137,9 +137,12 @@ async function overrule(state: UpdateState, vault: OpenVault): Promise<void> {
   if (!state.mayCheckpoint(vault.head)) throw new NineError("EPERM", `${text}. ${advice}`);
   // An intermediate head would put this node's mark on the other machine's records.
   vault.savesProgress = false;
-  state.archiver?.distrustLaterPoints();
-  // The user has asked for this, so it is no incident of the vault.
-  if (state.job.takesOver) return;
+  const last = state.archiver?.distrustLaterPoints();
+  // The user has asked for this, so it is no incident of the vault. The command reports it.
+  if (state.job.takesOver) {
+    const timeMs = last?.timeMs ?? vault.head.time * 1000;
+    return await state.remember({ displaced: { point: last?.id, node: last?.node, timeMs } });
+  }
   const kept = state.archiver ? ", and lux9 vault history lists the other states as untrusted" : "";
   await state.host.notice(`${text}. This machine's folder becomes the latest state again${kept}. ${advice}`);
 }

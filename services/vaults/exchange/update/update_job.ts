@@ -72,8 +72,11 @@ export interface UpdateJob {
   readonly isSource?: boolean;
   /** What the backup folder leaves out. Without it, the vault keeps what it has recorded. */
   readonly exclusions?: BackupExclusions;
-  /** The user has said that the vault's source is gone. A node that has no folder yet still takes that machine's last changes. */
-  readonly takesOver?: boolean | "before the folder";
+  /**
+   * The user has said that the vault's source is gone. A node that has no folder yet, or has filled it from the volume, still takes
+   * that machine's last changes.
+   */
+  readonly takesOver?: boolean | "before the folder" | "with a filled folder";
   /** Writes the first head of a new vault, and stores no state yet. */
   readonly onlyBegins?: boolean;
   /** Deletes on purpose. `paper` is the recipient of the paper key that the user has shown. */

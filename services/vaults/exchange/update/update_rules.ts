@@ -64,10 +64,13 @@ export function mayGetFormat4({ readiness, upgrades }: UpdateJob, head: Head): b
 /** Whether another machine has stored changes that the source of a backup must not take. Every other writer ends its mark. */
 export function hasUnwantedChanges(
   { isSource, takesOver, volume }: UpdateJob,
-  { source, vector }: Head,
+  { source, vector, lineage }: Head,
+  ownKeys: readonly string[],
 ): boolean {
-  return isSource === true && takesOver !== "before the folder" &&
-    source?.incarnation !== volume.incarnation &&
+  // A node that has written to the vault before takes its backup back, and then its folder must stay as it is.
+  const merges = takesOver === "before the folder" ||
+    takesOver === "with a filled folder" && !lineage.some(([key]) => ownKeys.includes(key));
+  return isSource === true && !merges && source?.incarnation !== volume.incarnation &&
     hasNews(volume, vector);
 }
 
