@@ -152,7 +152,7 @@ async function restore(
         : `To continue backing it up: ${next}`,
       ...bytes || at.length === 0
         ? []
-        : [`To get its files into an ordinary folder: lux9 folder add FOLDER ${shellWord(at[0])}`],
+        : [`To get its files into an empty folder: lux9 folder add FOLDER ${shellWord(at[0])}`],
     ].join("\n");
   });
 }

@@ -10,7 +10,7 @@ export async function otherMachineWarnings(backup: Backup, takesOver = false): P
   return [
     takesOver
       ? "This machine continues the backup. If the other machine still exists, it stops writing to this vault. " +
-        "Its --exclude options and its notifications were local settings: set them again here"
+        "Its notifications were local settings: set them again here"
       : "Another machine has used this vault. If it still does, the two will sync: edits and deletions here also change its files. " +
         "If you only meant to try a restore, run lux9 vault rm here before you change anything",
   ];

@@ -1,4 +1,5 @@
-import { Errno, ignoreErrnoSync } from "../../../../os/mod.ts";
+import { findInTree } from "./find_in_tree.ts";
+import { ignoreErrnoSync } from "../../../../os/mod.ts";
 import { lostName } from "../../../../state/entries/mod.ts";
 import { COMPANIONS } from "../../../../state/store/sqlite_files.ts";
 import { move } from "../disk/replacer.ts";
@@ -91,13 +92,4 @@ export function stampAfterRename(inBase: string, beforeMove: string | undefined,
   if (beforeMove === inBase && inBase.startsWith(withoutCtime)) return now;
   // On some file systems, a rename leaves the stamp as it is.
   return now === inBase ? "" : inBase;
-}
-
-export async function findInTree({ options: { tree } }: Pass, path: string): Promise<Entry | undefined> {
-  const [dir, name] = split(path);
-  try {
-    return (await tree.stat(dir, [name]))[0];
-  } catch (thrown) {
-    if ((thrown as { errno?: number }).errno !== Errno.ESTALE) throw thrown;
-  }
 }

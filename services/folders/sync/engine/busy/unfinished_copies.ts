@@ -7,7 +7,7 @@ import {
   unpackNote,
   versionTag,
 } from "../../../../../state/store/unfinished_copies.ts";
-import { findInTree } from "../follow_rename.ts";
+import { findInTree } from "../find_in_tree.ts";
 import type { Pass } from "../pass.ts";
 import type { Name } from "../seen.ts";
 import { childOf, parseTime, split } from "../../entry.ts";

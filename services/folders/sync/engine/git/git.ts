@@ -9,7 +9,7 @@ import {
 } from "../../../../../lib/git_layout.ts";
 import { childOf, parseTime, split } from "../../entry.ts";
 import type { Entry, Side } from "../../types.ts";
-import { findInTree } from "../follow_rename.ts";
+import { findInTree } from "../find_in_tree.ts";
 import type { IgnoreRules } from "../../ignore/ignore_rules.ts";
 import type { Pass } from "../pass.ts";
 
