@@ -198,11 +198,19 @@ export class NodeFolders {
     return volume !== undefined && !vaults.isShared?.(volume) && copyOf(volume) === undefined;
   }
 
-  /** Whether a folder that is being added continues the backup that its volume has recorded. An empty one is filled instead. */
+  /**
+   * Whether a folder that is being added becomes the backup folder of a volume that has had one. An empty folder is filled as an
+   * ordinary one, unless the backup has exclusions: the volume would then take the excluded files before a takeover.
+   */
   async #continuesBackup(entry: FolderEntry): Promise<boolean> {
     const volume = await volumeAt(this.#options, entry.path);
-    return volume !== undefined && await isFormerBackupOf(this.#directoryOf(volume), entry.folder) &&
-      await this.#isOneWay({ ...entry, backup: {} }) && await hasFiles(entry.folder);
+    if (volume === undefined) return false;
+    const directory = this.#directoryOf(volume);
+    if (!await isFormerBackupOf(directory, entry.folder) || !await this.#isOneWay({ ...entry, backup: {} })) {
+      return false;
+    }
+    const { exclude, excludeCaches } = await formerExclusions(directory);
+    return exclude !== undefined || excludeCaches === true || await hasFiles(entry.folder);
   }
 
   /** Marks the volume of a backup folder that is removed, or ends the mark of a volume that gets a folder. */
@@ -436,7 +444,7 @@ export class NodeFolders {
       scan: () => this.#scan({ ...running!.spec, running }, call.signal),
       reread: () => this.#scan({ ...running!.spec, running }, call.signal, { isThorough: true }),
       confirm: () => running!.confirm(),
-      revert: () => running!.revert(),
+      revert: () => this.#revert(running!, entry),
     };
     if (!Object.hasOwn({ ...edits, ...orders }, verb)) {
       throw new NineError("EINVAL", `The lines are: ${USAGE}`);
@@ -445,6 +453,14 @@ export class NodeFolders {
     if (verb in edits) return await this.#edit(verb, folder, edits[verb as keyof typeof edits]);
     if (!running) throw new NineError("EBUSY", `${folder} is not running: lux9 folder resume continues`);
     await orAborted(orders[verb as keyof typeof orders](), call.signal);
+  }
+
+  /** A folder that takes its backup's files in place of its own is from then on like one that the backup has filled. */
+  async #revert(running: RunningFolder, entry: FolderEntry | undefined): Promise<void> {
+    const isContinuing = entry?.backup && (await running.status()).isContinuing;
+    const volume = isContinuing ? await volumeAt(this.#options, entry.path) : undefined;
+    if (volume !== undefined) await noteFilledFolder(this.#directoryOf(volume), true);
+    await running.revert();
   }
 
   async #retire(folder: string): Promise<void> {

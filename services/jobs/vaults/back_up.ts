@@ -8,13 +8,22 @@ import { Exit } from "../../../os/mod.ts";
 import { checkSpace } from "../folders/check_space.ts";
 import type { FrontEnd } from "../front_end.ts";
 import { addWithSource } from "./add_with_source.ts";
-import { findSource, knownOf, type Source, type SourceOptions, unsyncedFolder } from "./find_source.ts";
+import {
+  findSource,
+  knownOf,
+  knownVolumeOf,
+  type Source,
+  type SourceOptions,
+  unsyncedFolder,
+} from "./find_source.ts";
 import { reportSource } from "./report_source.ts";
 import {
   findEarlierBackup,
+  recordedExclusions,
   restoreEarlierBackup,
   type VaultAndKey,
   warnOfEarlierBackup,
+  warnOfExcludedInVolume,
 } from "./take_over.ts";
 import { withVolume } from "./with_volume.ts";
 import { counted } from "../../../lib/text/counted.ts";
@@ -59,13 +68,11 @@ export async function backUp(
   const earlier = folder === undefined
     ? undefined
     : await findEarlierBackup(ui, tree, folder, where, options);
-  const found = findSource(
-    ui,
-    backup.what,
-    vault.path,
-    { ...options, inherited: earlier?.exclusions },
-    known,
-  );
+  const volume = takeOver ? knownVolumeOf(backup.what, known) : undefined;
+  const inherited = volume === undefined
+    ? earlier?.exclusions
+    : await recordedExclusions(ui, tree, volume, where);
+  const found = findSource(ui, backup.what, vault.path, { ...options, inherited }, known);
   if (earlier) {
     const source = await restoreEarlierBackup(ui, tree, found, earlier, where, options);
     const plan = await planVault(ui, tree, source, vault, options);
@@ -81,6 +88,7 @@ export async function backUp(
       if (found.named && (plan.isEmpty || takeOver)) {
         await warnOfEarlierBackup(ui, tree, found, where, { isStored: !plan.isEmpty });
       }
+      if (plan.isEmpty || takeOver) await warnOfExcludedInVolume(ui, tree, found);
       return plan;
     },
     add: (source, plan) => addPlanned(ui, tree, { ...backup, source, plan }, options),

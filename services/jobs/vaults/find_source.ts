@@ -34,7 +34,7 @@ export interface SourceOptions {
   readonly includeIgnored?: readonly string[];
   readonly twoWay?: boolean;
   readonly takeOver?: boolean;
-  /** The exclusions of the backup that a new folder takes over. */
+  /** The exclusions of the backup that the folder takes over. */
   readonly inherited?: BackupExclusions;
   readonly dryRun?: boolean;
   readonly json?: boolean;
@@ -102,6 +102,13 @@ export function findSource(
   const { unmatchedPatterns } = whole;
   warnOfUnmatched(ui, top, unmatchedPatterns);
   return { ...source, top, named: { folder, survey: { ...survey, unmatchedPatterns } } };
+}
+
+/** The volume that `what` names, or that the synced folder of that name fills. */
+export function knownVolumeOf(what: string, known: Known): string | undefined {
+  if (meansVolume(what, known)) return what;
+  const synced = namesDirectory(what) ? syncedFolderOf(realFolder(what), known) : undefined;
+  return synced && inVolume(known.volumes, synced.path).volume.name;
 }
 
 /** The real path of `what`, if `findSource` would make a new backup folder of it. */
@@ -224,7 +231,8 @@ function changedEntry(before: FolderEntry, options: SourceOptions): FolderEntry 
       `${folder} is a synced folder, which leaves out only what .lux9ignore names. To make it a backup folder, add --no-two-way`,
     );
   }
-  const backup = isBackup ? backupSettings(folder, options, before.backup) : undefined;
+  const earlier = { ...before.backup, ...addExclusions(before.backup ?? {}, options.inherited ?? {}) };
+  const backup = isBackup ? backupSettings(folder, options, earlier) : undefined;
   const thin = options.thin && !before.thin || undefined;
   if (!thin && JSON.stringify(backup) === JSON.stringify(before.backup)) return undefined;
   return checked({ folder, path, direction, thin, backup });

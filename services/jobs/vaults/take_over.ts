@@ -1,7 +1,9 @@
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import type { BackupExclusions } from "../../../lib/backup_exclusions.ts";
 import type { Tree } from "../../../9p/mod.ts";
 import { volumeOf } from "../../../faces/client/control/mod.ts";
 import { visible } from "../../../lib/text/escape.ts";
-import { Errno, errnoOf, Exit } from "../../../os/mod.ts";
+import { Errno, errnoOf, Exit, ignoreErrno } from "../../../os/mod.ts";
 import type { FoundBackup, FoundBackups, RestoreRow } from "../../vaults/mod.ts";
 import { checkFolder } from "../folders/folder_space.ts";
 import type { FrontEnd } from "../front_end.ts";
@@ -11,6 +13,8 @@ import type { Source } from "./find_source.ts";
 
 /** The cache limit of a volume between its restore and the start of its thin folder, which ends the limit. */
 const INTERIM_CACHE_BYTES = 100e6;
+const CHECKED_EXCLUSIONS_MAX = 1000;
+const SHOWN_MAX = 5;
 
 /** A vault as the node's commands take it, and the paper key that the user has entered. */
 export interface VaultAndKey {
@@ -76,6 +80,42 @@ export async function restoreEarlierBackup(
   return { ...source, volume, entry: { ...entry, path, thin } };
 }
 
+/** What the vault has recorded as excluded from a volume of this node. The newer of two disks may know of more than the older. */
+export async function recordedExclusions(
+  ui: FrontEnd,
+  tree: Tree,
+  volume: string,
+  where: VaultAndKey,
+): Promise<BackupExclusions | undefined> {
+  const found = await findBackups(ui, tree, where);
+  return found?.exclusions?.find((one) => one.volume === volume)?.exclusions;
+}
+
+/** A vault gets the volume's history too, and so the files that the folder had sent there before they were excluded. */
+export async function warnOfExcludedInVolume(
+  ui: FrontEnd,
+  tree: Tree,
+  { entry, named, isNew }: Source,
+): Promise<void> {
+  if (entry?.backup === undefined || named === undefined || isNew) return;
+  const excluded = named.survey.leftOut.filter(({ reason }) => reason === "excluded");
+  const stored: string[] = [];
+  for (const { path } of excluded.slice(0, CHECKED_EXCLUSIONS_MAX)) {
+    if (await exists(tree, `${entry.path}/${path}`)) stored.push(`${entry.path}/${path}`);
+  }
+  if (stored.length === 0) return;
+  const more = stored.length > SHOWN_MAX ? ` and ${stored.length - SHOWN_MAX} more` : "";
+  ui.warn(
+    visible(
+      `The volume had these before they were excluded, so the vault gets them as history: ${
+        stored.slice(0, SHOWN_MAX).join(", ")
+      }${more}. To erase one here and in the vaults, run afterwards: lux9 volume purge ${
+        shellWord(stored[0])
+      }`,
+    ),
+  );
+}
+
 /** Warns if the vault has a backup that may be the folder's, and that this command does not continue. */
 export async function warnOfEarlierBackup(
   ui: FrontEnd,
@@ -89,6 +129,10 @@ export async function warnOfEarlierBackup(
   const about = { folder: top!, vault: name, volume, isNew, hasKey: paperKey !== undefined };
   const warning = found && (isStored ? otherBackupWarning : separateBackupWarning)(found, about);
   if (warning) ui.warn(warning);
+}
+
+function exists(tree: Tree, path: string): Promise<boolean> {
+  return ignoreErrno(["ENOENT", "ENOTDIR"], tree.stat(path)).then((found) => found !== undefined);
 }
 
 /** Undefined for a node up to 0.4.0, which lacks the command. */

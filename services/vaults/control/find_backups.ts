@@ -30,6 +30,8 @@ export interface FoundBackups {
   readonly backups: readonly FoundBackup[];
   /** The number of backups that the key does not open. Without a paper key, only those of this node open. */
   readonly unopened: number;
+  /** The exclusions that the vault has recorded for those volumes of this node that have a folder, but do not use this vault yet. */
+  readonly exclusions?: readonly { readonly volume: string; readonly exclusions: BackupExclusions }[];
 }
 
 /** Finds the backups that a folder of this node could continue. It reads only their heads. */
@@ -46,6 +48,7 @@ export async function findBackups(
   const store = await connect(host, place, signal);
   const folders = await ignoreErrno(["ENOENT"], orAborted(store.folders(), signal))
     .finally(() => store.close());
+  const exclusions: NonNullable<FoundBackups["exclusions"]>[number][] = [];
   let volumes: Map<string, string> | undefined;
   for (const folder of folders ?? []) {
     const used = own.get({ place, folder })?.file;
@@ -57,7 +60,10 @@ export async function findBackups(
     if (head?.checkpoint === undefined) continue;
     volumes ??= await volumesById(host);
     const volume = volumes.get(head.volume);
-    if (volume !== undefined && (await host.foldersOf(volume)).length > 0) continue;
+    if (volume !== undefined && (await host.foldersOf(volume)).length > 0) {
+      if (head.source?.exclusions) exclusions.push({ volume, exclusions: head.source.exclusions });
+      continue;
+    }
     const machine = head.source?.node;
     backups.push({
       id: folder,
@@ -70,7 +76,7 @@ export async function findBackups(
       volume,
     });
   }
-  return { backups, unopened };
+  return { backups, unopened, exclusions };
 }
 
 async function volumesById(host: VaultsHost): Promise<Map<string, string>> {
