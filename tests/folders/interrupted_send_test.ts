@@ -58,6 +58,17 @@ Deno.test("after a crash between a send and the commit of the index", async (t) 
     await folder.has({ a: "3" });
   });
 
+  await t.step("so does a file or directory that was renamed", async () => {
+    for (const [from, to, file] of [["a", "b", "b"], ["dir", "moved", "moved/c"]]) {
+      const folder = await node.folder({ a: "1", "dir/c": "1" }).add();
+      await interrupt(folder, {
+        change: () => Deno.renameSync(folder.at(from), folder.at(to)),
+        meanwhile: () => folder.write(file, "2"),
+      });
+      await folder.has(from === "a" ? { b: "2", "dir/c": "1" } : { a: "1", "moved/c": "2" });
+    }
+  });
+
   await t.step("a file that came back after its deletion stays", async () => {
     const folder = await node.folder({ a: "1", b: "1" }).add();
     await interrupt(folder, {

@@ -2,10 +2,12 @@ import { ignoreErrnoSync, removeQuietly } from "../../../../os/mod.ts";
 import { sendNotesFile } from "../index_files.ts";
 import type { Base, BaseIndex } from "./base_index.ts";
 
-/** A change that is about to be sent, with the base that it will give. A removal has none. */
+/** A change that is about to be sent, with the base that it will give. A removal has none, and neither has a rename. */
 export interface SendNote {
   readonly path: string;
   readonly base?: Base;
+  /** `path` is the new name of a file or directory, whose bases move there. */
+  readonly isRename?: boolean;
 }
 
 let bootId: string | undefined;

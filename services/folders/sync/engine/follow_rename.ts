@@ -40,8 +40,10 @@ export async function followRename(pass: Pass, name: Name, side: Side): Promise<
     const sides = { folder: disk.find(from), tree: await findInTree(pass, from) };
     if (sides[side] || sides[side === "tree" ? "folder" : "tree"]?.kind !== entry.kind) continue;
     let beforeMove: Entry | undefined;
-    if (side === "folder") await pass.sendNow({ op: "rename", from, path });
-    else {
+    if (side === "folder") {
+      pass.noteSend({ path, isRename: true });
+      await pass.sendNow({ op: "rename", from, path });
+    } else {
       // These are copied and deleted instead, since a deletion has the checks that they need.
       if (holdsRules(split(from)[1]) || mayBeOpenDatabase(disk, from)) continue;
       if (!await pass.mayReceive(path, "rename", entry.stamp)) return true;

@@ -1,5 +1,6 @@
 import { Errno, NineError } from "../../../../../os/mod.ts";
 import { split } from "../../entry.ts";
+import { findInTree } from "../find_in_tree.ts";
 import type { Pass } from "../pass.ts";
 import { seeTree, treeHashes } from "../seen.ts";
 import { readSendNotes, removeSendNotes, type SendNote } from "../../bases/send_notes.ts";
@@ -9,7 +10,7 @@ export async function recoverSends(pass: Pass): Promise<void> {
   const { index } = pass.options;
   const notes = readSendNotes(index);
   for (const note of notes) {
-    await recover(pass, note).catch((thrown) => {
+    await (note.isRename ? recoverRename(pass, note.path) : recover(pass, note)).catch((thrown) => {
       // A file that cannot be checked keeps its old base. EBADF: the volume is closed, so the next pass tries again.
       if (!(thrown instanceof NineError) || thrown.errno === Errno.EBADF) throw thrown;
     });
@@ -17,6 +18,21 @@ export async function recoverSends(pass: Pass): Promise<void> {
   }
   if (notes.length > 0) await pass.commit();
   removeSendNotes(index);
+}
+
+/** Without its base, a renamed file that was also edited would be in conflict with its own earlier version. */
+async function recoverRename(pass: Pass, path: string): Promise<void> {
+  const { index } = pass.options;
+  const entry = await findInTree(pass, path);
+  if (entry === undefined) return;
+  for (const from of index.pathsOf("tree", entry.id)) {
+    if (from === path || (await findInTree(pass, from))?.id === entry.id) continue;
+    const base = index.get(from)!;
+    index.move(from, path);
+    // The rename may hide an edit, so the file is read again.
+    if (base.kind === "file") index.set(path, { ...base, folder: { ...base.folder, stamp: "" } });
+    return;
+  }
 }
 
 async function recover(pass: Pass, { path, base }: SendNote): Promise<void> {
