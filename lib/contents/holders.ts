@@ -1,5 +1,5 @@
 /**
- * What a copy or a vault is known to hold of a volume's contents:
+ * The share of a volume's contents that a copy or a vault is known to hold:
  *
  * - `whole`: the current files and their history, in packs that no other program changes.
  * - `thin`: the current files, the large ones only in a synced folder.

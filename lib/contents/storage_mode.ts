@@ -28,7 +28,7 @@ export function mayHaveLost({ isOnDemand, isThin = false }: StorageMode): boolea
   return isThin || !isOnDemand;
 }
 
-/** What others can count on in this copy. `isComplete`: it has all the contents that its mode asks for. */
+/** The contents that other nodes can count on in this copy. `isComplete`: it has all the contents that its mode asks for. */
 export function heldBy({ isOnDemand, isThin, isBounded }: StorageMode, isComplete: boolean): Held {
   if (isThin) return isComplete ? "thin" : "thin-incomplete";
   if (isOnDemand) return isBounded ? "bounded" : "on-demand";

@@ -1,4 +1,5 @@
-import { isWithin, NineError } from "../../os/mod.ts";
+import { isWithin, NineError, statIfThere } from "../../os/mod.ts";
+import { readMounts } from "../../servers/host/mounts/mount_table.ts";
 import type { FolderSpec } from "./sync/mod.ts";
 
 export type FolderLocation = Pick<FolderSpec, "folder" | "path" | "backup" | "isSingle">;
@@ -39,4 +40,24 @@ export function realPath(path: string, isSingle: boolean): string {
     // It is not there yet.
   }
   return slash <= 0 ? path : realPath(path.slice(0, slash), false) + path.slice(slash);
+}
+
+/** Throws unless a new folder is a plain directory of this machine, or can be created as one. */
+export function checkFolder(folder: string): void {
+  const found = statIfThere(folder);
+  if (found?.isDirectory === false) {
+    throw new NineError("ENOTDIR", `${folder} is not a folder: lux9 link syncs single files`);
+  }
+  const parent = folder.slice(0, folder.lastIndexOf("/")) || "/";
+  if (!found && !statIfThere(parent)?.isDirectory) {
+    throw new NineError("ENOENT", `${parent} is not there: create it, or mount its disk`);
+  }
+  const real = realPath(folder, false);
+  const mount = readMounts().findLast(({ path }) => isWithin(real, path));
+  if (mount?.type === "fuse.lux9") {
+    throw new NineError(
+      "EINVAL",
+      `${folder} is in a mount of Lux9, at ${mount.path}: unmount it, or choose a plain folder`,
+    );
+  }
 }

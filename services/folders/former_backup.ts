@@ -3,10 +3,11 @@
  * or after the folder was removed. `lux9 folder add` then continues the backup, and does not sync the older state into the folder.
  */
 import { BACKUP_EXCLUSIONS, type BackupExclusions } from "../../lib/backup_exclusions.ts";
-import { ignoreErrno, replaceFile } from "../../os/mod.ts";
+import { ignoreErrno, replaceFile, statIfThere } from "../../os/mod.ts";
 
 const FILE = "former-backup";
 const EXCLUSIONS_FILE = "former-exclusions.json";
+const FILLED_FILE = "filled-folder";
 
 /** `folder` is the only folder that continues the backup. Without it, any folder does, as the path may differ on a new machine. */
 export function markFormerBackup(volumeFolder: string, folder = ""): Promise<void> {
@@ -34,4 +35,17 @@ export async function formerExclusions(volumeFolder: string): Promise<BackupExcl
 
 export async function forgetFormerExclusions(volumeFolder: string): Promise<void> {
   await ignoreErrno(["ENOENT"], Deno.remove(`${volumeFolder}/${EXCLUSIONS_FILE}`));
+}
+
+/**
+ * Notes whether the volume's folder was filled from it, as after `lux9 vault restore`. Such a folder is only as recent as the vault
+ * that was restored. So when it takes over another vault, that vault's later changes are merged.
+ */
+export async function noteFilledFolder(volumeFolder: string, isFilled: boolean): Promise<void> {
+  if (isFilled) await replaceFile(`${volumeFolder}/${FILLED_FILE}`, "");
+  else await ignoreErrno(["ENOENT"], Deno.remove(`${volumeFolder}/${FILLED_FILE}`));
+}
+
+export function hasFilledFolder(volumeFolder: string): boolean {
+  return statIfThere(`${volumeFolder}/${FILLED_FILE}`) !== undefined;
 }

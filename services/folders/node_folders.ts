@@ -1,12 +1,9 @@
 import { hash } from "node:crypto";
-import { addExclusions } from "../../lib/backup_exclusions.ts";
 import { fetchesByItself } from "../../lib/contents/mod.ts";
 import { NineError, Qt, type RequestContext } from "../../9p/mod.ts";
 import {
-  type Coverage,
   FolderRunner,
   type FolderSpec,
-  hasFiles,
   idleStatus,
   type RightsCursor,
   type RunningFolder,
@@ -16,26 +13,17 @@ import { orAborted } from "../../lib/async/or_aborted.ts";
 import { Serial } from "../../lib/async/serial.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
 import { splitWords } from "../../lib/text/words.ts";
-import { ignoreErrno, isWithin, reasonOf, statIfThere } from "../../os/mod.ts";
-import { readMounts } from "../../servers/host/mounts/mount_table.ts";
+import { ignoreErrno, reasonOf } from "../../os/mod.ts";
 import { type FolderFacts, type Gap, gapText } from "../../lib/stages/mod.ts";
-import type { Configuration } from "../../node/config/mod.ts";
 import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
-import {
-  type FolderHost,
-  foldersInVolume,
-  namespaceAccess,
-  openingOf,
-  volumeAt,
-} from "./namespace_access.ts";
-import { checkPlace, type FolderLocation, realPath } from "./check_place.ts";
+import { foldersInVolume, namespaceAccess, openingOf, volumeAt } from "./namespace_access.ts";
+import { checkFolder, checkPlace, type FolderLocation, realPath } from "./check_place.ts";
 import { groupIgnored } from "./group_ignored.ts";
 import { type NestedFolder, nestedFolders } from "./nested_folders.ts";
 import { folderIn } from "./edits.ts";
 import { checkNoDependents, checkThin } from "./check_thin.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
-import type { MeshVolume } from "../../mesh/replication/shares/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import {
   checkTakeBack,
@@ -44,40 +32,9 @@ import {
   removalRefusal,
   type ThinSource,
 } from "./thin_removal.ts";
-import {
-  forgetFormerExclusions,
-  formerExclusions,
-  isFormerBackupOf,
-  markFormerBackup,
-  unmarkFormerBackup,
-} from "./former_backup.ts";
-import { noteFilledFolder } from "./filled_folder.ts";
+import { BackupFolders } from "./backup_folders.ts";
+import type { NodeFoldersOptions } from "./options.ts";
 import { type BackedUpFolder, folderReports } from "./folder_reports.ts";
-
-export interface NodeFoldersOptions extends FolderHost {
-  readonly home: string;
-  readonly configuration: Configuration;
-  /** Filled in by the service of vaults, which starts later. */
-  readonly vaults: {
-    checkFolder?(volume: string, folder: Pick<FolderFacts, "folder" | "direction">): Promise<void>;
-    hasVault?(volume: string): boolean;
-    /** Whether the volume's backup was taken over from a lost machine, and has no folder here yet. */
-    awaitsFolder?(volume: string): boolean;
-    /** The settings with which the folder, or an earlier one with its path, was a backup folder until it left lux9.yaml. */
-    lostSettings?(volume: string, entry: FolderEntry): Promise<FolderEntry["backup"]>;
-    /** False if no vault has lost the folder. */
-    retireFolder?(folder: string): Promise<boolean>;
-    reportChanged?(volume: string): void;
-    /** Only for a volume that has a vault. */
-    isShared?(volume: string): boolean;
-    replaceLimit?(volume: string, makeThin: () => Promise<void>): Promise<void>;
-  };
-  /** Undefined unless the mesh exchanges the volume now. */
-  copyOf(volume: string): Pick<MeshVolume, "store" | "otherCopies"> | undefined;
-  /** Waits for the changes that the connected copies of a volume have. */
-  catchUp(volume: string, signal: AbortSignal): Promise<Gap[]>;
-  onError(folder: string, path: string, error: string): void;
-}
 
 const USAGE =
   "add FOLDER PATH [both|receive-only|send-only [thin|ordinary]], check-thin FOLDER PATH, rm or check-rm FOLDER [force|forget], or pause, resume, wait, scan, reread, confirm, revert or retire and a FOLDER";
@@ -97,8 +54,7 @@ export class NodeFolders {
   readonly #serial = new Serial();
   /** All that run, by the path of the folder. */
   readonly #running = new Map<string, RunningFolder & { readonly spec: FolderSpec; readonly real: string }>();
-  /** The folders with which `lux9 vault add --take-over` has continued a backup. */
-  readonly #takenOver = new Set<string>();
+  readonly #backups: BackupFolders;
   #declared = new Map<
     string,
     {
@@ -114,6 +70,7 @@ export class NodeFolders {
     // An encrypted home's ciphertext is beside it, and changes with every write.
     this.#home = Deno.realPathSync(options.home).replace(/(\.encrypted)\/open\/home$/, "$1");
     this.#access = namespaceAccess(options);
+    this.#backups = new BackupFolders(options);
     this.#engine = new FolderRunner(`${options.home}/folders`, [this.#home]);
     this.#engine.troubled.subscribe(({ folder, path }, error) => options.onError(folder, path, error));
     this.#engine.reportChanged.subscribe(async ({ path }) => {
@@ -167,72 +124,6 @@ export class NodeFolders {
     return nestedFolders(this.#options, volume, [...this.#declared.values()], hasVault);
   }
 
-  async #coverageOf(own: FolderEntry): Promise<Coverage> {
-    const { vaults } = this.#options;
-    const real = realPath(own.folder, false);
-    const around = Array.from(this.#declared.values(), ({ entry }) => entry)
-      .filter((entry) => entry !== own && entry.backup && isWithin(real, realPath(entry.folder, false)));
-    const coverage = {
-      isBackedUp: false,
-      excludesCaches: false,
-      isExclusive: false,
-      isOneWay: await this.#isOneWay(own),
-      isTakenOver: this.#takenOver.has(own.folder),
-    };
-    for (const entry of [own, ...around]) {
-      const { path, direction, backup } = entry;
-      const volume = await volumeAt(this.#options, path);
-      if (direction === "receive-only" || volume === undefined || !vaults.hasVault?.(volume)) continue;
-      coverage.isBackedUp = true;
-      if (backup?.excludeCaches) coverage.excludesCaches = true;
-      if (entry === own && backup && !backup.twoWay) coverage.isExclusive = !vaults.isShared!(volume);
-    }
-    return coverage;
-  }
-
-  /** Whether this is a backup folder that no other machine may change. Sharing its volume is the consent that they do. */
-  async #isOneWay({ path, direction, backup }: FolderEntry): Promise<boolean> {
-    if (!backup || backup.twoWay || direction === "receive-only") return false;
-    const { vaults, copyOf } = this.#options;
-    const volume = await volumeAt(this.#options, path);
-    return volume !== undefined && !vaults.isShared?.(volume) && copyOf(volume) === undefined;
-  }
-
-  /**
-   * Whether a folder that is being added becomes the backup folder of a volume that has had one. An empty folder is filled as an
-   * ordinary one, unless the backup has exclusions: the volume would then take the excluded files before a takeover.
-   */
-  async #continuesBackup(entry: FolderEntry): Promise<boolean> {
-    const volume = await volumeAt(this.#options, entry.path);
-    if (volume === undefined) return false;
-    const directory = this.#directoryOf(volume);
-    if (!await isFormerBackupOf(directory, entry.folder) || !await this.#isOneWay({ ...entry, backup: {} })) {
-      return false;
-    }
-    const { exclude, excludeCaches } = await formerExclusions(directory);
-    return exclude !== undefined || excludeCaches === true || await hasFiles(entry.folder);
-  }
-
-  /** Marks the volume of a backup folder that is removed, or ends the mark of a volume that gets a folder. */
-  async #updateMark(entry: FolderEntry, change: "added" | "removed"): Promise<void> {
-    const { folder, path } = entry;
-    try {
-      const volume = await volumeAt(this.#options, path);
-      if (volume === undefined) return;
-      if (change === "added") await unmarkFormerBackup(this.#directoryOf(volume));
-      else if (await this.#isOneWay(entry)) {
-        await ignoreErrno(["ENOENT"], markFormerBackup(this.#directoryOf(volume), folder));
-      }
-    } catch (thrown) {
-      // A full disk must not keep a folder from being removed.
-      this.#options.onError(folder, path, reasonOf(thrown));
-    }
-  }
-
-  #directoryOf(volume: string): string {
-    return `${this.#options.volumes.folder}/${volume}`;
-  }
-
   /** Refuses a folder around a vault of its volume. One that sends already passes, so that it blocks no other edit. */
   async checkNoVault(
     { folder, path, direction = "both" }: FolderEntry,
@@ -284,8 +175,12 @@ export class NodeFolders {
     return await findThinSource(volumes, volume ? [volume] : volumes.served(), folder);
   }
 
+  #entries(): FolderEntry[] {
+    return Array.from(this.#declared.values(), ({ entry }) => entry);
+  }
+
   #entryOf(folder: string): FolderEntry | undefined {
-    return this.#declared.values().find(({ entry }) => entry.folder === folder)?.entry;
+    return this.#entries().find((entry) => entry.folder === folder);
   }
 
   async #storeAt(path: string): Promise<VolumeStore | undefined> {
@@ -304,8 +199,7 @@ export class NodeFolders {
         await running?.stop();
         this.#declared.delete(name);
         if (wanted.has(name)) continue;
-        this.#takenOver.delete(entry.folder);
-        await this.#updateMark(entry, "removed");
+        await this.#backups.updateMark(entry, "removed");
       }
       // With an old index, a folder that is added again would pass on the deletions of the time between.
       this.#engine.retireIndexes((name) => name.startsWith(PREFIX) && !wanted.has(name));
@@ -316,7 +210,7 @@ export class NodeFolders {
       for (const [name, entry] of wanted) {
         if (before.has(name)) continue;
         if (entry.paused) await this.#notePaused(name, entry);
-        if (entry.direction !== "receive-only") await this.#updateMark(entry, "added");
+        if (entry.direction !== "receive-only") await this.#backups.updateMark(entry, "added");
       }
     });
   }
@@ -333,7 +227,7 @@ export class NodeFolders {
   #begin(name: string, entry: FolderEntry) {
     const { paused, ...spec } = entry;
     const real = realPath(entry.folder, false);
-    const coverage = () => this.#coverageOf(entry);
+    const coverage = () => this.#backups.coverageOf(entry, this.#entries());
     const placeInVolume = async () => {
       const volume = await volumeAt(this.#options, spec.path);
       const [place] = volume === undefined ? [] : await foldersInVolume(this.#options, volume, [spec]);
@@ -455,11 +349,8 @@ export class NodeFolders {
     await orAborted(orders[verb as keyof typeof orders](), call.signal);
   }
 
-  /** A folder that takes its backup's files in place of its own is from then on like one that the backup has filled. */
   async #revert(running: RunningFolder, entry: FolderEntry | undefined): Promise<void> {
-    const isContinuing = entry?.backup && (await running.status()).isContinuing;
-    const volume = isContinuing ? await volumeAt(this.#options, entry.path) : undefined;
-    if (volume !== undefined) await noteFilledFolder(this.#directoryOf(volume), true);
+    if (entry?.backup && (await running.status()).isContinuing) await this.#backups.noteReverted(entry);
     await running.revert();
   }
 
@@ -533,7 +424,7 @@ export class NodeFolders {
 
   /** Adds a folder, or changes the settings that `entry` has. */
   add({ folder, path, direction, thin, backup }: FolderEntry, takesOver = false): Promise<void> {
-    if (takesOver && !this.#entryOf(folder)) this.#takenOver.add(folder);
+    if (takesOver && !this.#entryOf(folder)) this.#backups.noteTakeOver(folder);
     return this.#add(folder, path, direction, thin ? "thin" : undefined, backup);
   }
 
@@ -544,7 +435,7 @@ export class NodeFolders {
     mode: string | undefined,
     backup?: FolderEntry["backup"],
   ): Promise<void> {
-    const entries = [...this.#declared.values()].map(({ entry }) => entry);
+    const entries = this.#entries();
     const before = entries.find((entry) => entry.folder === folder);
     if (before && before.path !== path) {
       throw new NineError(
@@ -554,23 +445,15 @@ export class NodeFolders {
     }
     const volume = direction === "receive-only" ? undefined : await volumeAt(this.#options, path);
     if (!before) {
-      if (volume !== undefined) {
-        backup ??= await this.#options.vaults.lostSettings?.(volume, { folder, path });
-      }
-      if (volume !== undefined && this.#options.vaults.awaitsFolder?.(volume)) backup ??= {};
-      if (volume !== undefined && await this.#continuesBackup({ folder, path })) backup ??= {};
+      if (volume !== undefined) backup ??= await this.#backups.inherited(volume, { folder, path });
       this.checkPlace({ folder, path, backup });
       checkFolder(folder);
       await this.#checkPath(path);
     }
-    // A backup that is continued must not upload what it has always left out.
-    const continued = backup && !before?.backup && volume !== undefined
-      ? this.#directoryOf(volume)
-      : undefined;
-    if (continued) backup = { ...backup, ...addExclusions(await formerExclusions(continued), backup!) };
-    const directory = !before && volume !== undefined ? this.#directoryOf(volume) : undefined;
-    const isFilled = directory !== undefined && !this.#takenOver.has(folder) &&
-      await isFormerBackupOf(directory, folder) && !await hasFiles(folder);
+    const prepared = volume === undefined
+      ? undefined
+      : await this.#backups.prepare(volume, folder, before, backup);
+    if (prepared) backup = prepared.backup;
     // The edit checks this too, but its refusal would name a line of lux9.yaml that the user has not written.
     if (mode === "thin") await this.#checkThin(path, { endsLimit: true });
     else if (mode) await this.checkMode({ folder, path }, entries);
@@ -585,8 +468,7 @@ export class NodeFolders {
         ...backup && { backup },
         ...mode && { thin: mode === "thin" || undefined },
       });
-      if (continued) await forgetFormerExclusions(continued);
-      if (directory && (isFilled || backup)) await noteFilledFolder(directory, isFilled);
+      await prepared?.commit();
     };
     if (!store?.cache.isBounded) return await edit();
     await this.#options.vaults.replaceLimit!((await volumeAt(this.#options, path))!, async () => {
@@ -646,23 +528,4 @@ function notSynced(folder: string): NineError {
 
 function nameOf({ folder, path }: FolderEntry): string {
   return PREFIX + hash("sha256", `${folder}\0${path}`, "hex").slice(0, 16);
-}
-
-function checkFolder(folder: string): void {
-  const found = statIfThere(folder);
-  if (found?.isDirectory === false) {
-    throw new NineError("ENOTDIR", `${folder} is not a folder: lux9 link syncs single files`);
-  }
-  const parent = folder.slice(0, folder.lastIndexOf("/")) || "/";
-  if (!found && !statIfThere(parent)?.isDirectory) {
-    throw new NineError("ENOENT", `${parent} is not there: create it, or mount its disk`);
-  }
-  const real = realPath(folder, false);
-  const mount = readMounts().findLast(({ path }) => isWithin(real, path));
-  if (mount?.type === "fuse.lux9") {
-    throw new NineError(
-      "EINVAL",
-      `${folder} is in a mount of Lux9, at ${mount.path}: unmount it, or choose a plain folder`,
-    );
-  }
 }

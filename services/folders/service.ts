@@ -1,6 +1,6 @@
 import type { RequestContext } from "../../9p/mod.ts";
 import type { FolderSpec, RightsCursor, RunningFolder } from "./sync/mod.ts";
-import type { NodeFoldersOptions } from "./node_folders.ts";
+import type { NodeFoldersOptions } from "./options.ts";
 import { exists } from "../../os/mod.ts";
 import type { FolderFacts, Gap } from "../../lib/stages/mod.ts";
 import { refusal } from "../../node/config/mod.ts";

@@ -25,7 +25,7 @@ export interface PastVersion extends OldVersion {
 }
 
 /**
- * What history must lose to fit its size, or undefined if it fits. Contents that current files or snapshots share are not
+ * The versions that history must lose to fit its size, or undefined if it fits. Contents that current files or snapshots share are not
  * counted. Versions that ended after the record `youngAfter` are young enough to be spared.
  */
 export function excessOf(

@@ -80,7 +80,7 @@ export async function restoreEarlierBackup(
   return { ...source, volume, entry: { ...entry, path, thin } };
 }
 
-/** What the vault has recorded as excluded from a volume of this node. The newer of two disks may know of more than the older. */
+/** The exclusions that the vault has recorded for a volume of this node. The newer of two disks may know of more than the older. */
 export async function recordedExclusions(
   ui: FrontEnd,
   tree: Tree,

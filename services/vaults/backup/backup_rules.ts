@@ -73,7 +73,7 @@ export interface ClaimFacts {
   hasAllContents(): boolean;
 }
 
-/** What an update does with the replica's claim. Without the claim, other nodes may delete the contents that it has evicted. */
+/** How an update treats the replica's claim. Without the claim, other nodes may delete the contents that it has evicted. */
 export function claimAction(facts: ClaimFacts): "hold" | "end" | "leave as it is" {
   if (facts.takesEvicted) return "hold";
   return facts.isClaimed && !facts.isClaiming && facts.hasAllContents() ? "end" : "leave as it is";

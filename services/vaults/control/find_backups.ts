@@ -17,7 +17,7 @@ export interface FoundBackup {
   /** The machine that backs up a folder there. */
   readonly machine?: string;
   readonly isOfThisHostName: boolean;
-  /** What that machine left out. Backups of 0.4.0 do not record it. */
+  /** That machine's exclusions. Backups of 0.4.0 do not record them. */
   readonly exclusions?: BackupExclusions;
   /** A mesh stored it. */
   readonly isShared?: boolean;

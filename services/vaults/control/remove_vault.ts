@@ -58,7 +58,7 @@ export async function dropVault(vaults: VaultParts, backup: Backup, signal: Abor
   return warnings;
 }
 
-/** Whoever clears up a replaced machine must not delete the backup that its successor continues. */
+/** A user who clears up a replaced machine must not delete the backup that its successor continues. */
 async function checkNotTakenOver(vaults: VaultParts, backup: Backup, signal: AbortSignal): Promise<void> {
   const { memory } = backup.file;
   if (memory.head?.source === undefined && memory.takenOverBy === undefined) return;

@@ -48,7 +48,7 @@ export interface PackFacts {
 }
 
 /**
- * What a checkpoint does with a pack. Unless it keeps the pack, it first stores the live chunks in other packs. "release"
+ * How a checkpoint treats a pack. Unless it keeps the pack, it first stores the live chunks in other packs. "release"
  * gives up only this replica's claim on the pack, which then waits until the other replicas have released it too.
  */
 export function fateOfPack(pack: PackFacts): "keep" | "release" | "delete" {

@@ -93,7 +93,7 @@ export const HEAD_SCHEMA = z.object({
     key: KEY,
     incarnation: hex(8),
     node: z.string().max(255),
-    /** What its folder leaves out. 0.4.0 drops this field. */
+    /** The exclusions of its folder. 0.4.0 drops this field. */
     exclusions: BACKUP_EXCLUSIONS.optional(),
   }).optional(),
   archive: ARCHIVE.optional(),

@@ -222,7 +222,7 @@ function outdated(summary: FolderSummary | undefined, state: Gap["state"]): Fold
   return summary?.count && summary.gaps.length === 0 ? { ...summary, gaps: [state] } : summary;
 }
 
-/** What a peer holds of the changes up to `heads`, by the answer that it has just given. */
+/** How much of the changes up to `heads` a peer holds, according to its latest answer. */
 function heldByAnswer({ has, hasAll, contents, isThin, folders }: Holding, heads: string): Held {
   // A thin folder with unread changes may have lost files that its volume still counts on.
   const isUnsure = isThin && folders?.gaps.some((gap) => gap === "behind" || gap === "unknown");

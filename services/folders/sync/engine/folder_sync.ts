@@ -17,7 +17,7 @@ import type {
 import { Backlog, type Deletion } from "../pending/backlog.ts";
 import { endFirstSync } from "./incoming_rules.ts";
 import { BaseIndex } from "../bases/base_index.ts";
-import { DeletionGuard } from "../pending/deletion_guard.ts";
+import { WaitingDeletions } from "../pending/waiting_deletions.ts";
 import { Look, Marks } from "../pending/marks.ts";
 import { Pass, type PassOptions } from "./pass.ts";
 import { recoverSends } from "./send/recover_sends.ts";
@@ -32,7 +32,7 @@ import { heldReason, problemsReason, unconfirmedReason } from "../pending/reason
 import { forgetRemovedHolds } from "./held_files.ts";
 import type { Remote } from "../../../../lib/supervisor/mod.ts";
 import { Exclusions } from "../ignore/exclusions.ts";
-import { dismissMassDeletion, noteMassDeletion, recentMassDeletion } from "../bases/mass_deletion.ts";
+import { dismissMassDeletion, recentMassDeletion } from "../bases/mass_deletion.ts";
 import { acceptDamage } from "../bases/damage.ts";
 import { dismissSilentEdits, silentEditsNotice } from "../bases/silent_edits.ts";
 import { dismissUndoneEdits, undoneEdits } from "../bases/undone_edits.ts";
@@ -60,9 +60,6 @@ export interface SyncOptions extends Omit<FolderSpec, "admit" | "coverage" | "pl
 /** Events are gathered for this long. While a program only writes, for longer. */
 const GATHER_MS = 5;
 const WRITING_MS = 500;
-/** Deletions wait until no more come, for this long. */
-const DELETION_MS = 300;
-const DELETION_MS_MAX = 5000;
 /** Scans find what inotify cannot see, such as writes through a hard link from outside. */
 const SCAN_MS = 3600_000;
 const UNWATCHED_SCAN_MS = 60_000;
@@ -70,7 +67,6 @@ const AFTER_FAILURE = { firstMs: 500, lastMs: 5000 };
 /** A restore point from a longer round counts as unfinished. */
 const LONG_ROUND_MS = 2000;
 const ROUNDS_MAX = 100;
-const SIDES = ["folder", "tree"] as const;
 
 interface Waiter {
   done(): void;
@@ -78,7 +74,7 @@ interface Waiter {
   rounds: number;
 }
 
-/** Keeps one folder in sync: it gathers the changes of both sides, runs one pass at a time, and judges deletions. */
+/** Keeps one folder in sync: it gathers the changes of both sides, and runs one pass at a time. */
 export class FolderSync implements Watcher {
   readonly #options: SyncOptions;
   readonly #tree: TreeCalls;
@@ -100,8 +96,7 @@ export class FolderSync implements Watcher {
   readonly #contentChecks = new ContentChecks();
   readonly #jobs = new LongJobs((path) => this.#mark(path, Look.TREE, 0));
   #keys: PassOptions["keys"] & { readonly identity: string } | undefined;
-  readonly #guards = { folder: new DeletionGuard(), tree: new DeletionGuard() };
-  readonly #held = { folder: 0, tree: 0 };
+  readonly #deletions: WaitingDeletions;
   readonly #stopping = new AbortController();
   #index: BaseIndex | undefined;
   #marks = new Marks();
@@ -114,12 +109,9 @@ export class FolderSync implements Watcher {
   #scanDueMs = 0;
   /** Retries do not run before this time, so that many failing files cannot take all of the processor. */
   #restedMs = 0;
-  #deletionsDueMs = Infinity;
   #failure: { readonly error: unknown; readonly count: number } | undefined;
   #isUnwatched = false;
   #scannedAt: string | undefined;
-  /** Sticks from one image cannot be told apart, so all deletions are held that are found when a stick appears. */
-  #mayBeClone = false;
   /** While it is open, no pass runs. */
   #continuationQuestion: ContinuationQuestion | undefined;
   #lastError: string | undefined;
@@ -146,6 +138,7 @@ export class FolderSync implements Watcher {
     [this.#root, this.#only] = isSingle ? [split(folder)[0] || "/", split(folder)[1]] : [folder, undefined];
     this.#replacer = new Replacer(name, this.#root);
     this.#exclusions = new Exclusions(options.backup);
+    this.#deletions = new WaitingDeletions(this.#backlog, tree, Boolean(options.backup));
     this.#sides = new Sides({
       folder,
       path: options.path,
@@ -208,7 +201,7 @@ export class FolderSync implements Watcher {
   /** Lets the held deletions go, or else other changes that wait for the user, or accepts another directory at the folder's path. */
   confirm(): Promise<void> {
     if (this.#continuationQuestion && !this.#failure) return this.#answerContinuation("confirmed");
-    const held = { ...this.#held };
+    const held = { ...this.#deletions.held };
     this.#sides.acceptsOther = this.#failure?.error instanceof Missing;
     const { question, paths = [] } = this.#unconfirmed() ?? {};
     this.#orders.push(async (index) => {
@@ -223,14 +216,7 @@ export class FolderSync implements Watcher {
         else this.#backlog.released.add(path);
         this.#marks.add(path, Look.ALL);
       }
-      for (const side of SIDES) if (held[side] > 0) this.#guards[side].allow(held[side], performance.now());
-      this.#deletionsDueMs = 0;
-      if (held.tree === 0) return;
-      this.#mayBeClone = false;
-      await this.#learnConfirmed(index);
-      const count = Number(index.meta("confirmed")) + held.tree;
-      // Without it, as on a full disk, the other nodes ask too.
-      await this.#tree.setConfirmed(count).then(() => index.setMeta("confirmed", String(count)), () => {});
+      await this.#deletions.confirm(index, held);
     });
     return this.settled();
   }
@@ -245,7 +231,7 @@ export class FolderSync implements Watcher {
     if (this.#continuationQuestion && !this.#failure) return this.#answerContinuation("reverted");
     const damaged = this.#options.direction === "send-only" ? [] : this.#backlog.damagedPaths();
     // While deletions are held, the status names only those.
-    if (damaged.length > 0 && SIDES.every((side) => this.#held[side] === 0)) {
+    if (damaged.length > 0 && this.#deletions.heldSide === undefined) {
       this.#orders.push(() => {
         for (const path of damaged) {
           this.#backlog.repairing.add(path);
@@ -254,11 +240,7 @@ export class FolderSync implements Watcher {
       });
       return this.settled();
     }
-    const paths = SIDES.flatMap((side) =>
-      this.#held[side] > 0
-        ? [...this.#backlog.deletions(side)].flatMap(([path, { isRoutine }]) => isRoutine ? [] : [path])
-        : []
-    );
+    const paths = this.#deletions.heldPaths();
     if ((this.#options.direction ?? "both") !== "both") paths.push(...this.#backlog.pathsOf("unsynced"));
     this.#orders.push((index) => {
       for (const path of paths) {
@@ -302,7 +284,7 @@ export class FolderSync implements Watcher {
       reason,
       ...totals,
       copyingBytes: this.#jobs.bytes || undefined,
-      deletions: { ...this.#held },
+      deletions: { ...this.#deletions.held },
       isContinuing: this.#continuationQuestion && true,
       problems,
       unsynced,
@@ -355,7 +337,7 @@ export class FolderSync implements Watcher {
 
   #gaps(): FolderReport["gaps"] {
     if (this.#continuationQuestion) return [{ kind: "held", count: 1, paths: [""] }];
-    return this.#backlog.gaps(this.#held.tree > 0);
+    return this.#backlog.gaps(this.#deletions.held.tree > 0);
   }
 
   #reportState(): string {
@@ -374,17 +356,21 @@ export class FolderSync implements Watcher {
   }
 
   #unconfirmed(): ReturnType<Backlog["unconfirmed"]> {
-    const isHeld = SIDES.some((side) => this.#held[side] > 0);
-    return this.#failure || isHeld ? undefined : this.#backlog.unconfirmed();
+    return this.#failure || this.#deletions.heldSide ? undefined : this.#backlog.unconfirmed();
   }
 
   #errorStatus(): { state?: FolderStatus["state"]; reason: string } | undefined {
     const error = this.#failure?.error;
     if (error) return { state: error instanceof Missing ? "missing" : "failing", reason: reasonOf(error) };
     if (this.#continuationQuestion) return { state: "held", reason: this.#continuationQuestion.text };
-    const side = SIDES.find((side) => this.#held[side] > 0);
+    const side = this.#deletions.heldSide;
     if (side) {
-      const facts = { side, files: this.#held[side], mayBeClone: this.#mayBeClone, isThin: this.#thin.isOn };
+      const facts = {
+        side,
+        files: this.#deletions.held[side],
+        mayBeClone: this.#deletions.mayBeClone,
+        isThin: this.#thin.isOn,
+      };
       return { state: "held", reason: heldReason(this.#options.folder, facts) };
     }
     if (this.#thin.lastError) return { state: "failing", reason: this.#thin.lastError };
@@ -398,7 +384,7 @@ export class FolderSync implements Watcher {
   #isSettled(): boolean {
     return this.#running === undefined && !this.#jobs.isBusy && this.#marks.isEmpty &&
       this.#orders.length === 0 &&
-      this.#deletionsDueMs === Infinity && this.#backlog.dueMs(true) === Infinity;
+      this.#deletions.dueMs === Infinity && this.#backlog.dueMs(true) === Infinity;
   }
 
   async stop(): Promise<void> {
@@ -471,7 +457,7 @@ export class FolderSync implements Watcher {
     const retryMs = Math.min(this.#backlog.dueMs(true), Math.max(this.#backlog.dueMs(), this.#restedMs));
     this.#dueMs = this.#failure
       ? nowMs + Math.max(backOffMs(AFTER_FAILURE, this.#failure.count), this.#restedMs - nowMs)
-      : Math.min(this.#dueMs, retryMs, this.#deletionsDueMs, this.#scanDueMs);
+      : Math.min(this.#dueMs, retryMs, this.#deletions.dueMs, this.#scanDueMs);
     if (this.#thin.lastError) this.#dueMs = Math.min(this.#dueMs, this.#restedMs + AFTER_FAILURE.lastMs);
     if (this.#waiters.values().some(({ rounds }) => rounds === 0)) this.#dueMs = nowMs;
     this.#arm();
@@ -503,7 +489,7 @@ export class FolderSync implements Watcher {
       this.#keys = { identity: opened.identity, gear: gearTable(opened.key), idOf: chunkIds(opened.key) };
     }
     if (opened.needsScan) {
-      this.#mayBeClone = disk.isLikeFat && !this.#options.isSingle;
+      this.#deletions.mayBeClone = disk.isLikeFat && !this.#options.isSingle;
       if (disk.isLikeFat) this.#contentChecks.requestAll();
       this.#backlog.clear();
       this.#marks.add("", Look.ALL);
@@ -532,12 +518,10 @@ export class FolderSync implements Watcher {
     if (isFull || this.#isUnwatched && !wasUnwatched) {
       this.#scanDueMs = performance.now() + (this.#isUnwatched ? UNWATCHED_SCAN_MS : SCAN_MS);
     }
-    const deleting = await this.#dueDeletions(index);
+    const deleting = await this.#deletions.takeDue(index, () => isAccepted(index));
     if (deleting.size > 0) {
       await this.#pass(disk, index, deleting);
-      if (this.#backlog.pathsOf("deletion").length > 0) {
-        this.#deletionsDueMs = performance.now() + DELETION_MS;
-      }
+      this.#deletions.afterPass();
     }
     if (this.#backlog.deletions("tree").size === 0) endContinuation(index);
     this.#rights.finish(disk);
@@ -560,11 +544,11 @@ export class FolderSync implements Watcher {
       }, this.#options.folder);
       this.#continuationQuestion = question;
       this.#sides.notice = notice;
-      this.#held.tree = question?.files ?? 0;
+      this.#deletions.held.tree = question?.files ?? 0;
       this.#scanDueMs = performance.now() + SCAN_MS;
     }
     this.#marks = new Marks();
-    this.#deletionsDueMs = Infinity;
+    this.#deletions.dueMs = Infinity;
     if (!this.#continuationQuestion) this.#marks.add("", Look.ALL);
     return this.#continuationQuestion !== undefined;
   }
@@ -631,53 +615,6 @@ export class FolderSync implements Watcher {
     }
   }
 
-  /** The deletions that may be made now. Notes those that are held, and when the others are due. */
-  async #dueDeletions(index: BaseIndex): Promise<Map<string, Deletion>> {
-    const due = new Map<string, Deletion>();
-    this.#deletionsDueMs = Infinity;
-    for (const side of SIDES) {
-      const waiting = this.#backlog.deletions(side);
-      if (side === "tree" && waiting.values().every(({ isRoutine, files }) => isRoutine || files === 0)) {
-        this.#mayBeClone = false;
-      }
-      if (waiting.size === 0) {
-        this.#held[side] = 0;
-        continue;
-      }
-      if (side === "folder") await this.#learnConfirmed(index);
-      const isDecided = side === "tree" && isAccepted(index);
-      // The earlier restore points keep the files that a backup folder has lost.
-      const neverHolds = side === "tree" && this.#options.backup &&
-        (await this.#tree.coverage()).isBackedUp;
-      const all = [...waiting];
-      const files = all.reduce((sum, [, item]) => sum + (item.isRoutine ? 0 : item.files), 0);
-      const nowMs = performance.now();
-      const total = index.totals().files;
-      const isLarge = !isDecided && this.#guards[side].holds(files, total, nowMs);
-      const isDoubtful = isLarge || side === "tree" && this.#mayBeClone && !isDecided;
-      const isHeld = isDoubtful && !neverHolds &&
-        (this.#held[side] > 0 || dueMsOf(all) <= nowMs);
-      this.#held[side] = isHeld ? files : 0;
-      const passing = isHeld ? all.filter(([, item]) => item.isRoutine) : all;
-      const dueMs = dueMsOf(passing);
-      if (dueMs > nowMs) this.#deletionsDueMs = Math.min(this.#deletionsDueMs, dueMs);
-      else {
-        if (isLarge && neverHolds) noteMassDeletion(index, files, total, Date.now());
-        if (!isHeld && !isDecided) this.#guards[side].passed(files, total, nowMs);
-        for (const [path, item] of passing) due.set(path, item);
-      }
-    }
-    return due;
-  }
-
-  /** A deletion that was confirmed on another node needs no second confirmation here. */
-  async #learnConfirmed(index: BaseIndex): Promise<void> {
-    const known = Number(index.meta("confirmed"));
-    const count = await this.#tree.confirmed();
-    if (count > known) this.#guards.folder.allow(count - known, performance.now());
-    index.setMeta("confirmed", String(count));
-  }
-
   #closeIndex(): void {
     try {
       this.#index?.[Symbol.dispose]();
@@ -685,15 +622,6 @@ export class FolderSync implements Watcher {
       this.#index = undefined;
     }
   }
-}
-
-function dueMsOf(deletions: readonly (readonly [string, Deletion])[]): number {
-  let firstMs = Infinity;
-  let lastMs = -Infinity;
-  for (const [, { sinceMs }] of deletions) {
-    [firstMs, lastMs] = [Math.min(firstMs, sinceMs), Math.max(lastMs, sinceMs)];
-  }
-  return Math.min(lastMs + DELETION_MS, firstMs + DELETION_MS_MAX);
 }
 
 function realPath(path: string): string {

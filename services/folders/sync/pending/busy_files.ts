@@ -1,6 +1,6 @@
 import { PERIOD_MS } from "./busy_rules.ts";
 
-/** What a folder knows about a file that has been put off. The times are those of `performance.now()`. */
+/** The record of a file that has been put off. The times are those of `performance.now()`. */
 export interface BusyFile {
   /** Its stamp at the last look. */
   stamp: string;

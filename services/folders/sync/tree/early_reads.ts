@@ -3,7 +3,7 @@ import { holdsRules } from "../ignore/ignore_rules.ts";
 import type { TreeCalls } from "./tree_side.ts";
 import type { Entry, Loaded } from "../types.ts";
 
-/** What is read of one directory. */
+/** The early reads of one directory. */
 const NAMES_MAX = 256;
 const BYTES_MAX = 1 << 20;
 /** The directories that may wait for their visit, however deep the tree is. */

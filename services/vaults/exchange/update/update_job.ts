@@ -70,7 +70,7 @@ export interface UpdateJob {
   readonly isWithoutMesh?: boolean;
   /** The volume records a backup folder, so it takes no changes from the vault, and other machines must not write there. */
   readonly isSource?: boolean;
-  /** What the backup folder leaves out. Without it, the vault keeps what it has recorded. */
+  /** The backup folder's exclusions. Without them, the vault keeps those that it has recorded. */
   readonly exclusions?: BackupExclusions;
   /**
    * The user has said that the vault's source is gone. A node that has no folder yet, or has filled it from the volume, still takes

@@ -1,7 +1,7 @@
 import { BLOCK_BYTES, SMALL_PATCH_BLOCKS } from "../../entry.ts";
 import { LONG_BYTES } from "../../pending/long_jobs.ts";
 
-/** What is known about a file of the folder without any further work. */
+/** The facts about a file of the folder that are known without any further work. */
 export interface SendFacts {
   readonly isSymlink: boolean;
   readonly size: number;
