@@ -5,15 +5,18 @@ import { Rig, sh } from "../../interop/fuse/rig.ts";
 import { mountFuse, ninepfuseMissing } from "../../interop/ninepfuse.ts";
 import { type Cost, measureCost } from "../cost.ts";
 import { untilIdle } from "../idle.ts";
+import { ninepfuseSubjects, type Subject } from "./ninepfuse.ts";
 import { mountSshfs, SSH_COMMANDS, sshfsMissing, sshfsPids } from "./sshfs.ts";
 
-const { values: { files, mib, rounds, large, short } } = parseArgs({
+const { values: { files, mib, rounds, large, short, "9pfuse": only9pfuse } } = parseArgs({
   options: {
     files: { type: "string", default: "2000" },
     mib: { type: "string", default: "1024" },
     large: { type: "boolean", default: false },
     /** Only `tar -x`, `git add` and `rm -r`, on the default mount of a volume and of a host folder, and on sshfs. */
     short: { type: "boolean", default: false },
+    /** Only `tar -x` and `rm -r` through 9pfuse, next to a plain 9P2000 server in memory. Needs Go. */
+    "9pfuse": { type: "boolean", default: false },
     rounds: { type: "string", default: "3" },
   },
 });
@@ -44,7 +47,9 @@ const LARGE_FILE: readonly Case[] = [
   // Right after the last time: a virtual machine may give back cached pages that are not used.
   { name: "read it again", before: "dd if=big of=/dev/null bs=1M", script: "dd if=big of=/dev/null bs=1M" },
 ];
-const CASES = short
+const CASES = only9pfuse
+  ? SMALL_FILES.filter(({ name }) => /^(tar -x|rm -r)/.test(name))
+  : short
   ? SMALL_FILES.filter(({ name }) => /^(tar -x|git add|rm -r)/.test(name))
   : large
   ? LARGE_FILE
@@ -52,9 +57,9 @@ const CASES = short
 
 await using stack = new AsyncDisposableStack();
 const rig = stack.use(await Rig.start());
-const subjects = (await mountSubjects()).filter(({ name }) =>
-  !short || name.startsWith("daemon") || name === "sshfs"
-);
+const subjects = only9pfuse
+  ? await ninepfuseSubjects(rig, stack)
+  : (await mountSubjects()).filter(({ name }) => !short || name.startsWith("daemon") || name === "sshfs");
 const archive = `${rig.folder}/source.tar`;
 await writeSourceTar(archive, Number(files));
 const seconds = CASES.map(() => subjects.map((): number[] => []));
@@ -87,7 +92,7 @@ function print(title: string, figures: readonly number[][][], digits: number): v
   }
 }
 
-async function mountSubjects(): Promise<{ name: string; folder: string; pids: number[] }[]> {
+async function mountSubjects(): Promise<Subject[]> {
   await sh('cd "$1"; mkdir disk host/own host/in host/9pfuse', rig.folder);
   const inNode = stack.use(await rig.mountInProcess()).directory;
   const { directory, pid } = stack.use(await rig.mount());
