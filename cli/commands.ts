@@ -41,6 +41,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["conflicts", "list and resolve conflicts between copies", "./conflicts/conflicts.ts"],
   ],
   nodes: [
+    ["demo", "see three nodes at work, in a temporary folder", "./demo/demo.ts"],
     ["init", "set up a node step by step", "./init/init.ts"],
     ["up", "run a node", "./node/up_usage.ts"],
     ["down", "stop the node cleanly", "./node/down.ts"],

@@ -27,7 +27,7 @@ const KEEPERS = Object.values({
     server add, dev add, share-link create, token create, release init, release publish, release refresh,
     registry add, registry init, registry publish, registry refresh`,
   "they start, stop or hasten work":
-    `up, down, open, forward, exec, compute, folder pause, folder resume, folder retire, folder scan,
+    `demo, up, down, open, forward, exec, compute, folder pause, folder resume, folder retire, folder scan,
     vault sync, vault mount, vault upgrade, mesh pause, mesh resume, server test, server restart, server stop, server start, mcp serve,
     update pause, update resume, image run, notify test`,
   "they replace only their own output": "translator build, translator dev, image build",

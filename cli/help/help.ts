@@ -10,6 +10,7 @@ export const TOPICS: readonly string[] = [...new Set(COMMANDS.map(({ group }) =>
 export const SHORT_HELP: string = fitted(`Usage: lux9 COMMAND [options]
 One tree of files across your machines, in which a file can be a function.
 
+  demo              see three nodes at work, in a minute
   init, up, down    set up, start and stop this node
   status --short    is all in sync and backed up? If not, what to do
 ${styled("bold", "Mount the tree")}

@@ -99,6 +99,7 @@ const ALWAYS: readonly string[] = [
   // The examples of the README.
   "tests/docs/readme_test.ts",
   "tests/docs/guide_one_machine_test.ts",
+  "tests/scenarios/mesh/demo_command_test.ts",
   // Users' data, except for LONG_DATA_SUITES.
   "tests/vaults/",
   "tests/folders/",

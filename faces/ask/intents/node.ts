@@ -337,6 +337,11 @@ export const NODE: readonly Intent[] = [{
   cues: "approve ++, approve|accept dotfile|@dotfile|link ++",
   examples: "approve the changes to my dotfiles | accept the waiting bashrc",
 }, {
+  run: "demo",
+  says: "Show three nodes at work, in a temporary folder",
+  cues: "=demo|demonstration|tour ++",
+  examples: "run the demo | give me a tour",
+}, {
   run: "version",
   says: "Print the versions of Lux9 and its parts",
   cues: "asks release !@path +, release daemon !@path, =version !@path, which|what =lux9|deno !status +",
