@@ -55,7 +55,7 @@ async function init({ home: option, yes, json, ...flags }: Options): Promise<voi
   const home = homeOf(option);
   const declaration = await declarationOf(flags);
   // `deploy` without a configuration passes the home's own file, which declares nothing.
-  const repeated = declaration?.yaml && resolve(flags.config!) !== resolve(home, "lux9.yaml")
+  const repeated = declaration?.yaml !== undefined && resolve(flags.config!) !== resolve(home, "lux9.yaml")
     ? await repeatedConfig(homeFiles(home), declaration.yaml)
     : undefined;
   const yaml = repeated?.text ?? declaration?.yaml;
@@ -69,7 +69,12 @@ async function init({ home: option, yes, json, ...flags }: Options): Promise<voi
     print("serve: only shows the folder in the tree, without history or backup.");
     print("Press Enter to take the answer in brackets.\n");
   }
-  const report: Report = { steps: [], notes: [...repeated?.notes ?? []], withheld: repeated?.withheld };
+  const report: Report = {
+    steps: [],
+    notes: [...repeated?.notes ?? []],
+    withheld: repeated?.withheld,
+    kept: repeated?.kept,
+  };
   const choices = declaration
     ? declaredChoices(found, { ...declaration, yaml }, report)
     : choicesOf(found, isAsking ? askAtTerminal : () => "", isAsking ? "sync" : "serve");

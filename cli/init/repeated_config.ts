@@ -1,8 +1,8 @@
-/** Keeps a repeated `init --config` or `deploy` from giving back the rights that were withdrawn on the node in between. */
+/** Keeps a repeated `init --config` or `deploy` from undoing the withdrawals and additions that were made on the node in between. */
 import { join } from "node:path";
 import { z } from "zod";
 import { yamlText } from "../../lib/yaml/mod.ts";
-import { keepWithdrawals, parseConfig } from "../../node/config/mod.ts";
+import { keepAdditions, keepWithdrawals, parseConfig } from "../../node/config/mod.ts";
 import { ignoreErrno, replaceFile } from "../../os/mod.ts";
 import { SERVICE_KEYS } from "../../services/mod.ts";
 
@@ -23,7 +23,9 @@ export interface RepeatedConfig {
   readonly text: string;
   /** The entries that stay withdrawn. */
   readonly withheld: string[];
-  /** The same as lines for the user. */
+  /** The entries that were set on the node, and stay. */
+  readonly kept: string[];
+  /** Both as lines for the user. */
   readonly notes: string[];
 }
 
@@ -31,21 +33,27 @@ export async function repeatedConfig(files: HomeFiles, next: string): Promise<Re
   const last = await files.read(DECLARED) || await declaredToEarlierRelease(files);
   const own = await files.read("lux9.yaml");
   // A declaration also serves to repair a file with which the node does not start.
-  const { text, withheld } = isValid(last) && isValid(own)
-    ? keepWithdrawals({ last, own, next }, SERVICE_KEYS)
-    : { text: next, withheld: [] };
-  return {
-    text,
-    withheld,
-    notes: withheld.map((entry) =>
+  if (!isValid(own)) return { text: next, withheld: [], kept: [], notes: [] };
+  const texts = { last: isValid(last) ? last : "", own, next };
+  const { text: narrowed, withheld } = keepWithdrawals(texts, SERVICE_KEYS);
+  const { text, kept } = keepAdditions(texts, narrowed, SERVICE_KEYS);
+  const notes = [
+    ...withheld.map((entry) =>
       `${entry} was later withdrawn or restricted on the node, and stays so: edit that entry, or run lux9 apply FILE there`
     ),
-  };
+    ...kept.map((entry) => `${entry} was set on the node, and is kept`),
+  ];
+  return { text, withheld, kept, notes };
+}
+
+/** Whether this text is the declaration that was applied last. */
+export async function isDeclared(files: HomeFiles, text: string): Promise<boolean> {
+  return await files.read(DECLARED) === text;
 }
 
 /** Call once a declaration is applied, with its whole text. */
 export async function recordDeclared(files: HomeFiles, text: string): Promise<void> {
-  if (await files.read(DECLARED) !== text) await files.write(DECLARED, text);
+  if (!await isDeclared(files, text)) await files.write(DECLARED, text);
 }
 
 export function homeFiles(home: string): HomeFiles {

@@ -38,6 +38,8 @@ export interface Report {
   readonly notes: string[];
   /** The entries of `--config` that were withdrawn on this node, and stay so. */
   readonly withheld?: readonly string[];
+  /** The folders, servers and other entries that were set on this node, and stay although `--config` lacks them. */
+  readonly kept?: readonly string[];
   invitation?: "used" | "unused";
   recovery?: string;
   /** Absent if nothing starts the node again. */

@@ -44,4 +44,5 @@ export {
   type WantedServer,
   wantedServers,
 } from "./schema/wanted_servers.ts";
+export { keepAdditions } from "./kept_additions.ts";
 export { keepWithdrawals } from "./kept_withdrawals.ts";
