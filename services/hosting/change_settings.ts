@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { NineError } from "../../9p/mod.ts";
 import { type ServerEntry, serverIn, textOf } from "../../node/config/mod.ts";
+import { joinPath } from "../../os/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import type { HostedServers } from "./hosted_servers.ts";
 
@@ -47,6 +48,7 @@ export async function changeSettings(
       `${name} serves a mount or device of lux9.yaml: change it there, and run lux9 apply`,
     );
   }
+  if (entry.builtin === "documents") change = withStoreGrant(change);
   const changed = changedSettings(entry, change, home, (key, value, present) => {
     throw new NineError(
       "ENOENT",
@@ -63,6 +65,14 @@ export async function changeSettings(
     });
   }
   return Object.fromEntries(Object.entries(changed).map(([key, value]) => [key, value ?? null]));
+}
+
+/** The server `documents` cannot start without the grant of its store, which `lux9 server add` gives too. */
+function withStoreGrant(change: SettingsChange): SettingsChange {
+  const store = change.options?.store;
+  if (change.remove || typeof store !== "string" || !store.startsWith("/")) return change;
+  const tree = [...change.grants?.tree ?? [], { path: joinPath(store), write: true }];
+  return { ...change, grants: { ...change.grants, tree } };
 }
 
 /** The keys of an entry that a change alters. `onMissing` hears of a removal that finds nothing, as after a typing mistake. */

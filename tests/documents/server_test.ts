@@ -293,6 +293,15 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
     }, pid]);
   });
 
+  await t.step("another store gets its grant, as the first one did", async () => {
+    assert.match(
+      await run("server", "set", "documents", "--option", "store=/data/second"),
+      /grants.*\/data\/second/,
+    );
+    await write("moved.json", { n: 1 });
+    assert.ok((await list("/data/second")).includes("names"));
+  });
+
   await t.step("an export does not pass for a backup", async () => {
     assert.match(
       (await lux9("server", "export", "documents", `${rig.node.home}.tar`, "--home", rig.node.home)).err,
