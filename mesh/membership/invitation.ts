@@ -65,7 +65,11 @@ export function admit(request: Uint8Array, key: Key, membership: Membership, now
     ? "The request is not signed by the invitation's key"
     : rules < membership.ruleSet
     ? "This mesh uses rules that this version of lux9 does not know, such as guests or renamed nodes: upgrade it, and join again"
-    : whyClosed(invitation, membership, now)?.concat(`: ${AGAIN}`);
+    : whyClosed(invitation, membership, now)?.concat(
+      `: ${AGAIN}${
+        invitation.joined.length >= invitation.uses ? ", and --uses COUNT lets one admit several nodes" : ""
+      }`,
+    );
   if (refusal !== undefined || invitation === undefined) throw new NineError("EACCES", refusal ?? "");
   return { kind: "admit", invitation: invitation.id, key, name, proof, ...tpm && { tpm } };
 }

@@ -100,6 +100,6 @@ Deno.test("admit: refuses what an invitation does not allow, and says what to do
   says(new Uint8Array(2000), beta.key, /limit/);
   says(new Uint8Array(20), beta.key, /cannot be read|malformed/);
   alpha.admit("beta", secret);
-  says(request, beta.key, /was for 1 node, and has been used/);
+  says(request, beta.key, /was for 1 node, and has been used: .*--uses COUNT/);
   assert.throws(() => joinRequest(line(secret), beta.key, "a b"), { code: "EINVAL" });
 });
