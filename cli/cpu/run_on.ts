@@ -28,6 +28,8 @@ const SHELL = ["sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"];
 
 const loadNear = (): Promise<typeof import("./near.ts")> => import(import.meta.resolve("./near.ts"));
 const loadManage = (): Promise<typeof import("./manage.ts")> => import(import.meta.resolve("./manage.ts"));
+const loadHiddenOutputs = (): Promise<typeof import("./hidden_outputs.ts")> =>
+  import(import.meta.resolve("./hidden_outputs.ts"));
 
 /** Does what the command line of `lux9 cpu` says, and returns the exit code. */
 export async function runOn(words: readonly string[], options: CpuOptions): Promise<number> {
@@ -74,6 +76,7 @@ async function start(
     ? [{ node }]
     : await (await loadNear()).nodesNear(tree, await treePath(near, options));
   const job = await startOnFirst(tree, targets, request, offered);
+  await noteHiddenOutputs(tree, job, offered, targets.find(({ node }) => node === job.node)?.data);
   if (!detach) return await attend(job, { hasTerminal, readsInput: stdin });
   const { code, reason } = await job.status();
   if (reason !== undefined && (code === 126 || code === 127)) {
@@ -84,6 +87,29 @@ async function start(
   await job.detach();
   print(near === undefined ? `${job.id}` : `${visible(job.node)} ${job.id}`);
   return 0;
+}
+
+/** `near` is the data of `--near`, if the job uses the copy of another node. */
+async function noteHiddenOutputs(
+  tree: Tree,
+  job: RemoteJob,
+  { offers }: Offered,
+  near?: JobBind,
+): Promise<void> {
+  const inTree = [
+    ...offers.filter(({ inode }) => inode === undefined).map(({ path, target }) => ({
+      path,
+      target,
+      isNear: false,
+    })),
+    ...near ? [{ path: near.target, target: near.target, isNear: true }] : [],
+  ];
+  if (inTree.length === 0) return;
+  const { withoutOutputs } = await job.status();
+  for (const { target, ...folder } of inTree) {
+    if (!Array.isArray(withoutOutputs) || !withoutOutputs.includes(target)) continue;
+    await (await loadHiddenOutputs()).warnOfHiddenOutputs(tree, { ...folder, node: job.node });
+  }
 }
 
 /** Deno shows the bytes of an argument that are not UTF-8 as U+FFFD. */

@@ -28,6 +28,8 @@ export interface CpuHost extends Pick<MeshAccess, "dial"> {
 export interface Served {
   /** Its path in the tree that `serve` serves. */
   readonly root: string;
+  /** It is a folder of the tree, and the job may not run translators there. */
+  readonly hidesOutputs?: boolean;
   serve(duplex: Duplex): void;
   close?(): void;
 }
@@ -47,9 +49,12 @@ export async function servedFromTree(
       return exports();
     },
   };
-  node.namespace.check(await node.namespace.walkPath(root, node.call), "read", { ...node.call, user });
+  const folder = await node.namespace.walkPath(root, node.call);
+  const check = (action: "read" | "compute") => node.namespace.check(folder, action, { ...node.call, user });
+  check("read");
   return {
     root,
+    hidesOutputs: await Promise.try(check, "compute").then(() => false, () => true),
     serve: (duplex) => node.serve(duplex, { address: `cpu!${name}`, strict: false, identify: () => user }),
   };
 }

@@ -138,8 +138,8 @@ export class JobDesk {
     if (!caller) {
       throw new NineError("EACCES", "A job of a local user names its files by tickets of /cpu.ctl");
     }
-    const { root, serve } = await nearData(this.#host, caller, source.path, source.volume);
-    await lines.send({ root });
+    const { root, hidesOutputs, serve } = await nearData(this.#host, caller, source.path, source.volume);
+    await lines.send({ root, hidesOutputs });
     serve(lines.duplex);
   }
 

@@ -71,9 +71,14 @@ export class Offers {
 
   async add(offer: Offer, key = this.#keyOf(offer.node)): Promise<void> {
     const { node, ticket, path, write, inode } = offer;
-    const exports = [{ path, write, compute: false }];
+    const isOwnJob = key === this.#host.mesh()?.kept.key;
+    // An offer gives another node no right to run translators here. The job has that right where its node has it anyway.
+    const exports = () => [
+      { path, write, compute: isOwnJob },
+      ...this.#host.exportsTo(node).filter(({ compute }) => compute).map((one) => ({ ...one, write: false })),
+    ];
     const served = inode === undefined
-      ? await servedFromTree(this.#host, node, path, () => exports)
+      ? await servedFromTree(this.#host, node, path, exports)
       : await offeredFolder(this.#host, { path, write, inode });
     if (this.#open.size >= OFFERS_MAX || this.#open.has(ticket)) {
       served.close?.();
@@ -111,7 +116,7 @@ export class Offers {
       }
       open.streams.push(duplex);
       if (open.streams.length > STREAMS_MAX) open.streams.shift()!.close();
-      await lines.send({ root: open.served.root });
+      await lines.send({ root: open.served.root, hidesOutputs: open.served.hidesOutputs });
       open.served.serve(duplex);
     } catch {
       duplex.close();

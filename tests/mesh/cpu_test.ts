@@ -233,6 +233,29 @@ interopTest("lux9 cpu", absent ? `needs ${absent}` : await networkMissing(), asy
     await fails("cpu --near /n/beta/data -- true", 255, /may not read \/data/);
   });
 
+  await t.step("a job sees computed files if its node may compute, and else the user is told", async () => {
+    await says(
+      `mkdir site; echo '# Hi' >site/a.md; printf 'from: a.md\\npipe: md2html\\n' >site/a.html.fn
+      "$LUX9" --home "$ALPHA" put -r site /data/site >/dev/null 2>&1`,
+      "",
+    );
+    const bound = "cpu beta --no-cwd --bind /data/site:/site -- grep -c '<h1' /site/a.html";
+    await fails(bound, 2, /does not see the files that recipes compute.*allow beta \/data\/site --compute/);
+    await alpha.run("mesh", "allow", "beta", "/data/site", "--compute");
+    await says(bound, "1\n");
+
+    await until(
+      "the recipe arrives",
+      async () => (await gamma.try("cat", "/data/site/a.html")).code === 0,
+      WAIT_MS,
+    );
+    await gamma.run("mesh", "allow", "alpha", "/data/site");
+    const near = "cpu --near /n/gamma/data/site --no-cwd -- grep -c '<h1' /n/gamma/data/site/a.html";
+    await fails(near, 2, /on gamma, run lux9 mesh allow alpha PATH --compute/);
+    await gamma.run("mesh", "allow", "alpha", "/data/site", "--compute");
+    await says(near, "1\n");
+  });
+
   await t.step("a withdrawn grant ends all jobs, and the audit log has them", async () => {
     const attached = sh("cpu beta -- sh -c 'touch last; sleep 1000'");
     await appears("last");

@@ -32,6 +32,7 @@ export class Job {
   #state: JobStatus["state"] = "new";
   #shown: readonly string[] = [];
   #startedAt: string | undefined;
+  readonly #withoutOutputs: string[] = [];
   #sandbox: Sandbox | undefined;
   #terminal: Terminal | undefined;
   #reason: string | undefined;
@@ -63,6 +64,7 @@ export class Job {
       hasTerminal: this.#terminal !== undefined,
       ...this.#startedAt && { startedAt: this.#startedAt },
       lostBytes: stdout.lostBytes + stderr.lostBytes,
+      ...this.#withoutOutputs.length > 0 && { withoutOutputs: this.#withoutOutputs },
       ...ending,
     };
   }
@@ -149,11 +151,13 @@ export class Job {
     });
 
     const found = await Promise.allSettled(
-      request.binds!.map(async (bind) => held.use(await jobFiles(bind, user, this.#node, signal)).bind),
+      request.binds!.map(async (bind) => held.use(await jobFiles(bind, user, this.#node, signal))),
     );
     const binds = found.map((one) => {
       if (one.status === "rejected") throw one.reason;
-      return one.value;
+      const { bind, hidesOutputs } = one.value;
+      if (hidesOutputs) this.#withoutOutputs.push(bind.target);
+      return bind;
     });
     using theirs = new DisposableStack();
     const stdio = this.#openStreams(request, (fd) => theirs.adopt(fd, c.close));

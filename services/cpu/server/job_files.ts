@@ -12,6 +12,7 @@ const WAIT_MS = 7 * 24 * 3600_000;
 
 export interface JobFiles extends AsyncDisposable {
   readonly bind: Bind;
+  readonly hidesOutputs: boolean;
 }
 
 /** Connects to one of a job's folders, and reconnects for as long as it is offered. Throws if the first attempt fails. */
@@ -47,6 +48,7 @@ export async function jobFiles(
   });
   const server = tree.server as FileServer<object>;
   return {
+    hidesOutputs: answer.hidesOutputs === true,
     bind: {
       target,
       readOnly,

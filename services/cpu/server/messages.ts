@@ -40,6 +40,8 @@ export interface JobStatus extends Partial<Ending> {
   readonly startedAt?: string;
   /** Output that was discarded while the job was detached. */
   readonly lostBytes: number;
+  /** The targets of the binds in which the job does not see computed files. Absent if there are none. */
+  readonly withoutOutputs?: readonly string[];
 }
 
 /** `status.json` */
@@ -79,6 +81,8 @@ export interface JobAnswer {
 export interface FilesAnswer {
   /** The folder's path in the tree that the connection serves. */
   readonly root: string;
+  /** The job does not see the computed files there. */
+  readonly hidesOutputs?: boolean;
 }
 
 /** The later lines of a job's connection. */
