@@ -3,11 +3,12 @@ import { Qt, type Tree } from "../../9p/client_only.ts";
 import type { RemoteAttr, RemoteEntry } from "../../9p/mod.ts";
 import { mapConcurrently } from "../../lib/async/slots.ts";
 import { reasonOf } from "../../os/mod.ts";
+import type { MeshStatus } from "../../services/mesh/mod.ts";
 import { printFolderNotes } from "../copy/translator_notes.ts";
 import { Exit } from "../exit.ts";
 import { shortSize } from "../../lib/text/bytes_text.ts";
 import { describe, longRow, nameText, typeName } from "../text/file_text.ts";
-import { print, printJson, printLines, table, visible, warn } from "../output.ts";
+import { note, print, printJson, printLines, table, visible, warn } from "../output.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { failureOn } from "../on_path.ts";
 import { locate } from "../paths/locate.ts";
@@ -111,6 +112,7 @@ async function list(
     fail(path, thrown);
   }
   await printFolderNotes(tree, path, attr.mode);
+  if (entries.length === 0) await noteEmptyNode(tree, path);
   entries.sort((a, b) => a.name < b.name ? -1 : 1);
   const listed = long || json || time || size
     ? await withAttributes(tree, path, entries)
@@ -123,6 +125,21 @@ async function list(
     { name: "..", path: `${path}/..`, attr: above },
     ...sorted,
   ];
+}
+
+/** Another node shows nothing until it exports a path, which looks like a failure to a new user. */
+async function noteEmptyNode(tree: Tree, path: string): Promise<void> {
+  const name = /^\/n\/([^/]+)\/?$/.exec(path)?.[1];
+  if (name === undefined) return;
+  // Without a mesh, or without the right to read its status, there is no hint to give.
+  const mesh: Pick<MeshStatus, "node" | "members"> | undefined = await tree.readText("/mesh/status.json")
+    .then(JSON.parse).catch(() => undefined);
+  if (!mesh?.members?.some((member) => member.name === name)) return;
+  note(
+    visible(
+      `${name} exports no files to this node. To offer some, run on ${name}: lux9 mesh allow ${mesh.node} PATH`,
+    ),
+  );
 }
 
 async function withAttributes(tree: Tree, dir: string, entries: readonly RemoteEntry[]): Promise<Listed[]> {
