@@ -1,11 +1,12 @@
 import { Errno, errnoOf, type MaybePromise, then } from "../9p/mod.ts";
+import { isSkipped, memberError } from "./away.ts";
 import type { Node } from "./node.ts";
 import { attempt } from "../lib/async/maybe_promise.ts";
 
 /** Checks access to one member of a directory: returns, or throws EACCES. */
 export type Ask = (member: Node) => MaybePromise<void>;
 
-/** The members that `ask` lets pass, in order. Where it refuses them all: the refusal of the first. */
+/** The members that `ask` lets pass, in order, without those that are skipped. If none is left: the refusal of the first. */
 export function passing(members: readonly Node[], ask: Ask): MaybePromise<readonly Node[]> {
   if (members.length === 1) return then(ask(members[0]), () => members);
   return passingFrom(members, 0, [], undefined, ask);
@@ -26,7 +27,8 @@ function passingFrom(
     () => ask(members[from]),
     () => passingFrom(members, from + 1, [...passed, members[from]], refusal, ask),
     (thrown) => {
-      if (errnoOf(thrown) !== Errno.EACCES) throw thrown;
+      const { mount } = members[from];
+      if (errnoOf(thrown) !== Errno.EACCES && !isSkipped(mount, thrown)) throw memberError(mount, thrown);
       return passingFrom(members, from + 1, passed, refusal ?? thrown, ask);
     },
   );

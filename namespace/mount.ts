@@ -56,7 +56,7 @@ export class Mount {
   /**
    * `bound` is the mount that this one shows a part of, where it is a bind. `isExportable`: other nodes may be allowed to
    * see it. `label` is how people named it. New names in a union go to the first member with `create`; where none has it, to
-   * the one that the union began with, for which it is undefined.
+   * the one that the union began with, for which it is undefined. With `skipsAway`, a union leaves it out while it is away.
    */
   constructor(
     readonly source: Source,
@@ -66,6 +66,7 @@ export class Mount {
     readonly create: boolean | undefined,
     readonly isExportable: boolean | "by grant",
     readonly bound?: Mount,
+    readonly skipsAway = false,
   ) {}
 
   get server(): FileServer<object> {
@@ -76,7 +77,7 @@ export class Mount {
   equals(other: Mount): boolean {
     const { server, bound } = this;
     return server === other.server && this.label === other.label && this.create === other.create &&
-      this.point.path === other.point.path &&
+      this.skipsAway === other.skipsAway && this.point.path === other.point.path &&
       (bound && other.bound ? bound.equals(other.bound) : bound === other.bound) &&
       (this.root === other.root || server.qid(this.root).path === server.qid(other.root).path);
   }

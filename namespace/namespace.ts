@@ -34,6 +34,8 @@ export interface MountOptions {
   readonly order?: Order;
   /** New names in the union are made in this member; false: never. */
   readonly create?: boolean;
+  /** The union leaves this member out while its server cannot be reached, instead of failing. */
+  readonly skipAway?: boolean;
   /** The name that `ns` shows for the source. */
   readonly label: string;
   /** Whether it can be exported. False for this node's control files and for other nodes' exports. */
@@ -142,7 +144,7 @@ export class Namespace {
     call: RequestContext,
     options: MountOptions,
   ): Promise<Backing> {
-    const [first] = typeof old === "string" ? this.#tree.backings(await this.walkPath(old, call)) : [old];
+    const first = typeof old === "string" ? await this.backingAt(old, call) : old;
     if (!first) throw new NineError("EINVAL", `Nothing is mounted at ${old}: there is nothing to bind`);
     await this.#add(first.mount.source, first.inner, at, options, call, first.mount);
     return first;
@@ -178,12 +180,12 @@ export class Namespace {
   merge(before: Namespace, after: Namespace, call: RequestContext): void {
     const adopted = new Map<Mount, Mount>();
     const adopt = (mount: Mount): Mount => {
-      const { server, root, label, create, isExportable, bound } = mount;
+      const { server, root, label, create, isExportable, bound, skipsAway } = mount;
       const point = this.#tree.root.descend(namesOf(mount.point.path));
       const source = this.#sources.get(server) ?? mount.source;
       source.isExclusive &&= mount.source.isExclusive;
       const own = adopted.get(mount) ?? point.members.find((one) => one.equals(mount)) ??
-        new Mount(source, root, point, label, create, isExportable, bound && adopt(bound));
+        new Mount(source, root, point, label, create, isExportable, bound && adopt(bound), skipsAway);
       adopted.set(mount, own);
       return own;
     };
@@ -219,12 +221,13 @@ export class Namespace {
   }
 
   /** The mount table, in the order of looking up. */
-  mounts(): { path: string; members: { label: string; create: boolean }[] }[] {
+  mounts(): { path: string; members: { label: string; create: boolean; skipAway?: true }[] }[] {
     return [...this.#tree.root.mounted()].map((point) => ({
       path: point.path,
       members: point.members.map((member) => ({
         label: member.label,
         create: member.create ?? member === point.memberForNew,
+        ...member.skipsAway && { skipAway: true as const },
       })),
     }));
   }
@@ -264,6 +267,11 @@ export class Namespace {
   /** The node at an absolute path, without access checks. */
   walkPath(path: string, call: RequestContext): Promise<Node> {
     return this.#tree.walkPath(path, call);
+  }
+
+  /** The file at an absolute path, as `bind` takes it; undefined where nothing is mounted. */
+  async backingAt(path: string, call: RequestContext): Promise<Backing | undefined> {
+    return this.#tree.backings(await this.walkPath(path, call))[0];
   }
 
   /** Whether more than one directory is looked through for the names in it. */
@@ -383,7 +391,16 @@ export class Namespace {
     const order = options.order ?? "replace";
     const create = options.create ?? (order === "replace" ? undefined : false);
     const isExportable = bound ? bound.isExportable : options.isExportable ?? false;
-    const mount = new Mount(source, root, point, options.label, create, isExportable, bound);
+    const mount = new Mount(
+      source,
+      root,
+      point,
+      options.label,
+      create,
+      isExportable,
+      bound,
+      options.skipAway,
+    );
     source.server.hold?.(root);
     if (order === "replace") {
       const before = point.members;
@@ -414,7 +431,7 @@ export class Namespace {
   /** The file at a path before anything is mounted on it, if there is one. */
   async #underlying(names: readonly string[], call: RequestContext): Promise<Backing | undefined> {
     try {
-      return this.#tree.backings(await this.walkPath("/" + names.join("/"), call))[0];
+      return await this.backingAt("/" + names.join("/"), call);
     } catch {
       // A broken or absent server must not prevent a mount over it, and with that the node's start.
       return undefined;

@@ -13,6 +13,7 @@ import {
   S,
   then,
 } from "../9p/mod.ts";
+import { isSkipped, memberError } from "./away.ts";
 import { pointQid } from "./union_listing.ts";
 import { type Ask, passing } from "./members.ts";
 import type { Mount } from "./mount.ts";
@@ -90,6 +91,17 @@ export class MountTree {
   backing(node: Node, handle: Handle | undefined): Backing | undefined {
     if (handle) return handle.parts[0]?.backing;
     return node.point ? node.point.backings[0] : node as Backing;
+  }
+
+  /** Asks the node's `backing`. In a union, the next member answers for one that is skipped. The node must have a backing. */
+  askBacking<T>(node: Node, ask: (backing: Backing) => MaybePromise<T>, from = 0): MaybePromise<T> {
+    const backings = this.backings(node);
+    if (backings.length === 1) return ask(backings[0]);
+    return recover(() => ask(backings[from]), (thrown) => {
+      const { mount } = backings[from];
+      if (!isSkipped(mount, thrown) || from + 1 === backings.length) throw memberError(mount, thrown);
+      return this.askBacking(node, ask, from + 1);
+    });
   }
 
   /** A node's union members, each with its own permissions. A bare point is its own member. */
@@ -200,11 +212,16 @@ export class MountTree {
     refusal?: unknown,
   ): MaybePromise<Node> {
     // A single member's own error may be more precise.
-    if (members.length === 1) return this.#walkMember(members[0], name, call, ask);
+    if (members.length === 1 && dir.point!.members.length < 2) {
+      return this.#walkMember(members[0], name, call, ask);
+    }
     if (from === members.length) throw refusal ?? this.#missing(dir, name);
     return recover(() => this.#walkMember(members[from], name, call, ask), (thrown) => {
       const errno = errnoOf(thrown);
-      if (errno !== Errno.ENOENT && errno !== Errno.EACCES) throw thrown;
+      const { mount } = members[from];
+      if (errno !== Errno.ENOENT && errno !== Errno.EACCES && !isSkipped(mount, thrown)) {
+        throw memberError(mount, thrown);
+      }
       const refused = refusal ?? (errno === Errno.EACCES ? thrown : undefined);
       return this.#walkMembers(dir, name, members, call, ask, from + 1, refused);
     });
@@ -247,6 +264,9 @@ export class MountTree {
   getattr(node: Node, handle: Handle | undefined, call: RequestContext): MaybePromise<Attr> {
     const backing = this.backing(node, handle);
     if (!backing) return pointAttr(node.point!, this.owner);
+    if (node.point && node.point.members.length > 1 && (!handle || node.point.members[0].skipsAway)) {
+      return this.#unionAttr(node, call);
+    }
     const { mount, inner } = backing;
     const later = mount.server.getattr(inner, handle?.parts[0]?.handle, call);
     const localize = (attr: Attr): Attr => {
@@ -255,6 +275,18 @@ export class MountTree {
       return attr;
     };
     return later instanceof Promise ? later.then(localize) : localize(later);
+  }
+
+  /** A union keeps its qid whichever member answers, or clients would take it for another directory. */
+  #unionAttr(union: Node, call: RequestContext): MaybePromise<Attr> {
+    return this.askBacking(
+      union,
+      ({ mount, inner }) =>
+        then(mount.server.getattr(inner, undefined, call), (attr) => {
+          const isFirst = mount === union.point!.members[0];
+          return { ...attr, qid: isFirst ? mount.source.qid(attr.qid) : this.qid(union) };
+        }),
+    );
   }
 
   /** Which file a node is, as `formatIdentity` writes it. A server that does not know that its files are shown elsewhere has its own. */
@@ -267,7 +299,9 @@ export class MountTree {
       () => backing.mount.server.getxattr!(backing.inner, IDENTITY_XATTR, call),
       (thrown) => {
         const errno = errnoOf(thrown);
-        if (errno !== Errno.ENODATA && errno !== Errno.EOPNOTSUPP) throw thrown;
+        if (errno !== Errno.ENODATA && errno !== Errno.EOPNOTSUPP && !isSkipped(backing.mount, thrown)) {
+          throw thrown;
+        }
         return own();
       },
     );

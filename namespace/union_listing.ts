@@ -12,6 +12,7 @@ import {
   then,
   type U64,
 } from "../9p/mod.ts";
+import { isSkipped, memberError } from "./away.ts";
 import type { Backing } from "./node.ts";
 import type { Point } from "./point.ts";
 import { recover } from "../lib/async/maybe_promise.ts";
@@ -48,6 +49,8 @@ export class UnionListing {
   readonly #shownBy = new Map<string, number>();
   /** The error from a member's listing. */
   #broken: { readonly thrown: unknown } | undefined;
+  /** The parts that were left out because they are away. */
+  readonly #skipped = new Set<Backing>();
 
   constructor(readonly point: Point, readonly parts: readonly Part[]) {
     this.#numbers = Array.from({ length: 1 + parts.length }, () => new Map());
@@ -57,6 +60,7 @@ export class UnionListing {
     if (cookie === 0) {
       this.#shownBy.clear();
       this.#broken = undefined;
+      this.#skipped.clear();
     }
     const from = cookie === 0 ? { part: MOUNTED, cookie: 0 } : this.#positions[Number(cookie) - 1];
     return from ? this.#listFrom(from, max, withAttr, call) : [];
@@ -105,7 +109,7 @@ export class UnionListing {
     );
   }
 
-  /** A member whose listing fails does not hide the others: its error is thrown at the end. */
+  /** A member whose listing fails does not hide the others: its error is thrown at the end, unless it is skipped. */
   #page(
     { backing, handle }: Part,
     cookie: U64,
@@ -116,7 +120,8 @@ export class UnionListing {
     const { mount, inner } = backing;
     const broken = (thrown: unknown): Entry[] => {
       if (errnoOf(thrown) === Errno.EINTR) throw thrown;
-      this.#broken ??= { thrown };
+      const isLeftOut = isSkipped(mount, thrown) && this.#skipped.add(backing).size < this.parts.length;
+      if (!isLeftOut) this.#broken ??= { thrown: memberError(mount, thrown) };
       return [];
     };
     return recover(() => mount.server.list?.(inner, handle, cookie, max, withAttr, call) ?? [], broken);

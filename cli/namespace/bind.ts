@@ -12,12 +12,17 @@ export function define(command: Command): void {
     .option("-b, --before", "make a union with what is mounted there; the new one comes first")
     .option("-a, --after", "make a union with what is mounted there; the new one comes last")
     .option("-c, --create", "create new files of the union in this one")
+    .option("-s, --skip-away", "leave this one out of the union while it cannot be reached")
     .details(`
 A bind lasts until the node stops. Write permanent binds into the node's lux9.yaml.
+
+With --skip-away, the files of a node that is off seem deleted, so do not use
+such a union as the source of rsync --delete.
 
 Examples:
   lux9 bind /data/photos /photos
   lux9 bind -b -c /data/mine /data/shared
+  lux9 bind -a --skip-away /n/desk/photos /photos
   lux9 bind --addr 'tcp!host!5640' /data /d   (-a means after here)`)
     .action(bind);
 }

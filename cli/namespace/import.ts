@@ -17,6 +17,7 @@ export function define(command: Command): void {
     .option("-b, --before", "make a union with what is mounted there; the new one comes first")
     .option("-a, --after", "make a union with what is mounted there; the new one comes last")
     .option("-c, --create", "create new files of the union in this one")
+    .option("-s, --skip-away", "leave this one out of the union while it cannot be reached")
     .option("--tree <aname>", "the name of the server's tree to mount")
     .details(`
 The node connects to the server, so write the address as the node sees it. --addr names the node that imports.

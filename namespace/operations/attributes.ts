@@ -63,8 +63,8 @@ export function attributeOperations(
       }),
 
     statfs: (node, call) => {
-      const backing = tree.backing(node, undefined);
-      return backing?.mount.server.statfs?.(backing.inner, call) ?? plainStatfs();
+      if (!tree.backing(node, undefined)) return plainStatfs();
+      return tree.askBacking(node, ({ mount, inner }) => mount.server.statfs?.(inner, call) ?? plainStatfs());
     },
 
     // As with stat(2), any user who can reach the file may read its identity. A sender of messages need not be a reader.
@@ -76,18 +76,19 @@ export function attributeOperations(
       }
       const isForSender = name === MESSAGES_XATTR && mayTakeMessages(tree.qid(node));
       return then(isForSender ? undefined : guard.xattr(node, name, Want.READ, call), () => {
-        const backing = tree.backing(node, undefined);
-        if (!backing?.mount.server.getxattr) {
-          throw new NineError("EOPNOTSUPP", "The file server does not support extended attributes");
-        }
-        return backing.mount.server.getxattr(backing.inner, name, call);
+        if (!tree.backing(node, undefined)) return noAttributes();
+        return tree.askBacking(
+          node,
+          ({ mount, inner }) =>
+            mount.server.getxattr ? mount.server.getxattr(inner, name, call) : noAttributes(),
+        );
       });
     },
 
     listxattr: (node, call) => {
       guard.checkRules(node, "read", call);
-      const backing = tree.backing(node, undefined);
-      return backing?.mount.server.listxattr?.(backing.inner, call) ?? [];
+      if (!tree.backing(node, undefined)) return [];
+      return tree.askBacking(node, ({ mount, inner }) => mount.server.listxattr?.(inner, call) ?? []);
     },
 
     setxattr: (node, name, value, flags, call) =>
@@ -107,4 +108,8 @@ export function attributeOperations(
         );
       }),
   };
+}
+
+function noAttributes(): never {
+  throw new NineError("EOPNOTSUPP", "The file server does not support extended attributes");
 }

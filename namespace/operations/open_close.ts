@@ -1,4 +1,5 @@
 import { canWrite, type FileServer, type MaybePromise, O, type RequestContext, then } from "../../9p/mod.ts";
+import { isSkipped, memberError } from "../away.ts";
 import type { BorrowGate, Use } from "../borrow_gate.ts";
 import type { Events } from "../events.ts";
 import type { Guard } from "../guard.ts";
@@ -20,7 +21,7 @@ export function openCloseOperations(
   events: Events,
   reports: ChangeReports,
 ): Pick<FileServer<Node, Handle>, "open" | "close"> {
-  /** Opens members of a point, one after the other: all of them or none. Open members survive an unmount. */
+  /** Opens members of a point, one after the other: all of them or none, except for skipped ones. Open members survive an unmount. */
   function openAll(
     point: Point,
     members: readonly Node[],
@@ -35,10 +36,14 @@ export function openCloseOperations(
         parts.push({ backing, handle });
         backing.mount.server.hold?.(backing.inner);
         return from(i + 1);
-      }, (thrown) =>
-        then(closeAll(parts, true, call), () => {
-          throw thrown;
-        }));
+      }, (thrown) => {
+        // With every member away, an empty listing would be a wrong answer.
+        const hasOthers = parts.length > 0 || i + 1 < members.length;
+        if (hasOthers && isSkipped(backing.mount, thrown)) return from(i + 1);
+        return then(closeAll(parts, true, call), () => {
+          throw memberError(backing.mount, thrown);
+        });
+      });
     };
     return from(0);
   }

@@ -3,6 +3,7 @@ import { namesOf } from "../../namespace/mod.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
 import type { MountConfig } from "../config/mod.ts";
 import { entriesOf, type Entry } from "./entries.ts";
+import { PeerAbsent } from "./peer_binds.ts";
 
 interface Absence {
   readonly entry: Entry;
@@ -41,11 +42,12 @@ export class AbsentSources {
     return this.#mayBeAbsent.has(id);
   }
 
-  /** Whether the entry may wait after this failure. A bind waits for the mount that it leads into. */
+  /** Whether the entry may wait after this failure. A bind waits for the mount or the node that it leads into. */
   accepts(entry: Entry, thrown: unknown, reason: string): boolean {
     if (!this.mayWait(entry)) return false;
-    if ("bind" in entry.mount) return this.#absent.size > 0 && errnoOf(thrown) === Errno.ENOTCONN;
-    if (!("host" in entry.mount || "import" in entry.mount)) return false;
+    if (!("host" in entry.mount || "import" in entry.mount || thrown instanceof PeerAbsent)) {
+      return "bind" in entry.mount && this.#absent.size > 0 && errnoOf(thrown) === Errno.ENOTCONN;
+    }
     this.#absent.set(entry.id, { entry, reason, isBack: false });
     return true;
   }

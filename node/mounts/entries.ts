@@ -59,10 +59,11 @@ function sourceText(mount: MountConfig): string {
 }
 
 function optionsText(mount: MountConfig): string {
-  const { order, create } = mount;
+  const { order, create, skipAway } = mount;
   return Object.entries({
     order: order === "replace" ? undefined : order,
     create,
+    skipAway,
     ..."mem" in mount && mount.mem,
     ..."volume" in mount && { durable: mount.durable },
   }).flatMap(([key, value]) => value === undefined ? [] : `${key}: ${value}`).join(", ");

@@ -19,6 +19,7 @@ import type { FileServers } from "./file_servers.ts";
 import { ServerMounts } from "./server_mounts.ts";
 import type { TopPaths } from "./top_paths.ts";
 import { AbsentSources, standIn } from "./absent_sources.ts";
+import { type Backing, isOfPeer, PeerAbsent, peerBacking } from "./peer_binds.ts";
 import { checkDiskIsMounted, noteServedDisk } from "./served_disks.ts";
 
 /** The source of `/data` unless `lux9.yaml` says so: a volume, or the folder `data` of an older home. */
@@ -74,7 +75,7 @@ export class MountPlan {
   /** The entries that were mounted without an error. */
   #running: readonly Entry[] = [];
   /** Where each running bind has found its source. */
-  readonly #bound = new Map<string, Awaited<ReturnType<Namespace["bind"]>>>();
+  readonly #bound = new Map<string, Backing>();
   #subscribed = new Map<string, string>();
   readonly #opened = new Map<string, Opened>();
   readonly #servers: ServerMounts;
@@ -111,10 +112,11 @@ export class MountPlan {
 
   /** Tries the absent sources, and returns whether one is back. The next `apply` mounts it. */
   async probeAbsent(): Promise<boolean> {
-    const { call, servers } = this.#node;
+    const { call, servers, namespace } = this.#node;
     // A source that fails stays absent, which `absences` reports.
     await Promise.allSettled(this.#absent.all.map(async (absence) => {
       const { mount } = absence.entry;
+      if ("bind" in mount) absence.isBack = await peerBacking(namespace, mount.bind, call) !== undefined;
       if (!("host" in mount || "import" in mount)) return;
       // Another thread looks first, since a network file system may hang.
       const folder = this.#folderOf(mount);
@@ -289,7 +291,7 @@ export class MountPlan {
   }
 
   async #mountOrStandIn(draft: Namespace, entry: Entry, isTrial: boolean): Promise<void> {
-    const { at, order, create } = entry.mount;
+    const { at, order, create, skipAway } = entry.mount;
     let reason = this.#absent.reasonFor(entry);
     if (reason === undefined) {
       try {
@@ -308,7 +310,13 @@ export class MountPlan {
     }
     const { owned, call } = this.#node;
     const isExportable = "host" in entry.mount;
-    await draft.mount(standIn(reason, owned), at, call, { order, create, label: "absent", isExportable });
+    await draft.mount(standIn(reason, owned), at, call, {
+      order,
+      create,
+      skipAway,
+      label: "absent",
+      isExportable,
+    });
   }
 
   #folderOf(mount: MountConfig): string | undefined {
@@ -316,9 +324,9 @@ export class MountPlan {
   }
 
   async #mountIsolated(draft: Namespace, server: string, mount: MountConfig): Promise<void> {
-    const { at, order, create } = mount;
+    const { at, order, create, skipAway } = mount;
     const folder = this.#folderOf(mount);
-    const options = { order, create, label: folder ?? "mem", isExportable: true };
+    const options = { order, create, skipAway, label: folder ?? "mem", isExportable: true };
     if (folder) await this.#node.servers.ownMounts.check(folder);
     const origin = folder && existsSync(folder) ? folderOrigin(folder) : undefined;
     await draft.mount(this.#servers.filesOf(server), at, this.#node.call, { ...options, origin });
@@ -326,29 +334,48 @@ export class MountPlan {
 
   async #mount(draft: Namespace, id: string, mount: MountConfig, isTrial: boolean): Promise<void> {
     const { call, owned } = this.#node;
-    const { at, order, create } = mount;
+    const { at, order, create, skipAway } = mount;
     if ("bind" in mount) {
-      const options = { order, create, label: mount.bind };
-      const found = await draft.bind(mount.bind, at, call, options).catch((thrown) => {
-        // An import whose other side is away must neither lose its binds nor block other changes.
-        const last = this.#bound.get(id);
-        const isAway = errnoOf(thrown) === Errno.ENOTCONN && last && draft.uses(last.mount.server);
-        if (!isAway) throw thrown;
-        return draft.bind(last, at, call, options);
-      });
+      const options = { order, create, skipAway, label: mount.bind };
+      const found = await draft.bind(await this.#bindSource(draft, id, mount.bind), at, call, options);
       if (!isTrial) this.#bound.set(id, found);
       return;
     }
     if ("volume" in mount) {
       return isTrial && !this.#exists(mount.volume)
-        ? await draft.mount(mem(owned) as FileServer<object>, at, call, { order, create, label: "new" })
-        : await this.#stored.mount(mount.volume, at, { order, create }, draft);
+        ? await draft.mount(mem(owned) as FileServer<object>, at, call, {
+          order,
+          create,
+          skipAway,
+          label: "new",
+        })
+        : await this.#stored.mount(mount.volume, at, { order, create, skipAway }, draft);
     }
     const opened = this.#opened.get(id) ?? await this.#open(mount);
     this.#opened.set(id, opened);
     if ("mem" in mount && !isTrial) opened.limit!.bytesMax = mount.mem.bytesMax;
     const root = opened.root ??= await opened.server.attach("", call);
-    await draft.mount(opened.server, at, call, { ...opened.options, order, create, root });
+    await draft.mount(opened.server, at, call, { ...opened.options, order, create, skipAway, root });
+  }
+
+  /** The file that a bind shows. A server that is away must neither lose its binds nor block other changes. */
+  async #bindSource(draft: Namespace, id: string, path: string): Promise<Backing | string> {
+    const { namespace, call } = this.#node;
+    const last = this.#bound.get(id);
+    try {
+      return await draft.backingAt(path, call) ?? path;
+    } catch (thrown) {
+      if (errnoOf(thrown) === Errno.ENOTCONN && last && draft.uses(last.mount.server)) return last;
+      if (errnoOf(thrown) !== Errno.ENOENT || !isBelow({ at: path }, "n")) throw thrown;
+      // The mesh mounts other nodes' trees itself, so no draft has them.
+      const found = await peerBacking(namespace, path, call);
+      if (found) return found;
+      if (last && isOfPeer(last) && namespace.uses(last.mount.server)) return last;
+      throw new PeerAbsent(
+        "ENOENT",
+        `${reasonOf(thrown)}, and no member of the mesh that is online shows ${path}`,
+      );
+    }
   }
 
   async #open(mount: Exclude<MountConfig, { bind: string } | { volume: string }>): Promise<Opened> {

@@ -5,7 +5,7 @@ import { quoteWord, splitWords } from "../../servers/ctl/mod.ts";
 import { declareService, DESCRIPTION } from "../../node/service/declaration.ts";
 import { jsonText } from "../../node/service/status_text.ts";
 
-const USAGE = "bind [-abc] OLD NEW, import [-abc] ADDRESS NEW [ANAME] or unmount [OLD] NEW";
+const USAGE = "bind [-abcs] OLD NEW, import [-abcs] ADDRESS NEW [ANAME] or unmount [OLD] NEW";
 
 /** `/ns`: what is mounted where; and the lines of `/ctl` that change it. */
 export const namespaceControl = declareService({
@@ -19,10 +19,15 @@ export const namespaceControl = declareService({
 
     async function change(line: string, by: RequestContext): Promise<void> {
       const [command, ...words] = splitWords(line);
-      const flags = words.filter((word) => /^-[abc]+$/.test(word)).join("");
-      const names = words.filter((word) => !/^-[abc]+$/.test(word));
+      const flags = words.filter((word) => /^-[abcs]+$/.test(word)).join("");
+      const names = words.filter((word) => !/^-[abcs]+$/.test(word));
       const order: Order = flags.includes("b") ? "before" : flags.includes("a") ? "after" : "replace";
-      const options = { order, label: names[0], ...(flags.includes("c") ? { create: true } : {}) };
+      const options = {
+        order,
+        label: names[0],
+        skipAway: flags.includes("s"),
+        ...(flags.includes("c") ? { create: true } : {}),
+      };
       if (command === "bind" && names.length === 2) {
         await namespace.bind(names[0], names[1], by, options);
         return;
@@ -48,11 +53,13 @@ export const namespaceControl = declareService({
   },
 });
 
-/** Lines that `/ctl` takes, as far as it can make them. */
+/** One line for each member, with the flags of `bind`. A label describes its source, and need not be a path of the tree. */
 function nsText(namespace: Namespace): string {
   const lines = namespace.mounts().flatMap(({ path, members }) =>
-    members.map(({ label, create }, i) => {
-      const flags = i === 0 ? "" : create ? " -ac" : " -a";
+    members.map(({ label, create, skipAway }, i) => {
+      // Outside a union there is no other member that could get the new files.
+      const letters = `${i > 0 ? "a" : ""}${create && members.length > 1 ? "c" : ""}${skipAway ? "s" : ""}`;
+      const flags = letters && ` -${letters}`;
       return `mount${flags} ${escapeText(quoteWord(label))} ${escapeText(quoteWord(path))}\n`;
     })
   );

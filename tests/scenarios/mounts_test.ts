@@ -221,7 +221,7 @@ Deno.test("a listing of a union that changes meanwhile shows each name that stay
 /** Lines that are wrong, what the writer gets, and what the reason says. */
 const BAD: readonly (readonly [line: string, errno: "EINVAL" | "ENOENT" | "ECONNREFUSED", reason: RegExp])[] =
   [
-    ["frobnicate", "EINVAL", /write bind \[-abc\] OLD NEW/],
+    ["frobnicate", "EINVAL", /write bind \[-abcs\] OLD NEW/],
     ["bind /a", "EINVAL", /"bind \/a": write/],
     ["bind -x /a /b", "EINVAL", /write bind/],
     ["bind 'a /b", "EINVAL", /quotes do not match/],

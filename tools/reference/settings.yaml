@@ -17,6 +17,7 @@ mounts[].bind: Another path of this tree
 mounts[].isolated: Runs a `host` or `mem` mount in its own process
 mounts[].order: The mount's place in a union
 mounts[].create: Stores the union's new files here
+mounts[].skipAway: Leaves this member out of its union [while it is away](../how-to/deployment.md#when-a-member-of-a-union-is-away)
 
 retention: How long [history is kept](volumes.md#space)
 retention.everything: Days for which every version is kept

@@ -61,7 +61,7 @@ const retention = z.strictObject({
 }).partial();
 
 /** `order` and `create` are those of bind(1). */
-const where = { at: path, order, create: z.boolean().optional() };
+const where = { at: path, order, create: z.boolean().optional(), skipAway: z.boolean().optional() };
 const isolated = z.boolean().optional();
 const mount = z.union([
   z.strictObject({ ...where, host: z.string().min(1).max(4096), isolated }),

@@ -1,0 +1,81 @@
+import assert from "node:assert/strict";
+import { type FileServer, NineError, O, type RequestContext, S } from "../9p/mod.ts";
+import { mem } from "../servers/mem/mod.ts";
+import { Namespace } from "./mod.ts";
+
+type Server = FileServer<object>;
+
+const { signal } = new AbortController();
+const OWNER: RequestContext = { user: { name: "owner", groups: new Set(), standing: "owner" }, signal };
+const ALICE: RequestContext = { user: { name: "alice", groups: new Set(), standing: "claimed" }, signal };
+const EVERY_CALL = ["walk", "getattr", "statfs", "listxattr", "open", "list"];
+
+/** /u of `near`, which takes new files, and `far`. Each has a file of its name. The calls in `failing` fail for `far`. */
+async function union(order: "before" | "after", skipAway: boolean) {
+  const ns = new Namespace({ uid: "owner", gid: "owner" });
+  const failing: string[] = [];
+  const near = mem({ mode: 0o777 }) as Server;
+  const far = new Proxy(mem({ mode: 0o777 }) as Server, {
+    get: (server, call: keyof Server) =>
+      failing.includes(call) ? () => Promise.reject(new NineError("ENOTCONN", "off")) : server[call],
+  });
+  for (const [name, server] of Object.entries({ near, far })) {
+    await server.make!(await server.attach("", OWNER), name, { mode: S.IFDIR | 0o755, uid: "owner" }, OWNER);
+  }
+  await ns.mount(near, "/u", OWNER, { label: "/near" });
+  await ns.mount(far, "/u", OWNER, { label: "/far", order, skipAway });
+  const dir = await ns.walkPath("/u", OWNER);
+  async function names(by: RequestContext): Promise<string[]> {
+    const handle = await ns.server.open!(dir, O.RDONLY, by);
+    const found = [];
+    for (
+      let page;
+      (page = await ns.server.list!(dir, handle, found.at(-1)?.cookie ?? 0, 9, false, by)).length;
+    ) {
+      found.push(...page);
+    }
+    return found.map(({ name }) => name).sort();
+  }
+  return { ns, dir, failing, names };
+}
+
+Deno.test("a union fails while a member is away, and names the member and the option", async () => {
+  for (const calls of [EVERY_CALL, ["walk", "list"]]) {
+    const { ns, failing, names } = await union("before", false);
+    failing.push(...calls);
+    const error = { code: "ENOTCONN", message: /\/far.*--skip-away/ };
+    for (const by of [OWNER, ALICE]) await assert.rejects(names(by), error);
+    await assert.rejects(ns.walkPath("/u/near", OWNER), error);
+  }
+});
+
+Deno.test("a union works without a member that it may skip, and shows it again when it is back", async () => {
+  for (const order of ["before", "after"] as const) {
+    for (const calls of [EVERY_CALL, ["walk", "list"]]) {
+      const { ns, dir, failing, names } = await union(order, true);
+      const { server } = ns;
+      const { qid } = await server.getattr(dir, undefined, OWNER);
+      failing.push(...calls);
+      for (const by of [OWNER, ALICE]) {
+        assert.deepEqual(await names(by), ["near"]);
+        assert.equal(server.name(await server.walk(dir, "near", by)), "near");
+        await assert.rejects(async () => await server.walk(dir, "far", by), { code: "ENOENT" });
+      }
+      assert.equal((await server.getattr(dir, undefined, OWNER)).qid.path, qid.path);
+      assert.ok(await server.statfs!(dir, OWNER));
+      assert.deepEqual(await server.listxattr!(dir, OWNER), []);
+      await server.make!(dir, "new", { mode: S.IFDIR | 0o755, uid: "alice" }, ALICE);
+      failing.length = 0;
+      assert.deepEqual(await names(OWNER), ["far", "near", "new"]);
+    }
+  }
+});
+
+Deno.test("a union whose only member is away fails instead of seeming empty", async () => {
+  const { ns, failing, names } = await union("after", true);
+  ns.unmount("/u", OWNER, "/near");
+  for (const call of ["list", "open"]) {
+    failing.push(call);
+    await assert.rejects(names(OWNER), { code: "ENOTCONN" });
+  }
+});
