@@ -15,9 +15,10 @@ import { plural, print, printJson, visible } from "../output.ts";
 import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import { findTool } from "../system_tools.ts";
 import { progress } from "../terminal/mod.ts";
-import { deployHost, type Outcome } from "./deploy_host.ts";
+import { deployHost, type Deployment, type Outcome } from "./deploy_host.ts";
 import { type Entry, hostsOf, isFleetFile, isNodeOf, ROLES } from "./fleet.ts";
 import { FleetRecord } from "./fleet_record.ts";
+import { separateGroups } from "./separate_groups.ts";
 
 interface Options extends ConnectOptions, Omit<Entry, "host"> {
   json?: boolean;
@@ -36,7 +37,8 @@ export function define(command: Command): void {
     .option("--dry-run", "show the plan, and change nothing")
     .details(`
 Installs Lux9 in ~/.local of the host, starts it at boot, joins it to this
-mesh, and waits until it answers. A second run takes only the missing steps.
+mesh through ssh, and waits until it answers. This machine needs no open port.
+A second run takes only the missing steps.
 A file of hosts looks like this:
 
   hosts:
@@ -58,6 +60,7 @@ async function deploy(target: string, { name, role, config, json, ...options }: 
   const archiveFor = (arch: Architecture) => archives[arch] ??= pack(arch);
   const outcomes: Outcome[] = [];
   let unlisted: string[] | undefined;
+  let separated: string[][] | undefined;
   await withMesh(options, async (tree) => {
     const { role, id, members } = await meshStatusOf(tree);
     if (role !== "admin") throw new Exit("failed", `This node is a ${role}: run lux9 deploy on an admin`);
@@ -69,17 +72,20 @@ async function deploy(target: string, { name, role, config, json, ...options }: 
     // ssh may ask at the terminal.
     progress.end();
     const queue = hosts.entries();
+    const deployment: Deployment = { tree, dryRun, fleet, archiveFor, starts: [], reached: new Map() };
     let printed = 0;
     await Promise.all(Array.from({ length: HOSTS_AT_ONCE }, async () => {
       for (const [i, host] of queue) {
-        outcomes[i] = await deployHost(host, { tree, dryRun, fleet, archiveFor });
+        outcomes[i] = await deployHost(host, deployment);
         while (!json && outcomes[printed]) printOutcome(outcomes[printed++], dryRun);
       }
     }));
+    separated = await separatedMembers(deployment);
   });
   const changed = !dryRun && outcomes.some(({ steps }) => steps.length > 0);
-  if (json) printJson({ changed, dryRun, hosts: outcomes, unlisted });
-  else if (unlisted?.length) {
+  if (json) printJson({ changed, dryRun, hosts: outcomes, unlisted, separated });
+  if (!json && separated) printSeparated(separated);
+  if (!json && unlisted?.length) {
     print(
       visible(
         `Members that are not in ${target}: ${
@@ -93,6 +99,23 @@ async function deploy(target: string, { name, role, config, json, ...options }: 
     throw new Exit("failed", `${failed} of ${plural(hosts.length, "host")} failed. Another run resumes`);
   }
   if (!json && !changed) print("Nothing was changed");
+}
+
+/** The groups of members that only this node connects. Undefined if the members stay connected without it. */
+async function separatedMembers({ tree, reached }: Deployment): Promise<string[][] | undefined> {
+  const others = (await meshStatusOf(tree)).members
+    .filter(({ name, way }) => way !== "self" && way !== "away" && !reached.has(name));
+  const groups = separateGroups(reached, others.map(({ name }) => name));
+  return groups.length > 1 ? groups : undefined;
+}
+
+function printSeparated(groups: readonly string[][]): void {
+  const names = groups.map((group) => group.join(", ")).join("; ");
+  print(visible(`While this node is off, no path remains between these groups: ${names}`));
+  print(
+    "  Open TCP port 5641 on a host that the others can reach. If that host does not know its public address,",
+  );
+  print('  add mesh: {announce: ["tcp!HOST!5641"]} to its configuration. lux9 mesh netcheck there tests it');
 }
 
 function printOutcome({ name, steps, notes, error }: Outcome, dryRun?: boolean): void {

@@ -1,12 +1,12 @@
-import { retry } from "../../lib/async/poll.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { createInvitation } from "../../faces/client/invitation/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
 import type { Architecture } from "../machine/architectures.ts";
-import { meshStatusOf, orderMesh, readMesh } from "../../services/jobs/mesh/order_mesh.ts";
+import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
-import { recordDeclared, repeatedConfig } from "../init/repeated_config.ts";
+import { isDeclared, recordDeclared, repeatedConfig } from "../init/repeated_config.ts";
 import { shellWord } from "../output.ts";
+import { connectHost } from "./connect_host.ts";
 import { type Host, isNodeOf } from "./fleet.ts";
 import type { FleetRecord } from "./fleet_record.ts";
 import {
@@ -20,6 +20,7 @@ import {
   waitingLines,
 } from "./remote.ts";
 import { SshSession } from "./ssh_session.ts";
+import { Tunnel } from "./tunnel.ts";
 
 export interface Deployment {
   /** Of the inviting node. */
@@ -28,6 +29,10 @@ export interface Deployment {
   /** Absent for a host on the command line, whose options are always the user's latest decision. */
   readonly fleet?: FleetRecord;
   archiveFor(arch: Architecture): Promise<string>;
+  /** One promise for each host that is being deployed. It resolves when that host's node runs, or the host has failed. */
+  readonly starts: Promise<void>[];
+  /** For each host that answers, the other members that it reaches directly. */
+  readonly reached: Map<string, readonly string[]>;
 }
 
 export interface Outcome {
@@ -40,22 +45,28 @@ export interface Outcome {
 }
 
 const INVITATION_SEC = 3600;
-const ANSWER_MS = 60_000;
-const LOOK_MS = 250;
+/** An invitation names five addresses of the inviter. The last is the tunnel's, so that a direct path is tried first. */
+const OWN_ADDRESSES_MAX = 4;
 /** From the fewest rights to the most. */
 const RANKS = ["relay", "vault", "guest", "reader", "member", "admin"];
 
 /** Takes the steps that the host lacks. Never throws. */
 export async function deployHost(host: Host, deployment: Deployment): Promise<Outcome> {
   const outcome: Outcome = { host: host.host, name: host.name, steps: [], notes: [] };
-  await takeSteps(host, deployment, outcome).catch((thrown) => outcome.error = reasonOf(thrown));
+  const start = Promise.withResolvers<void>();
+  deployment.starts.push(start.promise);
+  await takeSteps(host, deployment, outcome, start.resolve).catch((thrown) =>
+    outcome.error = reasonOf(thrown)
+  );
+  start.resolve();
   return outcome;
 }
 
 async function takeSteps(
   host: Host,
-  { tree, dryRun, fleet, archiveFor }: Deployment,
+  { tree, dryRun, fleet, archiveFor, starts, reached }: Deployment,
   { steps, notes }: Outcome,
+  onStarted: () => void,
 ): Promise<void> {
   const status = await meshStatusOf(tree);
   const member = status.members.find((one) => isNodeOf(host, one));
@@ -92,8 +103,8 @@ async function takeSteps(
   }
   let report = await init(ssh, { name, yaml: host.yaml }, false);
   checkIdentity(name, report, status);
-  // Given the same settings again, an older version would restore rights that were withdrawn on the host.
-  const repeated = host.yaml && report.withheld === undefined
+  // Given the same settings again, an older version would undo the changes that were made on the host.
+  const repeated = host.yaml !== undefined && report.kept === undefined
     ? await repeatedConfig(homeFilesOn(ssh), host.yaml)
     : undefined;
   const declared = { name, yaml: repeated?.text ?? host.yaml };
@@ -110,6 +121,7 @@ async function takeSteps(
     return;
   }
   if (member) await fleet?.save(host);
+  const tunnel = new Tunnel(ssh);
   if (!member || report.pending.length > 0) {
     const terms = {
       role: role ?? "member",
@@ -117,13 +129,18 @@ async function takeSteps(
       uses: 1,
       replace: removed?.name,
     };
-    report = await init(
-      ssh,
-      declared,
-      true,
-      member ? undefined : await createInvitation(tree, status, terms),
-    );
+    const own = status.addresses;
+    await using forward = member || own.length === 0 ? undefined : await tunnel.fromHost(own);
+    const addresses = forward ? [...own.slice(0, OWN_ADDRESSES_MAX), forward.address] : own;
+    const invitation = member ? undefined : await createInvitation(tree, { ...status, addresses }, terms);
+    report = await init(ssh, declared, true, invitation).catch(async (thrown) => {
+      // An older version records the merged text, by which the next run would take the host's entries for declared ones.
+      const files = homeFilesOn(ssh);
+      if (repeated && await isDeclared(files, repeated.text)) await recordDeclared(files, host.yaml!);
+      throw thrown;
+    });
   }
+  onStarted();
   await fleet?.save(host);
   if (host.yaml) await recordDeclared(homeFilesOn(ssh), host.yaml);
   steps.push(...report.steps);
@@ -132,7 +149,10 @@ async function takeSteps(
   if (report.startsAt === undefined) {
     notes.push("The user has no systemd, so nothing starts the node at boot");
   }
-  if (member?.way !== "self") await awaitAnswer(tree, name);
+  if (member?.way !== "self") {
+    const othersStarted = () => Promise.all(starts);
+    reached.set(name, await connectHost({ tree, ssh, tunnel, name, othersStarted }));
+  }
   notes.push(...await versionLines(ssh));
   if (host.yaml) notes.push(...await waitingLines(ssh), ...await errorLines(ssh));
 }
@@ -185,14 +205,4 @@ function isPromotion(actual: string, declared: string | undefined, isRemoved: bo
   // The mesh shows a removed vault as a relay.
   if (declared === undefined || isRemoved && actual === "relay" && declared === "vault") return false;
   return RANKS.indexOf(declared) > RANKS.indexOf(actual);
-}
-
-async function awaitAnswer(tree: Tree, name: string): Promise<void> {
-  try {
-    await retry({ timeoutMs: ANSWER_MS, intervalMs: LOOK_MS }, () => readMesh(tree, `peers/${name}/latency`));
-  } catch (thrown) {
-    throw new Error(
-      `It runs, but does not answer in the mesh (${reasonOf(thrown)}): run lux9 mesh netcheck there`,
-    );
-  }
 }

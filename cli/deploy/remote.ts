@@ -23,17 +23,24 @@ const REPORT = z.object({
   isCopy: z.boolean().optional(),
   /** Absent up to release 0.2.0, whose `init` gives withdrawn rights back. */
   withheld: z.array(z.string()).optional(),
+  /** Absent up to release 0.4.0, whose `init` removes the entries that were added on the host. */
+  kept: z.array(z.string()).optional(),
 });
 export type InitReport = z.output<typeof REPORT>;
 
 const WAITING = z.array(z.object({ volume: z.string(), reason: z.string() })).default([]);
 const MESH_STATUS = z.object({ waiting: WAITING, waitingShares: WAITING, overruledShares: WAITING });
+const MESH_VIEW = z.object({
+  addresses: z.array(z.string().regex(/^tcp![\w.:%-]{1,280}!\d{1,5}$/)).max(256),
+  members: z.array(z.object({ name: z.string(), way: z.string(), address: z.string().optional() })),
+});
 const STATUS = z.looseObject({ version: z.string() });
 const SERVERS = z.array(
   z.object({ name: z.string(), state: z.string(), restarts: z.number(), trouble: z.string().optional() }),
 );
 const SERVER_START_MS = 30_000;
 const FOLDER_START_MS = 10_000;
+const LISTEN_MS = 10_000;
 const BUSY_MS = 120_000;
 const LOOK_MS = 1000;
 
@@ -44,6 +51,18 @@ export async function probe(host: SshSession): Promise<{ arch: Architecture; isI
   const arch = /^Linux (x86_64|aarch64)$/.exec(system)?.[1] as Architecture | undefined;
   if (arch === undefined) throw new Error(`Lux9 runs on Linux x86_64 and aarch64, and this is ${system}`);
   return { arch, isInstalled: installed === "yes" };
+}
+
+/** The path of the Deno that the host's Lux9 runs with, looked up in the places of the launcher. */
+export async function denoOn(host: SshSession): Promise<string | undefined> {
+  const places = [
+    '"${LUX9_DENO-}"',
+    `${PROGRAM}/.lux9/deno-[0-9]*/deno`,
+    '"${XDG_CACHE_HOME:-$HOME/.cache}"/lux9/deno-[0-9]*/deno',
+    '"$(command -v deno || :)"',
+  ];
+  const found = await host.run([`for one in ${places.join(" ")}; do [ ! -x "$one" ] || echo "$one"; done`]);
+  return found.split("\n")[0] || undefined;
 }
 
 /** The program appears whole or not at all. */
@@ -100,6 +119,16 @@ export function homeFilesOn(host: SshSession): HomeFiles {
       await host.run(commands, new Blob([text]));
     },
   };
+}
+
+/** Where the host's node listens, and how it reaches the other members. */
+export async function meshViewOn(host: SshSession): Promise<z.output<typeof MESH_VIEW>> {
+  // A node that has just started lists its addresses a moment later.
+  return await pollUntil(
+    { timeoutMs: LISTEN_MS, intervalMs: LOOK_MS },
+    async () => MESH_VIEW.parse(await askNode(host, "cat /mesh/status.json")),
+    ({ addresses, members }) => addresses.length > 0 || members.some(({ way }) => way === "direct"),
+  );
 }
 
 /** A line for each subscription and share of the host's `lux9.yaml` that is not in force. */

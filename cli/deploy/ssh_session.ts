@@ -1,5 +1,6 @@
 import { Serial } from "../../lib/async/serial.ts";
 import { EXITS } from "../exit.ts";
+import { type Channel, Channels, type HostRequest } from "./channels.ts";
 
 /** Room for the status of a large mesh. */
 const OUTPUT_LENGTH_MAX = 8 * 1024 * 1024;
@@ -40,35 +41,43 @@ export class SshSession implements AsyncDisposable {
   /** Ends each part of an answer, and the output of the user's start files. */
   readonly #mark = `lux9-${crypto.randomUUID()}`;
   readonly #child: Deno.ChildProcess;
-  readonly #output: ReadableStreamDefaultReader<string>;
+  #input: WritableStream<Uint8Array>;
+  #output: ReadableStream<string>;
+  #channels: Channels | undefined;
   readonly #errors: Promise<string>;
   #unread = "";
 
-  private constructor(host: string, options: readonly string[]) {
-    // The login shell may be csh or fish, so this is one line without backslashes, single quotes or "!".
-    const loop = [
+  /** `hostName` is the name or address that ssh connects to, unless it goes through a proxy or a forwarded port. */
+  private constructor(host: string, options: readonly string[], readonly hostName: string | undefined) {
+    this.#child = new Deno.Command("ssh", {
+      args: [...options, "--", host, `sh -c '${this.#loop}'`],
+      stdin: "piped",
+      stdout: "piped",
+      stderr: "piped",
+    }).spawn();
+    this.#input = this.#child.stdin;
+    this.#output = this.#child.stdout.pipeThrough(new TextDecoderStream());
+    this.#errors = endOf(this.#child.stderr);
+  }
+
+  /** The login shell may be csh or fish, so this is one line without backslashes, single quotes or "!". */
+  get #loop(): string {
+    return [
       `printf ${this.#mark}`,
-      'while read -r size script; do head -c "$size" | { errors=$(sh -ec "$script" 2>&1 >&3 3>&-)',
+      'while read -r size script; do case $size in last) eval "$script"; exit;; esac',
+      'head -c "$size" | { errors=$(sh -ec "$script" 2>&1 >&3 3>&-)',
       "code=$?",
       "cat >/dev/null",
       `printf %s ${this.#mark} "$errors" ${this.#mark} $code ${this.#mark}`,
       "} 3>&1",
       "done",
     ].join("; ");
-    this.#child = new Deno.Command("ssh", {
-      args: [...options, "--", host, `sh -c '${loop}'`],
-      stdin: "piped",
-      stdout: "piped",
-      stderr: "piped",
-    }).spawn();
-    this.#output = this.#child.stdout.pipeThrough(new TextDecoderStream()).getReader();
-    this.#errors = endOf(this.#child.stderr);
   }
 
   static async open(host: string): Promise<SshSession> {
-    const options = await optionsFor(host);
+    const settings = await settingsFor(host);
     async function logIn(): Promise<SshSession> {
-      const session = new SshSession(host, options);
+      const session = new SshSession(host, optionsFor(settings), directHostName(settings));
       await session.#readPart();
       return session;
     }
@@ -92,6 +101,23 @@ export class SshSession implements AsyncDisposable {
     return output;
   }
 
+  /**
+   * Hands the login over to `command`, which must run channels.ts. Later scripts run on one of its channels, so the others
+   * need no second login. `serve` gets the channels that the host opens.
+   */
+  async multiplex(
+    command: string,
+    serve: (request: string, channel: Channel) => Promise<void>,
+  ): Promise<Channels> {
+    await this.#send([new Blob([`last ${command}\n`])]);
+    const channels = this.#channels = new Channels(this.#output, this.#input, 1, serve);
+    const { readable, writable } = channels.open(JSON.stringify({ shell: this.#loop } satisfies HostRequest));
+    this.#input = writable;
+    this.#output = (readable as ReadableStream<Uint8Array<ArrayBuffer>>).pipeThrough(new TextDecoderStream());
+    await this.#readPart();
+    return channels;
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#endInput();
     await this.#child.status;
@@ -99,7 +125,7 @@ export class SshSession implements AsyncDisposable {
 
   async #send(parts: readonly Input[]): Promise<void> {
     try {
-      for (const part of parts) await part.stream().pipeTo(this.#child.stdin, { preventClose: true });
+      for (const part of parts) await part.stream().pipeTo(this.#input, { preventClose: true });
     } catch {
       // The pipe is closed either way, so ssh ends, and `#readPart` reports its reason.
     }
@@ -107,7 +133,7 @@ export class SshSession implements AsyncDisposable {
 
   async #endInput(): Promise<void> {
     try {
-      await this.#child.stdin.close();
+      await (this.#channels ?? this.#input).close();
     } catch {
       // ssh has ended already.
     }
@@ -121,7 +147,9 @@ export class SshSession implements AsyncDisposable {
         this.#unread = this.#unread.slice(end + this.#mark.length);
         return part;
       }
-      const { value, done } = await this.#output.read();
+      const reader = this.#output.getReader();
+      const { value, done } = await reader.read();
+      reader.releaseLock();
       if (done) {
         await this.#endInput();
         // A host that allows only SFTP says so on the standard output.
@@ -133,11 +161,20 @@ export class SshSession implements AsyncDisposable {
   }
 }
 
-/** Adds timeouts where the user has set none. `ssh -G` prints the configuration, and does not connect. */
-async function optionsFor(host: string): Promise<string[]> {
+/** `ssh -G` prints the configuration, and does not connect. */
+async function settingsFor(host: string): Promise<string> {
   const { stdout } = await new Deno.Command("ssh", { args: ["-G", ...SCP_OPTIONS, "--", host, "true"] })
     .output();
-  const settings = new TextDecoder().decode(stdout);
+  return new TextDecoder().decode(stdout);
+}
+
+function directHostName(settings: string): string | undefined {
+  if (/^proxy(jump|command) (?!none$)/m.test(settings)) return undefined;
+  return /^hostname (?!localhost$|127\.|::1$)([\w.:-]+)$/m.exec(settings)?.[1];
+}
+
+/** Adds timeouts where the user has set none. */
+function optionsFor(settings: string): string[] {
   const options = [...SCP_OPTIONS];
   if (!/^connecttimeout \d/m.test(settings)) options.push("-oConnectTimeout=30");
   if (!/^serveraliveinterval [1-9]/m.test(settings)) options.push("-oServerAliveInterval=15");

@@ -23,6 +23,8 @@ export async function runCommand(
       return changeRole(line, mesh);
     case "rename":
       return rename(name, line.at(1), mesh);
+    case "addresses":
+      return mesh.introduce(name, line.list("at") ?? []);
     case "cancel":
       return cancel(name, mesh);
     case "pause":

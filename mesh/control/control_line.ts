@@ -79,6 +79,7 @@ const USAGES = {
   join: "join INVITATION NODE",
   invite: "invite KEY [role=ROLE] [expires=SECONDS-SINCE-1970] [uses=COUNT] [replaces=NODE] [only=VOLUME]",
   cancel: "cancel INVITATION-ID",
+  addresses: "addresses NODE [at=ADDRESS,ADDRESS]",
   rename: "rename NODE NEW-NAME",
   revoke: "revoke NODE [recovery=KEY]",
   role: "role NODE ROLE [recovery=KEY]",

@@ -1,5 +1,8 @@
 import { z } from "zod";
 
+/** The most addresses that the owner can give for one member. */
+export const INTRODUCED_MAX = 8;
+
 const key = z.string().regex(/^[0-9a-f]{64}$/);
 const address = z.string().max(300);
 
@@ -9,6 +12,8 @@ const schema = z.object({
   isPaused: z.boolean().default(false),
   /** The last known addresses of each member, by key, for dialling after a restart. */
   addresses: z.record(key, z.array(address).max(32)).default({}),
+  /** Addresses of members that the owner has given, by key. A member behind a router may not know them itself. */
+  introduced: z.record(key, z.array(address).max(INTRODUCED_MAX)).optional(),
   /** The highest rule set that each member was ready for when it was last seen, by key. */
   ruleSets: z.record(key, z.int()).optional(),
   /** This node's subscriptions, by the id of the share. */

@@ -8,6 +8,7 @@ import {
   type NetCheck,
   type Peer,
   startNet,
+  tcpAddresses,
   Topics,
 } from "../network/connections/mod.ts";
 import { ResumableStreams } from "../network/resumable/mod.ts";
@@ -17,7 +18,7 @@ import { joinBy } from "./join.ts";
 import type { StoredMembership } from "./stored_membership.ts";
 import { LastSeen } from "./last_seen.ts";
 import { isOnLan } from "../../lib/io/lan.ts";
-import type { LocalSettings } from "./local_settings.ts";
+import { INTRODUCED_MAX, type LocalSettings } from "./local_settings.ts";
 import { type About, aboutSchema, presentAbilities } from "./member_protocol.ts";
 import { HeldStreams, type StreamNeeds } from "./streams/held_streams.ts";
 import { MemberStreams, type MemberStreamsOptions } from "./streams/member_streams.ts";
@@ -283,6 +284,22 @@ export class RunningMesh {
     this.#renew();
   }
 
+  /** Dials a member at these addresses too, also after a restart. They replace those of an earlier call. */
+  introduce(name: string, addresses: readonly string[]): void {
+    const { key } = this.kept.named(name);
+    const valid = addresses.filter((address) => tcpAddresses([address]).length > 0);
+    if (addresses.length > INTRODUCED_MAX || valid.length < addresses.length) {
+      throw new NineError(
+        "EINVAL",
+        `${
+          JSON.stringify(addresses.join())
+        }: write at most ${INTRODUCED_MAX} addresses, each as tcp!HOST!PORT`,
+      );
+    }
+    this.#stored.remember({ introduced: { ...this.settings.introduced, [key]: valid } });
+    this.#net?.learn(key, valid);
+  }
+
   async pause(isPaused: boolean): Promise<void> {
     if (isPaused === this.isPaused) return;
     this.settings = { ...this.settings, isPaused };
@@ -403,7 +420,9 @@ export class RunningMesh {
     }, LOOK_MS);
     const port = net.chosenPort;
     if (port !== undefined && port !== this.settings.port) this.#stored.remember({ port });
-    for (const [key, addresses] of Object.entries(this.settings.addresses)) net.learn(key, addresses);
+    for (const known of [this.settings.addresses, this.settings.introduced ?? {}]) {
+      for (const [key, addresses] of Object.entries(known)) net.learn(key, addresses);
+    }
   }
 
   /** Announces a change of this node's abilities, and acts on those of other members. */

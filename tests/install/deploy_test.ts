@@ -10,7 +10,7 @@ import { MOUNTS } from "../support/privileges.ts";
 import { WASMTIME } from "../support/skip.ts";
 import { scriptShell } from "./script_shell.ts";
 
-const lacking = ["sshd", "ssh", "ip", "ansible-playbook"].find((program) => !which(program));
+const lacking = ["sshd", "ssh", "ip", "nft", "ansible-playbook"].find((program) => !which(program));
 const missing = lacking ? `needs ${lacking}` : [MOUNTS, WASMTIME].find((one) => !one.isThere())?.reason;
 const page = (path: string) => Deno.readTextFileSync(`${ROOT}/docs/${path}`);
 
@@ -22,12 +22,43 @@ interopTest("a fleet", missing, (t) =>
       assert.ok(exit === code && matches(expected, printed), `${script}\nexits with ${exit}:\n${printed}`);
     }
 
-    await t.step("the guide", async () => {
+    await t.step("the guide deploys three hosts twice, from behind a NAT", async () => {
       const steps = sessionsOf(page("guide/machines.md")).flat().filter(({ host }) => host === undefined);
       for (const { command, expected } of steps) {
         await shows(command, expected);
       }
     });
+    await t.step("the hosts hold a lock while the laptop is off", () =>
+      shows(
+        `for node in nas gate; do lux9 mesh role $node member; done
+        lux9 mesh voters add pi nas gate
+        lux9 down
+        ssh ann@pi ".local/bin/lux9 lock job -- sh -c 'touch held; until [ -e done ]; do sleep .2; done'" &
+        until [ -e ann/held ]; do kill -0 $!; sleep .2; done
+        ssh bob@nas .local/bin/lux9 lock --nonblock job -- echo stolen || echo refused
+        touch ann/done; wait $!
+        ssh cat@vps .local/bin/lux9 lock job -- echo next holder
+        lux9 up --detach`,
+        "…refused\nnext holder…",
+      ));
+    await t.step(
+      "a host without a path is reported, and so are hosts that only the laptop connects",
+      async () => {
+        await shows(
+          `lux9 mesh voters remove pi nas gate
+        lux9 mesh role nas reader; lux9 mesh role gate relay
+        cut() { ip netns exec pi nft "add table ip cut; add chain ip cut in { type filter hook input priority 0; };
+          add rule ip cut in iifname eth0 tcp dport != 22 $1 drop"; }
+        cut 'ip saddr != 10.77.0.1'
+        until ssh ann@pi .local/bin/lux9 cat /mesh/peers/gate/state | grep -q '^way [ar]'; do sleep 1; done
+        lux9 deploy ann@pi
+        cut ''
+        ! lux9 deploy ann@pi`,
+          "…no path remains between these groups: …; pi\n…pi: failed: …no path to it remains without ssh…",
+        );
+        await shows("ip netns exec pi nft flush ruleset; ip netns exec router nft flush ruleset", "");
+      },
+    );
     await t.step("one login is enough, with settings of ssh that are meant for a shell", () =>
       shows(
         `cp .ssh/config plain-config
@@ -49,6 +80,12 @@ interopTest("a fleet", missing, (t) =>
         lux9 deploy one.yaml`,
         "…pi: unchanged…made it a reader, and it stays one…export: /data to nas was later withdrawn…not in one.yaml: …gate…" +
           "pi: changed…role to admin…export: …nas…",
+      ));
+    await t.step("a repeated run keeps a folder and a server that were added on the host", () =>
+      shows(
+        `ssh ann@pi 'mkdir photos; .local/bin/lux9 folder add ./photos /data/photos; .local/bin/lux9 server add kv --at /kv'
+        lux9 deploy one.yaml`,
+        "…pi: unchanged\n  folders: …photos was set on the node, and is kept\n  servers: kv was set…",
       ));
     await t.step("failed hosts do not stop another, which resumes", () =>
       shows(

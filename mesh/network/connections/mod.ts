@@ -22,3 +22,4 @@ export type {
   Topic,
   Verdict,
 } from "./types.ts";
+export { tcpAddresses } from "./address_book.ts";
