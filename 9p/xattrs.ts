@@ -26,6 +26,9 @@ export const DISCARD_XATTR = "lux9.discard";
  */
 export const ACCESS_XATTR = "lux9.access";
 
+/** Equal for two files of a node's tree if they lie in one mount, such as a served folder or a volume. It is in no list. */
+export const MOUNT_XATTR = "lux9.mount";
+
 /** No message is longer. */
 export const MESSAGE_BYTES_MAX = 64 * 1024;
 

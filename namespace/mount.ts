@@ -51,6 +51,9 @@ export class Source {
 
 /** One tree in the namespace: a source, from one of its directories (or files) on. */
 export class Mount {
+  static #count = 0;
+  /** Unique among the mounts of this process. */
+  readonly id = ++Mount.#count;
   readonly #nodes = new WeakMap<object, Node>();
 
   /**

@@ -14,6 +14,7 @@ import {
   then,
 } from "../9p/mod.ts";
 import { isSkipped, memberError } from "./away.ts";
+import { MOUNT_XATTR } from "../9p/interface/mod.ts";
 import { pointQid } from "./union_listing.ts";
 import { type Ask, passing } from "./members.ts";
 import type { Mount } from "./mount.ts";
@@ -305,6 +306,18 @@ export class MountTree {
         return own();
       },
     );
+  }
+
+  /** The value of `MOUNT_XATTR`. An import shows several mounts of another node, so that node's answer is part of it. */
+  async mountOf(node: Node, call: RequestContext): Promise<Uint8Array> {
+    const backing = this.backing(node, undefined);
+    if (!backing) return new Uint8Array();
+    const { mount, inner } = backing;
+    const within = await recover(() => mount.server.getxattr?.(inner, MOUNT_XATTR, call), (thrown) => {
+      if (errnoOf(thrown) === Errno.ENOTCONN || call.signal.aborted) throw thrown;
+      return undefined;
+    });
+    return utf8.encode(`${mount.id} ${new TextDecoder().decode(within)}`);
   }
 
   /** Turns ENOENT into undefined. */

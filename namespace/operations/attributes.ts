@@ -18,7 +18,7 @@ import { Want } from "../permission.ts";
 import type { MountTree } from "../tree.ts";
 import type { ChangeReports } from "../change_reports.ts";
 import { type Handle, innerHandle } from "../handle.ts";
-import { ACCESS_XATTR } from "../../9p/interface/mod.ts";
+import { ACCESS_XATTR, MOUNT_XATTR } from "../../9p/interface/mod.ts";
 
 /** Reads and changes the attributes of files, including the extended ones that the tree itself provides. */
 export function attributeOperations(
@@ -70,6 +70,7 @@ export function attributeOperations(
     // As with stat(2), any user who can reach the file may read its identity. A sender of messages need not be a reader.
     getxattr: (node, name, call) => {
       if (name === IDENTITY_XATTR) return tree.identity(node, call);
+      if (name === MOUNT_XATTR) return tree.mountOf(node, call);
       if (name === WATCHED_XATTR) return reports.watched(node, call);
       if (name === ACCESS_XATTR) {
         return then(guard.access(node, call), (bits) => new TextEncoder().encode(`${bits}`));
