@@ -160,6 +160,7 @@ export class Engine {
     const letGo = () => {
       this.#fids--;
       this.server.drop?.(fid.node);
+      if (fid.link !== undefined) this.server.drop?.(fid.link);
     };
     try {
       const later = use.kind === "open"
@@ -180,7 +181,7 @@ export class Engine {
   #closeOpen(fid: Fid, use: OpenUse, request: Request): MaybePromise<void> {
     this.unclaim(use.exclusive);
     this.locks.releaseThrough(use.file, fid);
-    const remove = () => use.removeOnClose ? this.server.remove?.(fid.node, request) : undefined;
+    const remove = () => use.removeOnClose ? this.server.remove?.(fid.named, request) : undefined;
     let closed: MaybePromise<void> | undefined;
     try {
       const call: RequestContext = fid.isDiscarded

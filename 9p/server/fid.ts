@@ -43,6 +43,18 @@ export interface Listing {
 
 export type OpenUse = Extract<Use, { kind: "open" }>;
 
+/** An open file of 9pfuse that may have O_APPEND: see dialects/appends.ts. */
+export interface Appender {
+  /** Where its client believes that its last write ended. */
+  end: number | undefined;
+  /** One of its writes went to the real end instead, so its client's offsets no longer hold. */
+  isMoved: boolean;
+  /** Its server does not know the file's length at once. */
+  isFar: boolean;
+  /** Until then, its next write is not checked. */
+  burstEndsMs: number;
+}
+
 /** A client's name for a node, with what it has done to it. */
 export class Fid {
   use: Use = { kind: "idle" };
@@ -57,6 +69,9 @@ export class Fid {
   wholeCheck: Promise<void> | "passed" | undefined;
   /** Only for the files of 9pfuse. */
   inode: KernelInode | undefined;
+  appender: Appender | undefined;
+  /** In 9P2000: the symbolic link by which `node` was reached. */
+  link: unknown;
 
   constructor(
     readonly node: unknown,
@@ -64,6 +79,11 @@ export class Fid {
     readonly user: User,
     readonly account: Account,
   ) {}
+
+  /** The node whose name the client walked to, and so the one to remove or rename. */
+  get named(): unknown {
+    return this.link ?? this.node;
+  }
 
   get isOpen(): boolean {
     return this.use.kind === "open";

@@ -22,6 +22,11 @@ export class KernelInode {
     return this.#expiresMs - performance.now();
   }
 
+  /** The mode of the file that was last described, with the type that 9P2000 could not pass on. */
+  get mode(): number | undefined {
+    return this.#attr?.mode;
+  }
+
   sent({ size, mode, mtimeSec }: Attr): void {
     this.size = size;
     this.#attr = { mode, mtimeSec };

@@ -94,6 +94,8 @@ export class Session {
   /** Whether the client is Plan 9's kernel. Undefined until its first Tattach. */
   isPlan9: boolean | undefined;
   is9pfuse = false;
+  /** Whether the client is a 9pfuse that `lux9 mount` has started, with the mount option max_read. */
+  hasMaxRead = false;
   codec: Codec = codecOf("9P2000");
   readonly fids = new Map<number, Fid>();
   /** The bytes held by fids that read or write extended attributes. */
@@ -345,8 +347,10 @@ export class Session {
     const next = new Fid(node, fid.root, fid.user, fid.account);
     this.server.hold?.(node);
     this.fids.set(number, next);
-    if (others.length === 0) this.server.drop?.(fid.node);
-    else {
+    if (others.length === 0) {
+      this.server.drop?.(fid.node);
+      if (fid.link !== undefined) this.server.drop?.(fid.link);
+    } else {
       // One of those requests may still be opening the old node.
       const ended = others.map((pending) => new Promise<void>((done) => pending.onDone(done)));
       this.#close(Promise.all(ended).then(() => this.engine.close(fid, request)));
