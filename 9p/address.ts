@@ -57,3 +57,9 @@ function unixAddress(path: string, text: string): Address {
   }
   return { net: "unix", path };
 }
+
+/**
+ * `lux9 mount` adds this to the aname of its 9pfuse, which has no other way to say that it runs with the mount option max_read.
+ * Older nodes take it for the same path.
+ */
+export const MAX_READ_SUFFIX = "/././.";

@@ -18,6 +18,7 @@ import { type Attr, type MaybePromise, then } from "../file_server.ts";
 import { KernelInode } from "../kernel_inode.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
+import { watchAppends } from "./appends.ts";
 
 /** The new file may be replaced too. */
 const ATTEMPTS_MAX = 5;
@@ -60,7 +61,10 @@ export function noteCreated(session: Session, number: number): void {
 
 function noteOpened(session: Session, number: number, inode: KernelInode): Fid | undefined {
   const fid = session.fids.get(number);
-  if (fid) fid.inode = inode;
+  if (fid) {
+    fid.inode = inode;
+    watchAppends(session, fid);
+  }
   inode.opens = [...inode.opens.filter((one) => one !== number && isOpenOn(session, one, inode)), number]
     .slice(-FILES_MAX);
   return fid;

@@ -25,6 +25,9 @@ import type { Session } from "../session.ts";
 import { attempt, recover } from "../../../lib/async/maybe_promise.ts";
 import { flagsOf } from "../../flags_in_mode.ts";
 import { noteCreated, openToRead, openToWrite, statInode } from "./changed_files.ts";
+import { noteTruncated } from "./appends.ts";
+import { checkLink, orStale } from "./links.ts";
+import { checkOpenable } from "./special_files.ts";
 
 export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
   Topen(session, { fid: number, mode }, request) {
@@ -34,11 +37,15 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
     if (isDirectory(session.server.qid(fid.node)) && ((flags & ~O.EXEC) !== O.RDONLY || removeOnClose)) {
       throw new NineError("EISDIR", `Open mode 0x${mode.toString(16)} for a directory: it can only be read`);
     }
+    checkOpenable(session, fid);
+    if (flags & O.TRUNC) noteTruncated(session, fid);
     if (canWrite(flags)) noteWriter(session, fid.node, number);
     // The parent's write permission is needed now, not at the clunk (rule R22).
-    const allowed = removeOnClose ? session.server.removable?.(fid.node, request) : undefined;
+    const allowed = removeOnClose ? session.server.removable?.(fid.named, request) : undefined;
     const open = () => openFid(session, fid, flags, removeOnClose, request);
     const openOther = async (node: unknown) => {
+      // The new file is reached by the target's name, so the fid would no longer stand for its link.
+      if (fid.link !== undefined) throw new NineError("ESTALE", "The link's target has just been replaced");
       await becomeFile(
         session,
         number,
@@ -49,9 +56,16 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       );
       return { qid: session.server.qid(node), iounit: session.msize - IOHDRSZ };
     };
-    const opened = mode === Open.READ || mode === Open.EXEC
-      ? openToRead(number, fid, request, open, openOther)
-      : then(allowed, () => openToWrite(number, fid, flags, request, open));
+    const checked = fid.inode && fid.link !== undefined
+      ? then(allowed, () => checkLink(fid, request))
+      : allowed;
+    const opened = then(
+      checked,
+      () =>
+        mode === Open.READ || mode === Open.EXEC
+          ? openToRead(number, fid, request, open, openOther)
+          : openToWrite(number, fid, flags, request, open),
+    );
     return session.during(fid, request, then(opened, (opened) => request.reply("Ropen", opened)));
   },
 
@@ -122,14 +136,15 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
   Tstat(session, { fid: number }, request) {
     request.needsLength = true;
     const fid = session.fid(number, request).asFile();
+    const describe = () => statInode(fid, request, () => statAsWritten(session, fid, request));
     return session.during(
       fid,
       request,
       then(
-        statInode(fid, request, () => statAsWritten(session, fid, request)),
+        fid.link === undefined ? describe() : orStale(describe),
         (attr) =>
           then(targetOf(session, fid, attr, request), (target) => {
-            const name = fid.node === fid.root ? "/" : session.server.name(fid.node);
+            const name = fid.node === fid.root ? "/" : session.server.name(fid.named);
             const stat = statOf(name, attr, target, session.engine.principals, session.dialect!);
             request.reply("Rstat", { stat });
           }),
@@ -145,8 +160,9 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       request,
       then(server.getattr(fid.node, fid.handle, request), (attr) => {
         const change = changeOf(session, stat, attr);
-        const name = stat.name === "" || stat.name === server.name(fid.node) ? undefined : stat.name;
+        const name = stat.name === "" || stat.name === server.name(fid.named) ? undefined : stat.name;
         if (name !== undefined) checkNewName(name);
+        if (change.size === 0) noteTruncated(session, fid);
         return then(apply(session, fid, change, name, request), () => request.reply("Rwstat", {}));
       }),
     );
@@ -272,13 +288,13 @@ function apply(
   if (name === undefined) return set();
   if (fid.node === fid.root) throw new NineError("EBUSY", "The root of the tree cannot be renamed");
   if (!server.rename) throw new NineError("EROFS", "The file server cannot rename files");
-  const dir = server.parent(fid.node);
-  const oldName = server.name(fid.node);
+  const dir = server.parent(fid.named);
+  const oldName = server.name(fid.named);
   // A replaced file could not be restored, so a rename combined with other changes must not replace one.
   const noReplace = session.listener.strict || changes;
-  return then(server.rename(fid.node, dir, name, noReplace, request), () =>
+  return then(server.rename(fid.named, dir, name, noReplace, request), () =>
     recover(set, (thrown) => {
-      return then(server.rename!(fid.node, dir, oldName, true, request), () => {
+      return then(server.rename!(fid.named, dir, oldName, true, request), () => {
         throw thrown;
       });
     }));

@@ -10,9 +10,21 @@ import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { recover } from "../../../lib/async/maybe_promise.ts";
 import { NOBODY } from "../../principal.ts";
+import { bytesOfName } from "../../name_bytes.ts";
+import { follow, type Name } from "./links.ts";
+import { isInTheWay, isSpecial } from "./special_files.ts";
 
 /** About what an entry takes; a list asks for as many as may fit, and the rest is asked for again. */
 const ENTRY_BYTES = 80;
+
+/**
+ * 9pfuse drops the entries that a program's buffer has no room for, and musl's has 2,048 bytes. An empty read makes 9pfuse
+ * pass on the entries so far, and it reads on when the program asks for more. So it gets one after each such buffer, which
+ * also has to hold the entry "." of 24 bytes.
+ */
+const DIRENT_BYTES_MAX = 2048 - 24;
+/** The open directories whose next read is that empty one. */
+const pausing = new WeakSet<Fid>();
 
 /** The requested range of a listing, and the `room` in bytes that the reply has for it. */
 interface Part {
@@ -38,6 +50,7 @@ export function readDirectory(
       `A directory read at ${offset}; allowed: 0 and ${list.offset}, where the last ended`,
     );
   }
+  if (pausing.delete(fid) && offset !== 0) return request.reply("Rread", { data: new Uint8Array() });
   // Linux fills its buffer: after a short reply it asks for the rest of the same count, however little that
   // is, and takes an error there for one of the whole listing. A client whose buffer is really too small asks
   // for a different range.
@@ -60,6 +73,7 @@ export function readDirectory(
       list.offset = offset + page.bytes;
       list.cookie = page.cookie;
       list.end = end;
+      if (session.hasMaxRead && !page.isEmpty) pausing.add(fid);
       request.moved(page.data.byteLength);
       request.reply("Rread", { data: page.data });
     });
@@ -69,6 +83,8 @@ export function readDirectory(
 /** One reply's worth of whole entries. */
 class Page {
   readonly #out = new Writer();
+  /** The room that the entries take in the buffer of getdents64(2). */
+  #direntBytes = 0;
   cookie: U64;
 
   constructor(
@@ -95,7 +111,7 @@ class Page {
     for (let i = from; i < entries.length; i++) {
       const entry = entries[i];
       const later = entry.attr && !isSymlink(entry.attr)
-        ? this.#put(entry, entry.attr, "")
+        ? this.#putOrSkip(entry, entry.attr)
         : this.#lookUp(entry);
       if (later instanceof Promise) {
         return later.then((fits) => fits ? this.add(entries, i + 1) : "full");
@@ -114,7 +130,7 @@ class Page {
       if (errno !== Errno.ENOENT && errno !== Errno.ESTALE) {
         const uid = principals.user(NOBODY);
         const gid = principals.group(NOBODY);
-        return this.#put(entry, plainAttr(entry.qid, entry.mode & S.IFMT, uid, gid), "");
+        return this.#putOrSkip(entry, plainAttr(entry.qid, entry.mode & S.IFMT, uid, gid));
       }
       this.cookie = entry.cookie;
       return true;
@@ -123,16 +139,42 @@ class Page {
       then(
         server.walk(this.fid.node, entry.name, this.request),
         (node) =>
-          then(server.getattr(node, undefined, this.request), (attr) =>
-            then(
-              isSymlink(attr) && server.readlink ? server.readlink(node, this.request) : "",
-              (target) => this.#put(entry, attr, target),
-            )),
+          then(
+            server.getattr(node, undefined, this.request),
+            (attr) => isSymlink(attr) ? this.#putLink(entry, node, attr) : this.#putOrSkip(entry, attr),
+          ),
       ), failed);
   }
 
+  #putLink(entry: Entry, link: unknown, attr: Attr): MaybePromise<boolean> {
+    const { server, dialect } = this.session;
+    if (dialect !== "9P2000") {
+      return then(server.readlink?.(link, this.request) ?? "", (target) => this.#put(entry, attr, target));
+    }
+    return follow(link, this.fid.root, this.request).then(
+      (target) => this.#putOrSkip(entry, target.attr ?? attr, target.missing),
+      // A link that may lead to a file is listed, so that a copy fails instead of lacking it.
+      (thrown) => errnoOf(thrown) === Errno.EINTR ? Promise.reject(thrown) : this.#put(entry, attr, ""),
+    );
+  }
+
+  /** Leaves out the files that 9P2000 cannot describe. */
+  #putOrSkip(entry: Entry, attr: Attr, missing?: Name): boolean {
+    const { session } = this;
+    const isListed = session.dialect !== "9P2000" || !isSpecial(attr.mode) ||
+      isInTheWay(session, session.server.qid(this.fid.node).path, missing);
+    if (isListed) return this.#put(entry, attr, "");
+    this.cookie = entry.cookie;
+    return true;
+  }
+
   #put(entry: Entry, attr: Attr, target: string): boolean {
-    const { engine, dialect } = this.session;
+    const { engine, dialect, hasMaxRead } = this.session;
+    if (hasMaxRead) {
+      // A header of 19 bytes, the name and its NUL, in multiples of 8.
+      this.#direntBytes += (19 + bytesOfName(entry.name).length + 8) & ~7;
+      if (this.#direntBytes > DIRENT_BYTES_MAX) return false;
+    }
     const before = this.#out.length;
     writeStat(this.#out, statOf(entry.name, attr, target, engine.principals, dialect!), dialect!);
     if (this.#out.length > this.room) {

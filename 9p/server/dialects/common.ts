@@ -4,6 +4,7 @@
  * A typical handler looks up the request's fid, calls the `FileServer`, and replies. Handlers use `then`
  * instead of `await`, so that a server that answers at once costs no promise.
  */
+import { MAX_READ_SUFFIX } from "../../address.ts";
 import { is9pfuse, isPlan9Kernel } from "../../error_text.ts";
 import { O, type Qid, Qt } from "../../qid.ts";
 import { Errno, NineError } from "../../../os/mod.ts";
@@ -31,6 +32,10 @@ import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { attempt } from "../../../lib/async/maybe_promise.ts";
 import { noteWalked } from "./changed_files.ts";
+import { writeAppending } from "./appends.ts";
+import { follow, isLink, noteLink } from "./links.ts";
+import { noteFailedRemoval, noteRemoval } from "./special_files.ts";
+import { mayBeContinued, readPiece } from "./split_reads.ts";
 import { readAfterLate } from "../late_read.ts";
 
 /** Limits one reply of a listing, since building millions of entries would delay all clients. */
@@ -86,6 +91,8 @@ export const common: Handlers<
 
   Tattach(session, { fid, afid, uname, aname, nUname }, request) {
     session.is9pfuse = session.dialect === "9P2000" && is9pfuse(session.msize, uname);
+    session.hasMaxRead = session.dialect === "9P2000" && aname.endsWith(MAX_READ_SUFFIX);
+    session.is9pfuse ||= session.hasMaxRead;
     session.isPlan9 ??= isPlan9Kernel(session.msize, fid);
     session.checkFree(fid);
     if (afid !== NOFID) {
@@ -147,6 +154,7 @@ export const common: Handlers<
     }
     if (!session.server.read) throw new NineError("EOPNOTSUPP", "The file server cannot read files");
     fid.inode?.read();
+    if (fid.appender?.isMoved === false) fid.appender = undefined;
     const { outlet, engine: { turn } } = session;
     const room = isStream(qid)
       ? Math.min(wanted, fid.lastReadBytes < STREAM_BYTES_MAX ? STREAM_BYTES_MAX : FLOWING_BYTES_MAX)
@@ -220,9 +228,13 @@ export const common: Handlers<
       fid.asFile();
       if (fid.node === fid.root) throw new NineError("EBUSY", "The root of the tree cannot be removed");
       if (!session.server.remove) throw new NineError("EROFS", "The file server cannot remove files");
-      return session.server.remove(fid.node, request);
+      if (session.dialect === "9P2000") noteRemoval(session, fid.named);
+      return session.server.remove(fid.named, request);
     };
-    const removed = attempt(remove, () => undefined, (thrown) => ({ thrown }));
+    const removed = attempt(remove, () => undefined, (thrown) => {
+      if (session.dialect === "9P2000") noteFailedRemoval(session, fid.node, thrown);
+      return { thrown };
+    });
     // A clunk that comes meanwhile waits for the removal.
     fid.pending.add(request);
     // The fid is clunked whether the removal works or not (rule R33).
@@ -263,14 +275,21 @@ function walk(
 
   if (newfid !== number) session.unboundFid = newfid;
   const wqid: Qid[] = [];
-  const finish = (node: unknown): void => {
-    if (wqid.length === wname.length) {
-      if (newfid !== number) {
-        const walked = session.bind(newfid, node, fid.root, fid.user, request);
-        noteWalked(session, walked, wname.length === 0 ? fid : undefined);
-      } else if (node !== fid.node) session.rebind(number, fid, node, request);
-    }
+  const finish = (node: unknown, link: unknown): void => {
+    if (newfid !== number) {
+      const walked = session.bind(newfid, node, fid.root, fid.user, request);
+      noteLink(session, walked, link);
+      noteWalked(session, walked, wname.length === 0 ? fid : undefined);
+    } else if (node !== fid.node) noteLink(session, session.rebind(number, fid, node, request), link);
     request.reply("Rwalk", { wqid });
+  };
+  const finishAtLink = (link: unknown): Promise<void> => {
+    server.hold?.(link);
+    wqid.pop();
+    return follow(link, fid.root, request).then(({ node }) => {
+      wqid.push(server.qid(node ?? link));
+      finish(node ?? link, node === undefined ? undefined : link);
+    }, stop).finally(() => server.drop?.(link));
   };
   // Only the first element failing is an error (rule R13).
   const stop = (thrown: unknown): void => {
@@ -295,7 +314,8 @@ function walk(
       wqid.push(server.qid(next));
       node = next;
     }
-    return finish(node);
+    if (wname.length === 0) return finish(node, fid.link);
+    return isLink(session, node) ? finishAtLink(node) : finish(node, undefined);
   };
   return session.during(fid, request, step(fid.node));
 }
@@ -351,17 +371,29 @@ function isStream(qid: Qid): boolean {
 
 /** Reads from the fid's open file. The caller sends the reply. */
 export function readFile(
-  { server }: Session,
+  { server, hasMaxRead }: Session,
   fid: Fid,
   offset: number,
   into: Uint8Array,
   request: Request,
 ): number | Promise<Uint8Array> {
-  const data = fid.lateRead
+  const data = hasMaxRead && isStream(server.qid(fid.node)) && mayBeContinued(fid, into.length)
+    ? readSplit(server, fid, offset, into.length, request)
+    : fid.lateRead
     ? readLate(server, fid, offset, into.length, request)
     : server.read!(fid.node, fid.handle, offset, into, request);
   if (typeof data !== "number" && isStream(server.qid(fid.node))) request.consuming = { fid, offset, data };
   return data;
+}
+
+function readSplit(
+  server: FileServer,
+  fid: Fid,
+  offset: number,
+  count: number,
+  request: Request,
+): Promise<Uint8Array> {
+  return readPiece(fid, count, request, (bytes) => readLate(server, fid, offset, bytes, request));
 }
 
 /** Apart from `readFile`, which would otherwise allocate a closure's context for every read. */
@@ -412,7 +444,9 @@ export function writeFile(
       bytes,
     );
   }
-  const result = session.server.write(fid.node, handle, offset, data, request);
+  const result = fid.appender
+    ? writeAppending(fid, offset, data, request)
+    : session.server.write(fid.node, handle, offset, data, request);
   return result instanceof Promise ? writeLater(session, result, bytes) : result;
 }
 

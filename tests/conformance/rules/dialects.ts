@@ -169,7 +169,8 @@ export const dialects: Rule[] = [
       attr.gid,
     ]);
     const plain = await t.start({ dialect: "9P2000" });
-    assert.deepEqual(await plain.client.names(plain.home), ["file", "link"]);
+    // 9P2000 cannot describe a dangling link, so a server may leave it out.
+    assert.deepEqual((await plain.client.names(plain.home)).filter((name) => name !== "link"), ["file"]);
     assert.equal(await plain.client.get(plain.home, "file"), "text");
   }),
 

@@ -1,0 +1,147 @@
+/**
+ * 9pfuse drops O_APPEND, and the kernel appends at the length that it believes, which another writer may have changed. So an
+ * open file counts as an appender while it has not been read or truncated, and has only been written at that length.
+ *
+ * A program that chooses its offsets can look the same. So where the real length differs, only lines of text are moved to the
+ * real end. A write into a hole stays where it is, as the parts of a parallel download must, and any other write is refused.
+ */
+import { recover } from "../../../lib/async/maybe_promise.ts";
+import { NineError } from "../../../os/mod.ts";
+import { looksStored } from "../../looks_computed.ts";
+import { canWrite, O, type U64 } from "../../qid.ts";
+import type { Engine } from "../engine.ts";
+import type { Appender, Fid } from "../fid.ts";
+import { type MaybePromise, then } from "../file_server.ts";
+import type { Request } from "../request.ts";
+import type { Session } from "../session.ts";
+
+const NEWLINE = 0x0a;
+/** The size of the pieces into which 9pfuse cuts a long write. */
+const PIECE_BYTES = 4096;
+/** A write that follows a full piece within this time continues a bulk copy. */
+const BURST_MS = 20;
+
+/** By qid.path: the end of the last append that had to wait. The next one must not measure the file before it. */
+const turns = new WeakMap<Engine, Map<U64, Promise<unknown>>>();
+
+/** Starts to watch a file that 9pfuse has just opened or created. */
+export function watchAppends({ server }: Session, fid: Fid): void {
+  if (fid.use.kind !== "open") return;
+  const { flags } = fid.use;
+  if (!canWrite(flags) || flags & (O.TRUNC | O.APPEND) || !looksStored(server.qid(fid.node))) return;
+  fid.appender = { end: undefined, isMoved: false, isFar: false, burstEndsMs: 0 };
+}
+
+/** For O_TRUNC, the kernel opens a file and then truncates it by another fid. Its writer is `>`, and behaves as on a disk. */
+export function noteTruncated(session: Session, { inode }: Fid): void {
+  const opened = session.fids.get(inode?.opens.at(-1) ?? -1);
+  if (opened && opened.inode === inode && opened.appender?.end === undefined) opened.appender = undefined;
+}
+
+/** Writes for a fid that has an `appender`. */
+export function writeAppending(
+  fid: Fid,
+  offset: number,
+  data: Uint8Array,
+  request: Request,
+): MaybePromise<number> {
+  const { engine, server } = request.session;
+  const appender = fid.appender!;
+  const believed = fid.inode!.size;
+  const { node, handle } = fid;
+  const write = (at: number, bytes: Uint8Array) =>
+    then(server.write!(node, handle, at, bytes, request), (count) => {
+      appender.end = offset + count;
+      appender.burstEndsMs = appender.isFar && count >= PIECE_BYTES ? performance.now() + BURST_MS : 0;
+      return count;
+    });
+  // Asking another machine for the length before each piece would halve the speed of a copy.
+  const isBurst = offset === appender.end && !appender.isMoved && performance.now() < appender.burstEndsMs;
+  if (isBurst || data.length === 0) return write(offset, data);
+
+  const writeAt = (size: number, bytes: Uint8Array): MaybePromise<number> => {
+    if (size === offset) return write(offset, bytes);
+    const copy = bytes.slice();
+    return placeOf(fid, appender, { offset, data: copy, size, believed }, request).then((at) =>
+      write(at, copy)
+    );
+  };
+  const measure = (bytes: Uint8Array): MaybePromise<number> => {
+    const attr = server.getattr(node, handle, request);
+    appender.isFar = attr instanceof Promise;
+    const kept = appender.isFar ? bytes.slice() : bytes;
+    return then(attr, ({ size }) => writeAt(size, kept));
+  };
+  const table = turns.getOrInsertComputed(engine, () => new Map());
+  const file = server.qid(node).path;
+  const written = table.get(file)?.then(measure.bind(undefined, data.slice())) ?? measure(data);
+  if (written instanceof Promise) {
+    const turn: Promise<unknown> = written.catch(() => {}).then(() =>
+      table.get(file) === turn && table.delete(file)
+    );
+    table.set(file, turn);
+  }
+  return written;
+}
+
+interface Write {
+  readonly offset: number;
+  readonly data: Uint8Array;
+  /** The file's real length, and the one that the kernel believes. */
+  readonly size: number;
+  readonly believed: number | undefined;
+}
+
+/** The offset for a write that is not at the real end of its file. */
+async function placeOf(
+  fid: Fid,
+  appender: Appender,
+  { offset, data, size, believed }: Write,
+  request: Request,
+): Promise<number> {
+  if (appender.isMoved) {
+    if (offset === believed || offset === appender.end) return size;
+    throw refusal(offset, size);
+  }
+  const inPlace = () => {
+    fid.appender = undefined;
+    return offset;
+  };
+  if (offset !== believed) return inPlace();
+  const there = offset < size ? await bytesAt(fid, offset, data.length, request) : undefined;
+  if (there?.every((byte) => byte === 0)) return inPlace();
+  // Two copies of one file write the same pieces, whereas two logs may well have the same line.
+  if (data.at(-1) !== NEWLINE && there?.every((byte, i) => byte === data[i])) return inPlace();
+  if (!data.includes(NEWLINE) || data.includes(0)) throw refusal(offset, size);
+  appender.isMoved = true;
+  return size;
+}
+
+/** The bytes that a write would replace. Undefined if its user may not read them. */
+function bytesAt(
+  { node }: Fid,
+  offset: number,
+  count: number,
+  request: Request,
+): MaybePromise<Uint8Array | undefined> {
+  const { server } = request.session;
+  return recover<Uint8Array | undefined>(async () => {
+    const handle = await server.open?.(node, O.RDONLY, request);
+    try {
+      const into = new Uint8Array(count);
+      const read = await server.read!(node, handle, offset, into, request);
+      const bytes = typeof read === "number" ? into.subarray(0, read) : read.slice();
+      return bytes.length > 0 ? bytes : undefined;
+    } finally {
+      await server.close?.(node, handle, request);
+    }
+  }, () => undefined);
+}
+
+function refusal(offset: number, size: number): NineError {
+  return new NineError(
+    "ESTALE",
+    `Another program has changed the file's length to ${size}, and 9pfuse does not say whether the write at ${offset} ` +
+      "is an append: open the file again, or mount without --with",
+  );
+}

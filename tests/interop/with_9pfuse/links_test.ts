@@ -1,0 +1,93 @@
+/** Which symbolic links a node follows for 9P2000, and with whose rights. It needs no 9pfuse. */
+import assert from "node:assert/strict";
+import { O, Tree } from "../../../9p/mod.ts";
+import { processClaim } from "../../../node/users/mod.ts";
+import { serveHere } from "../../support/in_process.ts";
+import { mustRun } from "../command.ts";
+
+const FOLLOWED = { beside: "file", chain: "./beside", down: "sub/inner", around: "sub/../sub//inner" };
+const NOT_FOLLOWED = {
+  absolute: "/a/file",
+  outside: "../b/secret",
+  back: "../a/file",
+  mounted: "nested/secret",
+  folder: "sub",
+  through: "folder/inner",
+  slash: "file/",
+  dangling: "nowhere",
+  loop: "loop",
+  toOutside: "outside",
+  toPipe: "pipe",
+};
+
+Deno.test("links in 9P2000", async (t) => {
+  await using stack = new AsyncDisposableStack();
+  const top = stack.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path, { recursive: true }));
+  const files =
+    `umask 022; mkdir -p a/sub a/nested b; printf text >a/file; printf text >a/sub/inner; mkfifo a/pipe
+    printf secret >b/secret; ln -s ../file a/sub/up; ln -s inner a/sub/near; ln -s ../file a/sub/doomed`;
+  await mustRun("sh", ["-ec", files], { cwd: top });
+  for (const [name, target] of Object.entries({ ...FOLLOWED, ...NOT_FOLLOWED })) {
+    await Deno.symlink(target, `${top}/a/${name}`);
+  }
+  const mounts = { "/a": "a", "/b": "b", "/a/nested": "b", "/part": "a/sub" };
+  const config = `mounts: ${
+    JSON.stringify(Object.entries(mounts).map(([at, name]) => ({ at, host: `${top}/${name}` })))
+  }`;
+  const node = stack.use(await serveHere({ config, users: "trust" }));
+  const dial = async (options = {}) =>
+    stack.use(
+      await Tree.dial(node.socket, { ...processClaim(), dialects: ["9P2000"], msize: 8192, ...options }),
+    );
+  const tree = await dial();
+
+  await t.step("only links to regular files of the same folder are listed and read", async () => {
+    const listed = await Array.fromAsync(tree.list("/a"), ({ name }) => name);
+    assert.deepEqual(listed.sort(), [...Object.keys(FOLLOWED), "file", "nested", "sub"].sort());
+    for (const name of Object.keys(FOLLOWED)) {
+      assert.equal(await tree.readText(`/a/${name}`), "text", name);
+      assert.equal((await tree.stat(`/a/${name}`)).size, 4, name);
+    }
+    for (const name of Object.keys(NOT_FOLLOWED)) await assert.rejects(open(tree, `/a/${name}`), name);
+  });
+
+  await t.step("no link leads above the root of an attach or a mount", async () => {
+    const below = await dial({ aname: "/a/sub" });
+    assert.equal(await below.readText("/near"), "text");
+    assert.equal(await tree.readText("/a/sub/up"), "text");
+    await assert.rejects(open(below, "/up"));
+    await assert.rejects(open(tree, "/part/up"));
+  });
+
+  await t.step("the reader needs the rights to the target", async () => {
+    const guest = await dial({ uname: "none" });
+    assert.equal(await guest.readText("/a/down"), "text");
+    await assert.rejects(open(guest, "/a/down", O.WRONLY), { code: "EACCES" });
+    const policy = "rules: [{ deny: read, who: none, path: /a/sub/inner }]\n";
+    await tree.writeFile("/policies/p.yaml", new TextEncoder().encode(policy));
+    await assert.rejects(open(guest, "/a/down"), { code: "EACCES" });
+    assert.equal(await guest.readText("/a/beside"), "text");
+  });
+
+  await t.step("a link that was swapped after its lookup is not opened", async () => {
+    await using known = await tree.walk("/a/around");
+    await mustRun("ln", ["-sfn", "../b/secret", `${top}/a/around`]);
+    await assert.rejects((await known.clone()).open(O.RDONLY), { code: "ESTALE" });
+  });
+
+  await t.step("a write reaches the target, and a rename or removal only the link", async () => {
+    await (await tree.open("/a/beside", O.WRONLY)).write(0, new TextEncoder().encode("n"));
+    await tree.rename("/a/beside", "/a/renamed");
+    assert.equal(await Deno.readLink(`${top}/a/renamed`), "file");
+    for (const name of ["renamed", "sub/doomed", "folder", "outside"]) {
+      await tree.remove(`/a/${name}`);
+      await assert.rejects(Deno.lstat(`${top}/a/${name}`), Deno.errors.NotFound);
+    }
+    assert.equal(await mustRun("cat", ["a/file", "a/sub/inner", "b/secret"], { cwd: top }), "nexttextsecret");
+  });
+});
+
+async function open(tree: Tree, path: string, flags: number = O.RDONLY): Promise<void> {
+  await using file = await tree.walk(path);
+  await file.open(flags);
+}
