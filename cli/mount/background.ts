@@ -6,7 +6,7 @@ import { LAUNCHER } from "../../os/mod.ts";
 
 /** The command that makes this mount, whatever the defaults are. */
 export function fuseCommand(address: Address, folder: string, options: MountOptions): string[] {
-  const words = [LAUNCHER, "mount", "--with", "fuse", "--addr", formatAddress(address)];
+  const words = [LAUNCHER, "mount", "--with", options.with ?? "fuse", "--addr", formatAddress(address)];
   if (options.aname !== undefined) words.push("--aname", options.aname);
   if (options.wait !== undefined) words.push("--wait", options.wait);
   if (options.allowOther) words.push("--allow-other");

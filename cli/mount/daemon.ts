@@ -5,7 +5,8 @@ import { machinePrincipals, processClaim } from "../../node/users/mod.ts";
 import { remote } from "../../servers/remote/mod.ts";
 import { type ConnectOptions, connectToNode } from "../connect.ts";
 import { type MountOptions, waitMsOf } from "./options.ts";
-import { log, startMount } from "./running.ts";
+import { log } from "./log.ts";
+import { startMount } from "./running.ts";
 import { ACCESS_XATTR } from "../../9p/interface/mod.ts";
 
 /** The room that 9P reserves for the header of a read or write, bytes. */

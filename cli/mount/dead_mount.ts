@@ -1,6 +1,8 @@
 import { unmount } from "./unmount.ts";
 import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { waitForMount } from "./mounts.ts";
+import { pollUntil } from "../../lib/async/poll.ts";
+import { isKept9pfuse } from "./ninepfuse/mount_entry.ts";
 import { warn } from "../output.ts";
 
 /** A dead mount fails at once. One that takes longer than this waits for its node, ms. */
@@ -11,13 +13,20 @@ const ANSWER_MS_MAX = 3000;
  * a mount when it kills the daemon together with its sweeper. `folder` is a `realFolder`.
  */
 export async function clearDeadMount(folder: string): Promise<boolean> {
-  const type = mountedAt(folder)?.type;
-  // 9pfuse notices at its next request that the node has gone, and then removes its own mount.
-  if (type === "fuse") {
-    return await statError([folder]) !== "" && await waitForMount(folder, false, ANSWER_MS_MAX);
-  }
+  const mounted = mountedAt(folder);
+  if (!mounted) return false;
   // The kernel never caches statfs.
-  if (type !== "fuse.lux9" || !(await statError(["-f", folder])).endsWith("not connected\n")) return false;
+  const isDead = async () => (await statError(["-f", folder])).endsWith("not connected\n");
+  if (isKept9pfuse(mounted)) {
+    // Its daemon, if that still runs, replaces it as soon as the node is back.
+    const isBack = async () => !await isDead() && mountedAt(folder) !== undefined;
+    if (await pollUntil({ timeoutMs: ANSWER_MS_MAX, intervalMs: 100 }, isBack) || !mountedAt(folder)) {
+      return false;
+    }
+  } else if (mounted.type === "fuse") {
+    // A 9pfuse that was started by hand notices at its next request that the node has gone, and removes its own mount.
+    return await statError([folder]) !== "" && await waitForMount(folder, false, ANSWER_MS_MAX);
+  } else if (mounted.type !== "fuse.lux9" || !await isDead()) return false;
   await unmount(folder, true);
   warn(`Removed the disconnected mount on ${folder}`);
   return true;

@@ -16,8 +16,8 @@ export function define(command: Command): void {
     .option("-o, --options <list>", "for /etc/fstab: addr=, home=, aname=, wait=, allow_other, ro")
     .option("--dry-run", "print the command instead of running it")
     .details(`
-fuse is Lux9's own client: it needs no root, and outlasts restarts of the node. 9pfuse is plan9port's.
-v9fs is the kernel's, and needs root.
+fuse is Lux9's own client: it needs no root, and outlasts restarts of the node. 9pfuse is plan9port's,
+and is started again when the node has restarted. v9fs is the kernel's, and needs root.
 
 Examples:
   mkdir -p ~/tree && lux9 mount ~/tree

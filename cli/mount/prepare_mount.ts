@@ -6,8 +6,11 @@ import { Exit } from "../exit.ts";
 import { fuseCommand, mountInBackground } from "./background.ts";
 import { fuseMissing } from "./fuse_missing.ts";
 import { type MountOptions, waitMsOf } from "./options.ts";
-import { HAZARDS_OF_9PFUSE, mountBy, otherClient } from "./other_clients.ts";
+import { find9pfuse, HAZARDS_OF_9PFUSE } from "./ninepfuse/program.ts";
+import { isSameMount } from "./ninepfuse/mount_entry.ts";
+import { mountBy, v9fsCommand } from "./v9fs.ts";
 import { entriesIn, hiddenBy, neededWith, suggestedMountPoint } from "./mount_point.ts";
+import { log } from "./log.ts";
 import { isOurs } from "./mounts.ts";
 import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { plural, print, shellWord, warn } from "../output.ts";
@@ -17,21 +20,32 @@ import { progress } from "../terminal/mod.ts";
 
 /** Makes the checks that need no node, and returns the function that mounts. `folder` is a `realFolder`. */
 export async function prepareMount(folder: string, options: MountOptions): Promise<() => Promise<void>> {
-  checkFolder(folder, options);
+  // Scripts mount again after a restart of the node, although the mount has returned by itself.
+  const isMounted = options.with === "9pfuse" && !options.foreground &&
+    isSameMount(folder, absolute(addressOf(options)), options.aname);
+  if (!isMounted) checkFolder(folder, options);
   const address = absolute(addressOf(options));
-  const other = usesFuse(options) ? undefined : await otherClient(address, folder, options);
-  if (!other) checkAccess(folder, constants.W_OK);
-  if (!other && await standsForV9fs(options)) options = { ...options, allowOther: true };
+  const way = wayOf(options);
+  const v9fs = way === "v9fs" ? await v9fsCommand(address, folder, options) : undefined;
+  if (!v9fs && !isMounted) checkAccess(folder, constants.W_OK);
+  if (!v9fs && await standsForV9fs(options)) options = { ...options, allowOther: true };
   const announce = () => {
     progress.end();
-    const how = `with ${other?.name ?? "fuse"}. To unmount it: lux9 umount ${shellWord(folder)}`;
+    const how = `with ${way}. To unmount it: lux9 umount ${shellWord(folder)}`;
     print(`${formatAddress(address)} is mounted on ${folder} ${how}`);
-    if (other?.name === "9pfuse") { for (const hazard of HAZARDS_OF_9PFUSE) warn(hazard); }
+    // A daemon in the background has lost its standard error by now.
+    if (way === "9pfuse") {
+      HAZARDS_OF_9PFUSE.forEach((hazard) => options.foreground ? log(hazard) : warn(hazard));
+    }
   };
   return async () => {
     if (options.dryRun) {
-      const words = other ? [other.program, ...other.args] : fuseCommand(address, folder, options);
+      const words = v9fs ? [v9fs.program, ...v9fs.args] : fuseCommand(address, folder, options);
       return print(words.map(shellWord).join(" "));
+    }
+    if (options.foreground && way === "9pfuse") {
+      const { keepMounted } = await import("./ninepfuse/keep_mounted.ts");
+      return await keepMounted(address, folder, options, announce);
     }
     if (options.foreground) {
       const { serveMount } = await import("./daemon.ts");
@@ -39,28 +53,33 @@ export async function prepareMount(folder: string, options: MountOptions): Promi
     }
     // A mount of a node that does not answer would hang every program that looks at the folder.
     await (await connectToNode(options))[Symbol.asyncDispose]();
-    await (other ? mountBy(other, folder) : mountInBackground(address, folder, options));
+    if (!isMounted) await (v9fs ? mountBy(v9fs, folder) : mountInBackground(address, folder, options));
     announce();
   };
 }
 
-function usesFuse(options: MountOptions): boolean {
+/** Throws if the options do not fit the client, or a prerequisite of FUSE is missing. */
+function wayOf(options: MountOptions): "fuse" | "9pfuse" | "v9fs" {
   waitMsOf(options);
-  const needsFuse = options.wait !== undefined || options.allowOther || options.readOnly ||
-    options.foreground;
-  if (options.with === "9pfuse" || options.with === "v9fs") {
-    if (!needsFuse) return false;
-    throw new Exit(
-      "usage",
-      `--wait, --allow-other, --read-only and --foreground do not work with ${options.with}`,
-    );
+  const hasOwnOptions = options.wait !== undefined || options.allowOther || options.readOnly;
+  const needsFuse = hasOwnOptions || options.foreground;
+  if (options.with === "9pfuse") {
+    if (hasOwnOptions) {
+      throw new Exit("usage", "--wait, --allow-other and --read-only do not work with 9pfuse");
+    }
+    find9pfuse();
+    return "9pfuse";
+  }
+  if (options.with === "v9fs") {
+    if (!needsFuse) return "v9fs";
+    throw new Exit("usage", "--wait, --allow-other, --read-only and --foreground do not work with v9fs");
   }
   if (options.with !== undefined && options.with !== "fuse") {
     throw new Exit("usage", `--with ${options.with}: write fuse, 9pfuse or v9fs`);
   }
   const missing = fuseMissing();
   if (missing !== undefined && (needsFuse || options.with === "fuse")) throw new Exit("failed", missing);
-  return missing === undefined;
+  return missing === undefined ? "fuse" : "v9fs";
 }
 
 /** Version 0.1.0 mounts by v9fs here, which lets other users in. Scripts rely on that. */

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { FuseSession, mountDevice, type MountPoint, type SessionOptions } from "../../faces/fuse/mod.ts";
-import { escapeLines } from "../../lib/text/escape.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { unmount } from "./unmount.ts";
 import { Exit } from "../exit.ts";
 import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { findFusermount } from "./fuse_missing.ts";
+import { log } from "./log.ts";
 import { startSweeper } from "./sweeper.ts";
 
 /** How long mapped pages may take to be written when a mount is stopped, ms. */
@@ -45,10 +45,4 @@ export async function startMount(
       await dismissSweeper();
     },
   };
-}
-
-export function log(message: string): void {
-  try {
-    Deno.stderr.writeSync(new TextEncoder().encode(`lux9: ${escapeLines(message)}\n`));
-  } catch { /* In the background nobody reads it. */ }
 }

@@ -1,8 +1,8 @@
-/** Mounting by 9pfuse, and by the kernel's v9fs. */
+/** Mounting by the kernel's v9fs. */
 import { lookup } from "node:dns/promises";
 import { resolve } from "node:path";
 import { kernelHas9p } from "./kernel_has_9p.ts";
-import { type Address, formatAddress } from "../../9p/mod.ts";
+import { type Address } from "../../9p/mod.ts";
 import { processClaim } from "../../node/users/mod.ts";
 import { Exit } from "../exit.ts";
 import { waitForMount } from "./mounts.ts";
@@ -35,14 +35,8 @@ export async function mountBy(way: Way, folder: string): Promise<void> {
   }
 }
 
-/** 9pfuse if `--with` names it, else v9fs. Throws if a prerequisite is missing. */
-export async function otherClient(address: Address, folder: string, options: MountOptions): Promise<Way> {
-  if (options.with === "9pfuse") {
-    const program = findTool("9pfuse");
-    if (!program) throw new Exit("failed", INSTALL_9PFUSE);
-    const aname = options.aname === undefined ? [] : ["-a", options.aname];
-    return { name: "9pfuse", program, args: [...aname, formatAddress(address), folder] };
-  }
+/** The command that mounts by v9fs. Throws if a prerequisite is missing. */
+export async function v9fsCommand(address: Address, folder: string, options: MountOptions): Promise<Way> {
   const v9fs: Way = {
     name: "v9fs",
     program: findTool("mount") ?? "mount",
@@ -65,10 +59,6 @@ export async function otherClient(address: Address, folder: string, options: Mou
       `Or install a kernel with 9p (Debian: apt-get install linux-image-amd64), then run: ${byHand}`,
   );
 }
-
-const INSTALL_9PFUSE =
-  "9pfuse is part of plan9port (https://9fans.github.io/plan9port/): build it, put its bin/ on PATH, and install " +
-  "fuse3 (Debian: apt-get install fuse3)";
 
 /** The options of mount(8) for v9fs. `access=any`: the session's user does everything, as with 9pfuse. */
 async function v9fsArgs(address: Address, folder: string, { aname }: MountOptions): Promise<string[]> {
@@ -101,12 +91,3 @@ async function numeric(host: string): Promise<string> {
     return host;
   }
 }
-
-/** Faults of 9pfuse itself, which no server can prevent. */
-export const HAZARDS_OF_9PFUSE: readonly string[] = [
-  "Through 9pfuse, an append overwrites lines or leaves a gap if another program changes the file: let only one write to it, or mount without --with",
-  "Through 9pfuse, times are whole seconds, so make misses an edit in the second of its last build: use make -B, or mount without --with",
-  "Through 9pfuse, tail -n can print wrong lines: use cat FILE | tail -n instead",
-  "Through 9pfuse, writing to another machine takes a round trip for each 4 KiB: copy large files with lux9 put",
-  "Through 9pfuse, programs built with musl, as in Alpine containers, miss names in large folders: mount without --with for them",
-];

@@ -1,5 +1,6 @@
 import { dirname } from "node:path";
 import { kernelHas9p } from "../mount/kernel_has_9p.ts";
+import { mountsWithoutMaxRead } from "../mount/ninepfuse/mount_entry.ts";
 import { formatAddress } from "../../9p/client_only.ts";
 import { runsBundled } from "../../node/releases/program/mod.ts";
 import { exists, PROGRAM_ROOT, reasonOf } from "../../os/mod.ts";
@@ -170,6 +171,13 @@ function fuse(): Check {
 
 async function mounting(): Promise<Check> {
   const name = "mounting";
+  const plain = mountsWithoutMaxRead();
+  if (plain.length > 0) {
+    const folders = plain.map(visible).join(", ");
+    const found =
+      `9pfuse lacks the mount option max_read on ${folders}, so tail, tac and tar give wrong results there`;
+    return warning(name, found, "Unmount with lux9 umount DIR, and mount with lux9 mount --with 9pfuse DIR");
+  }
   const { has, why } = await kernelHas9p();
   if (fuseMissing() === undefined) return ok(name, `lux9 mount DIR uses fuse${has ? `; v9fs: ${why}` : ""}`);
   if (has) {

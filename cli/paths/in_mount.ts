@@ -85,7 +85,7 @@ export function v9fsOf(
 }
 
 /** Only the command line tells: `9pfuse [-D] [-A timeout] [-a aname] address mountpoint`. Other users' processes could lie. */
-function ninePfuseAt(root: string): Attached | undefined {
+export function ninePfuseAt(root: string): Attached | undefined {
   for (const { name: pid } of Deno.readDirSync("/proc")) {
     try {
       if (!/^\d+$/.test(pid) || Deno.statSync(`/proc/${pid}`).uid !== Deno.uid()) continue;
