@@ -32,7 +32,7 @@ export async function keepMounted(
   for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     Deno.addSignalListener(name, () => stop.abort());
   }
-  using launcher = new Launcher();
+  await using launcher = new Launcher();
   Deno.chdir("/");
   using bare = new BareFolder(folder);
   const launch = { address: node.addr, aname, folder, readBytesMax: await measureReadBytes(launcher) };
@@ -79,7 +79,7 @@ async function untilEnded(
     } catch { /* The node is away, or the wait is over. */ }
     if (signal.aborted) return;
     await within(ANSWER_MS_MAX, Deno.open(folder).then((file) => file.close(), () => {}));
-    await pause(RETRY_MS, signal);
+    await pause(SLOW_RETRY_MS, signal);
   }
 }
 
@@ -92,6 +92,7 @@ async function mountAgain(
   stop: AbortSignal,
 ): Promise<Launched | undefined> {
   for (let attempts = 0; dead.isMounted() && !stop.aborted; attempts++) {
+    await pause(attempts < QUICK_ATTEMPTS ? RETRY_MS : SLOW_RETRY_MS, stop);
     const tree = await connectToNode(node, stop).catch(() => undefined);
     await tree?.[Symbol.asyncDispose]();
     try {
@@ -100,7 +101,6 @@ async function mountAgain(
       if (!mountedAt(launch.folder)) throw thrown;
       log(reasonOf(thrown));
     }
-    await pause(attempts < QUICK_ATTEMPTS ? RETRY_MS : SLOW_RETRY_MS, stop);
   }
 }
 

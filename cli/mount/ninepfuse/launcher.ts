@@ -1,4 +1,5 @@
 import { accessSync, constants } from "node:fs";
+import { within } from "../../../lib/async/pause.ts";
 import { pollUntil } from "../../../lib/async/poll.ts";
 import { withAppArmorAdvice } from "../../../lib/apparmor_advice.ts";
 import { userFolder } from "../../../node/users/mod.ts";
@@ -10,6 +11,8 @@ import { find9pfuse } from "./program.ts";
 
 /** How long a mount may take to appear, ms. */
 const MOUNT_MS_MAX = 10_000;
+/** 9pfuse ends at once after an unmount, unless a program still has a file open. */
+const END_MS_MAX = 2000;
 const SAID_CHARS_MAX = 2000;
 
 /**
@@ -40,12 +43,14 @@ export interface Launched {
   readonly ended: Promise<void>;
 }
 
-/** Starts 9pfuse with mount options. Disposing of it removes its script. */
-export class Launcher implements Disposable {
+/** Starts 9pfuse with mount options. Dispose of it after unmounting, to remove its script. */
+export class Launcher implements AsyncDisposable {
   readonly #programs = find9pfuse();
   /** A private folder, which holds the script. */
   readonly folder = makeScriptFolder();
   readonly #lock = Deno.openSync(this.folder);
+  /** Each 9pfuse that still runs, with the promise of its end. */
+  readonly #running = new Map<Deno.ChildProcess, Promise<void>>();
 
   constructor() {
     // systemd-tmpfiles does not clean a locked folder.
@@ -68,27 +73,30 @@ export class Launcher implements Disposable {
       stderr: "piped",
     }).spawn();
     let said = "";
-    let hasEnded = false;
     // 9pfuse goes on in a process of its own, which keeps the pipe open until it ends.
     const ended = (async () => {
       for await (const text of child.stderr.pipeThrough(new TextDecoderStream())) {
         said = (said + text).slice(-SAID_CHARS_MAX);
       }
       await child.status;
-      hasEnded = true;
+      this.#running.delete(child);
     })();
+    this.#running.set(child, ended);
+    const hasEnded = () => !this.#running.has(child);
     const isMounted = () => mountedAt(folder)?.source === source;
-    await pollUntil({ timeoutMs: MOUNT_MS_MAX, intervalMs: 10 }, () => hasEnded || isMounted());
+    await pollUntil({ timeoutMs: MOUNT_MS_MAX, intervalMs: 10 }, () => hasEnded() || isMounted());
     if (isMounted()) return { isMounted, ended };
     // It would otherwise mount the folder whenever its server answers.
-    if (!hasEnded) await Promise.try(() => child.kill()).catch(() => {});
+    await Promise.try(() => child.kill()).catch(() => {});
     const reason = withAppArmorAdvice(said.trim()) || `nothing happened within ${MOUNT_MS_MAX / 1000} s`;
     throw new Exit("failed", `9pfuse could not mount ${folder}: ${reason}`);
   }
 
-  [Symbol.dispose](): void {
+  async [Symbol.asyncDispose](): Promise<void> {
+    await within(END_MS_MAX, Promise.all(this.#running.values()));
     this.#lock.close();
-    removeQuietly(this.folder);
+    // While a 9pfuse has the folder on its PATH, no other user may get the chance to make one of that name.
+    if (this.#running.size === 0) removeQuietly(this.folder);
   }
 }
 

@@ -47,8 +47,8 @@ export async function measureReadBytes(launcher: Launcher): Promise<number> {
     try {
       using file = await Deno.open(`${folder}/${FILE.name}`);
       const bytes = await file.read(new Uint8Array(PROBE_BYTES)) ?? 0;
-      // A buffer that does not begin at a page makes the kernel ask for a little less.
-      return Math.max(READ_BYTES_MIN, bytes - bytes % READ_BYTES_MIN);
+      // A build that fills the kernel's largest request returns the whole buffer, and so gets a limit that never applies.
+      return Math.max(READ_BYTES_MIN, bytes);
     } finally {
       await unmount(folder, true);
     }

@@ -115,6 +115,8 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
     assert.match(await mustRun(LAUNCHER, ["mount", "--with", "9pfuse", "--home", home, tree]), /is mounted/);
     await mustRun(LAUNCHER, ["umount", tree]);
     assert.equal(await sh("ls -A tree"), "");
+    // Another test's mount namespace may have a copy of the mount. Removing the folder detaches it.
+    await Deno.remove(tree);
     await until("the daemon ends", async () => (await run("pgrep", ["-f", tree])).code === 1);
   });
 });
