@@ -2,7 +2,7 @@
 import { lookup } from "node:dns/promises";
 import { resolve } from "node:path";
 import { kernelHas9p } from "./kernel_has_9p.ts";
-import { type Address } from "../../9p/mod.ts";
+import type { Address } from "../../9p/mod.ts";
 import { processClaim } from "../../node/users/mod.ts";
 import { Exit } from "../exit.ts";
 import { waitForMount } from "./mounts.ts";

@@ -200,7 +200,8 @@ function creation(
   }
   if (perm & Dm.LINK) throw new NineError("EOPNOTSUPP", "9P2000 has no hard links: 9P2000.u and .L have");
   const permissions = permissionsOfDm(perm, session.dialect!);
-  const mask = type === S.IFDIR ? 0o777 : 0o666;
+  // Programs behind 9pfuse expect only their umask to apply: tar fills a directory while that is still private.
+  const mask = session.hasMaxRead ? 0 : type === S.IFDIR ? 0o777 : 0o666;
   const what: Creation = {
     mode: type | (permissions & (~mask | (dir.mode & mask))),
     uid: fid.user.name,
