@@ -27,6 +27,7 @@ import { flagsOf } from "../../flags_in_mode.ts";
 import { noteCreated, openToRead, openToWrite, statInode } from "./changed_files.ts";
 import { noteTruncated } from "./appends.ts";
 import { checkLink, orStale } from "./links.ts";
+import { noteNewFile, noteOpening } from "./copied_links.ts";
 import { checkOpenable } from "./special_files.ts";
 
 export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
@@ -38,6 +39,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       throw new NineError("EISDIR", `Open mode 0x${mode.toString(16)} for a directory: it can only be read`);
     }
     checkOpenable(session, fid);
+    noteOpening(session, number, fid);
     if (flags & O.TRUNC) noteTruncated(session, fid);
     if (canWrite(flags)) noteWriter(session, fid.node, number);
     // The parent's write permission is needed now, not at the clunk (rule R22).
@@ -128,6 +130,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       then(created, (node) => {
         if (canWrite(flags)) noteWriter(session, node, message.fid);
         noteCreated(session, message.fid);
+        if (type === S.IFREG) noteNewFile(session);
         request.reply("Rcreate", { qid: session.server.qid(node), iounit: session.msize - IOHDRSZ });
       }),
     );

@@ -33,6 +33,7 @@ import type { Session } from "../session.ts";
 import { attempt } from "../../../lib/async/maybe_promise.ts";
 import { noteWalked } from "./changed_files.ts";
 import { writeAppending } from "./appends.ts";
+import { checkNotCopied } from "./copied_links.ts";
 import { follow, isLink, noteLink } from "./links.ts";
 import { noteFailedRemoval, noteRemoval } from "./special_files.ts";
 import { mayBeContinued, readPiece } from "./split_reads.ts";
@@ -228,6 +229,7 @@ export const common: Handlers<
       fid.asFile();
       if (fid.node === fid.root) throw new NineError("EBUSY", "The root of the tree cannot be removed");
       if (!session.server.remove) throw new NineError("EROFS", "The file server cannot remove files");
+      checkNotCopied(session, fid);
       if (session.dialect === "9P2000") noteRemoval(session, fid.named);
       return session.server.remove(fid.named, request);
     };

@@ -75,8 +75,17 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
     await fails("mv tree/data/p/sub/link tree/data/p/file", /same file/);
     await fails("mv tree/data/p tree/data/q", /cannot remove/);
     await fails("mv tree/data/p moved", /Permission denied/);
+    await sh("test -L $HOST/p/sub/link; rm -r $HOST/p/sub");
     assert.equal(await sh("ls $HOST/p; cat $HOST/q/p/sub/link"), "absolute\ndangling\nfolder\npipe\ntext\n");
     await sh("rm -r tree/data/p; test ! -e $HOST/p");
+  });
+
+  await t.step("mv to another folder does not turn a link into a copy in silence", async () => {
+    await sh("mkdir -p $HOST/m/to; cd $HOST/m; echo text >file; ln -s file link; ln -s file read");
+    await fails("mv tree/data/m/link tree/data/m/to", /cannot remove.*busy/);
+    assert.equal(await sh("readlink $HOST/m/link"), "file\n");
+    await sh("cd tree/data/m; rm link; cat read >/dev/null; touch new; rm read");
+    assert.equal(await sh("ls $HOST/m"), "file\nnew\nto\n");
   });
 
   await t.step("rm -r removes a link that it reaches after its target", async () => {
