@@ -11,7 +11,10 @@ export const INVALIDATIONS_PATH = "/log/invalidations";
  */
 export const WATCHED_XATTR = "user.lux9.watched";
 
-/** A directory has this attribute, likewise, where a file is durable once it is closed. */
+/**
+ * A directory has this attribute, likewise, where a file is durable once it is closed. Its value is `opener` where only a close by
+ * the process that opened the file counts. In `{ cat a; cat b; } > file`, the first `cat` closes half a file.
+ */
 export const DURABLE_XATTR = "user.lux9.durable";
 
 /** For this long after it has made a directory, a mount may itself answer that a name in it is missing. */

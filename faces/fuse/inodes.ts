@@ -57,8 +57,8 @@ export class Inode {
   hasCachingHandle = false;
   /** Of a directory: until when the kernel may keep its listing, ms by `performance.now()`. */
   listedUntilMs = 0;
-  /** Of a directory, once it was asked: whether close(2) makes its files durable. */
-  isDurable: boolean | undefined;
+  /** Of a directory, once it was asked: whether close(2) makes its files durable, or only that of the opener. */
+  isDurable: boolean | "opener" | undefined;
 
   /** `attr` is what the server said last. */
   constructor(readonly id: number, public node: object, public attr: Attr) {}

@@ -13,8 +13,10 @@ export class OpenFile {
   isStream = false;
   /** The length at open, which holds while `inode.writes` is as it was then. */
   end: { readonly offset: number; readonly writes: number } | undefined;
-  /** Whether the next close(2) has to make writes durable. */
-  syncsAtClose = false;
+  /** Whether the next close(2) has to make writes durable, or the next one by the process of `opener`. */
+  syncsAtClose: boolean | "opener" = false;
+  /** The thread that opened it. */
+  opener = 0;
   /** Of a stored file that is only read. */
   ahead: ReadAhead | undefined;
   /** Of a file that was created through it, on a mount that may lag. */

@@ -6,6 +6,11 @@ export function programOf(tid: number): string {
   return read(`/proc/${tid}/comm`).trim();
 }
 
+/** Whether two threads belong to one process. */
+export function isSameProcess(tid: number, other: number): boolean {
+  return tid === other || read(`/proc/${tid}/task/${other}/comm`) !== "";
+}
+
 /** Whether the thread's standard output has this inode number. */
 export function isOutputOf(tid: number, ino: number | bigint): boolean {
   const info = read(`/proc/${tid}/fdinfo/1`);

@@ -14,6 +14,7 @@ import {
   VIEW_CTIME_NSEC,
   type Whence,
 } from "../../../9p/mod.ts";
+import { isSameProcess } from "../kernel/caller.ts";
 import { Buffers } from "../buffers.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { isMadeUp, isStream } from "../kernel_cache.ts";
@@ -25,7 +26,7 @@ import { OpenFile } from "../open_file.ts";
 import { ReadAhead } from "../read_ahead.ts";
 import { RecentOpens } from "../lag/recent_opens.ts";
 import { creationOf, handOver, isGuest } from "./creation.ts";
-import { checkSameResult, isSnapshot, needsPageCache, prepareMadeUp } from "./made_up.ts";
+import { checkSameResult, fixSnapshot, isSnapshot, needsPageCache, prepareMadeUp } from "./made_up.ts";
 import { joinPiece, mayBePiece, sendPieces } from "./split_messages.ts";
 import { NewContents } from "../lag/new_contents.ts";
 import { mayLackChangeTime } from "../../../lib/time/racy_times.ts";
@@ -108,10 +109,10 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
   }
 
   /** Asked at the first write, not at close(2): a program that exits cannot be interrupted. */
-  async function isDurable(dir: Inode, request: Request): Promise<boolean | undefined> {
+  async function isDurable(dir: Inode, request: Request): Promise<Inode["isDurable"]> {
     try {
-      await server.getxattr(dir.node, DURABLE_XATTR, request);
-      return true;
+      const value = await server.getxattr(dir.node, DURABLE_XATTR, request);
+      return new TextDecoder().decode(value) === "opener" ? "opener" : true;
     } catch (thrown) {
       return errnoOf(thrown) === Errno.EINTR ? undefined : false;
     }
@@ -163,6 +164,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       // A computed file says ENOENT for a missing input.
       if (handle.status === "rejected") throw isPlain && isGone(handle.reason) ? stale() : handle.reason;
       const file = new OpenFile(server, inode, node, handle.value, flags);
+      file.opener = request.header.pid;
       try {
         if (named.status === "rejected") throw named.reason;
         const known = (early.status === "fulfilled" && early.value) || request.seen?.get(node);
@@ -174,8 +176,10 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
           await fs.lengths.grow(inode, attr.size);
         }
         if (mayMeetWrite(file)) file.reader = { pid: request.header.pid, hasRead: true };
+        const isOwn = !isMadeUp(attr) && await isSnapshot(fs, file, attr, request);
+        if (isOwn && flags === O.RDONLY) await fixSnapshot(fs, file, request);
         if (isQuiet) file.end = { offset: (file.fixed?.attr ?? attr).size, writes };
-        return opened(file, attr, !isMadeUp(attr) && !await isSnapshot(fs, file, attr, request));
+        return opened(file, attr, !isMadeUp(attr) && !isOwn);
       } catch (thrown) {
         close(file);
         throw thrown;
@@ -199,6 +203,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
         await handOver(fs, request, node, mode);
         const inode = await fs.enter({ dir, name, node }, handle, request);
         const file = new OpenFile(server, inode, node, handle, kept);
+        file.opener = request.header.pid;
         if (mayLag && canRead(kept) && inode.attr.size === 0 && !isMadeUp(inode.attr)) {
           file.created = new NewContents(inode);
         }
@@ -277,7 +282,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
         ? (write_flags & Fuse.WRITE_KILL_SUIDGID) !== 0
         : file.isDirect && !isMapped && request.header.uid !== 0;
       if (dropsSetid) await dropSetid(file, request);
-      if (dir?.isDurable) file.syncsAtClose = true;
+      if (dir?.isDurable) file.syncsAtClose = dir.isDurable;
       inode.writes++;
       inode.pagesOf = undefined;
       let done = 0;
@@ -353,6 +358,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       await fs.locks.release(inode, { owner: `${lock_owner}`, start: 0, end: Infinity });
       if (file.pieces) await sendPieces(file, request.header.pid, request);
       if (!file.syncsAtClose) return;
+      if (file.syncsAtClose === "opener" && !isSameProcess(file.opener, request.header.pid)) return;
       file.syncsAtClose = false;
       // The clunk comes with RELEASE, for which no program waits.
       await server.fsync(file.node, file.handle, false, request);

@@ -109,6 +109,14 @@ export async function isSnapshot(
   return fs.isNode && attr.qid.version === 0 && await readsOf(fs, file, call) === "finite";
 }
 
+/** Makes fstat(2) describe the contents that a reader has opened. The kernel asks for those attributes without a handle. */
+export async function fixSnapshot(fs: FileSystem, file: OpenFile, call: RequestContext): Promise<void> {
+  const { connections } = fs;
+  const attr = await fs.getattr(file.inode, file, call);
+  file.fixed = { attr, connections };
+  await fs.device.grow(file.inode.id, attr.size);
+}
+
 function readsOf(fs: FileSystem, file: OpenFile | Inode, call: RequestContext): Promise<string | undefined> {
   return attributeOf(fs, file, READS_XATTR, call);
 }
