@@ -12,7 +12,7 @@ import { pause } from "../../../lib/async/pause.ts";
 import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { looksStored } from "../../looks_computed.ts";
-import { O, Qt, type U64 } from "../../qid.ts";
+import { canWrite, O, Qt, type U64 } from "../../qid.ts";
 import { type Fid, isDirectory } from "../fid.ts";
 import { type Attr, type MaybePromise, then } from "../file_server.ts";
 import { KernelInode } from "../kernel_inode.ts";
@@ -101,8 +101,8 @@ function waitIfOutdated(inode: KernelInode, { node, handle }: Fid, request: Requ
   const { server } = request.session;
   const qid = server.qid(node);
   const isStored = looksStored(qid);
-  // Programs read a file without a length to its end. A generated file may differ each time.
-  if (inode.leftMs <= 0 || !isStored && (inode.size === 0 || qid.version === 0)) return;
+  // Programs read a file without a length to its end.
+  if (inode.leftMs <= 0 || !isStored && inode.size === 0) return;
   request.needsLength = true;
   // The file is open already, so its first read reports any error.
   return then(
@@ -180,8 +180,11 @@ function statByName(
     );
   }
   const statOpen = () => session.server.getattr(open.node, open.handle, request);
+  // A reader of a generated file, such as a document, keeps the contents that it has opened.
+  const hasOwnContents = session.server.qid(open.node).version === 0 && open.use.kind === "open" &&
+    !canWrite(open.use.flags);
   // A served folder finds a file that has lost its name only by its handle.
-  const ask = open.node !== fid.node
+  const ask = open.node !== fid.node || hasOwnContents
     ? statOpen
     : () => recover(stat, (thrown) => lastOpen() === open ? statOpen() : Promise.reject(thrown));
   // The file may be closed meanwhile.
