@@ -13,6 +13,9 @@ import { type CopyLocation, isLinkTo, isSameLocation } from "./same.ts";
 import { Slots } from "../../../lib/async/slots.ts";
 import { type FolderPair, SmallFiles } from "./small_files.ts";
 
+/** The errors with which a server refuses a text. */
+const REFUSALS: ReadonlySet<number> = new Set([Errno.EINVAL, Errno.EFBIG, Errno.EDQUOT]);
+
 export interface CopyOptions {
   /**
    * The attributes that are preserved: `"mode"` the permission bits, `true` (the default) times as well,
@@ -427,8 +430,12 @@ class Copy {
 
   /** Removes a new file that is not whole, and throws the reason. */
   async #discard(path: string, thrown: unknown): Promise<never> {
+    const { side } = this.target;
+    // If the file was removed just before, its server has brought the old one back after the refusal.
+    const isOld = REFUSALS.has(errnoOf(thrown)) && !/\/\.[^/]*$/.test(path) &&
+      await side.isChecked?.(path).catch(() => false);
     // The first error is the one to report.
-    await this.target.side.remove(path).catch(() => {});
+    if (!isOld) await side.remove(path).catch(() => {});
     throw thrown;
   }
 

@@ -1,3 +1,4 @@
+import { DURABLE_XATTR } from "../../invalidation.ts";
 import { copiedMode } from "../../looks_computed.ts";
 import type { Attr } from "../../server/file_server.ts";
 import { O, Qt, S } from "../../qid.ts";
@@ -70,6 +71,12 @@ export function remoteSide(tree: Tree): CopySide {
       await using file = await tree.walk(path, {}, signal);
       const value = await file.getxattr(DISK_FREE_XATTR, signal).catch(() => undefined);
       return value?.length ? Number(new TextDecoder().decode(value)) : undefined;
+    },
+    async isChecked(path) {
+      await using dir = await tree.walk(path.slice(0, path.lastIndexOf("/")) || "/", { follow: true });
+      const durable = await dir.getxattr(DURABLE_XATTR);
+      // A volume may have the attribute too, with an empty value. Its files have versions.
+      return durable.length > 0 || (await tree.stat(path)).qid.version === 0;
     },
     async firstHole(path, signal) {
       await using file = await tree.walk(path, { follow: true }, signal).catch(() => undefined);

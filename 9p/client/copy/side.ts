@@ -117,6 +117,8 @@ export interface CopySide {
   freeBesideHistory?(path: string, signal?: AbortSignal): Promise<number | undefined>;
   /** As SEEK_HOLE, since the attributes of a volume's file do not show holes; undefined where the server does not say. */
   firstHole?(path: string, signal?: AbortSignal): Promise<number | undefined>;
+  /** Whether the file's server stores a text only as a whole, so that a refused one leaves nothing behind. */
+  isChecked?(path: string): Promise<boolean>;
   /** Whether a recipe makes the file. */
   isComputed?(path: string, signal?: AbortSignal): Promise<boolean>;
 
