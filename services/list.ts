@@ -6,6 +6,7 @@ export { users as "100" } from "./users/service.ts";
 export { namespaceControl as "110" } from "./namespace/service.ts";
 export { log as "120" } from "./log/service.ts";
 export { status as "130" } from "./status/service.ts";
+export { refused as "132" } from "./refused/service.ts";
 export { outbound as "135" } from "./outbound/service.ts";
 export { volumes as "140" } from "./volumes/service.ts";
 export { sync as "150" } from "./sync/service.ts";

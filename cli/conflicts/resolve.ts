@@ -26,7 +26,7 @@ export function defineResolve(command: Command): void {
     .option("--dry-run", "show the changes without making them")
     .details(`
 Without --keep, the conflict file is removed and the version that won stays. The version that is removed or replaced
-stays in the file's history. An SQLite database is removed or moved together with its -wal, -shm and -journal.
+stays in the file's history, except in /agreed. An SQLite database is removed or moved together with its -wal, -shm and -journal.
 
 Examples:
   lux9 conflicts resolve /data/plan.md.conflict-Qm4-1c2d3e4f

@@ -8,6 +8,7 @@ import { cleanPath, removeTree } from "../tree_paths.ts";
 import { failureOn } from "../on_path.ts";
 import { machinePathRefusals } from "../paths/tree_only.ts";
 import { checkConflictClosed } from "./check_conflict_closed.ts";
+import { withdrawPolicy } from "./withdraw_policy.ts";
 
 interface Options extends ConnectOptions {
   recursive?: boolean;
@@ -66,8 +67,10 @@ async function rm(paths: string[], options: Options): Promise<void> {
         print(`Would remove ${visible(path)}${isDirectory ? " with everything in it" : ""}`);
         continue;
       }
-      if (!isDirectory) await tree.remove(path);
-      else if (!await removeTree(tree, path, fail)) continue;
+      if (!isDirectory) {
+        await withdrawPolicy(tree, path);
+        await tree.remove(path);
+      } else if (!await removeTree(tree, path, fail)) continue;
       if (options.verbose) print(`removed ${visible(path)}`);
     } catch (thrown) {
       if (options.force && errnoOf(thrown) === Errno.ENOENT) continue;

@@ -4,6 +4,7 @@ import { NineError, Subscribers } from "../../os/mod.ts";
 import { may, Policy, type Roles, type Rule, type Subject } from "../../policies/mod.ts";
 import type { PolicyFile } from "../../policies/text/mod.ts";
 import { Serial } from "../../lib/async/serial.ts";
+import { LingeringDenials } from "./lingering_denials.ts";
 import { volumeStore } from "./origins.ts";
 import type { Config } from "../config/mod.ts";
 import { configByHolders, nodesIn, presentNames, type RightHolders, ruleByHolders } from "./right_holders.ts";
@@ -36,6 +37,10 @@ export class NodePolicies {
   #granted: readonly Rule[] = [];
   #mesh: MeshFacts = { roles: new Map(), shared: [] };
   #policy: Policy;
+  readonly #lingering = new LingeringDenials(() => {
+    this.renew();
+    this.changed.emit();
+  });
   readonly #agreeing = new Serial();
   /** Members call again and again: each refusal of a sync is reported once for a policy. */
   readonly #refusedSyncs = new Set<string>();
@@ -62,20 +67,21 @@ export class NodePolicies {
     return this.#mesh;
   }
 
-  /** The policy that these files would make. */
-  compile(local: PolicyFiles, agreed: PolicyFiles = this.#agreed): Policy {
+  /** The policy that these files would make, once the denials of removed files have ended. */
+  compile(local: PolicyFiles, agreed: PolicyFiles = this.#agreed, lingering: readonly Rule[] = []): Policy {
     const rulesOf = (files: PolicyFiles) =>
-      [...files.keys()].sort().flatMap((name) => files.get(name)!.rules).map((rule) =>
-        ruleByHolders(rule, this.#holders, this.#renamed)
-      );
+      [...files.keys()].sort().flatMap((name) => files.get(name)!.rules);
+    const written = [...rulesOf(local), ...rulesOf(agreed), ...lingering];
     return new Policy(
-      [...rulesOf(local), ...rulesOf(agreed), ...this.#granted],
+      [...written.map((rule) => ruleByHolders(rule, this.#holders, this.#renamed)), ...this.#granted],
       this.#mesh.roles,
       this.isControl,
     );
   }
 
-  setLocal(files: PolicyFiles): void {
+  /** The deny rules of the `removed` files stay in force for a moment. */
+  setLocal(files: PolicyFiles, removed: PolicyFiles = new Map()): void {
+    this.#lingering.update("/policies", files, removed);
     this.#local = files;
     this.renew();
     this.changed.emit();
@@ -88,9 +94,12 @@ export class NodePolicies {
     this.renew();
   }
 
-  /** Puts all final texts of `/agreed/policies` in force, by name. EINVAL, with nothing changed, if one is not valid. */
+  /**
+   * Puts all final texts of `/agreed/policies` in force, by name. EINVAL, with nothing changed, if one is not valid.
+   * An empty file is no policy yet: `mv` creates one before it writes the text.
+   */
   setAgreed(texts: ReadonlyMap<string, string | Uint8Array>): Promise<void> {
-    const entries = [...texts];
+    const entries = [...texts].filter(([, text]) => text.length > 0);
     return this.#agreeing.run(async () => {
       if (entries.length === 0 && this.#agreed.size === 0) return;
       const { isPolicyName, parsePolicy }: typeof import("../../policies/text/mod.ts") = await import(
@@ -102,6 +111,8 @@ export class NodePolicies {
           [name, text],
         ) => [name, parsePolicy(`/agreed/policies/${name}`, text, true)]),
       );
+      const removed = new Map([...before].filter(([name]) => !this.#agreed.has(name)));
+      this.#lingering.update("/agreed/policies", this.#agreed, removed);
       this.renew();
       this.changed.emit();
       for (const [name, { rules }] of this.#agreed) {
@@ -122,7 +133,8 @@ export class NodePolicies {
 
   /** The names of nodes as the policy files have them. */
   get writtenNodes(): string[] {
-    return [...this.#local.values(), ...this.#agreed.values()].flatMap(({ rules }) => rules.flatMap(nodesIn));
+    const files = [...this.#local.values(), ...this.#agreed.values(), this.#lingering];
+    return files.flatMap(({ rules }) => rules.flatMap(nodesIn));
   }
 
   setHolders(holders: RightHolders, renamed: RightHolders): void {
@@ -194,7 +206,7 @@ export class NodePolicies {
 
   /** Compiles the files anew, and so forgets every cached verdict. */
   renew(): void {
-    this.#policy = this.compile(this.#local);
+    this.#policy = this.compile(this.#local, this.#agreed, this.#lingering.rules);
     this.#refusedSyncs.clear();
     this.namespace.enforce(this.#policy);
   }

@@ -9,3 +9,4 @@ export { failedExpectations } from "./expectations.ts";
 export { isPolicyName, parsePolicy, parseRequest, POLICY_BYTES_MAX, type PolicyFile } from "./policy_file.ts";
 export { decide, standIn, type Surroundings } from "./surroundings.ts";
 export { warningsOf } from "./warnings.ts";
+export { isWithdrawn } from "./withdrawn.ts";

@@ -61,6 +61,8 @@ export interface Computed {
   walk?(name: string, call: RequestContext): MaybePromise<Computed>;
   /** Of a directory. They stay as they are now. */
   members?(call: RequestContext): MaybePromise<Members>;
+  /** Of the directory of refused texts, whose files are stored. */
+  remove?(name: string, call: RequestContext): void;
   /** Of a link. */
   readlink?(call: RequestContext): MaybePromise<string>;
   /** Fails only for a member whose tree cannot be listed, or no longer has it. */

@@ -36,7 +36,7 @@ import {
   viewAttr,
 } from "./computed.ts";
 import { explained } from "./outputs.ts";
-import { type Drafts, withTemporaryFiles } from "./temporary_files.ts";
+import { type Drafts, refuseNameChange, withTemporaryFiles } from "./temporary_files.ts";
 import { COPIES_XATTR } from "./xattrs.ts";
 
 export interface PathsOptions {
@@ -277,7 +277,9 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
             if (!opened && stat.version === 0) (at.toldEmpty ??= new WeakSet()).add(call.session);
             else at.toldEmpty?.delete(call.session);
           }
-          return attrOf(at)(qid(at), from, stat);
+          const attr = attrOf(at)(qid(at), from, stat);
+          // Each user may remove their own refused texts.
+          return at.computed!.remove ? { ...attr, mode: attr.mode | 0o222 } : attr;
         },
       );
     });
@@ -409,6 +411,10 @@ export function paths(options: PathsOptions): FileServer<object, unknown> {
         "EROFS",
         `${name} cannot be created below /x: create its source, or call it ${name}.tmp and rename it to a view`,
       );
+    },
+    remove({ parent, name }, call) {
+      if (!parent?.computed?.remove) refuseNameChange(name);
+      parent.computed.remove(name, call);
     },
     close(at, handle, call) {
       const edited = editOf(at, handle);

@@ -186,7 +186,7 @@ export function withTemporaryFiles<N extends { renamedTo?: N }>(
       return { node, handle: handleFor(flags) };
     },
     async rename(node, dir, name, noReplace, call) {
-      const file = unsaved(node) ?? fixed(inner.name(shown(node)));
+      const file = unsaved(node) ?? refuseNameChange(inner.name(shown(node)));
       const view = await inner.walk(dir, name, call);
       if (noReplace) throw new NineError("EEXIST", `${name} exists`);
       if (file.isBroken) {
@@ -201,7 +201,7 @@ export function withTemporaryFiles<N extends { renamedTo?: N }>(
       for (let i = 0; i < file.holds; i++) inner.hold!(view);
       await end(node);
     },
-    remove: (node) => unsaved(node) ? end(node) : fixed(inner.name(shown(node))),
+    remove: (node, call) => unsaved(node) ? end(node) : inner.remove!(shown(node), call),
     getattr(node, handle, call) {
       const file = unsaved(node);
       if (!file) return inner.getattr(shown(node), isOwn(handle) ? undefined : handle, call);
@@ -236,7 +236,7 @@ export function withTemporaryFiles<N extends { renamedTo?: N }>(
   };
 }
 
-function fixed(name: string): never {
+export function refuseNameChange(name: string): never {
   throw new NineError(
     "EROFS",
     `${name} is computed, and cannot be renamed or removed: do that to its source`,

@@ -1,9 +1,13 @@
 import type { Context, FileServer } from "lux9";
+import { RefusedTexts } from "../../lib/saves/mod.ts";
 import type { BuiltInContext } from "../../sdk/control/mod.ts";
 import { documentTree, Editor, fileServer, Status } from "./files/mod.ts";
 import { settingsOf } from "./settings.ts";
 import { Catalog, Documents, Store, Watcher } from "./store/mod.ts";
 import { SyncServer } from "./sync/mod.ts";
+
+/** For the refused saves of one user. */
+const REFUSED_BYTES_MAX = 64 << 20;
 
 export interface Started {
   readonly server: FileServer;
@@ -18,7 +22,12 @@ export async function start(context: Context & BuiltInContext): Promise<Started>
   await store.prepare();
   const catalog = new Catalog(`${context.stateFolder}/catalog.db`, () => watcher.scan());
   const documents = new Documents(store, catalog, settings);
-  const status = new Status(documents, context.setNotice);
+  const refused = new RefusedTexts(`${context.stateFolder}/refused`, {
+    shownAt: "refused",
+    bytesMax: REFUSED_BYTES_MAX,
+    hasReasonFiles: true,
+  });
+  const status = new Status(documents, context.setNotice, refused);
   const editor = new Editor(documents, settings, status, context.stateFolder);
   const sync = new SyncServer(documents, (name, reason) => {
     status.noteRefusal("unsynced", name, `is not synced with an application. ${reason}`);

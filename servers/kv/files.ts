@@ -6,14 +6,18 @@ import {
   type Entry,
   MESSAGES_XATTR,
   NineError,
+  pathOfText,
   plainAttr,
   type Qid,
   Qt,
   REACHED_BY_XATTR,
   READS_XATTR,
+  reasonOf,
   S,
   type SwappableServer,
+  type User,
 } from "lux9";
+import type { RefusedTexts } from "../../lib/saves/mod.ts";
 import type { Key } from "./history.ts";
 import type { Contents, KeyAddress, NewKey, OpenFile, OpenFiles } from "./open_files.ts";
 import { PRESENT } from "./store.ts";
@@ -32,14 +36,17 @@ const MODES = {
   "log.json": S.IFREG | 0o444,
   "status": S.IFREG | 0o444,
   "status.json": S.IFREG | 0o444,
+  // Each user sees only their own files here, and may remove them.
+  "refused": S.IFDIR | 0o777,
+  "text": S.IFREG | 0o444,
 };
 type Kind = keyof typeof MODES;
 const KINDS = Object.keys(MODES) as Kind[];
 
 const IN_TRANSACTION: readonly Kind[] = ["ctl", "keys", "status", "status.json"];
-const IN_ROOT: readonly Kind[] = [...IN_TRANSACTION, "log", "log.json", "tx"];
+const IN_ROOT: readonly Kind[] = [...IN_TRANSACTION, "log", "log.json", "refused", "tx"];
 
-/** `file` is 0 for all but keys. */
+/** `file` is 0 for all but keys and refused texts. */
 interface Node extends KeyAddress {
   readonly kind: Kind;
   readonly parent?: Node;
@@ -50,10 +57,13 @@ const ROOT: Node = { kind: "root", name: "/", view: PRESENT, file: 0 };
 export function kvFiles(
   opens: OpenFiles,
   owner: Context["owner"],
+  refused: RefusedTexts,
 ): SwappableServer<Node, OpenFile | undefined> {
   const { store } = opens;
 
-  function child(dir: Node, name: string, user: string): Node | undefined {
+  function child(dir: Node, name: string, reader: User): Node | undefined {
+    const user = reader.name;
+    if (dir.kind === "refused") return refused.pathOf(reader, name) ? textNode(dir, name) : undefined;
     if (dir.kind === "keys") {
       const key = opens.find(dir.view, name, user);
       return key && keyNode(dir, key);
@@ -92,6 +102,38 @@ export function kvFiles(
     return { ...attr, size, blocks: Math.ceil(size / 512) };
   }
 
+  function textPath({ name }: Node, user: User): string {
+    const path = refused.pathOf(user, name);
+    if (!path) throw new NineError("ENOENT", `There is no refused text ${JSON.stringify(name)}`);
+    return path;
+  }
+
+  /** Stores the file's draft, and frees the file. A value that was refused is kept, and the key stays as it was. */
+  async function close(file: OpenFile, user: string, dropped = false): Promise<void> {
+    let failure: unknown;
+    try {
+      if (file.contents.state === "draft" && !dropped) opens.sync(file, user);
+    } catch (thrown) {
+      failure = thrown;
+    }
+    try {
+      if (file.contents.state !== "stored") opens.bringBack(file, user);
+    } catch (thrown) {
+      console.error(
+        `The old value of ${JSON.stringify(file.key!.name)} is only in the history. ${reasonOf(thrown)}`,
+      );
+    } finally {
+      opens.close(file);
+    }
+    // A transaction with a failed write cannot be committed, so its user always learns of that.
+    if (file.refusal && file.key?.view === PRESENT) {
+      const { thrown, bytes, isPartial } = file.refusal;
+      const error = await refused.refuse({ user, file: `keys/${file.key.name}`, isPartial }, bytes, thrown);
+      if (failure) throw error;
+    }
+    if (failure) throw failure;
+  }
+
   function command(view: number, line: string, user: string): void {
     if (view === PRESENT) {
       const [, target] = /^rollback\s+(\d{1,15})$/.exec(line) ?? [];
@@ -116,7 +158,7 @@ export function kvFiles(
     name: (node) => node.name,
     parent: (node) => node.parent ?? node,
     walk(dir, name, { user }) {
-      const node = child(dir, name, user.name);
+      const node = child(dir, name, user);
       if (!node) throw new NineError("ENOENT", `There is no ${JSON.stringify(name)} in ${dir.name}`);
       return node;
     },
@@ -124,6 +166,9 @@ export function kvFiles(
       const after = Number(cookie);
       const view = store.view(dir.view, user.name);
       if (dir.kind === "keys") return view.list(after, max).map((key) => entry(keyNode(dir, key), key.file));
+      if (dir.kind === "refused") {
+        return refused.names(user).map((name, i) => entry(textNode(dir, name), i + 1)).slice(after);
+      }
       if (dir.kind === "tx") {
         const own = store.transactions().filter((row) => row.user === user.name && row.id > after);
         return own.map((row) => entry(transactionNode(dir, row), row.id));
@@ -131,7 +176,12 @@ export function kvFiles(
       const kinds = dir === ROOT ? IN_ROOT : IN_TRANSACTION;
       return kinds.map((kind, i) => entry(fixedNode(dir, kind), i + 1)).slice(after);
     },
-    getattr: (node, file, { user }) => getattr(node, file, user.name),
+    getattr(node, file, { user }) {
+      const attr = getattr(node, file, user.name);
+      if (node.kind !== "text") return attr;
+      const size = file?.contents.bytes.length ?? Deno.statSync(textPath(node, user)).size;
+      return { ...attr, size, blocks: Math.ceil(size / 512) };
+    },
     // Editors and cp -p set modes, owners and times, and would fail if that were refused.
     setattr(node, { size }, file, { user }) {
       if (size === undefined || node.kind !== "key") return;
@@ -148,13 +198,13 @@ export function kvFiles(
     },
 
     create(dir, name, _what, flags, { user }) {
-      if (child(dir, name, user.name)) throw exists(name);
+      if (child(dir, name, user)) throw exists(name);
       if (dir.kind !== "keys") throw new NineError("EPERM", "Keys are files in the folder keys");
       const node = keyNode(dir, opens.create(dir.view, name, flags, user.name));
       return { node, handle: opens.open(node, flags, user.name) };
     },
     make(dir, name, { mode }, { user }) {
-      if (child(dir, name, user.name)) throw exists(name);
+      if (child(dir, name, user)) throw exists(name);
       if (dir.kind === "tx" && (mode & S.IFMT) === S.IFDIR) {
         return transactionNode(dir, store.begin(name, user.name));
       }
@@ -163,12 +213,22 @@ export function kvFiles(
         "Keys are plain files in the folder keys, and transactions are folders in tx",
       );
     },
-    remove(node, { user: { name: user } }) {
+    remove(node, { user: reader }) {
+      const user = reader.name;
+      if (node.kind === "text") return refused.remove(reader, node.name);
       if (node.kind === "transaction") return store.abort(store.transaction(node.view, user));
       if (node.kind === "key") {
         const key = keyOf(node, user);
         if (opens.isNew(key)) opens.newKeys.delete(key);
-        else store.view(node.view, user).update([{ ...key, value: null }], { user, action: "remove" });
+        else {
+          const view = store.view(node.view, user);
+          opens.takeAway(
+            node.view,
+            key,
+            user,
+            () => view.update([{ ...key, value: null }], { user, action: "remove" }),
+          );
+        }
         // The files of a transaction go with it, so that rm -r works.
       } else if (node.view === PRESENT) throw new NineError("EPERM", `${node.name} cannot be removed`);
     },
@@ -188,7 +248,7 @@ export function kvFiles(
       if (opens.isNew(key)) key.name = name;
       else {
         const updates = [{ ...key, value: null }, { ...key, name, value: view.value(key.name) }];
-        view.update(updates, { user, action: "rename" });
+        opens.takeAway(node.view, key, user, () => view.update(updates, { user, action: "rename" }));
       }
       opens.newKeys.delete(replaced as NewKey);
       node.name = name;
@@ -200,6 +260,7 @@ export function kvFiles(
       if (kind === "key") return opens.open(node, flags, user.name);
       if (kind === "ctl" || MODES[kind] & S.IFDIR) return undefined;
       if (canWrite(flags)) throw new NineError("EACCES", `${kind} is read-only`);
+      if (kind === "text") return opens.openText(Deno.readFileSync(textPath(node, user)));
       const isJson = kind.endsWith(".json");
       return opens.openText(
         kind.startsWith("log") ? logText(store, isJson) : statusText(store, view, user.name, isJson),
@@ -217,13 +278,7 @@ export function kvFiles(
       return data.length;
     },
     fsync: (_node, file, _dataOnly, { user }) => file && opens.sync(file, user.name),
-    close(_node, file, { user, dropped }) {
-      try {
-        if (file?.contents.state === "draft" && !dropped) opens.sync(file, user.name);
-      } finally {
-        if (file) opens.close(file);
-      }
-    },
+    close: (_node, file, { user, dropped }) => file && close(file, user.name, dropped),
     saveHandle: (_node, file) => file?.contents,
     restoreHandle(_node, file, contents) {
       if (file) file.contents = contents as Contents;
@@ -246,6 +301,10 @@ function fixedNode(parent: Node, kind: Kind): Node {
 
 function keyNode(parent: Node, { name, file }: Pick<Key, "name" | "file">): Node {
   return { kind: "key", name, view: parent.view, file, parent };
+}
+
+function textNode(parent: Node, name: string): Node {
+  return { kind: "text", name, view: PRESENT, file: 2 ** 16 + pathOfText(name) % 2 ** 50, parent };
 }
 
 function transactionNode(parent: Node, { id, name }: TransactionRow): Node {

@@ -7,6 +7,7 @@ import { remote } from "../remote/mod.ts";
 import { kvFiles } from "./files.ts";
 import { LIMITS, type Limits, VALUE_BYTES_MAX } from "./limits.ts";
 import { OpenFiles } from "./open_files.ts";
+import { refusedValues } from "./refused_values.ts";
 import { Store } from "./store.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
@@ -16,7 +17,11 @@ async function rig(limits: Partial<Limits> = {}) {
   const folder = stack.adopt(Deno.makeTempDirSync(), (path) => Deno.removeSync(path, { recursive: true }));
   const clock = { ms: 0 };
   const store = stack.use(new Store(folder, { ...LIMITS, ...limits }, () => clock.ms));
-  const files = kvFiles(new OpenFiles(store), { name: "me", group: "me" }) as FileServer;
+  const files = kvFiles(
+    new OpenFiles(store),
+    { name: "me", group: "me" },
+    refusedValues(folder, () => {}),
+  ) as FileServer;
   const server = stack.use(
     await served(files, {}, (name) => ({ name, groups: new Set(), standing: "claimed" })),
   );

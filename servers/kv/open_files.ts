@@ -1,4 +1,5 @@
 import { canWrite, NineError, O } from "lux9";
+import { arrivedText, Removals } from "../../lib/saves/mod.ts";
 import type { Key } from "./history.ts";
 import { OPEN_BYTES_MAX, OPENS_MAX, VALUE_BYTES_MAX } from "./limits.ts";
 import { PRESENT, randomId, type Store } from "./store.ts";
@@ -31,11 +32,17 @@ export interface OpenFile {
   contents: Contents;
   /** Of a file that is open for writing, until its first write: who opened it, and when. */
   opening?: { readonly user: string; readonly atMs: number };
+  /** Why its value was refused, and as much of that value as has arrived. */
+  refusal?: { readonly thrown: unknown; readonly bytes: Uint8Array; readonly isPartial: boolean };
+  /** Set if the key replaces one that was just removed. */
+  replacement?: Disposable;
 }
 
 /** A truncation by name belongs to an open that came at most so long before it. */
 const OPENING_MS = 5000;
 const FAILED_KEYS_MAX = 16_384;
+/** Each holds a value in memory. */
+const REMOVALS_MAX = 32;
 const EMPTY = new Uint8Array();
 
 /** Each open file has its own copy of a value. Writes change the copy, which is stored whole at close or fsync. */
@@ -45,7 +52,12 @@ export class OpenFiles {
   /** The keys whose last draft was discarded, by `idOf`. */
   readonly #failedKeys = new Set<string>();
 
-  constructor(readonly store: Store) {}
+  /** The present keys that were just removed, by name. */
+  readonly #removals: Removals<Key & { readonly value: Uint8Array }>;
+
+  constructor(readonly store: Store) {
+    this.#removals = new Removals(REMOVALS_MAX, store.now);
+  }
 
   find(view: number, name: string, user: string): Key | undefined {
     return this.store.view(view, user).find("name", name) ??
@@ -89,12 +101,33 @@ export class OpenFiles {
     const state = isCut || this.isNew(key) ? "draft" : "stored";
     const appendedAt = flags & O.APPEND && !isCut ? bytes.length : undefined;
     const opening = canWrite(flags) ? { user, atMs: this.store.now() } : undefined;
-    return this.#add({ key: address, flags, contents: { bytes, state, appendedAt }, opening });
+    const file = this.#add({ key: address, flags, contents: { bytes, state, appendedAt }, opening });
+    if (address.view === PRESENT && this.isNew(key)) file.replacement = this.#removals.hold(key.name, user);
+    return file;
   }
 
-  openText(text: string): OpenFile {
+  /** Runs a change that takes a key from its name, and remembers its value in case a refused one is written there next. */
+  takeAway(view: number, key: Key, user: string, change: () => void): void {
+    const value = view === PRESENT ? this.store.view(view, user).value(key.name) : undefined;
+    change();
+    if (value) this.#removals.note(key.name, user, { ...key, value });
+  }
+
+  /** Stores the value again that a key had before this user removed it, because the file's new value was not stored. */
+  bringBack({ key: address }: OpenFile, user: string): void {
+    if (address?.view !== PRESENT) return;
+    const { name } = address;
+    const old = this.#removals.find(name, user);
+    const view = this.store.view(PRESENT, user);
+    if (!old || view.find("name", name)) return;
+    // The old key may live on under the name of an editor's backup.
+    view.update([{ name, file: randomId(), value: old.value }], { user, action: "write" });
+    this.#removals.forget(name);
+  }
+
+  openText(text: string | Uint8Array): OpenFile {
     const contents = {
-      bytes: new TextEncoder().encode(text),
+      bytes: typeof text === "string" ? new TextEncoder().encode(text) : text,
       state: "stored",
       appendedAt: undefined,
     } as const;
@@ -105,7 +138,16 @@ export class OpenFiles {
     const { contents, flags } = file;
     file.opening = undefined;
     const at = flags & O.APPEND ? contents.bytes.length : offset;
-    this.#resize(file, Math.max(contents.bytes.length, at + data.length), user);
+    try {
+      this.#resize(file, Math.max(contents.bytes.length, at + data.length), user);
+    } catch (thrown) {
+      file.refusal ??= {
+        thrown,
+        bytes: arrivedText(contents.bytes, at, data),
+        isPartial: true,
+      };
+      throw thrown;
+    }
     contents.bytes.set(data, at);
   }
 
@@ -140,7 +182,8 @@ export class OpenFiles {
   }
 
   /** Stores the draft. As on a disk, writes to a key that was removed meanwhile go nowhere. */
-  sync({ key: address, flags, contents }: OpenFile, user: string): void {
+  sync(file: OpenFile, user: string): void {
+    const { key: address, flags, contents } = file;
     if (!address || contents.state === "stored") return;
     if (contents.state === "failed") throw failed();
     contents.state = "failed";
@@ -150,7 +193,13 @@ export class OpenFiles {
       const { bytes, appendedAt } = contents;
       const isWhole = appendedAt === undefined || this.isNew(key);
       const value = isWhole ? bytes : joined(view.value(key.name), bytes.subarray(appendedAt));
-      view.update([{ ...key, value }], { user, action: "write" });
+      try {
+        view.update([{ ...key, value }], { user, action: "write" });
+      } catch (thrown) {
+        file.refusal = { thrown, bytes: value, isPartial: false };
+        throw thrown;
+      }
+      if (address.view === PRESENT) this.#removals.forget(key.name);
       this.newKeys.delete(key as NewKey);
       this.#failedKeys.delete(idOf(address.view, key.file));
     }
@@ -177,6 +226,7 @@ export class OpenFiles {
   /** Discards the draft, if there still is one. */
   close(file: OpenFile): void {
     this.#files.delete(file);
+    file.replacement?.[Symbol.dispose]();
     if (file.key && file.contents.state !== "stored") {
       const [oldest] = this.#failedKeys.add(idOf(file.key.view, file.key.file));
       if (this.#failedKeys.size > FAILED_KEYS_MAX) this.#failedKeys.delete(oldest);

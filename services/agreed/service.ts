@@ -5,6 +5,7 @@ import { agreedJournal, isJournalUsed } from "../../mesh/home/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import { log } from "../log/service.ts";
+import { refused } from "../refused/service.ts";
 import {
   declareService,
   type Server,
@@ -29,10 +30,10 @@ export interface AgreedService extends Service {
 /** `/agreed`: files with one order in the whole mesh. Nothing of it is loaded until a client or a member uses it. */
 export const agreed = declareService({
   name: "agreed",
-  needs: { log },
+  needs: { log, refused },
   paths: { agreed: { kind: "control", openTo: ["translators"] } },
   home: ["agreed.d"],
-  async start(node, { log }): Promise<AgreedService> {
+  async start(node, { log, refused }): Promise<AgreedService> {
     const { home, paths, namespace, owned, call, audit, policies } = node;
     let mesh: RunningMesh | undefined;
     let loading: Promise<NodeAgreed> | undefined;
@@ -65,6 +66,7 @@ export const agreed = declareService({
         home,
         owned,
         onDeed,
+        refusedTexts: refused.texts,
         onError,
         onPolicies: (texts) => node.policies.setAgreed(texts),
         onChanged: (events) => void namespace.changed(events, call).catch(onError),
@@ -101,6 +103,10 @@ export const agreed = declareService({
       async receive(peer, bytes) {
         isWanted = true;
         if (mesh) await (await load()).links?.receive(peer, bytes);
+      },
+      status() {
+        const agreedConflicts = loaded?.conflicts ?? [];
+        return agreedConflicts.length > 0 ? { agreedConflicts } : {};
       },
       async stop() {
         isClosed = true;

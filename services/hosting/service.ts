@@ -87,12 +87,18 @@ export const servers = declareService({
         const errors = [...hosted?.all.values() ?? []].flatMap(({ name, lastError }) =>
           lastError ? `${name} ${lastError}: see lux9 server logs ${name}` : []
         );
-        const notices = [...hosted?.all.values() ?? []].flatMap(({ name, entry, instance }) =>
-          instance?.notice ? `In ${entry.at ?? `/srv/${name}`}, ${instance.notice}` : []
-        );
+        const noticeOf = (builtin: string) =>
+          [...hosted?.all.values() ?? []].flatMap(({ name, entry, instance }) =>
+            entry.builtin === builtin && instance?.notice
+              ? `In ${entry.at ?? `/srv/${name}`}, ${instance.notice}`
+              : []
+          ).join("; ");
+        const serverNotice = noticeOf("documents");
+        const kvNotice = noticeOf("kv");
         return {
           ...errors.length > 0 && { serverTrouble: errors.join("; ") },
-          ...notices.length > 0 && { serverNotice: notices.join("; ") },
+          ...serverNotice && { serverNotice },
+          ...kvNotice && { kvNotice },
         };
       },
       verify: async (next) => [

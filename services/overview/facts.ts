@@ -25,6 +25,13 @@ export interface Facts {
     readonly linkTrouble?: string;
     readonly notifyTrouble?: string;
     readonly serverNotice?: string;
+    readonly kvNotice?: string;
+    readonly refusedSaves?: readonly {
+      readonly file: string;
+      readonly path: string;
+      readonly text: string;
+    }[];
+    readonly agreedConflicts?: readonly { readonly path: string; readonly isOwn: boolean }[];
   };
   readonly health?: Health;
   readonly advice?: Advice;

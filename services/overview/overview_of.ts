@@ -142,6 +142,17 @@ function warningLines({ status, advice, health, folders = [] }: Facts): Line[] {
     lines.push({ ...warning, name: `history of ${name}`, text: shortenedText(historyShortened), command });
   }
   if (status?.serverNotice) lines.push({ ...warning, name: "documents", text: status.serverNotice });
+  if (status?.kvNotice) lines.push({ ...warning, name: "kv", text: status.kvNotice });
+  for (const { file, path, text } of status?.refusedSaves ?? []) {
+    const command = `${commandOf("cat", path)} # removing that file ends this warning`;
+    lines.push({ ...warning, name: file, text, command });
+  }
+  const undone = status?.agreedConflicts?.filter(({ isOwn }) => isOwn) ?? [];
+  if (undone.length > 0) {
+    const text = `has ${counted(undone.length, "conflict")}: another node was first, ` +
+      `and this node's text was moved to ${undone[0].path}`;
+    lines.push({ ...warning, name: "/agreed", text, command: "lux9 conflicts ls" });
+  }
   if (status?.linkTrouble) {
     lines.push({ ...warning, name: "dotfiles", text: status.linkTrouble, command: "lux9 link ls" });
   }

@@ -133,7 +133,9 @@ export class Adviser {
     ];
     const found: Difference[] = [];
     const slice = new Slice();
-    for (const some of differences(policies.policy, this.#with(drafts).policy, known, this.#surroundings)) {
+    for (
+      const some of differences(this.#with([]).policy, this.#with(drafts).policy, known, this.#surroundings)
+    ) {
       found.push(...some);
       await slice.yieldIfDue();
     }
@@ -148,7 +150,7 @@ export class Adviser {
   /** The expectations that a change to these files would break. One that fails already, as after a new export, blocks no other file. */
   brokenBy(local: PolicyFiles): string[] {
     const { policies } = this.node;
-    const before = this.#failures(policies.local, policies.policy);
+    const before = this.#failures(policies.local, policies.compile(policies.local));
     return [...this.#failures(local, policies.compile(local))].flatMap(([one, text]) =>
       before.has(one) ? [] : [text]
     );

@@ -2,6 +2,7 @@ import {
   type Attr,
   canWrite,
   type Created,
+  DURABLE_XATTR,
   type Entry,
   type FileServer,
   NineError,
@@ -10,20 +11,33 @@ import {
   type RequestContext,
   S,
 } from "../../9p/mod.ts";
-import { isPolicyName, POLICY_BYTES_MAX } from "../../policies/text/mod.ts";
+import { isPolicyName, isWithdrawn, POLICY_BYTES_MAX } from "../../policies/text/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import type { Auditor } from "../../namespace/mod.ts";
 import { Serial } from "../../lib/async/serial.ts";
+import { arrivedText, type RefusedTexts } from "../../lib/saves/mod.ts";
 import { Query } from "./query.ts";
 import type { StoredPolicies } from "./stored_policies.ts";
 
 /** All files together, with those of editors. */
 const FOLDER_BYTES_MAX = 32 * 1024 * 1024;
 
+/** A handle that is open for writing. */
+interface Writer {
+  /** The error that has spoilt its text. */
+  failure?: unknown;
+  /** The text up to the end of the write that failed. */
+  arrived?: Uint8Array;
+  /** An fsync has reported that error, and kept the text. */
+  isRefused?: boolean;
+  /** Set if the file replaces a policy that was just removed. */
+  readonly replacement?: AsyncDisposable;
+}
+
 /**
  * `/policies`: a folder in memory, whose policy files take effect when they are closed, synced or renamed into place.
  *
- * 1. A text that is refused fails that request, and the file shows the text in force again.
+ * 1. A text that is refused fails that request, and is kept. The file shows the old text again, even if it was just removed.
  * 2. An empty file changes nothing: many clients truncate first, and write by a second open.
  * 3. Files with other names, such as an editor's, mean nothing and are not stored. A policy cannot become one.
  */
@@ -31,14 +45,14 @@ export function policyFolder(
   stored: StoredPolicies,
   { owned, call, audit }: { owned: { uid: string; gid: string }; call: RequestContext; audit: Auditor },
   warn: (path: string, reason: string) => void,
+  refusedTexts: () => Promise<RefusedTexts>,
 ): FileServer<object> {
   // A tree in memory answers at once.
   const files = mem({ ...owned, mode: 0o700, bytesMax: FOLDER_BYTES_MAX }) as Required<FileServer<object>>;
   const root = files.attach("", call);
   const query = add("query", new Uint8Array());
   for (const [name, text] of stored.texts) add(name, text);
-  /** The handles that are open for writing, each with the error that has spoilt its text. */
-  const writers = new Map<unknown, unknown>();
+  const writers = new Map<unknown, Writer>();
   const changing = new Serial();
 
   function add(name: string, text: Uint8Array): object {
@@ -79,8 +93,30 @@ export function policyFolder(
     audit.record({ ...entry, effect: "allow", rule: "the policy is valid" });
   }
 
-  function commit(node: object, by: RequestContext, spoilt?: unknown): Promise<void> {
-    const text = textOf(node);
+  const isTaken = (name: string) =>
+    (files.list(root, undefined, 0, Infinity, false, call) as Entry[]).some((one) => one.name === name);
+
+  /** Keeps a refused text, and returns the error for its writer. */
+  async function keep(
+    name: string,
+    text: Uint8Array,
+    by: RequestContext,
+    thrown: unknown,
+    isPartial = false,
+  ): Promise<unknown> {
+    if (text.byteLength === 0 || isWithdrawn(text)) return thrown;
+    const save = { user: by.user.name, file: `/policies/${name}`, isPartial };
+    return (await refusedTexts()).refuse(save, text, thrown);
+  }
+
+  /** Brings back a policy that was removed for a replacement which is now refused. */
+  async function bringBack(name: string, { user }: RequestContext): Promise<void> {
+    await stored.bringBack(name, user.name).catch((thrown) =>
+      warn(`/policies/${name}`, `/policies/${name} is in force again, but not stored: ${reasonOf(thrown)}`)
+    );
+  }
+
+  function commit(node: object, by: RequestContext, spoilt?: unknown, text = textOf(node)): Promise<void> {
     return changing.run(async () => {
       const name = files.name(node);
       const before = stored.texts.get(name);
@@ -98,9 +134,11 @@ export function policyFolder(
           );
         }
       } catch (thrown) {
-        if (before) show(node, before);
+        await bringBack(name, by);
+        const old = stored.texts.get(name);
+        if (old) show(node, old);
         else files.remove(node, call);
-        throw thrown;
+        throw await keep(name, text, by, thrown, thrown === spoilt);
       }
     });
   }
@@ -122,14 +160,20 @@ export function policyFolder(
     checkNamed(node);
     const from = files.name(node);
     if (name === from) return;
-    const taken = (files.list(root, undefined, 0, Infinity, false, by) as Entry[]).some((one) =>
-      one.name === name
-    );
+    const taken = isTaken(name);
     if (taken && (noReplace || name === "query")) {
       throw new NineError("EEXIST", `/policies/${name} already exists`);
     }
-    if (isPolicyName(name)) await enforce(name, stored.texts.get(from) ?? textOf(node), by, from);
-    else if (stored.texts.has(from)) {
+    if (isPolicyName(name)) {
+      const text = stored.texts.get(from) ?? textOf(node);
+      await enforce(name, text, by, from).catch(async (thrown) => {
+        await bringBack(name, by);
+        const old = stored.texts.get(name);
+        if (old && !isTaken(name)) add(name, old);
+        // sed -i removes its temporary file next.
+        throw await keep(name, text, by, thrown);
+      });
+    } else if (stored.texts.has(from)) {
       // An editor that renames a file to its backup would leave the node without the policy for a moment.
       throw new NineError("EPERM", `${name} is no policy's name: to end /policies/${from}, remove it`);
     }
@@ -148,13 +192,20 @@ export function policyFolder(
     open(node, flags, by) {
       if (node === query) return new Query(stored.adviser);
       const handle = files.open(node, flags, by);
-      if (canWrite(flags)) writers.set(handle, undefined);
+      if (canWrite(flags)) writers.set(handle, {});
       return handle;
     },
-    create(dir, name, what, flags, by) {
-      const made = files.create(dir, name, what, flags, by) as Created<object, unknown>;
-      writers.set(made.handle, undefined);
-      return made;
+    create: (dir, name, what, flags, by) =>
+      changing.run(async () => {
+        const made = files.create(dir, name, what, flags, by) as Created<object, unknown>;
+        writers.set(made.handle, { replacement: await stored.beginReplacement(name, by.user.name) });
+        return made;
+      }),
+    getxattr(node, name, by) {
+      // A mount then syncs at close, so that `mv` and editors learn of a refusal.
+      return name === DURABLE_XATTR && node === root
+        ? new TextEncoder().encode("opener")
+        : files.getxattr(node, name, by);
     },
     setattr(node, change, handle, by) {
       checkSize(node, change.size ?? 0);
@@ -167,35 +218,47 @@ export function policyFolder(
         : files.read(node, handle, offset, into, by),
     write(node, handle, offset, data, by) {
       if (handle instanceof Query) return handle.write(data);
+      const writer = writers.get(handle)!;
       try {
-        if (writers.get(handle)) throw writers.get(handle);
+        if (writer.failure) throw writer.failure;
         checkSize(node, offset + data.byteLength);
         return files.write(node, handle, offset, data, by);
       } catch (thrown) {
-        writers.set(handle, thrown);
-        throw thrown;
+        writer.arrived ??= arrivedText(textOf(node), offset, data);
+        throw writer.failure = thrown;
       }
     },
     async fsync(node, handle, _dataOnly, by) {
-      if (!writers.has(handle)) return;
+      const writer = writers.get(handle);
+      if (!writer) return;
+      if (writer.isRefused) throw writer.failure;
       try {
-        await commit(node, by, writers.get(handle));
+        await commit(node, by, writer.failure, writer.arrived);
       } catch (thrown) {
-        writers.set(handle, thrown);
-        throw thrown;
+        writer.isRefused = true;
+        throw writer.failure = thrown;
       }
     },
-    close(node, handle, by) {
+    async close(node, handle, by) {
+      const writer = writers.get(handle);
+      if (!writer) return;
+      writers.delete(handle);
       // The first half of a policy is often valid, and denies less.
       const spoilt = by.dropped
         ? new NineError("EIO", "The client went away before it closed the policy")
-        : writers.get(handle);
-      if (writers.delete(handle)) return commit(node, by, spoilt);
+        : writer.failure;
+      try {
+        if (writer.isRefused) throw writer.failure;
+        await commit(node, by, spoilt, writer.arrived);
+      } finally {
+        const { replacement } = writer;
+        if (replacement) await changing.run(async () => await replacement[Symbol.asyncDispose]());
+      }
     },
     remove: (node, by) =>
       changing.run(async () => {
         checkNamed(node);
-        await stored.remove(files.name(node));
+        await stored.remove(files.name(node), by.user.name);
         files.remove(node, by);
       }),
     rename: (node, _dir, name, noReplace, by) => changing.run(() => rename(node, name, noReplace, by)),

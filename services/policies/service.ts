@@ -3,6 +3,7 @@ import { exported } from "../exported/service.ts";
 import { log } from "../log/service.ts";
 import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { mounts } from "../mounts/service.ts";
+import { refused } from "../refused/service.ts";
 import { declareService, type Server } from "../../node/service/declaration.ts";
 import type { VaultsHook } from "./sync_losses.ts";
 import { isPresent } from "../../os/mod.ts";
@@ -15,10 +16,10 @@ const WARNINGS_MAX = 20;
 /** `/policies`: who may do what where. */
 export const policyFiles = declareService({
   name: "policies",
-  needs: { log, exported, mounts },
+  needs: { log, exported, mounts, refused },
   paths: { policies: { kind: "control", openTo: ["translators"] } },
   home: ["policies.d"],
-  async start(node, { log, exported: { exports } }) {
+  async start(node, { log, exported: { exports }, refused }) {
     const { home, policies, owned } = node;
     // Not `policies`: lux9.yaml may serve a folder of that name in the home.
     const folder = join(home, "policies.d");
@@ -29,7 +30,12 @@ export const policyFiles = declareService({
     let loaded: Promise<Server> | undefined;
     const load = () =>
       loaded ??= loadPolicies().then(({ Adviser, policyFolder, StoredPolicies }) =>
-        policyFolder(new StoredPolicies(folder, policies, new Adviser(node, exports, vaults)), node, warn)
+        policyFolder(
+          new StoredPolicies(folder, policies, new Adviser(node, exports, vaults)),
+          node,
+          warn,
+          refused.texts,
+        )
       );
 
     policies.refused.subscribe((user, path, reason) =>

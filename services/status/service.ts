@@ -7,6 +7,8 @@ import type { RequestContext } from "../../9p/mod.ts";
 import { isUnscopedOwner } from "../../node/users/mod.ts";
 
 const FOR_OWNER = "only the node's owner sees the reason";
+/** They name files, and quote the reasons of refusals. */
+const OWNER_FIELDS = ["serverNotice", "kvNotice", "refusedSaves", "agreedConflicts"];
 
 /** `/status`: the process, its listeners, what it holds, and whether its disk is full. */
 export const status = declareService({
@@ -19,8 +21,8 @@ export const status = declareService({
       const failing = volumes.withCacheError();
       const cache = `full or incomplete in ${failing.join(", ")}: see lux9 volume cache ${failing[0]}`;
       const own = node.status();
+      if (!isUnscopedOwner(user)) { for (const field of OWNER_FIELDS) delete own[field]; }
       // These may quote a server's exception.
-      if (!isUnscopedOwner(user)) delete own.serverNotice;
       if (own.serverTrouble && !isUnscopedOwner(user)) {
         own.serverTrouble = FOR_OWNER;
         if (own.mountTrouble) own.mountTrouble = FOR_OWNER;

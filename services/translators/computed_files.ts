@@ -24,6 +24,7 @@ import { storedFilesOnly } from "./stored_files_only.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
 import type { Mounted } from "./input_watches.ts";
 import { pathInSnapshot } from "./path_in_snapshot.ts";
+import type { RefusedTexts } from "../../lib/saves/mod.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -40,6 +41,7 @@ export interface ComputedFilesOptions {
   /** The folder of installed modules as a file server, and `BUILT_IN_FOLDER`. */
   readonly modules: Server;
   readonly builtIn: Server;
+  refusedTexts(): Promise<RefusedTexts>;
   /** Where a volume is mounted. */
   placesOf(volume: string): string[];
   readonly statMode: () => StatMode;
@@ -132,6 +134,7 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
         return inPaths && pathTarget(inPaths);
       },
       holderOf: options.holderOf,
+      refusedTexts: await options.refusedTexts(),
       checkInput,
       inputPath: (recipe, path) => pathInSnapshot(recipe, path, placesOf),
       findOffers: (output, name) => findOffers(output, name),

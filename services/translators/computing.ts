@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type FileServer, type MaybePromise, NineError, type RequestContext } from "../../9p/mod.ts";
 import { outputName, REFUSED_NAME } from "../../servers/computed/mod.ts";
+import type { RefusedTexts } from "../../lib/saves/mod.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
 import { FileStamp } from "../../servers/host/mod.ts";
 import { quoteWord, splitWords } from "../../servers/ctl/mod.ts";
@@ -13,7 +14,7 @@ import {
   Outputs,
   type Peers,
   Pipes,
-  RefusedTexts,
+  RefusedFolder,
   RemoteRuns,
   ServedJobs,
   Views,
@@ -49,6 +50,7 @@ export interface ComputingOptions {
   readonly checkInput: (node: object, call: RequestContext) => void;
   /** Where a recipe at a path is to look for an absolute path. */
   readonly inputPath: (recipe: string, path: string) => string;
+  readonly refusedTexts: RefusedTexts;
   readonly findOffers: FindOffers;
   readonly terms: CallerTerms | undefined;
 }
@@ -107,7 +109,7 @@ export class Computing {
     this.jobs = new ServedJobs(this.outputs);
     const takeRoom = (bytes: number) => this.#cache.takeRoom(bytes);
     this.pipes = new Pipes(this.outputs, join(home, "cache"), takeRoom);
-    const refused = new RefusedTexts(this.outputs, `/x/${REFUSED_NAME}`, join(home, "refused"), takeRoom);
+    const refused = new RefusedFolder(this.outputs, `/x/${REFUSED_NAME}`, options.refusedTexts);
     this.views = new Views(this.outputs, refused, join(home, "cache"), takeRoom, options.holderOf);
   }
 

@@ -5,6 +5,7 @@ import { computedFiles } from "./computed_files.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { log } from "../log/service.ts";
+import { refused } from "../refused/service.ts";
 import { scheduler } from "../scheduler/service.ts";
 import { declareService, DESCRIPTION, type Server } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
@@ -16,11 +17,11 @@ const SETTINGS = z.strictObject({ stat: z.enum(["wait", "quick"]).optional() }).
 /** `/translators`: the modules; `/x`: their output for any file; and the outputs of recipes, all over the tree. */
 export const translators = declareService({
   name: "translators",
-  needs: { volumes, log, scheduler },
+  needs: { volumes, log, refused, scheduler },
   paths: { translators: DESCRIPTION, x: { kind: "blocking", isReserved: true, isView: true } },
   keys: { computed: SETTINGS },
-  home: ["translators", "cache", "refused", "grants.json"],
-  async start(node, { volumes: { placesOf }, log, scheduler }) {
+  home: ["translators", "cache", "grants.json"],
+  async start(node, { volumes: { placesOf }, log, refused, scheduler }) {
     const { home, namespace, owned, call, servers, paths } = node;
     const modules = modulesFolder(home);
     Deno.mkdirSync(modules, { recursive: true, mode: 0o755 });
@@ -37,6 +38,7 @@ export const translators = declareService({
       root: () => root,
       isUnion: (dir) => namespace.isUnion(dir as Node),
       holderOf: (node) => namespace.holder(node as Node),
+      refusedTexts: refused.texts,
       modules: servers.host(modules),
       builtIn: servers.host(BUILT_IN_FOLDER),
       checkRules: (node, ...rest) => namespace.checkRules(node as Node, ...rest),

@@ -91,6 +91,11 @@ Deno.test("/agreed in a mesh", (t) =>
       });
       const kept = (await c.names("/agreed")).find((name) => name.startsWith("x.conflict-c-"))!;
       assert.deepEqual([await a.final("x"), await a.final(kept)], ["first", "late"]);
+      const [conflict] = JSON.parse(await ok("conflicts", "ls", "--json", "--home", c.home));
+      assert.deepEqual([conflict.path, conflict.of, conflict.node], [`/agreed/${kept}`, "/agreed/x", "c"]);
+      assert.match(await ok("status", "--short", "--home", c.home), /\/agreed.*has 1 conflict/);
+      await ok("conflicts", "resolve", `/agreed/${kept}`, "--home", c.home);
+      await until("the conflict ends", async () => !(await c.text("/status.json")).includes(kept), WAIT_MS);
     });
 
     await t.step("a policy holds on every node once it is final, for reading and for sync", async () => {
@@ -102,6 +107,8 @@ Deno.test("/agreed in a mesh", (t) =>
         works(Promise.all([c.text("/n/b/data/secret"), c.text("/vol/copy/secret")])), WAIT_MS);
       await assert.rejects(b.tree.writeFile(POLICY, DENY), { code: "EACCES" });
       await assert.rejects(a.tree.writeFile(POLICY, "rules: [{deny: fly}]"), { code: "EINVAL" });
+      // Creating a file needs the voters, so this one must exist before the pause.
+      await a.tree.writeFile(POLICY, "rules: []");
       const isInForce = async ({ home }: LocalNode) =>
         (await lux9("policy", "explain", "node:c", "sync", "/data", "--home", home)).out.includes(
           "not for members",

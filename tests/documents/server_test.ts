@@ -248,7 +248,9 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
     using client = new Client(secret).connect(await link("/docs", "write"));
     await until(() => client.doc.pin);
     client.change((doc) => doc.pin = 1);
-    await until(() => client.errors.length).finally(() => tree.remove("/policies/store.yaml"));
+    await until(() => client.errors.length).finally(() =>
+      tree.writeFile("/policies/store.yaml", "rules: []")
+    );
     assert.deepEqual(await read("secret.json"), { pin: 1234 });
   });
 

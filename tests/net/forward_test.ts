@@ -203,7 +203,7 @@ interopTest("lux9 forward", missing ? `needs ${missing}` : await networkMissing(
     assert.ok(performance.now() - startedMs > 2000, "48 MiB cannot pass sooner");
     await tree.writeFile("/policies/net.yaml", "rules: [{deny: write, who: 'node:alpha', path: /net}]");
     await client.says(/ConnectionResetError/);
-    await tree.remove("/policies/net.yaml");
+    await tree.writeFile("/policies/net.yaml", "rules: []");
   });
 
   for (const node of [beta, alpha]) {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { O } from "../../9p/mod.ts";
+import { withdrawPolicy } from "../../cli/files/withdraw_policy.ts";
 import { fill, outcome, ruledNode, tempFolder } from "./ruled_node.ts";
 
 const is = async (expected: string, request: Promise<unknown>) =>
@@ -218,6 +219,7 @@ Deno.test("/policies: the old file stays in force, however a bad one is written,
     await using node = await ruledNode(undefined, home.path);
     await is("EACCES", node.as("eve"));
     await node.owner.rename(path, "/policies/q.yaml");
+    await withdrawPolicy(node.owner, "/policies/q.yaml");
     await node.owner.remove("/policies/q.yaml");
     await is("ok", node.as("eve"));
   }

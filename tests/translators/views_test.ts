@@ -264,6 +264,10 @@ export:
     for (const path of [`/x/@refused/${kept}`, `/x/sort/x/@refused/${kept}`, "/data/spy"]) {
       for (const other of [eve, beta]) notStrictEqual(await outcome(other.readFile(path)), "ok", path);
     }
+    strictEqual(await read(`/x/@refused/${kept}`), "11\n");
+    await rejects(eve.remove(`/x/@refused/${kept}`));
+    await ann.remove(`/x/@refused/${kept}`);
+    deepStrictEqual(await names(ann, "/x/@refused"), []);
   });
 
   await step("another node needs both write and compute, and gets its own refused text", async () => {

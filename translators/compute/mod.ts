@@ -10,7 +10,7 @@ export { Pipes } from "./pipes.ts";
 export { type JobFile, type Peers, stampOf, type StoredOrigin } from "./peers.ts";
 export { RemoteRuns } from "./remote/remote_runs.ts";
 export { ServedJobs } from "./served/served_jobs.ts";
-export { RefusedTexts } from "./views/refused_texts.ts";
+export { RefusedFolder } from "./views/refused_folder.ts";
 export { Views } from "./views/views.ts";
 export type { UnseenNote } from "./unseen_notes.ts";
 export { EachDirectory } from "./trees/each_directory.ts";

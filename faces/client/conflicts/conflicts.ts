@@ -1,5 +1,6 @@
 import { NineError, type Tree } from "../../../9p/mod.ts";
 import type { Conflict } from "../../../state/worker/mod.ts";
+import type { AgreedConflict } from "../../../mesh/consensus/agreed/mod.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
 import { conflictsOf } from "./conflicts_of.ts";
 import { nodeEnd } from "./end.ts";
@@ -7,10 +8,11 @@ import { volumesOf } from "../control/mod.ts";
 
 /** A conflict file with its paths in the node's tree. */
 export interface ShownConflict extends Conflict {
+  /** The name of its volume, or `/agreed`. */
   readonly volume: string;
 }
 
-/** All conflict files of a node, by the first place at which each volume is mounted. */
+/** All conflict files of a node, by the first place at which each volume is mounted, and those of `/agreed`. */
 export async function conflictsIn(tree: Tree, only?: string): Promise<ShownConflict[]> {
   const { signal } = new AbortController();
   const found: ShownConflict[] = [];
@@ -22,7 +24,15 @@ export async function conflictsIn(tree: Tree, only?: string): Promise<ShownConfl
       found.push({ ...each, path: at + each.path, of: at + each.of, volume });
     }
   }
-  return found;
+  return only === undefined ? [...found, ...await agreedConflicts(tree)] : found;
+}
+
+/** The node's status has them, so a node that does not use `/agreed` need not load it. */
+async function agreedConflicts(tree: Tree): Promise<ShownConflict[]> {
+  const status: { agreedConflicts?: AgreedConflict[] } = JSON.parse(await tree.readText("/status.json"));
+  return (status.agreedConflicts ?? []).map(({ isOwn: _isOwn, ...each }) => (
+    { ...each, lost: "contents", by: each.node, volume: "/agreed" }
+  ));
 }
 
 /** Whether a path exists. The file that a conflict file lost against may have been moved or removed. */

@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { arrivedText } from "../../../lib/saves/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import { type File, FILE_BYTES_MAX } from "../ledger/mod.ts";
 
@@ -11,6 +12,16 @@ export class Draft {
   state: "clean" | "changed" | "failed" = "clean";
   time = Date.now();
   writers = 0;
+  /** The error of the write that failed. */
+  failure: NineError | undefined;
+  /** The text up to the end of that write. */
+  arrived: Uint8Array | undefined;
+  /** The bytes have been kept as a refused text. A write makes them a new text. */
+  isKept = false;
+  /** The file did not exist before this draft, although an empty one may have been agreed on since. */
+  isNew = false;
+  /** Set if the file replaces one that was just removed. */
+  replacement: Disposable | undefined;
 
   /** `serial` grows with each draft. */
   constructor(public serial: number, public mode: number, file: File | undefined) {
@@ -23,14 +34,19 @@ export class Draft {
   }
 
   write(offset: number, data: Uint8Array): void {
-    this.resize(Math.max(this.bytes.length, offset + data.length));
+    try {
+      this.resize(Math.max(this.bytes.length, offset + data.length));
+    } catch (thrown) {
+      this.arrived ??= arrivedText(this.bytes, offset, data);
+      throw thrown;
+    }
     this.bytes.set(data, offset);
   }
 
   resize(size: number): void {
     if (size > FILE_BYTES_MAX || this.state === "failed") {
       this.state = "failed";
-      throw new NineError(
+      throw this.failure = new NineError(
         "EFBIG",
         `A file in /agreed has at most ${FILE_BYTES_MAX} bytes: this one stays as it was`,
       );
@@ -40,6 +56,7 @@ export class Draft {
     this.bytes.copy(bytes);
     this.bytes = bytes;
     this.state = "changed";
+    this.isKept = false;
     this.time = Date.now();
   }
 }

@@ -3,6 +3,8 @@ import {
   canWrite,
   type Change,
   DURABLE_XATTR,
+  Errno,
+  errnoOf,
   type FileLocks,
   type FileServer,
   NineError,
@@ -15,7 +17,7 @@ import {
   S,
   then,
 } from "../../../9p/mod.ts";
-import { provisionalVersion, sizeOf } from "../ledger/mod.ts";
+import { isPolicy, provisionalVersion, sizeOf } from "../ledger/mod.ts";
 import { adoptRulesFor } from "./adopt_rules.ts";
 import type { Draft } from "./draft.ts";
 import type { Folder } from "./folder.ts";
@@ -77,10 +79,10 @@ export function agreedFiles(
   async function fsync(
     dentry: Dentry,
     handle: Handle | undefined,
-    { signal }: RequestContext,
+    { signal, user }: RequestContext,
   ): Promise<void> {
     await folder.agreement.room(signal);
-    await folder.saveDraft(dentry, handle?.draft);
+    await folder.save(dentry, user.name, handle?.draft);
     await folder.sync(dentry, signal);
   }
 
@@ -103,7 +105,7 @@ export function agreedFiles(
     }
     if (isFixed) return;
     await folder.agreement.room(call.signal);
-    if (size !== undefined) await truncate(dentry, handle?.draft ?? dentry.draft, size);
+    if (size !== undefined) await truncate(dentry, handle?.draft ?? dentry.draft, size, call);
     const time = mtime === "now"
       ? Date.now()
       : mtime && Math.max(0, mtime.sec * 1000 + Math.floor(mtime.nsec / 1e6));
@@ -120,14 +122,19 @@ export function agreedFiles(
     await folder.shown(dentry);
   }
 
-  async function truncate(dentry: Dentry, open: Draft | undefined, size: number): Promise<void> {
+  async function truncate(
+    dentry: Dentry,
+    open: Draft | undefined,
+    size: number,
+    { user }: RequestContext,
+  ): Promise<void> {
     if (open) return open.resize(size);
     folder.existing(dentry);
     const draft = folder.openDraft(dentry, false);
     try {
       draft.resize(size);
     } finally {
-      await folder.closeDraft(dentry, draft);
+      await folder.closeDraft(dentry, draft, user.name);
     }
   }
 
@@ -178,23 +185,38 @@ export function agreedFiles(
       });
     },
 
-    async create(dir, name, what, flags, { signal }) {
+    async create(dir, name, what, flags, { signal, user }) {
       const path = pathIn(dir, name);
       const mode = what.mode & 0o7777;
       if (what.flags) throw new NineError("EOPNOTSUPP", "Files of /agreed have no flags");
       await folder.agreement.room(signal);
       folder.checkWritable(path);
-      if (what.mayExist || path === RPC || childOf(dir, name)?.draft) {
-        checkFree(dir, name);
-        const node = places.add(path, false);
-        return { node, handle: { flags, draft: folder.openDraft(node, true, mode) } };
+      const replacement = folder.removals.hold(path, user.name);
+      try {
+        const isLocal = what.mayExist || path === RPC || childOf(dir, name)?.draft !== undefined;
+        if (isLocal) checkFree(dir, name);
+        else {await folder.agreement.decide({
+            kind: "write",
+            path,
+            data: "",
+            mode,
+            time: Date.now(),
+            ifVersion: 0,
+          }, signal);}
+        const node = isLocal ? places.add(path, false) : walk(dir, name);
+        const draft = folder.openDraft(node, isLocal, mode);
+        draft.isNew = true;
+        draft.replacement?.[Symbol.dispose]();
+        draft.replacement = replacement;
+        return { node, handle: { flags, draft } };
+      } catch (thrown) {
+        // Without a quorum, the removal that `mv` has made would stand, and its replacement would not.
+        // `mv` creates a private file. A script that fails to take its lock file again must not get the old one back.
+        const isReplacement = (mode & 0o077) === 0 || isPolicy(path);
+        if (isReplacement && errnoOf(thrown) !== Errno.EEXIST) folder.bringBack(path, user.name);
+        replacement?.[Symbol.dispose]();
+        throw thrown;
       }
-      await folder.agreement.decide(
-        { kind: "write", path, data: "", mode, time: Date.now(), ifVersion: 0 },
-        signal,
-      );
-      const node = walk(dir, name);
-      return { node, handle: { flags, draft: folder.openDraft(node, false) } };
     },
 
     async make(dir, name, { mode }, { signal }) {
@@ -208,7 +230,8 @@ export function agreedFiles(
       return walk(dir, name);
     },
 
-    close: (dentry, { draft }) => draft && folder.closeDraft(dentry, draft),
+    close: (dentry, { draft }, { user, dropped }) =>
+      draft && folder.closeDraft(dentry, draft, user.name, dropped),
 
     read(dentry, handle, offset, into, call) {
       if (handle.rpc) return handle.rpc.read(into.length, call);
@@ -239,7 +262,7 @@ export function agreedFiles(
       ));
     },
 
-    remove(dentry, { signal }) {
+    remove(dentry, { signal, user }) {
       const { parent } = dentry;
       if (!parent) throw new NineError("EBUSY", "It is a part of /agreed");
       return folder.change(parent, signal, () => {
@@ -247,23 +270,35 @@ export function agreedFiles(
           throw new NineError("ENOTEMPTY", "It is not empty");
         }
         const file = dentry.draft ? folder.fileAt(dentry) : folder.existing(dentry);
-        if (file) folder.submit(parent, { kind: "remove", path: dentry.path, base: file.stamp });
+        if (file) {
+          folder.submit(parent, { kind: "remove", path: dentry.path, base: file.stamp });
+          folder.noteRemoval(dentry.path, user.name, file);
+        }
         forget(dentry);
       });
     },
 
-    async rename(dentry, dir, name, noReplace, { signal }) {
-      await folder.saveDraft(dentry);
+    async rename(dentry, dir, name, noReplace, { signal, user }) {
+      await folder.save(dentry, user.name);
       const { data } = folder.fileAt(dentry) ?? {};
-      if (data !== undefined) await adoptRulesFor(folder.agreement, pathIn(dir, name), data, signal);
+      const target = pathIn(dir, name);
+      try {
+        if (data !== undefined) await adoptRulesFor(folder.agreement, target, data, signal);
+      } catch (thrown) {
+        folder.bringBack(target, user.name);
+        // sed -i removes its temporary file next.
+        throw await folder.keep(target, user.name, Buffer.from(data!, "base64"), thrown);
+      }
       await folder.change(dir, signal, () => {
         const old = childOf(dir, name);
-        const target = pathIn(dir, name);
         if (old === dentry) return;
         if (noReplace) checkFree(dir, name);
-        const base = folder.existing(dentry).stamp;
+        const file = folder.existing(dentry);
         const targetBase = (old && folder.fileAt(old)?.stamp) ?? null;
-        folder.submit(dir, { kind: "rename", path: dentry.path, base, target, targetBase });
+        folder.submit(dir, { kind: "rename", path: dentry.path, base: file.stamp, target, targetBase });
+        // An editor moves the file to its backup, and then writes it anew.
+        folder.noteRemoval(dentry.path, user.name, file);
+        folder.removals.forget(target);
         if (old) forget(old);
         places.move(dentry, target);
       });
@@ -273,7 +308,7 @@ export function agreedFiles(
     listxattr: () => [],
     getxattr(dentry, name) {
       // A mount then syncs at close, so an editor learns that a policy is refused.
-      if (name === DURABLE_XATTR && dentry.path === "policies") return new Uint8Array();
+      if (name === DURABLE_XATTR && dentry.path === "policies") return Buffer.from("opener");
       if (name !== STATE_XATTR) throw new NineError("ENODATA", `There is no attribute ${name}`);
       const { height } = folder.fileAt(dentry) ?? folder.agreement.replica.final;
       return Buffer.from(folder.isFinal(dentry) ? `final ${height}` : "provisional");

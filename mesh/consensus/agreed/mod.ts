@@ -4,6 +4,7 @@
  * @module
  */
 export type { DrawnBlock } from "../protocol/mod.ts";
+export type { AgreedConflict } from "./conflicts.ts";
 export type { LeaseStatus } from "./leases.ts";
 export { NodeAgreed } from "./node_agreed.ts";
 export type { Answers, Deed, Request } from "./rpc.ts";

@@ -5,8 +5,10 @@ import type { Signer } from "../../membership/mod.ts";
 import { type DrawnBlock, type Host, Replica } from "../protocol/mod.ts";
 import { agreedJournal, isJournalUsed, keptLeaseEnds } from "../../home/mod.ts";
 import type { RunningMesh } from "../../runtime/mod.ts";
+import type { RefusedTexts } from "../../../lib/saves/mod.ts";
 import { Subscribers } from "../../../os/mod.ts";
 import { Agreement, type Final } from "./agreement.ts";
+import { type AgreedConflict, conflictsIn, isConflictPath } from "./conflicts.ts";
 import { agreedFiles } from "./files.ts";
 import { Folder } from "./folder.ts";
 import { aloneHost, meshHost } from "./hosts.ts";
@@ -31,6 +33,7 @@ export interface NodeAgreedOptions {
   /** Gets what requests to `.rpc` do, as the tree sees only that file. */
   onDeed(deed: Deed, user: User): void;
   onError(thrown: unknown, path?: string): void;
+  refusedTexts(): Promise<RefusedTexts>;
 }
 
 /** `/agreed` of a node, which stays in the tree when the node joins or leaves a mesh. */
@@ -43,6 +46,8 @@ export class NodeAgreed {
   #links: Links | undefined;
   /** The last final state that was reported to the node. */
   #told = Ledger.EMPTY;
+  /** The paths in `#told` that have the name of a conflict file. */
+  readonly #conflictPaths = new Set<string>();
 
   /** `open` has to follow. */
   constructor(options: NodeAgreedOptions) {
@@ -50,6 +55,7 @@ export class NodeAgreed {
     const folder = new Folder({
       agreement: () => this.#agreement!,
       isAlone: () => this.#links === undefined,
+      refusedTexts: options.refusedTexts,
       onRefused: (path, error) => options.onError(error, `/agreed/${path}`),
     });
     this.server = agreedFiles(folder, options.owned, (deed, user) => {
@@ -104,6 +110,11 @@ export class NodeAgreed {
   /** This node's key among the ledger's members. */
   get member(): string {
     return this.#agreement!.host.identity.key;
+  }
+
+  /** The writes that lost against another node's, and were moved aside. */
+  get conflicts(): AgreedConflict[] {
+    return conflictsIn(this.#told, this.#conflictPaths, this.member);
   }
 
   /** Makes a change as this node, and waits until it is final. */
@@ -196,6 +207,10 @@ export class NodeAgreed {
       this.#reportEnds();
     }
     const paths = ledger.since(before, ["files"]).map(([, path]) => path);
+    for (const path of paths.filter(isConflictPath)) {
+      if (ledger.get("files", path)?.data === undefined) this.#conflictPaths.delete(path);
+      else this.#conflictPaths.add(path);
+    }
     const events = paths.flatMap((path): FileEvent[] => {
       const old = before.get("files", path);
       const file = ledger.get("files", path);

@@ -11,6 +11,8 @@ const FILES_MAX = 10_000;
 const BYTES_MAX = 64 * 1024 * 1024;
 /** No member can open a file to the other users of another node for writing. */
 const MODE_BITS = 0o755;
+/** A conflict file takes so much of its file's name, since its own has to stay within 255 bytes. */
+export const KEPT_NAME_CHARS = 40;
 export const POLICIES = "policies";
 
 export function write(ledger: Ledger, change: Of<"write">, by: string, { height }: Context): Outcome {
@@ -92,8 +94,7 @@ function placeOrKeep(ledger: Ledger, path: string, file: File, base: string | nu
   const hasParent = isDirectory(ledger, parentOf(path));
   if (hasParent && (old?.stamp ?? null) === base) return place(ledger, path, file);
   const cut = path.lastIndexOf("/") + 1;
-  // The name has to stay within 255 bytes.
-  const name = [...path.slice(cut)].slice(0, 40).join("");
+  const name = [...path.slice(cut)].slice(0, KEPT_NAME_CHARS).join("");
   const mark = `conflict-${ledger.nameOf(file.by)}-${fnv(file.stamp).toString(16).padStart(8, "0")}`;
   const beside = `${hasParent ? path.slice(0, cut) : ""}${name}.${mark}`;
   const kept = place(ledger, beside, file);

@@ -7,7 +7,7 @@ export { applyBlocks, applyChange, forbidden } from "./apply.ts";
 export { CHANGE, type Change, FILE_BYTES_MAX, payloadOf, type Unnamed } from "./change.ts";
 export { beginEra, firstLedger } from "./era.ts";
 export { CHECKPOINT, COUNT, HASH, HEADER, REF, SIGNATURE, SUPPORT, type Support, VOTE } from "./fields.ts";
-export { isPolicy, parentOf, provisionalVersion, sizeOf } from "./files.ts";
+export { isPolicy, KEPT_NAME_CHARS, parentOf, provisionalVersion, sizeOf } from "./files.ts";
 export { CLAIMS_MAX, isClaim } from "./leases.ts";
 export { type File, type Lease, Ledger, type Member, type Refusal, type Row } from "./ledger.ts";
 export {

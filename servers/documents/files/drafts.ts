@@ -4,7 +4,7 @@ import { ignoreErrnoSync } from "../../../os/mod.ts";
 const FILES_MAX = 200;
 const BYTES_MAX = 64 << 20;
 
-/** Each user's own files, in a folder of the server's state. They are on this node only. */
+/** Each user's temporary files, in a folder of the server's state. They are on this node only. */
 export class Drafts {
   constructor(readonly folder: string) {}
 

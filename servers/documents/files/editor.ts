@@ -1,5 +1,6 @@
-import { errnoOf, NineError, reasonOf } from "lux9";
-import { evictOldest } from "../../../lib/evict_oldest.ts";
+import { errnoOf, NineError } from "lux9";
+import { within } from "../../../lib/async/pause.ts";
+import { Removals } from "../../../lib/saves/mod.ts";
 import { type JsonObject, parseDocument } from "../json/mod.ts";
 import {
   baseOf,
@@ -18,17 +19,32 @@ import type { Status } from "./status.ts";
 
 /** `mv` from another file system removes a file, and creates it again within this time. */
 const MOVE_MS = 2000;
+/** So long a reader waits to see whether a removal is the first step of a `mv`. */
+const GAP_MS = 1000;
+const REMOVALS_MAX = 1000;
 const SCRATCH_MS = 600_000;
 /** Indentation and `$conflicts` may make a file this many times as large as its JSON. */
 const FORMATTING_FACTOR = 16;
+
+/** A document that was just removed. */
+interface Removal {
+  readonly id: string;
+  readonly atMs: number;
+  /** The next file of its name continues the document, as after `mv`. Otherwise that is a new document. */
+  isMove: boolean;
+  /** Resolves when the removal is undone. */
+  readonly undone: PromiseWithResolvers<void>;
+}
 
 /** Carries out the writes, renames and removals in the folder `edit`. */
 export class Editor {
   /** Files that are no documents, such as the `tmp` of a script or an editor's backup. */
   readonly scratch: Drafts;
-  readonly refused: Drafts;
-  /** By name: when a document was removed, and whether a `mv` is replacing it. */
-  readonly #removals = new Map<string, { readonly atMs: number; isMove?: boolean }>();
+  readonly #removals = new Removals<Removal>(REMOVALS_MAX);
+  /** The newest removal, by the document's name, while readers wait for its outcome. */
+  readonly #gaps = new Map<string, Promise<unknown>>();
+  /** The names that a `mv` has created anew, and not saved yet. */
+  readonly #moving = new Map<string, Removal>();
 
   constructor(
     readonly documents: Documents,
@@ -37,7 +53,6 @@ export class Editor {
     stateFolder: string,
   ) {
     this.scratch = new Drafts(`${stateFolder}/scratch`);
-    this.refused = new Drafts(`${stateFolder}/refused`);
   }
 
   /** Undefined for a removed document too. */
@@ -51,39 +66,79 @@ export class Editor {
     return editableText(id, heads, contents, conflicts);
   }
 
-  /** `mv` creates a private file, and a shell's `>` does not. */
-  noteCreation(name: string, mode: number): void {
-    const removal = this.#removals.get(name);
-    if (removal) removal.isMove ||= (mode & 0o077) === 0 && performance.now() - removal.atMs < MOVE_MS;
+  /** Like `idOf`, but a document that `mv` is replacing is never missing. */
+  async idForReader(name: string): Promise<string | undefined> {
+    const gapBefore = this.#gaps.get(name);
+    const id = await this.idOf(name);
+    const gap = this.#gaps.get(name) ?? gapBefore;
+    return id ?? await gap?.then(() => this.idForReader(name));
+  }
+
+  /** To be called before a file is created. Dispose of the result when that file is closed. */
+  noteCreation(name: string, mode: number, user: string): Disposable | undefined {
+    const removal = this.#removals.find(name, user);
+    if (!removal) return undefined;
+    // `mv` creates a private file, and a shell's `>` does not.
+    removal.isMove ||= (mode & 0o077) === 0 && performance.now() - removal.atMs < MOVE_MS;
+    return this.#removals.hold(name, user);
+  }
+
+  /**
+   * Undoes the removal as soon as `mv` creates the file again, so that readers get the old version until the new one is saved.
+   * Dispose of the result when that file is closed.
+   */
+  async continueMove(name: string, user: string): Promise<Disposable | undefined> {
+    const removal = this.#removals.find(name, user);
+    if (!removal?.isMove) return undefined;
+    await this.#bringBack(name, user);
+    this.#moving.set(name, removal);
+    return {
+      [Symbol.dispose]: () => {
+        if (this.#moving.get(name) === removal) this.#moving.delete(name);
+      },
+    };
   }
 
   async write(name: string, bytes: Uint8Array, user: string): Promise<void> {
     // This is how the WebSocket route checks the right to create a document.
     if (bytes.length === 0 && idInName(name)) return;
     // Many programs create an empty file first.
-    const isEmptyAndNew = bytes.length === 0 && !this.#removals.get(name)?.isMove && !await this.idOf(name);
+    const isEmptyAndNew = bytes.length === 0 && !this.#removals.find(name, user)?.isMove &&
+      !await this.idOf(name);
     if (isEmptyAndNew || !isDocumentName(name)) {
       if (this.scratch.hasRoom(user, bytes.length)) return this.scratch.write(user, name, bytes);
       throw new NineError("ENOSPC", "The folder has too many files that are no documents: remove some");
     }
     try {
       await this.#save(name, bytes, user);
+      this.#removals.forget(name);
     } catch (thrown) {
-      throw new NineError(errnoOf(thrown), `${name} ${this.#keep(name, bytes, user, reasonOf(thrown))}`);
+      await this.#bringBack(name, user);
+      const { message } = await this.status.refused.refuse({ user, file: name }, bytes, thrown);
+      throw new NineError(errnoOf(thrown), `${name} was not saved. ${message}`);
     } finally {
+      this.#moving.delete(name);
       this.scratch.remove(user, name);
     }
-    this.status.noteRefusal("refused", name);
   }
 
   /** The name and the history stay, so that the document can be restored. */
-  async remove(name: string, user: string): Promise<void> {
+  async remove(name: string, user: string, isMove = false): Promise<void> {
+    if (this.#moving.has(name)) {
+      // The other writer's text would go nowhere, and its `mv` would succeed.
+      throw new NineError("EBUSY", `Another program is replacing ${name}: try again`);
+    }
     this.scratch.remove(user, name);
     const id = await this.idOf(name);
     if (!id) return;
     if (this.documents.catalog.doubleNames().some((one) => one.id === id)) {
       return await this.documents.names.set(name, undefined);
     }
+    const undone = Promise.withResolvers<void>();
+    const gap: Promise<unknown> = within(GAP_MS, undone.promise).finally(() => {
+      if (this.#gaps.get(name) === gap) this.#gaps.delete(name);
+    });
+    this.#gaps.set(name, gap);
     await this.documents.use(
       id,
       "save",
@@ -91,7 +146,7 @@ export class Editor {
     );
     if (!name.endsWith(".json")) await this.documents.names.set(name, undefined);
     await this.documents.summary(id);
-    evictOldest(this.#removals.set(name, { atMs: performance.now() }), 100);
+    this.#removals.note(name, user, { id, atMs: performance.now(), isMove, undone });
   }
 
   async rename(from: string, to: string, user: string): Promise<void> {
@@ -138,11 +193,11 @@ export class Editor {
     if (own) throw new NineError("EBUSY", `edit/${own} has a copy of ${name}: remove it first`);
     await this.documents.erase(id);
     await this.documents.names.set(name, undefined);
-    for (const drafts of [this.scratch, this.refused]) {
-      for (const one of drafts.users()) {
-        for (const file of drafts.containing(one, id)) drafts.remove(one, file);
-      }
+    this.#removals.forget(name);
+    for (const one of this.scratch.users()) {
+      for (const file of this.scratch.containing(one, id)) this.scratch.remove(one, file);
     }
+    this.status.refused.removeIf((text) => new TextDecoder().decode(text).includes(id));
   }
 
   /** A file that stays was probably meant to be a document. Editors' backups and lock files are left alone. */
@@ -163,13 +218,8 @@ export class Editor {
 
   async #save(name: string, bytes: Uint8Array, user: string): Promise<void> {
     const { documents } = this;
+    if (this.#removals.find(name, user)?.isMove) await this.#bringBack(name, user);
     const old = await documents.names.idOf(name);
-    const isMove = this.#removals.get(name)?.isMove;
-    this.#removals.delete(name);
-    // The removal is undone first, so that a refused text leaves the document as it was.
-    if (old && isMove) {
-      await documents.use(old, "save", (one) => one.change((doc) => commit(doc, { timeMs: Date.now() })));
-    }
     const file = this.#parse(bytes);
     const isFollowUp = baseOf(file.$base)?.id === old || file.$base === "now";
     if (old && (isFollowUp || await documents.isPresent(old))) return await this.saveAs(old, file, user);
@@ -180,11 +230,25 @@ export class Editor {
     await this.saveAs(id, file, user);
   }
 
+  /** Undoes a removal that this user has just made, unless the name has gone to another document since. */
+  async #bringBack(name: string, user: string): Promise<void> {
+    const removal = this.#removals.find(name, user);
+    if (!removal) return;
+    const { documents } = this;
+    if (await documents.names.idOf(name) === removal.id) {
+      await documents.use(removal.id, "save", (one) =>
+        one.change((doc) => {
+          if (!isPresent(doc)) commit(doc, { timeMs: Date.now() });
+        }));
+    }
+    this.#removals.forget(name);
+    removal.undone.resolve();
+  }
+
   /** `sed -i.bak` and some editors move a file aside, and then write it anew. That write brings the document back. */
   async #moveToBackup(id: string, name: string, backup: string, user: string): Promise<void> {
     await this.write(backup, new TextEncoder().encode(await this.textOf(id)), user);
-    await this.remove(name, user);
-    this.#removals.set(name, { atMs: performance.now(), isMove: true });
+    await this.remove(name, user, true);
   }
 
   /** A script's `tmp.json` has become a document of its own. Moving it back is the save that the script meant. */
@@ -216,24 +280,5 @@ export class Editor {
       "EFBIG",
       `The JSON has ${size} bytes; the limit is ${jsonBytes}, the option jsonBytes`,
     );
-  }
-
-  /** Keeps a refused text and reports it, since shells and 9pfuse hide the error of a close. */
-  #keep(name: string, bytes: Uint8Array, user: string, reason: string): string {
-    const { refused } = this;
-    const draft = `${new Date().toISOString()}-${name.slice(-64).toWellFormed()}`;
-    let text = `was not saved. ${reason}. The text is in refused/${draft}`;
-    try {
-      for (const oldest of refused.names(user)) {
-        if (refused.hasRoom(user, bytes.length)) break;
-        refused.remove(user, oldest);
-      }
-      refused.write(user, draft, bytes);
-      refused.write(user, `${draft}.why`, new TextEncoder().encode(`${reason}\n`));
-    } catch (thrown) {
-      text = `was not saved. ${reason}. ${reasonOf(thrown)}`;
-    }
-    this.status.noteRefusal("refused", name, text);
-    return text;
   }
 }

@@ -1,10 +1,13 @@
 import {
   type Attr,
+  canWrite,
+  type Created,
   files,
   type Folder,
   NineError,
   plainAttr,
   READS_XATTR,
+  type RequestContext,
   S,
   type SwappableServer,
 } from "lux9";
@@ -22,8 +25,51 @@ export function fileServer(tree: Folder, editor: Editor, sync: SyncServer): Swap
   const isAtTop = (node: unknown, name = inner.name(node)) =>
     !isRoot(node) && isRoot(inner.parent(node)) && inner.name(node) === name;
   const isInEdit = (node: unknown) => isAtTop(inner.parent(node), "edit");
-  const idOf = (node: unknown) => isAtTop(node) || isInEdit(node) ? editor.idOf(inner.name(node)) : undefined;
+  const idOf = (node: unknown) =>
+    isAtTop(node)
+      ? editor.idForReader(inner.name(node))
+      : isInEdit(node)
+      ? editor.idOf(inner.name(node))
+      : undefined;
+  /** The open files that replace a removed document. Each is disposed of at its close. */
+  const replacements = new Map<unknown, { readonly name: string; readonly ending: Disposable }>();
+  /** The creations in `edit` that are under way, by name. Until one ends, its file would read as empty. */
+  const creating = new Map<string, Promise<unknown>>();
   const utf8 = new TextEncoder();
+
+  /** Creates the file that replaces a removed document. */
+  async function replace(
+    hold: Disposable,
+    name: string,
+    user: string,
+    create: () => Promise<Created<unknown, unknown>>,
+  ): Promise<Created<unknown, unknown>> {
+    using stack = new DisposableStack();
+    stack.use(hold);
+    const created = await create();
+    // If this fails, the save tries again.
+    stack.use(await editor.continueMove(name, user).catch(() => undefined));
+    replacements.set(created.handle, { name, ending: stack.move() });
+    return created;
+  }
+
+  async function openFile(node: unknown, flags: number, call: RequestContext): Promise<unknown> {
+    const name = inner.name(node);
+    const handle = await inner.open(node, flags, call);
+    if (isInEdit(node) && !canWrite(flags) && (await inner.getattr(node, handle, call)).size === 0) {
+      // No document is empty, so this may be the file that another program has just created in place of one.
+      await inner.close(node, handle, call);
+      await creating.get(name);
+      const isReplaced = [...replacements.values()].some((one) => one.name === name);
+      if (isReplaced && !await editor.idOf(name)) {
+        throw new NineError("ENOENT", `${name} is being replaced: try again`);
+      }
+      return await inner.open(node, flags, call);
+    }
+    // The first read takes the version. It happens here, so that fstat gives the size of that version.
+    if (isAtTop(node) && await idOf(node)) await inner.read(node, handle, 0, new Uint8Array(1), call);
+    return handle;
+  }
 
   return {
     ...inner,
@@ -38,7 +84,11 @@ export function fileServer(tree: Folder, editor: Editor, sync: SyncServer): Swap
       const known = await inner.getattr(handle ? node : inner.parent(node), handle, call);
       const mode = S.IFREG | (isInEdit(node) ? 0o600 : 0o400);
       const attr = plainAttr(inner.qid(node), mode, known.uid, known.gid, Math.floor(timeMs / 1000));
-      attr.size = !isInEdit(node) ? size : handle ? known.size : editSize;
+      // An open file has one version, whatever the document has become since.
+      const opened = handle && !isInEdit(node)
+        ? inner.saveHandle(node, handle) as Uint8Array | undefined
+        : undefined;
+      attr.size = !isInEdit(node) ? opened?.length ?? size : handle ? known.size : editSize;
       attr.blocks = Math.ceil(attr.size / 512);
       attr.mtimeNsec = attr.ctimeNsec = timeMs % 1000 * 1e6;
       return attr;
@@ -49,9 +99,26 @@ export function fileServer(tree: Folder, editor: Editor, sync: SyncServer): Swap
       const isScratch = isInEdit(node) && !await idOf(node);
       await inner.setattr(node, isScratch ? { size: change.size } : change, handle, call);
     },
-    create(dir, name, creation, flags, call) {
-      editor.noteCreation(name, creation.mode);
-      return inner.create(dir, name, creation, flags, call);
+    async create(dir, name, creation, flags, call) {
+      const hold = isAtTop(dir, "edit")
+        ? editor.noteCreation(name, creation.mode, call.user.name)
+        : undefined;
+      if (!hold) return await inner.create(dir, name, creation, flags, call);
+      const created = replace(
+        hold,
+        name,
+        call.user.name,
+        async () => await inner.create(dir, name, creation, flags, call),
+      );
+      const ended: Promise<unknown> = created.catch(() => {}).finally(() => {
+        if (creating.get(name) === ended) creating.delete(name);
+      });
+      creating.set(name, ended);
+      return await created;
+    },
+    async remove(node, call) {
+      if (isInEdit(node)) await creating.get(inner.name(node));
+      await inner.remove(node, call);
     },
     async getxattr(node, name, call) {
       if (name === READS_XATTR && isAtTop(node, SYNC_FILE)) return utf8.encode("stream");
@@ -59,7 +126,7 @@ export function fileServer(tree: Folder, editor: Editor, sync: SyncServer): Swap
       return id ? utf8.encode(`automerge:${id}`) : inner.getxattr(node, name, call);
     },
     open(node, flags, call) {
-      if (!isAtTop(node, SYNC_FILE)) return inner.open(node, flags, call);
+      if (!isAtTop(node, SYNC_FILE)) return openFile(node, flags, call);
       // Its writer answers the questions about rights, so no policy may hand it out.
       if (call.user.standing === "owner") return sync.connect();
       throw new NineError(
@@ -76,7 +143,12 @@ export function fileServer(tree: Folder, editor: Editor, sync: SyncServer): Swap
       handle.write(data);
       return data.length;
     },
-    close: (node, handle, call) => handle instanceof Session ? handle.end() : inner.close(node, handle, call),
+    async close(node, handle, call) {
+      if (handle instanceof Session) return await handle.end();
+      using _ending = replacements.get(handle)?.ending;
+      replacements.delete(handle);
+      await inner.close(node, handle, call);
+    },
     // A connection does not outlive a swap. Its client connects again.
     saveHandle: (node, handle) => handle instanceof Session || inner.saveHandle(node, handle),
     restoreHandle: (node, handle, saved) =>

@@ -1,4 +1,5 @@
 import { evictOldest } from "../../../lib/evict_oldest.ts";
+import type { RefusedTexts } from "../../../lib/saves/mod.ts";
 import { escapeText } from "../../../lib/text/escape.ts";
 import type { Documents } from "../store/mod.ts";
 
@@ -10,7 +11,7 @@ interface Finding {
 }
 
 /** How long a refusal is reported. A client whose changes are still refused renews its report. */
-const REPORTED_MS = { refused: 3_600_000, unsynced: 60_000 };
+const REPORTED_MS = { unsynced: 60_000 };
 const SUMMARIZED_MAX = 3;
 
 /** Everything that needs the user's attention, for the file `info/status` and for `lux9 status`. */
@@ -20,7 +21,10 @@ export class Status {
   constructor(
     readonly documents: Documents,
     readonly report: (text: string | undefined) => void,
-  ) {}
+    readonly refused: RefusedTexts,
+  ) {
+    refused.onChange = () => this.publish();
+  }
 
   /** Without a text, takes the report back. */
   noteRefusal(kind: keyof typeof REPORTED_MS, name: string, text?: string): void {
@@ -35,7 +39,8 @@ export class Status {
     this.publish();
   }
 
-  findings(): Finding[] {
+  /** With a user, the refused saves of others are left out. */
+  findings(user?: string): Finding[] {
     const { catalog } = this.documents;
     const all: Finding[] = [];
     for (const { id, summary: { conflicts, problems } } of catalog.needingUser()) {
@@ -63,12 +68,13 @@ export class Status {
     for (const { untilMs, ...refusal } of this.#refusals.values()) {
       if (untilMs > Date.now()) all.push(refusal);
     }
+    for (const { file, text } of this.refused.reports(user)) all.push({ name: file, kind: "refused", text });
     // Many conflicts must not hide a failure.
     return all.sort((a, b) => +(a.kind === "conflicts") - +(b.kind === "conflicts"));
   }
 
-  lines(): string[] {
-    return this.findings().map(({ name, text }) => escapeText(`${name} ${text}`));
+  lines(user?: string): string[] {
+    return this.findings(user).map(({ name, text }) => escapeText(`${name} ${text}`));
   }
 
   /** `lux9 status` gets the first lines. */

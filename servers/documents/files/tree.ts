@@ -20,7 +20,8 @@ import { contentsAt, historyFolder } from "./history.ts";
 const LISTING_MS = 5000;
 
 export function documentTree(editor: Editor, watcher: Watcher, sync: SyncServer): Folder {
-  const { documents, scratch, refused, status } = editor;
+  const { documents, scratch, status } = editor;
+  const { refused } = status;
   const itemsOf = (names: string[], itemOf: (name: string) => Item): Items =>
     Object.fromEntries(names.map((name) => [name, itemOf(name)]));
 
@@ -60,7 +61,11 @@ export function documentTree(editor: Editor, watcher: Watcher, sync: SyncServer)
 
   const draft = (name: string): Item => ({
     mode: 0o400,
-    read: ({ user }: RequestContext) => refused.read(user.name, name),
+    read({ user }: RequestContext) {
+      const path = refused.pathOf(user, name);
+      if (!path) throw new NineError("ENOENT", `There is no refused text ${JSON.stringify(name)}`);
+      return Deno.readFile(path);
+    },
   });
 
   async function control(line: string, { user }: RequestContext): Promise<void> {
@@ -86,21 +91,25 @@ export function documentTree(editor: Editor, watcher: Watcher, sync: SyncServer)
       const id = await (user.standing === "owner" || !idInName(name) ? documents.names : editor).idOf(name);
       return id ? historyFolder(documents, id) : undefined;
     }),
-    refused: folder(({ user }) => itemsOf(refused.names(user.name), draft), {
-      find: (name, { user }) => refused.stat(user.name, name) && draft(name),
-      remove(name, { user }) {
-        refused.remove(user.name, name);
-        status.noteRefusal("refused", name.replace(/^.*?Z-/, ""));
-      },
+    refused: folder(({ user }) => itemsOf(refused.names(user), draft), {
+      find: (name, { user }) => refused.pathOf(user, name) ? draft(name) : undefined,
+      remove: (name, { user }) => refused.remove(user, name),
     }),
     ctl: { mode: 0o200, write: control },
     // Not in the root, where `*.json` must match only documents.
     info: {
-      status: { mode: 0o400, read: () => status.lines().map((line) => `${line}\n`).join("") },
+      status: {
+        mode: 0o400,
+        read: ({ user }: RequestContext) => status.lines(user.name).map((line) => `${line}\n`).join(""),
+      },
       "status.json": {
         mode: 0o400,
-        read: () =>
-          format({ loaded: documents.loaded.size, clients: sync.sessions.size, findings: status.findings() }),
+        read: ({ user }: RequestContext) =>
+          format({
+            loaded: documents.loaded.size,
+            clients: sync.sessions.size,
+            findings: status.findings(user.name),
+          }),
       },
     },
     // file_server.ts serves it.
@@ -110,6 +119,6 @@ export function documentTree(editor: Editor, watcher: Watcher, sync: SyncServer)
   return folder(
     async () => ({ ...itemsOf(await fileNames(), plain), ...fixed }),
     async (name) =>
-      Object.hasOwn(fixed, name) ? fixed[name] : await editor.idOf(name) ? plain(name) : undefined,
+      Object.hasOwn(fixed, name) ? fixed[name] : await editor.idForReader(name) ? plain(name) : undefined,
   );
 }

@@ -10,7 +10,7 @@ export interface Saving {
   /** Writes the source, or throws why not. With `isAppend`, the draft has only grown at its end since the open. */
   save(edited: Input, isAppend: boolean, call: RequestContext): Promise<void>;
   /** Keeps a refused text, and returns its path. */
-  keep(draft: Draft): Promise<string>;
+  keep(draft: Draft, reason: string, isPartial: boolean): Promise<string>;
   /** Frees the draft. */
   closed(): void;
 }
@@ -114,8 +114,8 @@ export class OpenView {
     } catch (thrown) {
       // The close will try again.
       if (call.signal.aborted && !isLast) throw thrown;
-      const kept = await this.#keep();
       const reason = reasonOf(thrown).replace(/(?<![.\s])[.\s]+$/, "");
+      const kept = await this.#keep(reason);
       this.#refusal = new NineError(
         errnoOf(thrown),
         `Not saved. ${reason}. The source was left as it is, and ${kept}`,
@@ -126,9 +126,9 @@ export class OpenView {
   }
 
   /** Says how much of the text was kept, since its writer may discard the only other copy. */
-  async #keep(): Promise<string> {
+  async #keep(reason: string): Promise<string> {
     if (this.#gap && this.draft.size === 0) return "your text could not be kept";
-    return await this.saving.keep(this.draft).then(
+    return await this.saving.keep(this.draft, reason, this.#gap !== undefined).then(
       (path) => `${this.#gap ? "only a part of " : ""}your text is in ${path}`,
       (failure) => `your text could not be kept: ${reasonOf(failure)}`,
     );

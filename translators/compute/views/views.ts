@@ -7,15 +7,16 @@ import {
   type RequestContext,
   then,
 } from "../../../9p/mod.ts";
+import type { RefusedSave } from "../../../lib/saves/mod.ts";
 import { Serial } from "../../../lib/async/serial.ts";
-import { type Input, type Readable, SHORT_BYTES } from "../inputs/input.ts";
+import { type Input, piecesOf, type Readable, SHORT_BYTES } from "../inputs/input.ts";
 import type { Outputs } from "../outputs.ts";
 import { pathOf } from "../input_locations.ts";
 import type { Stage } from "../../pipeline/mod.ts";
 import { Draft } from "./draft.ts";
 import { Lens } from "./lens.ts";
 import { OpenView } from "./open_view.ts";
-import type { RefusedTexts } from "./refused_texts.ts";
+import type { RefusedFolder } from "./refused_folder.ts";
 import { changedMeanwhile, checkWritable, type Found, replaceSource, type Source } from "./replace_source.ts";
 import { attempt } from "../../../lib/async/maybe_promise.ts";
 
@@ -59,7 +60,7 @@ export class Views {
    */
   constructor(
     readonly outputs: Outputs,
-    readonly refused: RefusedTexts,
+    readonly refused: RefusedFolder,
     readonly folder: string,
     readonly takeRoom: (bytes: number) => NineError | undefined,
     readonly holderOf: (node: object) => object,
@@ -125,7 +126,8 @@ export class Views {
           throw thrown;
         }
       });
-    const keep = (text: Draft) => this.refused.keep(user, names.at(-1) ?? name, text);
+    const keep = (text: Draft, reason: string, isPartial: boolean) =>
+      this.#keep({ user, file: path, isPartial }, text, reason);
     return new OpenView(
       draft,
       { path, save, keep, closed },
@@ -142,10 +144,18 @@ export class Views {
   /** Frees such a draft. With a name, it is first kept among the refused texts. */
   async discard(draft: Draft, keptName?: string): Promise<void> {
     try {
-      if (keptName && draft.size > 0) await this.refused.keep(this.#drafts.get(draft)!, keptName, draft);
+      if (!keptName || draft.size === 0) return;
+      const save = { user: this.#drafts.get(draft)!, file: keptName };
+      await this.#keep(save, draft, "This temporary file below /x was never renamed to a view");
     } finally {
       this.#drop(draft);
     }
+  }
+
+  async #keep(save: RefusedSave, text: Draft, reason: string): Promise<string> {
+    const refusal = this.takeRoom(text.size);
+    if (refusal) throw refusal;
+    return await this.refused.texts.keep(save, piecesOf(text), reason);
   }
 
   /** Returns the hash of the source as it is afterwards. */

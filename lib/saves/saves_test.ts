@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { NineError } from "../../os/mod.ts";
+import { RefusedTexts, Removals, REPLACEMENT_MS } from "./mod.ts";
+
+const ANN = { name: "ann", standing: "claimed" };
+const OWNER = { name: "me", standing: "owner" };
+const bytes = (text: string) => new TextEncoder().encode(text);
+
+function tempFolder(): Disposable & { path: string } {
+  const path = Deno.makeTempDirSync();
+  return { path, [Symbol.dispose]: () => Deno.removeSync(path, { recursive: true }) };
+}
+
+Deno.test("removals: old contents are there for their remover, for a short time or while they are held", () => {
+  let nowMs = 0;
+  const removals = new Removals<string>(10, () => nowMs);
+  removals.note("a", "ann", "old a");
+  removals.note("b", "ann", "old b");
+  assert.deepEqual([removals.find("a", "ann"), removals.find("a", "eve")], ["old a", undefined]);
+  {
+    using _hold = removals.hold("b", "ann");
+    nowMs += REPLACEMENT_MS;
+    assert.deepEqual([removals.find("a", "ann"), removals.find("b", "ann")], [undefined, "old b"]);
+  }
+  assert.equal(removals.find("b", "ann"), undefined);
+});
+
+Deno.test("refused texts: only the writer and the owner reach a text, and it is reported while it exists", async () => {
+  using folder = tempFolder();
+  const open = () => new RefusedTexts(folder.path, { shownAt: "kept", bytesMax: 100 });
+  const error = await open().refuse({ user: "ann", file: "/a" }, bytes("x"), new NineError("EINVAL", "Bad"));
+  const texts = open();
+  const [name] = texts.names(ANN);
+  assert.deepEqual([error.code, error.message], ["EINVAL", `Bad. The text is in kept/${name}`]);
+  for (const reader of [ANN, OWNER]) assert.equal(Deno.readTextFileSync(texts.pathOf(reader, name)!), "x");
+  for (const reader of [{ ...ANN, name: "eve" }, { ...OWNER, scopes: [] }]) {
+    assert.deepEqual([texts.names(reader), texts.pathOf(reader, name)], [[], undefined]);
+    assert.throws(() => texts.remove(reader, name), { code: "ENOENT" });
+  }
+  assert.deepEqual([texts.names({ ...ANN, scopes: [] }), texts.reports("eve")], [[], []]);
+  assert.deepEqual(texts.reports().map(({ file, text }) => `${file} ${text}`), [
+    `/a was not saved. ${error.message}`,
+  ]);
+  texts.remove(OWNER, name);
+  assert.deepEqual([open().reports(), texts.names(ANN)], [[], []]);
+});
+
+Deno.test("refused texts: older texts of the same user make room", async () => {
+  using folder = tempFolder();
+  const texts = new RefusedTexts(folder.path, { shownAt: "kept", bytesMax: 10, hasReasonFiles: true });
+  await texts.keep({ user: "me", file: "mine" }, bytes("123456"), "Bad");
+  for (const file of ["a", "b"]) await texts.keep({ user: "ann", file }, bytes("123456"), "Bad");
+  assert.deepEqual(texts.names(ANN).map((name) => name.split("-").at(-1)), ["b", "b.why"]);
+  assert.deepEqual(texts.reports().map(({ file }) => file), ["b", "mine"]);
+});
