@@ -1,6 +1,7 @@
 /** Members of a union whose server cannot be reached, such as the folder of a node that is off. */
-import { Errno, errnoOf, NineError, reasonOf } from "../9p/mod.ts";
+import { Errno, errnoOf, type MaybePromise, NineError, reasonOf } from "../9p/mod.ts";
 import type { Mount } from "./mount.ts";
+import type { Node } from "./node.ts";
 
 /** Whether a union goes on without this member after its error. */
 export function isSkipped(member: Mount | undefined, thrown: unknown): boolean {
@@ -17,4 +18,29 @@ export function memberError(member: Mount | undefined, thrown: unknown): unknown
     `A member of the union ${path} is away (${member.label}): ${reasonOf(thrown)}. ` +
       "To use the other members meanwhile, add it with --skip-away, or with skipAway: true in lux9.yaml",
   );
+}
+
+/**
+ * Refuses a new name in a union while one of `others` is skipped. That member may have a file of the same name, and one of the
+ * two would be hidden when it is back. `lookUp` looks for the name in a member.
+ */
+export function checkNoneSkipped(
+  others: readonly Node[],
+  lookUp: (member: Node) => MaybePromise<unknown>,
+): MaybePromise<void> {
+  const skippable = others.filter(({ mount }) => mount?.skipsAway);
+  if (skippable.length === 0) return;
+  return Promise.all(skippable.map(async (member) => {
+    try {
+      await lookUp(member);
+    } catch (thrown) {
+      if (!isSkipped(member.mount, thrown)) return;
+      const { label, point } = member.mount!;
+      throw new NineError(
+        "EROFS",
+        `The union ${point.path} takes no new names while ${label} is away, which may have the same name: ` +
+          "use a subfolder, or the member's own path",
+      );
+    }
+  })).then(() => {});
 }

@@ -64,8 +64,12 @@ Deno.test("a union works without a member that it may skip, and shows it again w
       assert.equal((await server.getattr(dir, undefined, OWNER)).qid.path, qid.path);
       assert.ok(await server.statfs!(dir, OWNER));
       assert.deepEqual(await server.listxattr!(dir, OWNER), []);
-      await server.make!(dir, "new", { mode: S.IFDIR | 0o755, uid: "alice" }, ALICE);
+      const make = async (name: string) =>
+        await server.make!(dir, name, { mode: S.IFDIR | 0o755, uid: "alice" }, ALICE);
+      // It would hide the directory of the member that is away, or be hidden by it.
+      await assert.rejects(make("far"), { code: "EROFS", message: /while \/far is away/ });
       failing.length = 0;
+      await make("new");
       assert.deepEqual(await names(OWNER), ["far", "near", "new"]);
     }
   }

@@ -7,6 +7,7 @@ import {
   type RequestContext,
   then,
 } from "../../9p/mod.ts";
+import { checkNoneSkipped } from "../away.ts";
 import type { BorrowGate } from "../borrow_gate.ts";
 import { afterwards, type Events } from "../events.ts";
 import type { Guard } from "../guard.ts";
@@ -117,7 +118,12 @@ export function entryOperations(
     name: string,
     call: RequestContext,
   ): MaybePromise<Node | undefined> {
-    return dir.point && member && tree.memberHiding(dir, member, name, call, (one) => guard.walk(one, call));
+    if (!dir.point || !member) return undefined;
+    const others = tree.members(dir).filter(({ mount }) => mount !== member.mount);
+    return then(
+      checkNoneSkipped(others, ({ mount, inner }) => mount!.server.walk(inner!, name, call)),
+      () => tree.memberHiding(dir, member, name, call, (one) => guard.walk(one, call)),
+    );
   }
 
   /** Checks that the name may be made in that member, and returns the guard's version of `wanted`. */

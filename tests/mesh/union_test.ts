@@ -31,20 +31,23 @@ interopTest(
     await alpha.run("bind", "-a", "/n/beta/data", "/data");
     assert.match(await alpha.run("ns"), /^mount -c mem \/photos\nmount -as \/n\/beta\/data \/photos$/m);
     await lists("/photos", "there/\n");
+    await alpha.run("mkdir", "/photos/here");
 
     await beta.stop();
     await until("the plain union fails", async () => (await alpha.try("ls", "/data")).code !== 0, WAIT_MS);
     assert.match((await alpha.try("ls", "/data")).err, /\/n\/beta\/data.*--skip-away/);
     await Deno.writeTextFile(`${alpha.home}/lux9.yaml`, `${MOUNTS}  - {at: /other, mem: {}}\n`);
     await alpha.run("apply");
-    await alpha.run("mkdir", "/photos/here");
+    assert.match(
+      (await alpha.try("mkdir", "/photos/there")).err,
+      /no new names while \/n\/beta\/data is away/,
+    );
     assert.equal(await alpha.run("ls", "/photos"), "here/\n");
 
     await alpha.stop();
     await alpha.start();
-    await alpha.run("mkdir", "/photos/again");
-    assert.equal(await alpha.run("ls", "/photos"), "again/\n");
+    assert.equal(await alpha.run("ls", "/photos"), "");
     await beta.start();
-    await lists("/photos", "again/\nthere/\n");
+    await lists("/photos", "there/\n");
   },
 );
