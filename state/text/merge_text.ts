@@ -1,5 +1,5 @@
 import { MERGE_BYTES_MAX, mergeableText } from "../tree/mod.ts";
-import { changesOf, type LineChange, linesOf } from "./line_changes.ts";
+import { changesOf, type LineChange, linesOf } from "../../lib/text/line_changes.ts";
 
 /**
  * Honest replicas seldom leave more than two sides. The limit bounds the work that a faulty one can cause

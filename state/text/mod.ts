@@ -3,5 +3,5 @@
  *
  * @module
  */
-export { changesOf, linesOf } from "./line_changes.ts";
+export { changesOf, linesOf } from "../../lib/text/line_changes.ts";
 export { mergeText } from "./merge_text.ts";

@@ -9,7 +9,7 @@ export interface Hunk {
 const EDITS_MAX = 2000;
 
 /**
- * Myers, "An O(ND) Difference Algorithm and Its Variations" (1986), section 3. The diff in state/text is not used here:
+ * Myers, "An O(ND) Difference Algorithm and Its Variations" (1986), section 3. The diff in lib/text is not used here:
  * its results and its lower limit on edits are part of the volume format, while this one only serves the display.
  */
 export function diffLines(leftText: string, rightText: string): Hunk[] {

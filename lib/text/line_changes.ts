@@ -23,7 +23,7 @@ export function linesOf(text: string): string[] {
  * The diff of two texts, in order, with at least one unchanged line between two changes.
  *
  * Every replica computes merges for itself, and all releases must get the same result: a different diff would
- * be a different volume format. So this is our own code and not a library. `merge_text_test.ts` pins its
+ * be a different volume format. So this is our own code and not a library. `state/text/merge_text_test.ts` pins its
  * results.
  */
 export function changesOf(before: readonly string[], after: readonly string[]): LineChange[] {
