@@ -10,7 +10,12 @@ Deno.test("a refusal names the place and the reason", () => {
     ['{"a": [1 2]}', /column 10: expected a comma or \]/],
     ['{"a": 1} x', /column 10: expected the end/],
     ["", /expected a value, but found the end/],
-    ["[1]", /a document is a JSON object/],
+    ["[1]", /wrap this list in one, as jq '\{items: .\}' does/],
+    ["1", /a document is a JSON object/],
+    ['{"id": 9007199254740993.0}', /would become 9007199254740992/],
+    ['{"id": 18446744073709551616}', /would become 18446744073709552000/],
+    ['{"a": 9007199254740993e0}', /would become/],
+    ['{"a": 3.14159265358979323846}', /would become/],
     ['{"id": 9007199254740993}', /column 8: .* would become 9007199254740992/],
     ['{"a": 1e999}', /would become Infinity/],
     ['{"a": 1e-999}', /would become 0/],
@@ -23,6 +28,17 @@ Deno.test("a refusal names the place and the reason", () => {
   for (const [text, reason] of cases) assert.throws(() => parse(text), reason);
   assert.throws(() => parseDocument(Uint8Array.of(123, 10, 255)), /Line 2: the text is not UTF-8/);
   assert.deepEqual(parse('\ufeff{"a": [1.50, 1E3, 0.0]}\r\n'), { a: [1.5, 1000, 0] });
+});
+
+Deno.test("a double may be written with more digits than it needs", () => {
+  assert.deepEqual(parse('{"a": [-50.639087807128263, 19.989999999999998436, 9.9999999999999992e+22]}'), {
+    a: [-50.63908780712826, 19.99, 1e23],
+  });
+  const double = fc.double({ noNaN: true, noDefaultInfinity: true }).filter((x) => x !== 0);
+  const property = fc.property(double, fc.integer({ min: 16, max: 60 }), (x, decimals) => {
+    assert.deepEqual(parse(`{"a": ${x.toExponential(decimals)}}`), { a: x });
+  });
+  fc.assert(property, { seed: 1, numRuns: 300 });
 });
 
 Deno.test("the parser agrees with JSON.parse, also on damaged texts", () => {

@@ -1,5 +1,6 @@
 import { NineError } from "lux9";
 import { isObject, type Json, type JsonObject } from "./json.ts";
+import { spellsDouble } from "./spelling.ts";
 
 const DEPTH_MAX = 64;
 const SPACE = /[ \t\r\n]*/y;
@@ -46,7 +47,7 @@ export function parseDocument(bytes: Uint8Array): JsonObject {
   }
 
   function number(token: string): number {
-    if (digitsOf(token) === digitsOf(`${Number(token)}`)) return Number(token);
+    if (spellsDouble(token)) return Number(token);
     refuse(`the number ${token.slice(0, 40)} would become ${Number(token)}: write it as a string`);
   }
 
@@ -83,6 +84,9 @@ export function parseDocument(bytes: Uint8Array): JsonObject {
   const whole = value(0);
   if (take(/$/y) === undefined) expected("the end");
   tokenAt = 0;
+  if (Array.isArray(whole)) {
+    refuse(`a document is a JSON object, so wrap this list in one, as jq '{items: .}' does`);
+  }
   return isObject(whole) ? whole : refuse('a document is a JSON object, such as {"items": []}');
 }
 
@@ -93,9 +97,4 @@ function decode(bytes: Uint8Array): string {
     const line = new TextDecoder().decode(bytes).split("\ufffd", 1)[0].split("\n").length;
     throw new NineError("EILSEQ", `Line ${line}: the text is not UTF-8`);
   }
-}
-
-/** The significant digits, so that 1.50 and 15e-1 compare equal. */
-function digitsOf(number: string): string {
-  return /[1-9](.*[1-9])?/.exec(number.replace(/e.*|\./gi, ""))?.[0] ?? "";
 }
