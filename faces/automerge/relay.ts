@@ -41,7 +41,7 @@ export async function relay(
     }).catch(() => failed.abort());
   }
 
-  pass({ kind: "link", id });
+  pass({ kind: "link", id, canWrite: write });
   socket.binaryType = "arraybuffer";
   socket.onopen = settled.resolve;
   // The server ends the stream when it has taken all messages before this empty one.
@@ -64,7 +64,7 @@ export async function relay(
           if (isOpen()) socket.send(frame as Uint8Array<ArrayBuffer>);
         } else if (frame.kind === "question") {
           // The server reports a document that cannot be opened. The client's other documents go on.
-          const right = await rightOn(files.tree, folder, frame.name, frame.isNew, write).catch(() =>
+          const right = await rightOn(files.tree, folder, frame.name, frame.presence, write).catch(() =>
             undefined
           );
           pass({ kind: "answer", right });

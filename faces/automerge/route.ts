@@ -33,7 +33,9 @@ export function automerge(node: FaceNode): Hono<FaceEnv> {
 
 function upgrade(request: Request): Deno.WebSocketUpgrade {
   try {
-    return Deno.upgradeWebSocket(request);
+    // Deno's timeout counts only whole messages, so it would cut a slow link in the middle of a large one. The server sends
+    // keep-alive messages instead, and TCP ends a connection that no longer acknowledges them.
+    return Deno.upgradeWebSocket(request, { idleTimeout: 0 });
   } catch (thrown) {
     throw new NineError("EINVAL", reasonOf(thrown));
   }

@@ -13,11 +13,14 @@ export const MESSAGE_BYTES_MAX = 17 << 20;
 
 export type Right = "none" | "read" | "write";
 
+/** Whether a document exists, is being created by a client, or was removed and has a client's new edits. */
+export type Presence = "present" | "new" | "removed";
+
 export type Control =
   /** The route's first frame. With `id`, the link covers only that document. */
-  | { readonly kind: "link"; readonly id?: string }
+  | { readonly kind: "link"; readonly id?: string; readonly canWrite?: boolean }
   /** The server asks which right the link's maker has now on a document's file. Answers come in the same order. */
-  | { readonly kind: "question"; readonly name: string; readonly isNew: boolean }
+  | { readonly kind: "question"; readonly name: string; readonly presence: Presence }
   /** Without a right, the check has failed. */
   | { readonly kind: "answer"; readonly right?: Right };
 

@@ -29,9 +29,7 @@ export async function start(context: Context & BuiltInContext): Promise<Started>
   });
   const status = new Status(documents, context.setNotice, refused);
   const editor = new Editor(documents, settings, status, context.stateFolder);
-  const sync = new SyncServer(documents, (name, reason) => {
-    status.noteRefusal("unsynced", name, `is not synced with an application. ${reason}`);
-  });
+  const sync = new SyncServer(documents, () => status.publish());
   const watcher: Watcher = new Watcher(documents, `srv:${context.name}`, () => {
     editor.reportOldScratch();
     status.publish();

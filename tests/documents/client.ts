@@ -14,6 +14,7 @@ export class Client {
   doc: any = Automerge.init();
   readonly errors: string[] = [];
   isUnavailable = false;
+  storageId: string | undefined;
   closeCode: number | undefined;
   socket: WebSocket | undefined;
   #state = Automerge.initSyncState();
@@ -47,8 +48,8 @@ export class Client {
     if (data) this.#send?.(encode({ type, documentId: this.id, data }));
   }
 
-  connect(url: string): this {
-    const socket = this.socket = new WebSocket(url);
+  connect(url: string, client?: Deno.HttpClient): this {
+    const socket = this.socket = new WebSocket(url, { client });
     socket.binaryType = "arraybuffer";
     socket.onopen = () => this.#join((bytes) => socket.send(bytes.slice()));
     socket.onmessage = ({ data }) => this.#take(new Uint8Array(data));
@@ -65,7 +66,7 @@ export class Client {
     const writes = new Serial();
     const pass = (body: Uint8Array | Control) =>
       writes.run(async () => (await opening).write(0, frameOf(body))).catch(() => {});
-    pass({ kind: "link" });
+    pass({ kind: "link", canWrite: true });
     this.#join(pass);
     const frames = new SyncFrames();
     for (
@@ -93,9 +94,10 @@ export class Client {
   }
 
   #take(bytes: Uint8Array): void {
-    const { type, data, message } = decode(bytes);
+    const { type, documentId, data, message, peerMetadata } = decode(bytes);
+    if (type === "peer") this.storageId = peerMetadata.storageId;
     if (type === "error") this.errors.push(message);
-    if (type === "doc-unavailable") this.isUnavailable = true;
+    if (type === "doc-unavailable" && documentId === this.id) this.isUnavailable = true;
     if (type !== "sync") return;
     [this.doc, this.#state] = Automerge.receiveSyncMessage(this.doc, this.#state, data);
     this.sync();

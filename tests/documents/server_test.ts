@@ -224,6 +224,55 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
     assert.deepEqual([(await read("todo.json")).late, denied.doc], [undefined, {}]);
   });
 
+  await t.step("a bad document id fails only that document, and the storage id lasts", async () => {
+    const url = await link("/docs", "write");
+    using client = new Client(todo).connect(url);
+    await until(() => client.doc.n);
+    client.socket!.send(encode({ type: "request", documentId: "typo", data: Uint8Array.of(1) }).slice());
+    client.change((doc) => doc.n = 77);
+    await until(() => client.isInSync && /typo is not synced/.test(`${client.errors}`));
+    await run("server", "restart", "documents");
+    using again = new Client(todo).connect(url);
+    await until(() => again.doc.n === 77);
+    assert.match(again.storageId!, /^\w{32}$/);
+    assert.equal(again.storageId, client.storageId);
+  });
+
+  await t.step("an application's edit brings a removed document back, if its link may", async () => {
+    const rules = [{ allow: "all", who: "nobody", path: "/docs" }, {
+      deny: "all",
+      who: "nobody",
+      path: "/docs/gone.json",
+    }];
+    await tree.writeFile("/policies/docs.yaml", JSON.stringify({ rules }));
+    const deniedUrl = await link("/docs", "write", await rig.newToken({ user: "nobody" }));
+    for (const isNameReused of [false, true]) {
+      const id = await create("gone.json", { n: 1 });
+      using client = new Client(id).connect(await link("/docs", "write"));
+      await until(() => client.doc.n);
+      await tree.remove("/docs/edit/gone.json");
+      if (isNameReused) await write("gone.json", { other: true });
+      const name = isNameReused ? `${id}.json` : "gone.json";
+
+      using denied = new Client(id);
+      denied.doc = Automerge.change(denied.doc, (doc: any) => doc.forged = true);
+      denied.connect(deniedUrl);
+      await until(() => denied.isUnavailable);
+      await run("server", "restart", "documents");
+      assert.match(await tree.readText("/docs/info/status"), /link may not bring it back/);
+      await tree.writeFile("/docs/ctl", `dismiss ${name}\n`);
+      assert.doesNotMatch(await tree.readText("/docs/info/status"), /bring it back/);
+
+      client.change((doc) => doc.n = 2);
+      client.connect(await link("/docs", "write"));
+      await until(() => client.isInSync);
+      const { n, forged, $conflicts } = await read(`edit/${name}`);
+      assert.deepEqual([n, forged, $conflicts.length], [2, undefined, 1]);
+      await tree.writeFile("/docs/ctl", `erase ${name}\n`);
+      assert.equal((await list("/docs/edit")).includes("gone.json"), isNameReused);
+    }
+  });
+
   await t.step(
     "an application's document is a file, and keeps the changes that it sent just before it left",
     async () => {

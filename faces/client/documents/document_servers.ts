@@ -1,5 +1,5 @@
 import { NineError, O, type Tree } from "../../../9p/mod.ts";
-import { type Right, URL_XATTR } from "../../../lib/io/sync_frames.ts";
+import { type Presence, type Right, URL_XATTR } from "../../../lib/io/sync_frames.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
 import type { LinkedDocuments } from "../../access/mod.ts";
 import { askServers, type ServerRow } from "../control/mod.ts";
@@ -31,7 +31,8 @@ export async function documentsToLink(
     );
   }
   // No document has this id, which is all zeros.
-  if (write && await rightOn(tree, folder, name ?? "11111111111111114Ki9Gx.json", !name, true) !== "write") {
+  const checked = name ?? "11111111111111114Ki9Gx.json";
+  if (write && await rightOn(tree, folder, checked, name ? "present" : "new", true) !== "write") {
     throw new NineError("EACCES", `You may not change ${path}, so your link to it can only be read-only`);
   }
   return {
@@ -42,17 +43,25 @@ export async function documentsToLink(
   };
 }
 
-/** Opens a document's files as the user of `tree`, so that the node's guard decides. Creating an empty `ID.json` stores nothing. */
+/** Opens a document's files as the user of `tree`, so that the node's guard decides. The empty file that this may create is not stored. */
 export async function rightOn(
   tree: Tree,
   folder: string,
   name: string,
-  isNew: boolean,
+  presence: Presence,
   write: boolean,
 ): Promise<Right> {
   const editable = `${folder}/edit/${name}`;
+  if (presence === "removed") {
+    // Bringing a document back also shows it, and only its history is left to check the right to read.
+    await using history = await ignoreErrno(DENIED, tree.open(`${folder}/history/${name}`));
+    if (!history) return "none";
+  }
   await using writer = write
-    ? await ignoreErrno(DENIED, isNew ? tree.create(editable, 0o600, O.WRONLY) : tree.open(editable, O.RDWR))
+    ? await ignoreErrno(
+      DENIED,
+      presence === "present" ? tree.open(editable, O.RDWR) : tree.create(editable, 0o644, O.WRONLY),
+    )
     : undefined;
   if (writer) return "write";
   await using reader = await ignoreErrno(DENIED, tree.open(`${folder}/${name}`));

@@ -1,20 +1,12 @@
 import { errnoOf, NineError } from "lux9";
 import { within } from "../../../lib/async/pause.ts";
 import { Removals } from "../../../lib/saves/mod.ts";
-import { type JsonObject, parseDocument } from "../json/mod.ts";
-import {
-  baseOf,
-  commit,
-  editableText,
-  isPresent,
-  newId,
-  noteOf,
-  save,
-  withoutOwnKeys,
-} from "../merge/mod.ts";
+import type { JsonObject } from "../json/mod.ts";
+import { baseOf, commit, editableText, isPresent, newId, noteOf } from "../merge/mod.ts";
 import type { Settings } from "../settings.ts";
 import { type Documents, idInName, isDocumentName } from "../store/mod.ts";
 import { Drafts } from "./drafts.ts";
+import { parseSave, saveFile } from "./saves.ts";
 import type { Status } from "./status.ts";
 
 /** `mv` from another file system removes a file, and creates it again within this time. */
@@ -23,8 +15,6 @@ const MOVE_MS = 2000;
 const GAP_MS = 1000;
 const REMOVALS_MAX = 1000;
 const SCRATCH_MS = 600_000;
-/** Indentation and `$conflicts` may make a file this many times as large as its JSON. */
-const FORMATTING_FACTOR = 16;
 
 /** A document that was just removed. */
 interface Removal {
@@ -175,16 +165,8 @@ export class Editor {
   }
 
   /** Saves a file as a change of a document, and brings a removed one back. */
-  async saveAs(id: string, file: JsonObject, user: string): Promise<void> {
-    const { prose } = this.settings;
-    await this.documents.use(id, "save", (document) =>
-      document.change((doc, present) => {
-        const timeMs = Date.now();
-        const [problem] = document.problems;
-        if (problem && doc.getHeads().length === 0) throw new NineError("EIO", problem);
-        save(doc, file, { id, user, prose, timeMs, present });
-        if (!isPresent(doc)) commit(doc, { timeMs });
-      }));
+  saveAs(id: string, file: JsonObject, user: string): Promise<void> {
+    return saveFile(this.documents, id, file, user, this.settings);
   }
 
   /** Also removes the drafts of it. The caller's own temporary file may be the copy that is to replace it, so that is left to them. */
@@ -220,7 +202,7 @@ export class Editor {
     const { documents } = this;
     if (this.#removals.find(name, user)?.isMove) await this.#bringBack(name, user);
     const old = await documents.names.idOf(name);
-    const file = this.#parse(bytes);
+    const file = await parseSave(documents, bytes, old);
     const isFollowUp = baseOf(file.$base)?.id === old || file.$base === "now";
     if (old && (isFollowUp || await documents.isPresent(old))) return await this.saveAs(old, file, user);
     if (idInName(name)) throw new NineError("EINVAL", "No document has this id: choose a name for a new one");
@@ -269,16 +251,5 @@ export class Editor {
     const $conflicts = base.conflicts.filter((id) => !note!.resolved?.includes(id)).map((id) => ({ id }));
     await this.saveAs(target, { ...contents, $base: note!.copiedFrom!, $conflicts }, user);
     await this.documents.erase(copy);
-  }
-
-  #parse(bytes: Uint8Array): JsonObject {
-    const { jsonBytes } = this.settings;
-    const file = bytes.length <= FORMATTING_FACTOR * jsonBytes ? parseDocument(bytes) : undefined;
-    const size = file ? new TextEncoder().encode(JSON.stringify(withoutOwnKeys(file))).length : bytes.length;
-    if (size <= jsonBytes) return file!;
-    throw new NineError(
-      "EFBIG",
-      `The JSON has ${size} bytes; the limit is ${jsonBytes}, the option jsonBytes`,
-    );
   }
 }

@@ -1,6 +1,6 @@
 import { type Folder, folder, NineError } from "lux9";
-import { format, type JsonObject } from "../json/mod.ts";
-import { contentsOf, headsAt, versionTimes } from "../merge/mod.ts";
+import { format } from "../json/mod.ts";
+import { type Backend, type Heads, headsAt, unmixedContents, versionTimes } from "../merge/mod.ts";
 import type { Documents } from "../store/mod.ts";
 
 const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)$/;
@@ -9,7 +9,12 @@ const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)$/;
 export function historyFolder(documents: Documents, id: string): Folder {
   const version = (time: string) => ({
     mode: 0o400,
-    read: async () => format(await contentsAt(documents, id, time)),
+    read: () =>
+      documents.use(
+        id,
+        "history",
+        (one) => one.read((doc) => format(unmixedContents(doc, versionAt(doc, time)))),
+      ),
   });
   return folder(async () => {
     const times = await documents.use(
@@ -23,16 +28,14 @@ export function historyFolder(documents: Documents, id: string): Folder {
   }, (time) => TIME.test(time) ? version(time) : undefined);
 }
 
-export function contentsAt(documents: Documents, id: string, time: string): Promise<JsonObject> {
+/** The heads of the document as it was at `time`. */
+export function versionAt(doc: Backend, time: string): Heads {
   // A time without a fraction, as `date` prints it, includes its whole second.
   const timeMs = TIME.test(time) ? Date.parse(time) + (time.includes(".") ? 0 : 999) : NaN;
   if (isNaN(timeMs)) {
     throw new NineError("EINVAL", `${JSON.stringify(time)} is no time: write it as in 2027-01-31T14:00Z`);
   }
-  return documents.use(id, "history", (document) =>
-    document.read((doc) => {
-      const heads = headsAt(doc, timeMs, Date.now());
-      if (heads.length === 0) throw new NineError("ENOENT", `The document did not exist at ${time}`);
-      return contentsOf(doc, heads);
-    }));
+  const heads = headsAt(doc, timeMs, Date.now());
+  if (heads.length === 0) throw new NineError("ENOENT", `The document did not exist at ${time}`);
+  return heads;
 }

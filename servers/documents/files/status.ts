@@ -1,6 +1,7 @@
 import { evictOldest } from "../../../lib/evict_oldest.ts";
 import type { RefusedTexts } from "../../../lib/saves/mod.ts";
 import { escapeText } from "../../../lib/text/escape.ts";
+import { CONFLICTS_LISTED_MAX } from "../merge/mod.ts";
 import type { Documents } from "../store/mod.ts";
 
 interface Finding {
@@ -46,10 +47,18 @@ export class Status {
     for (const { id, summary: { conflicts, problems } } of catalog.needingUser()) {
       const name = catalog.nameOf(id) ?? `${id}.json`;
       const count = conflicts === 1 ? "1 conflict" : `${conflicts} conflicts`;
-      if (conflicts > 0) {
-        all.push({ name, kind: "conflicts", text: `has ${count}, in "$conflicts" of edit/${name}` });
-      }
+      const where = conflicts <= CONFLICTS_LISTED_MAX
+        ? `, in "$conflicts" of edit/${name}`
+        : `: the newest ${CONFLICTS_LISTED_MAX} in "$conflicts" of edit/${name}, and ${
+          conflicts - CONFLICTS_LISTED_MAX
+        } only in its history`;
+      if (conflicts > 0) all.push({ name, kind: "conflicts", text: `has ${count}${where}` });
       for (const problem of problems) all.push({ name, kind: "problem", text: `has a problem. ${problem}` });
+    }
+    for (const { id, reason } of catalog.allUnsynced()) {
+      const name = catalog.nameOf(id) ?? `${id}.json`;
+      const advice = `To give up those edits, write "dismiss ${name}" to ctl`;
+      all.push({ name, kind: "unsynced", text: `is not synced with an application. ${reason}. ${advice}` });
     }
     for (const name of catalog.conflictNames()) {
       all.push({

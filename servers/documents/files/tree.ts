@@ -14,7 +14,8 @@ import { format } from "../json/mod.ts";
 import { idInName, type Watcher } from "../store/mod.ts";
 import type { SyncServer } from "../sync/mod.ts";
 import type { Editor } from "./editor.ts";
-import { contentsAt, historyFolder } from "./history.ts";
+import { historyFolder } from "./history.ts";
+import { restoreVersion } from "./saves.ts";
 
 /** A listing waits no longer for the catalog, as after a restore of many documents. */
 const LISTING_MS = 5000;
@@ -56,7 +57,8 @@ export function documentTree(editor: Editor, watcher: Watcher, sync: SyncServer)
         const id = await editor.idOf(name);
         return id ? editor.textOf(id) : scratch.read(user.name, name);
       },
-      writeBytes: (bytes, { user }) => editor.write(name, bytes, user.name),
+      writeBytes: (bytes, { user }) =>
+        bytes.length === 0 && sync.isAskingAbout(name) ? undefined : editor.write(name, bytes, user.name),
     });
 
   const draft = (name: string): Item => ({
@@ -71,11 +73,18 @@ export function documentTree(editor: Editor, watcher: Watcher, sync: SyncServer)
   async function control(line: string, { user }: RequestContext): Promise<void> {
     const [verb, name, ...rest] = splitWords(line.trim());
     if (verb === "restore" && rest.length === 1) {
-      const id = await storedId(name);
-      await editor.saveAs(id, { ...await contentsAt(documents, id, rest[0]), $base: "now" }, user.name);
+      await restoreVersion(documents, await storedId(name), rest[0], editor.settings);
     } else if (verb === "erase" && name && rest.length === 0) {
       await editor.erase(await storedId(name), name, user.name);
-    } else throw new NineError("EINVAL", "The commands are: restore NAME.json TIME, and erase NAME.json");
+    } else if (verb === "dismiss" && name && rest.length === 0) {
+      documents.catalog.setUnsynced(await storedId(name), undefined);
+      status.publish();
+    } else {
+      throw new NineError(
+        "EINVAL",
+        "The commands are: restore NAME.json TIME, erase NAME.json, and dismiss NAME.json",
+      );
+    }
   }
 
   const fixed: Items = {

@@ -1,88 +1,187 @@
-import { align, isObject, isSame, type Json, type JsonObject } from "../json/mod.ts";
-import type { Backend } from "./engine.ts";
-import { ROOT } from "./values.ts";
+import { align, canonical, isObject, isSame, type Json, type JsonObject } from "../json/mod.ts";
+import { ambiguity, Origins, type Place } from "./origins.ts";
+import { applySplices, formattedSplices, splicesBetween } from "./splices.ts";
+import type { StoredValue } from "./stored_value.ts";
+import { inTypeOf, type TypedValue, write } from "./typed_value.ts";
+import type { Key, Path } from "./values.ts";
 
-type Key = string | number;
+export interface Editing {
+  /** The keys whose strings merge by characters. */
+  readonly prose: ReadonlySet<string>;
+  /** False if another writer has saved, replaced or removed this text since the old version. */
+  canSplice(id: string): boolean;
+  /** The values of the conflicts that the writer may have copied. */
+  conflicts?(): Iterable<StoredValue>;
+  /** For a restore: the version to go back to, which decides all types. */
+  readonly restored?: StoredValue;
+}
+
+export interface Edit {
+  /** The ids of the texts that it splices although their edits must not be mixed. */
+  readonly spliced: readonly string[];
+  apply(): void;
+}
+
+/** A deletion, or a value to insert or to put in the place of `old`. */
+interface Difference extends Place {
+  readonly parent: StoredValue;
+  /** In a list, this is the index after the earlier differences have been applied. */
+  readonly key: Key;
+  readonly wanted?: Json;
+  readonly old?: StoredValue;
+  readonly restored?: StoredValue;
+}
+
+/** Shorter texts are replaced whole, which costs an operation for each character. */
+const SPLICED_LENGTH = 256;
 
 /**
- * Makes the operations that turn `old`, the document's contents, into `wanted`. Strings are replaced whole unless their key is in
- * `prose`, since merging their characters can make a word that nobody wrote.
- *
- *     base     "green"
- *     writers  "red" and "blue"
- *     merged by characters: "blud"
+ * Plans the operations that turn `root`, a version of a document, into `wanted`. Planning changes nothing, so a refusal leaves the
+ * document as it was.
  */
-export function edit(doc: Backend, old: JsonObject, wanted: JsonObject, prose: ReadonlySet<string>): void {
-  function editMap(id: string, old: JsonObject, wanted: JsonObject): void {
-    for (const key of Object.keys(old)) if (!Object.hasOwn(wanted, key)) doc.delete(id, key);
-    for (const [key, value] of Object.entries(wanted)) {
-      if (Object.hasOwn(old, key)) update(id, key, old[key], value);
-      else set("put", id, key, value);
+export function planEdit(root: StoredValue, wanted: JsonObject, editing: Editing): Edit {
+  const { doc } = root;
+  const { differences, removed, rewritten } = compare(root, wanted, editing.restored);
+  using origins = new Origins(root, { removed, rewritten }, editing.conflicts);
+  const spliced: string[] = [];
+
+  function plan(difference: Difference): () => void {
+    const { parent: { id }, key, wanted, old, restored } = difference;
+    if (wanted === undefined) return () => doc.delete(id, key);
+    let origin = restored;
+    if (old && !removed.has(old) && (typeof wanted === "string" || typeof wanted === "number")) {
+      origin ??= origins.replacementFor(old, wanted, difference);
+      const isEdit = !origin || !origin.isFormatted && origin.type === old.type && !old.isFormatted;
+      if (isEdit) return planUpdate(id, key, old, wanted);
+    }
+    const typed = origins.typed(wanted, difference, origin ?? (Array.isArray(wanted) ? old : undefined));
+    const verb = old || typeof key === "string" ? "put" : "insert";
+    return () => write(doc, verb, id, key, typed);
+  }
+
+  /** A value keeps the type that an application gave it, if the new value fits that type. */
+  function planUpdate(parent: string, key: Key, old: StoredValue, wanted: string | number): () => void {
+    const added = +wanted - +old.json!;
+    if (old.type === "counter" && [old.json, wanted, added].every(Number.isSafeInteger)) {
+      return () => doc.increment(parent, key, added);
+    }
+    const typed = inTypeOf(old, wanted) ?? wanted;
+    const splice = old.type === "text" && typeof wanted === "string" && planSplices(old, wanted);
+    return splice || (() => write(doc, "put", parent, key, typed));
+  }
+
+  /** Undefined if the text is to be replaced whole. */
+  function planSplices(old: StoredValue, wanted: string): (() => void) | undefined {
+    const { id, marks } = old;
+    const text = old.json as string;
+    if (old.isFormatted) {
+      const splices = formattedSplices(old, wanted);
+      return () => applySplices(doc, id, splices, marks);
+    }
+    if (editing.prose.has(`${old.key}`)) return () => doc.updateText(id, wanted);
+    if (text.length < SPLICED_LENGTH || !editing.canSplice(id)) return undefined;
+    const splices = splicesBetween(text, wanted);
+    const operations = splices.reduce((sum, one) => sum + one.end - one.start + one.text.length, 0);
+    if (operations >= wanted.length) return undefined;
+    spliced.push(id);
+    return () => applySplices(doc, id, splices, []);
+  }
+
+  const steps = differences.map(plan);
+  if (!editing.restored) origins.checkNothingIsLost();
+  return { spliced, apply: () => steps.forEach((step) => step()) };
+}
+
+/** The whole of `wanted`, with the types that an edit of `root` would give it. */
+export function typedAsEdit(root: StoredValue, wanted: JsonObject): TypedValue {
+  using origins = new Origins(root, compare(root, wanted, undefined));
+  const typed = origins.typed(wanted, { path: [] }, root);
+  origins.checkNothingIsLost();
+  return typed;
+}
+
+function compare(
+  root: StoredValue,
+  wanted: JsonObject,
+  restored: StoredValue | undefined,
+): { differences: Difference[]; removed: Set<StoredValue>; rewritten: Set<StoredValue> } {
+  const differences: Difference[] = [];
+  const removed = new Set<StoredValue>();
+  const rewritten = new Set<StoredValue>();
+
+  function compareMaps(parent: StoredValue, wanted: JsonObject, path: Path, restored?: StoredValue): void {
+    for (const [key, old] of parent.children) {
+      if (Object.hasOwn(wanted, key)) continue;
+      removed.add(old);
+      differences.push({ parent, key, path });
+    }
+    for (const [key, field] of Object.entries(wanted)) {
+      const old = parent.children.get(key);
+      update({
+        parent,
+        key,
+        path: [...path, key],
+        wanted: field,
+        old,
+        restored: restored?.children.get(key),
+      });
     }
   }
 
-  function editList(id: string, old: Json[], wanted: Json[]): void {
+  function compareLists(parent: StoredValue, wanted: Json[], path: Path, restored?: StoredValue): void {
+    const items = [...parent.children.values()];
+    const pairs = align(parent.json as Json[], wanted);
+    const updateItem = (key: number, old?: StoredValue) =>
+      update({
+        parent,
+        key,
+        path: [...path, key],
+        wanted: wanted[key],
+        old,
+        restored: restored?.children.get(key),
+      });
     let i = 0;
     let j = 0;
-    for (const [from, to] of [...align(old, wanted), [old.length, wanted.length]]) {
-      for (; i < from; i++) doc.delete(id, j);
-      for (; j < to; j++) set("insert", id, j, wanted[j]);
-      if (j < wanted.length) update(id, j, old[i++], wanted[j++]);
+    for (const [from, to] of [...pairs, [items.length, wanted.length]]) {
+      for (; i < from; i++) {
+        removed.add(items[i]);
+        differences.push({ parent, key: j, path });
+      }
+      for (; j < to; j++) updateItem(j);
+      if (j < wanted.length) updateItem(j++, items[i++]);
     }
+    if (!restored && pairs.length < items.length) checkTwins(items, removed);
   }
 
-  function update(parent: string, key: Key, old: Json, value: Json): void {
-    if (isSame(old, value)) return;
-    const [type, id] = doc.getWithType(parent, key)!;
-    if (type === "map" && isObject(value)) editMap(id, old as JsonObject, value);
-    else if (type === "list" && Array.isArray(value) && !isNewTuple(old as Json[], value)) {
-      editList(id, old as Json[], value);
-    } else if (type === "text" && typeof value === "string" && prose.has(`${key}`)) doc.updateText(id, value);
-    else if (type === "counter" && [old, value, +value! - +old!].every(Number.isSafeInteger)) {
-      doc.increment(parent, key, +value! - +old!);
-    } else set("put", parent, key, value, type);
+  function update(difference: Difference): void {
+    const { old, wanted, path, restored } = difference;
+    if (old && isSame(old.json, wanted) && (!restored || restored.signature === old.signature)) return;
+    if (isObject(old?.json) && isObject(wanted)) return compareMaps(old, wanted, path, restored);
+    if (Array.isArray(old?.json) && Array.isArray(wanted) && !isNewTuple(old, wanted)) {
+      return compareLists(old, wanted, path, restored);
+    }
+    differences.push(difference);
+    if (old && (typeof old.json === "object" || typeof wanted === "object")) removed.add(old);
+    else if (typeof old?.json === "string") rewritten.add(old);
   }
 
-  /** A value keeps the type that an application gave it, if its new text fits that type. */
-  function set(verb: "put" | "insert", parent: string, key: Key, value: Json, oldType?: string): void {
-    const index = key as number;
-    if (typeof value === "string") {
-      const typed = typedString(value, oldType);
-      if (typed === undefined) doc[`${verb}Object`](parent, index, value);
-      else doc[verb](parent, index, typed);
-    } else if (typeof value === "number") {
-      const whole = oldType === "uint" && value >= 0 ? "uint" : "int";
-      doc[verb](parent, index, value, oldType === "f64" || !Number.isSafeInteger(value) ? "f64" : whole);
-    } else if (typeof value !== "object" || value === null) doc[verb](parent, index, value);
-    else if (canHydrate(value)) doc[`${verb}ObjectFromHydrate`](parent, index, value);
-    else if (Array.isArray(value)) editList(doc[`${verb}Object`](parent, index, []), [], value);
-    else editMap(doc[`${verb}Object`](parent, index, {}), {}, value);
-  }
+  compareMaps(root, wanted, [], restored);
+  return { differences, removed, rewritten };
+}
 
-  editMap(ROOT, old, wanted);
+/** If a list has two items with the same JSON, a save cannot show which of them it removes. */
+function checkTwins(items: readonly StoredValue[], removed: ReadonlySet<StoredValue>): void {
+  for (const twins of Map.groupBy(items, ({ json }) => canonical(json)).values()) {
+    const gone = twins.find((one) => removed.has(one));
+    if (!gone || twins.every((one) => removed.has(one))) continue;
+    const other = twins.find(({ essence }) => essence !== gone.essence);
+    if (other) throw ambiguity(gone, other);
+  }
 }
 
 /** A list of numbers that keeps its length and changes in several places is one value, such as a coordinate. */
-function isNewTuple(old: Json[], value: Json[]): boolean {
-  return old.length === value.length && [...old, ...value].every((item) => typeof item === "number") &&
-    value.filter((item, i) => item !== old[i]).length > 1;
-}
-
-/** Hydrating is nine times as fast as a call for each value, but it turns very large and very small numbers into integers. */
-function canHydrate(value: Json): boolean {
-  if (typeof value === "number") {
-    return Number.isSafeInteger(value) || Math.abs(value - Math.round(value)) > 1e-9;
-  }
-  return typeof value !== "object" || value === null || Object.values(value).every(canHydrate);
-}
-
-function typedString(text: string, type: string | undefined): string | Date | Uint8Array | undefined {
-  if (type === "str") return text;
-  if (
-    type === "timestamp" && /^\d{4}-\d\d-\d\d(T.*(Z|[+-]\d\d:\d\d))?$/.test(text) && !isNaN(Date.parse(text))
-  ) {
-    return new Date(text);
-  }
-  const isBase64 = type === "bytes" && text.length % 4 === 0 && /^[A-Za-z\d+/]*={0,2}$/.test(text);
-  return isBase64 ? Uint8Array.fromBase64(text) : undefined;
+function isNewTuple(old: StoredValue, wanted: Json[]): boolean {
+  const items = old.json as Json[];
+  return items.length === wanted.length && [...items, ...wanted].every((item) => typeof item === "number") &&
+    wanted.filter((item, i) => item !== items[i]).length > 1 && !old.essence.includes("counter");
 }

@@ -10,6 +10,8 @@ import { NineError, reasonOf } from "lux9";
 export type Backend = ReturnType<typeof Automerge.getBackend>;
 export type Library = Parameters<typeof Automerge.use>[0];
 export type SyncState = ReturnType<Library["initSyncState"]>;
+/** A change without its operations. */
+export type Change = ReturnType<Backend["getChangesMeta"]>[number];
 /** The hashes of the newest changes of a version. */
 export type Heads = string[];
 

@@ -12,14 +12,25 @@ export interface Note {
   readonly isRemoval?: boolean;
   /** The `$base` of a new document that was copied from another. */
   readonly copiedFrom?: string;
+  /** The ids of the texts that the save has spliced, although they are neither prose nor formatted. */
+  readonly spliced?: readonly string[];
+  /** The change replaces a mixed text with its whole text as of this save. */
+  readonly repair?: { readonly text: string; readonly save: string };
+  /** Missing in the notes of version 0.4.0, whose saves also ended the conflicts that they overwrote. */
+  readonly format?: number;
 }
 
 const PREFIX = "lux9 ";
+const FORMAT = 2;
 
 /** Commits the pending operations, if any, as one change. */
 export function commit(doc: Backend, note: Note): void {
   const verb = doc.pendingOps() > 0 ? "commit" : "emptyChange";
-  doc[verb](PREFIX + JSON.stringify(note), Math.floor(note.timeMs / 1000));
+  doc[verb](messageOf(note), Math.floor(note.timeMs / 1000));
+}
+
+export function messageOf(note: Note): string {
+  return PREFIX + JSON.stringify({ ...note, format: FORMAT });
 }
 
 /** Undefined for an application's change, whose message may be anything. */
@@ -27,8 +38,12 @@ export function noteOf(change: { readonly message: string | null } | null): Note
   if (!change?.message?.startsWith(PREFIX)) return undefined;
   try {
     const note = JSON.parse(change.message.slice(PREFIX.length));
-    const texts = [note.ticket ?? "", note.copiedFrom ?? "", ...note.resolved ?? []];
-    return Number.isSafeInteger(note.timeMs) && texts.every((text) => typeof text === "string")
+    const { ticket, copiedFrom, resolved, spliced = [], repair = { text: "", save: "" } } = note;
+    const texts = [ticket ?? "", copiedFrom ?? "", ...resolved ?? [], repair.text, repair.save];
+    const areIds = spliced.every((id: unknown) =>
+      typeof id === "string" && /^\d{1,9}@([0-9a-f]{2})+$/.test(id)
+    );
+    return Number.isSafeInteger(note.timeMs) && areIds && texts.every((text) => typeof text === "string")
       ? note
       : undefined;
   } catch {

@@ -1,12 +1,14 @@
 /** The two halves of editing a document as a file: the text that a writer reads, and the change that its save makes. */
 import { NineError } from "lux9";
 import { format, isObject, isSame, type Json, type JsonObject } from "../json/mod.ts";
-import type { Conflict } from "./conflicts.ts";
-import { edit } from "./edit.ts";
+import { type Conflict, CONFLICTS_LISTED_MAX } from "./conflicts.ts";
+import { planEdit, typedAsEdit } from "./edit.ts";
 import type { Backend, Heads } from "./engine.ts";
 import { base58, randomHex } from "./ids.ts";
 import { commit, noteOf } from "./note.ts";
-import { contentsOf } from "./values.ts";
+import { StoredValue } from "./stored_value.ts";
+import { fill, type TypedValue } from "./typed_value.ts";
+import { contentsOf, infoOf, ROOT } from "./values.ts";
 
 /** The version that a writer read. It travels in the file as `$base`, so it survives every editor and every way in. */
 export interface Base {
@@ -25,17 +27,22 @@ export interface Saving {
   readonly timeMs: number;
   /** The document's present contents, if they are at hand. */
   readonly present?: JsonObject;
+  /** The document's open conflicts, whose values the writer may have copied. */
+  readonly conflicts?: readonly Conflict[];
+  /** For a new document that is a copy of another: the result of `typedCopy`. */
+  readonly copy?: TypedValue;
 }
 
-const CONFLICTS_SHOWN_MAX = 100;
-
+/** `conflicts` has the oldest first. */
 export function editableText(
   id: string,
   heads: Heads,
   contents: JsonObject,
   conflicts: readonly Conflict[],
 ): string {
-  const shown = conflicts.slice(0, CONFLICTS_SHOWN_MAX);
+  const shown = conflicts.slice(-CONFLICTS_LISTED_MAX)
+    .map(({ path, value, reason, id }) => ({ path, value, reason, id }))
+    .sort((a, b) => `${a.path} ${a.id}` < `${b.path} ${b.id}` ? -1 : 1);
   const url = `automerge:${id}#${heads.map((hash) => base58.encode(Uint8Array.fromHex(hash))).join("|")}`;
   const left = conflicts.length - shown.length;
   return format({
@@ -65,7 +72,8 @@ export function withoutOwnKeys(
 }
 
 /** Compares a saved file with the version that its writer read, and commits the difference on top of that version. */
-export function save(doc: Backend, file: JsonObject, { id, user, prose, timeMs, present }: Saving): void {
+export function save(doc: Backend, file: JsonObject, saving: Saving): void {
+  const { id, user, prose, timeMs, present } = saving;
   const wanted = withoutOwnKeys(file);
   const base = baseOf(file.$base);
   const kept = [file.$conflicts].flat().map((conflict) => isObject(conflict) && conflict.id);
@@ -73,7 +81,7 @@ export function save(doc: Backend, file: JsonObject, { id, user, prose, timeMs, 
   const ticket = base && `${base.ticket} ${user}`;
   const now = doc.getHeads();
   if (now.length === 0 && base?.id !== id) {
-    edit(doc, {}, wanted, prose);
+    fill(doc, ROOT, saving.copy ?? wanted);
     return commit(doc, { timeMs, ticket, resolved, copiedFrom: base && file.$base as string });
   }
   const heads = file.$base === "now" ? now : base && startOf(doc, base, id, ticket!);
@@ -87,11 +95,50 @@ export function save(doc: Backend, file: JsonObject, { id, user, prose, timeMs, 
   }
   const isCurrent = `${heads}` === `${now}`;
   const old = isCurrent ? present ?? contentsOf(doc) : contentsOf(doc, heads);
+  const unseen = isCurrent ? [] : doc.getChangesMeta(heads);
+  const splicedSince = new Set(unseen.flatMap((change) => noteOf(change)?.spliced ?? []));
+  const { spliced, apply } = planEdit(rootOf(doc, isCurrent ? undefined : heads, old), wanted, {
+    prose,
+    canSplice: (text) => isCurrent || !splicedSince.has(text) && infoOf(doc, text)?.path !== undefined,
+    conflicts: () =>
+      (saving.conflicts ?? []).flatMap(({ id, source }) =>
+        source && base?.conflicts.includes(id) ? StoredValue.of(doc, source.value, source.heads) : []
+      ),
+  });
   if (!isCurrent) doc.isolate(heads);
-  edit(doc, withoutOwnKeys(old), wanted, prose);
-  if (doc.pendingOps() > 0) commit(doc, { timeMs, ticket });
+  apply();
+  if (doc.pendingOps() > 0) {
+    commit(doc, { timeMs, ticket, spliced: spliced.length > 0 ? spliced : undefined });
+  }
   if (!isCurrent) doc.integrate();
   if (resolved?.length) commit(doc, { timeMs, resolved });
+}
+
+/** Makes the document like an earlier version, with that version's types and formatting. `contents` is that version's JSON. */
+export function restore(
+  doc: Backend,
+  heads: Heads,
+  contents: JsonObject,
+  { prose, timeMs }: Pick<Saving, "prose" | "timeMs">,
+): void {
+  const { spliced, apply } = planEdit(rootOf(doc, undefined, contentsOf(doc)), withoutOwnKeys(contents), {
+    prose,
+    canSplice: () => true,
+    restored: rootOf(doc, heads, contents),
+  });
+  apply();
+  if (doc.pendingOps() > 0) commit(doc, { timeMs, spliced: spliced.length > 0 ? spliced : undefined });
+}
+
+/** The contents of a file that was read from this document, with its types, for a new document. Undefined if its version is not here. */
+export function typedCopy(doc: Backend, file: JsonObject): TypedValue | undefined {
+  const heads = baseOf(file.$base)?.heads;
+  if (!heads?.every((hash) => doc.getChangeMetaByHash(hash))) return undefined;
+  return typedAsEdit(rootOf(doc, heads, contentsOf(doc, heads)), withoutOwnKeys(file));
+}
+
+function rootOf(doc: Backend, heads: Heads | undefined, contents: JsonObject): StoredValue {
+  return StoredValue.of(doc, ["map", ROOT], heads, withoutOwnKeys(contents));
 }
 
 /** The writer's last save, or else the version that it read. */

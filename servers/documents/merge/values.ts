@@ -5,6 +5,9 @@ import type { Backend, Heads } from "./engine.ts";
 /** A type, and then an object's id, or a plain value and its id. */
 export type Value = ReturnType<Backend["getAll"]>[number];
 
+export type Key = string | number;
+export type Path = readonly Key[];
+
 export const ROOT = "_root";
 
 export function idOf(value: Value): string {
@@ -19,6 +22,18 @@ export function jsonOf(doc: Backend, value: Value, heads?: Heads): Json {
 
 export function contentsOf(doc: Backend, heads?: Heads): JsonObject {
   return jsonOf(doc, ["map", ROOT], heads) as JsonObject;
+}
+
+/** Undefined for a plain value. An object has no path if the version does not show it. */
+export function infoOf(doc: Backend, id: string, heads?: Heads): { type: string; path?: Path } | undefined {
+  try {
+    return doc.objInfo(id, heads);
+  } catch (thrown) {
+    if (thrown instanceof RangeError) return undefined;
+    // Automerge panics if the object is in a list item that the version lacks, and no item follows. The read has changed nothing.
+    if (heads && (thrown as Error)?.name === "PanicError") return { type: doc.objInfo(id).type };
+    throw thrown;
+  }
 }
 
 /** Bytes, dates and numbers that JSON readers would round become strings. */

@@ -7,6 +7,7 @@ interface Timed {
   readonly deps: Heads;
   readonly timeMs: number;
   readonly isSave: boolean;
+  readonly isRepair: boolean;
 }
 
 const LISTED_MAX = 1000;
@@ -15,7 +16,7 @@ const MINUTE_MS = 60_000;
 /** The times of the newest versions: one for each file save, and one for each minute of applications' changes. */
 export function versionTimes(doc: Backend, nowMs: number): number[] {
   const minuteOf = ({ timeMs }: Timed) => Math.floor(timeMs / MINUTE_MS);
-  return timeline(doc, nowMs)
+  return timeline(doc, nowMs).filter(({ isRepair }) => !isRepair)
     .filter((change, i, all) =>
       change.isSave || all[i + 1]?.isSave !== false || minuteOf(all[i + 1]) > minuteOf(change)
     )
@@ -41,7 +42,7 @@ function timeline(doc: Backend, nowMs: number): Timed[] {
     const claimedMs = note?.timeMs ?? Number(change.time) * 1000;
     const earliestMs = deps.reduce((most, dep) => Math.max(most, all.get(dep)!.timeMs + 1), 0);
     const timeMs = claimedMs > nowMs + MINUTE_MS ? earliestMs : Math.max(claimedMs, earliestMs);
-    all.set(hash, { hash, deps, timeMs, isSave: note !== undefined });
+    all.set(hash, { hash, deps, timeMs, isSave: note !== undefined, isRepair: note?.repair !== undefined });
   }
   return [...all.values()].sort((a, b) => a.timeMs - b.timeMs);
 }

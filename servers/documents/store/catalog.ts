@@ -16,15 +16,30 @@ export interface Summary {
   readonly problems: readonly string[];
 }
 
+/** An application's edits of a document that the server has refused. */
+export interface Unsynced {
+  /** The application's versions. The notice ends when the document has all of them. */
+  readonly heads: readonly string[];
+  readonly reason: string;
+}
+
 const TABLES = `
   CREATE TABLE documents (id TEXT PRIMARY KEY, summary TEXT, isStale INTEGER NOT NULL, needsUser INTEGER) WITHOUT ROWID;
   CREATE INDEX stale ON documents (id) WHERE isStale;
   CREATE INDEX needing ON documents (id) WHERE needsUser;
   CREATE TABLE names (name TEXT PRIMARY KEY, id TEXT NOT NULL, scan INTEGER) WITHOUT ROWID;
   CREATE INDEX byId ON names (id);`;
+/** These are no migration, so that version 0.4.0 can still open the file. */
+const ADDED_TABLES = [
+  "CREATE TABLE IF NOT EXISTS unsynced (id TEXT PRIMARY KEY, heads TEXT NOT NULL, reason TEXT NOT NULL) WITHOUT ROWID",
+  "CREATE TABLE IF NOT EXISTS storage AS SELECT lower(hex(randomblob(16))) AS id",
+];
 const PAGE = 100;
 
-/** An index of the store, so that idle documents take no memory. It holds none of their values, and can be rebuilt at any time. */
+/**
+ * An index of the store, so that idle documents take no memory. It holds none of their values. All but the notices of
+ * refused edits can be rebuilt from the store.
+ */
 export class Catalog implements Disposable {
   #db: Database;
   #scan = Date.now();
@@ -32,12 +47,17 @@ export class Catalog implements Disposable {
   /** `onLost` is called if the index had to start again empty. */
   constructor(readonly path: string, readonly onLost: () => void) {
     try {
-      this.#db = new Database(path, [TABLES]);
+      this.#db = open(path);
       this.#db.get("PRAGMA synchronous = NORMAL");
       this.#db.get("PRAGMA cache_size = -256");
     } catch (thrown) {
       this.#db = this.#inMemory(thrown);
     }
+  }
+
+  /** Names this node's copy of the store to applications. */
+  get storageId(): string {
+    return this.#db.get<{ id: string }>("SELECT id FROM storage")!.id;
   }
 
   get(id: string): { summary?: Summary; isStale: boolean } {
@@ -87,6 +107,25 @@ export class Catalog implements Disposable {
       `SELECT id, summary FROM documents WHERE needsUser LIMIT ${PAGE}`,
     )
       .map(({ id, summary }) => ({ id, summary: JSON.parse(summary) }));
+  }
+
+  unsynced(id: string): Unsynced | undefined {
+    const row = this.#db.get<{ heads: string; reason: string }>("SELECT * FROM unsynced WHERE id = ?", id);
+    return row && { heads: JSON.parse(row.heads), reason: row.reason };
+  }
+
+  allUnsynced(): { id: string; reason: string }[] {
+    return this.#db.all(`SELECT id, reason FROM unsynced LIMIT ${PAGE}`);
+  }
+
+  setUnsynced(id: string, unsynced: Unsynced | undefined): void {
+    if (!unsynced) return this.#write("DELETE FROM unsynced WHERE id = ?", id);
+    this.#write(
+      "REPLACE INTO unsynced VALUES (?, ?, ?)",
+      id,
+      JSON.stringify(unsynced.heads),
+      unsynced.reason,
+    );
   }
 
   /** The names of the documents' files. A document without a name is `ID.json`. */
@@ -154,6 +193,14 @@ export class Catalog implements Disposable {
     for (const path of sqlitePaths(this.path)) {
       ignoreErrnoSync(["ENOENT", "EROFS"], () => Deno.removeSync(path));
     }
-    return new Database(":memory:", [TABLES]);
+    return open(":memory:");
   }
+}
+
+function open(path: string): Database {
+  using failing = new DisposableStack();
+  const db = failing.use(new Database(path, [TABLES]));
+  for (const table of ADDED_TABLES) db.run(table);
+  failing.move();
+  return db;
 }

@@ -3,7 +3,7 @@ import { NineError, reasonOf } from "lux9";
 import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { Subscribers } from "../../../os/mod.ts";
 import { format } from "../json/mod.ts";
-import { editableText, Engine, EngineFailure, sha256 } from "../merge/mod.ts";
+import { editableText, Engine, EngineFailure, type Heads, sha256 } from "../merge/mod.ts";
 import type { Limits } from "../settings.ts";
 import type { Catalog, Summary } from "./catalog.ts";
 import { LiveDocument, type View } from "./live_document.ts";
@@ -18,6 +18,8 @@ const LOADED_MAX = 64;
 const LOADED_BYTES_MAX = 32 << 20;
 /** After a step that was too costly, the same work waits for this many times the limit of a step. */
 const PAUSE_STEPS = 40;
+/** Of documents with refused edits, and of the heads that are kept for each. */
+const UNSYNCED_MAX = 100;
 const ABSENT: Summary = {
   listing: "",
   isPresent: false,
@@ -90,15 +92,40 @@ export class Documents {
     try {
       if (known?.problems.length === 0 && !this.loaded.has(id)) {
         const changes = this.#changeCount;
-        if (hashOf(`${await this.store.chunksOf(id)}`) === known.listing && !this.loaded.has(id)) {
+        if (listingHash(await this.store.chunksOf(id)) === known.listing && !this.loaded.has(id)) {
           this.catalog.put(id, known, changes !== this.#changeCount);
           return known;
         }
       }
+      await this.settleUnsynced(id);
       return await this.use(id, "read", async (document) => this.#summarize(document, await document.view()));
     } catch (thrown) {
       return this.#record(id, { ...known ?? ABSENT, isPresent: true, problems: [reasonOf(thrown)] }, false);
     }
+  }
+
+  /** Records that an application's version was refused. Only the user, or the arrival of that version, ends the notice. */
+  noteUnsynced(id: string, heads: Heads, reason: string): void {
+    const known = this.catalog.unsynced(id);
+    if (heads.length === 0 && !this.catalog.get(id).summary) return;
+    if (!known && this.catalog.allUnsynced().length >= UNSYNCED_MAX) return;
+    const all = [...new Set([...known?.heads ?? [], ...heads])].slice(0, UNSYNCED_MAX);
+    this.catalog.setUnsynced(id, { heads: all, reason });
+  }
+
+  /** Ends the notice of refused edits if they have arrived since, from the application or through another node. */
+  async settleUnsynced(id: string): Promise<void> {
+    const heads = this.catalog.unsynced(id)?.heads;
+    if (!heads || !await this.hasChanges(id, heads).catch(() => false)) return;
+    if (`${this.catalog.unsynced(id)?.heads}` === `${heads}`) this.catalog.setUnsynced(id, undefined);
+  }
+
+  hasChanges(id: string, hashes: readonly string[]): Promise<boolean> {
+    return this.use(
+      id,
+      "send",
+      (one) => one.read((doc) => hashes.every((hash) => doc.getChangeMetaByHash(hash))),
+    );
   }
 
   /** Another node or a user has changed a document's folder, or the file `name` in it. */
@@ -114,6 +141,7 @@ export class Documents {
   /** Deletes a document with its history. The marker that stays keeps other nodes and clients from storing it again. */
   async erase(id: string): Promise<void> {
     await this.store.markErased(id);
+    this.catalog.setUnsynced(id, undefined);
     this.noteStoreChange(id);
     this.#pauses.delete(`${id} read`);
     await this.summary(id);
@@ -168,7 +196,7 @@ export class Documents {
     const before = this.catalog.get(id).summary ?? ABSENT;
     return this.#record(id, {
       ...measures,
-      listing: hashOf(`${stored.listing}`),
+      listing: listingHash(stored.listing),
       isPresent: view.isPresent || view.heads.length === 0,
       timeMs: before.digest === measures.digest ? before.timeMs : Date.now(),
       conflicts: view.conflicts.length,
@@ -183,6 +211,11 @@ export class Documents {
     this.summarized.emit(id, before, summary);
     return summary;
   }
+}
+
+/** It differs from the hash of version 0.4.0, whose summaries count other conflicts. */
+function listingHash(names: readonly string[]): string {
+  return hashOf(`2 ${names}`);
 }
 
 function hashOf(text: string): string {

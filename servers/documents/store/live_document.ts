@@ -10,6 +10,8 @@ import {
   type Heads,
   type SyncState,
   takeChecked,
+  TextMender,
+  withHeads,
 } from "../merge/mod.ts";
 import { CHUNK_BYTES_MAX, ERASED } from "./store.ts";
 import { type Shared, StoredDocument, Unloaded } from "./stored_document.ts";
@@ -48,6 +50,7 @@ export class LiveDocument {
   readonly #turns = new Serial();
   #users = 0;
   #finder = new ConflictFinder();
+  #mender: TextMender | undefined = new TextMender();
   #view: View | undefined;
   #announced: string | undefined;
   #announcedProblems = "";
@@ -55,7 +58,11 @@ export class LiveDocument {
   readonly #states = new Map<Client, SyncState>();
   /** The messages whose changes are not stored yet. They are replayed if the document has to be loaded again. */
   #unsaved: Uint8Array[] = [];
+  /** While there are such messages: the newest version that is stored. */
+  #storedHeads: Heads = [];
   readonly #writerHeads = new WeakMap<Client, string>();
+  /** The version that each client was last told is stored. */
+  readonly #toldHeads = new WeakMap<Client, string>();
   #hasQueuedChanges = false;
   #flushedAtMs = -Infinity;
   #flushTimer: ReturnType<typeof setTimeout> | undefined;
@@ -72,6 +79,7 @@ export class LiveDocument {
       this.#states.clear();
       this.#hasQueuedChanges = false;
       this.#finder = new ConflictFinder();
+      this.#mender &&= new TextMender();
       this.#view = undefined;
     });
   }
@@ -135,10 +143,13 @@ export class LiveDocument {
   /** Makes a change, and stores it durably. If that fails, the document stays as it was. `step` gets the contents if they are at hand. */
   change(step: (doc: Backend, contents?: JsonObject) => void): Promise<void> {
     return this.#inTurn(async () => {
+      const wasPresent = this.stored.isPresent || this.stored.heads.length === 0;
       this.#withinLimits((doc) =>
         step(doc, `${this.#view?.heads}` === `${doc.getHeads()}` ? this.#view!.contents : undefined)
       );
       await this.#flushOrUndo();
+      // The texts of a removed document are mended at the first refresh after it is back.
+      this.isStale ||= !wasPresent;
     });
   }
 
@@ -148,10 +159,13 @@ export class LiveDocument {
       const take = (doc: Backend) => doc.receiveSyncMessage(this.#stateOf(client, isReadOnly), message);
       if (isReadOnly || changeBytes === 0) return this.stored.run(take, message.length < 256);
       if (this.#flushFailure) throw this.#flushFailure;
+      if (this.#unsaved.length === 0) this.#storedHeads = this.stored.heads;
       this.#withinLimits((doc) => {
         takeChecked(doc, () => take(doc));
         this.#hasQueuedChanges = doc.getMissingDeps().length > 0;
       }, changeBytes);
+      // An application can carry saves from another node.
+      this.#mendTexts();
       // A read-only replica must not show a change that can never reach the others.
       if (!this.shared.store.isKnownWritable) return this.#flushOrUndo();
       this.#unsaved.push(message);
@@ -160,11 +174,26 @@ export class LiveDocument {
     });
   }
 
-  /** Null if the client lacks nothing. A mere acknowledgement waits until the changes are stored. */
+  /**
+   * Null if the client lacks nothing. Applications take the heads of a message for the version that the server has stored. So a
+   * message may carry changes that are not stored yet, but names them only afterwards.
+   */
   messageFor(client: Client, isReadOnly: boolean): Promise<Uint8Array | null> {
     return this.#inTurn(() => {
-      if (this.#unsaved.length > 0 && this.#writerHeads.get(client) === `${this.stored.heads}`) return null;
-      return this.stored.run((doc) => doc.generateSyncMessage(this.#stateOf(client, isReadOnly)));
+      const { heads } = this.stored;
+      const stored = this.#unsaved.length > 0 ? this.#storedHeads : heads;
+      const isTold = (this.#toldHeads.get(client) ?? "") === `${stored}`;
+      const isWaiting = isTold && this.#writerHeads.get(client) === `${heads}`;
+      // A message without heads would tell the client that the server has lost the document.
+      if (stored !== heads && (isWaiting || stored.length === 0)) return null;
+      const message = this.stored.run((doc) => {
+        const state = this.#stateOf(client, isReadOnly);
+        // Automerge takes its heads for sent as soon as a client names the same ones.
+        if (!isTold) state.lastSentHeads = [];
+        return doc.generateSyncMessage(state);
+      });
+      this.#toldHeads.set(client, `${stored}`);
+      return message && stored !== heads ? withHeads(message, stored) : message;
     });
   }
 
@@ -239,7 +268,10 @@ export class LiveDocument {
     const tooLarge = (count: number, unit: string, most: number) =>
       new NineError(
         "EFBIG",
-        `With its history, the document would have ${count} ${unit}; the limit is ${most}. Copy its JSON to a new document`,
+        `With its history, the document would have ${count} ${unit}; the limit is ${most}. ` +
+          `${
+            unit === "bytes" ? "Copy" : `Raise the option ${unit}, or copy`
+          } its file in edit to a new document`,
       );
     const bytes = this.#unsaved.reduce((sum, { length }) => sum + length, stored.size + addedBytes);
     if (addedBytes > 0 && bytes > CHUNK_BYTES_MAX) throw tooLarge(bytes, "bytes", CHUNK_BYTES_MAX);
@@ -292,6 +324,7 @@ export class LiveDocument {
     for (const message of isLoadedAnew ? this.#unsaved : []) {
       stored.run((doc) => doc.receiveSyncMessage(engine.library.initSyncState(), message));
     }
+    this.#mendTexts();
     // A first load is no change.
     this.#announced ??= `${stored.heads}`;
     // A store that cannot be written, as on a full disk, can still be read.
@@ -304,6 +337,23 @@ export class LiveDocument {
       } else if (this.#unsaved.length === 0) await stored.flush();
     } catch (thrown) {
       console.error(`The chunks of ${this.id} were not put in order. ${reasonOf(thrown)}`);
+    }
+  }
+
+  /** The repairs are stored with the next flush. A replica that cannot store them still shows them. */
+  #mendTexts(): void {
+    const { stored, shared: { engine } } = this;
+    const mender = this.#mender;
+    try {
+      if (mender && stored.run((doc) => mender.isDue(doc), true)) {
+        stored.run((doc) => mender.mend(doc, engine.library));
+      }
+    } catch (thrown) {
+      if (!(thrown instanceof EngineFailure) || thrown.kind === "busy") throw thrown;
+      // The conflicts list each writer's whole text, so the document stays usable without the repair.
+      console.error(`The mixed texts of ${this.id} were not repaired. ${reasonOf(thrown)}`);
+      this.#mender = undefined;
+      throw new Unloaded();
     }
   }
 

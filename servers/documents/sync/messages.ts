@@ -25,12 +25,19 @@ export interface Ephemeral {
   readonly count: number;
 }
 
+/** A message that is wrong only about its document. The client's other documents go on. */
+export interface Faulty {
+  readonly type: "faulty";
+  readonly documentId: string;
+  readonly fault: string;
+}
+
 const EPHEMERAL_BYTES_MAX = 64 * 1024;
 /** Decoding could turn each byte of a message into an object. */
 const VALUES_MAX = 10_000;
 
 /** Undefined for the types that a server may ignore, such as news of other peers' heads. */
-export function parseMessage(bytes: Uint8Array): Join | Sync | Ephemeral | undefined {
+export function parseMessage(bytes: Uint8Array): Join | Sync | Ephemeral | Faulty | undefined {
   const { type, senderId, supportedProtocolVersions = ["1"], documentId, data, sessionId, count } =
     decodeBounded(bytes);
   const isName = (text: unknown): text is string => typeof text === "string" && text.length <= 256;
@@ -39,8 +46,13 @@ export function parseMessage(bytes: Uint8Array): Join | Sync | Ephemeral | undef
     throw new NineError("EINVAL", "A join needs a senderId, and must offer protocol version 1");
   }
   if (type !== "sync" && type !== "request" && type !== "ephemeral") return undefined;
+  const faulty = (fault: string): Faulty => ({
+    type: "faulty",
+    documentId: isName(documentId) ? documentId : "",
+    fault,
+  });
   if (!isId(documentId) || !(data instanceof Uint8Array)) {
-    throw new NineError("EINVAL", `A message of type ${type} needs a documentId of 16 bytes, and data`);
+    return faulty(`A message of type ${type} needs a documentId of 16 bytes, and data`);
   }
   if (type !== "ephemeral") return { type, documentId, data };
   if (
@@ -48,8 +60,7 @@ export function parseMessage(bytes: Uint8Array): Join | Sync | Ephemeral | undef
   ) {
     return { type, documentId, data, senderId, sessionId, count };
   }
-  throw new NineError(
-    "EINVAL",
+  return faulty(
     `An ephemeral message needs senderId, sessionId and count, and has at most ${EPHEMERAL_BYTES_MAX} bytes`,
   );
 }

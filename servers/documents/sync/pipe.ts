@@ -1,6 +1,6 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
-import { type Control, frameOf, type Right } from "../../../lib/io/sync_frames.ts";
+import { type Control, frameOf, type Presence, type Right } from "../../../lib/io/sync_frames.ts";
 
 /** Above this, the server makes no more messages for a client until it has read. */
 const BACKLOG_BYTES = 256 * 1024;
@@ -10,6 +10,8 @@ export class Pipe {
   /** The bytes that are not read yet. */
   size = 0;
   hasEnded = false;
+  /** The file that the open question makes the route create. A session asks one question at a time. */
+  askedToCreate: string | undefined;
   #frames: Uint8Array[] = [];
   #moved = Promise.withResolvers<void>();
   readonly #askers: ((right?: Right) => void)[] = [];
@@ -40,12 +42,14 @@ export class Pipe {
     return all.subarray(0, most);
   }
 
-  ask(name: string, isNew: boolean): Promise<Right | undefined> {
-    this.send({ kind: "question", name, isNew });
+  ask(name: string, presence: Presence): Promise<Right | undefined> {
+    this.send({ kind: "question", name, presence });
+    if (presence !== "present" && !this.hasEnded) this.askedToCreate = name;
     return new Promise((resolve) => this.hasEnded ? resolve("none") : this.#askers.push(resolve));
   }
 
   answer(right?: Right): void {
+    this.askedToCreate = undefined;
     this.#askers.shift()?.(right);
   }
 

@@ -9,7 +9,8 @@ const BUFFERED_BYTES_MAX = 64 << 20;
 export class SyncServer {
   readonly sessions = new Set<Session>();
 
-  constructor(readonly documents: Documents, readonly onRefusal: (name: string, reason: string) => void) {
+  /** `onNotice` is called when the notices of refused edits have changed. */
+  constructor(readonly documents: Documents, readonly onNotice: () => void) {
     documents.changed.subscribe((id) => this.sessions.forEach((session) => session.push(id)));
   }
 
@@ -24,6 +25,11 @@ export class SyncServer {
     const session = new Session(this);
     this.sessions.add(session);
     return session;
+  }
+
+  /** Whether the route is creating this file only to check a link's right to bring a removed document back. */
+  isAskingAbout(name: string): boolean {
+    return this.sessions.values().some(({ pipe }) => pipe.askedToCreate === name);
   }
 
   /** Ends the connection that holds the most. Its client connects again, and goes on where it was. */

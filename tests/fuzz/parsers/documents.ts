@@ -58,7 +58,9 @@ export const DOCUMENTS: Readonly<Record<string, Parser>> = {
   "documents' sync messages": ofBytes(
     (bytes) => {
       const message = parseMessage(new Uint8Array(bytes));
-      if (message) assert.equal(parseMessage(encode(message))?.type, message.type);
+      if (message && message.type !== "faulty") {
+        assert.equal(parseMessage(encode(message))?.type, message.type);
+      }
     },
     encode({ type: "join", senderId: "a", supportedProtocolVersions: ["1"], peerMetadata: {} }),
     encode({ type: "sync", documentId: ID, data: DATA }),

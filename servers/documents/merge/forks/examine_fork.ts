@@ -1,43 +1,37 @@
 /** Finds the edits that Automerge's merge drops without a trace. */
-import { isSame, type Json, keyOf } from "../json/mod.ts";
-import { type Conflict, conflict, conflictsBelow, type Path } from "./conflicts.ts";
-import type { Backend, Heads, Library } from "./engine.ts";
+import { isSame, type Json, keyOf } from "../../json/mod.ts";
+import { type Conflict, conflict, conflictsBelow } from "../conflicts.ts";
+import type { Backend, Change, Heads, Library } from "../engine.ts";
+import { noteOf } from "../note.ts";
+import { StoredValue } from "../stored_value.ts";
+import { infoOf, jsonOf, type Path, type Value } from "../values.ts";
+import { type Contest, contestsIn } from "./contests.ts";
 import type { Fork } from "./forks.ts";
 import { InsertedItems } from "./inserted_items.ts";
+import { mixedTexts } from "./mixed_texts.ts";
 import { movedItems } from "./moved_items.ts";
-import { noteOf } from "./note.ts";
-import { jsonOf, type Value } from "./values.ts";
+import { type Operation, operationsOf, unseenBy } from "./operations.ts";
 
 export interface Findings {
   readonly conflicts: readonly Conflict[];
+  readonly contests: readonly Contest[];
   /** The operations that set a value which another writer removed. Automerge keeps the value. */
   readonly survivors: readonly string[];
   /** Several operations have set one key, so the document may have losing values. */
   readonly isContested: boolean;
 }
 
-/** An operation that sets, deletes or increments a key or list item. */
-interface Operation {
-  readonly id: string;
-  readonly action: string;
-  readonly obj: string;
-  readonly key?: string;
-  readonly elemId?: string;
-  readonly insert?: boolean;
-  readonly value?: Json;
-  /** The operations whose values it affects. */
-  readonly pred: readonly string[];
-  readonly hash: string;
-  readonly deps: Heads;
-}
-
-const DECODED_AT_ONCE = 2000;
 const NONE: ReadonlySet<string> = new Set();
 
-/** The caller may pause at each yield. */
-export function* examineFork(doc: Backend, library: Library, fork: Fork): Generator<void, Findings> {
+/** `repairs` maps the id of a mixed text to the saves whose texts have replaced it. The caller may pause at each yield. */
+export function* examineFork(
+  doc: Backend,
+  library: Library,
+  fork: Fork,
+  repairs: ReadonlyMap<string, ReadonlySet<string>>,
+): Generator<void, Findings> {
   const { inserts = [], operations = [] } = Object.groupBy(
-    yield* operationsOf(doc, library, fork),
+    yield* operationsOf(doc, library, fork.changes.map(({ hash }) => hash)),
     ({ insert }) => insert ? "inserts" : "operations",
   );
   const newObjects = Map.groupBy(
@@ -59,16 +53,18 @@ export function* examineFork(doc: Backend, library: Library, fork: Fork): Genera
   const sets = operations.filter(({ action }) => action !== "del" && action !== "inc");
   const isContested =
     new Set(sets.map(({ obj, key, elemId }) => `${obj} ${key ?? elemId}`)).size < sets.length;
-  const survivors = new Set<string>();
-  const wasRemoved = (id: string) =>
-    survivors.has(id) || successors.get(id)!.some(({ action }) => action === "del");
-  for (const { id, pred } of sets) if (pred.some(wasRemoved)) survivors.add(id);
-
-  const conflicts: Conflict[] = [];
-  const removals = fork.heads.filter((hash) => noteOf(doc.getChangeMetaByHash(hash))?.isRemoval).sort();
-  if (removals.length > 0 && removals.length < fork.heads.length) {
-    conflicts.push(conflict("kept", removals[0], [], null));
+  const survivors = new Map<string, string>();
+  const removalOf = (id: string) =>
+    survivors.get(id) ??
+      successors.get(id)!.filter(({ action }) => action === "del").map(({ hash }) => hash).sort()[0];
+  for (const { id, pred } of sets) {
+    const removal = pred.map(removalOf).find(Boolean);
+    if (removal) survivors.set(id, removal);
   }
+
+  const mixed = mixedTexts(doc, fork.changes);
+  const conflicts = [...mixed].flatMap(([id, saves]) => losingTexts(doc, id, saves, repairs.get(id)));
+  const hasApplication = fork.changes.some((change) => !noteOf(change));
   const comparedLists = new Set<string>();
   for (const [id, all] of successors) {
     const removers = all.filter(({ action }) => action !== "inc").sort((a, b) => a.hash < b.hash ? -1 : 1);
@@ -78,7 +74,7 @@ export function* examineFork(doc: Backend, library: Library, fork: Fork): Genera
     const type = infoOf(doc, id)?.type;
     const path = () => infoOf(doc, id, deps)?.path ?? [...infoOf(doc, obj, deps)?.path ?? [], key ?? "-"];
     if (removers.length < all.length) {
-      const unseen = new Set(doc.getChangesMeta(seen).map(({ hash }) => hash));
+      const unseen = unseenBy(doc, seen);
       const sum = all.filter(({ hash }) => unseen.has(hash)).reduce(
         (sum, { value }) => sum + Number(value),
         0,
@@ -93,8 +89,14 @@ export function* examineFork(doc: Backend, library: Library, fork: Fork): Genera
     if (!type) continue;
     const removed = [type, id] as Value;
     const json = jsonOf(doc, removed);
-    // A removed object takes edits only from writers who have not seen its removal.
-    if (!isSame(json, jsonOf(doc, removed, seen))) conflicts.push(conflict("gone", id, path(), json));
+    // A removed object takes edits only from writers who have not seen its removal. The saves of a mixed text are listed already.
+    const known = [...seen, ...mixed.get(id)?.map(({ hash }) => hash) ?? []];
+    const now = StoredValue.of(doc, removed, undefined, json);
+    const before = StoredValue.of(doc, removed, known);
+    // An application may have changed only formatting or types.
+    if (!isSame(json, before.json) || hasApplication && now.essence !== before.essence) {
+      conflicts.push({ ...conflict("gone", id, path(), json), source: { value: removed } });
+    }
     const movers = elemId && seen.length > 1
       ? seen.filter((hash) => insertedBy(hash).hasLike(jsonOf(doc, removed, [hash])))
       : [];
@@ -102,35 +104,23 @@ export function* examineFork(doc: Backend, library: Library, fork: Fork): Genera
     if (isContested) conflicts.push(...unseenLosers(doc, removed, path, seen));
     yield;
   }
-  return { conflicts, survivors: [...survivors], isContested };
+  const counter = fork.changes.reduce((most, { maxOp }) => Math.max(most, maxOp), 0);
+  return {
+    conflicts: conflicts.map((one) => ({ ...one, counter })),
+    contests: yield* contestsIn(doc, operations, survivors, fork.heads),
+    survivors: [...survivors.keys()],
+    isContested,
+  };
 }
 
-function* operationsOf(doc: Backend, library: Library, { hashes }: Fork): Generator<void, Operation[]> {
-  const operations: Operation[] = [];
-  const types = new Map<string, string | undefined>();
-  for (let at = 0; at < hashes.length; at += DECODED_AT_ONCE) {
-    const changes = decode(doc, library, hashes.slice(at, at + DECODED_AT_ONCE));
-    for (const { ops, startOp, actor, hash, deps } of changes) {
-      for (const [i, op] of ops.entries()) {
-        const one: Operation = { ...op, id: `${startOp + i}@${actor}`, hash, deps };
-        if (types.getOrInsertComputed(op.obj, (id) => infoOf(doc, id)?.type) === "text") {
-          continue;
-        }
-        operations.push(one);
-      }
-    }
-    yield;
-  }
-  return operations;
-}
-
-/** One by one, each change costs a pass over the document. But bundles cannot hold every change that Automerge accepts. */
-function decode(doc: Backend, library: Library, hashes: string[]): ReturnType<Library["decodeChange"]>[] {
-  try {
-    return library.readBundle(doc.saveBundle(hashes)).changes;
-  } catch {
-    return hashes.map((hash) => doc.getDecodedChangeByHash(hash)!);
-  }
+/** The whole text of each save of a mixed text, unless a repair has put it into the document. */
+function losingTexts(doc: Backend, id: string, saves: readonly Change[], stored = NONE): Conflict[] {
+  const isKnown = (hash: string) => saves.some((save) => save.hash === hash);
+  const shown = new Set([...stored].filter(isKnown).map((hash) => doc.text(id, [hash])));
+  return saves.flatMap(({ hash }) => {
+    const text = doc.text(id, [hash]);
+    return shown.has(text) ? [] : conflict("lost", `${id} ${hash}`, infoOf(doc, id, [hash])!.path!, text);
+  });
 }
 
 /** `removers` have each removed the same plain value of a list. It cannot be read by its id, so the lists are compared. */
@@ -157,14 +147,4 @@ function unseenLosers(doc: Backend, removed: Value, path: () => Path, seen: Head
   if (conflictsBelow(doc, removed, [], NONE).next().done) return [];
   const known = new Set(conflictsBelow(doc, removed, [], NONE, seen).map(({ id }) => id));
   return [...conflictsBelow(doc, removed, path(), NONE)].filter(({ id }) => !known.has(id));
-}
-
-/** Undefined for a plain value. */
-function infoOf(doc: Backend, id: string, heads?: Heads): { type: string; path?: Path } | undefined {
-  try {
-    return doc.objInfo(id, heads);
-  } catch (thrown) {
-    if (thrown instanceof RangeError) return undefined;
-    throw thrown;
-  }
 }

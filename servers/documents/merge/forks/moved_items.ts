@@ -1,4 +1,4 @@
-import { type Json, keyOf } from "../json/mod.ts";
+import { type Json, keyOf } from "../../json/mod.ts";
 
 /**
  * A move is a removal and an insertion. So if two writers move an item, it appears twice, and if one moves it while the other

@@ -1,4 +1,4 @@
-import { FieldIndex, type Json, keyOf, likeness } from "../json/mod.ts";
+import { FieldIndex, type Json, keyOf, likeness } from "../../json/mod.ts";
 
 /** Among more items, only the likely matches are compared. */
 const COMPARED_MAX = 500;

@@ -1,13 +1,9 @@
-import type { Heads } from "./engine.ts";
-
-interface Change {
-  readonly hash: string;
-  readonly deps: Heads;
-}
+import type { Change, Heads } from "../engine.ts";
 
 /** A stretch of history in which writers worked without seeing each other. */
 export interface Fork {
-  readonly hashes: string[];
+  /** In causal order. */
+  readonly changes: readonly Change[];
   /** The version at its end. */
   readonly heads: Heads;
   /** A later change has seen all of it. */
@@ -35,19 +31,19 @@ export function forksOf(
 
   const forks: Fork[] = [];
   const heads = new Set<string>();
-  let hashes: string[] = [];
+  let forked: Change[] = [];
   let lastJoint: string | undefined;
   for (const [i, { hash, deps }] of changes.entries()) {
     const joined = deps.filter((dep) => heads.delete(dep));
     heads.add(hash);
     if (heads.size > 1 || reach[i + 1] <= i) {
-      hashes.push(hash);
+      forked.push(changes[i]);
       continue;
     }
-    if (hashes.length > 0) forks.push({ hashes, heads: joined, isJoined: true });
-    hashes = [];
+    if (forked.length > 0) forks.push({ changes: forked, heads: joined, isJoined: true });
+    forked = [];
     lastJoint = hash;
   }
-  if (hashes.length > 0) forks.push({ hashes, heads: [...heads], isJoined: false });
+  if (forked.length > 0) forks.push({ changes: forked, heads: [...heads], isJoined: false });
   return { forks, lastJoint };
 }

@@ -1,0 +1,98 @@
+import { type Conflict, conflictsAt } from "../conflicts.ts";
+import type { Backend, Heads } from "../engine.ts";
+import { idOf, infoOf, jsonOf, type Key, type Path, ROOT } from "../values.ts";
+import { type Operation, unseenBy } from "./operations.ts";
+
+/** A conflict over one key or list item. Automerge forgets it at the next write there, or when an enclosing object moves. */
+export interface Contest {
+  readonly conflict: Conflict;
+  /** The ids of its value and of the objects around it. */
+  readonly holders: readonly string[];
+}
+
+/**
+ * The contests in a fork that ends at `heads`: those that are open at its end, and those that a write inside it has overwritten.
+ * `survivors` maps each operation that has undone a removal to the hash of that removal.
+ */
+export function* contestsIn(
+  doc: Backend,
+  operations: readonly Operation[],
+  survivors: ReadonlyMap<string, string>,
+  heads: Heads,
+): Generator<void, Contest[]> {
+  const sets = operations.filter(({ action }) => action !== "del" && action !== "inc");
+  const byId = new Map(sets.map((one) => [one.id, one]));
+  const contests: Contest[] = [];
+
+  function examine(write: Operation, ids: readonly string[], version: Heads, kept: Set<string>): void {
+    const { obj, key } = write;
+    const { path, holders } = locate(doc, obj, [version, write.deps, [write.hash]]);
+    for (const at of key === undefined ? indexesOf(doc, obj, ids, byId, version) : [key]) {
+      for (const conflict of conflictsAt(doc, doc.getAll(obj, at, version), [...path, at], kept, version)) {
+        if (!ids.includes(conflict.operation)) continue;
+        contests.push({ conflict, holders: [...holders, conflict.operation] });
+      }
+    }
+  }
+
+  // An application that assigns the winning value again deletes just the losers.
+  const overwrites = operations.filter(({ action, pred }) =>
+    pred.length > 1 || action === "del" && byId.has(pred[0])
+  );
+  for (const one of new Map(overwrites.map((one) => [`${one.pred}`, one])).values()) {
+    examine(one, one.pred, one.deps, new Set());
+    yield;
+  }
+
+  /** A survivor inside a removed object is a conflict only if a writer has seen it survive. */
+  function hasSurvived({ id, obj, hash }: Operation): boolean {
+    if (!survivors.has(id)) return false;
+    return infoOf(doc, obj, heads)?.path !== undefined ||
+      heads.some((head) => unseenBy(doc, [head]).isDisjointFrom(new Set([hash, survivors.get(id)])));
+  }
+
+  const overwritten = new Set(operations.flatMap(({ action, pred }) => action === "inc" ? [] : pred));
+  const standing = sets.filter(({ id }) => !overwritten.has(id));
+  for (const rivals of Map.groupBy(standing, ({ obj, key, elemId }) => `${obj} ${key ?? elemId}`).values()) {
+    const kept = new Set(rivals.filter(hasSurvived).map(({ id }) => id));
+    if (rivals.length === 1 && kept.size === 0) continue;
+    const first = rivals.reduce((a, b) => a.id < b.id ? a : b);
+    examine(first, rivals.map(({ id }) => id), heads, kept);
+    yield;
+  }
+  return contests;
+}
+
+/** The path of an object in the first of the versions that shows it, and the ids of the objects on that path. */
+function locate(doc: Backend, obj: string, versions: readonly Heads[]): { path: Path; holders: string[] } {
+  for (const version of versions) {
+    const path = infoOf(doc, obj, version)?.path;
+    if (!path) continue;
+    const holders = [obj];
+    let parent = ROOT;
+    for (const key of path.slice(0, -1)) {
+      const value = doc.getAll(parent, key, version).at(-1);
+      if (value?.length !== 2) break;
+      holders.push(parent = idOf(value));
+    }
+    return { path, holders };
+  }
+  return { path: [], holders: [obj] };
+}
+
+/** The indexes in a list at which the values `ids` may be. Reading each item of an earlier version would take quadratic time. */
+function indexesOf(
+  doc: Backend,
+  list: string,
+  ids: readonly string[],
+  operations: ReadonlyMap<string, Operation>,
+  version: Heads,
+): Key[] {
+  const index = ids.map((id) => infoOf(doc, id, version)?.path?.at(-1)).find((key) => key !== undefined);
+  if (index !== undefined) return [index];
+  const sets = ids.map((id) => operations.get(id));
+  const areKnown = sets.length > 1 && sets.every((one) => one && one.datatype !== "counter");
+  return (jsonOf(doc, ["list", list], version) as unknown[]).flatMap((item, i) =>
+    areKnown && typeof item === "number" && !sets.some((one) => Number(one!.value) === item) ? [] : [i]
+  );
+}

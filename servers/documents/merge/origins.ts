@@ -1,0 +1,247 @@
+import { NineError } from "lux9";
+import { align, canonical, isObject, isSame, type Json, pointerOf } from "../json/mod.ts";
+import { formattedSplices } from "./splices.ts";
+import { BLOCK, type StoredValue } from "./stored_value.ts";
+import { Copier, inTypeOf, type TypedValue } from "./typed_value.ts";
+import { areTextsAlike, ValuePool } from "./value_pool.ts";
+import type { Path } from "./values.ts";
+
+/** Where a save writes a value. */
+export interface Place {
+  readonly path: Path;
+  /** The stored object or list that gets the value, or the one that the new parent was made from. */
+  readonly parent?: StoredValue;
+}
+
+/** The values of the old version that a save has taken away. */
+export interface Taken {
+  readonly removed: ReadonlySet<StoredValue>;
+  /** Strings whose key or list item now has another value. */
+  readonly rewritten: ReadonlySet<StoredValue>;
+}
+
+/** Shorter strings may equal a date, bytes or rich text by chance. */
+const DISTINCTIVE_LENGTH = 8;
+const TYPE_NAMES: Readonly<Record<string, string>> = {
+  counter: "a counter",
+  timestamp: "a date",
+  bytes: "bytes",
+  text: "rich text",
+};
+
+/**
+ * Finds the stored value that each new value of a save was made from, and gives the new value its types. JSON does not tell a move
+ * from a removal and an addition, so this looks for an equal or similar value: among the removed ones, then in the conflicts, and
+ * then in the whole document.
+ */
+export class Origins implements Disposable {
+  readonly #copier = new Copier();
+  readonly #removed: ValuePool;
+  readonly #rewritten: ValuePool;
+  readonly #conflicts: ValuePool;
+  readonly #all: ValuePool;
+  /** These values live on with their types, and so do all values below them. */
+  readonly #carried = new Set<StoredValue>();
+  /** The results of searches, by the parent of their place. A list may have thousands of equal items. */
+  readonly #found = new Map<StoredValue | undefined, Map<string, StoredValue | undefined>>();
+  /** The numbers and strings that are written without a type. */
+  readonly #untyped: (Place & { readonly json: string | number; readonly updated?: StoredValue })[] = [];
+
+  constructor(root: StoredValue, readonly taken: Taken, conflicts: () => Iterable<StoredValue> = () => []) {
+    this.#removed = new ValuePool(() => taken.removed);
+    this.#rewritten = new ValuePool(() => taken.rewritten);
+    this.#conflicts = new ValuePool(conflicts);
+    this.#all = new ValuePool(() => root.children.values());
+  }
+
+  /** `known` is the stored value that has this place in the origin of its parent. */
+  typed(json: Json, place: Place, known?: StoredValue): TypedValue {
+    if (json === null || typeof json === "boolean") return json;
+    if (known && isSame(known.json, json)) return this.#copy(known);
+    if (typeof json !== "object") return this.#typedLeaf(json, place, known);
+    const fits = known && (Array.isArray(json) ? Array.isArray(known.json) : isObject(known.json));
+    const parent = fits ? known : this.#originOf(json, place);
+    if (parent && isSame(parent.json, json)) return this.#copy(parent);
+    const typedChild = (child: Json, key: string | number, oldKey?: string | number) =>
+      this.typed(child, { path: [...place.path, key], parent }, parent?.children.get(oldKey!));
+    if (!Array.isArray(json)) {
+      return Object.fromEntries(
+        Object.entries(json).map(([key, field]) => [key, typedChild(field, key, key)]),
+      );
+    }
+    const oldIndexes = new Map(align(parent?.json as Json[] ?? [], json).map(([i, j]) => [j, i]));
+    return json.map((item, j) => typedChild(item, j, oldIndexes.get(j)));
+  }
+
+  /** The other value that a writer has put in the place of `old`, as in a swap. Undefined if the writer has edited `old` itself. */
+  replacementFor(old: StoredValue, json: string | number, place: Place): StoredValue | undefined {
+    const other = typeof json === "string" ? this.#replacingString(old, json, place) : undefined;
+    if (other) this.#carried.add(other);
+    else if (old.isFormatted || !old.essence) this.#untyped.push({ ...place, json, updated: old });
+    return other;
+  }
+
+  /** Call it after all values are typed. Throws if a removed value may have become one of the values without a type. */
+  checkNothingIsLost(): void {
+    if (this.#untyped.length === 0) return;
+    for (const old of this.#removed.values) {
+      const mayBeTyped = typeof old.json === "string" || typeof old.json === "number";
+      if (!mayBeTyped || this.#isCarried(old) || !old.essence || !TYPE_NAMES[old.type]) continue;
+      const heir = this.#untyped.find(({ json, parent, updated }) => {
+        const contains = (text: Json = "") => `${text}`.includes(old.json as string);
+        if (old.isFormatted) return contains(json) && !contains(updated?.json);
+        if (updated) return json === old.json && this.taken.removed.has(old);
+        const isBeside = parent === old.parent && typeof old.key === "string";
+        return json === old.json && json !== "" || isBeside && inTypeOf(old, json);
+      });
+      if (!heir) continue;
+      throw new NineError(
+        "EINVAL",
+        `The save removes ${pointerOf(old.path)}, which is ${
+          TYPE_NAMES[old.type]
+        }, and may have moved it to ` +
+          `${
+            pointerOf(heir.path)
+          }, where it would lose that type. Move, change and remove values in separate saves`,
+      );
+    }
+    const copy = this.#untyped.find(({ json, updated }) =>
+      `${json}`.includes(BLOCK) && !updated?.blocks.size
+    );
+    if (copy && this.#all.values.some((one) => `${one.json}`.includes(BLOCK) && one.blocks.size > 0)) {
+      throw new NineError(
+        "EINVAL",
+        `${
+          pointerOf(copy.path)
+        } has a block of rich text (U+FFFC), whose formatting JSON cannot carry along. ` +
+          "Copy the whole text unchanged, and edit it in a second save",
+      );
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#copier[Symbol.dispose]();
+  }
+
+  #copy(origin: StoredValue): TypedValue {
+    this.#carried.add(origin);
+    return this.#copier.copy(origin);
+  }
+
+  #replacingString(old: StoredValue, text: string, place: Place): StoredValue | undefined {
+    const isTelling = (one: StoredValue) => old.isFormatted || isDistinctive(one);
+    const moved = [this.#removed, this.#rewritten].flatMap((pool) => pool.equalTo(text));
+    const equal = choose(moved.filter(isTelling), place) ??
+      agreed(this.#conflicts.equalTo(text).filter(isTelling));
+    if (equal) return equal;
+    if (old.isFormatted && areTextsAlike(old.json, text)) return undefined;
+    const copied = agreed(this.#all.equalTo(text));
+    if (copied && isDistinctive(copied) && (copied.isFormatted || old.type !== "text")) return copied;
+    const edited = this.#richTextLike(text, place);
+    return edited && !areTextsAlike(old.json, text) ? edited : undefined;
+  }
+
+  #typedLeaf(json: string | number, place: Place, known?: StoredValue): TypedValue {
+    const scalar = known && inTypeOf(known, json);
+    if (scalar) {
+      this.#carried.add(known);
+      return scalar;
+    }
+    const isEdited = typeof json === "string" && known?.isFormatted &&
+      (this.#isTaken(known) || areTextsAlike(known.json, json));
+    const equal = this.#originOf(json, place);
+    if (equal && (!isEdited || equal.isFormatted)) return this.#copy(equal);
+    const text = isEdited ? known : typeof json === "string" && this.#richTextLike(json, place);
+    if (text) {
+      this.#carried.add(text);
+      return this.#copier.copyText(text, formattedSplices(text, json as string));
+    }
+    this.#untyped.push({ ...place, json });
+    return json;
+  }
+
+  #originOf(json: Json, place: Place): StoredValue | undefined {
+    const key = place.path.at(-1);
+    return this.#found.getOrInsertComputed(place.parent, () => new Map()).getOrInsertComputed(
+      canonical([typeof key === "string" ? key : null, json]),
+      () =>
+        typeof json === "object"
+          ? this.#containerLike(json, place)
+          : this.#equalLeaf(json as string | number, place),
+    );
+  }
+
+  /** Numbers and short strings are often equal by chance. So they count as moved only if more points to that. */
+  #equalLeaf(json: string | number, place: Place): StoredValue | undefined {
+    const key = place.path.at(-1);
+    const moved = this.#removed.equalTo(json).filter((one) =>
+      this.taken.removed.has(one) || one.parent === place.parent ||
+      typeof key === "string" && one.key === key || isDistinctive(one)
+    );
+    const found = choose(moved, place) ??
+      agreed(this.#conflicts.equalTo(json).filter((one) => !one.parent || isDistinctive(one)));
+    if (found || typeof json === "number") return found;
+    const copied = this.#all.equalTo(json);
+    return copied.some(isDistinctive) ? agreed(copied) : undefined;
+  }
+
+  #containerLike(json: Json, place: Place): StoredValue | undefined {
+    if (Object.keys(json!).length === 0) return undefined;
+    return choose(this.#removed.equalTo(json), place) ??
+      agreed(this.#conflicts.equalTo(json)) ??
+      agreed(this.#all.equalTo(json)) ??
+      choose(this.#removed.withIdOf(json), place) ??
+      choose(this.#removed.mostLike(json), place) ??
+      agreed(this.#conflicts.mostLike(json)) ??
+      agreed(this.#all.mostLike(json));
+  }
+
+  #richTextLike(text: string, place: Place): StoredValue | undefined {
+    return choose(this.#removed.richTextsLike(text), place) ??
+      choose(this.#rewritten.richTextsLike(text), place);
+  }
+
+  #isCarried(value: StoredValue | undefined): boolean {
+    return value !== undefined && (this.#carried.has(value) || this.#isCarried(value.parent));
+  }
+
+  #isTaken(value: StoredValue | undefined): boolean {
+    const { removed, rewritten } = this.taken;
+    return value !== undefined && (removed.has(value) || rewritten.has(value) || this.#isTaken(value.parent));
+  }
+}
+
+/** The error for values that have the same JSON but different types, if a save does not show which of them it means. */
+export function ambiguity(a: StoredValue, b: StoredValue): NineError {
+  return new NineError(
+    "EINVAL",
+    `${pointerOf(a.path)} and ${
+      pointerOf(b.path)
+    } differ in types or formatting that JSON does not show, and the save ` +
+      "could mean either. Move one value in each save, or first make the two differ",
+  );
+}
+
+/** Picks one of several removed values, preferring those from the same parent or key. Throws if the choice changes the types. */
+function choose(candidates: readonly StoredValue[], { parent, path }: Place): StoredValue | undefined {
+  const key = path.at(-1);
+  const tiers = [
+    candidates.filter((one) => one.parent === parent),
+    candidates.filter((one) => typeof key === "string" && one.key === key),
+    candidates,
+  ];
+  const [first, ...others] = tiers.find(({ length }) => length > 0) ?? [];
+  const other = others.find(({ essence }) => essence !== first.essence);
+  if (other) throw ambiguity(first, other);
+  return first;
+}
+
+/** The origin of a copy, if all candidates have the same types. The originals stay, so a doubt is no reason to refuse the save. */
+function agreed(candidates: readonly StoredValue[]): StoredValue | undefined {
+  return candidates.every(({ essence }) => essence === candidates[0].essence) ? candidates[0] : undefined;
+}
+
+function isDistinctive(value: StoredValue): boolean {
+  if (typeof value.json !== "string" || value.type === "str") return false;
+  return value.isFormatted || value.signature !== "" && value.json.length >= DISTINCTIVE_LENGTH;
+}
