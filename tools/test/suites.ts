@@ -123,6 +123,7 @@ const ALWAYS: readonly string[] = [
 
 /** These take about a minute of processor time or more, so they rotate. A new suite in their folders always runs. */
 const LONG_DATA_SUITES: readonly string[] = [
+  "tests/documents/model_test.ts",
   "tests/documents/three_nodes_test.ts",
   "tests/folders/first_copy_test.ts",
   "tests/folders/kernel_disks_test.ts",

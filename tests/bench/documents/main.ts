@@ -1,4 +1,4 @@
-/** The server `documents` next to the official sync server from npm: `./lux9 task bench-documents [--rounds N]`. */
+/** The server `documents` next to the official sync server from npm: `./lux9 task bench-documents [--rounds N] [--only typing,list,idle,note]`. */
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 import * as Automerge from "@automerge/automerge";
@@ -15,16 +15,14 @@ import { median } from "../report.ts";
 
 const KEYS = 200;
 const OFFICIAL = "@automerge/automerge-repo-sync-server";
-const rounds = Number(parseArgs({ options: { rounds: { type: "string", default: "3" } } }).values.rounds);
+const NOTE_SAVES = 5000;
+const { values } = parseArgs({
+  options: { rounds: { type: "string", default: "3" }, only: { type: "string" } },
+});
+const rounds = Number(values.rounds);
+const isWanted = (part: string) => (values.only ?? part).split(",").includes(part);
 const clients = cacheFolder("automerge-clients");
 const peer = cacheFolder("automerge-server");
-const isInstalled = await npmFolder(peer, { [OFFICIAL]: "0.2.8" }) && await npmFolder(clients, {
-  "@automerge/automerge": "3.5.0",
-  "@automerge/automerge-repo": "2.5.6",
-  "@automerge/automerge-repo-network-websocket": "2.5.6",
-});
-if (!isInstalled) Deno.exit(1);
-await Deno.copyFile(new URL("typist.mjs.txt", import.meta.url), `${clients}/typist.mjs`);
 
 await using rig = await HttpRig.start();
 await using tree = await Tree.dial(rig.node.socket);
@@ -34,12 +32,22 @@ await run("server", "add", "documents", "--at", "/docs", "--option", "store=/dat
 const { pid } = await json("/proc/documents/status.json");
 const megabytes = (pid: number) => `${(rssBytes(pid) / 1e6).toFixed(0)} MB`;
 
-if (rounds > 0) await compareTyping();
-await measureSaves();
-await measureIdle(0, 1000);
-await measureIdle(1000, 10_000);
+if (rounds > 0 && isWanted("typing")) await compareTyping();
+if (isWanted("list")) await measureSaves();
+if (isWanted("idle")) {
+  await measureIdle(0, 1000);
+  await measureIdle(1000, 10_000);
+}
+if (isWanted("note")) await measureNote();
 
 async function compareTyping(): Promise<void> {
+  const isInstalled = await npmFolder(peer, { [OFFICIAL]: "0.2.8" }) && await npmFolder(clients, {
+    "@automerge/automerge": "3.5.0",
+    "@automerge/automerge-repo": "2.5.6",
+    "@automerge/automerge-repo-network-websocket": "2.5.6",
+  });
+  assert.ok(isInstalled, "the official server and client must come from npm");
+  await Deno.copyFile(new URL("typist.mjs.txt", import.meta.url), `${clients}/typist.mjs`);
   const port = freePort();
   await using official = new Deno.Command("node", {
     args: [`${peer}/node_modules/${OFFICIAL}/src/index.js`],
@@ -95,6 +103,31 @@ async function measureSaves(): Promise<void> {
     `read and save ${(await tree.stat("/docs/list.json")).size} bytes: ${median(times).toFixed(0)} ms, ${
       megabytes(pid)
     }`,
+  );
+}
+
+/** Each save changes one word. The mean includes the compactions, which come at every 64th save. */
+async function measureNote(): Promise<void> {
+  const path = "/docs/edit/note.json";
+  const lines = Array.from({ length: 200 }, () => "A line of ordinary notes, about fifty bytes: 0000");
+  await tree.writeFile(path, JSON.stringify({ text: lines.join("\n") }));
+  const pids = [pid, (await json("/status.json")).pid];
+  const totalMs = () => pids.reduce((sum, pid) => sum + processorMs(pid), 0);
+  const times: number[] = [];
+  let beforeMs = NaN;
+  for (let i = 1; i <= NOTE_SAVES; i++) {
+    if (i === NOTE_SAVES - 127) beforeMs = totalMs();
+    lines[i * 37 % lines.length] = `A line of ordinary notes, about fifty bytes: ${`${i}`.padStart(4, "0")}`;
+    const startMs = performance.now();
+    await tree.writeFile(path, JSON.stringify({ ...await json(path), text: lines.join("\n") }, null, 2));
+    times.push(performance.now() - startMs);
+  }
+  const meanMs = (totalMs() - beforeMs) / 128;
+  assert.equal((await json("/docs/note.json")).text, lines.join("\n"));
+  const [lastMs, medianMs] = [times.at(-1)!, median(times.slice(-128))].map((ms) => ms.toFixed(0));
+  console.log(
+    `read and save a note of 10 kB ${NOTE_SAVES} times: the last took ${lastMs} ms; of the last 128, the median took ` +
+      `${medianMs} ms, and the mean ${meanMs.toFixed(0)} ms of processor time with the node`,
   );
 }
 
