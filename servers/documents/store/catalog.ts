@@ -31,7 +31,7 @@ const TABLES = `
   CREATE INDEX byId ON names (id);`;
 /** These are no migration, so that version 0.4.0 can still open the file. */
 const ADDED_TABLES = [
-  "CREATE TABLE IF NOT EXISTS unsynced (id TEXT PRIMARY KEY, heads TEXT NOT NULL, reason TEXT NOT NULL) WITHOUT ROWID",
+  "CREATE TABLE IF NOT EXISTS unsynced (id TEXT PRIMARY KEY, heads TEXT NOT NULL, reason TEXT NOT NULL)",
   "CREATE TABLE IF NOT EXISTS storage AS SELECT lower(hex(randomblob(16))) AS id",
 ];
 const PAGE = 100;
@@ -114,8 +114,9 @@ export class Catalog implements Disposable {
     return row && { heads: JSON.parse(row.heads), reason: row.reason };
   }
 
+  /** The newest comes first, since `lux9 status` shows only the first few. */
   allUnsynced(): { id: string; reason: string }[] {
-    return this.#db.all(`SELECT id, reason FROM unsynced LIMIT ${PAGE}`);
+    return this.#db.all(`SELECT id, reason FROM unsynced ORDER BY rowid DESC LIMIT ${PAGE}`);
   }
 
   setUnsynced(id: string, unsynced: Unsynced | undefined): void {

@@ -187,8 +187,8 @@ export class Session implements Client {
     if (operations > limits.operations) {
       throw new NineError(
         "EFBIG",
-        `Its changes have ${operations} operations, and deleted text still counts; the limit is ${limits.operations}. ` +
-          "Raise the option operations",
+        `Its changes have ${operations} operations; the limit is ${limits.operations}. ` +
+          "Deleted text still counts, so raise the option operations",
       );
     }
     const work = operations > 0 ? "receive" : "send";
