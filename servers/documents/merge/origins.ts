@@ -180,7 +180,13 @@ export class Origins implements Disposable {
     );
     const found = choose(moved, place) ??
       agreed(this.#conflicts.equalTo(json).filter((one) => !one.parent || isDistinctive(one)));
-    if (found || typeof json === "number") return found;
+    if (found) return found;
+    if (typeof json === "number") {
+      if (typeof key === "string" || !place.parent) return undefined;
+      // In a list with equal items, a number may move while its old place counts as edited.
+      const equal = [...this.#all.equalTo(json), ...this.#conflicts.equalTo(json)];
+      return agreed(equal.filter((one) => one.parent === place.parent));
+    }
     const copied = this.#all.equalTo(json);
     return copied.some(isDistinctive) ? agreed(copied) : undefined;
   }
