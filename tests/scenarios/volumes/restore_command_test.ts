@@ -127,10 +127,11 @@ Deno.test("commands in a synced folder", async (t) => {
     await sh("mkdir ../trip; echo secret > ../trip/pw; lux9 folder add ../trip");
     const advice = /still in the volume.*lux9 rm -r \/data\/trip\/pw /;
     assert.match(await sh("echo pw > ../trip/.lux9ignore; lux9 folder scan ../trip"), advice);
-    assert.doesNotMatch(
-      await sh("lux9 rm -r /data/trip/pw; lux9 folder scan ../trip; cat ../trip/pw"),
-      advice,
-    );
+    // This upload never reaches the folder, so the volume has its only copy.
+    const status = await sh("echo uploaded | lux9 put - /data/trip/pw; lux9 folder scan ../trip");
+    const command = /lux9 get .*(?= \(then)/.exec(status)![0].replace("DIR", "../kept");
+    assert.doesNotMatch(await sh(`mkdir ../kept; ${command}; lux9 folder scan ../trip`), advice);
+    assert.equal(await sh("cat ../trip/pw ../kept/pw"), "secret\nuploaded\n");
   });
 
   await t.step("the advice for a moved folder has its path in the tree", async () => {

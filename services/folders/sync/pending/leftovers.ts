@@ -1,5 +1,6 @@
 import { shellWord } from "../../../../lib/text/shell_word.ts";
 import { joinPath } from "../../../../os/mod.ts";
+import { split } from "../entry.ts";
 import { Look, type Marks } from "./marks.ts";
 
 const KEPT_MAX = 1000;
@@ -38,14 +39,20 @@ export class Leftovers {
     this.#doubted.clear();
   }
 
-  /** `top` is the folder's path in the tree. */
+  /**
+   * `top` is the folder's path in the tree. An ignored name is never compared, so the folder may lack it, or have other contents, as
+   * after an upload. The command therefore removes nothing that it has not copied.
+   */
   warning(top: string): string | undefined {
     if (this.#paths.size === 0) return undefined;
-    const shown = this.#paths.values().take(SHOWN_MAX).map((path) => shellWord(joinPath(top, path)))
-      .toArray();
-    const which = this.#paths.size > SHOWN_MAX ? `the first ${SHOWN_MAX}` : "them";
+    // Files of one name would overwrite each other in DIR.
+    const byName = Map.groupBy(this.#paths, (path) => split(path)[1]);
+    const shown = byName.values().take(SHOWN_MAX).map(([path]) => shellWord(joinPath(top, path))).toArray();
+    const which = this.#paths.size > shown.length ? `${shown.length} of them` : "them";
+    const paths = shown.join(" ");
     return "Some ignored files are still in the volume, so its other copies and vaults get them, but not your later edits. " +
-      `To remove ${which} from the volume but not from the folder: lux9 rm -r ${shown.join(" ")} ` +
+      "The folder may lack them, as it does after an upload, so the volume may have the only copy. " +
+      `To move ${which} from the volume into an empty directory DIR: lux9 get -r ${paths} DIR && lux9 rm -r ${paths} ` +
       "(then lux9 volume purge PATH erases the history of each)";
   }
 }
