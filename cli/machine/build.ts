@@ -115,7 +115,7 @@ async function diskOf(
   if (exists(path)) {
     throw new NineError(
       "EEXIST",
-      `${path} exists, and may hold a node's files: remove it, or name another folder`,
+      `${path} exists, and may hold a node's files: move it away, or name another folder`,
     );
   }
   const text = config === undefined ? USUAL_CONFIG : Deno.readTextFileSync(config);

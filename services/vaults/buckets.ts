@@ -163,7 +163,10 @@ export class Buckets {
       return z.array(BUCKET).parse(JSON.parse(text));
     } catch {
       // The parser's message could quote a key.
-      throw new NineError("EINVAL", `${this.file} is damaged: delete it, and run lux9 vault add again`);
+      throw new NineError(
+        "EINVAL",
+        `${this.file} is damaged: move it away, as it may still have keys that you need, and run lux9 vault add again`,
+      );
     }
   }
 }

@@ -88,7 +88,7 @@ function* takeBackRoot(parts: ThinParts, root: number): Steps {
       throw new NineError(
         "EIO",
         `${external.pathOf(file)} has changed or cannot be read, so the volume has no copy of it yet. ` +
-          "If that lasts, the file is damaged: replace or remove it",
+          "If that lasts, the file is damaged: replace it, or move it out of the folder",
       );
     }
     if (isKept(file)) removeKept(parts, file);

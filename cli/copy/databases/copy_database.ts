@@ -35,7 +35,7 @@ export async function copyDatabase(
   const isTaken = await target.side.stat(target.path) !== undefined;
   if (isTaken && options.skipsExisting) return ["", ...companionsOf(from)];
   if (isTaken && !to.files.has("")) {
-    throw new NineError("EEXIST", `${target.path} exists and is not a regular file: remove it first`);
+    throw new NineError("EEXIST", `${target.path} exists and is not a regular file: move it away first`);
   }
   await checkClosed(to, tree);
   checkNoStrayJournal(from, to);

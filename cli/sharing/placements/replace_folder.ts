@@ -152,18 +152,24 @@ async function copyAndSwap(
     throw thrown;
   }
   renameDurably(folder, aside);
+  const moved = `The original folder is now ${visible(aside)}`;
   try {
     await mountPlacement(tree, home, placement);
   } catch (thrown) {
     warn(`The volume has all files, but ${folder} is not mounted. ${adviceFor(placement)}`);
+    print(moved);
     throw thrown;
-  } finally {
-    print(`The original folder is now ${visible(aside)}: delete it when you no longer need it`);
   }
-  for (const path of changedPaths(stamps, await stampsOf(aside))) {
-    warn(`${aside}${path} changed after the copy: the volume lacks that change`);
-  }
-  for (const program of residentsOf(aside)) {
+  const lacking = changedPaths(stamps, await stampsOf(aside));
+  const residents = residentsOf(aside);
+  const isCopied = lacking.length === 0 && residents.length === 0;
+  print(
+    `${moved}: ${
+      isCopied ? "delete it when you no longer need it" : "it may have changes that the volume lacks"
+    }`,
+  );
+  for (const path of lacking) warn(`${aside}${path} changed after the copy: the volume lacks that change`);
+  for (const program of residents) {
     warn(`${program} is still in ${aside}: change to ${folder} again`);
   }
 }

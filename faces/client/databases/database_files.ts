@@ -106,7 +106,7 @@ export function checkNoStrayJournal(source: DatabaseFiles, { files, journal }: D
   if (!source.isDatabase || source.journal !== undefined || journal === undefined || files.has("")) return;
   throw new NineError(
     "EEXIST",
-    `SQLite would apply ${journal} to the database: remove it, or if it belongs to ${source.place.path}, put it beside that`,
+    `SQLite would apply ${journal} to the database: move it away, or if it belongs to ${source.place.path}, put it beside that`,
   );
 }
 

@@ -20,7 +20,8 @@ export const oldConflicts: Check = {
         ],
         remedy: {
           argv: ["lux9", "conflicts", "resolve", ...old.map(({ path }) => path)],
-          effect: "Keeps the current versions, and removes these. Compare first, with lux9 conflicts show.",
+          effect:
+            "Keeps the current versions. These then stay only in history, until that expires, so compare first, with lux9 conflicts show.",
         },
       }];
     }),

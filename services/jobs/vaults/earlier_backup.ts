@@ -8,7 +8,8 @@ import { backupNameOf } from "../folders/default_place.ts";
 
 const SHOWN_MAX = 10;
 const CHANGE_BY_HAND =
-  "To change that, first remove the folder with lux9 folder rm, and its present backup with lux9 vault rm --drop in each vault";
+  "To change that, first remove the folder with lux9 folder rm, and its present backup with lux9 vault rm --drop in each vault " +
+  "(after restoring any deleted file or old version that only this backup has)";
 
 /** The folder and the vault of a `lux9 vault add`. */
 interface Pair {

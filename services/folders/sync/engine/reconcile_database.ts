@@ -180,7 +180,7 @@ async function partStaleJournal(pass: Pass, files: Files, ignores: Ignores): Pro
       backlog.note(
         database.path,
         "skipped",
-        `In the volume, ${path} belongs to an earlier database: remove it there`,
+        `In the volume, ${path} belongs to an earlier database: rename it there`,
         { isFailure: true },
       );
     } else if (isOld) {
