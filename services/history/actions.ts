@@ -107,7 +107,9 @@ class ActionReader {
         size: type === "file" ? row.size : 0,
         sec: step.sec,
         from: step.from,
-        node: type === "file" && (kind === "added" || kind === "changed")
+        node: kind === "removed" || kind === "moved"
+          ? this.#writerOf(step)
+          : type === "file"
           ? this.#nodeOf(row.author)
           : undefined,
         formerName: wasInside && former.parent === name.parent && former.name !== name.name
@@ -115,6 +117,12 @@ class ActionReader {
           : undefined,
       };
     }
+  }
+
+  /** A removed name records no author. So its machine is known only if no other one had a part in the step. */
+  #writerOf({ authors }: Step): string | undefined {
+    const [author] = authors;
+    return this.#nodeOf(authors.size === 1 ? author : undefined);
   }
 
   #nodeOf(author = ""): string | undefined {

@@ -40,6 +40,8 @@ export interface Step {
   readonly sec: number;
   readonly begun: Name[];
   readonly written: Set<number>;
+  /** The authors of its records, as far as they are kept. Undefined stands for unknown ones. */
+  readonly authors: Set<string | undefined>;
 }
 
 export async function* stepsUpTo(store: Indexed, last: number): AsyncGenerator<Step> {
@@ -49,18 +51,19 @@ export async function* stepsUpTo(store: Indexed, last: number): AsyncGenerator<S
     while (kept && steps.length < WINDOW_STEPS) {
       const { seq: to, sec }: { seq: number; sec: number } = kept;
       kept = to > 1 ? store.index.past.lastKept(to - 1) : undefined;
-      steps.push({ from: kept?.seq ?? 0, to, sec, begun: [], written: new Set() });
+      steps.push({ from: kept?.seq ?? 0, to, sec, begun: [], written: new Set(), authors: new Set() });
     }
     await fill(store, steps);
     yield* steps;
   }
 }
 
-/** Finds the new names and the changed rows of consecutive steps. */
+/** Finds the authors, the new names and the changed rows of consecutive steps. */
 async function fill(store: Indexed, steps: readonly Step[]): Promise<void> {
   const slice = new Slice();
   const span = { from: steps.at(-1)!.from, to: steps[0].to };
   const stepOf = (seq: number) => steps.find(({ from }) => from < seq)!;
+  for (const { seq, author } of store.index.authorsIn(span)) stepOf(seq).authors.add(author);
   // A directory gets a new row with each name. Files are in this set too, and simply have no names.
   const parents = new Set([ROOT_INO]);
   for (const rows of store.index.changes.endedRows(span)) {

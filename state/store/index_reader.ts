@@ -1,6 +1,7 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { NineError } from "../../os/mod.ts";
-import { ChangeReader } from "./history/change_reader.ts";
+import { ChangeReader, type Span } from "./history/change_reader.ts";
+import { type RecordAuthor, recordAuthors } from "./history/record_authors.ts";
 import { SHORTENED, type Shortened, shortenedOf } from "./history/shortened_history.ts";
 import { ChunkRows } from "./chunk_rows.ts";
 import { type MeshNames, nodeNames } from "./copies/node_names.ts";
@@ -101,6 +102,11 @@ export class IndexReader implements Disposable {
   /** Defined if the size limit of history has deleted young versions within the last week. */
   historyShortened(nowSec: number): Shortened | undefined {
     return shortenedOf(this.meta(SHORTENED), nowSec);
+  }
+
+  /** See `recordAuthors`. */
+  authorsIn(span: Span): RecordAuthor[] {
+    return recordAuthors(this.#db, span);
   }
 
   /** See `areConcurrent`. */

@@ -23,7 +23,7 @@ const ActionItem = z.object({
 const Action = z.object({
   kind: z.enum(["added", "changed", "moved", "removed"]),
   time: z.iso.datetime(),
-  node: text.optional().describe("The machine that wrote the contents"),
+  node: text.optional().describe("The machine that did it, if that is known"),
   before: text.optional().describe("The source of the folder before the action"),
   files: count,
   size: count,

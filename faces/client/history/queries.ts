@@ -24,7 +24,7 @@ export interface ActionItem {
 export interface Action {
   kind: "added" | "changed" | "moved" | "removed";
   time: string;
-  /** The machine that wrote the contents. History does not record it for a removal or a move. */
+  /** The machine that did it. For a removal or a move, that is known only while the journal has its records. */
   node?: string;
   /** The folder before the action, below `/snap`. Absent if it did not exist. */
   before?: string;

@@ -73,9 +73,10 @@ export async function overview(me: Person): Promise<void> {
 
   await lab.put("/data/plans/lost.txt", "found");
   await lab.lux9("status", "--wait");
-  await lab.lux9("rm", "/data/plans/lost.txt");
+  await lab.second("rm", "/data/plans/lost.txt");
   await until("the file is gone", () => !existsSync(`${folder}/lost.txt`));
   await me.follow(`Restore in ${folder}`);
+  await me.sees("laptop", page.locator(".past-row", { hasText: "lost.txt" }));
   await me.press("Restore lost.txt");
   await me.press("Restore");
   await me.sees("Restored lost.txt");
