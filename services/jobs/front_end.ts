@@ -14,6 +14,8 @@ export interface FrontEnd {
   readonly progress: { begin(title: string): void; tell(detail: string): void; end(): void };
   /** Whether the new volume of a private folder is closed to other users. Commands only warn, as scripts rely on open volumes. */
   readonly closesVolumes?: boolean;
+  /** Set in the web UI. A message then names a form instead of a command, and leaves out hints about flags. */
+  readonly hasForms?: boolean;
   /** False for a script. */
   readonly canAsk: boolean;
   /** Ask before any change: the web UI throws here, and runs the job again once it has the answer. */

@@ -14,6 +14,7 @@ export class Unanswered extends Error {
 export class WebFrontEnd implements FrontEnd {
   readonly showsProgress = true;
   readonly canAsk = true;
+  readonly hasForms = true;
   readonly closesVolumes = true;
   readonly progress = {
     begin: (): void => this.progress.end(),

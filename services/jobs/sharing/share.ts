@@ -117,7 +117,9 @@ export async function shareVolume(
     (require ? `, while they attest as ${require}` : "");
   const { volumes } = await meshStatusOf(tree);
   const known = volumes.find(({ here }) => here?.name === name)?.name ?? name;
-  const how = `lux9 subscribe ${shellWord(known)}${sync ? " --sync FOLDER" : ""}`;
+  const how = ui.hasForms
+    ? `open Set up in the other node's web UI, and choose "Accept a shared folder"`
+    : `lux9 subscribe ${shellWord(known)}${sync ? " --sync FOLDER" : ""}`;
   ui.print(`The volume ${visible(name)} is shared with ${visible(whom)}. To get it there: ${how}`);
   if (before) noteDroppedTerms(ui, before, { with: nodes, readOnly, require });
   const other = volumes.find((one) => one.name === name && one.name !== known);
@@ -133,12 +135,13 @@ function noteDroppedTerms(ui: FrontEnd, before: MeshStatus["volumes"][number], o
   const dropped = (before.with ?? before.holders).filter((node) =>
     node !== before.sharer && nodes && !nodes.includes(node)
   );
+  const note = (text: string, flagHint: string) => ui.note(ui.hasForms ? text : `${text}: ${flagHint}`);
   if (dropped.length > 0) {
-    ui.note(`It is no longer shared with ${visible(dropped.join(", "))}: --with replaces the list`);
+    note(`It is no longer shared with ${visible(dropped.join(", "))}`, "--with replaces the list");
   }
-  if (before.with && !nodes) ui.note("It is no longer limited to some nodes: --with keeps that");
-  if (before.isReadOnly && !options.readOnly) ui.note("It is no longer read-only: --read-only keeps that");
+  if (before.with && !nodes) note("It is no longer limited to some nodes", "--with keeps that");
+  if (before.isReadOnly && !options.readOnly) note("It is no longer read-only", "--read-only keeps that");
   if (before.require && !options.require) {
-    ui.note(`It no longer requires attestation: --require ${before.require} keeps that`);
+    note("It no longer requires attestation", `--require ${before.require} keeps that`);
   }
 }

@@ -166,8 +166,19 @@ async function addPlanned(
   }
   const mayBeUnseen = row.isGuest || row.risks?.some(({ kind }) => kind === "guest-key");
   if (!json && !made && !given && !mayBeUnseen) {
-    ui.print(`It opens with the paper key ${visible(row.paperKey!)}, which was printed earlier`);
-  } else if (!json && made) ui.print(`lux9 vault ls calls this paper key ${visible(row.paperKey!)}`);
+    ui.print(
+      `It opens with the paper key ${visible(row.paperKey!)}, which was ${
+        ui.hasForms ? "shown" : "printed"
+      } earlier`,
+    );
+  } else if (!json && made) {
+    const name = visible(row.paperKey!);
+    ui.print(
+      ui.hasForms
+        ? `Write ${name} on the sheet with your paper key. Later messages call the key by that name`
+        : `lux9 vault ls calls this paper key ${name}`,
+    );
+  }
   await reportSource(ui, tree, source, { vault: row.vault, isComplete: true, json });
   checkCompression(row, compress);
   if (renewLocks && !row.objectLock?.isRenewed) {

@@ -289,6 +289,7 @@ async function isDone(me: Person, result: string): Promise<void> {
   await me.sees(/^(Done|Not complete)/, me.page.getByRole("status"));
   const text = await me.page.locator(".setup-job").innerText();
   assert.ok(/^Done/m.test(text) && text.includes(result), text);
+  assert.doesNotMatch(text, /lux9 (du|subscribe|vault ls)/);
 }
 
 function shownKey(me: Person): Promise<string> {

@@ -60,6 +60,11 @@ export function backupList(context: ViewContext): Child {
   return [errors, element];
 }
 
+/** A restore names its snapshots itself, with a time or a random id. */
+function snapshotLabel(name: string): string {
+  return /^before-restore-[\da-f]{4}/.test(name) ? "Before a restore" : visible(name);
+}
+
 function pointRow(
   { time, vault, source, type, node, files, size, snapshot, isUntrusted, isIncomplete, isUnfinished }: Point,
   { path, mayChange }: ViewContext,
@@ -68,7 +73,7 @@ function pointRow(
   const label = `the ${isUntrusted ? "untrusted " : ""}backup of ${when}`;
   const state = `As it is in ${label}`;
   const tags = [
-    snapshot && span("tag", visible(snapshot)),
+    snapshot && span("tag", snapshotLabel(snapshot)),
     isUntrusted && span("tag removed", "Untrusted"),
     isIncomplete && span("tag removed", "Lacks files"),
     isUnfinished && span("tag removed", "Unfinished"),

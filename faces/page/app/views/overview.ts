@@ -1,5 +1,6 @@
 import { post } from "../base/api.ts";
 import { poll } from "../base/changes.ts";
+import { withoutCommands } from "../base/continuation.ts";
 import { type Child, div, fill, h, span } from "../base/dom.ts";
 import { type Line, type Overview, readOverview } from "../base/overview.ts";
 import { link } from "../base/paths.ts";
@@ -17,7 +18,7 @@ const SECTIONS = [
   { title: "Folders", kinds: ["folder", "volume"], add: () => formButton("folder") },
   { title: "Nodes", kinds: ["node"], add: () => linkButton("mesh", "Connect machines", link("mesh")) },
   { title: "Vaults", kinds: ["vault"], add: () => formButton("backup") },
-  { title: "Without a vault", kinds: ["backup"] },
+  { title: "Not backed up", kinds: ["backup"] },
   { title: "Public links", kinds: ["link"] },
   { title: "Findings", kinds: ["conflicts", "advice", "check"] },
 ];
@@ -90,7 +91,7 @@ function row(line: Line, refresh: () => Promise<void>): Child {
       "grow",
       h("strong", {}, path ? h("a", { href: link("files", path) }, visible(name)) : visible(name)),
       hasTag && [" ", line.isWarning ? span("tag unknown", "warning") : span(`tag ${level}`, TAGS[level])],
-      h("p", {}, visible(text)),
+      h("p", {}, visible(folder?.isContinuing ? withoutCommands(text) : text)),
       progress &&
         h("progress", {
           "aria-label": visible(name),
@@ -147,7 +148,15 @@ function folderActions(
       ),
     ], { "Bring them back": () => order("revert", held), "Delete them": () => order("confirm", held) });
   const decideBackup = () =>
-    dialog("Continue the backup from this folder?", [h("p", {}, visible(text))], {
+    dialog("Continue the backup from this folder?", [
+      h("p", {}, visible(`${withoutCommands(text)}.`)),
+      h(
+        "p",
+        { class: "muted" },
+        "Restoring brings the backup's files into the folder, and keeps the folder's differing files as conflict files. " +
+          "Recording makes the folder the backup's latest state, and leaves the other files only in earlier restore points.",
+      ),
+    ], {
       "Restore the backup's files": () => order("revert", held),
       "Record the folder as it is": () => order("confirm", held),
     });
