@@ -1,10 +1,10 @@
 import { hasStatus, isOffline, write } from "../base/api.ts";
 import { mergeEdits } from "../base/merge.ts";
-import { div, h, span } from "../base/dom.ts";
-import { mayLeave } from "../base/view.ts";
+import { div, h } from "../base/dom.ts";
 import { readVersion, textComparison, type Version } from "./comparison.ts";
-import { button, lastingToast, toast } from "./controls.ts";
+import { lastingToast, toast } from "./controls.ts";
 import { dialog } from "./dialog.ts";
+import { EditorFrame } from "./editor_frame.ts";
 import { evictionWarning } from "../base/eviction.ts";
 
 interface EditorOptions {
@@ -25,34 +25,16 @@ export function editor(
     );
   }
   let { encode } = decoded;
-  let saved = decoded.text;
-  const area = h("textarea", {
-    class: "editor",
-    "aria-label": "Text",
-    spellcheck: "false",
-    autocapitalize: "off",
-    oninput: mark,
-    onkeydown,
-  });
-  area.value = text ?? saved;
-  const state = span("grow muted", text && "Edit the marked lines.");
-  const saveButton = button("Save", save, "primary");
-
-  function mark(): void {
-    state.textContent = area.toggleAttribute("data-unsaved", area.value !== saved) ? "Unsaved changes" : "";
-  }
-
-  function onkeydown(event: KeyboardEvent): void {
-    if (event.key !== "s" || !(event.ctrlKey || event.metaKey)) return;
-    event.preventDefault();
-    saveButton.click();
+  const frame = new EditorFrame(decoded.text, { save, onClose });
+  if (text !== undefined) {
+    frame.text = text;
+    frame.prompt("Edit the marked lines.");
   }
 
   async function store(replaced: string | undefined, done = "Saved"): Promise<void> {
-    const { value } = area;
-    ({ etag } = await write(path, encode(value), replaced));
-    saved = value;
-    mark();
+    const { text } = frame;
+    ({ etag } = await write(path, encode(text), replaced));
+    frame.saved = text;
     const warning = isOffline() && await evictionWarning();
     if (warning) lastingToast(`Saved on this device, until the node is back. ${warning}`);
     else toast(isOffline() ? "Saved on this device, until the node is back" : done);
@@ -62,7 +44,7 @@ export function editor(
   async function save(): Promise<void> {
     const markers = /^(<{7}|>{7}) /m;
     if (
-      markers.test(area.value) && !markers.test(saved) &&
+      markers.test(frame.text) && !markers.test(frame.saved) &&
       !confirm("The text still has merge markers. Save it?")
     ) return;
     await storeOrSettle();
@@ -78,6 +60,7 @@ export function editor(
   }
 
   async function settle(theirs: Version | undefined): Promise<void> {
+    const { saved } = frame;
     const other = theirs?.decoded?.text;
     // The version is new and the text is not, as after an offline edit has reached the node.
     if (other === saved && theirs?.decoded?.encode?.(saved) === encode(saved)) {
@@ -85,16 +68,12 @@ export function editor(
     }
     const merged = other === undefined
       ? undefined
-      : mergeEdits(saved, [other, area.value], ["theirs", "yours"]);
+      : mergeEdits(saved, [other, frame.text], ["theirs", "yours"]);
     function merge(): void {
       etag = theirs!.etag;
-      saved = other!;
+      frame.saved = other!;
       encode = theirs!.decoded!.encode ?? encode;
-      const { selectionStart, scrollTop } = area;
-      area.value = merged!.text;
-      area.setSelectionRange(selectionStart, selectionStart);
-      area.scrollTop = scrollTop;
-      mark();
+      frame.text = merged!.text;
     }
     if (merged?.hasConflict === false && theirs?.decoded?.encode) {
       merge();
@@ -102,17 +81,12 @@ export function editor(
     }
     await dialog(`Somebody ${theirs ? "changed" : "removed"} this file`, [
       h("p", {}, "Your text is not saved yet."),
-      other !== undefined && div("card", textComparison(other, area.value, ["Theirs", "Yours"])),
+      other !== undefined && div("card", textComparison(other, frame.text, ["Theirs", "Yours"])),
     ], {
       ...other !== undefined && { "Merge by hand": merge },
       "Save mine anyway": () => store(theirs?.etag),
     });
   }
 
-  queueMicrotask(() => area.focus());
-  return div(
-    "",
-    div("toolbar", state, button("Close editor", () => mayLeave() && onClose()), saveButton),
-    area,
-  );
+  return frame.element;
 }

@@ -8,6 +8,7 @@ import { neighbours } from "../folder/neighbours.ts";
 import { share } from "../folder/share.ts";
 import { readVersion } from "../parts/comparison.ts";
 import { button, failure, linkButton, menu, note, pathHeading } from "../parts/controls.ts";
+import { documentEditor, editablePathOf } from "../parts/document_editor.ts";
 import { editor } from "../parts/editor.ts";
 import { icon } from "../parts/icon.ts";
 import { fillsWindow, mayBeText, preview } from "../parts/preview.ts";
@@ -24,6 +25,10 @@ export function file(info: FileInfo, { path, mayChange, signal }: ViewContext): 
   const steps = neighbours(path, signal);
   const isPhoto = fillsWindow(path);
   const isEditing = () => body.querySelector("textarea") !== null;
+  const isWritable = etag !== undefined && (mode & 0o222) !== 0;
+  const editButton = button([icon("edit"), "Edit"], edit, "primary");
+  /** Set if the file shows a document: the path at which that is edited. */
+  let documentPath: string | undefined;
 
   async function show(): Promise<void> {
     const signal = next();
@@ -41,7 +46,9 @@ export function file(info: FileInfo, { path, mayChange, signal }: ViewContext): 
 
   async function edit(): Promise<void> {
     if (isEditing()) return;
-    const element = editor(await readVersion(path, signal) ?? { path }, { onClose: show });
+    const element = documentPath === undefined
+      ? editor(await readVersion(path, signal) ?? { path }, { onClose: show })
+      : await documentEditor(documentPath, signal, show);
     next();
     fill(body, element);
   }
@@ -58,7 +65,14 @@ export function file(info: FileInfo, { path, mayChange, signal }: ViewContext): 
 
   show();
   onChange(path, signal, async () => isEditing() ? undefined : await show());
-  const isWritable = etag !== undefined && (mode & 0o222) !== 0;
+  editButton.hidden = !isWritable;
+  if (mayChange) {
+    // The search fails for a user who may not read the editable file, who then gets no button.
+    editablePathOf(info, signal).then((found) => {
+      documentPath = found;
+      if (found !== undefined) editButton.hidden = false;
+    }, () => {});
+  }
   return [
     pathHeading(
       "files",
@@ -70,7 +84,7 @@ export function file(info: FileInfo, { path, mayChange, signal }: ViewContext): 
         button([icon("links"), "Share"], () => share(path)),
         isWritable && mayChange && button([icon("remove"), "Delete"], removeFile),
       ),
-      isWritable && mayChange && mayBeText(path) && button([icon("edit"), "Edit"], edit, "primary"),
+      mayChange && mayBeText(path) && editButton,
       isPhoto && photoControls(path, signal),
     ),
     div(isPhoto ? "photo" : "card", div("bar-title row file-bar", facts, steps), body),
