@@ -19,6 +19,9 @@ import { nameMatcher } from "../../faces/files/name_matcher.ts";
 import { nameMatcher as offlineMatcher } from "../../faces/page/app/offline/name_matcher.ts";
 import { mergeEdits } from "../../faces/page/app/base/merge.ts";
 import { type Request as RestoreRequest, sendInBatches } from "../../faces/page/app/base/restore_batches.ts";
+import { withoutCommands } from "../../faces/page/app/base/continuation.ts";
+import { TimeLeft } from "../../faces/page/app/upload/time_left.ts";
+import { questionText } from "../../services/folders/sync/backup/continuation_text.ts";
 
 const SEEDED = { seed: 9, numRuns: 500 };
 const textOf = (...units: string[]) => fc.string({ unit: fc.constantFrom(...units), maxLength: 12 });
@@ -188,4 +191,20 @@ Deno.test("a restore of very many files and its Undo stay within the route's lim
     assert.match(part.problem!, /^Only the first .* The disk is full/);
     assert.equal(part.undo!.items.length, part.counts.create);
   }
+});
+
+Deno.test("TimeLeft: a small first file and a pause give no estimate, and do not spoil the later one", () => {
+  const timeLeft = new TimeLeft();
+  const bytes = 25_000_000;
+  for (let ms = 0; ms <= 30_000; ms += 500) assert.equal(timeLeft.estimate(ms, ms && 5, bytes), undefined);
+  const estimates = [1, 2, 3, 4, 5].map((sec) => timeLeft.estimate(30_000 + sec * 1000, sec * 1e6, bytes));
+  assert.deepEqual(estimates, [undefined, "23 seconds", "22 seconds", "21 seconds", "20 seconds"]);
+});
+
+Deno.test("withoutCommands: the question of a continued backup keeps only its findings", () => {
+  const comparison = { lacking: ["a"], differing: [] } as unknown as Parameters<typeof questionText>[2];
+  assert.equal(
+    withoutCommands(questionText("/docs", "large loss", comparison)),
+    "The folder lacks 1 of the backup's files (a). Nothing is recorded until you decide",
+  );
 });

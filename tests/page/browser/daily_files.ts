@@ -56,6 +56,14 @@ export async function selecting(me: Person): Promise<void> {
     "the heron waits",
   ]);
 
+  // It has the size of the other a2.txt, so only the contents differ.
+  await lab.put(`${DESK}/old/a2.txt`, "3".repeat(40));
+  await me.find("checkbox", "Select a10.txt").check();
+  await me.press("Copy");
+  await me.press("old");
+  await me.press("Copy here");
+  await me.sees("1 identical file was already there");
+
   await me.find("checkbox", "Select all").check();
   await me.find("checkbox", "Select old").uncheck();
   await me.find("checkbox", "Select a10.txt").uncheck();
@@ -102,13 +110,32 @@ export async function skippingUploads(me: Person): Promise<void> {
   const names = ["a2.txt", "new.txt", "a10.txt"];
   await chooser.setFiles(names.map((name) => ({ name, buffer: Buffer.from("new"), mimeType: "text/plain" })));
   await me.sees("Replace a2.txt?");
+  await me.sees(`already in ${DESK}.`);
+  await me.sees("40 B", me.page.getByRole("dialog"));
   await me.check("clash");
-  await me.press("Skip all");
+  await me.find("checkbox", "Do the same for the others").check();
+  await me.press("Skip");
   await me.sees("Uploaded 1 file, skipped 2");
   assert.deepEqual(
     await Promise.all(names.map((name) => me.lab.read(`${DESK}/${name}`))),
     ["2".repeat(40), "new", "the heron waits"],
   );
+  await me.page.locator("input[multiple]").setInputFiles({
+    name: "new.txt",
+    buffer: Buffer.from("new"),
+    mimeType: "text/plain",
+  });
+  await me.sees("Uploaded 0 files. 1 identical file was already there");
+}
+
+export async function longNames(me: Person): Promise<void> {
+  const name = `${"Receipt of the supermarket at the corner, ".repeat(4)}0017.pdf`;
+  await me.lab.put(`${DESK}/${name}`, "");
+  const link = me.find("link", name);
+  const [whole, end] = await Promise.all([link, link.getByText("0017.pdf")].map((one) => one.boundingBox()));
+  assert.ok(end!.x + end!.width <= whole!.x + whole!.width + 1, "The end of the name is cut off");
+  assert.equal(await me.page.getByRole("searchbox").count(), me.size === "phone" ? 1 : 2);
+  await me.check("long-name");
 }
 
 export async function sharing(me: Person): Promise<void> {

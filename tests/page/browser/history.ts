@@ -42,6 +42,7 @@ export async function gettingBack(me: Person): Promise<void> {
       await me.press("Restore");
     }
     await me.sees("Restored wedding");
+    if (way === "Undo") await page.getByText("Deleted here").waitFor({ state: "detached" });
     assert.equal((await lab.lux9("ls", `${TOP}/wedding`)).trim().split("\n").length, PHOTOS);
     assert.equal([...Deno.readDirSync(`${folder}/wedding`)].length, PHOTOS);
   }

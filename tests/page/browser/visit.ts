@@ -14,7 +14,16 @@ import {
   time,
 } from "./activities.ts";
 import { anotherSite, hostileFiles } from "./bad_input.ts";
-import { searchingContents, selecting, sharing, skippingUploads, sorting, zipping } from "./daily_files.ts";
+import {
+  longNames,
+  searchingContents,
+  selecting,
+  sharing,
+  skippingUploads,
+  sorting,
+  zipping,
+} from "./daily_files.ts";
+import { editingDocuments } from "./documents.ts";
 import { droppingAVersion, gettingBack, mergingEdits } from "./history.ts";
 import { advice, asking, servers } from "./node_views.ts";
 import { overview } from "./overview.ts";
@@ -39,12 +48,12 @@ const BASICS = [files, editing, time, changeWhileLoading, compute, inviting, con
 const TOURS: Record<Tour, (isDesktop: boolean) => ((me: Person) => Promise<void>)[]> = {
   basics: (isDesktop) => [...BASICS, ...isDesktop ? [hostileFiles, anotherSite] : []],
   sessions: () => [offline, scopedToken],
-  "daily files": () => [sorting, selecting, zipping, skippingUploads, sharing, searchingContents],
+  "daily files": () => [sorting, selecting, zipping, skippingUploads, longNames, sharing, searchingContents],
   "the overview": () => [overview],
   "own folders": () => [ownFolders],
   history: () => [gettingBack, droppingAVersion, mergingEdits],
   photos: () => [photos],
-  "servers, advice and ask": () => [servers, advice, asking],
+  "servers, advice and ask": () => [servers, advice, asking, editingDocuments],
   "a pinned folder":
     () => [pinning, computingOffline, editingOffline, comingBack, silentNode, anotherUser, refusedEdit],
 };

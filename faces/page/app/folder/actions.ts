@@ -5,10 +5,10 @@ import { join, link, parentOf } from "../base/paths.ts";
 import { plural, visible } from "../base/words.ts";
 import { askName, dialog } from "../parts/dialog.ts";
 import { chooseFolder } from "./choose_folder.ts";
-import { freePath, targetChooser } from "./clashes.ts";
+import { freePath, type Target, targetChooser } from "./clashes.ts";
 import { withProgress } from "./progress.ts";
 import { deletionText, heldDeletion, syncWarning } from "./warnings.ts";
-import { undoButton } from "./undo_deletion.ts";
+import { undoDeletion } from "./undo_deletion.ts";
 
 export { share } from "./share.ts";
 
@@ -51,7 +51,7 @@ export async function remove(entries: readonly FileInfo[]): Promise<boolean> {
     { Delete() {} },
   );
   return isAgreed && await withProgress({
-    undo: await undoButton(outermost(entries), nameOfAll(entries)),
+    undo: await undoDeletion(outermost(entries), nameOfAll(entries)),
     // The check scans the synced folder, which is too slow for every single file.
     check: !warning && (hasFolder || entries.length > 1) ? () => heldDeletion(entries) : undefined,
     words: { job: "deletion", done: "Deleted", noun: "item" },
@@ -86,12 +86,15 @@ export async function transfer(
     words: { job: verb, done, noun: "item" },
     items: outermost(entries).filter((entry) => !isOutput(entry)),
     cancel,
-    async act({ path, name, type }) {
+    async act(entry) {
+      const { path, name } = entry;
       const wanted = join(to, name);
-      const target = wanted !== path
-        ? await chooseTarget(wanted, type === "directory")
+      const target: Target | false | undefined = wanted !== path
+        ? await chooseTarget(wanted, entry)
         : verb === "copy" && { path: await freePath(path) };
       if (!target) return "skipped";
+      // A move leaves its source too: both paths may show one file, as in a folder that is both served and synced.
+      if (target.isIdentical) return "identical";
       await post(verb, { from: path, to: target.path, overwrite: "old" in target, force: warning && true });
       return "done";
     },

@@ -1,6 +1,7 @@
 import { type FileInfo, fileUrl } from "../base/api.ts";
 import { type Child, div, h, span } from "../base/dom.ts";
 import { sizeText, timeText, visible } from "../base/words.ts";
+import { fileName } from "../parts/file_name.ts";
 import { icon } from "../parts/icon.ts";
 import { extensionOf } from "../base/paths.ts";
 
@@ -42,7 +43,12 @@ export function entryRow(
     "li",
     {},
     checkbox,
-    h("a", { href, title: name, ondragstart: !isFolder && ondragstart }, frame, span("name", name)),
+    h(
+      "a",
+      { href, title: name, "aria-label": name, ondragstart: !isFolder && ondragstart },
+      frame,
+      fileName(name, isTile ? 8 : 12),
+    ),
     !isTile && [
       span(
         "facts muted",

@@ -1,6 +1,7 @@
 import { type Child, div, h, span } from "../base/dom.ts";
 import { plural, visible } from "../base/words.ts";
 import { failureToast, iconButton, lastingToast, messageOf, toast, toasts } from "../parts/controls.ts";
+import { identicalText } from "./clashes.ts";
 
 export interface Job<Item> {
   /** As in "The upload stopped" and "Uploaded 3 files". */
@@ -14,7 +15,10 @@ export interface Job<Item> {
   /** An item's share of the progress bar. Default: 1. */
   weight?(item: Item): number;
   /** `onProgress` takes the part of the item's weight that is done. */
-  act(item: Item, onProgress: (done: number) => void): Promise<"done" | "skipped" | "uncounted">;
+  act(
+    item: Item,
+    onProgress: (done: number) => void,
+  ): Promise<"done" | "skipped" | "identical" | "uncounted">;
 }
 
 /** Works through items with a progress bar, also while the person looks at other views. Returns whether it reached the end. */
@@ -34,7 +38,7 @@ export async function withProgress<Item extends { readonly name: string }>(
     iconButton("close", `Cancel the ${words.job}`, () => cancel.abort()),
   );
   toasts.append(shown);
-  const counts = { done: 0, skipped: 0, uncounted: 0 };
+  const counts = { done: 0, skipped: 0, identical: 0, uncounted: 0 };
   let before = 0;
   try {
     for (const item of items) {
@@ -46,6 +50,7 @@ export async function withProgress<Item extends { readonly name: string }>(
     const summary = [
       `${words.done} ${plural(counts.done, words.noun)}`,
       counts.skipped > 0 && `, skipped ${counts.skipped.toLocaleString()}`,
+      identicalText(counts.identical),
     ];
     const undone = await check?.();
     if (undone) failureToast(div("row spread", undone, undo));

@@ -1,10 +1,9 @@
 import { apiUrl, type FileInfo, request } from "../base/api.ts";
 import { parentOf } from "../base/paths.ts";
-import { button } from "../parts/controls.ts";
-import { restore } from "../parts/restore.ts";
+import { restore, undoButton } from "../parts/restore.ts";
 
 /** Call it before deleting. It notes the present state, and returns a button that brings exactly that back; none without history. */
-export async function undoButton(
+export async function undoDeletion(
   entries: readonly FileInfo[],
   what: string,
 ): Promise<HTMLElement | undefined> {
@@ -20,7 +19,7 @@ export async function undoButton(
       items.push({ path, source: `${states.get(folder)}/${name}` });
     }
   }
-  return button("Undo", () => restore({ items }, what));
+  return undoButton(() => restore({ items }, what));
 }
 
 async function presentState(path: string): Promise<string | undefined> {

@@ -45,9 +45,12 @@ export async function heldDeletion(entries: readonly FileInfo[]): Promise<Child>
       problem: undefined,
     }));
     if (problem === undefined) continue;
+    const decide = linkButton("alert", "Decide in Overview", link("overview"));
+    // Overview shows the present state, and this message would outlast the decision.
+    decide.onclick = () => decide.closest(".toast")?.remove();
     return [
       visible(`Deleted here, but the files are still on the disk: ${problem}. `),
-      place.folder !== undefined && linkButton("alert", "Decide in Overview", link("overview")),
+      place.folder !== undefined && decide,
     ];
   }
 }

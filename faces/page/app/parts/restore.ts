@@ -10,8 +10,17 @@ import { dialog } from "./dialog.ts";
 export async function restore(request: Request, what: string): Promise<void> {
   const report = await send(request);
   const undo = report.undo &&
-    button("Undo", async () => tell(await send(report.undo!), "Undone", "Not everything was undone"));
+    undoButton(async () => tell(await send(report.undo!), "Undone", "Not everything was undone"));
   tell(report, undo ? `Restored ${what}` : "Nothing had to be restored", `Not all of ${what} is back`, undo);
+}
+
+/** The button of a message. Once the change is undone, that message is no longer true, so it goes. */
+export function undoButton(undo: () => Promise<void>): HTMLElement {
+  const element = button("Undo", async () => {
+    await undo();
+    element.closest(".toast")?.remove();
+  });
+  return element;
 }
 
 async function send(request: Request): Promise<Report> {

@@ -3,12 +3,17 @@ import { isOffline } from "../base/api.ts";
 import { div, fill, h } from "../base/dom.ts";
 import { nameOf } from "../base/paths.ts";
 import { plural, sizeText, visible } from "../base/words.ts";
+import { identicalText } from "../folder/clashes.ts";
 import { button, iconButton, scroller, toast, toasts } from "../parts/controls.ts";
+import { fileName } from "../parts/file_name.ts";
+import { TimeLeft } from "./time_left.ts";
 
 export interface Tally {
   files: number;
   done: number;
   skipped: number;
+  /** The node has these files already, with the same contents. */
+  identical: number;
   failed: number;
   bytes: number;
   sentBytes: number;
@@ -17,14 +22,11 @@ export interface Tally {
 }
 
 const DRAW_MS = 500;
-/** The time left follows the speed over so many drawings. */
-const SAMPLES_MAX = 40;
-const SAMPLES_MIN = 3;
 
 /** Follows `tally` until the returned function is called, which reports the result. */
 export function showProgress(tally: Readonly<Tally>, cancel: () => void): () => void {
   const title = h("strong");
-  const name = div("muted one-line");
+  const name = div("muted");
   const rest = div("muted");
   const bar = h("progress", { "aria-label": "Progress of the upload" });
   const element = h(
@@ -33,25 +35,25 @@ export function showProgress(tally: Readonly<Tally>, cancel: () => void): () => 
     div("grow", title, name, bar, rest),
     iconButton("close", "Cancel the upload", cancel),
   );
-  let samples: { ms: number; bytes: number }[] = [];
+  const timeLeft = new TimeLeft();
 
-  function timeLeft(): string {
-    const now = { ms: performance.now(), bytes: tally.sentBytes };
-    samples = isOffline() ? [] : [...samples.slice(-SAMPLES_MAX), now];
-    if (isOffline()) return " · waiting for the connection";
-    const bytesPerSec = 1000 * (now.bytes - samples[0].bytes) / (now.ms - samples[0].ms);
-    if (samples.length < SAMPLES_MIN || bytesPerSec <= 0) return "";
-    return ` · ${durationText((tally.bytes - now.bytes) / bytesPerSec)} left`;
+  function outlook(): string {
+    if (isOffline()) {
+      timeLeft.reset();
+      return " · waiting for the connection";
+    }
+    const time = timeLeft.estimate(performance.now(), tally.sentBytes, tally.bytes);
+    return time ? ` · ${time} left` : "";
   }
 
   function draw(): void {
-    const { files, done, skipped, failed, bytes, sentBytes, path } = tally;
-    title.textContent = `Uploading ${Math.min(files, done + skipped + failed + 1).toLocaleString()} of ${
-      plural(files, "file")
-    }`;
-    name.textContent = visible(nameOf(path));
+    const { files, done, skipped, identical, failed, bytes, sentBytes, path } = tally;
+    title.textContent = `Uploading ${
+      Math.min(files, done + skipped + identical + failed + 1).toLocaleString()
+    } of ${plural(files, "file")}`;
+    fill(name, fileName(visible(nameOf(path))));
     bar.value = sentBytes / (bytes || 1);
-    rest.textContent = `${sizeText(sentBytes)} of ${sizeText(bytes)}${timeLeft()}`;
+    rest.textContent = `${sizeText(sentBytes)} of ${sizeText(bytes)}${outlook()}`;
   }
 
   toasts.append(element);
@@ -63,19 +65,19 @@ export function showProgress(tally: Readonly<Tally>, cancel: () => void): () => 
     clearInterval(timer);
     awake?.then((lock) => lock?.release());
     element.remove();
-    const { files, done, skipped, failed } = tally;
+    const { files, done, skipped, identical, failed } = tally;
     if (failed > 0 && failed === files) return;
-    const others = Object.entries({ skipped, failed, cancelled: files - done - skipped - failed });
+    const others = Object.entries({
+      skipped,
+      failed,
+      cancelled: files - done - skipped - identical - failed,
+    });
     toast(
       `Uploaded ${plural(done, "file")}`,
       others.map(([word, count]) => count > 0 && `, ${word} ${count.toLocaleString()}`),
+      identicalText(identical),
     );
   };
-}
-
-function durationText(sec: number): string {
-  if (sec < 90) return plural(Math.max(1, Math.round(sec)), "second");
-  return sec < 90 * 60 ? plural(Math.round(sec / 60), "minute") : plural(Math.round(sec / 3600), "hour");
 }
 
 interface Failed {

@@ -18,10 +18,10 @@ interface Entry {
   readonly file?: File;
 }
 
-/** The entries that the user chose together. An answer such as "Skip all" holds for these. */
+/** The entries that the user chose together. An answer such as "Skip" can hold for these. */
 interface Batch {
   readonly signal: AbortSignal;
-  chooseTarget(path: string): Promise<Target | undefined>;
+  chooseTarget(path: string, file: File): Promise<Target | undefined>;
 }
 
 /** A browser has six connections to a node, and clicks must not wait behind uploads. */
@@ -46,7 +46,16 @@ function enqueue(entries: readonly Entry[]): void {
 
 class Queue {
   readonly #cancel = new AbortController();
-  readonly #tally: Tally = { files: 0, done: 0, skipped: 0, failed: 0, bytes: 0, sentBytes: 0, path: "" };
+  readonly #tally: Tally = {
+    files: 0,
+    done: 0,
+    skipped: 0,
+    identical: 0,
+    failed: 0,
+    bytes: 0,
+    sentBytes: 0,
+    path: "",
+  };
   readonly #endProgress = showProgress(this.#tally, () => this.#cancel.abort());
   readonly #waiting: [Entry, Batch][] = [];
   /** Entries are prepared in turn, so that folders come before their files, and questions come one at a time. */
@@ -89,7 +98,8 @@ class Queue {
       const preparing = this.#prepared.then(() => prepare(entry, batch));
       this.#prepared = Promise.allSettled([preparing]);
       const target = await preparing;
-      if (file && target) {
+      if (target?.isIdentical) tally.identical++;
+      else if (file && target) {
         await send({ path: target.path, etag: target.old?.etag, file, signal, onProgress });
         onProgress(file.size);
         tally.done++;
@@ -110,7 +120,7 @@ async function prepare({ path, file }: Entry, { signal, chooseTarget }: Batch): 
   for (let failures = 0;;) {
     signal.throwIfAborted();
     try {
-      if (file) return await chooseTarget(path);
+      if (file) return await chooseTarget(path, file);
       await post("mkdir", { path, parents: true });
       return undefined;
     } catch (thrown) {
