@@ -9,7 +9,9 @@ import { Store } from "./store.ts";
 
 let opens: OpenFiles;
 
-export default function kv({ stateFolder, owner, options, setNotice }: Context & BuiltInContext): FileServer {
+export default function kv(
+  { stateFolder, owner, options, setNotice = () => {} }: Context & Partial<BuiltInContext>,
+): FileServer {
   const refused = refusedValues(stateFolder, setNotice);
   opens = new OpenFiles(new Store(stateFolder, numberOptions(options, LIMITS)));
   return kvFiles(opens, owner, refused) as FileServer;

@@ -17,7 +17,7 @@ import type {
 import { Backlog, type Deletion } from "../pending/backlog.ts";
 import { endFirstSync } from "./incoming_rules.ts";
 import { BaseIndex } from "../bases/base_index.ts";
-import { WaitingDeletions } from "../pending/waiting_deletions.ts";
+import { WaitingDeletions } from "./waiting_deletions.ts";
 import { Look, Marks } from "../pending/marks.ts";
 import { Pass, type PassOptions } from "./pass.ts";
 import { recoverSends } from "./send/recover_sends.ts";

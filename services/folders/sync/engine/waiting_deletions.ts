@@ -1,8 +1,8 @@
 import type { BaseIndex } from "../bases/base_index.ts";
 import { noteMassDeletion } from "../bases/mass_deletion.ts";
 import type { TreeCalls } from "../tree/tree_side.ts";
-import type { Backlog, Deletion } from "./backlog.ts";
-import { DeletionGuard } from "./deletion_guard.ts";
+import type { Backlog, Deletion } from "../pending/backlog.ts";
+import { DeletionGuard } from "../pending/deletion_guard.ts";
 
 /** Deletions wait until no more come, for this long. */
 const DELETION_MS = 300;
