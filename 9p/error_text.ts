@@ -43,6 +43,17 @@ const FOR_PLAN9: Partial<Record<number, string>> = {
   [Errno.EDQUOT]: "file system full: over quota",
 };
 
+/** Failures of a disk or a link for which 9pfuse has no word. It would report ERANGE, "Numerical result out of range". */
+const IO_ERRORS_OF_9PFUSE: ReadonlySet<number> = new Set([
+  Errno.ENOSPC,
+  Errno.EDQUOT,
+  Errno.EFBIG,
+  Errno.ECONNRESET,
+  Errno.ENOTCONN,
+  Errno.ECONNREFUSED,
+  Errno.EHOSTUNREACH,
+]);
+
 /** APE needs the first half. The mail programs upas/fs and deliver wait for a mailbox only if they see the second. */
 const LOCKED = "open/create -- file is locked: exclusive lock";
 
@@ -57,8 +68,11 @@ export function errorText(errno: number): string {
 /**
  * The text for 9pfuse. It reads "stale" as ESTALE, upon which the kernel looks the path up again, whereas `rm -f` would
  * take ENOENT for success. A 9pfuse without that word reads "entry" as ENOENT.
+ *
+ * Unless `isCertain`, the client only looks like 9pfuse, and may well understand the text for a full disk.
  */
-export function ninePFuseErrorText(errno: number): string {
+export function ninePFuseErrorText(errno: number, isCertain: boolean): string {
+  if (isCertain && IO_ERRORS_OF_9PFUSE.has(errno)) return errorText(Errno.EIO);
   return errno === Errno.ESTALE ? "stale entry" : errorText(errno);
 }
 

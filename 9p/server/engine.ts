@@ -1,6 +1,6 @@
 import type { Principals } from "../principal.ts";
 import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
-import { Qt, type U64 } from "../qid.ts";
+import { canWrite, Qt, type U64 } from "../qid.ts";
 import { Accounts } from "./accounts.ts";
 import { Budget } from "./budget.ts";
 import type { Fid, FidStream, OpenUse } from "./fid.ts";
@@ -79,6 +79,8 @@ export class Engine {
   readonly stallMs: number;
   /** Files with QTEXCL that are open, by qid.path (rule R23). */
   readonly #exclusive = new Set<U64>();
+  /** By qid.path: how many fids have the file open for writing. */
+  readonly #writers = new Map<U64, number>();
   readonly #onError: (report: ErrorReport) => void;
   readonly #fidsMax: number;
   #fids = 0;
@@ -150,6 +152,18 @@ export class Engine {
     if (path !== undefined) this.#exclusive.delete(path);
   }
 
+  /** Counts a fid that has opened a file for writing, or has closed it. */
+  countWriter(file: U64, change: 1 | -1): void {
+    const count = (this.#writers.get(file) ?? 0) + change;
+    if (count > 0) this.#writers.set(file, count);
+    else this.#writers.delete(file);
+  }
+
+  /** Whether a client has the file with this qid.path open for writing. */
+  hasWriter(file: U64): boolean {
+    return this.#writers.has(file);
+  }
+
   /** Clunks the fid: commits its attribute, closes its file, and releases its locks and node. */
   close(fid: Fid, request: Request): MaybePromise<void> {
     const use = fid.use;
@@ -180,6 +194,7 @@ export class Engine {
 
   #closeOpen(fid: Fid, use: OpenUse, request: Request): MaybePromise<void> {
     this.unclaim(use.exclusive);
+    if (canWrite(use.flags)) this.countWriter(use.file, -1);
     this.locks.releaseThrough(use.file, fid);
     const remove = () => use.removeOnClose ? this.server.remove?.(fid.named, request) : undefined;
     let closed: MaybePromise<void> | undefined;

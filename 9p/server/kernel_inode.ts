@@ -14,6 +14,8 @@ export class KernelInode {
   size: number | undefined;
   /** The name by which the kernel found the file. */
   name: string | undefined;
+  /** It was looked up just after an open of its name was refused, so its first open may be the kernel's last attempt. */
+  followsRefusal = false;
   #attr: Pick<Attr, "mode" | "mtimeSec"> | undefined;
   #expiresMs = 0;
 

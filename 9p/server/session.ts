@@ -96,6 +96,8 @@ export class Session {
   is9pfuse = false;
   /** Whether the client is a 9pfuse that `lux9 mount` has started, with the mount option max_read. */
   hasMaxRead = false;
+  /** Whether the client says that it runs as root. That grants nothing: see dialects/read_only_files.ts. */
+  isRoot = false;
   codec: Codec = codecOf("9P2000");
   readonly fids = new Map<number, Fid>();
   /** The bytes held by fids that read or write extended attributes. */
@@ -309,7 +311,7 @@ export class Session {
 
   #errorText(errno: number, request: Request): string {
     if (this.dialect !== "9P2000") return phraseOf(errno);
-    if (this.is9pfuse) return ninePFuseErrorText(errno);
+    if (this.is9pfuse) return ninePFuseErrorText(errno, this.hasMaxRead);
     return this.isPlan9 ? plan9ErrorText(errno, request.name) : errorText(errno);
   }
 

@@ -23,31 +23,61 @@ import { watchAppends } from "./appends.ts";
 /** The new file may be replaced too. */
 const ATTEMPTS_MAX = 5;
 const FILES_MAX = 1024;
+/** The time that the kernel may take to look a path up again, also over a slow link. */
+const RETRY_MS = 3000;
 
 /** By qid.path. After a Tcreate, 9pfuse walks to the new name, and uses that fid for the same inode without a Tstat. */
 const created = new WeakMap<Session, Map<U64, KernelInode>>();
-/** By qid.path: the inodes whose open for writing the kernel is about to repeat. */
-const refused = new WeakMap<Session, Map<U64, KernelInode>>();
+/** By folder and name: when an open was last refused. Several programs may be about to repeat theirs. */
+const refused = new WeakMap<Session, Map<string, number>>();
 
 function isCached(session: Session, fid: Fid): boolean {
   return session.is9pfuse && !isDirectory(session.server.qid(fid.node));
 }
 
-function note(table: typeof created, session: Session, file: U64, inode: KernelInode): void {
-  evictOldest(table.getOrInsertComputed(session, () => new Map()).set(file, inode), FILES_MAX);
+function keyOf({ server }: Session, dir: unknown, name: string): string {
+  return `${server.qid(dir).path}/${name}`;
 }
 
-function take(table: typeof created, session: Session, file: U64): KernelInode | undefined {
-  const inode = table.get(session)?.get(file);
-  table.get(session)?.delete(file);
+/** An error upon which the kernel looks the name up again and repeats its open. */
+function retry(session: Session, dir: unknown, name: string, reason: string): NineError {
+  const table = refused.getOrInsertComputed(session, () => new Map());
+  evictOldest(table.set(keyOf(session, dir, name), performance.now()), FILES_MAX);
+  return new NineError("ESTALE", reason);
+}
+
+function inodeOf(session: Session, { node }: Fid): KernelInode {
+  const { server } = session;
+  const file = server.qid(node).path;
+  const inode = created.get(session)?.get(file) ?? new KernelInode();
+  created.get(session)?.delete(file);
+  const refusedMs = refused.get(session)?.get(keyOf(session, server.parent(node), server.name(node)));
+  inode.followsRefusal = refusedMs !== undefined && performance.now() - refusedMs < RETRY_MS;
   return inode;
+}
+
+/**
+ * 9pfuse makes a new inode for each lookup of a folder, so the kernel lets two programs create one name at once. 9pfuse also
+ * drops O_EXCL. So the loser gets ESTALE: the kernel then finds the file, and opens it or reports EEXIST, as the program asked.
+ */
+export function createOrRetry<T>(
+  session: Session,
+  dir: unknown,
+  name: string,
+  create: () => MaybePromise<T>,
+): MaybePromise<T> {
+  if (!session.hasMaxRead || !looksStored(session.server.qid(dir))) return create();
+  return recover(create, (thrown) => {
+    throw errnoOf(thrown) === Errno.EEXIST
+      ? retry(session, dir, name, "Another program has just created the file: open it again")
+      : thrown;
+  });
 }
 
 /** Gives a walk's new fid its inode. `original` is the fid that it is a clone of. */
 export function noteWalked(session: Session, fid: Fid, original: Fid | undefined): void {
   if (!isCached(session, fid)) return;
-  fid.inode = original?.inode ?? take(created, session, session.server.qid(fid.node).path) ??
-    new KernelInode();
+  fid.inode = original?.inode ?? inodeOf(session, fid);
   fid.inode.name ??= session.server.name(fid.node);
 }
 
@@ -56,7 +86,8 @@ export function noteCreated(session: Session, number: number): void {
   if (!fid || !isCached(session, fid)) return;
   const inode = new KernelInode();
   noteOpened(session, number, inode);
-  note(created, session, session.server.qid(fid.node).path, inode);
+  const table = created.getOrInsertComputed(session, () => new Map());
+  evictOldest(table.set(session.server.qid(fid.node).path, inode), FILES_MAX);
 }
 
 function noteOpened(session: Session, number: number, inode: KernelInode): Fid | undefined {
@@ -145,11 +176,11 @@ function checkLength(inode: KernelInode, { node }: Fid, request: Request): Maybe
   const qid = session.server.qid(node);
   if (inode.size === undefined || !looksStored(qid) || qid.type & Qt.APPEND) return;
   // The repeated open has a new inode, whose length is no older than the system call.
-  if ((take(refused, session, qid.path) ?? inode) !== inode) return;
+  if (inode.followsRefusal && inode.opens.length === 0) return;
   return then(session.server.getattr(node, undefined, request), ({ size }) => {
     if (size === inode.size) return;
-    note(refused, session, qid.path, inode);
-    throw new NineError("ESTALE", "Another client has just changed the file's length: try again in a second");
+    const reason = "Another client has just changed the file's length: try again in a second";
+    throw retry(session, session.server.parent(node), session.server.name(node), reason);
   });
 }
 

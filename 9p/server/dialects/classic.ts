@@ -24,10 +24,11 @@ import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { attempt, recover } from "../../../lib/async/maybe_promise.ts";
 import { flagsOf } from "../../flags_in_mode.ts";
-import { noteCreated, openToRead, openToWrite, statInode } from "./changed_files.ts";
+import { createOrRetry, noteCreated, openToRead, openToWrite, statInode } from "./changed_files.ts";
 import { noteTruncated } from "./appends.ts";
 import { checkLink, orStale } from "./links.ts";
-import { noteNewFile, noteOpening } from "./copied_links.ts";
+import { noteNewFile, noteOpening } from "./copied_files.ts";
+import { checkTruncatable, checkWritable } from "./read_only_files.ts";
 import { checkOpenable } from "./special_files.ts";
 
 export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
@@ -39,12 +40,14 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       throw new NineError("EISDIR", `Open mode 0x${mode.toString(16)} for a directory: it can only be read`);
     }
     checkOpenable(session, fid);
-    noteOpening(session, number, fid);
+    noteOpening(session, number, fid, flags);
     if (flags & O.TRUNC) noteTruncated(session, fid);
     if (canWrite(flags)) noteWriter(session, fid.node, number);
     // The parent's write permission is needed now, not at the clunk (rule R22).
     const allowed = removeOnClose ? session.server.removable?.(fid.named, request) : undefined;
     const open = () => openFid(session, fid, flags, removeOnClose, request);
+    const openIfWritable = () =>
+      then((flags & O.TRUNC ? checkTruncatable : checkWritable)(fid, request), open);
     const openOther = async (node: unknown) => {
       // The new file is reached by the target's name, so the fid would no longer stand for its link.
       if (fid.link !== undefined) throw new NineError("ESTALE", "The link's target has just been replaced");
@@ -66,7 +69,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       () =>
         mode === Open.READ || mode === Open.EXEC
           ? openToRead(number, fid, request, open, openOther)
-          : openToWrite(number, fid, flags, request, open),
+          : openToWrite(number, fid, flags, request, openIfWritable),
     );
     return session.during(fid, request, then(opened, (opened) => request.reply("Ropen", opened)));
   },
@@ -100,7 +103,8 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
         );
       if (type === S.IFREG) {
         if (!session.server.create) return readOnly();
-        return then(session.server.create(fid.node, message.name, what, kept, request), became);
+        const create = () => session.server.create!(fid.node, message.name, what, kept, request);
+        return then(createOrRetry(session, fid.node, message.name, create), became);
       }
       if (!session.server.make) return readOnly();
       return then(session.server.make(fid.node, message.name, what, request), (node) => {
@@ -166,7 +170,9 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
         const name = stat.name === "" || stat.name === server.name(fid.named) ? undefined : stat.name;
         if (name !== undefined) checkNewName(name);
         if (change.size === 0) noteTruncated(session, fid);
-        return then(apply(session, fid, change, name, request), () => request.reply("Rwstat", {}));
+        const allowed = change.size === undefined ? undefined : checkTruncatable(fid, request);
+        const applied = then(allowed, () => apply(session, fid, change, name, request));
+        return then(applied, () => request.reply("Rwstat", {}));
       }),
     );
   },

@@ -6,7 +6,7 @@
  */
 import { MAX_READ_SUFFIX } from "../../address.ts";
 import { is9pfuse, isPlan9Kernel } from "../../error_text.ts";
-import { O, type Qid, Qt } from "../../qid.ts";
+import { canWrite, O, type Qid, Qt } from "../../qid.ts";
 import { Errno, NineError } from "../../../os/mod.ts";
 import {
   codecOf,
@@ -33,7 +33,7 @@ import type { Session } from "../session.ts";
 import { attempt } from "../../../lib/async/maybe_promise.ts";
 import { noteWalked } from "./changed_files.ts";
 import { writeAppending } from "./appends.ts";
-import { checkNotCopied } from "./copied_links.ts";
+import { checkNotCopied } from "./copied_files.ts";
 import { follow, isLink, noteLink } from "./links.ts";
 import { noteFailedRemoval, noteRemoval } from "./special_files.ts";
 import { mayBeContinued, readPiece } from "./split_reads.ts";
@@ -94,6 +94,7 @@ export const common: Handlers<
     session.is9pfuse = session.dialect === "9P2000" && is9pfuse(session.msize, uname);
     session.hasMaxRead = session.dialect === "9P2000" && aname.endsWith(MAX_READ_SUFFIX);
     session.is9pfuse ||= session.hasMaxRead;
+    session.isRoot = uname === "root";
     session.isPlan9 ??= isPlan9Kernel(session.msize, fid);
     session.checkFree(fid);
     if (afid !== NOFID) {
@@ -578,10 +579,11 @@ export function closeOpened(
   return session.server.close?.(node, handle, request);
 }
 
-/** The state that a fid keeps for an open file. */
+/** The state that a fid keeps for an open file. It counts as a writer until the engine closes the fid. */
 export function useOf(session: Session, opened: Opened, removeOnClose: boolean): OpenUse {
   const { node, handle, flags, exclusive } = opened;
   const file = session.server.qid(node).path;
+  if (canWrite(flags)) session.engine.countWriter(file, 1);
   return { kind: "open", handle, flags, removeOnClose, exclusive, file, list: listing() };
 }
 

@@ -1,5 +1,7 @@
-/** Which symbolic links a node follows for 9P2000, and with whose rights. It needs no 9pfuse. */
+/** Which symbolic links a node follows for 9P2000, and which opens of 9pfuse it refuses. It needs no 9pfuse. */
 import assert from "node:assert/strict";
+import { MAX_READ_SUFFIX } from "../../../9p/address.ts";
+import { verbsOf } from "../../../9p/client/dialects/verbs_of.ts";
 import { O, Tree } from "../../../9p/mod.ts";
 import { processClaim } from "../../../node/users/mod.ts";
 import { serveHere } from "../../support/in_process.ts";
@@ -84,6 +86,61 @@ Deno.test("links in 9P2000", async (t) => {
       await assert.rejects(Deno.lstat(`${top}/a/${name}`), Deno.errors.NotFound);
     }
     assert.equal(await mustRun("cat", ["a/file", "a/sub/inner", "b/secret"], { cwd: top }), "nexttextsecret");
+  });
+});
+
+Deno.test("opens for writing by 9pfuse", async (t) => {
+  await using stack = new AsyncDisposableStack();
+  const node = stack.use(await serveHere({ config: "mounts: [{ at: /v, volume: v }]", users: "owner" }));
+  const dial = async (uname: string, aname: string) =>
+    stack.use(await Tree.dial(node.socket, { uname, aname, dialects: ["9P2000"], msize: 8192 }));
+  const ada = await dial("ada", MAX_READ_SUFFIX);
+  const root = await dial("root", MAX_READ_SUFFIX);
+  const other = await dial("ada", "");
+  const line = new TextEncoder().encode("line\n");
+  // 9pfuse keeps an unopened fid for each lookup, and opens clones of it.
+  const lookUp = async (tree: Tree, path: string) => {
+    const file = await tree.walk(path);
+    await file.getattr();
+    return file;
+  };
+  const openClone = async (file: Awaited<ReturnType<Tree["walk"]>>, flags: number = O.WRONLY) => {
+    await using clone = await file.clone();
+    await clone.open(flags);
+  };
+  const create = async (tree: Tree, name: string, mode: number) => {
+    const file = await tree.walk("/v");
+    // As 9pfuse does, without looking for the name first.
+    await verbsOf(file.client).create(file.fid, name, { mode }, O.WRONLY);
+    return file;
+  };
+
+  await t.step("only its creator and root write a read-only file", async () => {
+    const made = await create(ada, "ro", 0o444);
+    await made.getattr();
+    const known = await ada.walk("/v/ro");
+    await openClone(known, O.WRONLY | O.TRUNC);
+    await made.write(0, line);
+    await made[Symbol.asyncDispose]();
+    for (const flags of [O.WRONLY, O.RDWR, O.WRONLY | O.TRUNC]) {
+      await assert.rejects(openClone(known, flags), { code: "EACCES" });
+    }
+    await assert.rejects(known.setattr({ size: 1 }), { code: "EACCES" });
+    assert.equal(await ada.readText("/v/ro"), "line\n");
+    for (const tree of [root, other]) await openClone(await lookUp(tree, "/v/ro"));
+    await (await other.walk("/v/ro")).setattr({ mode: 0o644 });
+    await openClone(known);
+  });
+
+  await t.step("programs that create and append at once each need only one more attempt", async () => {
+    const winner = await create(ada, "log", 0o644);
+    await ada.walk("/v/log");
+    await assert.rejects(create(ada, "log", 0o644), { code: "ESTALE" });
+    await assert.rejects(create(other, "log", 0o644), { code: "EEXIST" });
+    const retries = [await lookUp(ada, "/v/log"), await lookUp(ada, "/v/log")];
+    await winner.write(0, line);
+    for (const file of retries) await openClone(file);
+    for (const file of retries) await assert.rejects(openClone(file), { code: "ESTALE" });
   });
 });
 

@@ -38,7 +38,7 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
   const home = stack.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path, { recursive: true }));
   let node = await startNode({ home });
   stack.defer(async () => await node[Symbol.asyncDispose]());
-  const { folder, tree } = stack.use(await mountWith9pfuse(node.socket!));
+  const { folder, tree, warnings } = stack.use(await mountWith9pfuse(node.socket!));
   const host = node.hostFolder!;
   const env = { LC_ALL: "C", HOST: host };
   const sh = (script: string, more = {}) =>
@@ -56,6 +56,12 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
     }
   });
 
+  await t.step("programs that append to a new file at once all succeed", async () => {
+    const script = `exec 2>&1; for f in 1 2 3 4 5; do for j in 1 2 3; do
+      (for i in $(seq 15); do echo "$j $i" >>tree/data/new$f; done) & done; wait; done; cat $HOST/new? | wc -l`;
+    assert.equal(await sh(script), "225\n");
+  });
+
   await t.step("a write that may be an append, but is no line of text, fails", async () => {
     await fails("exec 3>>tree/data/raw; echo theirs >>$HOST/raw; env printf mine >&3", /Stale file handle/);
     assert.equal(await sh("cat $HOST/raw"), "theirs\n");
@@ -70,6 +76,7 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
       ),
       "copy/file:text\ncopy/sub/link:text\ntree/data/p/file:text\ntree/data/p/sub/link:text\nfile\nsub\n",
     );
+    assert.match(warnings, /miss other links and special files/);
     await fails("cat tree/data/p/pipe", /Permission denied/);
     await fails("mv tree/data/p/dangling tree/data/q", /Permission denied/);
     await fails("mv tree/data/p/sub/link tree/data/p/file", /same file/);
@@ -77,6 +84,7 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
     await fails("mv tree/data/p moved", /Permission denied/);
     await sh("test -L $HOST/p/sub/link; rm -r $HOST/p/sub");
     assert.equal(await sh("ls $HOST/p; cat $HOST/q/p/sub/link"), "absolute\ndangling\nfolder\npipe\ntext\n");
+    await fails("rm -r tree/data/p", /File exists/);
     await sh("rm -r tree/data/p; test ! -e $HOST/p");
   });
 
@@ -86,6 +94,18 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
     assert.equal(await sh("readlink $HOST/m/link"), "file\n");
     await sh("cd tree/data/m; rm link; cat read >/dev/null; touch new; rm read");
     assert.equal(await sh("ls $HOST/m"), "file\nnew\nto\n");
+  });
+
+  await t.step("mv to another folder keeps a file that is open for writing", async () => {
+    const script = `cd tree/data; mkdir old; exec 3>>x.log; echo one >&3; echo two >>x.log
+      mv x.log old 2>&1 || echo three >&3; cat x.log`;
+    assert.match(await sh(script), /cannot remove.*busy\none\ntwo\nthree\n$/);
+    await sh("cd tree/data; mv x.log old; exec 3>>y.log; cat y.log; touch other; rm y.log");
+    assert.equal(await sh("cat $HOST/old/x.log; test ! -e $HOST/x.log"), "one\ntwo\nthree\n");
+  });
+
+  await t.step("a failure of the disk is an I/O error", async () => {
+    await fails("truncate -s 1E tree/data/huge", /Input\/output error/);
   });
 
   await t.step("rm -r removes a link that it reaches after its target", async () => {

@@ -1,5 +1,6 @@
+import assert from "node:assert/strict";
 import { LAUNCHER } from "../../../os/mod.ts";
-import { mustRun, run } from "../command.ts";
+import { run } from "../command.ts";
 import { guard } from "../guard.ts";
 
 const CLEAN_UP = 'fusermount -u -z "$1/tree"; rm -rf --one-file-system "$1"';
@@ -8,6 +9,8 @@ const CLEAN_UP = 'fusermount -u -z "$1/tree"; rm -rf --one-file-system "$1"';
 export interface Mounted extends AsyncDisposable {
   readonly folder: string;
   readonly tree: string;
+  /** The warnings that the command printed. */
+  readonly warnings: string;
 }
 
 export async function mountWith9pfuse(socket: string): Promise<Mounted> {
@@ -20,10 +23,18 @@ export async function mountWith9pfuse(socket: string): Promise<Mounted> {
   };
   try {
     await Deno.mkdir(tree);
-    await mustRun(LAUNCHER, ["mount", "--with", "9pfuse", "--addr", `unix!${socket}`, tree]);
+    const { code, stderr } = await run(LAUNCHER, [
+      "mount",
+      "--with",
+      "9pfuse",
+      "--addr",
+      `unix!${socket}`,
+      tree,
+    ]);
+    assert.equal(code, 0, stderr);
+    return { folder, tree, warnings: stderr, [Symbol.asyncDispose]: dispose };
   } catch (thrown) {
     await dispose();
     throw thrown;
   }
-  return { folder, tree, [Symbol.asyncDispose]: dispose };
 }

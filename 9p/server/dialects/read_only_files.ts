@@ -1,0 +1,34 @@
+/**
+ * A node lets its owner write any file, and leaves it to the kernel of a mount to check the permission bits. 9pfuse does not
+ * ask the kernel for that, so the node checks them for the mounts that `lux9 mount` has made for other users than root.
+ */
+import { NineError } from "../../../os/mod.ts";
+import { looksStored } from "../../looks_computed.ts";
+import { canWrite } from "../../qid.ts";
+import type { Fid } from "../fid.ts";
+import { type MaybePromise, then } from "../file_server.ts";
+import type { Request } from "../request.ts";
+
+/** 9pfuse shows every file as the user's own. */
+const OWNER_WRITE = 0o200;
+
+/** Throws EACCES if the fid's file is read-only. A file whose last known mode is writable costs no request. */
+export function checkWritable({ inode, node, user }: Fid, request: Request): MaybePromise<void> {
+  const { server, hasMaxRead, isRoot } = request.session;
+  if (!hasMaxRead || isRoot || user.standing !== "owner") return;
+  if (inode?.mode === undefined || inode.mode & OWNER_WRITE || !looksStored(server.qid(node))) return;
+  // Another client may have made it writable meanwhile.
+  return then(server.getattr(node, undefined, request), ({ mode }) => {
+    if (mode & OWNER_WRITE) return;
+    throw new NineError("EACCES", "The file is read-only: make it writable with chmod u+w");
+  });
+}
+
+/** Like `checkWritable`, but the creator of a read-only file may truncate it, which 9pfuse can do by another fid. */
+export function checkTruncatable(fid: Fid, request: Request): MaybePromise<void> {
+  const isWriter = (number: number) => {
+    const open = request.session.fids.get(number);
+    return open?.inode === fid.inode && open?.use.kind === "open" && canWrite(open.use.flags);
+  };
+  if (!fid.isOpen && !fid.inode?.opens.some(isWriter)) return checkWritable(fid, request);
+}
