@@ -1,6 +1,6 @@
 /** A policy that is removed and written anew, as `mv` from another file system does it. */
 import assert from "node:assert/strict";
-import { O, type Tree } from "../../9p/mod.ts";
+import { O, Tree } from "../../9p/mod.ts";
 import { withdrawPolicy } from "../../cli/files/withdraw_policy.ts";
 import { eventually } from "../support/slowness.ts";
 import { fill, outcome, ruledNode, tempFolder } from "./ruled_node.ts";
@@ -96,3 +96,19 @@ Deno.test("a restart keeps the denials of a removed policy and the report of a r
   await using node = await ruledNode(MEM, crashed.path);
   assert.equal(await node.text(PATH), RULES);
 });
+
+for (const path of [PATH, "/agreed/policies/p.yaml"]) {
+  Deno.test(`${path} stays when vim removes it after a refusal, since 9pfuse does not let vim restore it`, async () => {
+    await using node = await ruledNode();
+    await node.owner.writeFile(path, RULES);
+    await using ninepfuse = await Tree.dial(node.address, { uname: "0", dialects: ["9P2000"], msize: 8192 });
+    await ninepfuse.remove(path);
+    const file = await ninepfuse.create(path, 0o600, O.WRONLY);
+    await file.write(0, new TextEncoder().encode(TYPO));
+    await assert.rejects(file.fsync(), { code: "EINVAL" });
+    await outcome(file.close());
+    assert.equal(await outcome(ninepfuse.remove(path)), "EBUSY");
+    assert.equal(await node.text(path), RULES);
+    assert.equal(await outcome(ninepfuse.remove(path)), "ok");
+  });
+}

@@ -26,6 +26,7 @@ import { attempt, recover } from "../../../lib/async/maybe_promise.ts";
 import { flagsOf } from "../../flags_in_mode.ts";
 import { createOrRetry, noteCreated, openToRead, openToWrite, statInode } from "./changed_files.ts";
 import { noteTruncated } from "./appends.ts";
+import { noteSaving, watchSave } from "./failed_saves.ts";
 import { checkLink, orStale } from "./links.ts";
 import { noteNewFile, noteOpening } from "./copied_files.ts";
 import { checkTruncatable, checkWritable } from "./read_only_files.ts";
@@ -134,6 +135,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       then(created, (node) => {
         if (canWrite(flags)) noteWriter(session, node, message.fid);
         noteCreated(session, message.fid);
+        watchSave(session, session.fids.get(message.fid));
         if (type === S.IFREG) noteNewFile(session);
         request.reply("Rcreate", { qid: session.server.qid(node), iounit: session.msize - IOHDRSZ });
       }),
@@ -289,7 +291,9 @@ function apply(
 ): MaybePromise<void> {
   const { server } = session;
   const changes = Object.keys(change).length > 0;
-  if (!changes && name === undefined) return server.fsync?.(fid.node, fid.handle, false, request);
+  if (!changes && name === undefined) {
+    return noteSaving(session, fid, "fsync", () => server.fsync?.(fid.node, fid.handle, false, request));
+  }
   const set = () => {
     if (!changes) return;
     if (!server.setattr) throw new NineError("EROFS", "The file server cannot change attributes");

@@ -34,6 +34,7 @@ import { attempt } from "../../../lib/async/maybe_promise.ts";
 import { noteWalked } from "./changed_files.ts";
 import { writeAppending } from "./appends.ts";
 import { checkNotCopied } from "./copied_files.ts";
+import { checkNoFailedSave, noteSaving } from "./failed_saves.ts";
 import { follow, isLink, noteLink } from "./links.ts";
 import { noteFailedRemoval, noteRemoval } from "./special_files.ts";
 import { mayBeContinued, readPiece } from "./split_reads.ts";
@@ -211,7 +212,7 @@ export const common: Handlers<
     }
     request.moved(data.byteLength);
     if (fid.use.kind === "xattr-write") return writeXattr(fid.use, offset, data, request);
-    const writing = writeFile(session, fid, offset, data, request);
+    const writing = noteSaving(session, fid, "write", () => writeFile(session, fid, offset, data, request));
     const answered = then(writing, (count) => {
       fid.inode?.wrote(offset + count);
       request.reply("Rwrite", { count });
@@ -231,6 +232,7 @@ export const common: Handlers<
       if (fid.node === fid.root) throw new NineError("EBUSY", "The root of the tree cannot be removed");
       if (!session.server.remove) throw new NineError("EROFS", "The file server cannot remove files");
       checkNotCopied(session, fid);
+      checkNoFailedSave(session, fid);
       if (session.dialect === "9P2000") noteRemoval(session, fid.named);
       return session.server.remove(fid.named, request);
     };
