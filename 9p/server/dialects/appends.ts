@@ -25,10 +25,10 @@ const BURST_MS = 20;
 const turns = new WeakMap<Engine, Map<U64, Promise<unknown>>>();
 
 /** Starts to watch a file that 9pfuse has just opened or created. */
-export function watchAppends({ server }: Session, fid: Fid): void {
+export function watchAppends(fid: Fid): void {
   if (fid.use.kind !== "open") return;
   const { flags } = fid.use;
-  if (!canWrite(flags) || flags & (O.TRUNC | O.APPEND) || !looksStored(server.qid(fid.node))) return;
+  if (!canWrite(flags) || flags & (O.TRUNC | O.APPEND)) return;
   fid.appender = { end: undefined, isMoved: false, isFar: false, burstEndsMs: 0 };
 }
 
@@ -49,6 +49,7 @@ export function writeAppending(
   const appender = fid.appender!;
   const believed = fid.inode!.size;
   const { node, handle } = fid;
+  const isStored = looksStored(server.qid(node));
   const write = (at: number, bytes: Uint8Array) =>
     then(server.write!(node, handle, at, bytes, request), (count) => {
       appender.end = offset + count;
@@ -61,6 +62,12 @@ export function writeAppending(
 
   const writeAt = (size: number, bytes: Uint8Array): MaybePromise<number> => {
     if (size === offset) return write(offset, bytes);
+    if (size === 0 && !isStored) {
+      // This may be an empty value. A control file or a stream still has no length at its second write.
+      appender.isMoved = appender.end === undefined && offset === believed;
+      if (!appender.isMoved) fid.appender = undefined;
+      return write(appender.isMoved ? 0 : offset, bytes);
+    }
     const copy = bytes.slice();
     return placeOf(fid, appender, { offset, data: copy, size, believed }, request).then((at) =>
       write(at, copy)
@@ -72,6 +79,8 @@ export function writeAppending(
     const kept = appender.isFar ? bytes.slice() : bytes;
     return then(attr, ({ size }) => writeAt(size, kept));
   };
+  // The writers of a key each have their own copy, and a write to a stream may wait for long.
+  if (!isStored) return measure(data);
   const table = turns.getOrInsertComputed(engine, () => new Map());
   const file = server.qid(node).path;
   const written = table.get(file)?.then(measure.bind(undefined, data.slice())) ?? measure(data);

@@ -94,7 +94,7 @@ function noteOpened(session: Session, number: number, inode: KernelInode): Fid |
   const fid = session.fids.get(number);
   if (fid) {
     fid.inode = inode;
-    watchAppends(session, fid);
+    watchAppends(fid);
   }
   inode.opens = [...inode.opens.filter((one) => one !== number && isOpenOn(session, one, inode)), number]
     .slice(-FILES_MAX);
