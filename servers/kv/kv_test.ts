@@ -312,3 +312,41 @@ faultTest("kv: a value is acknowledged only once the disk has synced it", async 
   );
   assert.deepEqual(await it.keys(), { a: "synced" });
 });
+
+Deno.test("kv: appends without O_APPEND keep every line, whichever length their kernel believes", async () => {
+  await using it = await rig();
+  await it.put("/keys/a", "0\n");
+  const [first, second] = await Promise.all([1, 2].map(() => it.tree.open("/keys/a", O.WRONLY)));
+  await first.write(2, bytes("out\n"));
+  await second.write(6, bytes("error\n"));
+  for (const file of [first, second]) await file.close();
+  assert.equal(await it.tree.readText("/keys/a"), "0\nout\nerror\n");
+
+  await using ninepfuse = await Tree.dial(it.server.address, {
+    uname: "ann",
+    dialects: ["9P2000"],
+    msize: 8192,
+  });
+  for (const [believed, real] of [["0\n", "0\n1\n"], ["", "1\n"], ["0\n1\n", "0\n"], ["0\n", ""]]) {
+    await it.put("/keys/a", believed);
+    const file = await ninepfuse.walk("/keys/a");
+    await file.getattr();
+    await it.put("/keys/a", real);
+    await file.open(O.WRONLY);
+    await file.write(believed.length, bytes("2\n"));
+    await file.close();
+    assert.equal(await it.tree.readText("/keys/a"), `${real}2\n`);
+  }
+});
+
+Deno.test("kv: a write in place and a creator's whole value are no appends", async () => {
+  await using it = await rig();
+  const creator = await it.tree.create("/keys/a", 0o644, O.WRONLY);
+  await creator.write(0, bytes("first\n"));
+  await it.put("/keys/a", "second\n");
+  await creator.close();
+  const editor = await it.tree.open("/keys/a", O.WRONLY);
+  await editor.write(1, bytes("I"));
+  await editor.close();
+  assert.equal(await it.tree.readText("/keys/a"), "fIrst\n");
+});

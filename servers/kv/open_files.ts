@@ -19,7 +19,10 @@ export interface Contents {
   bytes: Uint8Array;
   /** After a failed write or fsync nothing is stored: the writer has been told, and the value may have a gap. */
   state: "stored" | "draft" | "failed";
-  /** With O_APPEND: the bytes from here on are added to the value that the key has by then. */
+  /**
+   * The bytes from here on are added to the value that the key has by then. 9pfuse drops O_APPEND, so this is set for every file
+   * that was not truncated, until a write changes an earlier byte.
+   */
   appendedAt: number | undefined;
   /** It is among the `drafts` of its transaction. */
   isCounted?: boolean;
@@ -34,6 +37,8 @@ export interface OpenFile {
   opening?: { readonly user: string; readonly atMs: number };
   /** Why its value was refused, and as much of that value as has arrived. */
   refusal?: { readonly thrown: unknown; readonly bytes: Uint8Array; readonly isPartial: boolean };
+  /** The key has been open for writing elsewhere at the same time. */
+  isShared?: boolean;
   /** Set if the key replaces one that was just removed. */
   replacement?: Disposable;
 }
@@ -99,10 +104,13 @@ export class OpenFiles {
     const isCut = canWrite(flags) && (flags & O.TRUNC) !== 0;
     const bytes = isCut || this.isNew(key) ? EMPTY : this.store.view(address.view, user).value(key.name);
     const state = isCut || this.isNew(key) ? "draft" : "stored";
-    const appendedAt = flags & O.APPEND && !isCut ? bytes.length : undefined;
+    const appendedAt = canWrite(flags) && !isCut ? bytes.length : undefined;
     const opening = canWrite(flags) ? { user, atMs: this.store.now() } : undefined;
     const file = this.#add({ key: address, flags, contents: { bytes, state, appendedAt }, opening });
     if (address.view === PRESENT && this.isNew(key)) file.replacement = this.#removals.hold(key.name, user);
+    for (const other of canWrite(flags) ? this.#otherWriters(file) : []) {
+      other.isShared = file.isShared = true;
+    }
     return file;
   }
 
@@ -137,7 +145,10 @@ export class OpenFiles {
   write(file: OpenFile, offset: number, data: Uint8Array, user: string): void {
     const { contents, flags } = file;
     file.opening = undefined;
-    const at = flags & O.APPEND ? contents.bytes.length : offset;
+    // The kernel's length counts the other writers' appends, which this copy lacks. They must not become a hole.
+    const isPastOthers = file.isShared && contents.appendedAt !== undefined && offset > contents.bytes.length;
+    const at = flags & O.APPEND || isPastOthers ? contents.bytes.length : offset;
+    if (at < (contents.appendedAt ?? 0)) contents.appendedAt = undefined;
     try {
       this.#resize(file, Math.max(contents.bytes.length, at + data.length), user);
     } catch (thrown) {
@@ -176,7 +187,8 @@ export class OpenFiles {
         this.close(own);
       }
     }
-    for (const { contents } of openers) {
+    for (const { contents, flags } of openers) {
+      if (!(flags & O.APPEND)) contents.appendedAt = undefined;
       if (contents.appendedAt === undefined) contents.bytes = contents.bytes.slice(0, size);
     }
   }
@@ -199,6 +211,12 @@ export class OpenFiles {
         file.refusal = { thrown, bytes: value, isPartial: false };
         throw thrown;
       }
+      // A file that was written from its start may be a whole value too, as with two `>` of a new key.
+      for (const other of appendedAt === undefined ? this.#otherWriters(file) : []) {
+        if (other.contents.appendedAt === 0 && !(other.flags & O.APPEND)) {
+          other.contents.appendedAt = undefined;
+        }
+      }
       if (address.view === PRESENT) this.#removals.forget(key.name);
       this.newKeys.delete(key as NewKey);
       this.#failedKeys.delete(idOf(address.view, key.file));
@@ -206,7 +224,7 @@ export class OpenFiles {
     if (contents.isCounted) this.store.countDraft(address.view, -1);
     contents.isCounted = false;
     contents.state = "stored";
-    if (flags & O.APPEND) contents.appendedAt = contents.bytes.length;
+    if (flags & O.APPEND || contents.appendedAt !== undefined) contents.appendedAt = contents.bytes.length;
   }
 
   /** Throws if the last write to a key that is about to replace another has failed. 9pfuse and shells ignore an error of close. */
@@ -237,6 +255,13 @@ export class OpenFiles {
         this.newKeys.delete(key);
       }
     }
+  }
+
+  #otherWriters(file: OpenFile): OpenFile[] {
+    const { view, file: id } = file.key!;
+    return [...this.#files].filter((one) =>
+      one !== file && canWrite(one.flags) && one.key?.view === view && one.key.file === id
+    );
   }
 
   #add(file: OpenFile): OpenFile {

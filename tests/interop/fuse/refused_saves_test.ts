@@ -57,6 +57,9 @@ const PROGRAMS = {
   "sed -i": 'sed -i -n "1r $1" "$2"',
   "vim": 'vim -N -u NONE -i NONE -es -c "set backupskip=" ' +
     '-c %d -c "call setline(1, readfile(\\"$1\\"))" -c w -c q "$2"',
+  "vim with a backup elsewhere":
+    'vim -N -u NONE -i NONE -es -c "set backupskip= backupcopy=no backupdir=$HOME" ' +
+    '-c %d -c "call setline(1, readfile(\\"$1\\"))" -c w -c q "$2"',
 };
 
 interopTest("fuse: a refused save loses nothing", rigMissing("vim"), async (t) => {
@@ -153,6 +156,16 @@ interopTest("fuse: a refused save loses nothing", rigMissing("vim"), async (t) =
       await tree.writeFile("/docs/edit/d.json", KINDS.at(-1)!.good("short"));
       const count = await file.read(new Uint8Array(4096));
       assert.deepEqual([size, (await file.stat()).size], [count, count]);
+    });
+
+    await t.step(`programs append to one key, through ${way}`, async () => {
+      const script = 'echo 0 >>"$1"; (echo out; echo error >&2) >>"$1" 2>>"$1"; ' +
+        'for j in a bb; do (for i in 1 2 3 4 5; do echo $j$i >>"$1"; done) & done; wait';
+      const path = `/kv/keys/log${++count}`;
+      await sh(script, mount.directory + path);
+      const lines = async () => (await tree.readText(path)).split("\n").sort().join(" ").trim();
+      await until("all lines are stored", async () => (await lines()).split(" ").length >= 13, WAIT_MS);
+      assert.equal(await lines(), "0 a1 a2 a3 a4 a5 bb1 bb2 bb3 bb4 bb5 error out");
     });
 
     await t.step(`two programs write one policy, through ${way}`, async () => {
