@@ -7,7 +7,7 @@ import { print, printJson, visible } from "../output.ts";
 import { childFolder, findTool } from "../system_tools.ts";
 import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { conflictAt, isThere } from "../../faces/client/conflicts/mod.ts";
+import { conflictAt, isThere, mayBeUnrelated } from "../../faces/client/conflicts/mod.ts";
 
 /** Larger files are not compared line by line. */
 const COMPARED_BYTES_MAX = 1024 * 1024;
@@ -25,7 +25,8 @@ async function show(given: string, options: ConnectAndJsonOptions): Promise<void
   await using tree = await connectToNode(connectOptions);
   const { of, lost, by, node, ofNode, sec, size } = await onPath(path, () => conflictAt(tree, path));
   if (options.json) return printJson({ path, of, lost, by, node, ofNode, sec, size });
-  print(`${visible(path)} lost its ${lost} to ${visible(of)}`);
+  const doubt = mayBeUnrelated(of) ? ", or comes from a folder that was removed" : "";
+  print(`${visible(path)} lost its ${lost} to ${visible(of)}${doubt}`);
   print(`written ${new Date(sec * 1000).toISOString()} by ${by}, ${bytesText(size)}`);
   if (node !== undefined) print(`the conflict file was written on ${visible(node)}`);
   if (ofNode !== undefined) print(`the version that won was written on ${visible(ofNode)}`);

@@ -6,4 +6,11 @@
 export { conflictAt, conflictsIn, isThere } from "./conflicts.ts";
 export { conflictsOf } from "./conflicts_of.ts";
 export { type End, nodeEnd, storeEnd, wordOf } from "./end.ts";
-export { checkRemovable, checkReplaceable, companionsOf, discard, replaceWith } from "./resolve.ts";
+export {
+  checkRemovable,
+  checkReplaceable,
+  companionsOf,
+  discard,
+  mayBeUnrelated,
+  replaceWith,
+} from "./resolve.ts";

@@ -34,8 +34,20 @@ export async function checkRemovable(tree: Tree, path: string): Promise<void> {
   );
 }
 
+/** A write to `/agreed` whose folder was removed is kept in `/agreed` itself, and nothing records where it came from. */
+export function mayBeUnrelated(of: string): boolean {
+  return /^\/agreed\/[^/]+$/.test(of);
+}
+
 /** SQLite applies any journal or log that it finds beside a database. */
 export async function checkReplaceable(tree: Tree, path: string): Promise<void> {
+  if (mayBeUnrelated(path) && await isThere(tree, path)) {
+    throw new NineError(
+      "EEXIST",
+      `The conflict file may come from a folder that was removed, and be unrelated to ${path}: ` +
+        "compare them, and move it to the right place with lux9 mv",
+    );
+  }
   const { database, suffix } = splitCompanion(path);
   if (suffix !== "" && await isDatabase(tree, database)) {
     throw new NineError(
