@@ -1,6 +1,6 @@
 /** The requests that 9P2000 and 9P2000.u have and 9P2000.L does not. */
 import { NONUNAME } from "../../principal.ts";
-import { NineError } from "../../../os/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import { canWrite, O, Qt, S } from "../../qid.ts";
 import { IOHDRSZ } from "../../wire/codec.ts";
 import type { Message } from "../../wire/messages.ts";
@@ -306,7 +306,12 @@ function apply(
   const oldName = server.name(fid.named);
   // A replaced file could not be restored, so a rename combined with other changes must not replace one.
   const noReplace = session.listener.strict || changes;
-  return then(server.rename(fid.named, dir, name, noReplace, request), () =>
+  const renamed = recover(() => server.rename!(fid.named, dir, name, noReplace, request), (thrown) => {
+    // 9pfuse reads both as EINVAL, for which mv would speak of moving a folder into itself.
+    const isRefusedText = errnoOf(thrown) === Errno.EINVAL || errnoOf(thrown) === Errno.EILSEQ;
+    throw session.is9pfuse && isRefusedText ? new NineError("EPERM", reasonOf(thrown)) : thrown;
+  });
+  return then(renamed, () =>
     recover(set, (thrown) => {
       return then(server.rename!(fid.named, dir, oldName, true, request), () => {
         throw thrown;
