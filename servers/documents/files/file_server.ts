@@ -11,9 +11,13 @@ import {
   S,
   type SwappableServer,
 } from "lux9";
+import { within } from "../../../lib/async/pause.ts";
 import { SYNC_FILE, URL_XATTR } from "../../../lib/io/sync_frames.ts";
 import { Session, type SyncServer } from "../sync/mod.ts";
 import type { Editor } from "./editor.ts";
+
+/** So long a reader waits for the close of a new document, which 9pfuse sends after the writer has gone on. */
+const CLOSING_MS = 1000;
 
 /**
  * Serves the tree, and adds the parts that `files` cannot describe: a stream in both directions, private folders, and sizes and
@@ -35,6 +39,8 @@ export function fileServer(tree: Folder, editor: Editor, sync: SyncServer): Swap
   const replacements = new Map<unknown, { readonly name: string; readonly ending: Disposable }>();
   /** The creations in `edit` that are under way, by name. Until one ends, its file would read as empty. */
   const creating = new Map<string, Promise<unknown>>();
+  /** The new files in `edit` that are still open, by their handles. */
+  const unsaved = new Map<unknown, { readonly name: string; readonly closed: PromiseWithResolvers<void> }>();
   const utf8 = new TextEncoder();
 
   /** Creates the file that replaces a removed document. */
@@ -73,6 +79,11 @@ export function fileServer(tree: Folder, editor: Editor, sync: SyncServer): Swap
 
   return {
     ...inner,
+    async walk(dir, name, call) {
+      const open = isRoot(dir) && unsaved.values().find((one) => one.name === name);
+      if (open) await within(CLOSING_MS, open.closed.promise);
+      return await inner.walk(dir, name, call);
+    },
     async getattr(node, handle, call): Promise<Attr> {
       const id = await idOf(node);
       if (!id) {
@@ -103,7 +114,11 @@ export function fileServer(tree: Folder, editor: Editor, sync: SyncServer): Swap
       const hold = isAtTop(dir, "edit")
         ? editor.noteCreation(name, creation.mode, call.user.name)
         : undefined;
-      if (!hold) return await inner.create(dir, name, creation, flags, call);
+      if (!hold) {
+        const made = await inner.create(dir, name, creation, flags, call);
+        unsaved.set(made.handle, { name, closed: Promise.withResolvers() });
+        return made;
+      }
       const created = replace(
         hold,
         name,
@@ -147,7 +162,12 @@ export function fileServer(tree: Folder, editor: Editor, sync: SyncServer): Swap
       if (handle instanceof Session) return await handle.end();
       using _ending = replacements.get(handle)?.ending;
       replacements.delete(handle);
-      await inner.close(node, handle, call);
+      try {
+        await inner.close(node, handle, call);
+      } finally {
+        unsaved.get(handle)?.closed.resolve();
+        unsaved.delete(handle);
+      }
     },
     // A connection does not outlive a swap. Its client connects again.
     saveHandle: (node, handle) => handle instanceof Session || inner.saveHandle(node, handle),

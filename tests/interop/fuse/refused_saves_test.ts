@@ -158,6 +158,23 @@ interopTest("fuse: a refused save loses nothing", rigMissing("vim"), async (t) =
       assert.deepEqual([size, (await file.stat()).size], [count, count]);
     });
 
+    await t.step(
+      `a new document can be read at once, and a refused mv is not misnamed, through ${way}`,
+      async () => {
+        const docs = `${mount.directory}/docs`;
+        const name = `n${++count}.json`;
+        await sh('cd "$1"; echo \'{"i":1}\' >"edit/$2"; grep -q \'"i"\' "$2"', docs, name);
+        const moved = await run("sh", [
+          "-c",
+          'cd "$1"; echo { >tmp; sync tmp; mv tmp d.json',
+          "sh",
+          `${docs}/edit`,
+        ]);
+        assert.match(moved.stderr, /cannot move 'tmp' to 'd.json'/);
+        await tree.remove("/docs/edit/tmp");
+      },
+    );
+
     await t.step(`programs append to one key, through ${way}`, async () => {
       const script = 'echo 0 >>"$1"; (echo out; echo error >&2) >>"$1" 2>>"$1"; ' +
         'for j in a bb; do (for i in 1 2 3 4 5; do echo $j$i >>"$1"; done) & done; wait';
