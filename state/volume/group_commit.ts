@@ -9,9 +9,9 @@ const QUIET_MS = 3;
 const HURRIED_MS = 20;
 /**
  * A batch of this many operations is a burst, as from `tar -x`. It is synced as usual, but applied only when
- * the burst ends.
+ * the burst ends. Through 9pfuse, `rm -r` makes only about 20 operations in a batch.
  */
-const BURST_OPERATIONS = 50;
+const BURST_OPERATIONS = 10;
 /** A burst is applied after this long even if it continues. */
 const BURST_MS_MAX = 2000;
 /** The delay before a failed sync is retried. */
