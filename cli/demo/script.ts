@@ -93,7 +93,8 @@ async function mergeDocument(stage: Stage, read: Reader): Promise<void> {
 
 async function holdLock(stage: Stage, read: Reader): Promise<void> {
   stage.heading("4. A lock survives the death of a voter, gamma");
-  await stage.run("alpha", "lux9 mesh voters add beta gamma");
+  await stage.run("alpha", "lux9 mesh voters add beta gamma > /dev/null");
+  await stage.expect("alpha", "lux9 mesh voters", /^(\w+ +in reach\n){3}/);
   // The voters accept a write with a fence only from the present holder of that lock.
   const write = 'echo "written under the lock" | lux9 put --fence "$LUX9_LOCK:$LUX9_FENCE" - /agreed/note';
   await stage.run(
