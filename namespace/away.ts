@@ -1,5 +1,5 @@
 /** Members of a union whose server cannot be reached, such as the folder of a node that is off. */
-import { Errno, errnoOf, type MaybePromise, NineError, reasonOf } from "../9p/mod.ts";
+import { Errno, errnoOf, type MaybePromise, NineError, reasonOf, type RequestContext } from "../9p/mod.ts";
 import type { Mount } from "./mount.ts";
 import type { Node } from "./node.ts";
 
@@ -21,24 +21,25 @@ export function memberError(member: Mount | undefined, thrown: unknown): unknown
 }
 
 /**
- * Refuses a new name in a union while one of `others` is skipped. That member may have a file of the same name, and one of the
- * two would be hidden when it is back. `lookUp` looks for the name in a member.
+ * Refuses to make or remove a name in a union while one of `others` is away. That member may have a file of the same name, which
+ * would hide the new one, or take the removed one's place. And `mv` must not remove a file that it cannot then replace.
  */
-export function checkNoneSkipped(
+export function checkNoneAway(
   others: readonly Node[],
-  lookUp: (member: Node) => MaybePromise<unknown>,
+  name: string,
+  call: RequestContext,
 ): MaybePromise<void> {
-  const skippable = others.filter(({ mount }) => mount?.skipsAway);
-  if (skippable.length === 0) return;
-  return Promise.all(skippable.map(async (member) => {
+  if (others.length === 0) return;
+  return Promise.all(others.map(async ({ mount, inner }) => {
     try {
-      await lookUp(member);
+      await mount?.server.walk(inner!, name, call);
     } catch (thrown) {
-      if (!isSkipped(member.mount, thrown)) return;
-      const { label, point } = member.mount!;
+      if (errnoOf(thrown) !== Errno.ENOTCONN) return;
       throw new NineError(
         "EROFS",
-        `The union ${point.path} takes no new names while ${label} is away, which may have the same name: ` +
+        `The names in the union ${mount!.point.path} cannot change while ${
+          mount!.label
+        } is away, which may have the same name: ` +
           "use a subfolder, or the member's own path",
       );
     }

@@ -68,6 +68,8 @@ Deno.test("a union works without a member that it may skip, and shows it again w
         await server.make!(dir, name, { mode: S.IFDIR | 0o755, uid: "alice" }, ALICE);
       // It would hide the directory of the member that is away, or be hidden by it.
       await assert.rejects(make("far"), { code: "EROFS", message: /while \/far is away/ });
+      const near = await server.walk(dir, "near", OWNER);
+      await assert.rejects(async () => await server.remove!(near, OWNER), { code: "EROFS" });
       failing.length = 0;
       await make("new");
       assert.deepEqual(await names(OWNER), ["far", "near", "new"]);

@@ -7,7 +7,7 @@ import {
   type RequestContext,
   then,
 } from "../../9p/mod.ts";
-import { checkNoneSkipped } from "../away.ts";
+import { checkNoneAway } from "../away.ts";
 import type { BorrowGate } from "../borrow_gate.ts";
 import { afterwards, type Events } from "../events.ts";
 import type { Guard } from "../guard.ts";
@@ -119,11 +119,27 @@ export function entryOperations(
     call: RequestContext,
   ): MaybePromise<Node | undefined> {
     if (!dir.point || !member) return undefined;
-    const others = tree.members(dir).filter(({ mount }) => mount !== member.mount);
+    const skippable = othersIn(dir, member).filter(({ mount }) => mount?.skipsAway);
     return then(
-      checkNoneSkipped(others, ({ mount, inner }) => mount!.server.walk(inner!, name, call)),
+      checkNoneAway(skippable, name, call),
       () => tree.memberHiding(dir, member, name, call, (one) => guard.walk(one, call)),
     );
+  }
+
+  /** The members of the union `dir`, without the one in which `node` lies. */
+  function othersIn(dir: Node, node: Node): Node[] {
+    return tree.members(dir).filter(({ mount }) => mount !== node.mount);
+  }
+
+  function checkRemoval(node: Node, call: RequestContext): MaybePromise<void> {
+    return then(guard.remove(node, call), () => {
+      const { mount, inner } = notPoint(node, "remove");
+      if (mount.point.members.length < 2) return;
+      const dir = tree.parent(node);
+      if (dir.point === mount.point) {
+        return checkNoneAway(othersIn(dir, node), mount.server.name(inner), call);
+      }
+    });
   }
 
   /** Checks that the name may be made in that member, and returns the guard's version of `wanted`. */
@@ -207,7 +223,7 @@ export function entryOperations(
     removable: (node, call) => guard.remove(node, call),
 
     remove: (node, call) =>
-      then(guard.remove(node, call), () => {
+      then(checkRemoval(node, call), () => {
         const { mount, inner } = notPoint(node, "remove");
         if (!mount.server.remove) throw new NineError("EROFS", "The file server cannot remove files");
         return gate.change({ kind: "write", places: [{ mount, inner }] }, call, () => {

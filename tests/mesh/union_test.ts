@@ -40,7 +40,7 @@ interopTest(
     await alpha.run("apply");
     assert.match(
       (await alpha.try("mkdir", "/photos/there")).err,
-      /no new names while \/n\/beta\/data is away/,
+      /cannot change while \/n\/beta\/data is away/,
     );
     assert.equal(await alpha.run("ls", "/photos"), "here/\n");
 
