@@ -49,6 +49,8 @@ export interface Appender {
   end: number | undefined;
   /** One of its writes went to the real end instead, so its client's offsets no longer hold. */
   isMoved: boolean;
+  /** Its first write came after existing contents, as that of a log does. */
+  continuesFile: boolean;
   /** Its server does not know the file's length at once. */
   isFar: boolean;
   /** Until then, its next write is not checked. */

@@ -29,7 +29,7 @@ export function watchAppends(fid: Fid): void {
   if (fid.use.kind !== "open") return;
   const { flags } = fid.use;
   if (!canWrite(flags) || flags & (O.TRUNC | O.APPEND)) return;
-  fid.appender = { end: undefined, isMoved: false, isFar: false, burstEndsMs: 0 };
+  fid.appender = { end: undefined, isMoved: false, continuesFile: false, isFar: false, burstEndsMs: 0 };
 }
 
 /** For O_TRUNC, the kernel opens a file and then truncates it by another fid. Its writer is `>`, and behaves as on a disk. */
@@ -50,18 +50,25 @@ export function writeAppending(
   const believed = fid.inode!.size;
   const { node, handle } = fid;
   const isStored = looksStored(server.qid(node));
-  const write = (at: number, bytes: Uint8Array) =>
-    then(server.write!(node, handle, at, bytes, request), (count) => {
+  if (appender.end === undefined) appender.continuesFile = offset > 0 && offset === believed;
+  const write = (at: number, bytes: Uint8Array, isAtEnd = false) => {
+    const isLogLine = isAtEnd && isStored && appender.isFar && (appender.continuesFile || appender.isMoved) &&
+      bytes.length < PIECE_BYTES && bytes.at(-1) === NEWLINE && !bytes.includes(0);
+    const writing = isLogLine
+      ? appendLine(fid, at, bytes, request)
+      : server.write!(node, handle, at, bytes, request);
+    return then(writing, (count) => {
       appender.end = offset + count;
       appender.burstEndsMs = appender.isFar && count >= PIECE_BYTES ? performance.now() + BURST_MS : 0;
       return count;
     });
+  };
   // Asking another machine for the length before each piece would halve the speed of a copy.
   const isBurst = offset === appender.end && !appender.isMoved && performance.now() < appender.burstEndsMs;
   if (isBurst || data.length === 0) return write(offset, data);
 
   const writeAt = (size: number, bytes: Uint8Array): MaybePromise<number> => {
-    if (size === offset) return write(offset, bytes);
+    if (size === offset) return write(offset, bytes, true);
     if (size === 0 && !isStored) {
       // This may be an empty value. A control file or a stream still has no length at its second write.
       appender.isMoved = appender.end === undefined && offset === believed;
@@ -70,7 +77,7 @@ export function writeAppending(
     }
     const copy = bytes.slice();
     return placeOf(fid, appender, { offset, data: copy, size, believed }, request).then((at) =>
-      write(at, copy)
+      write(at, copy, at === size)
     );
   };
   const measure = (bytes: Uint8Array): MaybePromise<number> => {
@@ -91,6 +98,24 @@ export function writeAppending(
     table.set(file, turn);
   }
   return written;
+}
+
+/** Lets the other machine choose the offset, since one of its programs may have appended after the length was measured. */
+async function appendLine(
+  { node, handle }: Fid,
+  at: number,
+  line: Uint8Array,
+  request: Request,
+): Promise<number> {
+  const { server } = request.session;
+  const appending = await recover(() => server.open?.(node, O.WRONLY | O.APPEND, request), () => undefined);
+  // A file that was removed or made read-only since it was opened cannot be opened again.
+  if (appending === undefined) return await server.write!(node, handle, at, line, request);
+  try {
+    return await server.write!(node, appending, at, line, request);
+  } finally {
+    await server.close?.(node, appending, request);
+  }
 }
 
 interface Write {

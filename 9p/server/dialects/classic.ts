@@ -29,7 +29,7 @@ import { noteTruncated } from "./appends.ts";
 import { noteSaving, watchSave } from "./failed_saves.ts";
 import { checkLink, orStale } from "./links.ts";
 import { noteNewFile, noteOpening } from "./copied_files.ts";
-import { checkTruncatable, checkWritable } from "./read_only_files.ts";
+import { checkFolderWritable, checkTruncatable, checkWritable } from "./read_only_files.ts";
 import { checkOpenable } from "./special_files.ts";
 
 export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
@@ -93,7 +93,11 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       );
     }
     const holder = session.server.holderOfNew?.(fid.node) ?? fid.node;
-    const created = then(session.server.getattr(holder, undefined, request), (dir) => {
+    const holderAttr = then(
+      checkFolderWritable(holder, request),
+      () => session.server.getattr(holder, undefined, request),
+    );
+    const created = then(holderAttr, (dir) => {
       const what = creation(session, fid, message, type, dir);
       const kept = (flags & ~O.TRUNC) | (what.flags! & Qt.APPEND ? O.APPEND : 0);
       const became = (made: { node: unknown; handle: unknown }) =>

@@ -35,6 +35,7 @@ import { noteWalked } from "./changed_files.ts";
 import { writeAppending } from "./appends.ts";
 import { checkNotCopied } from "./copied_files.ts";
 import { checkNoFailedSave, noteSaving } from "./failed_saves.ts";
+import { checkFolderWritable } from "./read_only_files.ts";
 import { follow, isLink, noteLink } from "./links.ts";
 import { noteFailedRemoval, noteRemoval } from "./special_files.ts";
 import { mayBeContinued, readPiece } from "./split_reads.ts";
@@ -234,7 +235,10 @@ export const common: Handlers<
       checkNotCopied(session, fid);
       checkNoFailedSave(session, fid);
       if (session.dialect === "9P2000") noteRemoval(session, fid.named);
-      return session.server.remove(fid.named, request);
+      const allowed = session.hasMaxRead
+        ? checkFolderWritable(session.server.parent(fid.named), request)
+        : undefined;
+      return then(allowed, () => session.server.remove!(fid.named, request));
     };
     const removed = attempt(remove, () => undefined, (thrown) => {
       if (session.dialect === "9P2000") noteFailedRemoval(session, fid.node, thrown);

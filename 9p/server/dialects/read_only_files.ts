@@ -32,3 +32,15 @@ export function checkTruncatable(fid: Fid, request: Request): MaybePromise<void>
   };
   if (!fid.isOpen && !fid.inode?.opens.some(isWriter)) return checkWritable(fid, request);
 }
+
+/** Throws EACCES if `dir` is read-only, so that no name in it may be made or removed. */
+export function checkFolderWritable(dir: unknown, request: Request): MaybePromise<void> {
+  const { server, hasMaxRead, isRoot } = request.session;
+  if (!hasMaxRead || isRoot || request.user.standing !== "owner") return;
+  // The modes of a server's folders need not say what it allows.
+  if (!looksStored(server.qid(dir))) return;
+  return then(server.getattr(dir, undefined, request), ({ mode }) => {
+    if (mode & OWNER_WRITE) return;
+    throw new NineError("EACCES", "The folder is read-only: make it writable with chmod u+w");
+  });
+}

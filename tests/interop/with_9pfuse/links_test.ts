@@ -132,6 +132,16 @@ Deno.test("opens for writing by 9pfuse", async (t) => {
     await openClone(known);
   });
 
+  await t.step("only root makes and removes names in a read-only folder", async () => {
+    await (await create(ada, "kept", 0o644))[Symbol.asyncDispose]();
+    const folder = await other.walk("/v");
+    await folder.setattr({ mode: 0o555 });
+    await assert.rejects(create(ada, "new", 0o644), { code: "EACCES" });
+    await assert.rejects(ada.remove("/v/kept"), { code: "EACCES" });
+    await root.remove("/v/kept");
+    await folder.setattr({ mode: 0o755 });
+  });
+
   await t.step("programs that create and append at once each need only one more attempt", async () => {
     const winner = await create(ada, "log", 0o644);
     await ada.walk("/v/log");

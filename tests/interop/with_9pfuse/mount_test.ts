@@ -108,6 +108,16 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
     await fails("truncate -s 1E tree/data/huge", /Input\/output error/);
   });
 
+  await t.step("a log on another node keeps the lines that a program appends there", async () => {
+    await using far = await startNode();
+    await mustRun(LAUNCHER, ["import", `unix!${far.socket}`, "/far", "--home", home]);
+    const script = `echo first >$LOG; (for i in $(seq 300); do echo there $i >>$LOG; sleep 0.002; done) &
+      for i in $(seq 300); do echo here $i; done >>tree/far/data/log; wait
+      grep -cE '^(first|t?here [0-9]+)$' $LOG; sort -u $LOG | wc -l`;
+    assert.equal(await sh(script, { LOG: `${far.hostFolder}/log` }), "601\n601\n");
+    await mustRun(LAUNCHER, ["unmount", "/far", "--home", home]);
+  });
+
   await t.step("rm -r removes a link that it reaches after its target", async () => {
     await sh(`mkdir -p $HOST/r/a $HOST/r/b; cd $HOST/r; touch a/f b/f; ln -s ../b/f a/l; ln -s ../a/f b/l`);
     await sh("rm -r tree/data/r; test ! -e $HOST/r");
