@@ -22,7 +22,7 @@ export interface Draft {
 
 export const SLOTS: Readonly<Record<string, Slot>> = { ...PATH_SLOTS, ...VOLUME_SLOTS, ...VALUE_SLOTS };
 /** These commands need no node, and refuse `--home`. */
-const WITHOUT_HOME = /^(umount|version|help|completions|image|server new|translator (new|build))\b/;
+const WITHOUT_HOME = /^(umount|demo|version|help|completions|image|server new|translator (new|build))\b/;
 
 /** Makes drafts for one request, and fills each slot once. */
 export class Drafter {
