@@ -12,6 +12,8 @@ import { THIN_RELEASE } from "./program.ts";
 import { checkRestored, POINTS } from "./used_backup.ts";
 
 const PLACE = "/srv/used";
+/** The names that the folders have, and their indexes lack. */
+const LEFT_OUT = ["plans/main.o", "work/disk.iso"];
 const UNSHARE = ["--mount", "--net", "sh", "-ec"];
 const MOUNT = `mount -t tmpfs none /srv; mkdir ${PLACE}; mount --bind "$0" ${PLACE}; exec "$@"`;
 
@@ -31,6 +33,8 @@ interopTest(
 async function checkFolders(t: Deno.TestContext, folder: string): Promise<void> {
   // used_home_test.ts starts the servers, which takes much of its time.
   const yaml = Deno.readTextFileSync(`${folder}/home/lux9.yaml`).replace(/^servers:\n(?: .*\n)+/m, "");
+  // On another disk than the release's, a node recognises a copy of a folder only if it knows all of the copy's names.
+  LEFT_OUT.forEach((path, i) => Deno.renameSync(`${folder}/${path}`, `${folder}/aside-${i}`));
   await using node = await TestNode.start({
     yaml,
     home: `${folder}/home`,
@@ -43,6 +47,8 @@ async function checkFolders(t: Deno.TestContext, folder: string): Promise<void> 
     mustRun("nsenter", [`--target=${node.pid}`, "--mount", "--net", LAUNCHER, "--home", node.home, ...words]);
   const onDisk = (path: string) => Deno.readTextFileSync(`${folder}/${path}`);
   const isLarge = async (path: string, word: string) => await tree.readText(path) === largeText(word);
+  for (const name of ["plans", "work"]) await lux9("folder", "scan", `${PLACE}/${name}`);
+  LEFT_OUT.forEach((path, i) => Deno.renameSync(`${folder}/aside-${i}`, `${folder}/${path}`));
 
   await t.step("the thin volume reads its large files from its folder", async () => {
     await lux9("folder", "scan", `${PLACE}/films`);
