@@ -49,7 +49,7 @@ export interface Appender {
   end: number | undefined;
   /** One of its writes went to the real end instead, so its client's offsets no longer hold. */
   isMoved: boolean;
-  /** Its first write came after existing contents, as that of a log does. */
+  /** Its first write was at the end of a file that was not empty, so the file is probably a log. */
   continuesFile: boolean;
   /** Its server does not know the file's length at once. */
   isFar: boolean;

@@ -57,7 +57,7 @@ export class Inode {
   hasCachingHandle = false;
   /** Of a directory: until when the kernel may keep its listing, ms by `performance.now()`. */
   listedUntilMs = 0;
-  /** Of a directory, once it was asked: whether close(2) makes its files durable, or only that of the opener. */
+  /** Of a directory: whether close(2) syncs its files. With "opener", only the process that opened a file syncs it. Undefined until the node was asked. */
   isDurable: boolean | "opener" | undefined;
 
   /** `attr` is what the server said last. */

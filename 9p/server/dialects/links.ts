@@ -1,5 +1,5 @@
 /**
- * Symbolic links in 9P2000, which has none. A walk to a link that leads to a regular file gives a fid of that file, so every
+ * 9P2000 has no symbolic links. So a walk to a link that leads to a regular file gives a fid of the target, and every
  * check of a read or write applies to the target. The fid also remembers the link, which is what it removes and renames.
  */
 import { recover } from "../../../lib/async/maybe_promise.ts";
@@ -14,7 +14,7 @@ import { checkName } from "./names.ts";
 
 /** The most names that are looked up for one link, with those of further links. It also ends a loop. */
 const STEPS_MAX = 128;
-/** These errors say that a link cannot be followed. Others, such as that of an offline node, may pass, and fail the request. */
+/** These errors mean that a link cannot be followed. Any other error may be temporary, as with an offline node, and fails the request. */
 const FINAL: ReadonlySet<number> = new Set([
   Errno.EACCES,
   Errno.EPERM,

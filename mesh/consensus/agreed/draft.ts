@@ -14,7 +14,7 @@ export class Draft {
   writers = 0;
   /** The error of the write that failed. */
   failure: NineError | undefined;
-  /** The text up to the end of that write. */
+  /** The text up to the end of the write that failed. */
   arrived: Uint8Array | undefined;
   /** The bytes have been kept as a refused text. A write makes them a new text. */
   isKept = false;
