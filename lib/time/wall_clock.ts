@@ -3,12 +3,14 @@ interface Timestamp {
   readonly nsec: number;
 }
 
-/** The two differ by so much where the machine slept, or its clock was set, ms. */
+/** A result may be so far ahead of the time of day before the clock counts as set back, ms. */
 const STEP_MS = 100;
 
 /**
- * The time of day to the microsecond. `Date.now` has milliseconds; a steady clock has more, but neither counts the time that a machine sleeps, nor hears that its clock was set right.
- * So it is read on top of a time of day that is taken anew whenever both no longer agree.
+ * The time of day to the microsecond. `Date.now` has only milliseconds. A steady clock has more, but it stops while the
+ * machine sleeps, and ignores corrections. So the steady clock is added to a starting time, which follows `Date.now`.
+ *
+ * A result is never earlier than `Date.now` was before the call, since callers compare a file's time with that.
  */
 export function wallClock(
   nowMs: () => number = () => Date.now(),
@@ -16,10 +18,11 @@ export function wallClock(
 ): () => Timestamp {
   let beganMs = nowMs() - steadyMs();
   return () => {
-    let ms = beganMs + steadyMs();
     const now = nowMs();
-    if (Math.abs(now - ms) > STEP_MS) {
-      beganMs = now - steadyMs();
+    const steady = steadyMs();
+    let ms = beganMs + steady;
+    if (ms < now || ms - now > STEP_MS) {
+      beganMs = now - steady;
       ms = now;
     }
     const sec = Math.floor(ms / 1000);

@@ -1,4 +1,4 @@
-import { deepStrictEqual } from "node:assert/strict";
+import { deepStrictEqual, ok } from "node:assert/strict";
 import { wallClock } from "./wall_clock.ts";
 
 Deno.test("wallClock goes by the steady clock, and follows when the machine slept or its clock was set", () => {
@@ -20,4 +20,14 @@ Deno.test("wallClock goes by the steady clock, and follows when the machine slep
   deepStrictEqual(pass(1), 1.8e12 + 1);
   now = 1.7e12;
   deepStrictEqual(pass(1), 1.7e12 + 1);
+});
+
+Deno.test("wallClock is never behind the clock of milliseconds", () => {
+  let now = 30_000.9;
+  const clock = wallClock(() => Math.floor(now), () => now - 29_000);
+  for (let i = 0; i < 20; i++, now += 0.3) {
+    const { sec, nsec } = clock();
+    const ms = sec * 1000 + nsec / 1e6;
+    ok(Math.floor(now) <= ms && ms <= now, `${ms} at ${now}`);
+  }
 });
