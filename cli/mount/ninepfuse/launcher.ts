@@ -14,6 +14,11 @@ const MOUNT_MS_MAX = 10_000;
 /** 9pfuse ends at once after an unmount, unless a program still has a file open. */
 const END_MS_MAX = 2000;
 const SAID_CHARS_MAX = 2000;
+/**
+ * 9pfuse makes a new inode for each lookup, so one file can have several, and a write updates only one of them.
+ * With cached attributes, `git commit -a` would miss an edit that the shell made a moment ago.
+ */
+const UNCACHED_ATTRIBUTES = ["-A", "0"];
 
 /**
  * 9pfuse takes no mount options, but runs `fusermount -- FOLDER` from PATH, where it finds this script. When it loses its
@@ -61,7 +66,7 @@ export class Launcher implements AsyncDisposable {
   async start({ address, aname, folder, readBytesMax, replaces }: Launch): Promise<Launched> {
     const source = SOURCE_PREFIX + crypto.randomUUID().slice(0, 8);
     const child = new Deno.Command(this.#programs.program, {
-      args: [...aname === undefined ? [] : ["-a", aname], address, folder],
+      args: [...UNCACHED_ATTRIBUTES, ...aname === undefined ? [] : ["-a", aname], address, folder],
       env: {
         PATH: `${this.folder}:${Deno.env.get("PATH") || "/usr/bin:/bin"}`,
         LUX9_FUSERMOUNT: this.#programs.fusermount,

@@ -62,8 +62,22 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
     assert.equal(await sh(script), "225\n");
   });
 
+  await t.step(
+    "an edit in the working directory shows at once by the absolute path, which git uses",
+    async () => {
+      // After a second, the kernel looks the folder up again, and 9pfuse gives it a second inode for each file.
+      const script = `mkdir tree/data/work; cd tree/data/work; echo one >f; sleep 1.1
+      stat -c %s "$PWD/f"; echo two >>f; stat -c %s "$PWD/f"`;
+      assert.equal(await sh(script), "4\n8\n");
+    },
+  );
+
   await t.step("a write that may be an append, but is no line of text, fails", async () => {
-    await fails("exec 3>>tree/data/raw; echo theirs >>$HOST/raw; env printf mine >&3", /Stale file handle/);
+    // The shell's own printf calls no fstat, from which the kernel would learn the new length.
+    await fails(
+      "exec 3>>tree/data/raw; echo theirs >>$HOST/raw; printf mine >&3",
+      /I\/O error|Stale file handle/,
+    );
     assert.equal(await sh("cat $HOST/raw"), "theirs\n");
   });
 
