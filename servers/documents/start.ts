@@ -1,7 +1,7 @@
 import type { Context, FileServer } from "lux9";
 import { RefusedTexts } from "../../lib/saves/mod.ts";
 import type { BuiltInContext } from "../../sdk/control/mod.ts";
-import { documentTree, Editor, fileServer, Status } from "./files/mod.ts";
+import { documentTree, Drafts, Editor, fileServer, Status } from "./files/mod.ts";
 import { settingsOf } from "./settings.ts";
 import { Catalog, Documents, Store, Watcher } from "./store/mod.ts";
 import { SyncServer } from "./sync/mod.ts";
@@ -27,11 +27,15 @@ export async function start(context: Context & BuiltInContext): Promise<Started>
     bytesMax: REFUSED_BYTES_MAX,
     hasReasonFiles: true,
   });
-  const status = new Status(documents, context.setNotice, refused);
-  const editor = new Editor(documents, settings, status, context.stateFolder);
+  const status = new Status(
+    documents,
+    context.setNotice,
+    refused,
+    new Drafts(`${context.stateFolder}/scratch`),
+  );
+  const editor = new Editor(documents, settings, status);
   const sync = new SyncServer(documents, () => status.publish());
   const watcher: Watcher = new Watcher(documents, `srv:${context.name}`, () => {
-    editor.reportOldScratch();
     status.publish();
     context.setTrouble(watcher.failure);
   });

@@ -5,7 +5,7 @@ import type { JsonObject } from "../json/mod.ts";
 import { baseOf, commit, editableText, isPresent, newId, noteOf } from "../merge/mod.ts";
 import type { Settings } from "../settings.ts";
 import { type Documents, idInName, isDocumentName } from "../store/mod.ts";
-import { Drafts } from "./drafts.ts";
+import type { Drafts } from "./drafts.ts";
 import { parseSave, saveFile } from "./saves.ts";
 import type { Status } from "./status.ts";
 
@@ -14,7 +14,6 @@ const MOVE_MS = 2000;
 /** So long a reader waits to see whether a removal is the first step of a `mv`. */
 const GAP_MS = 1000;
 const REMOVALS_MAX = 1000;
-const SCRATCH_MS = 600_000;
 
 /** A document that was just removed. */
 interface Removal {
@@ -40,9 +39,8 @@ export class Editor {
     readonly documents: Documents,
     readonly settings: Settings,
     readonly status: Status,
-    stateFolder: string,
   ) {
-    this.scratch = new Drafts(`${stateFolder}/scratch`);
+    this.scratch = status.scratch;
   }
 
   /** Undefined for a removed document too. */
@@ -180,22 +178,6 @@ export class Editor {
       for (const file of this.scratch.containing(one, id)) this.scratch.remove(one, file);
     }
     this.status.refused.removeIf((text) => new TextDecoder().decode(text).includes(id));
-  }
-
-  /** A file that stays was probably meant to be a document. Editors' backups and lock files are left alone. */
-  reportOldScratch(): void {
-    for (const user of this.scratch.users()) {
-      for (const name of this.scratch.names(user)) {
-        const { size, mtime } = this.scratch.stat(user, name)!;
-        if (size === 0 || /^[.#]|~$/.test(name) || Date.now() - +mtime! < SCRATCH_MS) continue;
-        if (Date.now() - +mtime! > 2 * SCRATCH_MS) continue;
-        this.status.noteRefusal(
-          "unsynced",
-          name,
-          "is only on this node, since a document's name must end in .json",
-        );
-      }
-    }
   }
 
   async #save(name: string, bytes: Uint8Array, user: string): Promise<void> {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+export { Drafts } from "./drafts.ts";
 export { Editor } from "./editor.ts";
 export { fileServer } from "./file_server.ts";
 export { Status } from "./status.ts";

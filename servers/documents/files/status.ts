@@ -1,8 +1,8 @@
-import { evictOldest } from "../../../lib/evict_oldest.ts";
 import type { RefusedTexts } from "../../../lib/saves/mod.ts";
 import { escapeText } from "../../../lib/text/escape.ts";
 import { CONFLICTS_LISTED_MAX } from "../merge/mod.ts";
 import type { Documents } from "../store/mod.ts";
+import type { Drafts } from "./drafts.ts";
 
 interface Finding {
   /** A file in `edit`. */
@@ -11,36 +11,24 @@ interface Finding {
   readonly text: string;
 }
 
-/** How long a refusal is reported. A client whose changes are still refused renews its report. */
-const REPORTED_MS = { unsynced: 60_000 };
+/** A temporary file that stays so long was probably meant to be a document. */
+const STRAY_MS = 600_000;
+/** Editors' backups and lock files. */
+const LEFTOVER_NAME = /^[.#]|~$|\.(bak|orig)$/;
 const SUMMARIZED_MAX = 3;
 
 /** Everything that needs the user's attention, for the file `info/status` and for `lux9 status`. */
 export class Status {
-  readonly #refusals = new Map<string, Finding & { readonly untilMs: number }>();
-
   constructor(
     readonly documents: Documents,
     readonly report: (text: string | undefined) => void,
     readonly refused: RefusedTexts,
+    readonly scratch: Drafts,
   ) {
     refused.onChange = () => this.publish();
   }
 
-  /** Without a text, takes the report back. */
-  noteRefusal(kind: keyof typeof REPORTED_MS, name: string, text?: string): void {
-    const key = `${kind} ${name}`;
-    if (!this.#refusals.delete(key) && !text) return;
-    if (text) {
-      evictOldest(
-        this.#refusals.set(key, { name, kind, text, untilMs: Date.now() + REPORTED_MS[kind] }),
-        100,
-      );
-    }
-    this.publish();
-  }
-
-  /** With a user, the refused saves of others are left out. */
+  /** With a user, the refused saves and temporary files of others are left out. */
   findings(user?: string): Finding[] {
     const { catalog } = this.documents;
     const all: Finding[] = [];
@@ -74,9 +62,7 @@ export class Status {
         text: `is the same document as ${last}, so remove one name in edit`,
       });
     }
-    for (const { untilMs, ...refusal } of this.#refusals.values()) {
-      if (untilMs > Date.now()) all.push(refusal);
-    }
+    for (const one of user === undefined ? this.scratch.users() : [user]) all.push(...this.#strays(one));
     for (const { file, text } of this.refused.reports(user)) all.push({ name: file, kind: "refused", text });
     // Many conflicts must not hide a failure.
     return all.sort((a, b) => +(a.kind === "conflicts") - +(b.kind === "conflicts"));
@@ -91,5 +77,18 @@ export class Status {
     const lines = this.lines();
     const more = lines.length > SUMMARIZED_MAX ? ["info/status lists more"] : [];
     this.report([...lines.slice(0, SUMMARIZED_MAX), ...more].join("; ") || undefined);
+  }
+
+  /** The notice lasts as long as the file does, since no other node has its text. */
+  #strays(user: string): Finding[] {
+    return this.scratch.names(user).filter((name) => {
+      const file = this.scratch.stat(user, name);
+      return file && file.size > 0 && !LEFTOVER_NAME.test(name) && Date.now() - +file.mtime! >= STRAY_MS;
+    }).map((name) => ({
+      name,
+      kind: "unsynced",
+      text:
+        `is only on this node, since a document's name must end in .json. ${user} can rename or remove it in edit`,
+    }));
   }
 }
