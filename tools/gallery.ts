@@ -11,7 +11,7 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { GALLERY, galleryFolder, type GalleryName } from "../translators/gallery/mod.ts";
 import { buildC, noticesOfC } from "./gallery/c.ts";
-import { formatNotice, type Linked } from "./gallery/notice.ts";
+import { formatNotice, type Linked } from "../cli/machine/notices/licences.ts";
 import { buildQuickJs, noticesOfQuickJs } from "./gallery/quickjs.ts";
 import { buildRust, noticesOfRust } from "./gallery/rust.ts";
 import type { Place } from "./gallery/place.ts";
@@ -96,7 +96,10 @@ async function compareModule(name: GalleryName, built: string): Promise<string> 
 
 async function compareNotice(name: GalleryName, recipe: Recipe): Promise<string> {
   const file = join(galleryFolder(name), "NOTICE");
-  const text = formatNotice(name, await recipe.linked(name, place));
+  const introduction =
+    `${name}/module.wasm is built from the source beside it. Linked into it are the following, under the licence named
+with each; where there is a choice, the one whose text is numbered. The texts follow. Written by deno task gallery.`;
+  const text = formatNotice(introduction, await recipe.linked(name, place));
   const expected = await Deno.readTextFile(file).catch(() => "");
   if (write) await Deno.writeTextFile(file, text);
   return text === expected ? "" : ": NOTICE names other packages or licences than are linked in";

@@ -61,3 +61,14 @@ jobs:
         run: .ci/run
       - if: matrix.part != 'short'
         run: .ci/run --all --part ${{ matrix.part }}
+
+  # Advisories appear without any change here, so they must not fail a pull request.
+  audit:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: ./lux9 task audit

@@ -1,4 +1,4 @@
-/** Puts Lux9 into a folder as a bundle has it, with its bundled modules, Deno, wasmtime and the npm packages. */
+/** Puts Lux9 into a folder as a bundle has it, with its bundled modules, Deno, wasmtime, the npm packages and their notices. */
 import { Buffer } from "node:buffer";
 import { dirname, join } from "node:path";
 import { elfArchitecture } from "../../lib/elf.ts";
@@ -9,6 +9,7 @@ import { bundleModules } from "../bundler/mod.ts";
 import { unpackBundle } from "../tar/unpack_bundle.ts";
 import { pinned } from "../pins.ts";
 import { type Architecture, ARCHITECTURES } from "./architectures.ts";
+import { writeNotices } from "./notices/third_party.ts";
 import { esbuildFor, runtimeFor } from "./runtime.ts";
 import { filesBelow } from "./tools.ts";
 
@@ -33,6 +34,7 @@ export async function copyOwnLux9(folder: string, arch: Architecture, downloads:
   }
   // Otherwise the copy has this program's modules, which the launcher has found fresh.
   if (!runsBundled()) await bundleModules(folder);
+  await writeNotices(folder);
 }
 
 /** Unpacks a bundle, and returns its architecture. */

@@ -1,7 +1,7 @@
 /** The C modules: one file each, compiled by Zig's clang against its WASI libc. */
 import { join } from "node:path";
 import { findTool, LANGUAGES } from "../../translators/sdk/mod.ts";
-import { licenceTexts, type Linked } from "./notice.ts";
+import { licenceTexts, type Linked } from "../../cli/machine/notices/licences.ts";
 import { type Place, run } from "./place.ts";
 
 const FLAGS = [

@@ -1,6 +1,6 @@
 /** The npm packages behind some globals of the module js. It carries them as source, and runs each at its first use. */
 import { join } from "node:path";
-import { licenceTexts, type Linked } from "./notice.ts";
+import { licenceTexts, type Linked } from "../../cli/machine/notices/licences.ts";
 import { type Place, run } from "./place.ts";
 
 /** With their dependencies, so that each build has the same code. */

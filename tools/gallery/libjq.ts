@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import { zig } from "./c.ts";
-import { licenceTexts, type Linked } from "./notice.ts";
+import { licenceTexts, type Linked } from "../../cli/machine/notices/licences.ts";
 import { type Place, run } from "./place.ts";
 
 const PACKAGE = {

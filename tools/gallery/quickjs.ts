@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { noticesOfC, zig } from "./c.ts";
 import { librariesText, noticesOfLibraries } from "./js_libraries.ts";
-import { licenceTexts, type Linked } from "./notice.ts";
+import { licenceTexts, type Linked } from "../../cli/machine/notices/licences.ts";
 import { type Place, run } from "./place.ts";
 import { patched } from "./quickjs_patches.ts";
 import { snapshot } from "./snapshot.ts";

@@ -1,10 +1,10 @@
 /** The Rust modules: one workspace, translators/gallery/Cargo.toml. */
+import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { RUST_TARGET } from "../../translators/sdk/mod.ts";
 import { zig } from "./c.ts";
 import { buildLibjq, noticesOfLibjq } from "./libjq.ts";
-import type { Linked } from "./notice.ts";
-import { assetLicences, licenceTexts, textOf } from "./notice.ts";
+import { licenceTexts, type Linked, textOf } from "../../cli/machine/notices/licences.ts";
 import { type Place, requireTools, run } from "./place.ts";
 
 /** Every engine that Lux9 is used with has 128-bit vectors: memchr and zlib-rs are several times faster with them. */
@@ -153,4 +153,11 @@ async function standardLibrary({ gallery }: Place): Promise<Linked> {
     licence: "MIT OR Apache-2.0 (wasi-libc: MIT; parts of it BSD-2-Clause and CC0-1.0)",
     texts: [textOf("MIT", ["The Rust Project contributors", "The musl and wasi-libc authors"])],
   };
+}
+
+/** The licences of fonts and tables that a package embeds from its folder assets/. */
+async function assetLicences(folder: string): Promise<string[]> {
+  const assets = join(folder, "assets");
+  const names = existsSync(assets) ? readdirSync(assets).filter((name) => /licen[cs]e/i.test(name)) : [];
+  return await Promise.all(names.sort().map((name) => Deno.readTextFile(join(assets, name))));
 }

@@ -1,7 +1,7 @@
 /** `./lux9 task deb [FOLDER [ARCH…]]` writes lux9_VERSION_ARCH.deb there, by default for x86_64 and aarch64, and prints the paths. */
 import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { gzipSync } from "node:zlib";
 import { COMMANDS } from "../../cli/commands.ts";
 import { SCRIPTS } from "../../cli/completion/script.ts";
@@ -9,6 +9,7 @@ import { exitsText } from "../../cli/exit.ts";
 import { PACKAGE_FOLDER, PACKAGE_UNIT, packageUnitText } from "../../cli/init/unit.ts";
 import { type Architecture, ARCHITECTURES } from "../../cli/machine/architectures.ts";
 import { copyOwnLux9 } from "../../cli/machine/lux9_copy.ts";
+import { NOTICES_FILE } from "../../cli/machine/notices/third_party.ts";
 import { filesBelow, runTool } from "../../cli/machine/tools.ts";
 import { VERSION } from "../../cli/version.ts";
 import { PROGRAM_ROOT } from "../../os/mod.ts";
@@ -55,6 +56,10 @@ async function build(arch: Architecture, stage: string): Promise<string> {
   add("usr/share/man/man1/lux9.1.gz", gzipSync(manualPage(), BEST));
   add("usr/share/doc/lux9/changelog.gz", gzipSync(changelog(), BEST));
   add("usr/share/doc/lux9/NEWS.gz", gzipSync(Deno.readFileSync(join(PROGRAM_ROOT, "CHANGELOG.md")), BEST));
+  Deno.symlinkSync(
+    `../../../lib/lux9/${NOTICES_FILE}`,
+    join(stage, "usr/share/doc/lux9", basename(NOTICES_FILE)),
+  );
   add(
     "usr/share/lintian/overrides/lux9",
     Deno.readFileSync(new URL("debian/lintian-overrides", import.meta.url)),

@@ -4,5 +4,5 @@
  * @module
  */
 export { DIST, editedSources, isInDist, runsBundled, SOURCE_HASHES } from "./bundled_modules.ts";
-export { ownInstallation, packedBy, packedFiles } from "./packed_files.ts";
+export { ownInstallation, PACKAGE_FOLDER, packedBy, packedFiles } from "./packed_files.ts";
 export { isProgramFile, ProgramFiles, programOf } from "./program_files.ts";

@@ -1,7 +1,7 @@
-import { existsSync, readdirSync } from "node:fs";
+/** Finds the licence texts of third-party code, and formats them as a file of notices. */
 import { join } from "node:path";
 
-/** The code that is linked into a module. */
+/** Third-party code that is linked into a module, or shipped with the program. */
 export interface Linked {
   readonly name: string;
   readonly version: string;
@@ -9,26 +9,29 @@ export interface Linked {
   readonly texts: readonly string[];
 }
 
-/** The text of a module's NOTICE: who made what is in it, and under which licences. */
-export function formatNotice(name: string, linked: readonly Linked[]): string {
+const RULE = "-".repeat(80);
+
+/** A file of notices: the introduction, a row for each piece of code, and each licence text once. */
+export function formatNotice(introduction: string, linked: readonly Linked[]): string {
   const texts = [...new Set(linked.flatMap(({ texts }) => texts))];
   const rows = linked.map(({ name, version, licence, texts: own }) => {
     const numbers = own.map((text) => `[${texts.indexOf(text) + 1}]`).join(" ");
     return `- ${name} ${version}: ${licence} ${numbers}`;
   });
-  const rule = "-".repeat(80);
-  return [
-    `${name}/module.wasm is built from the source beside it. Linked into it are the following, under the licence named`,
-    "with each; where there is a choice, the one whose text is numbered. The texts follow. Written by deno task gallery.",
-    "",
-    ...rows,
-    "",
-    ...texts.flatMap((text, i) => [rule, `[${i + 1}]`, "", text.trim(), ""]),
-  ].join("\n");
+  const sections = texts.flatMap((text, i) => [RULE, `[${i + 1}]`, "", text.trim(), ""]);
+  return [introduction, "", ...rows, "", ...sections].join("\n");
+}
+
+/** The inverse of `formatNotice`. */
+export function parseNotice(notice: string): Linked[] {
+  const [head, ...texts] = notice.split(new RegExp(`^${RULE}\\n\\[\\d+\\]\\n`, "m"));
+  return [...head.matchAll(/^- (.+) (\S+): (.+?)((?: \[\d+\])+)$/gm)].map((
+    [, name, version, licence, numbers],
+  ) => ({ name, version, licence, texts: numbers.match(/\d+/g)!.map((n) => texts[+n - 1].trim()) }));
 }
 
 /**
- * The licences in a package's folder. Of a choice, MIT or else Apache; a package that names MIT and has no text gets the
+ * The licences in a package's folder. Of a choice, MIT or else Apache; a package that names MIT or ISC and has no text gets the
  * usual one with its authors.
  */
 export async function licenceTexts(
@@ -44,18 +47,12 @@ export async function licenceTexts(
   const texts = await Promise.all(kept.sort().map((name) => Deno.readTextFile(join(folder, name))));
   if (texts.length > 0) return texts.map((text) => text.replaceAll("\r\n", "\n").trim());
   if (licence.includes("MIT")) return [textOf("MIT", authors)];
+  if (licence === "ISC") return [textOf("ISC", authors)];
   throw new Error(
     `${folder} has no text of its licence ${
       JSON.stringify(licence)
-    }; add its text to tools/gallery/notice.ts`,
+    }: add that to cli/machine/notices/licences.ts`,
   );
-}
-
-/** The licences of fonts and tables that a package embeds from its folder assets/. */
-export async function assetLicences(folder: string): Promise<string[]> {
-  const assets = join(folder, "assets");
-  const names = existsSync(assets) ? readdirSync(assets).filter((name) => /licen[cs]e/i.test(name)) : [];
-  return await Promise.all(names.sort().map((name) => Deno.readTextFile(join(assets, name))));
 }
 
 /** Of the files of a choice, those of the licence that asks least. */
@@ -68,12 +65,24 @@ function chosen(names: readonly string[], licence: string): string[] {
   return isChoice && licence.includes("Apache-2.0") && apache.length > 0 ? apache : [...names];
 }
 
-export function textOf(_licence: "MIT", authors: readonly string[]): string {
-  return `MIT License
+/** The standard text of a licence. */
+export function textOf(licence: keyof typeof TERMS, authors: readonly string[]): string {
+  const holders = (authors.length > 0 ? authors : ["its authors"]).map((author) => `Copyright (c) ${author}`);
+  return `${licence} License\n\n${holders.join("\n")}\n\n${TERMS[licence]}`;
+}
 
-${(authors.length > 0 ? authors : ["its authors"]).map((author) => `Copyright (c) ${author}`).join("\n")}
+const TERMS = {
+  ISC:
+    `Permission to use, copy, modify, and/or distribute this software for any purpose with or without fee is hereby granted,
+provided that the above copyright notice and this permission notice appear in all copies.
 
-Permission is hereby granted, free of charge, to any person obtaining a copy of this software and associated
+THE SOFTWARE IS PROVIDED "AS IS" AND THE AUTHOR DISCLAIMS ALL WARRANTIES WITH REGARD TO THIS SOFTWARE INCLUDING ALL
+IMPLIED WARRANTIES OF MERCHANTABILITY AND FITNESS. IN NO EVENT SHALL THE AUTHOR BE LIABLE FOR ANY SPECIAL, DIRECT,
+INDIRECT, OR CONSEQUENTIAL DAMAGES OR ANY DAMAGES WHATSOEVER RESULTING FROM LOSS OF USE, DATA OR PROFITS, WHETHER IN AN
+ACTION OF CONTRACT, NEGLIGENCE OR OTHER TORTIOUS ACTION, ARISING OUT OF OR IN CONNECTION WITH THE USE OR PERFORMANCE OF
+THIS SOFTWARE.`,
+  MIT:
+    `Permission is hereby granted, free of charge, to any person obtaining a copy of this software and associated
 documentation files (the "Software"), to deal in the Software without restriction, including without limitation the
 rights to use, copy, modify, merge, publish, distribute, sublicense, and/or sell copies of the Software, and to permit
 persons to whom the Software is furnished to do so, subject to the following conditions:
@@ -84,5 +93,5 @@ Software.
 THE SOFTWARE IS PROVIDED "AS IS", WITHOUT WARRANTY OF ANY KIND, EXPRESS OR IMPLIED, INCLUDING BUT NOT LIMITED TO THE
 WARRANTIES OF MERCHANTABILITY, FITNESS FOR A PARTICULAR PURPOSE AND NONINFRINGEMENT. IN NO EVENT SHALL THE AUTHORS OR
 COPYRIGHT HOLDERS BE LIABLE FOR ANY CLAIM, DAMAGES OR OTHER LIABILITY, WHETHER IN AN ACTION OF CONTRACT, TORT OR
-OTHERWISE, ARISING FROM, OUT OF OR IN CONNECTION WITH THE SOFTWARE OR THE USE OR OTHER DEALINGS IN THE SOFTWARE.`;
-}
+OTHERWISE, ARISING FROM, OUT OF OR IN CONNECTION WITH THE SOFTWARE OR THE USE OR OTHER DEALINGS IN THE SOFTWARE.`,
+} as const;
