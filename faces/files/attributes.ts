@@ -1,6 +1,8 @@
 import type { RemoteFile, Timestamp, Tree } from "../../9p/mod.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 
+const ACCESS_LIST = "system.posix_acl_access";
+
 /** The extended attributes that belong to users, not to the system or to Lux9. */
 export function isUserAttribute(name: string): boolean {
   return name.startsWith("user.") && !name.startsWith("user.lux9.");
@@ -21,13 +23,20 @@ export async function readAttributes(
 /** Copies users' attributes and the access list, as far as the target takes them. */
 export async function copyAttributes(tree: Tree, from: string, to: string): Promise<void> {
   await using source = await tree.walk(from);
-  const isWanted = (name: string) => isUserAttribute(name) || name === "system.posix_acl_access";
+  const isWanted = (name: string) => isUserAttribute(name) || name === ACCESS_LIST;
   const attributes = await ignoreErrno(["EACCES"], readAttributes(source, isWanted));
   if (!attributes?.size) return;
   await using target = await tree.walk(to);
   for (const [name, value] of attributes) {
     await ignoreErrno(["EOPNOTSUPP", "EPERM", "EACCES"], target.setxattr(name, value));
   }
+}
+
+/** A new file inherits its directory's default access list, which may let in more users than the file that it replaces did. */
+export async function dropInheritedAccess(tree: Tree, path: string): Promise<void> {
+  await using file = await tree.walk(path);
+  const names = await ignoreErrno(["EOPNOTSUPP"], file.listxattr());
+  if (names?.includes(ACCESS_LIST)) await file.setxattr(ACCESS_LIST, null);
 }
 
 export function timestampOf(time: Date): Timestamp {

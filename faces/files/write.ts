@@ -14,7 +14,7 @@ import {
   writeAll,
 } from "../../9p/mod.ts";
 import { ignoreErrno } from "../../os/mod.ts";
-import { copyAttributes, timestampOf } from "./attributes.ts";
+import { copyAttributes, dropInheritedAccess, timestampOf } from "./attributes.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { checkCondition, type Condition, ConditionFailed, inTurn } from "./condition.ts";
 import { syncFile } from "../../9p/client/copy/mod.ts";
@@ -166,6 +166,7 @@ export class Draft {
       await (await file.open(O.WRONLY)).fsync();
     }
     if (old) {
+      await dropInheritedAccess(tree, part);
       await copyAttributes(tree, path, part);
       const { uid, gid } = await tree.stat(part);
       // Another group must not get this one's rights.

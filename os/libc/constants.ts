@@ -108,3 +108,6 @@ export const SOCKET_OPTION = {
   TCP_INFO: [6, 11],
   TCP_USER_TIMEOUT: [6, 18],
 } as const;
+
+/** -1 for chown(2): leave this id as it is. */
+export const KEEP_ID = 0xffffffff;

@@ -1,15 +1,12 @@
 import { canWrite, NineError, NOBODY, O, S } from "../../../9p/interface/mod.ts";
 import type { Change, Principal, Timestamp } from "../../../9p/mod.ts";
-import { AT, c, errno, failure, interrupted, UTIME_NOW, UTIME_OMIT } from "../../../os/libc/mod.ts";
+import { AT, c, errno, failure, interrupted, KEEP_ID, UTIME_NOW, UTIME_OMIT } from "../../../os/libc/mod.ts";
 import { writeFlags } from "../inodes/flags.ts";
 import type { Handle } from "../handle.ts";
 import { EMPTY } from "../libc/cstring.ts";
 import { stat } from "../libc/statx.ts";
 import type { Dentry } from "../dentry.ts";
 import type { HostTree } from "../tree.ts";
-
-/** -1 for chown(2): leave this one. */
-const KEEP_ID = 0xffffffff;
 
 /** The descriptor of the file that is changed: O_PATH unless `isOpen`. */
 interface Changed {

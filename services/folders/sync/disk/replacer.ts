@@ -1,3 +1,4 @@
+import { evictOldest } from "../../../../lib/evict_oldest.ts";
 import { Errno, errnoOf, ignoreErrnoSync, NineError } from "../../../../os/mod.ts";
 import { RENAME_EXCHANGE, RENAME_NOREPLACE } from "../../../../os/libc/mod.ts";
 import { type Author, conflictName } from "../../../../state/entries/mod.ts";
@@ -16,6 +17,7 @@ const PRINT_LENGTH = 8;
 /** A removed file is watched for this long, and at most so many of them. */
 const GRACE_MS = 1000;
 const WATCHED_MAX = 256;
+const ASIDES_MAX = 10_000;
 
 export function isTemporary(name: string): boolean {
   return name.startsWith(".") && (TEMPORARY.test(name) || HIDDEN.test(name));
@@ -41,6 +43,8 @@ export class Replacer {
   author = "" as Author;
   /** The unfinished files at a `partialPath`. */
   readonly partials = new Set<string>();
+  /** By the original path: the newest conflict names that were made here. */
+  readonly asides = new Map<string, string>();
   readonly #tag: string;
   readonly #root: string;
   readonly #staged = new Set<string>();
@@ -129,7 +133,9 @@ export class Replacer {
 
   conflictPath(path: string): string {
     const [dir, name] = split(path);
-    return childOf(dir, conflictName(name, this.author, random(), COMPANION_BYTES_MAX));
+    const aside = childOf(dir, conflictName(name, this.author, random(), COMPANION_BYTES_MAX));
+    evictOldest(this.asides.set(path, aside), ASIDES_MAX);
+    return aside;
   }
 
   /** Finishes what an interrupted run left under a temporary name. */

@@ -38,6 +38,7 @@ import { dismissSilentEdits, silentEditsNotice } from "../bases/silent_edits.ts"
 import { dismissUndoneEdits, undoneEdits } from "../bases/undone_edits.ts";
 import { ThinFolder } from "../thin/thin_folder.ts";
 import type { ThinSide } from "../tree/thin_side.ts";
+import { KeptRights } from "../rights/kept_rights.ts";
 import { RestoredRights } from "../rights/restored_rights.ts";
 import {
   answerContinuation,
@@ -88,6 +89,7 @@ export class FolderSync implements Watcher {
   readonly #thin: ThinFolder;
   readonly #backlog = new Backlog();
   readonly #rights = new RightsJournal();
+  readonly #keptRights = new KeptRights();
   readonly #restored = new RestoredRights();
   readonly #onReport: () => void;
   /** The state of rights and gaps that the backups know of. */
@@ -295,7 +297,8 @@ export class FolderSync implements Watcher {
       failures,
       skippedMounts: mounts.length > 0 ? mounts : undefined,
       unconfirmed: this.#unconfirmed()?.paths.length,
-      notice: this.#thin.advice ?? this.#sides.notice ?? this.#restored.notice ?? silentEdits,
+      notice: this.#thin.advice ?? this.#sides.notice ?? this.#restored.notice ?? this.#keptRights.notice ??
+        silentEdits,
       ignoreWarning: this.#options.direction === "receive-only"
         ? undefined
         : this.#backlog.leftovers.warning(this.#options.path),
@@ -575,6 +578,7 @@ export class FolderSync implements Watcher {
       thin: this.#thin,
       rights: this.#rights,
       restored: this.#restored,
+      keptRights: this.#keptRights,
       keys: this.#keys!,
       signal: this.#stopping.signal,
       mark: (path, look) => this.#mark(path, look, 0),

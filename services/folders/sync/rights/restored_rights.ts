@@ -5,29 +5,17 @@
 import { rmSync } from "node:fs";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { S } from "../../../../9p/qid.ts";
-import {
-  ACCESS_ACL,
-  DEFAULT_ACL,
-  type FileRights,
-  forOtherGroup,
-  modeForAnyGroup,
-  modeWithoutAcl,
-  withoutPrivileges,
-} from "../../../../lib/rights/mod.ts";
-import { AT, c } from "../../../../os/libc/mod.ts";
+import { type FileRights, modeForAnyGroup, withoutPrivileges } from "../../../../lib/rights/mod.ts";
 import { isPresent } from "../../../../os/mod.ts";
-import { attribute, EMPTY, procfd } from "../../../../servers/host/libc/mod.ts";
-import { attempt, type Disk } from "../disk/disk.ts";
-import type { LocalFile } from "../disk/local_file.ts";
+import type { Disk } from "../disk/disk.ts";
 import { parseTime } from "../entry.ts";
 import type { Entry, VolumeLocation } from "../types.ts";
-import { openPath, readXattr } from "./read_rights.ts";
+import { openPath } from "./read_rights.ts";
+import { chmod, setRights } from "./set_rights.ts";
 
 const FILE = "restored-rights.sqlite";
 /** The row for all paths, from a vault that lists no files. */
 const ANY_PATH = "*";
-/** -1 for chown(2): leave this one. */
-const KEEP_ID = 0xffffffff;
 
 export class RestoredRightsWriter implements Disposable {
   readonly #db: DatabaseSync;
@@ -116,7 +104,9 @@ export class RestoredRights {
     }
     const rights = withoutPrivileges(parseRights(row.json as string));
     if ((rights.mode & S.IFMT) !== TYPES[inTree.kind]) return;
-    if (!setRights(file, { ...rights, mode: rights.mode & (~0o777 | inTree.mode) })) this.#incomplete++;
+    if (setRights(file, { ...rights, mode: rights.mode & (~0o777 | inTree.mode) }) !== "all") {
+      this.#incomplete++;
+    }
   }
 
   #rowOf(path: string): Record<string, unknown> | undefined {
@@ -134,12 +124,6 @@ export class RestoredRights {
 
 const TYPES: Partial<Record<Entry["kind"], number>> = { file: S.IFREG, directory: S.IFDIR, symlink: S.IFLNK };
 
-/** Gives a file the ACL of the one that it replaces. Without it, the ACL's mask would become the access of the whole group. */
-export function keepAcl(file: LocalFile, old: LocalFile): void {
-  const acl = attempt(() => readXattr(old, ACCESS_ACL));
-  if (acl) setXattr(file, ACCESS_ACL, acl);
-}
-
 function parseRights(json: string): FileRights {
   const [mode, uid, gid, xattrs]: [number, number, number, [string, string][]] = JSON.parse(json);
   return {
@@ -148,28 +132,4 @@ function parseRights(json: string): FileRights {
     gid,
     xattrs: new Map(xattrs.map(([name, value]) => [name, Uint8Array.fromBase64(value)])),
   };
-}
-
-/** Returns whether the file has got all of them. */
-function setRights(file: LocalFile, rights: FileRights): boolean {
-  const chown = (uid: number) => c.fchownat(file.fd, EMPTY, uid, rights.gid, AT.EMPTY_PATH) === 0;
-  let isWhole = chown(rights.uid);
-  if (file.entry.kind === "symlink") return isWhole;
-  let { mode, xattrs } = isWhole || chown(KEEP_ID) ? rights : forOtherGroup(rights);
-  // The file may have inherited these from its directory.
-  for (const name of [ACCESS_ACL, DEFAULT_ACL]) c.removexattr(procfd(file.fd), attribute(name));
-  for (const [name, value] of xattrs) {
-    if (setXattr(file, name, value)) continue;
-    isWhole = false;
-    if (name === ACCESS_ACL) mode = modeWithoutAcl(mode, value);
-  }
-  return chmod(file, mode) && isWhole;
-}
-
-function setXattr({ fd }: LocalFile, name: string, value: Uint8Array): boolean {
-  return c.setxattr(procfd(fd), attribute(name), value as Uint8Array<ArrayBuffer>, value.length, 0) === 0;
-}
-
-function chmod({ fd }: LocalFile, mode: number): boolean {
-  return c.fchmodat(AT.FDCWD, procfd(fd), mode & 0o7777, 0) === 0;
 }
