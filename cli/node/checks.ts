@@ -5,6 +5,7 @@ import { formatAddress } from "../../9p/client_only.ts";
 import { runsBundled } from "../../node/releases/program/mod.ts";
 import { exists, PROGRAM_ROOT, reasonOf } from "../../os/mod.ts";
 import { c } from "../../os/libc/mod.ts";
+import { spaceAt } from "../../os/libc/disk_space.ts";
 import { findLibrary, WasmEngine, WASMTIME_VERSION } from "../../translators/engine/mod.ts";
 import { galleryFolder } from "../../translators/gallery/mod.ts";
 import { findTool, type Language, LANGUAGES } from "../../translators/sdk/mod.ts";
@@ -148,14 +149,12 @@ function home(options: ConnectOptions): Check {
 }
 
 async function disk(options: ConnectOptions): Promise<Check> {
-  const { statfs } = await import("node:fs/promises");
   let folder = homePath(options.home);
   while (folder !== "/" && !exists(folder)) folder = dirname(folder);
-  const { bavail, blocks, bsize } = await statfs(folder);
-  if (blocks === 0) {
+  const { totalBytes, availableBytes: free } = await spaceAt(folder);
+  if (totalBytes === 0) {
     return ok("disk", `the file system of ${folder} reports no size, so its free space is unknown`);
   }
-  const free = bavail * bsize;
   const found = `${bytesText(free)} free in ${folder}`;
   if (free >= DISK_BYTES_LOW) return ok("disk", found);
   return warning("disk", found, "Free disk space, or choose another home with --home DIR");

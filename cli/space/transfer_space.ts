@@ -3,7 +3,7 @@ import { S } from "../../9p/client_only.ts";
 import type { CopyLocation, Tree } from "../../9p/mod.ts";
 import { isWithin, joinPath } from "../../os/mod.ts";
 import { allocatedAt } from "../../services/space/local_files.ts";
-import { c, OPEN } from "../../os/libc/mod.ts";
+import { spaceAtSync } from "../../os/libc/disk_space.ts";
 import { readMounts } from "../../servers/host/mounts/mount_table.ts";
 
 const loadTight = (): Promise<typeof import("./tight_transfer.ts")> =>
@@ -40,15 +40,13 @@ export async function checkTransfer(tree: Tree, source: CopyLocation, target: Co
 
 /** The used space of a path's whole disk, which often saves walking the path. */
 function usedBytesAround(path: string): number {
-  // node:fs has statfs too, but takes 30 ms to load.
-  const fd = c.open(new TextEncoder().encode(`${path}\0`), OPEN.PATH | OPEN.CLOEXEC, 0);
-  if (fd < 0) return Infinity;
-  const statfs = new BigUint64Array(15);
-  const isKnown = c.fstatfs(fd, statfs) === 0;
-  c.close(fd);
-  const [, bsize, blocks, bfree] = Array.from(statfs, Number);
-  const hasOtherDisks = readMounts().some((mount) => mount.path !== path && isWithin(mount.path, path));
-  return !isKnown || blocks === 0 || hasOtherDisks ? Infinity : (blocks - bfree) * bsize;
+  try {
+    const { totalBytes, usedBytes } = spaceAtSync(path);
+    const hasOtherDisks = readMounts().some((mount) => mount.path !== path && isWithin(mount.path, path));
+    return totalBytes === 0 || hasOtherDisks ? Infinity : usedBytes;
+  } catch {
+    return Infinity;
+  }
 }
 
 async function listFiles({ side, path: top }: CopyLocation, freeBytes: number): Promise<ListedFile[]> {

@@ -18,7 +18,7 @@ for (const [arch, { open, sys }] of Object.entries(BY_ARCHITECTURE)) {
     const claims = [
       ...Object.entries({ ...OPEN, ...open }).map(([flag, value]) => `O_${flag} == ${value}`),
       ...Object.entries(sys).map(([call, value]) => `__NR_${call} == ${value}`),
-      ...["type", "bsize", "blocks", "bfree", "bavail", "files", "ffree", "fsid", "namelen"]
+      ...["type", "bsize", "blocks", "bfree", "bavail", "files", "ffree", "fsid", "namelen", "frsize"]
         .map((field, i) => `__builtin_offsetof(struct statfs, f_${field}) == ${i * 8}`),
       "sizeof(struct statfs) == 120",
     ];

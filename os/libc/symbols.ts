@@ -58,6 +58,9 @@ export const SYMBOLS = {
     result: "i32",
     nonblocking: true,
   },
+  /** `int statfs(const char *path, struct statfs *buf);` */
+  statfs: { parameters: ["buffer", "buffer"], result: "i32" },
+  statfsInThread: { name: "statfs", parameters: ["buffer", "buffer"], result: "i32", nonblocking: true },
   /** `int fstatfs(int fd, struct statfs *buf);` */
   fstatfs: { parameters: ["i32", "buffer"], result: "i32" },
 

@@ -1,3 +1,4 @@
+import { countedUnit } from "../../os/libc/disk_space.ts";
 import { canWrite, Errno, errnoOf, NineError, O } from "../../9p/interface/mod.ts";
 import type { FileServer, StatFs, U64, Watch, Watcher } from "../../9p/mod.ts";
 import { c, errno, failure, OPEN, SIG_IGN, SIGXFSZ } from "../../os/libc/mod.ts";
@@ -160,10 +161,11 @@ function statfs(tree: HostTree, dentry: Dentry): StatFs {
   if (c.fstatfs(tree.descriptors.of(dentry), statfsBytes) < 0) {
     throw failure(errno(), `Ask for the filesystem of ${tree.pathOf(dentry)}`);
   }
-  const [type, bsize, blocks, bfree, bavail, files, ffree] = Array.from(statfsWords.subarray(0, 7), Number);
+  const [type, , blocks, bfree, bavail, files, ffree] = Array.from(statfsWords.subarray(0, 7), Number);
   return {
     type,
-    bsize,
+    // 9P has only one size, which its clients take for the unit of the counts.
+    bsize: countedUnit(statfsWords),
     blocks,
     bfree,
     bavail,

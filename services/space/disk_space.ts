@@ -1,5 +1,6 @@
-import { existsSync, realpathSync, statfsSync } from "node:fs";
+import { existsSync, realpathSync } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { spaceAtSync } from "../../os/libc/disk_space.ts";
 import { isWithin } from "../../os/mod.ts";
 import { readMounts } from "../../servers/host/mounts/mount_table.ts";
 import { roomAt } from "../../state/disk/mod.ts";
@@ -32,8 +33,8 @@ export function diskAt(path: string, { usesReserve = false } = {}): DiskSpace {
   const { free, available } = roomAt(real);
   let freeBytes = usesReserve ? available : free;
   if (usesReserve && Deno.uid() === 0) {
-    const { bfree, bsize } = statfsSync(real);
-    freeBytes = Math.max(freeBytes, bfree * bsize);
+    const { totalBytes, usedBytes } = spaceAtSync(real);
+    freeBytes = Math.max(freeBytes, totalBytes - usedBytes);
   }
   return { device, mount, kind: kindOf(type), freeBytes };
 }

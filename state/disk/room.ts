@@ -1,5 +1,5 @@
-import { statfsSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";
+import { spaceAtSync } from "../../os/libc/disk_space.ts";
 import { NineError } from "../../os/mod.ts";
 
 /** The reserve is this many bytes, or this fraction of a small disk. */
@@ -26,9 +26,9 @@ export interface Room {
 }
 
 export function roomAt(folder: string): Room {
-  const { bsize, blocks, bavail } = statfsSync(folder);
+  const { totalBytes, availableBytes } = spaceAtSync(folder);
   // A tmpfs without a limit reports no blocks at all.
-  const [bytes, available] = blocks === 0 ? [2 ** 50, 2 ** 50] : [blocks * bsize, bavail * bsize];
+  const [bytes, available] = totalBytes === 0 ? [2 ** 50, 2 ** 50] : [totalBytes, availableBytes];
   const reserve = Math.min(RESERVE_BYTES, Math.floor(bytes * RESERVE_PART));
   return { bytes, available, reserve, free: Math.max(0, available - reserve) };
 }

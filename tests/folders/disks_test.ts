@@ -76,6 +76,31 @@ Deno.test({
       },
     });
 
+    await t.step("a folder on overlayfs syncs after its copy-up, but not in a new container", async () => {
+      const { folder: layers } = lab.folder({ "lower/notes/a": "one" });
+      const mountLayers = (upper: string) => {
+        for (const name of [upper, `${upper}.work`, "root"]) {
+          Deno.mkdirSync(`${layers}/${name}`, { recursive: true });
+        }
+        const options =
+          `lowerdir=${layers}/lower,upperdir=${layers}/${upper},workdir=${layers}/${upper}.work`;
+        return mounted(`${layers}/root`, "-t", "overlay", "-o", options, "overlay");
+      };
+      await using stack = new AsyncDisposableStack();
+      const first = await mountLayers("first");
+      const f = await new SyncedFolder(lab.node, `${layers}/root/notes`, "/data/overlay").add();
+      await f.whilePaused(() => Deno.writeTextFileSync(f.at("a"), " two", { append: true }));
+      f.write("b", "new");
+      await f.has({ a: "one two", b: "new" });
+      const { state } = await f.whilePaused(async () => {
+        await first[Symbol.asyncDispose]();
+        stack.use(await mountLayers("second"));
+        f.write("c", "other");
+      });
+      assert.equal(state, "missing");
+      assert.deepEqual(await f.inTree(), { a: "one two", b: "new" });
+    });
+
     await t.step("a file system that is mounted over a directory hides no file from the others", async () => {
       const f = await lab.folder({ "sub/a": "1" }).add();
       {

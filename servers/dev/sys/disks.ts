@@ -1,13 +1,9 @@
-import { statfs } from "node:fs/promises";
+import { type Space, spaceAt } from "../../../os/libc/disk_space.ts";
 
-export interface Disk {
+export interface Disk extends Space {
   readonly at: string;
   readonly source: string;
   readonly type: string;
-  readonly totalBytes: number;
-  readonly usedBytes: number;
-  /** For users other than root. */
-  readonly availableBytes: number;
 }
 
 /** The root, and the file systems on this machine's disks, each once. Asking a network's or FUSE's could hang. */
@@ -29,14 +25,7 @@ export function localMounts(mountinfo: string): Pick<Disk, "at" | "source" | "ty
 export async function disks(): Promise<Disk[]> {
   const mounts = localMounts(await Deno.readTextFile("/proc/self/mountinfo"));
   const measured = await Promise.all(
-    mounts.map((mount) =>
-      statfs(mount.at).then(({ bsize, blocks, bfree, bavail }) => [{
-        ...mount,
-        totalBytes: blocks * bsize,
-        usedBytes: (blocks - bfree) * bsize,
-        availableBytes: bavail * bsize,
-      }], () => [])
-    ),
+    mounts.map((mount) => spaceAt(mount.at).then((space) => [{ ...mount, ...space }], () => [])),
   );
   return measured.flat();
 }

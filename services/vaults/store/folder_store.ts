@@ -1,4 +1,4 @@
-import { statfs } from "node:fs/promises";
+import { spaceAt } from "../../../os/libc/disk_space.ts";
 import { ignoreErrno, NineError, syncFile } from "../../../os/mod.ts";
 import {
   FOLDER,
@@ -176,10 +176,10 @@ async function namesIn(path: string, ...patterns: RegExp[]): Promise<string[]> {
 }
 
 async function checkRoom(folder: string, bytes: number): Promise<void> {
-  const { bsize, blocks, bavail } = await statfs(folder);
-  const reserve = Math.min(RESERVE_BYTES, blocks * bsize * RESERVE_PART);
+  const { totalBytes, availableBytes } = await spaceAt(folder);
+  const reserve = Math.min(RESERVE_BYTES, totalBytes * RESERVE_PART);
   // Some file systems report no blocks at all.
-  if (blocks > 0 && bavail * bsize - bytes < reserve) {
+  if (totalBytes > 0 && availableBytes - bytes < reserve) {
     throw new NineError(
       "ENOSPC",
       "The disk of the vault is full: make room there. A removed file is still stored as history, until lux9 volume purge PATH",

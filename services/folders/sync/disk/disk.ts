@@ -6,6 +6,7 @@ import {
   DISK_MAGICS,
   errno,
   failure,
+  KEEP_ID,
   OPEN,
   OVERLAYFS_SUPER_MAGIC,
   PATH_MAX,
@@ -18,6 +19,7 @@ import {
   component,
   DIRENTS,
   eachDirent,
+  EMPTY,
   path as cPath,
   stat,
   statAt,
@@ -29,6 +31,7 @@ import type { Attributes, Entry } from "../types.ts";
 import { closeFd, lastEntry, LocalFile, opened, timesOf } from "./local_file.ts";
 import { MountFinder } from "./mount_finder.ts";
 import { serialOf } from "./serial_number.ts";
+import { spaceOfOpen } from "../../../../os/libc/disk_space.ts";
 import { NETWORK_MAGICS } from "../../../../os/libc/file_use.ts";
 
 const LOCAL_MAGICS = [...DISK_MAGICS, ZFS_SUPER_MAGIC, TMPFS_MAGIC, OVERLAYFS_SUPER_MAGIC];
@@ -61,7 +64,7 @@ interface OpenDirectory {
  */
 export class Disk implements Disposable {
   /** The file system's type, and the directory's time of birth or else its inode number. It is one sign among several. */
-  readonly identity: string;
+  identity: string;
   readonly inode: number;
   readonly hasBirthTime: boolean;
   /** FAT, or FUSE on a block device: inode numbers and birth times last only as long as the mount, and repeat on other disks. */
@@ -71,6 +74,7 @@ export class Disk implements Disposable {
   readonly isShared: boolean;
   /** Whether every change of a file sets its ctime. Undefined where that depends on a server, as with FUSE. */
   readonly keepsChangeTimes: boolean | undefined;
+  readonly #type: number;
   readonly #device: number;
   readonly #fsid: string | undefined;
   /** The root, and the directories that lead to the last one used. */
@@ -87,7 +91,7 @@ export class Disk implements Disposable {
       throw error;
     }
     if (stat.isMountRoot === undefined) this.#mounts = new MountFinder(fd);
-    const type = Number(statfs[0] & 0xffff_ffffn);
+    const type = this.#type = Number(statfs[0] & 0xffff_ffffn);
     this.keepsNames = LOCAL_MAGICS.includes(type);
     this.isShared = SHARED_MAGICS.includes(type);
     if (this.keepsNames || NETWORK_MAGICS.includes(type)) this.keepsChangeTimes = true;
@@ -98,7 +102,22 @@ export class Disk implements Disposable {
     this.inode = stat.inoLow;
     this.hasBirthTime = stat.btimeSec !== 0;
     this.isLikeFat = FAT_MAGICS.includes(type) || this.isShared && stat.dev >= 2 ** 32;
-    this.identity = `${type} ${stat.btimeSec === 0 ? stat.inoLow : `${stat.btimeSec}.${stat.btimeNsec}`}`;
+    this.identity = this.#lastIdentity();
+  }
+
+  #lastIdentity(): string {
+    return `${this.#type} ${stat.btimeSec === 0 ? stat.inoLow : `${stat.btimeSec}.${stat.btimeNsec}`}`;
+  }
+
+  /**
+   * On overlayfs, a directory gets a new time of birth when the first change below it copies it to the upper layer. Afterwards,
+   * that would look like a new container. So this causes the copy now, by a chown that changes nothing.
+   */
+  settleIdentity(): void {
+    if (this.#type !== OVERLAYFS_SUPER_MAGIC) return;
+    const { fd } = this.#open[0];
+    const isCopied = c.fchownat(fd, EMPTY, KEEP_ID, KEEP_ID, AT.EMPTY_PATH) === 0;
+    if (isCopied && statFd(fd)) this.identity = this.#lastIdentity();
   }
 
   /** The number that the file system got when it was made, where that can be read. */
@@ -299,9 +318,10 @@ export class Disk implements Disposable {
 
   /** The bytes that may be written. The end of the disk is left to the user's programs and to volumes. */
   room(reserves = 1): number {
-    if (c.fstatfs(this.#open[0].fd, statfs) !== 0) throw failure(errno(), `Look at ${this.root}`);
-    const [size, blocks, , free] = [...statfs.subarray(1, 5)].map(Number);
-    return blocks === 0 ? Infinity : size * free - reserves * Math.min(RESERVE_BYTES_MAX, size * blocks / 20);
+    const { totalBytes, availableBytes } = spaceOfOpen(this.#open[0].fd, this.root);
+    return totalBytes === 0
+      ? Infinity
+      : availableBytes - reserves * Math.min(RESERVE_BYTES_MAX, totalBytes / 20);
   }
 
   /** Makes these files and directories durable. For many, one sync of the file system costs less. */

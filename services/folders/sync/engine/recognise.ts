@@ -52,6 +52,7 @@ export function recognise(disk: Disk, index: BaseIndex, isSingle = false): Verdi
 
 /** Notes the signs of the directory that the index describes from now on. */
 export function noteSigns(disk: Disk, index: BaseIndex): void {
+  disk.settleIdentity();
   index.setMeta("folder", disk.identity);
   index.setMeta("inode", String(disk.inode));
   index.setMeta("serial", disk.serial() ?? "");
