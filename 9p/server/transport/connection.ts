@@ -92,6 +92,7 @@ export class Connection implements Outlet {
   #handling = false;
   #kicked = false;
   #closed = false;
+  #isReading = false;
   readonly #ended = Promise.withResolvers<void>();
   /** Set while the next frame waits for room at the gate. */
   #isPaused = false;
@@ -119,7 +120,8 @@ export class Connection implements Outlet {
     try {
       await this.#serve();
     } catch (thrown) {
-      if (thrown instanceof NineError) this.engine.reportQuiet(thrown);
+      // A failed read only means that the client has gone, and each transport has its own errors for that.
+      if (thrown instanceof NineError || !this.#isReading && !this.#closed) this.engine.reportQuiet(thrown);
     } finally {
       clearInterval(watch);
       this.close();
@@ -179,7 +181,9 @@ export class Connection implements Outlet {
     let end = 0;
     while (!this.#closed) {
       if (end === this.#in.byteLength) await this.#growIn(start, end);
+      this.#isReading = true;
       const count = await this.#ahead.read(this.#in.subarray(end));
+      this.#isReading = false;
       if (count === null) return;
       this.#progressAt = performance.now();
       end += count;
