@@ -17,7 +17,10 @@ export const USUAL_HOME = "(default: $XDG_DATA_HOME/lux9, else ~/.local/share/lu
 export function homeOf(option: string | undefined): string {
   const home = homePath(option);
   if (!isLocked(home)) return home;
-  throw new Exit("unreachable", `The home ${home} is encrypted and locked: run ${unlockCommand(option)}`);
+  throw new Exit(
+    "unreachable",
+    `The data directory ${home} is encrypted and locked: run ${unlockCommand(option)}`,
+  );
 }
 
 export function unlockCommand(option: string | undefined): string {
@@ -33,7 +36,7 @@ export function homePath(option: string | undefined): string {
   if (data !== undefined) return joinPath(data, "lux9");
   throw new NineError(
     "ENOENT",
-    `HOME is not set, and user ${Deno.uid()} has no home folder on this machine: choose the node's home with --home DIR`,
+    `HOME is not set, and user ${Deno.uid()} has no home folder on this machine: choose the node's data directory with --home DIR`,
   );
 }
 
@@ -43,7 +46,7 @@ export function checkHome(folder: string, advice = ""): void {
   const above = [joinPath(folder, ".."), joinPath(folder, "../..")].find(isHome);
   throw new Exit(
     "usage",
-    `${folder} is not a home of lux9: it has none of ${PARTS.join(", ")}${
+    `${folder} is not a data directory of lux9: it has none of ${PARTS.join(", ")}${
       above === undefined ? advice : `; did you mean ${above}`
     }`,
   );

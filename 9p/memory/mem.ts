@@ -309,7 +309,10 @@ export function mem(options: MemOptions = {}): FileServer<Dentry, Handle> {
           if (other !== name) held += other.length + bytes.byteLength;
         }
         if (held > XATTRS_BYTES_MAX) {
-          throw new NineError("ENOSPC", `Attributes of ${held} bytes, a file may have ${XATTRS_BYTES_MAX}`);
+          throw new NineError(
+            "ENOSPC",
+            `The file's attributes would have ${held} bytes, but at most ${XATTRS_BYTES_MAX} are allowed`,
+          );
         }
         inode.take(bytesOfAttribute(name, value) - bytesBefore);
         inode.xattrs.set(name, value);

@@ -381,7 +381,7 @@ export class Session {
     if (held > ATTRIBUTE_BYTES_MAX) {
       throw new NineError(
         "ENOBUFS",
-        `Attributes of ${held} bytes at once; the limit is ${ATTRIBUTE_BYTES_MAX}: clunk some`,
+        `The open attributes have ${held} bytes; the limit is ${ATTRIBUTE_BYTES_MAX}: clunk some`,
       );
     }
     this.attributeBytes = held;

@@ -63,7 +63,7 @@ export function define(command: Command): void {
     .option("--forget", "erase the remembered choices")
     .addOption(modelOption("--install", "fetch a model from huggingface.co"))
     .addOption(modelOption("--uninstall", "remove a model"))
-    .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
+    .option("--home <dir>", `the data directory of the node ${USUAL_HOME}`)
     .option(...DRY_RUN)
     .details(`
 Shows up to three plans, each with its exact command. A plan that changes

@@ -30,7 +30,7 @@ export function define(command: Command): void {
     .option("--json", "list them as JSON, and undo nothing")
     .option("--force", "also take back what was changed there since")
     .option("--forget", "undo nothing, and remove the list with its snapshots")
-    .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
+    .option("--home <dir>", `the data directory of the node ${USUAL_HOME}`)
     .option(...DRY_RUN)
     .details(`
 Takes back the last plan that lux9 ask ran. Repeating it goes further back, up

@@ -55,7 +55,7 @@ export function define(command: Command): void {
     .details(`
 Without --shared, nobody but the command opens or changes the path and what is
 below it. The command uses it by lux9 commands or through lux9 mount. A borrow
-holds on this node only: other nodes can change their copies, and programs can
+holds on this node only: other nodes can change their replicas, and programs can
 change a host folder directly. If it is lost, the command is stopped. The exit
 code is the command's, or ${NOT_HELD} if the borrow was refused or lost.
 

@@ -16,7 +16,10 @@ interface Options extends ConnectOptions {
 
 export function define(command: Command): void {
   withConnectOptions(command)
-    .argument("[file]", "becomes the home's lux9.yaml; - is the standard input (default: that file as it is)")
+    .argument(
+      "[file]",
+      "becomes the data directory's lux9.yaml; - is the standard input (default: that file as it is)",
+    )
     .option(
       "--try <time>",
       "go back after this time, or at a restart, unless --confirm follows",

@@ -6,7 +6,10 @@ import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
 
 export function define(command: Command): void {
   withConnectOptions(command)
-    .argument("[file]", "a configuration, or - for the standard input (default: the home's lux9.yaml)")
+    .argument(
+      "[file]",
+      "a configuration, or - for the standard input (default: the data directory's lux9.yaml)",
+    )
     .option("--json", "as JSON")
     .details(`
 Shows what lux9 apply would change, what needs a restart and what cannot be

@@ -7,14 +7,14 @@ import { defineShow } from "./show.ts";
 const COMMANDS: readonly SubcommandRow[] = [
   ["ls", "list conflict files", defineList],
   ["show", "compare a conflict file with the version that won", defineShow],
-  ["resolve", "resolve a conflict on all copies", defineResolve],
+  ["resolve", "resolve a conflict on all replicas", defineResolve],
 ];
 
 export function define(command: Command): void {
   command.details(`
-Two copies of a volume can write the same file, or make files of the same name. Text is merged where it can be.
-Otherwise one version wins, the same on all copies, and the other one stays beside it as NAME.conflict-…. Removing
-that file resolves the conflict on all copies. A write to /agreed that lost against another node's is listed too.
+Two replicas of a volume can write the same file, or make files of the same name. Text is merged where it can be.
+Otherwise one version wins, the same on all replicas, and the other one stays beside it as NAME.conflict-…. Removing
+that file resolves the conflict on all replicas. A write to /agreed that lost against another node's is listed too.
 
 Examples:
   lux9 conflicts ls

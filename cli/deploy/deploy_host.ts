@@ -93,7 +93,7 @@ async function takeSteps(
       // Only the program can tell whether the host still has that node's home.
       if (member) {
         notes.push(
-          `The name ${name} is taken: if this host has lost its home, first run lux9 mesh revoke ${name}`,
+          `The name ${name} is taken: if this host has lost its data directory, first run lux9 mesh revoke ${name}`,
         );
       }
       if (host.yaml) steps.push("Apply the configuration");

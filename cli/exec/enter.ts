@@ -29,7 +29,7 @@ export function define(command: Command): void {
     .argument("[command...]", "what to run (default: a shell)")
     .option("--allow <hash>", "approve the workspace's file, if it has this SHA-256")
     .option("--revoke", "withdraw the approval")
-    .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
+    .option("--home <dir>", `the data directory of the node ${USUAL_HOME}`)
     .option(...DRY_RUN)
     .details(`
 Runs as lux9 exec does, with the binds, variables, translators and image of

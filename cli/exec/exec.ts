@@ -34,10 +34,10 @@ export function define(command: Command): void {
     .option("--memory <size>", "the most memory, as 512M")
     .option("--processes <count>", "the most processes and threads", Number)
     .option("--cpu <percent>", "the most processor time, in percent of a core", Number)
-    .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
+    .option("--home <dir>", `the data directory of the node ${USUAL_HOME}`)
     .details(`
 The program sees its binds, the system's programs read-only, and an empty /tmp
-and home. It needs bubblewrap, and no root. The exit code is the command's.
+and data directory. It needs bubblewrap, and no root. The exit code is the command's.
 
 Examples:
   lux9 exec --bind /data/project:/src -- make

@@ -42,7 +42,7 @@ async function du(given: string[], { json, ...options }: ConnectAndJsonOptions):
   printTable([[...heads, "path"], ...shown.flatMap((one) => rowsOf(one, heads.length))], [...heads.keys()]);
   for (const { volume, forCopies = 0 } of shown) {
     if (forCopies > 0) {
-      note(`${volume} also keeps ${bytesText(forCopies)} to merge the changes of other copies`);
+      note(`${volume} also keeps ${bytesText(forCopies)} to merge the changes of other replicas`);
     }
   }
 }

@@ -19,7 +19,7 @@ Examples:
   lux9 cat /data/notes.md@1042        prints the version with that number
 
 It lists the versions of the file and of earlier files with the same path. The path of a removed file works too.
-Where the volume has other copies, each line ends with the node that wrote the version.
+Where the volume has other replicas, each line ends with the node that wrote the version.
 A version that is "not kept on this node", as with a thin folder, can be read only if a peer or vault has it.`)
     .action(history);
 }

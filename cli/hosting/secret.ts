@@ -18,7 +18,7 @@ export function defineSecret(command: Command): void {
     .option(...DRY_RUN)
     .details(`
 The value is read from the standard input, without its last newline. On a terminal it is not shown. It is kept in the node's
-home, not in lux9.yaml. A server that is granted the secret gets the value at its next start, and the command names those
+data directory, not in lux9.yaml. A server that is granted the secret gets the value at its next start, and the command names those
 that still run with the old value.
 
 Examples:

@@ -9,7 +9,7 @@ import { print, printJson } from "../output.ts";
 export function define(command: Command): void {
   command
     .argument("[name...]", "the host names and IPv4 addresses of another node")
-    .option("--home <dir>", "the home of the node that listens with mesh-ca")
+    .option("--home <dir>", "the data directory of the node that listens with mesh-ca")
     .option("--json", "as JSON")
     .details(`
 Without names it prints the authority's fingerprint and certificate. With names it writes NAME.pem, a key and a

@@ -17,7 +17,7 @@ const TICKET_MS = 120_000;
 
 export function define(command: Command): void {
   command
-    .option("--home <dir>", "the node's home")
+    .option("--home <dir>", "the node's data directory")
     .option("--print", "only print the link")
     .details(`
 The link signs you in as the node's owner. It works once, within two minutes.

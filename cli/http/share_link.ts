@@ -36,7 +36,7 @@ Examples:
   lux9 share-link revoke 3f9c01b2d4e6`);
   const add = (name: string, summary: string, example: string) =>
     subcommand(command, name, summary, { isDefault: name === "create" })
-      .option("--home <dir>", "the node's home")
+      .option("--home <dir>", "the node's data directory")
       .option("--json", "as JSON")
       .details(`\nExamples:\n  lux9 share-link ${name} ${example}`);
   add("create", "make a link and print it, this once (the default)", "/data/photos --expires 30d")

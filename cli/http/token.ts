@@ -49,7 +49,7 @@ Examples:
   lux9 token revoke 3f9c01b2d4e6`);
   const add = (name: string, summary: string, example: string) =>
     subcommand(command, name, summary)
-      .option("--home <dir>", "the node's home")
+      .option("--home <dir>", "the node's data directory")
       .details(`\nExamples:\n  lux9 token ${name} ${example}`);
   add(
     "create",

@@ -32,7 +32,7 @@ const BY_HAND: readonly Item[] = [
 
 export function define(command: Command): void {
   command
-    .option("--home <dir>", `the node's home ${USUAL_HOME}`)
+    .option("--home <dir>", `the node's data directory ${USUAL_HOME}`)
     .option("--yes", "remove it; without this, the command only prints what it would do")
     .option(...DRY_RUN)
     .details(`
@@ -59,7 +59,7 @@ async function uninstall(
   if (yes) { for (const [path] of removed) await remove(path); }
   show(yes ? "Removed:" : "lux9 uninstall --yes removes:", removed);
   show("It leaves:", [...left, [
-    "other homes",
+    "other data directories",
     "those of other users with their ~/.cache/lux9, and of --home",
   ]]);
   for (const obstacle of obstacles) print(visible(obstacle));
@@ -79,10 +79,13 @@ function installed(): Item[] {
 function leftBehind(home: string): Item[] {
   const items: Item[] = [];
   if (isHome(home)) {
-    items.push([home, `the node's home, with keys and volumes: ${volumesIn(home).join(", ") || "none"}`]);
+    items.push([
+      home,
+      `the node's data directory, with keys and volumes: ${volumesIn(home).join(", ") || "none"}`,
+    ]);
   }
   const container = containerOf(home);
-  if (container) items.push([container, "the encrypted files of the node's home"]);
+  if (container) items.push([container, "the encrypted files of the node's data directory"]);
   if (isInMesh(home)) {
     items.push([join(home, "mesh"), "the node stays in its mesh, unless lux9 mesh leave ends that"]);
   }
@@ -115,7 +118,7 @@ async function obstaclesTo(home: string, removed: readonly Item[]): Promise<stri
   }
   for (const [path] of removed) {
     if (isWithin(realFolder(home), realFolder(path))) {
-      obstacles.push(`${path} holds the node's home: move that first`);
+      obstacles.push(`${path} holds the node's data directory: move that first`);
     }
     try {
       accessSync(dirname(path), constants.W_OK);

@@ -40,7 +40,7 @@ Examples:
   lux9 mcp undo 3f9c01b2d4e6`);
   const add = (name: string, summary: string, example: string) =>
     subcommand(command, name, summary, { isDefault: name === "serve" })
-      .option("--home <dir>", "the node's home")
+      .option("--home <dir>", "the node's data directory")
       .details(`\nExamples:\n  lux9 mcp ${name} ${example}`);
   add("serve", "serve one session on standard input and output (the default)", "--scope /data:read")
     .option(

@@ -45,11 +45,11 @@ export function warnOfMissing(shared: VolumeStatus | undefined, remedy: string):
   }
   if (evictsTo === "vault") {
     return warn(
-      `It has a bound, so its vault may now have the only copy of contents: lux9 vault add ${name} DIR makes a backup`,
+      `It has a cache limit, so its vault may now have the only copy of contents: lux9 vault add ${name} DIR makes a backup`,
     );
   }
   if (evictsTo === "copy") {
-    warn("It has a bound and no vault, so writers will wait once its cache is full");
+    warn("It has a cache limit and no vault, so writers will wait once its cache is full");
     remedy = `lux9 volume cache ${name} none, then ${remedy}`;
   }
   if (!missing?.files) return;

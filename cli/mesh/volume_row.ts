@@ -13,7 +13,9 @@ const NAMED_MAX = 3;
 /** A shared volume in `lux9 mesh status`. The word "equal" stands in it only where that is true. */
 export function volumeRow({ name, holders, here, access, require }: VolumeStatus): string[] {
   const missing = access === undefined ? "not shared with this node" : `not here: lux9 subscribe ${name}`;
-  const copies = `${holders.length === 1 ? "1 copy" : `${holders.length} copies`}: ${holders.join(", ")}`;
+  const copies = `${holders.length === 1 ? "1 replica" : `${holders.length} replicas`}: ${
+    holders.join(", ")
+  }`;
   return [
     name,
     here === undefined ? missing : hereText(here),
@@ -35,7 +37,7 @@ function hereText(here: Here): string {
   const how = isEqual ? ["equal"] : shortfalls(here);
   const notes = [
     ...here.evictsTo
-      ? [`bounded, with the rest in ${here.evictsTo === "vault" ? "a vault" : "a whole copy"}`]
+      ? [`with a cache limit, and the rest in ${here.evictsTo === "vault" ? "a vault" : "a whole replica"}`]
       : [],
     ...needsVault(here, here)
       ? [`evicted contents come only from their vault: lux9 vault add ${here.name} VAULT`]
@@ -74,15 +76,15 @@ export function shortfalls(here: Here): string[] {
     ...gaps.map((gap) =>
       gapText(gap) + (needsAttention(gap) ? ` (see lux9 folder ls${gap.node ? " there" : ""})` : "")
     ),
-    ...copies.length === 0 ? ["no other node has a copy"] : [],
-    ...!isPaused && copies.length > 0 && connected.length === 0 ? ["no other copy is connected"] : [],
+    ...copies.length === 0 ? ["no other node has a replica"] : [],
+    ...!isPaused && copies.length > 0 && connected.length === 0 ? ["no other replica is connected"] : [],
     ...unsent?.files ? [`${amountText(unsent)} not sent yet`] : [],
     ...copies.filter((copy) => !counted.includes(copy)).flatMap((copy) =>
       copyShortfalls(copy, isKept, isPaused)
     ),
     ...counted.length > 0 ? [absentText(counted, isPaused)] : [],
     ...unchecked.length === 1 ? [`${unchecked[0].node} has not answered yet`] : [],
-    ...unchecked.length > 1 ? [`${unchecked.length} copies have not answered yet`] : [],
+    ...unchecked.length > 1 ? [`${unchecked.length} replicas have not answered yet`] : [],
     ...missing?.files && !isKept ? [`the contents of ${amountText(missing)} are not here`] : [],
     ...here.complete === undefined || isBehind ? [] : [completeText(here)],
   ];
@@ -114,7 +116,7 @@ function copyShortfalls(copy: Copy, isKept: boolean, isPausedHere = false): stri
 function absentText(copies: readonly Copy[], isPausedHere = false): string {
   const most = (of: keyof Amount) => Math.max(...copies.map(({ lacks }) => lacks![of]));
   const amount = amountText({ files: most("files"), bytes: most("bytes") });
-  return `${copies.length} copies ${isPausedHere ? "" : "are away and "}may lack up to ${amount}`;
+  return `${copies.length} replicas ${isPausedHere ? "" : "are away and "}may lack up to ${amount}`;
 }
 
 function outdatedText({ node }: Copy): string {

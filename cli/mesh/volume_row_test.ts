@@ -15,10 +15,10 @@ Deno.test("volumeRow: says what is missing in files and bytes, and which nodes h
       "equal, all contents are on beta",
     ],
     [{ copies: [{ ...SAME, unsent: SOME }] }, "beta has not sent 2 files (3.0 MB)"],
-    [{}, "no other node has a copy, all contents are on alpha"],
+    [{}, "no other node has a replica, all contents are on alpha"],
     [
       { missing: SOME, complete: [] },
-      "no other node has a copy, the contents of 2 files (3.0 MB) are not here, no connected node has all contents",
+      "no other node has a replica, the contents of 2 files (3.0 MB) are not here, no connected node has all contents",
     ],
     [
       { copies: [{ ...SAME, missing: SOME }] },
@@ -30,7 +30,7 @@ Deno.test("volumeRow: says what is missing in files and bytes, and which nodes h
     ],
     [
       { copies: [{ node: "beta", state: "away", lacks: SOME }] },
-      "no other copy is connected, beta is away and may lack 2 files (3.0 MB), all contents are on alpha",
+      "no other replica is connected, beta is away and may lack 2 files (3.0 MB), all contents are on alpha",
     ],
     [
       { isPaused: true, copies: [{ node: "beta", state: "away", lacks: SOME }] },
@@ -44,7 +44,7 @@ Deno.test("volumeRow: says what is missing in files and bytes, and which nodes h
           lacks: { ...SOME, files },
         })),
       },
-      "no other copy is connected, 4 copies are away and may lack up to 4 files (3.0 MB), all contents are on alpha",
+      "no other replica is connected, 4 replicas are away and may lack up to 4 files (3.0 MB), all contents are on alpha",
     ],
     [
       { isEqual: true, isReceiveOnly: true, copies: [{ node: "beta", state: "away", isPaused: true }] },

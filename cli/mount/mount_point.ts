@@ -20,7 +20,7 @@ export function neededWith(option: string | undefined): Needed[] {
     { path: Deno.execPath(), what: "Deno, which runs the program" },
     // Of an installed package it may be in the user's cache.
     ...(packages?.startsWith("/") ? [{ path: packages, what: "the program's packages" }] : []),
-    ...(home !== undefined && isHome(home) ? [{ path: home, what: "the node's home" }] : []),
+    ...(home !== undefined && isHome(home) ? [{ path: home, what: "the node's data directory" }] : []),
   ];
 }
 

@@ -11,8 +11,8 @@ Deno.test("hiddenBy: a mount above the program or the home hides it, one beside 
     Deno.mkdirSync(`${home}/volumes`, { recursive: true });
     assert.equal(hides(root), "the program itself");
     assert.equal(hides("/"), "the program itself");
-    assert.equal(hides(above), "the node's home");
-    assert.equal(hides(home), "the node's home");
+    assert.equal(hides(above), "the node's data directory");
+    assert.equal(hides(home), "the node's data directory");
     assert.equal(hides(`${home}/mnt`), undefined);
     assert.equal(hides(`${above}/share/lux`), undefined);
     assert.equal(hides(`${root}-tree`), undefined);

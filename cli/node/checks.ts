@@ -37,7 +37,7 @@ const PACKAGES = ["commander", "yaml", "zod"];
 const DISK_BYTES_LOW = 1024 ** 3;
 /** Each open host file, and each connection, takes one. */
 const FILES_LOW = 1024;
-const OTHER_HOME = "Choose another home with --home DIR";
+const OTHER_HOME = "Choose another data directory with --home DIR";
 
 const ok = (name: string, found: string): Check => ({ name, state: "ok", found });
 const warning = (name: string, found: string, advice: string): Check => ({
@@ -157,7 +157,7 @@ async function disk(options: ConnectOptions): Promise<Check> {
   }
   const found = `${bytesText(free)} free in ${folder}`;
   if (free >= DISK_BYTES_LOW) return ok("disk", found);
-  return warning("disk", found, "Free disk space, or choose another home with --home DIR");
+  return warning("disk", found, "Free disk space, or choose another data directory with --home DIR");
 }
 
 function fuse(): Check {

@@ -16,7 +16,7 @@ const SILENT_MS = 30_000;
 
 export function define(command: Command): void {
   command
-    .option("--home <dir>", `the node's home ${USUAL_HOME}`)
+    .option("--home <dir>", `the node's data directory ${USUAL_HOME}`)
     .details(
       "\nIt returns when all data is on disk and the process has ended. If no node runs, it says so and succeeds.\n\n" +
         "Examples:\n  lux9 down\n  lux9 down && lux9 up --detach",

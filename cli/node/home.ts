@@ -27,17 +27,17 @@ interface Options extends KeyOptions {
 }
 
 const COMMANDS: readonly SubcommandRow[] = [
-  ["encrypt", "put the whole home on fscrypt or gocryptfs", defineEncrypt],
-  ["unlock", "make an encrypted home readable", defineUnlock],
+  ["encrypt", "put the whole data directory on fscrypt or gocryptfs", defineEncrypt],
+  ["unlock", "make an encrypted data directory readable", defineUnlock],
   ["lock", "make it unreadable again", defineLock],
-  ["status", "show whether the home is encrypted and locked", defineStatus],
+  ["status", "show whether the data directory is encrypted and locked", defineStatus],
   ["passphrase", "change the passphrase, key file or key command", definePassphrase],
   ["recovery-key", "print the recovery key again", defineRecoveryKey],
 ];
 
 export function define(command: Command): void {
   command.details(`
-The home has the node's volumes, keys, logs and caches. lux9 up unlocks an encrypted home, and it stays unlocked
+The data directory has the node's volumes, keys, logs and caches. lux9 up unlocks an encrypted data directory, and it stays unlocked
 until lux9 home lock or the next boot.
 
 Examples:
@@ -47,7 +47,10 @@ Examples:
 }
 
 function withHome(command: Command, help: string): Command {
-  return command.option("--home <dir>", `the node's home ${USUAL_HOME}`).option("--json", "print JSON")
+  return command.option("--home <dir>", `the node's data directory ${USUAL_HOME}`).option(
+    "--json",
+    "print JSON",
+  )
     .details(`\n${help}`);
 }
 
@@ -69,7 +72,7 @@ function defineEncrypt(command: Command): void {
   );
   withHome(
     command,
-    `It asks for a passphrase, unless a file or a command gives the secret. It copies the home into HOME.encrypted, compares
+    `It asks for a passphrase, unless a file or a command gives the secret. It copies the data directory into HOME.encrypted, compares
 the copy, and overwrites the plain files. The node must be stopped. After an interruption, run it again.
 
 Examples:
@@ -145,7 +148,7 @@ function definePassphrase(command: Command): void {
     .option("--new-key-command <command>", "unlock by this command from now on");
   withHome(
     command,
-    `It takes the present secret, then the new one, and leaves the home unlocked. The recovery key stays the same.
+    `It takes the present secret, then the new one, and leaves the data directory unlocked. The recovery key stays the same.
 
 Examples:
   lux9 home passphrase
@@ -196,6 +199,6 @@ function sourceText({ source }: EncryptedHome): string {
 
 function warnOfKeyBeside(encrypted: EncryptedHome): void {
   if (encrypted.hasKeyBeside) {
-    warn("The key file is on the same disk as the home, so a thief of that disk has both");
+    warn("The key file is on the same disk as the data directory, so a thief of that disk has both");
   }
 }

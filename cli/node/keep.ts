@@ -61,13 +61,13 @@ export function becomeKeeper(home: string, isDetached: boolean, stopped: Promise
 
 function newSupervisor(home: string, isDetached: boolean): UpdateSupervisor {
   Deno.mkdirSync(versionsFolder(home), { recursive: true, mode: 0o700 });
-  const lock = lockHome(versionsFolder(home), "choose another home with --home DIR");
+  const lock = lockHome(versionsFolder(home), "choose another data directory with --home DIR");
   if (lock === undefined) {
     throw new NineError(
       "EBUSY",
       `Another node (process ${
         keeperOf(home) ?? "unknown"
-      }) uses the home ${home}: stop it, or choose another home with --home DIR`,
+      }) uses the data directory ${home}: stop it, or choose another data directory with --home DIR`,
     );
   }
   // The listener also keeps the lock's file from being collected.

@@ -39,7 +39,7 @@ interface Keys {
 
 /** Packages are written to the home, so these commands have no `--addr`. */
 export function withHomeOption(command: Command): Command {
-  return command.option("--home <dir>", `the home of the node ${USUAL_HOME}`);
+  return command.option("--home <dir>", `the data directory of the node ${USUAL_HOME}`);
 }
 
 /** A node's registries and installed packages, as its configuration had them when it was reached. */

@@ -30,7 +30,7 @@ export function define(command: Command): void {
     .description("Check the hash chain of the audit log")
     .argument(
       "[file...]",
-      "copies of the log, oldest first (default: the node's log, or its home's if it does not run)",
+      "copies of the log, oldest first (default: the node's log, or its data directory's if it does not run)",
     )
     .option("--head <hash>", "a head that was printed earlier, which must be in the chain")
     .option("--json", "as JSON")

@@ -119,7 +119,7 @@ async function handOver(tree: Tree, typed: string, owner: string): Promise<void>
       `${owner} owns the shared volume ${name}${isReadOnly ? ", and only that node can change it" : ""}`,
     ),
   );
-  if (!holders.includes(owner)) note(`${owner} has no copy yet: run lux9 subscribe ${name} there`);
+  if (!holders.includes(owner)) note(`${owner} has no replica yet: run lux9 subscribe ${name} there`);
   else if (isReadOnly && sharer !== owner) {
     warn(
       `If ${owner} syncs this volume with a folder, that folder is still receive-only. To send its changes, run there: lux9 folder add FOLDER /vol/${name}`,

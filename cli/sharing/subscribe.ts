@@ -54,7 +54,7 @@ export function define(command: Command): void {
     .option("--in-place <dir>", "put this folder's files into it, and mount it in the folder's place")
     .addOption(localOption())
     .details(`
-The copy is complete: it works while the other nodes are offline, and exchanges
+The replica is complete: it works while the other nodes are offline, and exchanges
 changes when they are back. ^C stops waiting; the node goes on copying. With
 --merge, the volume that was here stays as NAME-before; files that differ are
 put beside the shared ones as FILE.before. --in-place does the same with a
@@ -65,9 +65,9 @@ subfolder is synced, and the rest of the volume is fetched on demand.
 
 ${THIN_HELP}
 
-For a copy that is here already, --contents changes the setting: whole fetches
+For a replica that is here already, --contents changes the setting: whole fetches
 what is missing, and on-demand frees the space of files larger than 64 KiB.
---receive-only and --no-receive-only change such a copy too.
+--receive-only and --no-receive-only change such a replica too.
 
 Examples:
   lux9 subscribe notes

@@ -20,7 +20,7 @@ export function define(command: Command): void {
     .option("--restore", "after share --in-place: make the folder a plain one, with the volume's files")
     .option(...DRY_RUN)
     .details(
-      "\nAll copies stay where they are, and are on their own from then on.\n\nExamples:\n  lux9 unshare notes\n  lux9 unshare Documents --restore",
+      "\nAll replicas stay where they are, and are on their own from then on.\n\nExamples:\n  lux9 unshare notes\n  lux9 unshare Documents --restore",
     )
     .action(unshare);
 }
@@ -50,7 +50,7 @@ async function unshare(
     const before = (await meshStatusOf(tree)).volumes.find((one) => one.name === name);
     if (options.dryRun) {
       await checkMayUnshare(tree, before ?? refuse(`No volume ${name} is shared: see lux9 mesh status`));
-      return would([`stop sharing the volume ${name}; all copies stay`]);
+      return would([`stop sharing the volume ${name}; all replicas stay`]);
     }
     await orderMesh(tree, ["unshare", before ? exactName(volumes, before) : name]);
     print(`The volume ${visible(name)} is not shared any more`);

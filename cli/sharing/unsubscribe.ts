@@ -20,8 +20,8 @@ interface Options extends ConnectOptions {
 
 export function define(command: Command): void {
   withConnectOptions(command)
-    .argument("<volume>", "a shared volume that has a copy here")
-    .option("--drop", "delete the copy, with its history and snapshots")
+    .argument("<volume>", "a shared volume that has a replica here")
+    .option("--drop", "delete the replica, with its history and snapshots")
     .option("--yes", "with --drop: also if no connected node has all changes and contents")
     .option("--restore", "after --in-place: make the folder a plain one, with the volume's files")
     .option(...DRY_RUN)
@@ -65,19 +65,19 @@ async function unsubscribe(
     if (connectOptions.dryRun) {
       if (!shared?.here) {
         refuse(
-          `This node has no copy of a shared volume ${name}: see lux9 mesh status. One that it has unsubscribed from is deleted by lux9 volume rm`,
+          `This node has no replica of a shared volume ${name}: see lux9 mesh status. One that it has unsubscribed from is deleted by lux9 volume rm`,
         );
       }
       const shown = drop && !restore ? placementOf(home, shared.volume) : undefined;
       return would([
-        `${drop ? "delete" : "stop syncing"} the copy of ${name} here`,
+        `${drop ? "delete" : "stop syncing"} the replica of ${name} here`,
         ...shown ? [`remove the folder ${shown.folder}`] : [],
       ]);
     }
     const words = ["unsubscribe", shared ? exactName(volumes, shared) : name, ...options];
-    if (drop && !yes) await orderIfKept(tree, name, words, "--drop deletes the copy permanently");
+    if (drop && !yes) await orderIfKept(tree, name, words, "--drop deletes the replica permanently");
     else await orderMesh(tree, words);
-    print(`The copy of ${visible(name)} here is ${drop ? "deleted" : "on its own from now on"}`);
+    print(`The replica of ${visible(name)} here is ${drop ? "deleted" : "on its own from now on"}`);
     if (!drop) return warnOfMissing(shared, `lux9 subscribe ${name} --contents whole`);
     if (shared?.here?.isThin) print("Its thin folder keeps its files");
     const placement = placementOf(home, shared?.volume);

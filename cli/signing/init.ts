@@ -31,7 +31,7 @@ export function defineInit(command: Command, kind: RepositoryKind): void {
   }
   command
     .details(`
-Makes two keys, neither of which is a key of the mesh. The signing key stays in the home. The root key only replaces
+Makes two keys, neither of which is a key of the mesh. The signing key stays in the data directory. The root key only replaces
 signing keys: move it off this machine. Without --repository, the repository is the new volume ${kind.volume}, which is
 shared read-only with the mesh.
 

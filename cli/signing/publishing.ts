@@ -50,7 +50,7 @@ export function withPublishOptions(command: Command, { command: word, volume }: 
       "--repository <folder>",
       `a folder of this machine (default: as at init, else the volume ${volume})`,
     )
-    .option("--keys <folder>", `where the signing key is (default: ${word}/keys in the home)`)
+    .option("--keys <folder>", `where the signing key is (default: ${word}/keys in the data directory)`)
     .option("--valid <time>", "how long signatures are valid (default: as before, at first 90d)", secondsOf)
     .option("--json", "as JSON");
 }

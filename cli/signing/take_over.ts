@@ -20,7 +20,10 @@ export async function planTakeover(tree: Tree, { volume }: RepositoryKind): Prom
   if (shared?.access === undefined) return undefined;
   const { name, here, access, sharer } = shared;
   if (here === undefined) {
-    throw new Exit("failed", `This node has no copy of the volume ${name}: run lux9 subscribe ${name} first`);
+    throw new Exit(
+      "failed",
+      `This node has no replica of the volume ${name}: run lux9 subscribe ${name} first`,
+    );
   }
   if (here.state === "arriving") {
     throw new Exit("failed", `The volume ${name} is still arriving: run lux9 status --wait first`);

@@ -15,7 +15,7 @@ export function refuseOrdinaryFolder(other: string): void {
   if (isUsedAsHome(home)) return;
   throw new Exit(
     "usage",
-    `${visible(home)} is not a home of lux9: it has no volume and no lux9.yaml${advice}`,
+    `${visible(home)} is not a data directory of lux9: it has no volume and no lux9.yaml${advice}`,
   );
 }
 

@@ -33,7 +33,7 @@ export function pairsOf({ here, there }: Sides, wanted: readonly string[]): Pair
       "failed",
       `There is no common volume: ${here.name} has ${namesOf(here.volumes)}, ${there.name} ${
         namesOf(there.volumes)
-      }. Volumes that were created separately cannot be synchronized, even with the same name: make a copy with lux9 volume clone`,
+      }. Volumes that were created separately cannot be synchronized, even with the same name: make a replica with lux9 volume clone`,
     );
   }
   return wanted.map((name) => {
@@ -43,12 +43,12 @@ export function pairsOf({ here, there }: Sides, wanted: readonly string[]): Pair
     if (own && there.volumes.some((each) => each.name === name)) {
       throw new Exit(
         "failed",
-        `${here.name} and ${there.name} both have a volume ${name}, but the two were created separately and are not copies: ` +
-          "lux9 volume clone --as NAME makes a copy under another name",
+        `${here.name} and ${there.name} both have a volume ${name}, but the two were created separately and are not replicas: ` +
+          "lux9 volume clone --as NAME makes a replica under another name",
       );
     }
     const missing = own ? there : here;
-    throw new Exit("failed", `${missing.name} has no volume ${name}: make a copy with lux9 volume clone`);
+    throw new Exit("failed", `${missing.name} has no volume ${name}: make a replica with lux9 volume clone`);
   });
 }
 

@@ -47,12 +47,16 @@ export function ownSide(options: ConnectOptions, signal: AbortSignal): Promise<S
 /** The side that an argument names: the folder of a home, a unix socket or an address. */
 export function otherSide(text: string, signal: AbortSignal): Promise<Side> {
   const found = existsSync(text) ? statSync(text) : undefined;
-  if (found?.isDirectory()) return homeSide(homeOf(text), signal, "an exchange writes to both homes");
+  if (found?.isDirectory()) {
+    return homeSide(homeOf(text), signal, "an exchange writes to both data directories");
+  }
   if (found?.isSocket()) return nodeSide({ addr: `unix!${text}` }, text, signal);
   if (/[!:]/.test(text)) return nodeSide({ addr: text }, text, signal);
   throw new Exit(
     "usage",
-    `${JSON.stringify(text)} is not a home, a socket or an address: write a folder, or tcp!HOST!PORT`,
+    `${
+      JSON.stringify(text)
+    } is not a data directory, a socket or an address: write a folder, or tcp!HOST!PORT`,
   );
 }
 

@@ -19,7 +19,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { refuseOrdinaryFolder } from "./ordinary_folder.ts";
 
 interface Options extends ConnectOptions {
-  volume: string[];
+  volume?: string[];
   dryRun?: boolean;
   watch?: boolean;
   heal?: boolean;
@@ -40,15 +40,14 @@ const NAME_LENGTH_MAX = 80;
 
 export function define(command: Command): void {
   withConnectOptions(command)
-    .argument("<other>", "a home (a folder), or a node: its socket, tcp!HOST!PORT, unix!/PATH")
+    .argument("<other>", "a data directory, or a node: its socket, tcp!HOST!PORT, unix!/PATH")
     .option(
       "--volume <name...>",
       "only these volumes, by their names here (default: all volumes that both have)",
-      [],
     )
     .option("--dry-run", "only show how much there is to exchange")
     .option("--watch", "keep running, and exchange each change until ^C")
-    .option("--heal", "check all contents here, and repair damaged ones from the other copy")
+    .option("--heal", "check all contents here, and repair damaged ones from the other replica")
     .addOption(
       new Option(
         "--contents <when>",
@@ -60,7 +59,7 @@ export function define(command: Command): void {
 This is an advanced command for replicas outside a mesh. To sync an ordinary
 folder, use lux9 share DIR --sync, or lux9 folder add DIR on a single machine.
 
-Both copies of a volume end up with the same tree. A change made on one side is copied to the other. Text files that
+Both replicas of a volume end up with the same tree. A change made on one side is copied to the other. Text files that
 both sides changed are merged by lines. Where both changed the same lines, or a file that is not text, one version wins,
 and the other one stays beside it as NAME.conflict-…; lux9 conflicts lists these. No version is lost. An exchange that
 was stopped continues where it was. To make a first copy, use lux9 volume clone. With --contents on-demand, a file's
@@ -78,9 +77,12 @@ async function sync(other: string, options: Options): Promise<void> {
       throw new Exit("usage", `--dry-run and --${which} exclude each other`);
     }
   }
-  for (const name of options.volume) checkVolumeArgument(name);
+  for (const name of options.volume ?? []) checkVolumeArgument(name);
   if (isSameHome(options, other)) {
-    throw new Exit("usage", `${other} is the home itself: name another home or node to exchange with`);
+    throw new Exit(
+      "usage",
+      `${other} is the data directory itself: name another data directory or node to exchange with`,
+    );
   }
   await interruptible(() => "Stopped: everything exchanged so far is kept", async (signal) => {
     let begun = false;
@@ -116,7 +118,7 @@ async function bringTogether(
   await using mine = await ownSide(options, signal);
   await using theirs = await otherSide(other, signal);
   await using relays = new FetchRelays(mine, theirs);
-  const pairs = await shared(mine, theirs, options.volume);
+  const pairs = await shared(mine, theirs, options.volume ?? []);
   let failed = false;
   for (let isFirst = true;; isFirst = false) {
     for (const pair of pairs) {
@@ -269,7 +271,7 @@ async function carriedThrough(
       `${visible(pair.here)}: ${
         visible(isOwn ? mine.name : theirs.name)
       } was offline for longer than records are kept, ` +
-        "so it takes the other copy's state and merges its own changes into it",
+        "so it takes the other replica's state and merges its own changes into it",
     );
     const requests = isOwn
       ? [{ do: "rejoin" as const }, { do: "state" as const }] as const

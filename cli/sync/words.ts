@@ -27,24 +27,24 @@ export function movedText({ sent, received }: Summary): string {
 
 /** Describes the progress of an exchange. */
 export function progressText(progress: Extract<ExchangeEvent, { progress: unknown }>["progress"]): string {
-  return "bytes" in progress ? `${bytesText(progress.bytes)} of a copy's state` : movedText(progress);
+  return "bytes" in progress ? `${bytesText(progress.bytes)} of a replica's state` : movedText(progress);
 }
 
 /** Describes the contents that are still missing after an exchange. */
 export function absentText({ absent }: Summary): string {
   return `${plural(absent, "piece")} of contents ${
     absent === 1 ? "is" : "are"
-  } missing here and on the other copy: ` +
-    "sync with a copy that has them. Until then, files that need them cannot be read in full";
+  } missing here and on the other replica: ` +
+    "sync with a replica that has them. Until then, files that need them cannot be read in full";
 }
 
 /** Describes the contents that a clone lacks because its source did not have them. */
 export function lackingText({ count, paths }: LackingFiles, damaged: number): string {
   const names = paths.map(visible).join(", ") + (count > paths.length ? ", …" : "");
   const why = damaged > 0 ? ` (${plural(damaged, "chunk")} arrived damaged)` : "";
-  return `The other copy could not send all contents of ${
+  return `The other replica could not send all contents of ${
     plural(count, "file")
-  }${why}: ${names}. The new copy has everything else. To get the rest, run lux9 sync with a copy that has it, or lux9 vault add with the vault of a bounded one`;
+  }${why}: ${names}. The new replica has everything else. To get the rest, run lux9 sync with a replica that has it, or lux9 vault add with the vault of one with a cache limit`;
 }
 
 /** Why an exchange ended before all was done, and what to do. */
@@ -56,16 +56,18 @@ export function endingText(ending: Ending | undefined): string {
     case "done":
       return "done";
     case "fork":
-      return `two copies have the same identity, ${ending.author}, and differ from record ${ending.number} on`;
+      return `two replicas have the same identity, ${ending.author}, and differ from record ${ending.number} on`;
     case "older":
       return ending.whose === "mine"
-        ? "this copy lacks records of its own that the other copy has"
-        : "the other copy lacks records of its own that this copy has";
+        ? "this replica lacks records of its own that the other replica has"
+        : "the other replica lacks records of its own that this replica has";
     case "gone":
       return ending.whose === "mine"
-        ? "the other copy has deleted records that this copy lacks: this copy was offline for too long"
-        : "this copy has deleted records that the other copy lacks: the other copy was offline for too long";
+        ? "the other replica has deleted records that this replica lacks: this replica was offline for too long"
+        : "this replica has deleted records that the other replica lacks: the other replica was offline for too long";
     case "refused":
-      return `${ending.by === "us" ? "this copy" : "the other copy"} stopped the exchange: ${ending.reason}`;
+      return `${
+        ending.by === "us" ? "this replica" : "the other replica"
+      } stopped the exchange: ${ending.reason}`;
   }
 }

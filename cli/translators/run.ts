@@ -43,13 +43,13 @@ export function define(command: Command): void {
     .argument("[file]", "the input of the first module (default: the standard input)")
     .option(
       "--home <dir>",
-      `the home whose modules are used ${USUAL_HOME}`,
+      `the data directory whose modules are used ${USUAL_HOME}`,
     )
     .option("--time <amount>", "the time limit of each module, as 10s (default: its manifest's)")
     .details(`
-No node is needed. A name means the module installed in the home, else the one that comes with lux9. All modules run
+No node is needed. A name means the module installed in the data directory, else the one that comes with lux9. All modules run
 at the same time, each in its own sandbox. The limits of their manifests apply; their time begins anew with each piece of input. They can read no
-files, whatever they were granted on the node. Their output passes through the home's cache folder, so a long stream
+files, whatever they were granted on the node. Their output passes through the data directory's cache folder, so a long stream
 takes disk space, not memory.
 
 Examples:

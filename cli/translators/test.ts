@@ -26,7 +26,7 @@ const INLINE_BYTES_MAX = 1024 * 1024;
 export function defineTest(command: Command): void {
   command
     .argument("[dir]", "the translator's folder, with module.wasm and cases.yaml", ".")
-    .option("--home <dir>", "the home that caches compiled modules (default: that of the node)")
+    .option("--home <dir>", "the data directory that caches compiled modules (default: that of the node)")
     .option("--json", "as JSON")
     .details(`
 Each case of cases.yaml runs in the same engine and with the same limits as on a node. Neither a node nor a network is

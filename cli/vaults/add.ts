@@ -23,39 +23,43 @@ const loadPreview = (): Promise<typeof import("./preview_source.ts")> =>
   import(import.meta.resolve("./preview_source.ts"));
 
 export function defineAdd(command: Command): void {
-  withBucket(withConnectOptions(command))
-    .argument("<volume>", "the volume to store, or a folder of this machine, written with a slash")
+  withConnectOptions(command)
+    .argument("<source>", "the name of a volume, or a folder of this machine, written with a slash")
     .argument("<vault>", "a folder, s3://BUCKET/PREFIX, or a node with the role vault")
-    .option("--key <file>", "use this paper key, also to open a vault that another home made; - asks for it")
-    .addOption(new Option("--new-key", "make a new paper key, which replaces the vault's").conflicts("key"))
-    .option("--compress", "compress new contents in an existing vault too")
-    .option("--no-compress", "stop compressing, so that sizes reveal less")
-    .option("--single-writer", "accept a bucket without conditional writes, to which no other node may write")
-    .option("--renew-locks", "keep renewing a bucket's Object Lock, which otherwise runs out")
-    .option("--no-renew-locks", "stop renewing it")
-    .option("--without-mesh", "keep using the vault of a mesh that no longer exists")
-    .addOption(thinOption("for a folder: "))
-    .option(
-      "--exclude <pattern>",
-      "for a folder: leave out a path, or names as in .gitignore (repeatable)",
-      (pattern: string, all: string[] = []) => [...all, pattern],
-    )
-    .option("--exclude-caches", "for a folder: leave out directories with a CACHEDIR.TAG")
-    .option(
-      "--include-ignored <folder>",
-      "also back up what .lux9ignore leaves out in this synced folder inside the folder (repeatable)",
-      (folder: string, all: string[] = []) => [...all, folder],
-    )
-    .option("--two-way", "let other machines change the folder through its vaults")
-    .option("--no-two-way", "let only this machine change it (default for a new folder)")
-    .option("--take-over", "continue an earlier backup from the folder as it is, as after a reinstall")
     .option("--json", "as JSON")
     .option(
       "--dry-run",
       "show the files that would be backed up and left out, or the key that would be replaced",
     )
+    .optionsGroup("Options for a folder:")
+    .option(
+      "--exclude <pattern>",
+      "leave out a path, or names as in .gitignore (repeatable)",
+      (pattern: string, all: string[] = []) => [...all, pattern],
+    )
+    .option("--exclude-caches", "leave out directories with a CACHEDIR.TAG")
+    .option(
+      "--include-ignored <folder>",
+      "also back up what .lux9ignore leaves out in this synced folder inside the folder (repeatable)",
+      (folder: string, all: string[] = []) => [...all, folder],
+    )
+    .addOption(thinOption())
+    .option("--two-way", "let other machines change the folder through its vaults")
+    .option("--no-two-way", "let only this machine change it (default for a new folder)")
+    .option("--take-over", "continue an earlier backup from the folder as it is, as after a reinstall")
+    .optionsGroup("Options for the vault:")
+    .option("--key <file>", "use this paper key, also to open a vault that another node made; - asks for it")
+    .addOption(new Option("--new-key", "make a new paper key, which replaces the vault's").conflicts("key"))
+    .option("--compress", "compress new contents in an existing vault too")
+    .option("--no-compress", "stop compressing, so that sizes reveal less")
+    .option("--without-mesh", "keep using the vault of a mesh that no longer exists")
+    .optionsGroup("Options for a bucket:");
+  withBucket(command)
+    .option("--single-writer", "accept a bucket without conditional writes, to which no other node may write")
+    .option("--renew-locks", "keep renewing a bucket's Object Lock, which otherwise runs out")
+    .option("--no-renew-locks", "stop renewing it")
     .details(`
-The first vault of a home prints a paper key, and later ones use the same. The command waits for the first upload; after
+The first vault of a node prints a paper key, and later ones use the same. The command waits for the first upload; after
 ^C a running node goes on with it. From then on the node stores each change within seconds. The other nodes that have a
 shared volume use a vault node by themselves.
 A folder that is not synced yet gets a new volume, which is shared with nobody. No other machine can change it or its backup,

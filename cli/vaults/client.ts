@@ -12,7 +12,7 @@ export function boundIn(text: string): number {
   if (Number.isSafeInteger(bytes) && bytes >= 1e6) return bytes;
   throw new Exit(
     "usage",
-    `${JSON.stringify(text)} is no bound: write a size of 1MB or more, as 500MB or 20GiB`,
+    `${JSON.stringify(text)} is no limit: write a size of 1MB or more, as 500MB or 20GiB`,
   );
 }
 

@@ -23,7 +23,7 @@ export function defineSync(command: Command): void {
     .option("--json", "as JSON")
     .details(`
 A running node does this by itself. The command waits until it is done, as before you unplug a disk, and also works while
-no node runs. It first waits for the volume's synced folders and connected copies, and exits with 1 if one of them failed.
+no node runs. It first waits for the volume's synced folders and connected replicas, and exits with 1 if one of them failed.
 
 Examples:
   lux9 vault sync && umount /media/usb
@@ -71,7 +71,9 @@ async function list({ json, ...options }: ConnectAndJsonOptions): Promise<void> 
     for (const { id, node, time, isThis } of claims) {
       const text = isThis
         ? "it has the contents that leave this node, so it is no backup of them"
-        : `it frees nothing without another bounded copy, on ${node} (claim ${id} of ${momentText(time)}). ` +
+        : `it frees nothing without another replica with a cache limit, on ${node} (claim ${id} of ${
+          momentText(time)
+        }). ` +
           `If that is gone for good: lux9 vault rm ${shellWord(volume)} ${
             shellWord(vault)
           } --forget ${id} --yes`;

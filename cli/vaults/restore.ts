@@ -73,7 +73,7 @@ export function defineCheck(command: Command): void {
     .option("--key <file>", KEY_HELP)
     .option("--json", "as JSON")
     .details(`
-It restores each volume into the home, verifies it, and deletes it again, leaving out contents that would not fit. It changes
+It restores each volume into the data directory, verifies it, and deletes it again, leaving out contents that would not fit. It changes
 nothing in the vault; lux9 vault sync --heal repairs that.
 
 Examples:

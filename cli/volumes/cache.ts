@@ -25,18 +25,18 @@ interface Options extends ConnectOptions {
 export function defineCache(command: Command): void {
   withConnectOptions(command)
     .argument("<name>", "the volume's name")
-    .argument("[size]", "the bound, as 20GB; none fetches all contents again")
+    .argument("[size]", "the limit, as 20GB; none fetches all contents again")
     .option(
       "--vault <vault>",
       "the vault that takes the contents (default: a bucket, else a node, else a folder)",
     )
-    .option("--yes", "without a vault: accept that history depends on another copy")
+    .option("--yes", "without a vault: accept that history depends on another replica")
     .option("--json", "as JSON")
     .option(...DRY_RUN)
     .details(`
 Contents leave this node by last use once a vault has them, and come back when they are read. That vault is then no
 backup: it may have the only copy. Names, small texts and pinned files stay, and do not count. Without a size, the
-command shows the bound and the pins.
+command shows the cache limit and the pins.
 
 Examples:
   lux9 volume cache photos 20GB
@@ -69,7 +69,9 @@ async function cache(
   await withNode(options, async (tree) => {
     await volumeOf(tree, volume);
     if (size === "none") {
-      if (options.dryRun) return would([`end the bound of ${volume}, and fetch all its contents`], json);
+      if (options.dryRun) {
+        return would([`end the cache limit of ${volume}, and fetch all its contents`], json);
+      }
       await askVaults(TERMINAL, tree, { do: "unbound", volume });
     } else if (bytes !== undefined) {
       const command = {
@@ -83,18 +85,18 @@ async function cache(
       if (plan.needsConfirmation) {
         note(
           `${volume} has no vault that this node writes to. Its contents would leave to a node that keeps all of it, ` +
-            "so its history and snapshots here would depend on that copy and its retention",
+            "so its history and snapshots here would depend on that replica and its retention",
         );
       }
       if (options.dryRun) {
         return would([
           `keep at most ${bytesText(bytes)} of ${volume} here, and the rest in ${
-            plan.vault ?? "another copy"
+            plan.vault ?? "another replica"
           }`,
         ], json);
       }
       if (plan.needsConfirmation) {
-        confirmed("Go on?", yes, "No bound was set");
+        confirmed("Go on?", yes, "No limit was set");
         await askVaults(TERMINAL, tree, { ...command, isConfirmed: true });
       }
     }
@@ -134,9 +136,9 @@ async function show(tree: Tree, name: string, json: boolean | undefined, isCheck
   )?.vault;
   const lines = [
     bytesMax === undefined
-      ? `${name} has no bound on this node`
+      ? `${name} has no cache limit on this node`
       : `${name} keeps ${bytesText(bytes)} of at most ${bytesText(bytesMax)} here, and the rest in ${
-        vault ?? "another copy"
+        vault ?? "another replica"
       }`,
     ...bytesMax === undefined && vault ? [`Some contents are still to be fetched from ${vault}`] : [],
     ...pins.map((pin) => `pinned: ${pin === "/" ? at || pin : at.replace(/\/$/, "") + pin}`),
@@ -146,6 +148,6 @@ async function show(tree: Tree, name: string, json: boolean | undefined, isCheck
   if (json) printJson({ volume: name, vault, ...cache });
   else for (const line of lines) print(visible(line));
   if (isChecked && trouble && bytes > (bytesMax ?? Infinity)) {
-    throw new Exit("failed", "The bound is set, and writers wait until the contents can leave");
+    throw new Exit("failed", "The limit is set, and writers wait until the contents can leave");
   }
 }

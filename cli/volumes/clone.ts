@@ -33,12 +33,12 @@ interface Options {
 
 export function defineClone(command: Command): void {
   command
-    .argument("<other>", "a home (a folder), or a node: its socket, tcp!HOST!PORT, unix!/PATH")
+    .argument("<other>", "a data directory, or a node: its socket, tcp!HOST!PORT, unix!/PATH")
     .argument("<name>", "the name of the volume there")
-    .option("--as <name>", "the name of the new copy")
+    .option("--as <name>", "the name of the new replica")
     .option(
       "--home <dir>",
-      `the home to store it in ${USUAL_HOME}`,
+      `the data directory to store it in ${USUAL_HOME}`,
     )
     .addOption(
       new Option(
@@ -48,7 +48,7 @@ export function defineClone(command: Command): void {
     )
     .option("--json", "as JSON")
     .details(`
-The new copy has all files, history and snapshots of the other one, and signs its changes with the key of its home.
+The new replica has all files, history and snapshots of the other one, and signs its changes with the key of its data directory.
 Use lux9 sync to exchange later changes. If the command is stopped, there is no new volume yet: run it again to
 continue, or run lux9 volume rm to delete the part that was received.
 
@@ -92,7 +92,7 @@ async function clone(
           checkFits(folder, bytesAll);
         }
         progress.tell(
-          isChecking ? "checking the received copy" : `${rows} rows, ${pace.text(bytes, bytesAll)}`,
+          isChecking ? "checking the received replica" : `${rows} rows, ${pace.text(bytes, bytesAll)}`,
         );
       },
     }).catch((thrown) => {
@@ -132,11 +132,11 @@ function checkFits(folder: string, bytesAll: number): void {
   );
 }
 
-const MADE = "Stopped: the new copy is ready, and lux9 sync fetches what it lacks";
+const MADE = "Stopped: the new replica is ready, and lux9 sync fetches what it lacks";
 
 /** `on`: the option that names its home, as another one may have a volume of that name. */
 function restText(name: string, on: string, when = ""): string {
-  return `the copy is not complete. Run the command again ${when}to continue, or delete the received part with lux9 volume rm ${name}${on} --yes`;
+  return `the replica is not complete. Run the command again ${when}to continue, or delete the received part with lux9 volume rm ${name}${on} --yes`;
 }
 
 /** The first exchange fetches the contents that merges need on every copy. If it is stopped, the next one continues. */

@@ -47,7 +47,7 @@ Examples:
   lux9 volume import old --encoding latin1 < 1998.tar.gz
   tar -c --xattrs -C ~/project . | lux9 volume import project
 
-To move a home's folder data into a volume: stop the node, rename the folder to data.before, start the node, and run
+To move a data directory's folder data into a volume: stop the node, rename the folder to data.before, start the node, and run
   tar -c --xattrs -C ~/.local/share/lux9/data.before . | lux9 volume import data`)
     .action(run);
 }

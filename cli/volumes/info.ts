@@ -30,7 +30,7 @@ async function info(name: string, { json, ...options }: ConnectAndJsonOptions): 
 }
 
 function wordsOf({ name, isThis, seen, behind, isLeftOut }: CopySeen): string {
-  if (isThis) return "this copy";
+  if (isThis) return "this replica";
   const has = behind === undefined
     ? `added ${momentText(seen)}, not seen since`
     : `${behind === 0 ? "up to date" : `${plural(behind, "record")} behind`} on ${momentText(seen)}`;

@@ -19,7 +19,7 @@ export function defineLocal(command: Command): void {
     .option("--json", "print JSON")
     .option(...DRY_RUN)
     .details(`
-New folders that match a glob, and new files in them, stay on this node. No copy gets them, and they have no history.
+New folders that match a glob, and new files in them, stay on this node. No replica gets them, and they have no history.
 Files that the volume already has stay in it. The command prints the globs in force.
 
 Examples:

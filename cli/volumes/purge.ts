@@ -30,7 +30,7 @@ export function definePurge(command: Command): void {
     .option(...DRY_RUN)
     .details(`
 Deletes the old versions of every file that is or was at or below the path, and erases their bytes from this node's
-disk. It works on a full disk. It leaves current files, snapshots and other copies alone, and says which of them
+disk. It works on a full disk. It leaves current files, snapshots and other replicas alone, and says which of them
 still have something. The volume's vaults delete those versions from their restore points too.
 
 Examples:
@@ -64,7 +64,7 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
     return would([`purge ${plural(versions, "version")} of ${path}: ${bytesText(bytes)}${inVaults}`], json);
   }
   if ((bytes > 0 || report.isBehind || vaults) && !yes) {
-    const others = volume.copies.length > 1 ? ", and other copies may not have them" : "";
+    const others = volume.copies.length > 1 ? ", and other replicas may not have them" : "";
     throw new Exit(
       "usage",
       `This permanently deletes the last contents of ${what} (${bytesText(bytes)})${
@@ -186,7 +186,7 @@ function unreachedBy(
     mergeBytes > 0 &&
     `${bytesText(mergeBytes)} that texts are merged from, until the file is removed or saved again`,
     waitingBytes !== undefined && "the volume's log, until the disk has room for the writes that wait in it",
-    others.length > 0 && `other copies (${others.join(", ")}): run the same command there`,
+    others.length > 0 && `other replicas (${others.join(", ")}): run the same command there`,
     "other backups, results that translators computed, names in the audit log, and freed blocks of the disk",
   ].filter((line) => line !== false);
 }

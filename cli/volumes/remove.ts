@@ -42,7 +42,7 @@ async function remove(name: string, { yes, ...options }: Options): Promise<void>
   checkVolumeName(name);
   if (options.addr === undefined && hasBound(volumeFolder(homeOf(options.home), name))) {
     note(
-      `${name} has a bound. Its vault, if any, keeps the contents that it got and this copy's claim: ` +
+      `${name} has a cache limit. Its vault, if any, keeps the contents that it got and this replica's claim: ` +
         "lux9 vault restore needs the paper key, and lux9 vault rm --forget ends the claim",
     );
   }

@@ -20,11 +20,11 @@ export function defineRetention(command: Command): void {
     .option("--hourly <days>", "keep the last version of each hour for so many days")
     .option("--daily <days>", "keep the last version of each day for so many days")
     .option("--size <bytes>", "the most that history may take, as 500MB or 10GiB, or none")
-    .option("--reset", "use the node's bounds again")
+    .option("--reset", "use the node's limits again")
     .option("--json", "as JSON")
     .option(...DRY_RUN)
     .details(`
-Prints the bounds of a volume's history on this node, after it has written the given ones to lux9.yaml. When history
+Prints the limits of a volume's history on this node, after it has written the given ones to lux9.yaml. When history
 is larger than --size, large versions go before small ones, and old ones before new ones. Snapshots are kept, and do not count.
 
 Examples:
@@ -40,12 +40,12 @@ async function retention(name: string, options: Options): Promise<void> {
     const before = new Map(Object.entries((await volumeOf(tree, name)).retention));
     const changes = Object.entries(retentionBounds(words)).map(([key, value]) => {
       const [setting, text] = rowOf(key, value);
-      return `change the bound "${setting}" of ${name}'s history from ${
+      return `change the limit "${setting}" of ${name}'s history from ${
         rowOf(key, before.get(key))[1]
       } to ${text}`;
     });
     return would(
-      [...options.reset ? [`give ${name} the node's bounds again`] : [], ...changes],
+      [...options.reset ? [`give ${name} the node's limits again`] : [], ...changes],
       options.json,
     );
   }

@@ -17,10 +17,10 @@ interface Options {
 export function defineVerify(command: Command): void {
   command
     .argument("<name>", "the volume's name")
-    .option("--home <dir>", `the home of the node ${USUAL_HOME}`)
+    .option("--home <dir>", `the data directory of the node ${USUAL_HOME}`)
     .option("--json", "as JSON")
     .details(`
-Reads the volume's files in a home on this machine, and changes no data. It works whether a node is running or not. It
+Reads the volume's files in a data directory on this machine, and changes no data. It works whether a node is running or not. It
 checks every checksum, name and chunk. Exit code 1 if there is a problem. Damage is reported to the node, and
 lux9 status --check fails from then on. After repairing the volume's own files, run this command again.
 
@@ -53,15 +53,15 @@ async function check(name: string, { home, json }: Options): Promise<void> {
       print(
         `${plural(absent, "chunk")} ${are} not stored here: ${
           isBounded
-            ? `the volume has a bound, and lux9 vault check, or this command on a whole copy, checks ${them}`
-            : `run lux9 sync with a copy that has ${them}`
+            ? `the volume has a cache limit, and lux9 vault check, or this command on a whole replica, checks ${them}`
+            : `run lux9 sync with a replica that has ${them}`
         }`,
       );
     }
     for (const problem of found.problems) warn(visible(problem));
     if (olderFormat !== undefined) {
       print(
-        `An older version of lux9 wrote this volume, in format ${olderFormat}. The data for merging copies can be checked after this ` +
+        `An older version of lux9 wrote this volume, in format ${olderFormat}. The data for merging replicas can be checked after this ` +
           "version has opened it, as with lux9 up",
       );
     }

@@ -26,7 +26,7 @@ const COMMANDS: readonly SubcommandRow[] = [
   ["purge", "erase a file or folder from history", definePurge],
   ["retention", "show or set how much history a volume keeps", defineRetention],
   ["export", "write a volume as a tar archive to the standard output", defineExport],
-  ["clone", "copy a volume from another home or node", defineClone],
+  ["clone", "copy a volume from another data directory or node", defineClone],
   ["import", "import a tar archive from the standard input into a volume", defineImport],
   ["rm", "delete a volume with its history and snapshots", defineRemove],
 ];
@@ -34,7 +34,7 @@ const COMMANDS: readonly SubcommandRow[] = [
 export function define(command: Command): void {
   command.details(`
 A volume is a tree of files that the node stores, with history and snapshots. A change that the node has confirmed
-survives a crash of the node. /data is a volume, unless the home has a folder named data.
+survives a crash of the node. /data is a volume, unless the data directory has a folder named data.
 
 Examples:
   lux9 volume create notes && lux9 put plan.md /vol/notes/

@@ -42,7 +42,7 @@ const DESCRIBED: readonly RouteConfig[] = [{
   request: {
     params,
     query: flag("download", "Have a browser save it").extend(
-      flag("fetch", "With false, 409 if a bounded volume has evicted it").shape,
+      flag("fetch", "With false, 409 if a volume with a cache limit has evicted it").shape,
     ),
     headers: Conditions.extend({ Range: z.string().optional().describe("As bytes=0-99") }),
   },

@@ -15,7 +15,7 @@ export interface CopyFacts extends Pick<Gap, "name" | "node"> {
 export function copyGap({ contents, behindMs = 0, ...named }: CopyFacts): Gap | undefined {
   const copy = { stage: "copy", ...named } as const;
   if (contents === "on-demand") return { ...copy, state: "on-demand" };
-  if (contents === "bounded") return { ...copy, state: "incomplete", reason: "it has a bound" };
+  if (contents === "bounded") return { ...copy, state: "incomplete", reason: "it has a cache limit" };
   if (contents === "thin-incomplete") {
     return { ...copy, state: "incomplete", reason: "its thin folder is not being synced, or lacks files" };
   }

@@ -30,12 +30,12 @@ export function metricsText({ mesh, node, members, volumes }: MeshStatus): strin
     ),
     gauge(
       "lux9_mesh_volume_copies",
-      "Members that have a copy of the volume.",
+      "Members that have a replica of the volume.",
       volumes.map(({ name, holders }) => [{ volume: name }, holders.length]),
     ),
     gauge(
       "lux9_mesh_volume_equal",
-      "1 if the copy here and that of the member are the same.",
+      "1 if the replica here and that of the member are the same.",
       copies.filter(({ state }) => state !== "unchecked").map((
         { volume, node, state },
       ) => [{ volume, peer: node }, state === "equal" ? 1 : 0]),

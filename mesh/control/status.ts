@@ -256,5 +256,5 @@ function isInYggdrasil(text: string): boolean {
 }
 
 function forkedText(name: string): string {
-  return `Two homes use its key, as after a copy or a restored backup: run lux9 join with another --name on the copy, or lux9 invite --replace ${name} on another admin to remove both`;
+  return `Two data directories use its key, as after a copy or a restored backup: run lux9 join with another --name on the copy, or lux9 invite --replace ${name} on another admin to remove both`;
 }

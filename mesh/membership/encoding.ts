@@ -37,7 +37,10 @@ export type Unsigned = Pick<Operation, "number" | "time" | "authority" | "seen" 
 /** Signs an operation. Throws EINVAL for one that no member would accept. */
 export function signOperation({ number, time, authority, seen, body }: Unsigned, signer: Signer): Operation {
   if (body.kind === "unknown") {
-    throw new NineError("EINVAL", "An operation of a later version cannot be written");
+    throw new NineError(
+      "EINVAL",
+      "This change of the membership is from a newer Lux9, so this node cannot write it: update the node",
+    );
   }
   if (number > NUMBER_MAX) {
     throw new NineError(

@@ -39,7 +39,7 @@ export function checkInNoMesh(home: string, invitedTo?: string): void {
     const advice = folder.copiedAs
       ? `It is a copy of ${kept.self?.name}: with another --name it joins ${name} as a new node`
       : "If this machine is a clone, give it its own /etc/machine-id, or run both nodes until lux9 status here " +
-        "reports two homes. Then, with the node running, join with another --name";
+        "reports two data directories. Then, with the node running, join with another --name";
     throw new NineError("EEXIST", `This node is in the mesh ${name} already. ${advice}`);
   }
   const copy = folder.copiedAs

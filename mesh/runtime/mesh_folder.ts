@@ -121,7 +121,7 @@ export class MeshFolder {
         "EINVAL",
         `${
           join(this.path, OPERATIONS)
-        } is of another version of lux9: start the newest one that this home had`,
+        } is of another version of lux9: start the newest one that this data directory had`,
       );
     }
     const end = file.byteLength - SUM_BYTES;

@@ -46,7 +46,10 @@ export class StoredMembership {
     this.operations = new Operations(joining === "new" ? undefined : joining);
     const { operations, damage } = folder.operations();
     if (operations.length === 0 && joining === undefined) {
-      throw new NineError("ENOENT", damage ?? "This home is in no mesh: lux9 mesh init NAME founds one");
+      throw new NineError(
+        "ENOENT",
+        damage ?? "This data directory is in no mesh: lux9 mesh init NAME founds one",
+      );
     }
     let error = damage;
     for (const bytes of operations) {

@@ -63,7 +63,7 @@ function open(home: string, advice: string): Deno.FsFile {
   } catch (thrown) {
     throw new NineError(
       errnoOf(thrown),
-      `This user cannot write to the home ${home} (${reasonOf(thrown)}): ${advice}`,
+      `This user cannot write to the data directory ${home} (${reasonOf(thrown)}): ${advice}`,
     );
   }
 }

@@ -12,7 +12,7 @@ export function prepareHome(home: string): void {
     throw new NineError(
       "EINVAL",
       `The unix socket ${socketOf(home)} has a path of ${bytes} bytes; the limit is ${SOCKET_BYTES_MAX}: ` +
-        "choose a home with a shorter path with --home DIR",
+        "choose a data directory with a shorter path with --home DIR",
     );
   }
   makeFolder(home);
@@ -38,6 +38,6 @@ function makeFolder(path: string): void {
     const what = thrown instanceof Deno.errors.AlreadyExists
       ? `${path} is not a folder`
       : `The folder ${path} cannot be made (${reasonOf(thrown)})`;
-    throw new NineError(errnoOf(thrown), `${what}: choose another home with --home DIR`);
+    throw new NineError(errnoOf(thrown), `${what}: choose another data directory with --home DIR`);
   }
 }

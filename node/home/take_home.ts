@@ -9,13 +9,16 @@ export type Taken =
   | { readonly by: "command"; readonly busy: NineError };
 
 /** Locks a home unless it is in use. Then `busy` is an error that names the holder. */
-export async function takeHome(home: string, advice = "choose another home with --home DIR"): Promise<Taken> {
+export async function takeHome(
+  home: string,
+  advice = "choose another data directory with --home DIR",
+): Promise<Taken> {
   const lock = lockHome(home, advice);
   if (lock !== undefined) return { by: "nobody", lock };
   const holder = holderText(home);
   if (await answers(home)) {
     const text =
-      `Another node${holder} uses the home ${home}: stop it, or choose another home with --home DIR`;
+      `Another node${holder} uses the data directory ${home}: stop it, or choose another data directory with --home DIR`;
     return { by: "node", busy: new NineError("EBUSY", text) };
   }
   const text = `Another lux9 command${holder} uses ${home}: try again when it has finished`;

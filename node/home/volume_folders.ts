@@ -36,7 +36,7 @@ export async function removeVolume(home: string, name: string): Promise<void> {
   const folder = volumeFolder(home, name);
   if (existsSync(folder)) return removeFolder(home, name, folder);
   if (await removeCloning(home, name)) return;
-  throw new NineError("ENOENT", `The home ${home} has no volume ${JSON.stringify(name)}`);
+  throw new NineError("ENOENT", `The data directory ${home} has no volume ${JSON.stringify(name)}`);
 }
 
 /** Removes an incomplete clone of that name, and returns whether there was one. EBUSY while it is being made. */

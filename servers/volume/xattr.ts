@@ -161,7 +161,10 @@ function checkRoom(tree: VolumeTree, inode: Inode, name: string, value: Uint8Arr
     if (other !== name) held += other.length + (find(tree, inode, other)?.byteLength ?? 0);
   }
   if (held > XATTRS_BYTES_MAX) {
-    throw new NineError("ENOSPC", `Attributes of ${held} bytes, a file may have ${XATTRS_BYTES_MAX}`);
+    throw new NineError(
+      "ENOSPC",
+      `The file's attributes would have ${held} bytes, but at most ${XATTRS_BYTES_MAX} are allowed`,
+    );
   }
 }
 

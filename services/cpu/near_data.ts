@@ -22,7 +22,9 @@ export async function nearData(
     kept.membership.volumes.values().find((one) => one.volume === volume && one.id in settings.copies) ?? {};
   const name = id && settings.copies[id]?.name;
   const [at] = name ? host.placesOf(name) : [];
-  if (!id || !name || at === undefined) throw new NineError("ENOENT", "This node has no copy of the volume");
+  if (!id || !name || at === undefined) {
+    throw new NineError("ENOENT", "This node has no replica of the volume");
+  }
   const root = joinPath(at, path);
 
   // Local folders, and other mounts inside the volume, are shared with nobody.

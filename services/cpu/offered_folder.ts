@@ -37,7 +37,10 @@ export async function offeredFolder({ node }: CpuHost, { path, write, inode }: F
   const { users: { owner, principals }, owned, call } = node;
   const [real, home] = await Promise.all([Deno.realPath(path), Deno.realPath(node.home)]);
   if (isWithin(home, real) || isWithin(real, home)) {
-    throw new NineError("EACCES", `${path} overlaps the node's home ${node.home}, which has its keys`);
+    throw new NineError(
+      "EACCES",
+      `${path} overlaps the node's data directory ${node.home}, which has its keys`,
+    );
   }
   if (/^\/(proc|sys|dev(?!\/shm\/))(\/|$)/.test(real)) {
     throw new NineError("EACCES", `${path} is a part of the kernel: offer a folder of ordinary files`);

@@ -28,7 +28,7 @@ Deno.test("offeredFolder: a client that is no honest kernel gains no rights on t
     return await Tree.attach(stack.use(await Client.start(ours)));
   }
 
-  await assert.rejects(offered(top, false), /overlaps the node's home/);
+  await assert.rejects(offered(top, false), /overlaps the node's data directory/);
   await assert.rejects(offered(`${top}/work`, false, 1), /another folder/);
 
   const tree = await offered(`${top}/work`, true);

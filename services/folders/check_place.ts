@@ -9,7 +9,10 @@ export function checkPlace(location: FolderLocation, others: readonly FolderLoca
   const { folder, path, isSingle = false } = location;
   const real = realPath(folder, isSingle);
   if (isWithin(real, home)) {
-    throw new NineError("EINVAL", `${folder} is in the node's home: choose a folder outside ${home}`);
+    throw new NineError(
+      "EINVAL",
+      `${folder} is in the node's data directory: choose a folder outside ${home}`,
+    );
   }
   for (const other of others) {
     const names = [other.folder, realPath(other.folder, isSingle)];

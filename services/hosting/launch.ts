@@ -55,7 +55,10 @@ export async function launchOf(
   const { cache, packages } = locked ?? folders;
   log.hide(Object.values(secrets));
   if (version?.pin && entry.version !== undefined && entry.version !== version.digest) {
-    log.add("lux9", `this home has no copy of version ${entry.version}: the source is now ${version.digest}`);
+    log.add(
+      "lux9",
+      `this data directory has no copy of version ${entry.version}: the source is now ${version.digest}`,
+    );
   }
   const driver = entry.builtin?.startsWith("dev/")
     ? await driverLaunch(entry.options as DeviceEntry)

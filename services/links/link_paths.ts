@@ -47,7 +47,7 @@ export function checkApart(link: LinkConfig, others: readonly LinkConfig[], home
   if ([home, Deno.realPathSync(home)].some((one) => overlap(file, one) || overlap(realPlace(file), one))) {
     throw new NineError(
       "EINVAL",
-      `${link.file} overlaps the node's home ${home}: link the folders beside it`,
+      `${link.file} overlaps the node's data directory ${home}: link the folders beside it`,
     );
   }
   const other = others.find((other) =>

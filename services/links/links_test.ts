@@ -202,7 +202,10 @@ Deno.test("links", async (t) => {
   await t.step("mistakes are refused", async () => {
     await assert.rejects(add("absent"), /Neither .* exists/);
     await assert.rejects(add("conf/same"), /overlaps the link/);
-    await assert.rejects(ctl("add", `${node.home}/a`, "from=/vol/dotfiles/a"), /overlaps the node's home/);
+    await assert.rejects(
+      ctl("add", `${node.home}/a`, "from=/vol/dotfiles/a"),
+      /overlaps the node's data directory/,
+    );
     await assert.rejects(ctl("add", "/etc/motd"), /must have from/);
     Deno.symlinkSync("neighbour", `${user}/pointer`);
     await assert.rejects(add("pointer"), /is a symlink/);

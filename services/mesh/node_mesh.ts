@@ -230,7 +230,7 @@ export class NodeMesh {
         folder.noteClonedDisk();
         throw new NineError(
           "EBUSY",
-          `Two homes have the keys of ${now.node} and its volumes, as on a cloned disk. To give this one new keys, run lux9 down, then join again`,
+          `Two data directories have the keys of ${now.node} and its volumes, as on a cloned disk. To give this one new keys, run lux9 down, then join again`,
         );
       }
       return await this.#joinAnew(line.at(0), line.at(1));

@@ -170,7 +170,11 @@ function subscriptionChanges(now: Config, next: Config, isInMesh: boolean): Chan
   const key = "subscriptions";
   const [before, after] = [now, next].map((config) => new Map(config[key]?.map((one) => [one.volume, one])));
   const removed = [...before.keys()].filter((volume) => !after.has(volume)).map((volume): Change => (
-    { key, action: "remove", text: `stop declaring ${volume}; a copy stays until lux9 unsubscribe ${volume}` }
+    {
+      key,
+      action: "remove",
+      text: `stop declaring ${volume}; a replica stays until lux9 unsubscribe ${volume}`,
+    }
   ));
   return removed.concat([...after.values()].flatMap((one): Change[] => {
     const { volume, ...options } = one;

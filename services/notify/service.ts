@@ -50,7 +50,9 @@ export const notify = declareService({
           isListed: false,
           async answer(line, call) {
             requireDirectOwner(call, "test notifications, and not by a token");
-            if (line.trim() !== "test") throw new NineError("EINVAL", `${JSON.stringify(line)}: write test`);
+            if (line.trim() !== "test") {
+              throw new NineError("EINVAL", `${JSON.stringify(line)} is no command of this file: write test`);
+            }
             if (!notifier) {
               throw new NineError(
                 "EINVAL",

@@ -20,7 +20,7 @@ export function cacheLines({ health, mesh }: Facts): Line[] {
       return [{ kind: "volume", name, level: "attention", text, command }];
     }
     const command = areWritersWaiting
-      ? `${commandOf("volume", "cache", name, "SIZE")} # a larger bound lets them go on meanwhile`
+      ? `${commandOf("volume", "cache", name, "SIZE")} # a larger cache limit lets them go on meanwhile`
       : vault
       ? commandOf("vault", "sync", name)
       : mesh

@@ -79,11 +79,11 @@ function volumeLine(
         "attention",
         `lacks ${
           bytesText(missing!.bytes)
-        } of contents, and a bounded copy cannot send those that it has evicted`,
+        } of contents, and a replica with a cache limit cannot send those that it has evicted`,
       ),
       command: `${
         commandOf("vault", "add", here.name, "VAULT", "--key", "FILE")
-      } # the vault of that copy, and its paper key`,
+      } # the vault of that replica, and its paper key`,
       isPending: true,
     };
   }
@@ -178,7 +178,9 @@ function judge(copy: Copy, here: Here, isKept: boolean): Judgement {
     );
   }
   if (contents === "on-demand" && isAtRest && state !== "equal" && missing?.files) {
-    if (copy.hasAllInFolders) return { level: "ok", text: "has a bound there, and its folder has all files" };
+    if (copy.hasAllInFolders) {
+      return { level: "ok", text: "has a cache limit there, and its folder has all files" };
+    }
     return { level: isKept ? "ok" : "unknown", text: "is kept on demand there, and lacks contents" };
   }
   if (isAtRest && needsVault(copy, here)) {

@@ -85,7 +85,7 @@ function storageMetrics({ disk, volumes, metadata = [] }: Health): string[] {
   const each = (field: "contentBytes" | "otherCopies" | "conflicts"): Samples =>
     volumes.map((one) => [{ volume: one.name }, one[field]]);
   return [
-    gauge("lux9_disk_size_bytes", "The size of the home's disk.", [[{}, disk.bytes]]),
+    gauge("lux9_disk_size_bytes", "The size of the data directory's disk.", [[{}, disk.bytes]]),
     gauge("lux9_disk_free_bytes", "Its free space, without the reserve of volumes.", [[{}, disk.freeBytes]]),
     gauge("lux9_volume_bytes", "The contents of the volume on this node.", each("contentBytes")),
     gauge("lux9_volume_other_copies", "Vaults and other nodes that count as a copy.", each("otherCopies")),

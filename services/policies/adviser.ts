@@ -319,7 +319,7 @@ interface SharedVolume {
 }
 
 function beyondRules({ name, path }: SharedVolume): string {
-  return `the volume ${name} is shared, and rules on paths do not reach a member's own copy: sync on ${path} decides, for the whole volume`;
+  return `the volume ${name} is shared, and rules on paths do not reach a member's own replica: sync on ${path} decides, for the whole volume`;
 }
 
 function startsWith(path: readonly string[], top: readonly string[]): boolean {

@@ -91,7 +91,7 @@ export class Buckets {
       if (settings) return new S3(settings, undefined, limit);
       throw new NineError(
         "EACCES",
-        `The keys of ${bucket} are missing in this home: run lux9 vault add again`,
+        `The keys of ${bucket} are missing in this data directory: run lux9 vault add again`,
       );
     });
   }

@@ -42,7 +42,7 @@ export async function connect(
     throw new NineError(
       "EACCES",
       `${name} is no vault of this node's mesh any more: lux9 vault rm forgets it. ` +
-        "To keep its contents, first run lux9 vault add with a copy of vaults/stored from its home",
+        "To keep its contents, first run lux9 vault add with a copy of vaults/stored from its data directory",
     );
   }
   if (!vaultsThere(mesh).includes(place.node)) throw new NineError("EHOSTUNREACH", `${name} is away`);

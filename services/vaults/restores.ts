@@ -182,7 +182,7 @@ export class Restores {
           (thrown) => {
             throw new NineError(
               errnoOf(thrown),
-              `No node with a copy is connected, and ${mesh.nameOf(node)} cannot give one: ${
+              `No node with a replica is connected, and ${mesh.nameOf(node)} cannot give one: ${
                 reasonOf(thrown)
               }`,
             );

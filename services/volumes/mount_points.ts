@@ -74,7 +74,9 @@ export class MountPoints {
   /** Mounts an existing volume under /vol, unless it is mounted somewhere. */
   async serve(name: string, by: RequestContext): Promise<void> {
     const { volumes } = this.#options;
-    if (!volumes.names().includes(name)) throw new NineError("ENOENT", `The home has no volume ${name}`);
+    if (!volumes.names().includes(name)) {
+      throw new NineError("ENOENT", `The data directory has no volume ${name}`);
+    }
     // A deferred volume is mounted from the start.
     if (this.placesOf(name).length === 0) await this.#mountAtVol(name, await volumes.server(name), by);
   }

@@ -15,7 +15,7 @@ export function retentionBounds(words: readonly string[]): RetentionConfig {
       "EINVAL",
       `${
         JSON.stringify(word)
-      } is no bound: everything, hourly and daily take a number of days below 100000 or a time as 30min, 12h or 26w, and size takes none or a size as 500MB`,
+      } is no limit: everything, hourly and daily take a number of days below 100000 or a time as 30min, 12h or 26w, and size takes none or a size as 500MB`,
     );
   }));
 }

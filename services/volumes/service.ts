@@ -94,12 +94,12 @@ export const volumes = declareService({
             await namespace.changed(changes.map((change) => changeAt(place, change, owned.uid)), call);
           }
         }).catch((thrown) =>
-          reportVolumeError(name, "EIO", `Changes of another copy cannot be told: ${reasonOf(thrown)}`)
+          reportVolumeError(name, "EIO", `Changes of another replica cannot be told: ${reasonOf(thrown)}`)
         );
       },
       mergeRefusal(name) {
         const borrow = namespace.gate.borrows?.describeIn(volumeStore(name));
-        return borrow && `The volume takes no changes from other copies while ${borrow}`;
+        return borrow && `The volume takes no changes from other replicas while ${borrow}`;
       },
       onRested,
       restMs,

@@ -69,8 +69,8 @@ export async function settingChanges(
     changes.push({
       key: "copies",
       action: "change",
-      text: `wait ${is} days for a silent copy`,
-      ...is < was && { irreversible: "a copy that has been silent for longer must join again" },
+      text: `wait ${is} days for a silent replica`,
+      ...is < was && { irreversible: "a replica that has been silent for longer must join again" },
     });
   }
   return changes;

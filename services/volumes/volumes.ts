@@ -208,7 +208,7 @@ export class Volumes {
     const { home } = this.options;
     const isFull = () => roomAt(existsSync(this.folder) ? this.folder : home).free === 0;
     // Its database and ballast would take the reserve of the others.
-    if (isFull()) throw diskFull("the node's home");
+    if (isFull()) throw diskFull("the node's data directory");
     try {
       return await this.server(name);
     } catch (thrown) {

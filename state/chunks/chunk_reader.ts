@@ -197,7 +197,7 @@ export class ChunkReader {
     if (location === undefined && this.isAbsent(id)) {
       throw new NineError(
         "EIO",
-        `Chunk ${id.toHex()} is missing here: run lux9 sync with a copy that has it`,
+        `Chunk ${id.toHex()} is missing here: run lux9 sync with a replica that has it`,
       );
     }
     if (location === undefined) {

@@ -79,7 +79,10 @@ export class ReplicaWriter {
     const { index, contents, copies, absent, fetched, nowSec, beShared, write, rights } = this.#options;
     const before = index.meta(CHOICE) ?? "whole";
     if (choice === "whole" && this.#options.isBounded()) {
-      throw new NineError("EINVAL", "This copy has a bound: lux9 volume cache VOLUME none makes it whole");
+      throw new NineError(
+        "EINVAL",
+        "This replica has a cache limit: lux9 volume cache VOLUME none makes it whole",
+      );
     }
     if (choice !== undefined && choice !== before) {
       write(() => {

@@ -46,7 +46,7 @@ function foundAt(file: string): Uint8Array | "none" | "foreign" {
     if (errnoOf(thrown) === Errno.ENOENT) return "none";
     throw new NineError(
       errnoOf(thrown),
-      `The key of the home, ${file}, cannot be read (${
+      `The key of the data directory, ${file}, cannot be read (${
         reasonOf(thrown)
       }): make it readable, or move it away to get a new key`,
     );
@@ -74,7 +74,7 @@ function make(file: string, instead: "none" | "foreign"): Uint8Array {
     if (errnoOf(thrown) === Errno.EEXIST && instead === "none") return secretIn(file);
     throw new NineError(
       errnoOf(thrown),
-      `The key of the home, ${file}, cannot be made (${
+      `The key of the data directory, ${file}, cannot be made (${
         reasonOf(thrown)
       }): new copies of volumes need it to sign changes`,
     );

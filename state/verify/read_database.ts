@@ -42,7 +42,7 @@ export function readDatabase(folder: string): DatabaseRead {
     throw new NineError(
       "EROFS",
       `${DATABASE_LOG} has changes that can be read only with ${SHARED}, which is missing and cannot be created here: ` +
-        "copy the home to a folder that you can write to, and check the copy",
+        "copy the data directory to a folder that you can write to, and check the copy",
     );
   }
 }

@@ -49,7 +49,12 @@ export class Questions {
   }
 
   #worker(): Remote<StateCalls> {
-    if (this.#isClosed) throw new NineError("EBADF", "The volume was closed");
+    if (this.#isClosed) {
+      throw new NineError(
+        "EBADF",
+        "The volume was closed meanwhile, since it was removed or its node is stopping: see lux9 volume ls",
+      );
+    }
     return this.#channel.remote<StateCalls>();
   }
 }

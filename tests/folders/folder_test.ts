@@ -481,7 +481,7 @@ Deno.test("plain folders", async (t) => {
       const [line, reason] of [
         [`add ${f.at("below")} /data/x`, /overlaps/],
         [`add ${f.folder} /data/x`, /is synced with/],
-        [`add ${lab.node.home}/a /data/x`, /in the node's home/],
+        [`add ${lab.node.home}/a /data/x`, /in the node's data directory/],
         [`add ${free}/no/parent /data/x`, /is not there/],
         [`add ${free} /log/x`, /not in a volume/],
         [`add ${free} ${f.path}/file`, /not a directory/],

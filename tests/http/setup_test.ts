@@ -96,7 +96,7 @@ Deno.test("setting up over HTTP", async (t) => {
     const before = volumes();
     assert.match(
       textOf(await run({ kind: "folder", folder: `${home}/http` })),
-      /^failed.*in the node's home/s,
+      /^failed.*in the node's data directory/s,
     );
     assert.match(textOf(await run({ ...backup, source: scratch.path })), /^failed.*would store itself/s);
     const mistyped = await run({ kind: "folder", folder: `${notes}s` });

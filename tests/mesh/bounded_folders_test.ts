@@ -45,7 +45,7 @@ interopTest("bounded copies with synced folders", await networkMissing(), async 
     const { code, err } = await beta.try(...BOUND);
     assert.equal(code, 1);
     assert.match(err, /would stop photos from syncing.*keep all contents on alpha/);
-    assert.match(await beta.run("volume", "cache", "photos"), /has no bound/);
+    assert.match(await beta.run("volume", "cache", "photos"), /has no cache limit/);
   });
 
   await t.step("so is a bound on the whole copy that another bound needs, even with a vault", async () => {
@@ -53,7 +53,7 @@ interopTest("bounded copies with synced folders", await networkMissing(), async 
     await beta.run(...BOUND);
     const { code, err } = await alpha.try(...BOUND);
     assert.equal(code, 1);
-    assert.match(err, /the bound on beta needs a node that keeps all contents/);
+    assert.match(err, /the limit on beta needs a node that keeps all contents/);
   });
 
   await t.step("a received file is read from the folder while the peer is away", async () => {

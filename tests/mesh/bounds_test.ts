@@ -61,12 +61,12 @@ interopTest("bounded copies beside a whole one", await networkMissing(), async (
   const usb = `${lab.network.folder}/usb`;
 
   await t.step("without a vault the command asks, and contents leave to the whole copy", async () => {
-    await refuses(alpha, /would depend on that copy.*--yes/s, ...BOUND);
+    await refuses(alpha, /would depend on that replica.*--yes/s, ...BOUND);
     await alpha.run(...BOUND, "--yes");
     await put(alpha, "first");
     await until("contents leave", () => hasEvicted(alpha, "first"), WAIT_MS);
     await reads(alpha, "first");
-    await refuses(alpha, /has a bound/, "subscribe", "data", "--contents", "whole");
+    await refuses(alpha, /has a cache limit/, "subscribe", "data", "--contents", "whole");
   });
 
   await t.step(
@@ -113,7 +113,7 @@ interopTest("bounded copies beside a whole one", await networkMissing(), async (
       const file = `${alpha.home}/lux9.yaml`;
       const entry = "\nsubscriptions: [{volume: data, contents: whole}]\n";
       await Deno.writeTextFile(file, entry, { append: true });
-      await refuses(alpha, /this copy has a bound: remove that key/, "apply");
+      await refuses(alpha, /this replica has a cache limit: remove that key/, "apply");
       await Deno.writeTextFile(file, (await Deno.readTextFile(file)).replace(entry, ""));
       assert.match((await alpha.try("unsubscribe", "data")).err, /vault may now have the only copy/);
       await reads(alpha, "first");

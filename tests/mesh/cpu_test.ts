@@ -107,7 +107,7 @@ interopTest("lux9 cpu", absent ? `needs ${absent}` : await networkMissing(), asy
       `cpu beta --folder ../lib:ro --bind /data:/mnt -- sh -c 'cat link /mnt/note; touch ../lib/x 2>/dev/null || echo ro'`,
       "beside\nbeside\nro\n",
     );
-    await fails(`cpu beta --folder "$ALPHA" -- true`, 255, /overlaps the node's home/);
+    await fails(`cpu beta --folder "$ALPHA" -- true`, 255, /overlaps the node's data directory/);
     await fails(`cd "$ALPHA/.."; cpu beta -- true`, 0, /is not offered/);
     await fails("cpu beta --bind /ctl -- true", 255, /\/ctl/);
   });

@@ -176,7 +176,7 @@ class Nemesis {
     const ms = await checkConverged(this.machines, this.#rounds.map(({ ledger }) => ledger));
     await this.server.check();
     await this.folders.check(async () => {
-      // A folder of 16372cea can miss a change of its volume until a restart (docs/guide/upgrading.md).
+      // A folder of 16372cea can miss a change of its volume until a restart (docs/how-to/upgrade-steps.md).
       const old = this.machines.find(({ node }) => node.options.launcher !== undefined);
       if (old) console.log(`${old.name} is restarted, as the folders differ`);
       await old?.stop("SIGTERM");

@@ -183,7 +183,7 @@ Deno.test("policies: agreed rules govern other nodes only, and sync is decided f
   await is("ENOENT", beta.readFile("/status"));
   await is("ok", (await node.as("eve")).readFile("/data/f"));
   assert.ok(policies.maySync("beta", "data"));
-  assert.match(await node.text("/log/errors"), /do not reach a member's own copy: sync on \/data decides/);
+  assert.match(await node.text("/log/errors"), /do not reach a member's own replica: sync on \/data decides/);
   await agree({ deny: "sync", who: "role:reader", path: "/data" });
   assert.ok(!policies.maySync("beta", "data"));
   policies.setMesh({ roles: new Map([["beta", "member"]]), shared: ["data"] });

@@ -31,7 +31,7 @@ const DRY_RUNS: readonly [string, RegExp][] = [
   ["volume retention data --size [1MB]", /from none to 1/],
   ["volume cache [data] 8MB", /keep at most 8.* the rest in .*usb/],
   ["volume cache data 8MB --vault [~/a/usb]", /keep at most/],
-  ["volume cache [data] none", /end the bound/],
+  ["volume cache [data] none", /end the cache limit/],
   ["volume pin [/data/note]", /fetch \/data\/note/],
   ["volume local [data] --remove target", /glob target/],
   ["volume import data --over < ~/b.tar", /^Would replace name\nWould add 2 files/],

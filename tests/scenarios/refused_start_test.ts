@@ -77,7 +77,7 @@ Deno.test("up: a home that this user may not write", async (t) => {
   await inFolder(async (folder) => {
     await refuses(
       { home: folder, before: asUser() },
-      new RegExp(`cannot write to the home ${folder}`),
+      new RegExp(`cannot write to the data directory ${folder}`),
       /--home/,
     );
     await refuses({ home: join(folder, "new"), before: asUser() }, /new cannot be made/, /--home/);
@@ -86,7 +86,7 @@ Deno.test("up: a home that this user may not write", async (t) => {
 
 Deno.test("up: a second node on one home, while the first goes on", async () => {
   await using node = await TestNode.start();
-  await refuses({ home: node.home }, new RegExp(`process ${node.pid}\\) uses the home`), /--home/);
+  await refuses({ home: node.home }, new RegExp(`process ${node.pid}\\) uses the data directory`), /--home/);
   assert.equal((await node.status()).pid, node.pid);
 });
 

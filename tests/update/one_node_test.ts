@@ -88,7 +88,7 @@ Deno.test("a node ends on a version that works, and says what happened", (t) =>
       assert.match(node.stdout, new RegExp(`^lux9 ${VERSION} serves`));
       assert.match(node.stderr, /9\.2\.0 is postponed: the machine or the keeper went down/);
       await when("it is updated", ({ version, roll }) => version === "9.2.0" && roll?.state === "done");
-      assert.match((await lux9("up", "--home", home)).err, /Another node .* uses the home/);
+      assert.match((await lux9("up", "--home", home)).err, /Another node .* uses the data directory/);
       assert.match((await lux9("update", "roll", "9.1.1", "--home", home)).err, /older than 9\.2\.0/);
     });
 

@@ -85,8 +85,8 @@ Deno.test("evicted files", async (t) => {
     assert.match(await said("advise"), /data has no backup.*vault add data DIR/s);
     assert.match(await on("du", "/data/gone"), /1(\.0+)? MB .*not on this node/);
     assert.match(await on("volume", "ls"), /keeps at most 8/);
-    assert.match(await on("volume", "verify", "data"), /has a bound, and lux9 vault check/);
-    assert.match(await said("volume", "rm", "data"), /^2 .*this copy's claim/);
+    assert.match(await on("volume", "verify", "data"), /has a cache limit, and lux9 vault check/);
+    assert.match(await said("volume", "rm", "data"), /^2 .*this replica's claim/);
     await on("vault", "sync", "--heal");
     assert.equal(fetches.take(), 0);
   });

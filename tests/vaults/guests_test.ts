@@ -165,7 +165,7 @@ interopTest(
       const { code, out } = await guest.try("volume", "cache", "plans", "1MB", "--vault", "attic", "--json");
       return code === 0 && JSON.parse(out).bytes <= 1e6;
     }, WAIT_MS);
-    assert.match(await owner.run("vault", "ls"), /bounded copy, on guest/);
+    assert.match(await owner.run("vault", "ls"), /replica with a cache limit, on guest/);
     await owner.stop();
     assert.ok(await guest.run("cat", "/vol/plans/large") === large);
   },

@@ -14,7 +14,7 @@ export function checkName(name: string): void {
   if (name.length * 3 > NAME_BYTES_MAX) {
     const bytes = new TextEncoder().encode(name).byteLength;
     if (bytes > NAME_BYTES_MAX) {
-      throw new NineError("ENAMETOOLONG", `A name of ${bytes} bytes; the limit is ${NAME_BYTES_MAX}`);
+      throw new NineError("ENAMETOOLONG", `The name has ${bytes} bytes; the limit is ${NAME_BYTES_MAX}`);
     }
   }
 }

@@ -30,7 +30,7 @@ async function leave({ yes, ...options }: Options): Promise<void> {
     const { mesh, node, members, isCopy, state } = await meshStatusOf(tree);
     if (isCopy && state !== "removed") {
       note(
-        `Two homes may have this key, as after a copy, so the original stays a member. If it is gone, run lux9 mesh revoke ${node} on an admin`,
+        `Two data directories may have this key, as after a copy, so the original stays a member. If it is gone, run lux9 mesh revoke ${node} on an admin`,
       );
     }
     await announceLosses(TERMINAL, tree, { kind: "mesh", words: ["leave"] });

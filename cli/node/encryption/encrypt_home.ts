@@ -46,7 +46,9 @@ export async function encryptHome(
   if (listDirectory(home).length > 0) checkHome(home);
   const mount = readMounts().find((mount) => isWithin(mount.path, home));
   if (mount) {
-    const advice = mount.path === home ? "move the home into a folder below it" : "unmount it first";
+    const advice = mount.path === home
+      ? "move the data directory into a folder below it"
+      : "unmount it first";
     throw new Exit("failed", `${mount.path} is a mount point: ${advice}`);
   }
   const method = chooseMethod(dirname(home), options.method);
@@ -75,7 +77,7 @@ export async function encryptHome(
       exchange(home, `${container}/plain`);
     } catch (thrown) {
       await discardUnfinished(home, container).catch((failure) => warn(reasonOf(failure)));
-      throw new Exit("failed", `${reasonOf(thrown)}\nThe home is unchanged, and not encrypted`);
+      throw new Exit("failed", `${reasonOf(thrown)}\nThe data directory is unchanged, and not encrypted`);
     }
     return { encrypted: new EncryptedHome(path, container), master };
   } finally {
@@ -110,7 +112,7 @@ async function discardUnfinished(home: string, container: string): Promise<void>
   if (!isUnfinished) {
     throw new Exit(
       "failed",
-      `${container} exists, and may hold another home than ${home}: move one of them away`,
+      `${container} exists, and may hold another data directory than ${home}: move one of them away`,
     );
   }
   await new EncryptedHome(home, container).lock();
@@ -133,7 +135,7 @@ async function copyChecked(encrypted: EncryptedHome, master: Uint8Array): Promis
     [home, copy].map((one) => shell("Comparing failed", LIST_FILES, one)),
   );
   if (before !== after) {
-    throw new Error("The copy differs from the home: did a program write there meanwhile?");
+    throw new Error("The copy differs from the data directory: did a program write there meanwhile?");
   }
   // The copy replaces the home, so the mesh must not take it for a clone.
   const { MeshFolder }: typeof import("../../../mesh/runtime/mod.ts") = await import(

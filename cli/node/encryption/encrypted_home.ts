@@ -124,7 +124,10 @@ export function checkOutside(source: SecretSource, folders: readonly string[]): 
   }
   const paths = [source.file, Deno.realPathSync(source.file)];
   if (paths.some((path) => folders.some((folder) => isWithin(path, folder)))) {
-    throw new Exit("usage", `The key file ${source.file} is inside the home: keep it somewhere else`);
+    throw new Exit(
+      "usage",
+      `The key file ${source.file} is inside the data directory: keep it somewhere else`,
+    );
   }
 }
 

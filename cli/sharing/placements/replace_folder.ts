@@ -184,7 +184,7 @@ function checkMountable(home: string, folder: string): void {
   if (missing) throw refuse(missing);
   const hidden = hiddenBy(folder, neededWith(home));
   if (hidden) throw refuse(`it holds ${hidden.what} (${hidden.path}); choose a folder in it`);
-  if (isWithin(folder, Deno.realPathSync(home))) throw refuse("it is a part of the node's home");
+  if (isWithin(folder, Deno.realPathSync(home))) throw refuse("it is a part of the node's data directory");
   for (const { path, type } of readMounts()) {
     if (isWithin(path, folder)) {
       throw refuse(`${path} is a mount point; unmount it, or choose another folder`);

@@ -68,7 +68,7 @@ const RUN_FILE = createRoute({
     query: z.object({
       path: TreePath,
       fetch: z.enum(["true", "false"]).optional().describe(
-        "With false, 409 if the result is not cached and a bounded volume has evicted the file",
+        "With false, 409 if the result is not cached and a volume with a cache limit has evicted the file",
       ),
     }),
   },

@@ -29,7 +29,7 @@ Deno.test("a confined process tells how it ended, or why it cannot start, and le
   await assert.rejects(end([`${root}/text`]), /Run .*text: .*Exec format error/);
   await assert.rejects(end(["no-such-program"]), /No program no-such-program/);
   await assert.rejects(end(["true", "x".repeat(200_000)]), { code: "E2BIG" });
-  await assert.rejects(end(["true"], { code: [root] }), /contains the node's home/);
+  await assert.rejects(end(["true"], { code: [root] }), /contains the node's data directory/);
   await until("no more descriptors than before", () => descriptors() <= before);
 });
 

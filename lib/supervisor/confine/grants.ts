@@ -50,7 +50,7 @@ export async function checkGrants(
   await checkRules(rules, realHome);
   for (const rule of rules) {
     const reason = isOfNode(rule, realHome, ownNames)
-      ? `it is one of the node's own files in its home ${home}`
+      ? `it is one of the node's own files in its data directory ${home}`
       : rule.use === "device"
       ? await deviceDanger(rule.path)
       : kernelDanger(rule) ?? (rule.use === "write" ? await writeDanger(rule.path, home) : undefined);
@@ -64,7 +64,10 @@ export async function checkRules(rules: readonly PathRule[], realHome: string): 
   const writable = rules.filter(({ use }) => use === "write").map(({ path }) => path);
   await Promise.all(rules.map(async ({ named, path }) => {
     if (isWithin(realHome, path)) {
-      refuse(named, `it contains the node's home ${realHome}, with its keys. Use a folder beside the home`);
+      refuse(
+        named,
+        `it contains the node's data directory ${realHome}, with its keys. Use a folder beside the data directory`,
+      );
     }
     if (named === path) return;
     const link = (await symlinksOn(named)).find((link) => writable.some((folder) => isWithin(link, folder)));

@@ -14,9 +14,9 @@ Deno.test("a grant that would undo the isolation is refused with its reason", as
   Deno.writeTextFileSync(`${root}/other/lux9.yaml`, "");
   Deno.symlinkSync(`${root}/other/lux9.yaml`, `${home}/lux9.yaml`);
   const refused: [Grants, RegExp][] = [
-    [{ read: [root] }, /contains the node's home/],
-    [{ read: ["/"] }, /contains the node's home/],
-    [{ write: [`${root}/alias`] }, /contains the node's home/],
+    [{ read: [root] }, /contains the node's data directory/],
+    [{ read: ["/"] }, /contains the node's data directory/],
+    [{ write: [`${root}/alias`] }, /contains the node's data directory/],
     [{ read: [`${root}/alias/servers/test`] }, /node's own files/],
     [{ read: [`${root}/missing`] }, /No such file/],
     [{ write: [`${root}/shared`], read: [`${root}/shared/link`] }, /could point anywhere/],

@@ -77,7 +77,7 @@ export function judge(evidence: Evidence, expected: Expected): Attestation {
     `its quote is not by the pinned key. If its TPM was replaced: lux9 attest ${member.name} --pin`,
     member.tpm && !evidence.quote &&
     `it has a pinned TPM, and gave no quote. If its TPM is gone for good: lux9 attest ${member.name} --unpin`,
-    member.isForked && `two homes use its key: lux9 invite --replace ${member.name}`,
+    member.isForked && `two data directories use its key: lux9 invite --replace ${member.name}`,
     ...boot.problems,
   ].filter((problem) => typeof problem === "string");
   return {

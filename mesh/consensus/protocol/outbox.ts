@@ -14,7 +14,7 @@ import type { Host, KeyEntry, Settled } from "./types.ts";
 const FULL_LENGTH = 64 * 1024;
 const UNKNOWN: Refusal = {
   code: "EIO",
-  reason: "Another copy of this home has used its key: look whether the change was made",
+  reason: "Another copy of this data directory has used its key: look whether the change was made",
 };
 
 /** Whether a client acts on the change's answer. Such a change is withdrawn if no client receives the answer. */

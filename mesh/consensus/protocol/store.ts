@@ -115,7 +115,7 @@ export class Store {
   /** The key has signed something that the journal lacks, so it signs nothing more. */
   forgetKey(): void {
     this.output.troubles.push(
-      "This home was copied, restored or damaged: it signs with a new key from now on",
+      "This data directory was copied, restored or damaged: it signs with a new key from now on",
     );
     this.newKey();
   }

@@ -141,14 +141,14 @@ function whyNoSource({ kept }: RunningMesh, id: OperationId): string {
   const holders = kept.members.filter(({ key }) => key !== kept.key && shared.holders.has(key));
   const sources = holders.filter((member) => mayGive(shared, member, kept.self!)).map(({ name }) => name);
   if (sources.length > 0) {
-    return `No member that can give a copy is connected: start ${
+    return `No member that can give a replica is connected: start ${
       sources.join(" or ")
     }, or see lux9 mesh peers`;
   }
   if (holders.length === 0) {
-    return `No node has a copy any more: lux9 unsubscribe ${shared.name} stops waiting`;
+    return `No node has a replica any more: lux9 unsubscribe ${shared.name} stops waiting`;
   }
   const { name, removed } = kept.membership.members.get(shared.sharer)!;
   const replace = removed ? `lux9 invite --replace ${name}, then ` : "";
-  return `No node that may change it has a copy: ${replace}lux9 subscribe ${shared.name} on ${name}`;
+  return `No node that may change it has a replica: ${replace}lux9 subscribe ${shared.name} on ${name}`;
 }

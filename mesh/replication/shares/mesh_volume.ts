@@ -276,7 +276,7 @@ export class MeshVolume {
     if (evicts && this.store.cache.isBounded) {
       throw new NineError(
         "EINVAL",
-        "This copy has a bound, and evicts by itself: lux9 volume cache changes it",
+        "This replica has a cache limit, and evicts by itself: lux9 volume cache changes it",
       );
     }
     await chooseContents(this.store, contents, evicts ? this.store.index.seq : undefined);

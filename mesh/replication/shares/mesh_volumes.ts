@@ -178,7 +178,7 @@ export class MeshVolumes implements MeshPart {
     if (!isHere && shared.holders.size === 0) {
       throw new NineError(
         "ENOENT",
-        `No node has a copy of ${shared.name} any more. Run lux9 subscribe ${shared.name} on one that kept or restored its files, ` +
+        `No node has a replica of ${shared.name} any more. Run lux9 subscribe ${shared.name} on one that kept or restored its files, ` +
           `or lux9 unshare ${shared.name} on an admin. If a vault has it, lux9 vault restore brings it back`,
       );
     }
@@ -209,7 +209,7 @@ export class MeshVolumes implements MeshPart {
   async setMode(name: string, mode: Pick<Subscription, "paused" | "receiveOnly">): Promise<void> {
     const { id } = this.#named(name);
     if (this.#mesh.settings.copies[id] === undefined) {
-      throw new NineError("ENOENT", `This node has no copy of ${name}: lux9 subscribe ${name} makes one`);
+      throw new NineError("ENOENT", `This node has no replica of ${name}: lux9 subscribe ${name} makes one`);
     }
     // First, as a declaration that could not be edited would undo the change at the next start.
     await this.#host.redeclare(name, mode);
@@ -233,14 +233,14 @@ export class MeshVolumes implements MeshPart {
   async #choose(name: string, contents: ContentsChoice, evicts: boolean | "if-kept"): Promise<void> {
     const { id } = this.#named(name);
     const own = this.#mesh.settings.copies[id];
-    if (own === undefined) throw new NineError("ENOENT", `This node has no copy of ${name}`);
+    if (own === undefined) throw new NineError("ENOENT", `This node has no replica of ${name}`);
     if (!this.#host.has(own.name)) {
       // The first copy begins again.
       return this.#want(id, { ...own, contents }, () => contents !== own.contents && this.#close(id));
     }
     const copy = await this.#opened(id);
     if (copy === undefined) {
-      throw new NineError("EAGAIN", `The copy of ${name} is not open: see lux9 mesh status`);
+      throw new NineError("EAGAIN", `The replica of ${name} is not open: see lux9 mesh status`);
     }
     const choose = () => copy.choose(contents, contents === "on-demand" && evicts !== false);
     if (contents === "whole" || evicts !== "if-kept") await choose();
@@ -258,7 +258,7 @@ export class MeshVolumes implements MeshPart {
   ): Promise<void> {
     const { id } = this.#named(name);
     const own = this.#mesh.settings.copies[id];
-    if (own === undefined) throw new NineError("ENOENT", `This node has no copy of ${name}`);
+    if (own === undefined) throw new NineError("ENOENT", `This node has no replica of ${name}`);
     if (!how.drop) {
       this.#release(id);
       return await this.#host.redeclare(name, undefined);
@@ -405,7 +405,7 @@ export class MeshVolumes implements MeshPart {
     ) {
       throw new NineError(
         "EINVAL",
-        `lux9.yaml says "contents: whole", and this copy has a bound: remove that key, or run lux9 volume cache ${own.name} none`,
+        `lux9.yaml says "contents: whole", and this replica has a cache limit: remove that key, or run lux9 volume cache ${own.name} none`,
       );
     }
   }

@@ -30,7 +30,7 @@ export async function wayBack(
     const facts = await releaseFacts(folder).catch(() => undefined);
     if (facts?.version !== version || facts.storageFormat < storageFormat) continue;
     const why = await whyOutgrown(versions.home, folder).catch((thrown) =>
-      `may be too old for this home (${reasonOf(thrown)})`
+      `may be too old for this data directory (${reasonOf(thrown)})`
     );
     return why === undefined ? { folder } : { refusal: `${version} ${why}`, isOutgrown: true };
   }

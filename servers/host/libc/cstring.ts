@@ -23,7 +23,7 @@ export function component(name: string, slot: 0 | 1 = 0): Uint8Array<ArrayBuffer
   const length = name.length;
   if (length === 0 || name === "." || name === "..") throw bad(name);
   if (length >= PATH_MAX) {
-    throw new NineError("ENAMETOOLONG", `A name of ${length} characters; at most 255 bytes`);
+    throw new NineError("ENAMETOOLONG", `A name has ${length} characters, but at most 255 bytes are allowed`);
   }
   for (let i = 0; i < length; i++) {
     const code = name.charCodeAt(i);

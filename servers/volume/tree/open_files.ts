@@ -152,7 +152,7 @@ export class OpenFiles {
     if (!mayCommit && isLocked(this.#tree.child(dir, database)?.inode)) return;
     throw new NineError(
       "EACCES",
-      `Another copy's version has taken the name ${dir.pathTo(database)}: open the database again`,
+      `Another replica's version has taken the name ${dir.pathTo(database)}: open the database again`,
     );
   }
 

@@ -12,11 +12,11 @@ export const damagedVolume: Check = {
       return [{
         subject,
         summary:
-          `The volume ${name} is damaged. Repair it from another copy with lux9 sync OTHER --heal and verify it again, ` +
+          `The volume ${name} is damaged. Repair it from another replica with lux9 sync OTHER --heal and verify it again, ` +
           `or accept the damage with lux9 advise --mute ${shellWord(`damaged-volume:${subject}`)}`,
         evidence: [
           `The last check found ${counted(damage.problems, "problem")}`,
-          "Without another copy, restore the files from a vault, and erase their damaged versions with lux9 volume purge",
+          "Without another replica, restore the files from a vault, and erase their damaged versions with lux9 volume purge",
         ],
         remedy: {
           argv: ["lux9", "volume", "verify", name],

@@ -13,7 +13,7 @@ const LARGE_PART = 0.01;
 export const diskFilling: Check = {
   name: "disk-filling",
   rule:
-    "The home's disk has lost space steadily for six hours or more, at a rate that fills it within a week; " +
+    "The data directory's disk has lost space steadily for six hours or more, at a rate that fills it within a week; " +
     "or it has less than 5 % and less than 1 GB free.",
   sources: ["/health.json"],
   find({ health }) {

@@ -5,7 +5,8 @@ import { capitalized, type Check, counted, type Problem } from "./check.ts";
 
 export const onlyCopy: Check = {
   name: "only-copy",
-  rule: "A volume has files, and fewer than two nodes, homes or vaults are known to keep all of them.",
+  rule:
+    "A volume has files, and fewer than two nodes, data directories or vaults are known to keep all of them.",
   sources: ["/health.json"],
   find: ({ health }) =>
     health.volumes.flatMap((volume) => {
@@ -78,7 +79,7 @@ function repairFor({ name, shared, gaps }: VolumeHealth): Problem["remedy"] | un
   if (partial?.stage !== "volume") return undefined;
   return {
     argv: ["lux9", "sync", "DIR", "--contents", "whole", "--volume", name],
-    effect: `${effect} DIR is a home that has them.`,
+    effect: `${effect} DIR is a data directory that has them.`,
   };
 }
 

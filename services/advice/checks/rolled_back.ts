@@ -5,7 +5,7 @@ const SHOWN_MS = 30 * DAY_MS;
 export const rolledBack: Check = {
   name: "rolled-back",
   rule:
-    "In the last 30 days a peer or vault showed that the home had gone back in time, or a token's file came from a backup.",
+    "In the last 30 days a peer or vault showed that the data directory had gone back in time, or a token's file came from a backup.",
   sources: ["/health.json"],
   find({ health, nowMs }) {
     const noticedMs = Math.max(...[health, ...health.volumes].map(({ rolledBackMs = 0 }) => rolledBackMs));

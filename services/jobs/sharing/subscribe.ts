@@ -91,7 +91,7 @@ export async function subscribeOn(
   if (own !== undefined && isReceiveOnly) {
     throw new Exit(
       "failed",
-      `A receive-only copy takes no files of this node. Merge them with --no-receive-only first, ` +
+      `A receive-only replica takes no files of this node. Merge them with --no-receive-only first, ` +
         `or have both volumes: lux9 subscribe ${volume} --receive-only --as OTHER`,
     );
   }

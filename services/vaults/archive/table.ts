@@ -217,7 +217,7 @@ export class ArchiveTable implements Disposable {
     if (this.folder !== undefined) ArchiveTable.remove(this.folder);
     throw new NineError(
       "EAGAIN",
-      "The index of the vault's restore points was damaged in this home: the next update builds it again",
+      "The index of the vault's restore points was damaged in this data directory: the next update builds it again",
     );
   }
 

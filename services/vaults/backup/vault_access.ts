@@ -83,7 +83,7 @@ export class VaultAccess {
         `${volume} is no longer shared as it was stored: ${
           this.backup.isClaimed
             ? `lux9 share ${volume} or lux9 subscribe ${volume} brings its evicted contents back. ` +
-              `So does lux9 vault add ${volume} DIR, with a copy of vaults/stored from the home of ${this.backup.name}`
+              `So does lux9 vault add ${volume} DIR, with a copy of vaults/stored from the data directory of ${this.backup.name}`
             : "lux9 vault rm, and then add it again"
         }`,
       );

@@ -142,9 +142,9 @@ export class Caches {
           throw new NineError(
             "EIO",
             await hasCurrentFiles(store, signal)
-              ? `${volume} has no bound now and has all current files, but still lacks contents of earlier versions: ${failure}. ` +
+              ? `${volume} has no cache limit now and has all current files, but still lacks contents of earlier versions: ${failure}. ` +
                 "If that vault is gone for good, lux9 vault rm gives them up"
-              : `${volume} has no bound now, but still lacks contents, so its vault keeps the claim: ${failure}`,
+              : `${volume} has no cache limit now, but still lacks contents, so its vault keeps the claim: ${failure}`,
           );
         }
         for (const backup of claimed) await backup.send({});
@@ -241,7 +241,14 @@ export class Caches {
     const store = await this.host.volumes.store(volume);
     const watched = this.#watched.getOrInsertComputed(store, () => {
       const closed = new AbortController();
-      store.events.closing.once(() => closed.abort(new NineError("EBADF", "The volume was closed")));
+      store.events.closing.once(() =>
+        closed.abort(
+          new NineError(
+            "EBADF",
+            "The volume was closed meanwhile, since it was removed or its node is stopping: see lux9 volume ls",
+          ),
+        )
+      );
       return {
         evictor: new Evictor(
           store,

@@ -22,14 +22,14 @@ export function checkKeepsSyncing(volume: string, hasVault: boolean, others: rea
   if (dependents !== "") {
     throw new NineError(
       "EBUSY",
-      `This bound would stop ${volume} from syncing: the bound on ${dependents} needs a node that keeps all contents, and none would be left. ` +
-        `First run lux9 volume cache ${name} none there, or add a vault there and set that bound again`,
+      `This limit would stop ${volume} from syncing: the limit on ${dependents} needs a node that keeps all contents, and none would be left. ` +
+        `First run lux9 volume cache ${name} none there, or add a vault there and set that limit again`,
     );
   }
   if (hasVault) return;
   throw new NineError(
     "EBUSY",
-    `This bound would stop ${volume} from syncing: its contents could leave only to a vault or to a node that keeps all of them, and there is neither. ` +
+    `This limit would stop ${volume} from syncing: its contents could leave only to a vault or to a node that keeps all of them, and there is neither. ` +
       `First run lux9 vault add ${name} VAULT, or keep all contents on ${
         others.map(({ node }) => node).join(" or ")
       }${

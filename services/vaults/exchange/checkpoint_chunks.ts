@@ -153,7 +153,7 @@ export class CheckpointChunks {
         chunks.catalog.discardIndex();
         throw new NineError(
           "EAGAIN",
-          "The index of the vault's catalog was damaged in this home: the next update builds it again",
+          "The index of the vault's catalog was damaged in this data directory: the next update builds it again",
         );
       }
     }

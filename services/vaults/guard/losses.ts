@@ -167,7 +167,7 @@ function lossesByCut({ nodes, mayRefuse, isTemporary }: Cut, holders: Holders): 
   if (isTemporary) return losses;
   for (const name of unreadVaults.filter((name) => nodes.includes(name))) {
     losses.push(warning(
-      `If a bounded copy keeps its contents of ${volume} in ${name}, they become unreachable: lux9 vault ls on ${
+      `If a replica with a cache limit keeps its contents of ${volume} in ${name}, they become unreachable: lux9 vault ls on ${
         copies.map(({ node }) => node).join(" or ")
       } shows that`,
     ));
@@ -285,10 +285,10 @@ function lossOfEvicted(vault: VaultHolder, volume: string): Loss {
   }
   if (!isInFolders) return refusal(evictedText(vault, volume));
   return refusal(
-    `Without ${vault.name}, the bound of ${volume} would have no vault to evict to. First run lux9 vault add ${
+    `Without ${vault.name}, the limit of ${volume} would have no vault to evict to. First run lux9 vault add ${
       shellWord(volume)
     } VAULT, ` +
-      `which fills a new vault from the synced folder, or end the bound with lux9 volume cache ${
+      `which fills a new vault from the synced folder, or end the cache limit with lux9 volume cache ${
         shellWord(volume)
       } none`,
   );
@@ -305,7 +305,7 @@ function claimText(
   { id, node }: VaultHolder["claims"][number],
   volume: string,
 ): string {
-  return `${name} may have the only copy of contents of ${volume} that have left ${node}, which would be unreachable: end the bound there first. ` +
+  return `${name} may have the only copy of contents of ${volume} that have left ${node}, which would be unreachable: end the cache limit there first. ` +
     `If that node is gone for good: lux9 vault rm ${shellWord(volume)} ${
       shellWord(name)
     } --forget ${id} --yes`;

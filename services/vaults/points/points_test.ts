@@ -108,7 +108,7 @@ Deno.test("neither a lost metadata object nor a damaged local table costs a poin
     using table = new DatabaseSync(`${alpha.store.folder}-work/archive.sqlite`);
     assert.equal(table.prepare("DELETE FROM change WHERE name = 'thesis'").run().changes, 1);
   }
-  await assert.rejects(alpha.update(NOW), /damaged in this home/);
+  await assert.rejects(alpha.update(NOW), /damaged in this data directory/);
   await alpha.update(NOW);
   await store(alpha, "thesis", "later");
 

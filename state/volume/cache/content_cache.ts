@@ -238,7 +238,12 @@ export class ContentCache {
   }
 
   close(): void {
-    this.#room?.reject(new NineError("EBADF", "The volume was closed"));
+    this.#room?.reject(
+      new NineError(
+        "EBADF",
+        "The volume was closed meanwhile, since it was removed or its node is stopping: see lux9 volume ls",
+      ),
+    );
   }
 
   get #bytesMax(): number {

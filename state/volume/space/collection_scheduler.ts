@@ -188,7 +188,12 @@ export class CollectionScheduler {
   async #once(begin: () => void): Promise<boolean> {
     const { progress, space, shrink } = this.#options;
     progress.checkAlive();
-    if (this.#isClosed) throw new NineError("EBADF", "The volume was closed");
+    if (this.#isClosed) {
+      throw new NineError(
+        "EBADF",
+        "The volume was closed meanwhile, since it was removed or its node is stopping: see lux9 volume ls",
+      );
+    }
     space.makeRoom("freeing");
     const beganMs = performance.now();
     this.#done = Promise.withResolvers();

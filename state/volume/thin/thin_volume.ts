@@ -306,7 +306,12 @@ export class ThinVolume {
   }
 
   close(): void {
-    this.#closing.abort(new NineError("EBADF", "The volume was closed"));
+    this.#closing.abort(
+      new NineError(
+        "EBADF",
+        "The volume was closed meanwhile, since it was removed or its node is stopping: see lux9 volume ls",
+      ),
+    );
     clearTimeout(this.#protectTimer);
     clearTimeout(this.#compactTimer);
     this.reads.clear();

@@ -40,7 +40,7 @@ interopTest(
     const share = (path = folder, ...more: string[]) => rig.lux9("share", path, "--in-place", ...more);
     await sh(FILL, folder);
     const original = await sh(DESCRIBE, folder);
-    await assert.rejects(share(rig.folder), /holds the node's home/);
+    await assert.rejects(share(rig.folder), /holds the node's data directory/);
     await assert.rejects(share(folder, "--with", "beta"), /no member "beta"/);
     {
       using _file = await Deno.open(`${folder}/a`, { write: true });

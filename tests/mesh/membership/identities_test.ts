@@ -170,8 +170,8 @@ interopTest(
       await restartPi(LAUNCHER, () => Deno.writeFile(`${pi.home}/mesh/operations`, snapshot));
       await pi.run("share", "data");
       await pi.run("mesh", "resume");
-      await shows(desk, /Two homes/);
-      await shows(desk, /^(?!.*Two homes)/);
+      await shows(desk, /Two data directories/);
+      await shows(desk, /^(?!.*Two data directories)/);
     });
 
     await test.step("a replacement inherits the rights of a former name", async () => {

@@ -59,7 +59,7 @@ const copied: MeshCase = {
     for (const node of lab.nodes) {
       await until(
         `${node.name} says so`,
-        async () => /Two homes.*--replace beta/.test(await errors(node)),
+        async () => /Two data directories.*--replace beta/.test(await errors(node)),
         WAIT_MS,
       );
     }
@@ -81,7 +81,7 @@ const copied: MeshCase = {
         async () => /of-beta\/\s+of-copy/.test(await node.run("ls", "/data")),
         WAIT_MS,
       );
-      assert.doesNotMatch(await errors(node), /Two homes/);
+      assert.doesNotMatch(await errors(node), /Two data directories/);
     }
   },
 };

@@ -23,7 +23,7 @@ Deno.test("the last contents of a shared volume go only with --yes, and a copy c
     await on(server, "volume", "create", "photos");
     await on(server, "put", `${folder}/photo`, "/vol/photos/");
     await on(server, "share", "photos");
-    await says(server, /no other node has a copy/);
+    await says(server, /no other node has a replica/);
 
     // The copy cannot get its place while lux9.yaml is broken.
     await says(laptop, /subscribe photos/);

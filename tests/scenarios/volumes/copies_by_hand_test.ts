@@ -77,7 +77,7 @@ Deno.test("copies: a clone within one home, and one into the home of a node that
         const name = other === a ? "fourth" : "fifth";
         const said = await clone(other, "data", "--as", name, "--home", a);
         assert.match(said, new RegExp(`^${name}: 2 files, 1 B at /vol/${name}\n$`));
-        await fails(2, ["sync", other, "--home", a], /is the home itself/);
+        await fails(2, ["sync", other, "--home", a], /is the data directory itself/);
       }
       assert.equal((await node.stop()).code, 0);
     }
@@ -98,20 +98,32 @@ Deno.test("copies: a folder that is no home is told, and nothing is written to i
     const docs = `${folder}/docs`;
     await Deno.mkdir(docs);
     for (const words of [["sync", docs, "--home", a], ["sync", a, "--home", docs]]) {
-      await fails(2, words, /\/docs is not a home of lux9/);
+      await fails(2, words, /\/docs is not a data directory of lux9/);
     }
     await fails(2, ["sync", docs, "--home", a], /lux9 share \S+docs --sync.*lux9 folder add /);
-    await fails(2, ["volume", "rm", "data", "--yes", "--home", docs], /\/docs is not a home of lux9/);
+    await fails(
+      2,
+      ["volume", "rm", "data", "--yes", "--home", docs],
+      /\/docs is not a data directory of lux9/,
+    );
     assert.deepEqual(names(docs), []);
     for (const inside of [`${a}/volumes`, `${a}/volumes/data`]) {
       const before = names(inside);
-      const said = await fails(2, ["sync", inside, "--home", a], /is not a home of lux9.*did you mean /);
+      const said = await fails(
+        2,
+        ["sync", inside, "--home", a],
+        /is not a data directory of lux9.*did you mean /,
+      );
       assert.ok(said.includes(`did you mean ${a}`), said);
       assert.deepEqual(names(inside), before);
     }
     const fresh = `${folder}/fresh`;
-    await fails(2, ["volume", "clone", docs, "data", "--home", fresh], /not a home of lux9/);
-    await fails(2, ["volume", "clone", `${folder}/none`, "data", "--home", fresh], /not a home, a socket/);
+    await fails(2, ["volume", "clone", docs, "data", "--home", fresh], /not a data directory of lux9/);
+    await fails(
+      2,
+      ["volume", "clone", `${folder}/none`, "data", "--home", fresh],
+      /not a data directory, a socket/,
+    );
     await fails(1, ["volume", "clone", a, "none", "--home", fresh], /has no volume none/);
     assert.throws(() => Deno.statSync(fresh), Deno.errors.NotFound);
   });
@@ -124,8 +136,8 @@ Deno.test("copies: words that exclude each other, and empty ones, are told", asy
     await fails(2, [...sync, "--dry-run", "--watch"], /--dry-run and --watch exclude each other/);
     await fails(2, [...sync, "--dry-run", "--heal"], /--dry-run and --heal exclude each other/);
     await fails(2, [...sync, "--volume", ""], /"" is not a volume name/);
-    await fails(2, ["sync", "", "--home", folder], /"" is not a home, a socket or an address/);
-    await fails(2, ["volume", "clone", "", "data", "--home", folder], /"" is not a home, a socket/);
+    await fails(2, ["sync", "", "--home", folder], /"" is not a data directory, a socket or an address/);
+    await fails(2, ["volume", "clone", "", "data", "--home", folder], /"" is not a data directory, a socket/);
     await fails(2, ["volume", "clone", folder, "", "--home", folder], /"" is not a volume name/);
     await fails(
       2,
@@ -189,7 +201,11 @@ Deno.test("copies: a clone that fills the disk says how it goes on, its remains 
       });
       await ok("volume", "rm", "data", "--yes", "--home", small);
       assert.deepEqual(names(`${small}/volumes`), []);
-      const refused = await fails(1, ["sync", readOnly, "--home", a], /cannot write to the home .*read-only/);
+      const refused = await fails(
+        1,
+        ["sync", readOnly, "--home", a],
+        /cannot write to the data directory .*read-only/,
+      );
       assert.doesNotMatch(refused, /--home/);
     } finally {
       for (const each of [readOnly, disk]) await run("umount", "-l", each);

@@ -78,7 +78,7 @@ Deno.test("a full disk: status says so, du shows why, purge frees it, and local 
     );
     assert.match(
       (await command("volume", "retention", "data", "--daily", "soon")).err,
-      /"daily=soon" is no bound/,
+      /"daily=soon" is no limit/,
     );
   } finally {
     await run("umount", "-l", home);

@@ -371,7 +371,7 @@ Deno.test("sync: a copy on demand reads from the other one while lux9 sync --wat
     assert.match(await ok("why", "/data/film", "--home", b), /lux9 sync OTHER --watch/);
     const archive = await lux9("volume", "export", "data", "--home", b);
     assert.equal(archive.code, 1);
-    assert.match(archive.err, /film: Input\/output error.*another copy.*The archive is incomplete/s);
+    assert.match(archive.err, /film: Input\/output error.*another replica.*The archive is incomplete/s);
 
     const watch = new Deno.Command(LAUNCHER, {
       args: ["sync", a, "--home", b, "--watch"],

@@ -37,7 +37,7 @@ export const view: View = async ({ path, signal }) => {
       conflicts.length > 0 ? h("ul", { class: "list" }, conflicts.map(row)) : empty(
         "done",
         "No conflicts",
-        "When two copies change the same lines, both versions wait here for your choice.",
+        "When two replicas change the same lines, both versions wait here for your choice.",
       ),
     );
     return conflicts;
@@ -51,7 +51,7 @@ export const view: View = async ({ path, signal }) => {
   });
   const chosen = await firstLoad;
   if (chosen) return await sideBySide(chosen, signal);
-  return [heading("Conflicts", "Changed on two copies at once"), body];
+  return [heading("Conflicts", "Changed on two replicas at once"), body];
 };
 
 function row({ path, of, time, size }: Conflict): HTMLElement {

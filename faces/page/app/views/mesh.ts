@@ -162,7 +162,7 @@ function copyText({ here }: Volume, { name, way }: Member): Child {
     ];
   }
   const copy = here?.copies.find(({ node }) => node === name);
-  if (!copy) return "has a copy there";
+  if (!copy) return "has a replica there";
   const { state, behind = 0, equalAt, reason } = copy;
   if (copy.isPaused) return "is paused there";
   if (behind === 0 && copy.missing?.files) {

@@ -50,7 +50,7 @@ export class Leftovers {
     const shown = byName.values().take(SHOWN_MAX).map(([path]) => shellWord(joinPath(top, path))).toArray();
     const which = this.#paths.size > shown.length ? `${shown.length} of them` : "them";
     const paths = shown.join(" ");
-    return "Some ignored files are still in the volume, so its other copies and vaults get them, but not your later edits. " +
+    return "Some ignored files are still in the volume, so its other replicas and vaults get them, but not your later edits. " +
       "The folder may lack them, as it does after an upload, so the volume may have the only copy. " +
       `To move ${which} from the volume into an empty directory DIR: lux9 get -r ${paths} DIR && lux9 rm -r ${paths} ` +
       "(then lux9 volume purge PATH erases the history of each)";

@@ -29,7 +29,7 @@ export function withOwnFacts(state: UpdateState, head: Head): Head {
   if ((prunes || upgrades) && !state.mayCheckpoint(head)) {
     throw new NineError(
       "EACCES",
-      "Run this on a node that may change the volume, and has all its contents or a bound",
+      "Run this on a node that may change the volume, and has all its contents or a cache limit",
     );
   }
   if (!state.mayWrite) return head;
