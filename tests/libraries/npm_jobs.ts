@@ -68,4 +68,11 @@ export const NPM_JOBS: Readonly<Record<string, readonly [string, string]>> = {
     XLSX.utils.book_append_sheet(book, XLSX.utils.json_to_sheet([...rows, {name: date}]), "One");
     return XLSX.utils.sheet_to_csv(XLSX.read(XLSX.write(book, {type: "array"})).Sheets.One);`,
   ],
+  // These need Buffer or modules of Node.
+  "csv-parse@7.0.3/sync": ["{ parse }", `return parse("a,b\\n1,é\\n", {columns: true});`],
+  "gray-matter@4.0.3": ["matter", `return matter("---\\ntitle: Café\\n---\\n" + markdown).data;`],
+  "xml2js@0.6.2": ["xml", `return await xml.parseStringPromise("<a><b>é</b></a>");`],
+  // The browser variants of these, or of their dependencies, need document.
+  "remark@15.0.1": ["{ remark }", `return String(remark().processSync(markdown + "&copy;"));`],
+  "turndown@7.2.5": ["Turndown", `return new Turndown().turndown("<h1>é</h1><b>x</b>");`],
 };

@@ -141,10 +141,10 @@ Deno.test("a translator in TypeScript", async (t) => {
     await Deno.writeTextFile(file, "export default (input, { n }) => n;");
     equal((await lux9("run", "lone.js:n=01067", file)).stdout, "01067");
     equal((await lux9("translator", "install", file)).code, 0);
-    await Deno.writeTextFile(file, "const text = Buffer.from('a');\nexport default () => text;");
+    await Deno.writeTextFile(file, "const text = document.title;\nexport default () => text;");
     match(
       (await lux9("translator", "install", file)).stderr,
-      /lone\.js:1.*Buffer.*fails while it is loaded/s,
+      /lone\.js:1.*document.*fails while it is loaded/s,
     );
     equal(await read("lone:n=1", ""), "1");
     match(await read("lone:37", ""), /"37" has no name: write NAME=VALUE/);

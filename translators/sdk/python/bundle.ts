@@ -15,7 +15,7 @@ import {
   unpackedBytesOf,
   unpackFiles,
 } from "../../script/mod.ts";
-import type { RunTool } from "../script/bundle.ts";
+import type { RunTool } from "../script/bundler_deno.ts";
 import { bundlerCache } from "../script/bundler_cache.ts";
 import { trialRun } from "../trial_run.ts";
 import { buildOnce } from "./build_once.ts";

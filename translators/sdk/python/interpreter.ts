@@ -3,7 +3,7 @@ import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { NineError, PROGRAM_ROOT } from "../../../os/mod.ts";
-import type { RunTool } from "../script/bundle.ts";
+import type { RunTool } from "../script/bundler_deno.ts";
 import { buildOnce } from "./build_once.ts";
 import { pipInstall } from "./pip.ts";
 

@@ -1,7 +1,7 @@
 import { NineError } from "../../../os/mod.ts";
 import { findTool } from "../find_tool.ts";
 import type { Tool } from "../languages.ts";
-import type { RunTool } from "../script/bundle.ts";
+import type { RunTool } from "../script/bundler_deno.ts";
 
 /** As `python3 -m pip`, but without the current folder in the path: the user's script may be called csv.py. */
 function pipCommand(prelude = ""): [string, ...string[]] {

@@ -13,8 +13,8 @@ Deno.test("the first build needs no registry", async () => {
   Deno.env.set("DENO_DIR", folder);
   work.defer(() => Deno.env.set("DENO_DIR", own));
   await buildScriptFile(`${folder}/one.js`, "one");
-  // A download would go through this folder.
-  assert.deepEqual(globSync(`${folder}/bundler/npm/*/@esbuild`), []);
+  // A download of esbuild or of the polyfills would go through this folder.
+  assert.deepEqual(globSync(`${folder}/bundler/npm/*/*`), []);
 });
 
 Deno.test("the bundler uses the user's cache if the program's folder cannot be written", async () => {

@@ -1,4 +1,4 @@
-/** Reads the errors that `deno bundle --check` prints. */
+/** Reads the errors that `deno check` prints. */
 import { stripVTControlCharacters } from "node:util";
 
 /** Deno's hints name its own flags and commands, which lux9 does not have. */
@@ -18,6 +18,9 @@ export function onlyLacksAnnotations(printed: string): boolean {
 
 export function withOwnAdvice(printed: string): string {
   const kept = printed.split("\n").filter((line) => !FOREIGN_HINT.test(line)).join("\n");
+  if (printed.includes("Cannot find name 'Buffer'")) {
+    return `${kept.trimEnd()}\nFor the types of Buffer, write import { Buffer } from "node:buffer"\n`;
+  }
   const [, bare] = /"([\w@][\w@./-]*)" not (?:a dependency|prefixed)/.exec(printed) ?? [];
   return bare ? `${kept.trimEnd()}\nWrite "npm:${bare}" for a package, or "./${bare}" for a file\n` : kept;
 }

@@ -2,8 +2,11 @@ import type { SourceLocations } from "../../script/mod.ts";
 
 export const BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-/** The lines of a source map (ECMA-426), without the columns of the sources and without the segments that stay in a line. */
-export function placesOf(files: readonly string[], mappings: string): SourceLocations {
+/**
+ * The lines of a source map (ECMA-426), without the columns of the sources and without the segments that stay in a line.
+ * The code of the file `hidden` gets no place, so that its errors name its caller.
+ */
+export function placesOf(files: readonly string[], mappings: string, hidden?: string): SourceLocations {
   let file = 0;
   let line = 1;
   const lines = mappings.split(";").map((segments) => {
@@ -15,6 +18,7 @@ export function placesOf(files: readonly string[], mappings: string): SourceLoca
       if (fileStep === undefined) continue;
       file += fileStep;
       line += lineStep;
+      if (hidden !== undefined && files[file] === hidden) continue;
       if (row.at(-2) !== file || row.at(-1) !== line) row.push(column, file, line);
     }
     return row;

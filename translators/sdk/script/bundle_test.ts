@@ -1,0 +1,116 @@
+/** The packages of these tests lie in the project's own node_modules, so no registry is asked. */
+import assert from "node:assert/strict";
+import { dirname, join } from "node:path";
+import { scriptOf } from "../../script/mod.ts";
+import { buildTranslator } from "../build.ts";
+
+/** Builds main.js, and returns its code and the warnings. `packages` has the files below node_modules. */
+async function built(
+  main: string,
+  packages: Record<string, string | object>,
+  environment: Record<string, string> = {},
+): Promise<{ code: string; printed: string }> {
+  const folder = await Deno.makeTempDir();
+  const files = {
+    "build.json": { script: "main.js", environment },
+    "deno.json": { nodeModulesDir: "manual" },
+    "main.js": main,
+    ...Object.fromEntries(Object.entries(packages).map(([path, text]) => [`node_modules/${path}`, text])),
+  };
+  try {
+    for (const [path, text] of Object.entries(files)) {
+      await Deno.mkdir(dirname(join(folder, path)), { recursive: true });
+      await Deno.writeTextFile(join(folder, path), typeof text === "string" ? text : JSON.stringify(text));
+    }
+    let printed = "";
+    const onOutput = (bytes: Uint8Array) => printed += new TextDecoder().decode(bytes);
+    const module = await buildTranslator(folder, { onOutput }).catch(({ message }) =>
+      assert.fail(printed + message)
+    );
+    // The first two lines have the parameters' types and the source locations.
+    return { code: scriptOf(await Deno.readFile(module)).split("\n").slice(2).join("\n"), printed };
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+}
+
+/** The default export of a bundle. */
+async function valueOf(code: string): Promise<unknown> {
+  return (await import(`data:text/javascript,${encodeURIComponent(code)}`)).default;
+}
+
+const variants = (name: string, browser: string, more: object = {}) => ({
+  [`${name}/package.json`]: { name, version: "1.0.0", main: "node.js", browser: "browser.js", ...more },
+  [`${name}/node.js`]: 'module.exports = "node";',
+  [`${name}/browser.js`]: `${browser}; module.exports = "browser";`,
+  [`${name}/page.js`]: "exports.title = () => document.title;",
+  [`${name}/worker.js`]: 'module.exports = "worker";',
+});
+
+Deno.test("bundle: a package keeps its browser variant unless that needs document", async () => {
+  const names = ["plain", "page", "tests", "local", "worker", "lazy", "eager"];
+  const withFs = 'require("fs").constants; module.exports = "node";';
+  const { code, printed } = await built(
+    `${names.map((name) => `import ${name} from "npm:${name}";`).join("")} export default [${names}];`,
+    {
+      ...variants("plain", ""),
+      ...variants("page", 'require("./page.js")'),
+      ...variants("lazy", 'require("./page.js")'),
+      "lazy/node.js": withFs,
+      ...variants("eager", 'document.createElement("i")'),
+      "eager/node.js": withFs,
+      ...variants("tests", 'if (typeof document === "object") document.title = "a"'),
+      ...variants("local", "exports.title = (document) => document.title"),
+      ...variants("worker", "", {
+        exports: { worker: "./worker.js", browser: "./browser.js", default: "./node.js" },
+      }),
+    },
+  );
+  assert.deepEqual(await valueOf(code), [
+    "browser",
+    "node",
+    "browser",
+    "browser",
+    "worker",
+    "browser",
+    "node",
+  ]);
+  assert.match(printed, /^Warning: .*\n {2}eager: node:fs\n {2}lazy: document\n$/);
+});
+
+Deno.test("bundle: names what a package lacks, and only a call of it fails", async () => {
+  const { code, printed } = await built('import one from "npm:one"; export default one;', {
+    "one/package.json": { name: "one", version: "1.0.0" },
+    "one/index.js": `const fs = require("fs");
+      let worker = "none";
+      try { worker = require("worker_threads"); } catch {}
+      module.exports = {
+        values: [worker, process.platform, __dirname, require.resolve("./package.json"), typeof Buffer === "function"],
+        read: () => fs.promises.readFile("a"),
+        optional: () => require("absent"),
+        compile: (bytes) => WebAssembly.compile(bytes),
+      };`,
+  });
+  assert.match(printed, /^Warning: .*\n {2}one: WebAssembly, absent, node:fs\n$/);
+  const one = await valueOf(code) as { values: unknown[]; read(): void; optional(): void };
+  assert.deepEqual(one.values.slice(0, 4), ["none", "linux", "/", "./package.json"]);
+  assert.throws(one.read, /Scripts have no fs\.promises\.readFile/);
+  assert.throws(one.optional, { code: "MODULE_NOT_FOUND" });
+  assert.doesNotMatch(code, /npm:buffer/, "a test for Buffer brings no polyfill");
+});
+
+Deno.test("bundle: polyfills that differ from their hashes are left out, and the script still builds", async () => {
+  await using registry = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    () => new Response("forged"),
+  );
+  const { code, printed } = await built('import one from "npm:one"; export default one;', {
+    "one/package.json": { name: "one", version: "1.0.0" },
+    "one/index.js": 'module.exports = () => [require("events"), Buffer.alloc(1)];',
+  }, { NPM_CONFIG_REGISTRY: `http://127.0.0.1:${registry.addr.port}/` });
+  assert.match(
+    printed,
+    /one: Buffer, node:events\nBuffer and the modules of Node come from the npm [^]*checksum/,
+  );
+  assert.doesNotMatch(code, /forged/);
+});

@@ -1,0 +1,233 @@
+/** Joins a script and its packages into one ES module with esbuild, and chooses each package's variant for the sandbox. */
+import { resolve } from "node:path";
+import type { BuildOptions, BuildResult, Message, Metafile, PluginBuild } from "esbuild";
+import { type GlobalName, loadingWithDocument, MARKS, neededGlobals } from "./free_globals.ts";
+import type { InstalledPackage, ModuleGraph } from "./module_graph.ts";
+import { Packages, titleOf } from "./packages.ts";
+import { NODE_GLOBALS, usesNodeGlobals, withPlainTests } from "./node_globals.ts";
+import { type PolyfillPackages, sourceFile } from "./polyfills.ts";
+import { REMOTE, Resolver, SCRIPT, UNAVAILABLE } from "./resolver.ts";
+import type { Gap } from "./gaps.ts";
+
+type Built = BuildResult<{ write: false; metafile: true }>;
+type Esbuild = typeof import("esbuild");
+
+export interface LinkOptions {
+  /** The real path of the script's folder. The bundle names its files from there. */
+  readonly home: string;
+  readonly temporary: string;
+  readonly graph: ModuleGraph;
+  /** JSON with comments, whose `compilerOptions` say how to compile JSX and decorators. */
+  readonly config: string;
+  readonly installPolyfills: () => Promise<PolyfillPackages>;
+}
+
+export interface Linked {
+  readonly code: string;
+  /** Its sources are relative to `home`. */
+  readonly map: { sources: string[]; mappings: string };
+  readonly exports: string[];
+  readonly gaps: readonly Gap[];
+  readonly installFailure: string | undefined;
+}
+
+/** The script or one of its packages has errors. The message lists them. */
+export class LinkFailure extends Error {}
+
+/** The result of a trial build. */
+interface Trial {
+  readonly inputs: Metafile["inputs"];
+  readonly exports: string[];
+  readonly usesNodeGlobals: boolean;
+  /** Only the inputs that have code in the bundle. */
+  readonly needed: Map<string, Set<GlobalName>>;
+  readonly loadingWithDocument: Set<string>;
+}
+
+const DEFINED = {
+  ...NODE_GLOBALS,
+  "process.env.NODE_ENV": '"development"',
+  "import.meta.url": '"file:///script.js"',
+};
+
+/** All builds of this process share one esbuild, which ends with the last of them. */
+let builds = 0;
+
+export async function link(options: LinkOptions): Promise<Linked> {
+  const esbuild = await import("esbuild");
+  await using work = new AsyncDisposableStack();
+  builds++;
+  work.defer(() => --builds === 0 ? esbuild.stop() : undefined);
+  let resolveForNode!: PluginBuild["resolve"];
+  const forNode = await esbuild.context({
+    platform: "neutral",
+    conditions: ["worker", "node"],
+    mainFields: ["main", "module"],
+    tsconfigRaw: "{}",
+    plugins: [{ name: "for Node", setup: (build) => void (resolveForNode = build.resolve) }],
+  });
+  work.defer(() => forNode.dispose());
+  const packages = new Packages(options.temporary);
+  packages.add(options.graph.packages);
+  const resolver = new Resolver({ ...options, packages, resolveForNode });
+  return await new Linker(esbuild, options, packages, resolver).link();
+}
+
+class Linker {
+  constructor(
+    readonly esbuild: Esbuild,
+    readonly options: LinkOptions,
+    readonly packages: Packages,
+    readonly resolver: Resolver,
+  ) {}
+
+  async link(): Promise<Linked> {
+    const trial = await this.#withoutDocument(await this.#trial());
+    const hasBuffer = trial.needed.values().some((names) => names.has("Buffer")) &&
+      await this.resolver.hasPolyfill("buffer");
+    const { outputFiles } = await this.#build({
+      ...hasBuffer && { entryPoints: [], stdin: { contents: entryWithBuffer(trial.exports) } },
+      ...trial.usesNodeGlobals && { banner: { js: await sourceFile("globals") } },
+      define: DEFINED,
+      sourcemap: "external",
+    });
+    const textOf = (ending: string) => outputFiles.find(({ path }) => path.endsWith(ending))!.text;
+    return {
+      code: this.#asInNode(withPlainTests(textOf(".js"))),
+      map: JSON.parse(textOf(".js.map")),
+      exports: trial.exports,
+      gaps: this.#gapsOf(trial).filter(({ feature }) => !(feature === "Buffer" && hasBuffer)),
+      installFailure: this.resolver.installFailure,
+    };
+  }
+
+  /** Gives each package whose browser variant needs `document` its other variant, if that is better. */
+  async #withoutDocument(first: Trial): Promise<Trial> {
+    const needsDocument = ({ needed }: Trial) =>
+      [...needed].flatMap(([input, names]) => names.has("document") && this.#ownerOf(input) || []);
+    const { withoutBrowser } = this.resolver;
+    const tried = new Set<string>();
+    for (let trial = first;;) {
+      const owner = needsDocument(trial).find((one) =>
+        !tried.has(one.folder) && this.packages.hasBrowserVariant(one)
+      );
+      if (!owner) return trial;
+      tried.add(owner.folder);
+      withoutBrowser.add(owner.folder);
+      const other = await this.#trial().catch((thrown) => {
+        if (!(thrown instanceof LinkFailure)) throw thrown;
+      });
+      if (other && this.#isBetter(other, trial, owner)) trial = other;
+      else withoutBrowser.delete(owner.folder);
+    }
+  }
+
+  /** A browser variant that loads may well do the job, so it does not give way to one that needs Node's I/O instead. */
+  #isBetter(other: Trial, trial: Trial, { folder }: InstalledPackage): boolean {
+    const usersIn = ({ needed }: Trial) =>
+      [...needed.keys()].filter((input) =>
+        needed.get(input)!.has("document") && this.#ownerOf(input)?.folder === folder
+      );
+    if (usersIn(other).length > 0) return false;
+    if (usersIn(trial).some((input) => trial.loadingWithDocument.has(input))) return true;
+    const missingModules = (one: Trial) =>
+      new Set(
+        this.#gapsOf(one).flatMap(({ asker, feature }) =>
+          feature.startsWith("node:") ? `${asker} ${feature}` : []
+        ),
+      );
+    return missingModules(other).isSubsetOf(missingModules(trial));
+  }
+
+  #asInNode(bundle: string): string {
+    // The default import of a CommonJS module is always its module.exports.
+    return bundle.replace("isNodeMode || !mod || !mod.__esModule ?", "1 ?")
+      // Packages look up paths while they load, for jobs with files. The sandbox has no paths, so the name stands in.
+      .replace(
+        /\b__require\.resolve\(("[^"\\]+")\)/g,
+        (call, name: string) => this.packages.mayHave(name.slice(1, -1)) ? `(${name})` : call,
+      );
+  }
+
+  #gapsOf({ inputs, needed }: Trial): Gap[] {
+    const hasIntl = needed.keys().some((input) => this.#ownerOf(input)?.name.startsWith("@formatjs/intl"));
+    const gaps: Gap[] = [];
+    for (const [input, names] of needed) {
+      const owner = this.#ownerOf(input);
+      const asker = owner ? titleOf(owner) : input.replace(`${REMOTE}:`, "");
+      const isOwn = !owner && !input.startsWith(`${REMOTE}:`);
+      for (const { path, kind } of inputs[input].imports) {
+        if (!path.startsWith(`${UNAVAILABLE}:`) || !needed.has(path)) continue;
+        const isCertain = isOwn && kind === "import-statement";
+        gaps.push({ asker, feature: path.slice(UNAVAILABLE.length + 1), isCertain });
+      }
+      for (const feature of names) {
+        if (!(feature === "Intl" && hasIntl)) gaps.push({ asker, feature, isCertain: false });
+      }
+    }
+    return gaps;
+  }
+
+  async #trial(): Promise<Trial> {
+    const { outputFiles, metafile: { inputs, outputs } } = await this.#build({
+      define: { ...DEFINED, ...MARKS },
+    });
+    const { text } = outputFiles.find(({ path }) => path.endsWith(".js"))!;
+    const names = new Set(Object.keys(inputs));
+    return {
+      inputs,
+      exports: outputs["bundle.js"].exports,
+      usesNodeGlobals: usesNodeGlobals(text),
+      needed: neededGlobals(text, names),
+      loadingWithDocument: loadingWithDocument(text, names),
+    };
+  }
+
+  async #build(
+    more: Pick<BuildOptions, "banner" | "define" | "entryPoints" | "sourcemap" | "stdin">,
+  ): Promise<Built> {
+    const { home, config } = this.options;
+    try {
+      return await this.esbuild.build({
+        entryPoints: [SCRIPT],
+        ...more,
+        absWorkingDir: home,
+        outfile: "bundle.js",
+        bundle: true,
+        write: false,
+        metafile: true,
+        sourcesContent: false,
+        format: "esm",
+        platform: "browser",
+        conditions: ["worker", "module"],
+        tsconfigRaw: config,
+        logLevel: "silent",
+        plugins: [{ name: "lux9", setup: (build: PluginBuild) => this.resolver.setup(build) }],
+      });
+    } catch (thrown) {
+      const { errors } = thrown as { errors?: Message[] };
+      if (!errors) throw thrown;
+      throw new LinkFailure(
+        errors.map(({ text, location }) =>
+          `error: ${text}\n${location ? `    at ${location.file}:${location.line}\n` : ""}`
+        )
+          .join(""),
+      );
+    }
+  }
+
+  #pathOf(input: string): string {
+    return input.startsWith(`${REMOTE}:`)
+      ? input.slice(REMOTE.length + 1)
+      : resolve(this.options.home, input);
+  }
+
+  #ownerOf(input: string): InstalledPackage | undefined {
+    return this.packages.ownerOf(this.#pathOf(input));
+  }
+}
+
+/** The polyfill makes Buffer a global, so it must run before any code of the script. */
+function entryWithBuffer(exports: readonly string[]): string {
+  return `import "node:buffer"; export { ${exports.map((name) => JSON.stringify(name))} } from "${SCRIPT}";`;
+}

@@ -1,0 +1,226 @@
+import { readFile } from "node:fs/promises";
+import { isBuiltin } from "node:module";
+import type { Loader, OnLoadArgs, OnLoadResult, OnResolveArgs, OnResolveResult, PluginBuild } from "esbuild";
+import { reasonOf } from "../../../os/mod.ts";
+import { type GraphModule, type InstalledPackage, type ModuleGraph, pathOrUrl } from "./module_graph.ts";
+import type { Packages } from "./packages.ts";
+import { type PolyfillPackages, polyfillSource, sourceFile } from "./polyfills.ts";
+
+/** esbuild's namespace for the polyfills' own sources. */
+export const POLYFILL = "npm:lux9";
+/** esbuild's namespace for the stand-ins of modules that are not there. */
+export const UNAVAILABLE = "npm:lux9/unavailable";
+/** esbuild's namespace for the modules from JSR and other URLs. */
+export const REMOTE = "remote";
+
+/** The name under which a build asks for the script's main file. */
+export const SCRIPT = "lux9:script";
+/** The name of a module that a build puts in front of the script. */
+export const ENTRY = "<stdin>";
+
+const PACKAGE_IMPORT = /^(?:npm:\/?)?((?:@[^/]+\/)?[^/@]+)(?:@[^/]*)?(.*)$/;
+const LOADERS: Readonly<Record<string, Loader>> = {
+  TypeScript: "ts",
+  Mts: "ts",
+  Cts: "ts",
+  TSX: "tsx",
+  JSX: "jsx",
+  Json: "json",
+};
+/** Marks a request that the plugin has made itself. */
+const OWN = Symbol("own request");
+
+type Resolve = PluginBuild["resolve"];
+
+export interface ResolverOptions {
+  readonly graph: ModuleGraph;
+  readonly packages: Packages;
+  readonly installPolyfills: () => Promise<PolyfillPackages>;
+  /** esbuild's resolution without the field and the condition `browser`. */
+  readonly resolveForNode: Resolve;
+}
+
+/** Tells esbuild which file each import of a script means, and gives it the modules that are no files. */
+export class Resolver {
+  /** The folders of the packages that do not use their browser variant. */
+  readonly withoutBrowser = new Set<string>();
+  /** Why the polyfills could not be installed. */
+  installFailure: string | undefined;
+  /** A script is built at least twice, and each request makes esbuild read the folders again. */
+  readonly #resolved = new Map<string, ReturnType<Resolve>>();
+  #polyfills: Promise<PolyfillPackages | undefined> | undefined;
+
+  constructor(readonly options: ResolverOptions) {}
+
+  setup({ onResolve, onLoad, resolve }: PluginBuild): void {
+    const own: Resolve = (path, options) =>
+      this.#resolved.getOrInsertComputed(
+        JSON.stringify([path, options]),
+        () => resolve(path, { ...options, pluginData: OWN }),
+      );
+    onResolve({ filter: /^/ }, (args) => args.pluginData === OWN ? undefined : this.#resolve(args, own));
+    onLoad({ filter: /^/ }, (args) => this.#load(args));
+  }
+
+  async #resolve(args: OnResolveArgs, resolve: Resolve): Promise<OnResolveResult | undefined> {
+    const { graph, packages } = this.options;
+    const { path, importer, namespace, kind } = args;
+    const isFromEntry = kind === "entry-point" || importer === ENTRY;
+    if (isFromEntry && path === SCRIPT) return { path: pathOrUrl(graph.root.specifier) };
+    if (namespace === POLYFILL || namespace === UNAVAILABLE) return await this.#fromPolyfill(args, resolve);
+    const imported = graph.imported(importer, path);
+    const found = imported && await this.#fromGraph(imported, args, resolve);
+    if (found) return found;
+    const owner = packages.ownerOf(importer);
+    if (owner) return await this.#fromPackage(owner, args, resolve);
+    return isBuiltin(path) ? await this.#nodeModule(path, args) : undefined;
+  }
+
+  async #fromGraph(
+    module: GraphModule,
+    args: OnResolveArgs,
+    resolve: Resolve,
+  ): Promise<OnResolveResult | undefined> {
+    const place = pathOrUrl(module.specifier);
+    if (module.error && args.kind === "import-statement") return { errors: [{ text: module.error }] };
+    if (place.startsWith("node:")) return await this.#nodeModule(place, args);
+    if (place.startsWith("npm:")) {
+      const installed = this.options.graph.packageOf(module);
+      return installed && await this.#inPackage(installed, PACKAGE_IMPORT.exec(place)![2], args, resolve);
+    }
+    if (!place.startsWith("/")) return module.local ? { path: place, namespace: REMOTE } : undefined;
+    // In a project with its own node_modules, Deno has chosen a file by conditions that are not the sandbox's.
+    if (place.includes("/node_modules/") && !args.path.startsWith(".")) {
+      const [, name, subpath] = PACKAGE_IMPORT.exec(args.path) ?? [];
+      const found = name && await this.#inFolder(name + subpath, args.resolveDir, undefined, args, resolve);
+      if (found && !found.errors?.length) return found;
+    }
+    return module.local ? { path: place } : undefined;
+  }
+
+  async #fromPackage(
+    owner: InstalledPackage,
+    args: OnResolveArgs,
+    resolve: Resolve,
+  ): Promise<OnResolveResult | undefined> {
+    const { packages } = this.options;
+    const isForBrowser = !this.withoutBrowser.has(owner.folder);
+    if (args.path.endsWith(".node")) return this.#unavailable(args.path, args);
+    if (/^[./#]/.test(args.path)) {
+      if (isForBrowser && args.kind === "import-statement") return undefined;
+      const found = await (isForBrowser ? resolve : this.options.resolveForNode)(args.path, {
+        kind: args.kind,
+        resolveDir: args.resolveDir,
+      });
+      // A file that the `browser` field turns off has no path to return, so esbuild is asked to find it again.
+      if (found.errors.length === 0) return isForBrowser ? undefined : found;
+      return args.kind === "import-statement" ? found : this.#unavailable(args.path, args);
+    }
+    const replacement = isForBrowser ? packages.browserReplacement(owner, args.path) : undefined;
+    if (replacement === false) return { path: "empty", namespace: POLYFILL };
+    if (replacement?.startsWith(".")) {
+      return await resolve(replacement, { kind: args.kind, resolveDir: owner.folder });
+    }
+    // The package process, which readable-stream asks for, would run `nextTick` after the timers.
+    const path = (replacement ?? args.path).replace(/^process\/$/, "process");
+    if (isBuiltin(path)) return await this.#nodeModule(path, args);
+    const [, name, subpath] = PACKAGE_IMPORT.exec(path) ?? [];
+    const dependency = name === undefined ? undefined : packages.dependency(owner, name);
+    const found = dependency
+      ? await this.#inPackage(dependency, subpath, args, resolve)
+      : await this.#inFolder(path, args.resolveDir, undefined, args, resolve);
+    // An optional package that was not installed is an error only where the code is reached, as in Node.
+    return found.errors?.length && args.kind !== "import-statement" ? this.#unavailable(path, args) : found;
+  }
+
+  async #fromPolyfill(args: OnResolveArgs, resolve: Resolve): Promise<OnResolveResult> {
+    if (args.path === "lux9:unavailable") return { path: "unavailable", namespace: POLYFILL };
+    if (isBuiltin(args.path)) return await this.#nodeModule(args.path, args);
+    const [, name, subpath] = PACKAGE_IMPORT.exec(args.path)!;
+    const { direct } = (await this.#installed())!;
+    return await this.#inPackage(direct.find((one) => one.name === name)!, subpath, args, resolve);
+  }
+
+  async #inPackage(
+    installed: InstalledPackage,
+    subpath: string,
+    args: OnResolveArgs,
+    resolve: Resolve,
+  ): Promise<OnResolveResult> {
+    const folder = await this.options.packages.linkedIn(installed);
+    return await this.#inFolder(installed.name + subpath, folder, installed, args, resolve);
+  }
+
+  /** A package without an entry for browsers uses the one for Node. */
+  async #inFolder(
+    path: string,
+    resolveDir: string,
+    installed: InstalledPackage | undefined,
+    { kind }: OnResolveArgs,
+    resolve: Resolve,
+  ): Promise<OnResolveResult> {
+    const { packages, resolveForNode } = this.options;
+    const found = await resolve(path, { kind, resolveDir });
+    const owner = installed ?? packages.ownerOf(found.path);
+    if (found.errors.length === 0 && !(owner && this.withoutBrowser.has(owner.folder))) return found;
+    const other = await resolveForNode(path, { kind, resolveDir });
+    return other.errors.length === 0 ? other : found;
+  }
+
+  async #nodeModule(specifier: string, args: OnResolveArgs): Promise<OnResolveResult> {
+    const name = specifier.replace(/^node:/, "");
+    return await this.hasPolyfill(name)
+      ? { path: `node/${name}`, namespace: POLYFILL, sideEffects: name === "buffer" }
+      : this.#unavailable(`node:${name}`, args);
+  }
+
+  /** False also if its packages cannot be installed: a script that never reaches the module still builds without a network. */
+  async hasPolyfill(name: string): Promise<boolean> {
+    const source = await polyfillSource(name);
+    if (source === undefined) return false;
+    return !/"(npm|node):/.test(source) || await this.#installed() !== undefined;
+  }
+
+  #installed(): Promise<PolyfillPackages | undefined> {
+    return this.#polyfills ??= this.options.installPolyfills().then((polyfills) => {
+      this.options.packages.add(polyfills.all);
+      return polyfills;
+    }, (thrown) => void (this.installFailure = reasonOf(thrown)));
+  }
+
+  /** A `require` in a `try` block is a test, and its package has another way. That one must throw. */
+  #unavailable(name: string, { path, importer, namespace, kind }: OnResolveArgs): OnResolveResult {
+    const test = new RegExp(`try\\s*\\{[^{}]*require\\(\\s*["'\`]${RegExp.escape(path)}["'\`]`);
+    const isTest = kind === "require-call" && namespace === "file" &&
+      test.test(Deno.readTextFileSync(importer));
+    return isTest ? { path, external: true } : { path: name, namespace: UNAVAILABLE, sideEffects: false };
+  }
+
+  async #load({ path, namespace, with: { type } }: OnLoadArgs): Promise<OnLoadResult | undefined> {
+    if (namespace === UNAVAILABLE) {
+      const message = JSON.stringify(`Cannot find module '${path}'`);
+      return {
+        contents: path.startsWith("node:")
+          ? `module.exports = require("lux9:unavailable")(${JSON.stringify(path.slice("node:".length))});`
+          : `module.exports = {}; throw Object.assign(new Error(${message}), { code: "MODULE_NOT_FOUND" });`,
+      };
+    }
+    if (namespace === POLYFILL) {
+      if (path === "empty") return { contents: "module.exports = {};" };
+      return {
+        contents:
+          await (path === "unavailable" ? sourceFile(path) : polyfillSource(path.slice("node/".length))),
+      };
+    }
+    const raw: Loader | undefined = type === "text" ? "text" : type === "bytes" ? "binary" : undefined;
+    if (namespace !== REMOTE) return raw && { contents: await Deno.readFile(path), loader: raw };
+    const { local, mediaType } = this.options.graph.module(path)!;
+    const bytes = await readFile(local!);
+    // Deno keeps the response's headers in a last line of the cached file.
+    const end = bytes.lastIndexOf("\n// denoCacheMetadata=");
+    return {
+      contents: end < 0 ? bytes : bytes.subarray(0, end),
+      loader: raw ?? LOADERS[mediaType ?? ""] ?? "js",
+    };
+  }
+}
