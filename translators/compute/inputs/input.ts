@@ -28,6 +28,8 @@ export interface Input {
   readonly stamp?: string;
   /** Set while the contents are on another node, and `hash` is a stamp. It fetches and hashes them, for a run on this node. */
   readonly fetch?: () => Promise<unknown>;
+  /** The same object for the further inputs of all runs of one batch. Such inputs are in memory, and are joined only once. */
+  readonly batch?: object;
   /** All of it where that is short, else undefined. */
   whole(): MaybePromise<Uint8Array | undefined>;
   /** Fills `into` from `offset` on; 0 at the end. */
@@ -190,7 +192,10 @@ export interface Concatenated {
   read(offset: number, into: Uint8Array): MaybePromise<number>;
 }
 
-export function concatenated(inputs: readonly Input[]): MaybePromise<Concatenated> {
+/** Enough of an input to join it with others. */
+export type Part = Pick<Input, "size" | "whole" | "read">;
+
+export function concatenated(inputs: readonly Part[]): MaybePromise<Concatenated> {
   if (inputs.length === 1) {
     const [input] = inputs;
     return then(input.whole(), (bytes) => ({ size: input.size, bytes, read: input.read.bind(input) }));
@@ -205,7 +210,7 @@ export function concatenated(inputs: readonly Input[]): MaybePromise<Concatenate
  * Reads the input at the offset, and as many whole inputs behind it as fit and are ready. Each read of a module is a
  * round trip to its Worker or process, which costs far more than a small file.
  */
-function readAcross(inputs: readonly Input[], offset: number, into: Uint8Array): MaybePromise<number> {
+function readAcross(inputs: readonly Part[], offset: number, into: Uint8Array): MaybePromise<number> {
   let first = 0;
   for (; first < inputs.length && offset >= inputs[first].size; first++) offset -= inputs[first].size;
   let filled = 0;
@@ -221,7 +226,7 @@ function readAcross(inputs: readonly Input[], offset: number, into: Uint8Array):
 }
 
 /** Undefined where the bytes of one are not at hand. */
-async function joined(inputs: readonly Input[]): Promise<Uint8Array | undefined> {
+async function joined(inputs: readonly Part[]): Promise<Uint8Array | undefined> {
   const parts: Uint8Array[] = [];
   const slice = new Slice();
   for (const input of inputs) {

@@ -94,7 +94,7 @@ async function commonOf(
       const bytes = input.fetch || bytesLeft < 0 ? undefined : await input.whole();
       if (!bytes) return undefined;
       await input.verify();
-      further.push(inMemory(input, bytes));
+      further.push({ ...inMemory(input, bytes), batch: further });
     } finally {
       input.close();
     }
