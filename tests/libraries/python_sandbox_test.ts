@@ -121,6 +121,10 @@ interopTest(
         });
       }
 
+      await t.step("a document that is tried as a file name gives no note", async () => {
+        assert.deepEqual((await run("str(os.path.exists('<rss><title>News</title></rss>'))")).notes, []);
+      });
+
       await t.step("a changed wheel is installed again, and its native code is named", async () => {
         await Deno.writeTextFile(`${home}/requirements.txt`, "-r more.txt");
         await Deno.writeTextFile(`${home}/more.txt`, "./imaging-1-py3-none-any.whl");

@@ -7,6 +7,8 @@ import { contentsOf, ReadOnlyTree, type TreeNode } from "./read_only_tree.ts";
 const SCRIPT = "/script";
 /** Libraries probe these for optional settings and time zones. */
 const SYSTEM = /^\/(python|packages|using|usr|etc|lib|share|bin|sbin|dev|proc|sys)(\/|$)/;
+/** Libraries such as feedparser try their argument as a file name before they take it for markup or JSON. */
+const DOCUMENT = /[<>{"\p{Cc}]/u;
 const NOTES_MAX = 3;
 const ADVICE = "name it in the script's list lux9_files, or under using in the recipe";
 
@@ -53,7 +55,7 @@ export class ScriptFiles extends ReadOnlyTree {
         this.#notes,
         `The script looked for ${shown(omitted)}, which was not packed with it: ${ADVICE}`,
       );
-    } else if (!SYSTEM.test(path) && !this.#isWhole(path)) {
+    } else if (!SYSTEM.test(path) && !DOCUMENT.test(path) && !this.#isWhole(path)) {
       this.#say(
         this.#notices,
         notice(
