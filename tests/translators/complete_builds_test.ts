@@ -82,6 +82,29 @@ interopTest("complete builds", whyNot(), (t) =>
       }
     });
 
+    await t.step("links to folders get a notice, until they are included or excluded", async () => {
+      await sh(
+        `mkdir project/linked; cd project/linked; mkdir posts drafts; echo x | tee posts/a.md >drafts/a.md
+        ln -s ../drafts posts/more; ln -s a.md posts/b.md`,
+      );
+      await sh("echo 'export default (input) => input.text();' >same.js");
+      await ok(...home, "translator", "install", `${top}/same.js`);
+      const build = async (keys: string) => {
+        await Deno.writeTextFile(`${top}/project/linked/out.fn`, `${keys}\npipe: same\n`);
+        const { code, out, err } = await compute("/data/project/linked/out", crypto.randomUUID());
+        assert.equal(code, 0, err);
+        return err + out;
+      };
+      const noticed = /Notice: symbolic links to folders are not searched: posts\/more\. /;
+      for (const key of ["each", "from"]) {
+        assert.match(await build(`${key}: posts/**/*.md`), noticed);
+        assert.match(await build(`${key}: drafts/*.md\nusing: {all: posts}`), noticed);
+        assert.match(await build(`${key}: posts/*.md`), /^\d output/);
+        assert.match(await build(`${key}: posts/**/*.md\nexclude: posts/more`), /^\d output/);
+        assert.match(await build(`${key}: [posts/**/b.md, posts/more/**]`), /^\d output/);
+      }
+    });
+
     await t.step("a batch gives the results, notes and failures of single reads", async () => {
       await tree.mkdir("/data/in");
       const texts = [

@@ -4,6 +4,7 @@ import { ANY_DEPTH, FILES_MAX, fits, isGlob, literal, readings } from "../recipe
 import type { Exclusion } from "../recipe/exclusion.ts";
 import { matcherOf, noMatchText, partsOf } from "../recipe/glob.ts";
 import { COPIES_RECORD, type DotFiles } from "./dot_files.ts";
+import type { LinkedFolders } from "./linked_folders.ts";
 
 type Server = FileServer<object, unknown>;
 
@@ -39,6 +40,8 @@ export interface Search {
   /** The paths that the recipe leaves out. */
   readonly exclusion?: Exclusion;
   readonly dotFiles?: DotFiles;
+  /** Set only if somebody is told of them, since each link costs a look at its target. */
+  readonly linkedFolders?: LinkedFolders;
   /** The paths of `PublishedCopies`. */
   readonly copies?: ReadonlySet<string>;
   readonly call: RequestContext;
@@ -334,6 +337,21 @@ async function addFolders(search: Search, folder: Named, found: Named[]): Promis
     if (search.exclusion?.covers(spelled)) continue;
     const below = await ignoreErrno(["ENOENT"], subfolder(search, dir, name));
     if (below) await addFolders(search, { node: below, name: spelled }, found);
+    else if (search.linkedFolders && await isLinkToFolder(search, dir, name)) {
+      search.linkedFolders.add(spelled);
+    }
+  }
+}
+
+/** A link with an absolute target counts too: a recipe cannot follow it to see what it is. */
+export async function isLinkToFolder(search: Search, dir: object, name: string): Promise<boolean> {
+  if (!await isLink(search, dir, name)) return false;
+  try {
+    const target = await step({ ...search, onLook() {} }, dir, name, true);
+    return target !== undefined && (search.server.qid(target).type & Qt.DIR) !== 0;
+  } catch (thrown) {
+    search.call.signal.throwIfAborted();
+    return errnoOf(thrown) === Errno.ELOOP;
   }
 }
 

@@ -8,6 +8,7 @@ import { stepsOf } from "./runs/steps.ts";
 import { EachDirectory } from "./trees/each_directory.ts";
 import type { Evaluation } from "./evaluation.ts";
 import { textInput } from "./inputs/input.ts";
+import { LinkedFolders } from "./linked_folders.ts";
 import type { ComputedStat, Output, Request } from "./output.ts";
 import { PipelineOutput, type Plan } from "./pipeline_output.ts";
 import { findLocations, type NamedLocation, pathOf } from "./input_locations.ts";
@@ -136,7 +137,8 @@ export class RecipeOutput extends PipelineOutput {
   ): Promise<{ ordinary: NamedLocation[]; further: FurtherLocation[] }> {
     const { options: { outputOf }, dependents } = this.outputs;
     const { from = [], path: recipePath } = recipe;
-    const { search, depends } = this.file.searchFor(recipe, request);
+    const { search: plain, depends } = this.file.searchFor(recipe, request);
+    const search = request.asking.shared.isSpread ? { ...plain, linkedFolders: new LinkedFolders() } : plain;
     const { call, yieldIfDue } = search;
     const locations: NamedLocation[] = [];
     const origins = new Set<string>();
@@ -185,6 +187,8 @@ export class RecipeOutput extends PipelineOutput {
         missing.push(...Object.values(recipe.using!));
         return [];
       });
+      const isTaken = (path: string) => locations.some(({ name }) => isWithin(name, path));
+      request.inputs.notes.push(...search.linkedFolders?.notes(recipePath, isTaken) ?? []);
       return { ordinary: locations, further };
     } finally {
       // Recorded before anything is opened, and even if an input is missing: its creation is a change.

@@ -2,6 +2,7 @@ import { NineError, Qt } from "../../../9p/mod.ts";
 import { ignoreErrno, isWithin } from "../../../os/mod.ts";
 import { Naming } from "../../recipe/naming.ts";
 import { noMatchText } from "../../recipe/glob.ts";
+import { LinkedFolders } from "../linked_folders.ts";
 import type { Request } from "../output.ts";
 import { findLocations, type NamedLocation, nameIn, type Search } from "../input_locations.ts";
 import type { ReadRecipe, RecipeFile } from "../recipe_file.ts";
@@ -31,6 +32,7 @@ export class EachInputs {
   readonly #naming: Naming;
 
   private constructor(
+    readonly file: RecipeFile,
     readonly recipe: ReadRecipe,
     readonly search: Search,
     /** The paths whose changes concern the outputs that were looked up. */
@@ -54,7 +56,7 @@ export class EachInputs {
       }
       bases.push(new InputFolder(search, pattern, node, name));
     }
-    return new EachInputs(recipe, search, depends, bases);
+    return new EachInputs(file, recipe, search, depends, bases);
   }
 
   /** A collision is a file, and opening it gives the reason. The other outputs stay readable. */
@@ -106,13 +108,18 @@ export class EachInputs {
   /** A warning for each glob that matches nothing, and for links and dot files that are left out. */
   async notes(): Promise<string[]> {
     const notes: string[] = [];
+    const linkedFolders = new LinkedFolders();
     for (const base of this.bases) {
       if (!await base.mayHaveInputs()) notes.push(`${this.recipe.path}: ${noMatchText(base.pattern.glob)}`);
-      notes.push(...await ignoreErrno(["EACCES"], base.brokenLinks()) ?? []);
+      notes.push(...await ignoreErrno(["EACCES"], base.brokenLinks(linkedFolders)) ?? []);
       await base.tryExclusion();
     }
     const hasOwnGlob = (path: string) => this.bases.some(({ spelled }) => isWithin(spelled, path));
     notes.push(...this.search.dotFiles!.notes(this.recipe.path, hasOwnGlob));
+    // Each output reports the errors and warnings of its further inputs.
+    const further = { ...this.search, dotFiles: undefined, onLeftOut: undefined, linkedFolders };
+    await this.file.findFurther(this.recipe, further).catch(() => further.call.signal.throwIfAborted());
+    notes.push(...linkedFolders.notes(this.recipe.path, hasOwnGlob));
     return [...notes, ...this.search.exclusion?.notes(this.recipe.path) ?? []];
   }
 

@@ -5,6 +5,7 @@ import {
   entriesIn,
   folderOf,
   isCopy,
+  isLinkToFolder,
   type NamedLocation,
   nameIn,
   reachable,
@@ -14,6 +15,7 @@ import {
 } from "../input_locations.ts";
 import type { EachPattern } from "./each_pattern.ts";
 import { COPIES_RECORD } from "../dot_files.ts";
+import type { LinkedFolders } from "../linked_folders.ts";
 
 /** Further broken links are named once these are mended. */
 const BROKEN_LINKS_MAX = 10;
@@ -82,8 +84,8 @@ export class InputFolder {
     }
   }
 
-  /** A warning for each link in or below it that has the name of an input, but cannot be followed. It also fills `search.dotFiles`. */
-  async brokenLinks(): Promise<string[]> {
+  /** A warning for each link in or below it that has the name of an input, but cannot be followed. It also fills `search.dotFiles` and `linkedFolders`. */
+  async brokenLinks(linkedFolders: LinkedFolders): Promise<string[]> {
     const { search, node } = this;
     const notes: string[] = [];
     const mayMatch = (name: string) =>
@@ -91,12 +93,15 @@ export class InputFolder {
     for await (const { name, qid: { type } } of entriesIn(search, node, mayMatch)) {
       if (name.startsWith(".")) this.#noteDotFile(name, (type & Qt.DIR) !== 0);
       if (type & Qt.DIR) {
-        const below = this.descend([name]).then((folder) => folder?.brokenLinks());
+        const below = this.descend([name]).then((folder) => folder?.brokenLinks(linkedFolders));
         // The listing of the outputs reports a folder that cannot be searched.
         notes.push(...await ignoreErrno(["EACCES", "E2BIG", "ENOENT"], below) ?? []);
-      } else if (type & Qt.SYMLINK && this.#matches(name, false)) {
-        const target = await ignoreErrno(["ELOOP"], step(search, node, name, true));
-        if (!target) notes.push(brokenLinkNote(search, node, name));
+      } else if (type & Qt.SYMLINK) {
+        if (this.#matches(name, false) && !await ignoreErrno(["ELOOP"], step(search, node, name, true))) {
+          notes.push(brokenLinkNote(search, node, name));
+        } else if (this.#matches(name, true) && await isLinkToFolder(search, node, name)) {
+          linkedFolders.add(nameIn(this.spelled, name));
+        }
       }
       if (notes.length >= BROKEN_LINKS_MAX) break;
     }
