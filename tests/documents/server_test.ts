@@ -222,6 +222,9 @@ Deno.test("the server documents", { sanitizeOps: false, sanitizeResources: false
     await update("todo.json", { mark: 1 });
     await until(() => client.doc.mark);
     assert.deepEqual([(await read("todo.json")).late, denied.doc], [undefined, {}]);
+    await until(async () => /todo.json .* may only read/.test(await tree.readText("/docs/info/status")));
+    client[Symbol.dispose]();
+    await tree.writeFile("/docs/ctl", "dismiss todo.json");
   });
 
   await t.step("a bad document id fails only that document, and the storage id lasts", async () => {

@@ -1,8 +1,7 @@
 import { errnoOf, NineError } from "lux9";
 import { within } from "../../../lib/async/pause.ts";
 import { Removals } from "../../../lib/saves/mod.ts";
-import type { JsonObject } from "../json/mod.ts";
-import { baseOf, commit, editableText, isPresent, newId, noteOf } from "../merge/mod.ts";
+import { baseOf, commit, editableText, isId, isPresent, newId, noteOf, wasReadAs } from "../merge/mod.ts";
 import type { Settings } from "../settings.ts";
 import { type Documents, idInName, isDocumentName } from "../store/mod.ts";
 import type { Drafts } from "./drafts.ts";
@@ -49,9 +48,9 @@ export class Editor {
     return id && await this.documents.isPresent(id) ? id : undefined;
   }
 
-  async textOf(id: string): Promise<string> {
+  async textOf(id: string, name: string): Promise<string> {
     const { heads, contents, conflicts } = await this.documents.view(id);
-    return editableText(id, heads, contents, conflicts);
+    return editableText(id, heads, contents, conflicts, name);
   }
 
   /** Like `idOf`, but a document that `mv` is replacing is never missing. */
@@ -87,7 +86,8 @@ export class Editor {
     };
   }
 
-  async write(name: string, bytes: Uint8Array, user: string): Promise<void> {
+  /** `isMoved`: the text is that of a temporary file which was renamed. */
+  async write(name: string, bytes: Uint8Array, user: string, isMoved = false): Promise<void> {
     // This is how the WebSocket route checks the right to create a document.
     if (bytes.length === 0 && idInName(name)) return;
     // Many programs create an empty file first.
@@ -98,7 +98,7 @@ export class Editor {
       throw new NineError("ENOSPC", "The folder has too many files that are no documents: remove some");
     }
     try {
-      await this.#save(name, bytes, user);
+      await this.#save(name, bytes, user, isMoved);
       this.#removals.forget(name);
     } catch (thrown) {
       await this.#bringBack(name, user);
@@ -142,7 +142,7 @@ export class Editor {
     const id = await this.idOf(from);
     if (!id && !isDocumentName(to)) return this.scratch.rename(user, from, to);
     if (!id) {
-      await this.write(to, this.scratch.read(user, from), user).catch((thrown) => {
+      await this.write(to, this.scratch.read(user, from), user, true).catch((thrown) => {
         // For EINVAL, mv would speak of moving a folder into itself.
         throw thrown instanceof NineError && thrown.code === "EINVAL"
           ? new NineError("EILSEQ", thrown.message)
@@ -162,11 +162,6 @@ export class Editor {
     await names.set(from, undefined);
   }
 
-  /** Saves a file as a change of a document, and brings a removed one back. */
-  saveAs(id: string, file: JsonObject, user: string): Promise<void> {
-    return saveFile(this.documents, id, file, user, this.settings);
-  }
-
   /** Also removes the drafts of it. The caller's own temporary file may be the copy that is to replace it, so that is left to them. */
   async erase(id: string, name: string, user: string): Promise<void> {
     const [own] = this.scratch.containing(user, id);
@@ -180,18 +175,30 @@ export class Editor {
     this.status.refused.removeIf((text) => new TextDecoder().decode(text).includes(id));
   }
 
-  async #save(name: string, bytes: Uint8Array, user: string): Promise<void> {
+  async #save(name: string, bytes: Uint8Array, user: string, isMoved: boolean): Promise<void> {
     const { documents } = this;
     if (this.#removals.find(name, user)?.isMove) await this.#bringBack(name, user);
     const old = await documents.names.idOf(name);
     const file = await parseSave(documents, bytes, old);
-    const isFollowUp = baseOf(file.$base)?.id === old || file.$base === "now";
-    if (old && (isFollowUp || await documents.isPresent(old))) return await this.saveAs(old, file, user);
+    const base = baseOf(file.$base);
+    const isFollowUp = base?.id === old || file.$base === "now";
+    if (old && (isFollowUp || await documents.isPresent(old))) {
+      const doubt = await saveFile(documents, old, file, user, this.settings, isMoved);
+      if (doubt) await this.status.noteDoubt(doubt, name, bytes, user);
+      return;
+    }
+    if (base && wasReadAs(base, name) && isId(base.id) && await documents.isPresent(base.id)) {
+      const newName = await documents.names.of(base.id);
+      throw new NineError(
+        "EINVAL",
+        `The document was renamed to ${newName} after you read it. Save under that name, or read it again to make a copy`,
+      );
+    }
     if (idInName(name)) throw new NineError("EINVAL", "No document has this id: choose a name for a new one");
     // The name comes first, so that a policy on it holds from the start.
     const id = newId();
     await documents.names.set(name, id);
-    await this.saveAs(id, file, user);
+    await saveFile(documents, id, file, user, this.settings);
   }
 
   /** Undoes a removal that this user has just made, unless the name has gone to another document since. */
@@ -211,7 +218,7 @@ export class Editor {
 
   /** `sed -i.bak` and some editors move a file aside, and then write it anew. That write brings the document back. */
   async #moveToBackup(id: string, name: string, backup: string, user: string): Promise<void> {
-    await this.write(backup, new TextEncoder().encode(await this.textOf(id)), user);
+    await this.write(backup, new TextEncoder().encode(await this.textOf(id, name)), user);
     await this.remove(name, user, true);
   }
 
@@ -231,7 +238,8 @@ export class Editor {
       );
     }
     const $conflicts = base.conflicts.filter((id) => !note!.resolved?.includes(id)).map((id) => ({ id }));
-    await this.saveAs(target, { ...contents, $base: note!.copiedFrom!, $conflicts }, user);
+    const file = { ...contents, $base: note!.copiedFrom!, $conflicts };
+    await saveFile(this.documents, target, file, user, this.settings);
     await this.documents.erase(copy);
   }
 }

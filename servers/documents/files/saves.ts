@@ -4,6 +4,7 @@ import { type JsonObject, parseDocument } from "../json/mod.ts";
 import {
   baseOf,
   commit,
+  type Doubt,
   isId,
   isPresent,
   restore,
@@ -55,21 +56,25 @@ export async function saveFile(
   file: JsonObject,
   user: string,
   { prose }: Settings,
-): Promise<void> {
+  isMoved = false,
+): Promise<Doubt | undefined> {
   const base = baseOf(file.$base);
-  const conflicts = base?.id === id && base.conflicts.length > 0 ? (await documents.view(id)).conflicts : [];
+  const isEdit = base?.id === id || file.$base === "now";
+  const { conflicts = [], droppingSaves = [] } = isEdit ? await documents.view(id) : {};
   const isCopy = base && base.id !== id && isId(base.id) && !await documents.isPresent(id);
   const copy = isCopy
     ? await documents.use(base.id, "history", (original) => original.read((doc) => typedCopy(doc, file)))
     : undefined;
+  let doubt: Doubt | undefined;
   await documents.use(id, "save", (document) =>
     document.change((doc, present) => {
       const timeMs = Date.now();
       const [problem] = document.problems;
       if (problem && doc.getHeads().length === 0) throw new NineError("EIO", problem);
-      save(doc, file, { id, user, prose, timeMs, present, conflicts, copy });
+      doubt = save(doc, file, { id, user, prose, timeMs, present, conflicts, droppingSaves, isMoved, copy });
       if (!isPresent(doc)) commit(doc, { timeMs });
     }));
+  return doubt;
 }
 
 /** Goes back to the version at `time` with a new change, and brings a removed document back. */

@@ -69,6 +69,8 @@ Deno.test("saves keep types and formatting", async (t) => {
   await t.step("a save that may lose a type is refused, and changes nothing", async () => {
     const id = await create((doc) => {
       Object.assign(doc, { votes: new Counter(3), mixed: [new Counter(1), 1, 0], other: "Note: " });
+      Object.assign(doc, { due: new Date(5), raw: Uint8Array.of(1) });
+      doc.card = { name: "tea", n: new Counter(1), due: new Date(6) };
       richText(doc);
     });
     const before = await node.documents.view(id);
@@ -78,11 +80,73 @@ Deno.test("saves keep types and formatting", async (t) => {
       [(f) => f.text = `${f.text.replace("bold ", "")} bold`, /moves the passage "bold"/],
       [(f) => f.text += "\ufffcMore", /adds or moves a block/],
       [(f) => f.part = f.text.slice(0, 4), /\/part has a block/],
+      [(f) => f.text = f.text.split("\ufffc"), /cuts the rich text \/text/],
+      [(f) => f.text = f.text.replaceAll("\ufffc", " ").split(" "), /cuts the rich text \/text/],
+      [(f) => f.votes = "2", /\/votes is a counter.*whole number.*delete it/],
+      [(f) => f.votes = 1.5, /is a counter/],
+      [(f) => f.due = "2027-02-01T10:00:00", /\/due is a date.*time zone/],
+      [(f) => f.due = "2027-13-01T10:00:00.000Z", /is a date/],
+      [(f) => f.due = "2027-02-30T10:00:00.000Z", /is a date/],
+      [(f) => f.due = 1800000000, /is a date/],
+      [(f) => f.raw = "AQIDB", /\/raw is bytes.*base64/],
+      [(f) => [f.done = [{ ...f.card, due: "2027-02-30" }], delete f.card], /\/card\/due is a date/],
+      [(f) => [f.row = [f.card.name, f.card.n], delete f.card], /\/card\/n, which is a counter/],
+      [(f) => [f.pin = { label: f.card.name, likes: 1 }, delete f.card], /\/card\/n, which is a counter/],
     ];
     for (const [edit, reason] of cases) {
       await assert.rejects(node.update(id, (file) => [file.first = true, edit(file)]), reason);
     }
     assert.deepEqual(await node.documents.view(id), before);
+  });
+
+  await t.step("a value that an earlier save removed comes back with its types", async () => {
+    const edits: ((file: any) => unknown)[] = [
+      (f) => [delete f.cards, delete f.text, delete f.votes],
+      (f) => f.cards.pop(),
+      (f) => f.cards = [],
+      (f) => [f.cards[0].due = "soon", f.votes = "closed", f.text = "gone"],
+      (f) => [f.cards[0].due = null, f.votes = null],
+      (f) => f.text = f.text.replace(" bold", ""),
+      (f) => f.text = f.text.replace("\ufffcTitle 😀", ""),
+    ];
+    const id = await create((doc) => {
+      doc.cards = Array.from({ length: 25 }, (_, i) => ({ n: new Counter(i), due: new Date(i) }));
+      doc.votes = new Counter(3);
+      richText(doc);
+    });
+    const first = await node.sync(id);
+    for (const [i, edit] of edits.entries()) {
+      const undone = await node.read(id);
+      const edited = structuredClone(undone);
+      edit(edited);
+      await node.save(id, edited);
+      // An editor keeps its `$base`, and the web UI gets a new one.
+      await node.save(id, i % 2 ? undone : { ...undone, $base: (await node.read(id)).$base });
+      const doc = await node.sync(id);
+      assert.deepEqual([doc.cards, doc.votes, markup(doc)], [first.cards, first.votes, RICH], `${edit}`);
+    }
+    const { cards } = await node.read(id);
+    await node.update(id, (file) => [delete file.cards, delete file.votes]);
+    await node.unload();
+    await node.update(id, (file) => Object.assign(file, { archive: [{ ...cards[3], at: 1 }], page: 3 }));
+    const doc = await node.sync(id);
+    assert.deepEqual([doc.archive, doc.page], [[{ ...first.cards[3], at: 1 }], 3]);
+  });
+
+  await t.step("other spellings keep a type, and unrelated values are no obstacle", async () => {
+    const id = await create((doc) => {
+      Object.assign(doc, { a: new Date(1), b: new Date(2), c: new Date(3), empty: "", far: Infinity });
+      Object.assign(doc, { raw: Uint8Array.of(1), cards: [{ title: "tea", votes: new Counter(1) }] });
+    });
+    await node.update(id, (file) => {
+      Object.assign(file, { a: "2027-02-01 10:00:00+00:00", b: "never", empty: file.c, raw: "AQIDBA" });
+      Object.assign(file, { cards: [], page: 1, further: file.far, far: undefined });
+    });
+    const { a, b, empty, raw, page, further } = await node.sync(id);
+    assert.deepEqual(
+      [a, b, empty, raw, page, further],
+      [new Date("2027-02-01T10:00Z"), "never", new Date(3), Uint8Array.of(1, 2, 3, 4), 1, Infinity],
+    );
   });
 
   await t.step("a restore, a new document and a copy from a conflict have the types", async () => {
@@ -95,8 +159,8 @@ Deno.test("saves keep types and formatting", async (t) => {
     check(await node.sync(copy));
 
     await node.update(id, (file) => [delete file.task, delete file.text]);
-    await node.update(id, (file) => Object.assign(file, { task: first.task, text: first.text }));
-    assert.equal((await node.sync(id)).task.votes, 3);
+    await node.update(id, (file) => Object.assign(file, { task: { votes: 3, a: 1, b: 2, c: 3 }, text: "" }));
+    await node.update(id, (file) => file.task = { votes: "many" });
     await node.restore(id, (await node.versions(id))[0]);
     check(await node.sync(id));
 

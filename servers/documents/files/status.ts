@@ -1,6 +1,8 @@
+import { reasonOf } from "lux9";
 import type { RefusedTexts } from "../../../lib/saves/mod.ts";
 import { escapeText } from "../../../lib/text/escape.ts";
-import { CONFLICTS_LISTED_MAX } from "../merge/mod.ts";
+import { format } from "../json/mod.ts";
+import { CONFLICTS_LISTED_MAX, type Doubt } from "../merge/mod.ts";
 import type { Documents } from "../store/mod.ts";
 import type { Drafts } from "./drafts.ts";
 
@@ -16,6 +18,10 @@ const STRAY_MS = 600_000;
 /** Editors' backups and lock files. */
 const LEFTOVER_NAME = /^[.#]|~$|\.(bak|orig)$/;
 const SUMMARIZED_MAX = 3;
+const DOUBTS = {
+  unchanged: "The file was an unchanged copy of an earlier version, and a save applies only edits",
+  undone: 'A second save with the same "$base" has undone the edit of the first',
+};
 
 /** Everything that needs the user's attention, for the file `info/status` and for `lux9 status`. */
 export class Status {
@@ -77,6 +83,33 @@ export class Status {
     const lines = this.lines();
     const more = lines.length > SUMMARIZED_MAX ? ["info/status lists more"] : [];
     this.report([...lines.slice(0, SUMMARIZED_MAX), ...more].join("; ") || undefined);
+  }
+
+  /**
+   * Keeps the text that the document lacks, among the refused ones. It replaces the file's last text of that kind, which the history
+   * has too, so that a busy script does not push out real refusals. The save has succeeded, so a failure is only logged.
+   */
+  async noteDoubt(doubt: Doubt, file: string, saved: Uint8Array, user: string): Promise<void> {
+    const { refused } = this;
+    const advice = doubt.kind === "unchanged"
+      ? `To go back to that version, write "restore ${file} ${
+        new Date(doubt.versionMs).toISOString()
+      }" to ctl`
+      : "If two writers shared one copy of the file, save the first text again, and give each writer its own read";
+    const text = doubt.kind === "unchanged" ? saved : new TextEncoder().encode(format(doubt.file));
+    const last = refused.reports(user).find((one) =>
+      one.file === file && one.text.includes(DOUBTS[doubt.kind])
+    );
+    try {
+      await refused.keep({ user, file }, text, `${DOUBTS[doubt.kind]}. ${advice}`);
+      const reader = { name: user, standing: "" };
+      const old = last?.path.split("/").at(-1);
+      for (const name of old ? [old, `${old}.why`] : []) {
+        if (refused.pathOf(reader, name)) refused.remove(reader, name);
+      }
+    } catch (thrown) {
+      console.error(`A notice about ${file} was not kept. ${reasonOf(thrown)}`);
+    }
   }
 
   /** The notice lasts as long as the file does, since no other node has its text. */

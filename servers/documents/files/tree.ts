@@ -55,7 +55,7 @@ export function documentTree(editor: Editor, watcher: Watcher, sync: SyncServer)
       mode: 0o600,
       async read({ user }) {
         const id = await editor.idOf(name);
-        return id ? editor.textOf(id) : scratch.read(user.name, name);
+        return id ? editor.textOf(id, name) : scratch.read(user.name, name);
       },
       writeBytes: (bytes, { user }) =>
         bytes.length === 0 && sync.isAskingAbout(name) ? undefined : editor.write(name, bytes, user.name),

@@ -1,24 +1,24 @@
-import { align, canonical, isObject, isSame, type Json, type JsonObject } from "../json/mod.ts";
-import { ambiguity, Origins, type Place } from "./origins.ts";
-import { applySplices, formattedSplices, splicesBetween } from "./splices.ts";
+import { align, canonical, isObject, isSame, ItemSet, type Json, type JsonObject } from "../json/mod.ts";
+import { slotsOf } from "./dropped_values.ts";
+import type { Note } from "./note.ts";
+import { ambiguity, type Elsewhere, Origins, type Place } from "./origins.ts";
+import { checkNoNearMiss, inTypeOf } from "./scalar_forms.ts";
+import { applySplices, formattedSplices, removesFormatting, splicesBetween } from "./splices.ts";
 import type { StoredValue } from "./stored_value.ts";
-import { inTypeOf, type TypedValue, write } from "./typed_value.ts";
+import { type TypedValue, write } from "./typed_value.ts";
 import type { Key, Path } from "./values.ts";
 
-export interface Editing {
+export interface Editing extends Elsewhere {
   /** The keys whose strings merge by characters. */
   readonly prose: ReadonlySet<string>;
   /** False if another writer has saved, replaced or removed this text since the old version. */
   canSplice(id: string): boolean;
-  /** The values of the conflicts that the writer may have copied. */
-  conflicts?(): Iterable<StoredValue>;
   /** For a restore: the version to go back to, which decides all types. */
   readonly restored?: StoredValue;
 }
 
 export interface Edit {
-  /** The ids of the texts that it splices although their edits must not be mixed. */
-  readonly spliced: readonly string[];
+  readonly note: Pick<Note, "spliced" | "dropped">;
   apply(): void;
 }
 
@@ -32,6 +32,14 @@ interface Difference extends Place {
   readonly restored?: StoredValue;
 }
 
+/** A place in a list at which items are deleted and others inserted. */
+interface Gap {
+  /** An index into the differences. The deletions of `olds` come just before it. */
+  readonly firstInsertion: number;
+  /** The last deleted items, and no more than are inserted. */
+  readonly olds: readonly StoredValue[];
+}
+
 /** Shorter texts are replaced whole, which costs an operation for each character. */
 const SPLICED_LENGTH = 256;
 
@@ -42,8 +50,10 @@ const SPLICED_LENGTH = 256;
 export function planEdit(root: StoredValue, wanted: JsonObject, editing: Editing): Edit {
   const { doc } = root;
   const { differences, removed, rewritten } = compare(root, wanted, editing.restored);
-  using origins = new Origins(root, { removed, rewritten }, editing.conflicts);
+  using origins = new Origins(root, { removed, rewritten }, editing);
   const spliced: string[] = [];
+  /** Values that lose their type, or some of their formatting, in their own place. */
+  const overwritten: StoredValue[] = [];
 
   function plan(difference: Difference): () => void {
     const { parent: { id }, key, wanted, old, restored } = difference;
@@ -54,7 +64,12 @@ export function planEdit(root: StoredValue, wanted: JsonObject, editing: Editing
       const isEdit = !origin || !origin.isFormatted && origin.type === old.type && !old.isFormatted;
       if (isEdit) return planUpdate(id, key, old, wanted);
     }
-    const typed = origins.typed(wanted, difference, origin ?? (Array.isArray(wanted) ? old : undefined));
+    if (old && !removed.has(old)) overwritten.push(old);
+    const typed = origins.typed(
+      wanted,
+      difference,
+      origin ?? (old && isNewTuple(old, wanted) ? old : undefined),
+    );
     const verb = old || typeof key === "string" ? "put" : "insert";
     return () => write(doc, verb, id, key, typed);
   }
@@ -65,9 +80,11 @@ export function planEdit(root: StoredValue, wanted: JsonObject, editing: Editing
     if (old.type === "counter" && [old.json, wanted, added].every(Number.isSafeInteger)) {
       return () => doc.increment(parent, key, added);
     }
-    const typed = inTypeOf(old, wanted) ?? wanted;
+    const scalar = inTypeOf(old, wanted);
+    if (!scalar && !editing.restored) checkNoNearMiss(old, wanted);
     const splice = old.type === "text" && typeof wanted === "string" && planSplices(old, wanted);
-    return splice || (() => write(doc, "put", parent, key, typed));
+    if (!scalar && !splice) overwritten.push(old);
+    return splice || (() => write(doc, "put", parent, key, scalar ?? wanted));
   }
 
   /** Undefined if the text is to be replaced whole. */
@@ -76,6 +93,7 @@ export function planEdit(root: StoredValue, wanted: JsonObject, editing: Editing
     const text = old.json as string;
     if (old.isFormatted) {
       const splices = formattedSplices(old, wanted);
+      if (removesFormatting(old, splices)) overwritten.push(old);
       return () => applySplices(doc, id, splices, marks);
     }
     if (editing.prose.has(`${old.key}`)) return () => doc.updateText(id, wanted);
@@ -89,7 +107,11 @@ export function planEdit(root: StoredValue, wanted: JsonObject, editing: Editing
 
   const steps = differences.map(plan);
   if (!editing.restored) origins.checkNothingIsLost();
-  return { spliced, apply: () => steps.forEach((step) => step()) };
+  const dropped = slotsOf([...removed, ...overwritten].filter((old) => origins.isDropped(old)));
+  return {
+    note: { ...spliced.length > 0 && { spliced }, ...dropped.length > 0 && { dropped } },
+    apply: () => steps.forEach((step) => step()),
+  };
 }
 
 /** The whole of `wanted`, with the types that an edit of `root` would give it. */
@@ -108,6 +130,7 @@ function compare(
   const differences: Difference[] = [];
   const removed = new Set<StoredValue>();
   const rewritten = new Set<StoredValue>();
+  const gaps: Gap[] = [];
 
   function compareMaps(parent: StoredValue, wanted: JsonObject, path: Path, restored?: StoredValue): void {
     for (const [key, old] of parent.children) {
@@ -143,6 +166,10 @@ function compare(
     let i = 0;
     let j = 0;
     for (const [from, to] of [...pairs, [items.length, wanted.length]]) {
+      const count = Math.min(from - i, to - j);
+      if (count > 0) {
+        gaps.push({ firstInsertion: differences.length + from - i, olds: items.slice(from - count, from) });
+      }
       for (; i < from; i++) {
         removed.add(items[i]);
         differences.push({ parent, key: j, path });
@@ -166,7 +193,32 @@ function compare(
   }
 
   compareMaps(root, wanted, [], restored);
-  return { differences, removed, rewritten };
+  return { differences: withReplacements(differences, gaps, removed), removed, rewritten };
+}
+
+/**
+ * Puts each new list item in the place of the one that it replaces, so that two writers' replacements conflict. A deletion and an
+ * insertion would keep both. A moved item is still inserted, since `examineFork` recognises moves by that.
+ *
+ *     base     [[1, 2]]
+ *     writers  [[3, 4]] and [[5, 6]]
+ *     merged   [[5, 6]], and [3, 4] is a conflict
+ */
+function withReplacements(
+  differences: Difference[],
+  gaps: readonly Gap[],
+  removed: ReadonlySet<StoredValue>,
+): Difference[] {
+  if (gaps.length === 0) return differences;
+  const gone = new ItemSet([...removed].filter(({ key }) => typeof key === "number").map(({ json }) => json));
+  const all: (Difference | undefined)[] = [...differences];
+  for (const { firstInsertion, olds } of gaps) {
+    const insertions = differences.slice(firstInsertion, firstInsertion + olds.length);
+    if (insertions.some(({ wanted }) => gone.hasLike(wanted!))) continue;
+    all.fill(undefined, firstInsertion - olds.length, firstInsertion);
+    for (const [i, old] of olds.entries()) all[firstInsertion + i] = { ...insertions[i], old };
+  }
+  return all.filter((one) => one !== undefined);
 }
 
 /** If a list has two items with the same JSON, a save cannot show which of them it removes. */
@@ -180,8 +232,9 @@ function checkTwins(items: readonly StoredValue[], removed: ReadonlySet<StoredVa
 }
 
 /** A list of numbers that keeps its length and changes in several places is one value, such as a coordinate. */
-function isNewTuple(old: StoredValue, wanted: Json[]): boolean {
-  const items = old.json as Json[];
+function isNewTuple(old: StoredValue, wanted: Json): boolean {
+  const items = old.json;
+  if (!Array.isArray(items) || !Array.isArray(wanted)) return false;
   return items.length === wanted.length && [...items, ...wanted].every((item) => typeof item === "number") &&
     wanted.filter((item, i) => item !== items[i]).length > 1 && !old.essence.includes("counter");
 }

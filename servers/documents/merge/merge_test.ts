@@ -90,6 +90,28 @@ Deno.test("a move that undoes a removal is a conflict, and two new coordinates a
   assert.deepEqual([at, conflicts[0][1]].sort(), [[20, 30], [5, 10]]);
 });
 
+Deno.test("two replacements of one list item are a conflict, and not two items", () => {
+  for (
+    const [old, a, b] of [[[1, 2], [3, 4], [5, 6]], [{ t: "a" }, { t: "b" }, { t: "c" }], ["a", [1], [2]]]
+  ) {
+    const { items, conflicts } = merged(
+      { items: [old, [7, 8]] },
+      (f) => f.items[0] = a,
+      (f) => f.items[0] = b,
+    );
+    assert.deepEqual([items.length, conflicts.length], [2, 1]);
+    assert.deepEqual(new Set([items[0], conflicts[0][1]]), new Set([a, b]));
+  }
+});
+
+Deno.test("a file without $conflicts resolves none", () => {
+  const replica = new Replica({ x: 0 });
+  for (const [i, file] of [replica.read(), replica.read()].entries()) replica.save({ ...file, x: i + 1 });
+  const { $conflicts, ...rest } = replica.read();
+  replica.save({ ...rest, y: 1 });
+  assert.deepEqual([$conflicts.length, replica.read().$conflicts], [1, $conflicts]);
+});
+
 Deno.test("a card that moves to another list, or changes as it moves, conflicts with another move or a removal", () => {
   const board = { todo: [{ title: "a", by: "ada" }, { title: "b" }], done: [] };
   const move = (f: any) => f.done.push(f.todo.shift());

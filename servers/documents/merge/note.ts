@@ -1,4 +1,8 @@
 import type { Backend } from "./engine.ts";
+import { type Key, ROOT } from "./values.ts";
+
+/** An object's id, and the key or index of a value in it. Without a key, this is the whole object. */
+export type Slot = readonly [object: string, key?: Key];
 
 /** Facts about a file save. They are the message of its Automerge change, so they replicate, and applications see no extra keys. */
 export interface Note {
@@ -14,6 +18,8 @@ export interface Note {
   readonly copiedFrom?: string;
   /** The ids of the texts that the save has spliced, although they are neither prose nor formatted. */
   readonly spliced?: readonly string[];
+  /** The places of the typed values that the save has removed, in the version before it. */
+  readonly dropped?: readonly Slot[];
   /** The change replaces a mixed text with its whole text as of this save. */
   readonly repair?: { readonly text: string; readonly save: string };
   /** Missing in the notes of version 0.4.0, whose saves also ended the conflicts that they overwrote. */
@@ -22,6 +28,7 @@ export interface Note {
 
 const PREFIX = "lux9 ";
 const FORMAT = 2;
+export const SLOTS_MAX = 20;
 
 /** Commits the pending operations, if any, as one change. */
 export function commit(doc: Backend, note: Note): void {
@@ -40,15 +47,23 @@ export function noteOf(change: { readonly message: string | null } | null): Note
     const note = JSON.parse(change.message.slice(PREFIX.length));
     const { ticket, copiedFrom, resolved, spliced = [], repair = { text: "", save: "" } } = note;
     const texts = [ticket ?? "", copiedFrom ?? "", ...resolved ?? [], repair.text, repair.save];
-    const areIds = spliced.every((id: unknown) =>
-      typeof id === "string" && /^\d{1,9}@([0-9a-f]{2})+$/.test(id)
-    );
-    return Number.isSafeInteger(note.timeMs) && areIds && texts.every((text) => typeof text === "string")
+    const { dropped = [] } = note;
+    const areSlots = dropped.length <= SLOTS_MAX && dropped.every(isSlot);
+    return Number.isSafeInteger(note.timeMs) && spliced.every(isObjectId) && areSlots &&
+        texts.every((text) => typeof text === "string")
       ? note
       : undefined;
   } catch {
     return undefined;
   }
+}
+
+function isObjectId(id: unknown): boolean {
+  return typeof id === "string" && /^\d{1,9}@([0-9a-f]{2})+$/.test(id);
+}
+
+function isSlot([id, key = ""]: Slot): boolean {
+  return (id === ROOT || isObjectId(id)) && (typeof key === "string" || key === key >>> 0);
 }
 
 /** False for a document that was removed, or has no change yet. */

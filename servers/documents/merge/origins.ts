@@ -1,8 +1,9 @@
 import { NineError } from "lux9";
 import { align, canonical, isObject, isSame, type Json, pointerOf } from "../json/mod.ts";
+import { checkNoNearMiss, inTypeOf, TYPE_NAMES } from "./scalar_forms.ts";
 import { formattedSplices } from "./splices.ts";
 import { BLOCK, type StoredValue } from "./stored_value.ts";
-import { Copier, inTypeOf, type TypedValue } from "./typed_value.ts";
+import { Copier, type TypedValue } from "./typed_value.ts";
 import { areTextsAlike, ValuePool } from "./value_pool.ts";
 import type { Path } from "./values.ts";
 
@@ -20,19 +21,28 @@ export interface Taken {
   readonly rewritten: ReadonlySet<StoredValue>;
 }
 
+/** Values that the writer may have copied although the old version lacks them. */
+export interface Elsewhere {
+  conflicts?(): Iterable<StoredValue>;
+  /** The values that earlier saves have removed, newest first. */
+  dropped?(): Iterable<StoredValue>;
+}
+
+/** A number or string that is written without a type, or as an edit of `updated`. */
+interface Untyped extends Place {
+  readonly json: string | number;
+  readonly updated?: StoredValue;
+}
+
 /** Shorter strings may equal a date, bytes or rich text by chance. */
 const DISTINCTIVE_LENGTH = 8;
-const TYPE_NAMES: Readonly<Record<string, string>> = {
-  counter: "a counter",
-  timestamp: "a date",
-  bytes: "bytes",
-  text: "rich text",
-};
+/** Smaller counters often equal an unrelated number. */
+const DISTINCTIVE_COUNT = 100;
 
 /**
  * Finds the stored value that each new value of a save was made from, and gives the new value its types. JSON does not tell a move
- * from a removal and an addition, so this looks for an equal or similar value: among the removed ones, then in the conflicts, and
- * then in the whole document.
+ * from a removal and an addition, so this looks for an equal or similar value: among the removed ones, then in the conflicts,
+ * then in the whole document, and last among the values that earlier saves removed.
  */
 export class Origins implements Disposable {
   readonly #copier = new Copier();
@@ -40,17 +50,20 @@ export class Origins implements Disposable {
   readonly #rewritten: ValuePool;
   readonly #conflicts: ValuePool;
   readonly #all: ValuePool;
+  readonly #dropped: ValuePool;
   /** These values live on with their types, and so do all values below them. */
   readonly #carried = new Set<StoredValue>();
   /** The results of searches, by the parent of their place. A list may have thousands of equal items. */
   readonly #found = new Map<StoredValue | undefined, Map<string, StoredValue | undefined>>();
-  /** The numbers and strings that are written without a type. */
-  readonly #untyped: (Place & { readonly json: string | number; readonly updated?: StoredValue })[] = [];
+  readonly #untyped: Untyped[] = [];
+  /** The new strings of each rich text that is edited. */
+  readonly #editedTexts = new Map<StoredValue, string[]>();
 
-  constructor(root: StoredValue, readonly taken: Taken, conflicts: () => Iterable<StoredValue> = () => []) {
+  constructor(root: StoredValue, readonly taken: Taken, elsewhere: Elsewhere = {}) {
     this.#removed = new ValuePool(() => taken.removed);
     this.#rewritten = new ValuePool(() => taken.rewritten);
-    this.#conflicts = new ValuePool(conflicts);
+    this.#conflicts = new ValuePool(() => elsewhere.conflicts?.() ?? []);
+    this.#dropped = new ValuePool(() => elsewhere.dropped?.() ?? []);
     this.#all = new ValuePool(() => root.children.values());
   }
 
@@ -76,9 +89,19 @@ export class Origins implements Disposable {
   /** The other value that a writer has put in the place of `old`, as in a swap. Undefined if the writer has edited `old` itself. */
   replacementFor(old: StoredValue, json: string | number, place: Place): StoredValue | undefined {
     const other = typeof json === "string" ? this.#replacingString(old, json, place) : undefined;
-    if (other) this.#carried.add(other);
+    const isUndo = !other && typeof old.json !== typeof json;
+    const found = isUndo ? this.#droppedLeaf(json, place) : other;
+    if (found) this.#carried.add(found);
     else if (old.isFormatted || !old.essence) this.#untyped.push({ ...place, json, updated: old });
-    return other;
+    if (!found && old.isFormatted) this.#editedTexts.getOrInsert(old, []).push(`${json}`);
+    return found;
+  }
+
+  /** Whether this removed value is or holds a typed value that does not live on. Call it after all values are typed. */
+  isDropped(old: StoredValue): boolean {
+    if (this.#isCarried(old) && !this.#editedTexts.has(old)) return false;
+    if (typeof old.json !== "object") return old.essence !== "";
+    return old.children.values().some((child) => this.isDropped(child));
   }
 
   /** Call it after all values are typed. Throws if a removed value may have become one of the values without a type. */
@@ -87,12 +110,16 @@ export class Origins implements Disposable {
     for (const old of this.#removed.values) {
       const mayBeTyped = typeof old.json === "string" || typeof old.json === "number";
       if (!mayBeTyped || this.#isCarried(old) || !old.essence || !TYPE_NAMES[old.type]) continue;
-      const heir = this.#untyped.find(({ json, parent, updated }) => {
+      const heir = this.#untyped.find(({ json, parent, path, updated }) => {
         const contains = (text: Json = "") => `${text}`.includes(old.json as string);
         if (old.isFormatted) return contains(json) && !contains(updated?.json);
         if (updated) return json === old.json && this.taken.removed.has(old);
         const isBeside = parent === old.parent && typeof old.key === "string";
-        return json === old.json && json !== "" || isBeside && inTypeOf(old, json);
+        if (isBeside && inTypeOf(old, json) && (old.type !== "bytes" || `${json}`.length % 4 === 0)) {
+          return true;
+        }
+        return json === old.json && json !== "" &&
+          !(typeof path.at(-1) === "string" && this.#isEqualByChance(old));
       });
       if (!heir) continue;
       throw new NineError(
@@ -105,6 +132,7 @@ export class Origins implements Disposable {
           }, where it would lose that type. Move, change and remove values in separate saves`,
       );
     }
+    for (const old of [...this.#removed.values, ...this.#rewritten.values]) this.#checkNotCut(old);
     const copy = this.#untyped.find(({ json, updated }) =>
       `${json}`.includes(BLOCK) && !updated?.blocks.size
     );
@@ -123,6 +151,42 @@ export class Origins implements Disposable {
     this.#copier[Symbol.dispose]();
   }
 
+  /** A small counter in a removed object has not moved, if no other field of that object appears again. */
+  #isEqualByChance({ json, key, parent }: StoredValue): boolean {
+    if (typeof json !== "number" || Math.abs(json) >= DISTINCTIVE_COUNT || typeof key !== "string") {
+      return false;
+    }
+    const others = [...parent!.children.values()].filter((one) => one.key !== key);
+    const appears = (one: StoredValue) =>
+      this.#carried.has(one) ||
+      typeof one.json === "string" && this.#untyped.some(({ json }) => json === one.json);
+    return this.#isTaken(parent) && others.length > 0 && !others.some(appears);
+  }
+
+  /** Throws if the new strings are pieces of a rich text, and one of them would lose its formatting. */
+  #checkNotCut(old: StoredValue): void {
+    const text = old.json;
+    const edited = this.#editedTexts.get(old) ?? [];
+    if (typeof text !== "string" || edited.length === 0 && this.#isCarried(old) || !old.isFormatted) return;
+    const plain = this.#untyped.flatMap(({ json, updated }) =>
+      typeof json === "string" && json.trim() && !updated?.isFormatted && text.includes(json) ? json : []
+    );
+    const pieces = new Set([...plain, ...edited.filter((one) => text.includes(one))]);
+    if (pieces.values().reduce((sum, { length }) => sum + length, 0) < text.length / 2) return;
+    const passages = [
+      ...old.marks.map(({ start, end }) => text.slice(start, end)),
+      ...old.blocks.size > 0 ? text.split(BLOCK).filter(Boolean) : [],
+    ].filter((passage) => !edited.some((one) => one.includes(passage)));
+    if (!plain.some((one) => passages.some((passage) => one.includes(passage) || passage.includes(one)))) {
+      return;
+    }
+    throw new NineError(
+      "EINVAL",
+      `The save cuts the rich text ${pointerOf(old.path)} into pieces, which would lose its formatting. ` +
+        "Make that edit in an application, or add the pieces and remove the text in separate saves",
+    );
+  }
+
   #copy(origin: StoredValue): TypedValue {
     this.#carried.add(origin);
     return this.#copier.copy(origin);
@@ -134,9 +198,13 @@ export class Origins implements Disposable {
     const equal = choose(moved.filter(isTelling), place) ??
       agreed(this.#conflicts.equalTo(text).filter(isTelling));
     if (equal) return equal;
+    // A plain text that looks like a date is no reason to make the next one a date.
+    const keepsText = (one: StoredValue) => old.type === "text" && old.json !== "" && inTypeOf(one, old.json);
+    const undone = this.#droppedLeaf(text, place);
+    if (undone && !keepsText(undone) && !inTypeOf(old, text) && !isReformatted(old, undone)) return undone;
     if (old.isFormatted && areTextsAlike(old.json, text)) return undefined;
     const copied = agreed(this.#all.equalTo(text));
-    if (copied && isDistinctive(copied) && (copied.isFormatted || old.type !== "text")) return copied;
+    if (copied && isDistinctive(copied) && !keepsText(copied)) return copied;
     const edited = this.#richTextLike(text, place);
     return edited && !areTextsAlike(old.json, text) ? edited : undefined;
   }
@@ -154,8 +222,10 @@ export class Origins implements Disposable {
     const text = isEdited ? known : typeof json === "string" && this.#richTextLike(json, place);
     if (text) {
       this.#carried.add(text);
+      this.#editedTexts.getOrInsert(text, []).push(json as string);
       return this.#copier.copyText(text, formattedSplices(text, json as string));
     }
+    if (known && this.#isTaken(known)) checkNoNearMiss(known, json);
     this.#untyped.push({ ...place, json });
     return json;
   }
@@ -167,7 +237,7 @@ export class Origins implements Disposable {
       () =>
         typeof json === "object"
           ? this.#containerLike(json, place)
-          : this.#equalLeaf(json as string | number, place),
+          : this.#equalLeaf(json as string | number, place) ?? this.#droppedLeaf(json, place),
     );
   }
 
@@ -191,14 +261,22 @@ export class Origins implements Disposable {
     return copied.some(isDistinctive) ? agreed(copied) : undefined;
   }
 
+  /** A number or short string counts only in the place that it had. */
+  #droppedLeaf(json: Json, { path, parent }: Place): StoredValue | undefined {
+    const isInPlace = (one: StoredValue) => one.key === path.at(-1) && parent && one.parent?.id === parent.id;
+    return this.#dropped.equalTo(json).find((one) => one.essence && (isDistinctive(one) || isInPlace(one)));
+  }
+
   #containerLike(json: Json, place: Place): StoredValue | undefined {
     if (Object.keys(json!).length === 0) return undefined;
     return choose(this.#removed.equalTo(json), place) ??
       agreed(this.#conflicts.equalTo(json)) ??
       agreed(this.#all.equalTo(json)) ??
+      this.#dropped.equalTo(json)[0] ??
       choose(this.#removed.withIdOf(json), place) ??
       choose(this.#removed.mostLike(json), place) ??
       agreed(this.#conflicts.mostLike(json)) ??
+      [...this.#dropped.withIdOf(json), ...this.#dropped.mostLike(json)].find((one) => one.essence) ??
       agreed(this.#all.mostLike(json));
   }
 
@@ -245,6 +323,21 @@ function choose(candidates: readonly StoredValue[], { parent, path }: Place): St
 /** The origin of a copy, if all candidates have the same types. The originals stay, so a doubt is no reason to refuse the save. */
 function agreed(candidates: readonly StoredValue[]): StoredValue | undefined {
   return candidates.every(({ essence }) => essence === candidates[0].essence) ? candidates[0] : undefined;
+}
+
+/** Whether a text has formatting that an earlier version of it lacks. Going back to that version would lose it. */
+function isReformatted(text: StoredValue, earlier: StoredValue): boolean {
+  const kindsOf = ({ marks, blocks, json }: StoredValue) => [
+    ...marks.map(({ name, value, start, end }) => ({
+      kind: `${name}=${value}`,
+      words: `${json}`.slice(start, end),
+    })),
+    ...blocks.values().map((block) => ({ kind: canonical(block.json), words: "" })),
+  ];
+  const known = kindsOf(earlier);
+  const isKnown = ({ kind, words }: typeof known[0]) =>
+    known.some((one) => one.kind === kind && one.words.includes(words));
+  return areTextsAlike(text.json, earlier.json) && !kindsOf(text).every(isKnown);
 }
 
 function isDistinctive(value: StoredValue): boolean {

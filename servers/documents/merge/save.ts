@@ -2,19 +2,22 @@
 import { NineError } from "lux9";
 import { format, isObject, isSame, type Json, type JsonObject } from "../json/mod.ts";
 import { type Conflict, CONFLICTS_LISTED_MAX } from "./conflicts.ts";
+import { areSeparateEdits, type Doubt } from "./doubts.ts";
+import { droppedValues } from "./dropped_values.ts";
 import { planEdit, typedAsEdit } from "./edit.ts";
-import type { Backend, Heads } from "./engine.ts";
-import { base58, randomHex } from "./ids.ts";
+import type { Backend, Change, Heads } from "./engine.ts";
+import { base58, randomHex, sha256 } from "./ids.ts";
 import { commit, noteOf } from "./note.ts";
 import { StoredValue } from "./stored_value.ts";
 import { fill, type TypedValue } from "./typed_value.ts";
 import { contentsOf, infoOf, ROOT } from "./values.ts";
+import { timeOf } from "./versions.ts";
 
 /** The version that a writer read. It travels in the file as `$base`, so it survives every editor and every way in. */
 export interface Base {
   readonly id: string;
   readonly heads: Heads;
-  /** Random for each read. A second save with the same ticket continues the first, as an editor's does. */
+  /** Random for each read. A second save with the same ticket continues the first, as an editor's does. It ends in a hash of the file's name. */
   readonly ticket: string;
   /** The ids of the conflicts that the writer was shown. */
   readonly conflicts: readonly string[];
@@ -29,6 +32,10 @@ export interface Saving {
   readonly present?: JsonObject;
   /** The document's open conflicts, whose values the writer may have copied. */
   readonly conflicts?: readonly Conflict[];
+  /** The newest saves that have removed typed values, which this one may bring back. */
+  readonly droppingSaves?: readonly Change[];
+  /** The file was renamed into its place, as scripts do. */
+  readonly isMoved?: boolean;
   /** For a new document that is a copy of another: the result of `typedCopy`. */
   readonly copy?: TypedValue;
 }
@@ -39,6 +46,7 @@ export function editableText(
   heads: Heads,
   contents: JsonObject,
   conflicts: readonly Conflict[],
+  name = "",
 ): string {
   const shown = conflicts.slice(-CONFLICTS_LISTED_MAX)
     .map(({ path, value, reason, id }) => ({ path, value, reason, id }))
@@ -46,7 +54,7 @@ export function editableText(
   const url = `automerge:${id}#${heads.map((hash) => base58.encode(Uint8Array.fromHex(hash))).join("|")}`;
   const left = conflicts.length - shown.length;
   return format({
-    $base: [url, randomHex(8), ...shown.map((conflict) => conflict.id)].join(" "),
+    $base: [url, randomHex(5) + hashOfName(name), ...shown.map((conflict) => conflict.id)].join(" "),
     $conflicts: left > 0 ? [...shown, { reason: `${left} more appear when these are resolved` }] : shown,
     ...withoutOwnKeys(contents),
   });
@@ -65,6 +73,10 @@ export function baseOf(text: Json | undefined): Base | undefined {
   }
 }
 
+export function wasReadAs({ ticket }: Base, name: string): boolean {
+  return ticket.endsWith(hashOfName(name));
+}
+
 export function withoutOwnKeys(
   { $base: _base, $conflicts: _conflicts, ...contents }: JsonObject,
 ): JsonObject {
@@ -72,17 +84,18 @@ export function withoutOwnKeys(
 }
 
 /** Compares a saved file with the version that its writer read, and commits the difference on top of that version. */
-export function save(doc: Backend, file: JsonObject, saving: Saving): void {
+export function save(doc: Backend, file: JsonObject, saving: Saving): Doubt | undefined {
   const { id, user, prose, timeMs, present } = saving;
   const wanted = withoutOwnKeys(file);
   const base = baseOf(file.$base);
-  const kept = [file.$conflicts].flat().map((conflict) => isObject(conflict) && conflict.id);
-  const resolved = base?.conflicts.filter((conflict) => !kept.includes(conflict));
+  const resolved = resolvedIn(file, base);
   const ticket = base && `${base.ticket} ${user}`;
   const now = doc.getHeads();
   if (now.length === 0 && base?.id !== id) {
+    if (!base && (file.$base ?? "") !== "" && file.$base !== "now") throw reserved("$base");
     fill(doc, ROOT, saving.copy ?? wanted);
-    return commit(doc, { timeMs, ticket, resolved, copiedFrom: base && file.$base as string });
+    commit(doc, { timeMs, ticket, resolved, copiedFrom: base && file.$base as string });
+    return;
   }
   const heads = file.$base === "now" ? now : base && startOf(doc, base, id, ticket!);
   if (!heads) {
@@ -97,21 +110,34 @@ export function save(doc: Backend, file: JsonObject, saving: Saving): void {
   const old = isCurrent ? present ?? contentsOf(doc) : contentsOf(doc, heads);
   const unseen = isCurrent ? [] : doc.getChangesMeta(heads);
   const splicedSince = new Set(unseen.flatMap((change) => noteOf(change)?.spliced ?? []));
-  const { spliced, apply } = planEdit(rootOf(doc, isCurrent ? undefined : heads, old), wanted, {
+  const { note, apply } = planEdit(rootOf(doc, isCurrent ? undefined : heads, old), wanted, {
     prose,
     canSplice: (text) => isCurrent || !splicedSince.has(text) && infoOf(doc, text)?.path !== undefined,
     conflicts: () =>
       (saving.conflicts ?? []).flatMap(({ id, source }) =>
         source && base?.conflicts.includes(id) ? StoredValue.of(doc, source.value, source.heads) : []
       ),
+    dropped: () => droppedValues(doc, saving.droppingSaves ?? [], timeMs),
   });
   if (!isCurrent) doc.isolate(heads);
   apply();
-  if (doc.pendingOps() > 0) {
-    commit(doc, { timeMs, ticket, spliced: spliced.length > 0 ? spliced : undefined });
-  }
+  const hasEdit = doc.pendingOps() > 0;
+  if (hasEdit) commit(doc, { timeMs, ticket, ...note });
   if (!isCurrent) doc.integrate();
   if (resolved?.length) commit(doc, { timeMs, resolved });
+  if (base?.id !== id) return;
+
+  if (`${heads}` !== `${base.heads}`) {
+    const isUndone = hasEdit && saving.isMoved &&
+      areSeparateEdits(withoutOwnKeys(contentsOf(doc, base.heads)), withoutOwnKeys(old), wanted);
+    if (!isUndone) return;
+    const { $base } = JSON.parse(editableText(id, base.heads, {}, []));
+    return { kind: "undone", file: { $base, ...withoutOwnKeys(old) } };
+  }
+  if (
+    hasEdit || isCurrent || resolved?.length || isSame(withoutOwnKeys(present ?? contentsOf(doc)), wanted)
+  ) return;
+  return { kind: "unchanged", versionMs: timeOf(doc, heads, timeMs) };
 }
 
 /** Makes the document like an earlier version, with that version's types and formatting. `contents` is that version's JSON. */
@@ -121,13 +147,13 @@ export function restore(
   contents: JsonObject,
   { prose, timeMs }: Pick<Saving, "prose" | "timeMs">,
 ): void {
-  const { spliced, apply } = planEdit(rootOf(doc, undefined, contentsOf(doc)), withoutOwnKeys(contents), {
+  const { note, apply } = planEdit(rootOf(doc, undefined, contentsOf(doc)), withoutOwnKeys(contents), {
     prose,
     canSplice: () => true,
     restored: rootOf(doc, heads, contents),
   });
   apply();
-  if (doc.pendingOps() > 0) commit(doc, { timeMs, spliced: spliced.length > 0 ? spliced : undefined });
+  if (doc.pendingOps() > 0) commit(doc, { timeMs, ...note });
 }
 
 /** The contents of a file that was read from this document, with its types, for a new document. Undefined if its version is not here. */
@@ -135,6 +161,27 @@ export function typedCopy(doc: Backend, file: JsonObject): TypedValue | undefine
   const heads = baseOf(file.$base)?.heads;
   if (!heads?.every((hash) => doc.getChangeMetaByHash(hash))) return undefined;
   return typedAsEdit(rootOf(doc, heads, contentsOf(doc, heads)), withoutOwnKeys(file));
+}
+
+/** The conflicts whose entries the writer has deleted. A program that leaves out the whole key has not looked at them. */
+function resolvedIn({ $conflicts }: JsonObject, base: Base | undefined): string[] | undefined {
+  if ($conflicts === undefined) return undefined;
+  const kept = [$conflicts].flat().filter((entry) => entry !== null).map((entry) => {
+    if (!isObject(entry) || !base && !("reason" in entry)) throw reserved("$conflicts");
+    return entry.id;
+  });
+  return base?.conflicts.filter((id) => !kept.includes(id));
+}
+
+function reserved(key: string): NineError {
+  return new NineError(
+    "EINVAL",
+    `The key "${key}" belongs to the server, and cannot hold your data: rename or delete it`,
+  );
+}
+
+function hashOfName(name: string): string {
+  return sha256(name).toHex().slice(0, 6);
 }
 
 function rootOf(doc: Backend, heads: Heads | undefined, contents: JsonObject): StoredValue {

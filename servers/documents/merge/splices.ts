@@ -55,6 +55,13 @@ export function formattedSplices(old: StoredValue, wanted: string): Splice[] {
   return splices;
 }
 
+/** Whether the splices delete a block, or the whole of a marked passage. */
+export function removesFormatting({ marks, blocks }: StoredValue, splices: readonly Splice[]): boolean {
+  return [...marks, ...blocks.keys().map((at) => ({ start: at, end: at + 1 }))].some(({ start, end }) =>
+    splices.some((one) => one.start <= start && end <= one.end)
+  );
+}
+
 /** As in a word processor, new text gets the marks of the text that it replaces. `marks` are those before the splices. */
 export function applySplices(
   doc: Backend,

@@ -33,6 +33,19 @@ export class StoredValue {
     return stored;
   }
 
+  /** One value of a map or list. Its `parent` has only an id, and is not read. */
+  static at(doc: Backend, parent: Value, key: Key, heads: Heads): StoredValue | undefined {
+    const value = doc.getAll(parent[1] as string, key, heads).at(-1);
+    if (!value) return undefined;
+    return new StoredValue(
+      doc,
+      heads,
+      jsonOf(doc, value, heads),
+      StoredValue.of(doc, parent, heads, null),
+      key,
+    );
+  }
+
   get value(): Value {
     return this.#value ??= this.doc.getAll(this.parent!.id, this.key!, this.heads).at(-1)!;
   }

@@ -77,29 +77,6 @@ export class Copier implements Disposable {
   }
 }
 
-/** A new number or string in the type of the value that it replaces. Undefined if it does not fit that type. */
-export function inTypeOf({ type }: StoredValue, json: Json): Scalar | undefined {
-  if (typeof json === "number") {
-    const fits = type === "f64" ||
-      Number.isSafeInteger(json) && (type === "counter" || type === "uint" && json >= 0);
-    return fits ? new Scalar(type, json) : undefined;
-  }
-  if (typeof json !== "string") return undefined;
-  if (type === "str") return new Scalar(type, json);
-  if (type === "timestamp" && /^\d{4}-\d\d-\d\d(T.*(Z|[+-]\d\d:\d\d))?$/.test(json)) {
-    return isNaN(Date.parse(json)) ? undefined : new Scalar(type, Date.parse(json));
-  }
-  if (type === "bytes" && json.length % 4 === 0 && /^[A-Za-z\d+/]*={0,2}$/.test(json)) {
-    return new Scalar(type, Uint8Array.fromBase64(json));
-  }
-  // JSON shows integers beyond 2^53 as strings.
-  if ((type === "int" || type === "uint") && /^-?[1-9]\d{15,19}$/.test(json)) {
-    const big = BigInt(json);
-    const fits = big === (type === "int" ? BigInt.asIntN(64, big) : BigInt.asUintN(64, big));
-    return fits && !Number.isSafeInteger(Number(big)) ? new Scalar(type, big) : undefined;
-  }
-}
-
 export function write(
   doc: Backend,
   verb: "put" | "insert",

@@ -33,6 +33,11 @@ export function headsAt(doc: Backend, timeMs: number, nowMs: number): Heads {
   return [...heads];
 }
 
+/** The time that names a version, as for a restore. */
+export function timeOf(doc: Backend, heads: Heads, nowMs: number): number {
+  return timeline(doc, nowMs).findLast(({ hash }) => heads.includes(hash))!.timeMs;
+}
+
 /** Writers' clocks may be wrong. So a change counts as later than those it builds on, and a time in the future is ignored. */
 function timeline(doc: Backend, nowMs: number): Timed[] {
   const all = new Map<string, Timed>();

@@ -124,7 +124,7 @@ export class Documents {
     return this.use(
       id,
       "send",
-      (one) => one.read((doc) => hashes.every((hash) => doc.getChangeMetaByHash(hash))),
+      (one) => one.read((doc) => hashes.every((hash) => doc.getChangeMetaByHash(hash)), true),
     );
   }
 

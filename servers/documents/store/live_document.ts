@@ -3,6 +3,7 @@ import { Serial } from "../../../lib/async/serial.ts";
 import type { JsonObject } from "../json/mod.ts";
 import {
   type Backend,
+  type Change,
   type Conflict,
   ConflictFinder,
   contentsOf,
@@ -22,6 +23,8 @@ export interface View {
   readonly isPresent: boolean;
   readonly contents: JsonObject;
   readonly conflicts: readonly Conflict[];
+  /** The newest saves that have removed typed values. */
+  readonly droppingSaves: readonly Change[];
 }
 
 /** An application's connection. */
@@ -106,8 +109,8 @@ export class LiveDocument {
     if (name) this.#changedFiles.add(name);
   }
 
-  read<T>(step: (doc: Backend) => T): Promise<T> {
-    return this.#inTurn(() => this.stored.run(step));
+  read<T>(step: (doc: Backend) => T, isQuick = false): Promise<T> {
+    return this.#inTurn(() => this.stored.run(step, isQuick));
   }
 
   /** A document that cannot be read counts as present, so that no new one takes its name. */
@@ -129,6 +132,7 @@ export class LiveDocument {
         return this.#view = stored.run((doc) => ({
           heads,
           conflicts,
+          droppingSaves: this.#finder.droppingSaves,
           isPresent: stored.isPresent,
           contents: contentsOf(doc),
         }));

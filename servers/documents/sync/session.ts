@@ -180,6 +180,10 @@ export class Session implements Client {
       followed.dropped = "denied";
       this.#send({ type: "error", message: `This link cannot change the document ${id}` });
     }
+    // A client that knows that it may only read sends no changes, but it names their heads.
+    if (right === "read" && !await documents.hasChanges(id, followed.heads)) {
+      documents.noteUnsynced(id, followed.heads, "The application's link may only read it");
+    }
     if (right === "none") return this.#send({ type: "doc-unavailable", documentId: id });
     const operations = right === "write"
       ? changes.reduce((sum, bytes) => sum + outlineOf(bytes).operations, 0)

@@ -28,8 +28,8 @@ export class MemoryNode implements AsyncDisposable {
     return JSON.parse(editableText(id, heads, contents, conflicts));
   }
 
-  save(id: string, file: Loose): Promise<void> {
-    return saveFile(this.documents, id, JSON.parse(JSON.stringify(file)), "ada", SETTINGS);
+  async save(id: string, file: Loose): Promise<void> {
+    await saveFile(this.documents, id, JSON.parse(JSON.stringify(file)), "ada", SETTINGS);
   }
 
   async update(id: string, edit: (file: Loose) => unknown): Promise<void> {

@@ -1,11 +1,12 @@
 import { type Conflict, conflictsBelow } from "../conflicts.ts";
+import { DROPPING_SAVES_MAX } from "../dropped_values.ts";
 import type { Backend, Change, Library } from "../engine.ts";
 import { noteOf } from "../note.ts";
 import { ROOT } from "../values.ts";
 import type { Contest } from "./contests.ts";
 import { examineFork, type Findings } from "./examine_fork.ts";
 import { forksOf } from "./forks.ts";
-import { operationsOf } from "./operations.ts";
+import { type Operation, operationsOf } from "./operations.ts";
 import { undoneRemoval } from "./undone_removal.ts";
 
 /** The findings of all history before a joint. */
@@ -21,7 +22,11 @@ const CHECKPOINTS_MAX = 8;
  * node or application merged the changes.
  */
 export class ConflictFinder {
+  /** The newest saves that have removed typed values, oldest first. They are collected here because `find` reads every note. */
+  droppingSaves: readonly Change[] = [];
   #checkpoints: Checkpoint[] = [];
+  /** The operations of the open fork, which is examined again after each change. */
+  readonly #decoded = new Map<string, Operation[]>();
   readonly #resolved = new Set<string>();
   readonly #removals = new Set<string>();
   readonly #undoneRemovals = new Map<string, Conflict>();
@@ -71,7 +76,9 @@ export class ConflictFinder {
     const joined = [...start?.findings ?? []];
     const open: Findings[] = [];
     for (const fork of split.forks) {
-      (fork.isJoined ? joined : open).push(yield* examineFork(doc, library, fork, this.#repairs));
+      const operations = yield* operationsOf(doc, library, fork.changes, this.#decoded);
+      (fork.isJoined ? joined : open).push(yield* examineFork(doc, fork, operations, this.#repairs));
+      if (fork.isJoined) { for (const { hash } of fork.changes) this.#decoded.delete(hash); }
     }
     if (split.lastJoint) {
       this.#checkpoints = [...this.#checkpoints, { joint: split.lastJoint, findings: joined }].slice(
@@ -85,6 +92,10 @@ export class ConflictFinder {
     const note = noteOf(change);
     if (!note) return;
     for (const id of note.resolved ?? []) this.#resolved.add(id);
+    if (note.dropped) {
+      const others = this.droppingSaves.filter(({ hash }) => hash !== change.hash);
+      this.droppingSaves = [...others, change].slice(-DROPPING_SAVES_MAX);
+    }
     if (note.isRemoval) this.#removals.add(change.hash);
     if (note.repair) this.#repairs.getOrInsert(note.repair.text, new Set()).add(note.repair.save);
     if (!note.format && change.maxOp >= change.startOp) this.#oldSaves.getOrInsert(change.hash, false);
@@ -94,7 +105,8 @@ export class ConflictFinder {
   *#withoutEndedByOldSaves(doc: Backend, library: Library, past: Contest[]): Generator<void, Conflict[]> {
     if (past.length === 0) return [];
     const unread = [...this.#oldSaves].filter(([, isRead]) => !isRead).map(([hash]) => hash);
-    for (const { pred } of yield* operationsOf(doc, library, unread)) {
+    const changes = unread.map((hash) => doc.getChangeMetaByHash(hash)!);
+    for (const { pred } of yield* operationsOf(doc, library, changes)) {
       for (const id of pred) this.#overwrittenByOldSaves.add(id);
     }
     for (const hash of unread) this.#oldSaves.set(hash, true);

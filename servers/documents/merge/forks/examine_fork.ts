@@ -1,16 +1,15 @@
 /** Finds the edits that Automerge's merge drops without a trace. */
-import { isSame, type Json, keyOf } from "../../json/mod.ts";
+import { isSame, ItemSet, type Json, keyOf } from "../../json/mod.ts";
 import { type Conflict, conflict, conflictsBelow } from "../conflicts.ts";
-import type { Backend, Change, Heads, Library } from "../engine.ts";
+import type { Backend, Change, Heads } from "../engine.ts";
 import { noteOf } from "../note.ts";
 import { StoredValue } from "../stored_value.ts";
 import { infoOf, jsonOf, type Path, type Value } from "../values.ts";
 import { type Contest, contestsIn } from "./contests.ts";
 import type { Fork } from "./forks.ts";
-import { InsertedItems } from "./inserted_items.ts";
 import { mixedTexts } from "./mixed_texts.ts";
 import { movedItems } from "./moved_items.ts";
-import { type Operation, operationsOf, unseenBy } from "./operations.ts";
+import { type Operation, unseenBy } from "./operations.ts";
 
 export interface Findings {
   readonly conflicts: readonly Conflict[];
@@ -26,24 +25,24 @@ const NONE: ReadonlySet<string> = new Set();
 /** `repairs` maps the id of a mixed text to the saves whose texts have replaced it. The caller may pause at each yield. */
 export function* examineFork(
   doc: Backend,
-  library: Library,
   fork: Fork,
+  forkOperations: readonly Operation[],
   repairs: ReadonlyMap<string, ReadonlySet<string>>,
 ): Generator<void, Findings> {
   const { inserts = [], operations = [] } = Object.groupBy(
-    yield* operationsOf(doc, library, fork.changes.map(({ hash }) => hash)),
+    forkOperations,
     ({ insert }) => insert ? "inserts" : "operations",
   );
   const newObjects = Map.groupBy(
     inserts.filter(({ action }) => action.startsWith("make")),
     ({ hash }) => hash,
   );
-  const inserted = new Map<string, InsertedItems>();
+  const inserted = new Map<string, ItemSet>();
   const insertedBy = (hash: string) =>
     inserted.getOrInsertComputed(
       hash,
       () =>
-        new InsertedItems((newObjects.get(hash) ?? []).map(({ id }) =>
+        new ItemSet((newObjects.get(hash) ?? []).map(({ id }) =>
           jsonOf(doc, [infoOf(doc, id)!.type, id] as Value, [hash])
         )),
     );
