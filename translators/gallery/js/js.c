@@ -288,7 +288,7 @@ __attribute__((export_name("prepare"))) void prepare(void) {
 static char *script;
 static size_t script_size;
 
-// The host writes a long script here, and calls load_script before _start. Later runs then begin with a copy of the memory.
+// The host writes a script here, and calls load_script before _start. Later runs then begin with an image of the memory.
 __attribute__((export_name("script_buffer"))) char *script_buffer(size_t size) {
   script = js_malloc(the_context, script_size = size);
   check_result(script ? JS_UNDEFINED : JS_EXCEPTION);

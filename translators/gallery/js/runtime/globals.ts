@@ -5,6 +5,7 @@ import { host } from "./host.ts";
 import { readFile } from "./input.ts";
 import { defineLastMatch } from "./last_match.ts";
 import { defineLocaleMethods } from "./locale/mod.ts";
+import { prepare } from "./preparations.ts";
 import { TIMERS } from "./timers.ts";
 import { defineWebGlobals } from "./web/mod.ts";
 
@@ -15,7 +16,11 @@ export function defineGlobals(): void {
     TextEncoder,
     ...TIMERS,
     console: CONSOLE,
-    Lux9: { readFile, readFolder: (path: string) => host.list(path).filter((name) => !/^\.\.?$/.test(name)) },
+    Lux9: {
+      prepare,
+      readFile,
+      readFolder: (path: string) => host.list(path).filter((name) => !/^\.\.?$/.test(name)),
+    },
   });
   // QuickJS has seeded its own when the module was built.
   Math.random = random;

@@ -48,6 +48,11 @@ export const [STDIN, STDOUT, STDERR] = [0, 1, 2];
 
 let environment: string[] | undefined;
 
+/** An image has the variables of its loading, which are fewer than those of a run. */
+export function forgetVariables(): void {
+  environment = undefined;
+}
+
 export function variable(name: string): string | undefined {
   return (environment ??= host.environment()).find((one) => one.startsWith(`${name}=`))?.slice(
     name.length + 1,

@@ -57,9 +57,19 @@ export class Input {
   }
 
   using(key: string): Input {
+    return Input.#find(key, () => this.#further?.get(key));
+  }
+
+  /** A further input for a preparation, which runs before standard input is read. */
+  static further(key: string): Input {
+    const singles: string[] = JSON.parse(variable("LUX9_USING") ?? "[]");
+    return Input.#find(key, () => singles.includes(key) ? readFile(`/using/${key}`) : undefined);
+  }
+
+  static #find(key: string, single: () => Input | undefined): Input {
     const paths: string[] = JSON.parse(variable("LUX9_USING_FILES") ?? "[]");
     const wanted = paths.filter((path) => path === key || path.startsWith(`${key}/`));
-    const input = wanted.length > 0 ? Input.#ofFolder(wanted) : this.#further?.get(key);
+    const input = wanted.length > 0 ? Input.#ofFolder(wanted) : single();
     if (input) return input;
     const [folder] = key.split("/");
     if (paths.some((path) => path.startsWith(`${folder}/`))) {

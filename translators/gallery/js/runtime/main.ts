@@ -1,7 +1,7 @@
 /** The JavaScript side of the module js. Its top level runs when the module is built, and `start` at each run. */
 import { errorText, type Locate } from "./error_text.ts";
 import { defineGlobals } from "./globals.ts";
-import { host, STDERR, variable } from "./host.ts";
+import { forgetVariables, host, STDERR, variable } from "./host.ts";
 import { Input } from "./input.ts";
 import { reportCaught } from "./missing.ts";
 import { locateInOneLiner, runOneLiner } from "./one_liner.ts";
@@ -11,7 +11,7 @@ import { runNextTimer } from "./timers.ts";
 
 /** Rejected promises that have no handler yet, with their reasons. */
 const rejected = new Map<object, unknown>();
-/** A script that the host has had loaded before the run. */
+/** The host may have had it loaded before the run. */
 let loaded: Script | undefined;
 
 defineGlobals();
@@ -33,15 +33,17 @@ function load(text: string): void {
 }
 
 function start(): void {
+  forgetVariables();
   const args = host.args().slice(1);
   const input = Input.standard();
   const text = variable("LUX9_SCRIPT");
-  const script = text === undefined ? loaded : new Script(text);
-  if (script === undefined) {
+  // In the same way as for an image, so that promises settle in the same order.
+  if (text !== undefined) load(text);
+  if (loaded === undefined) {
     const code = args.find((arg) => arg.startsWith("code="))?.slice("code=".length) ?? "input";
     return finish(runOneLiner(code, input), locateInOneLiner, code);
   }
-  finish(script.run(args, input), script.locate, script.code);
+  finish(loaded.run(args, input), loaded.locate, loaded.code);
 }
 
 /** The event loop. It ends with the result, whatever timers are left. */

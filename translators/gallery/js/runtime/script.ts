@@ -4,6 +4,7 @@ import { host, STDERR, variable } from "./host.ts";
 import type { Input } from "./input.ts";
 import { reportCaught } from "./missing.ts";
 import { print, printResult } from "./output.ts";
+import { runPreparations } from "./preparations.ts";
 
 type Values = Record<string, string | number | boolean>;
 
@@ -26,6 +27,7 @@ export class Script {
   async #load(): Promise<Record<string, unknown>> {
     const { done, exports } = host.load(this.code, CODE);
     await done;
+    await runPreparations();
     return exports;
   }
 

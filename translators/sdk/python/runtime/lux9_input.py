@@ -15,6 +15,8 @@ UTF16_MARKS = (codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)
 
 # The contents of the further inputs that are single files, by their keys.
 single_inputs = {}
+# Has the result of lux9_prepare, once that has returned.
+preparation = []
 
 
 class Input:
@@ -37,6 +39,12 @@ class Input:
 
     def using(self, key):
         return further_input(key)
+
+    @property
+    def prepared(self):
+        if not preparation:
+            raise ValueError("input.prepared is the result of lux9_prepare(using): define that function in the script")
+        return preparation[0]
 
     def bytes(self):
         if not isinstance(self._source, bytes):
@@ -97,7 +105,10 @@ class FurtherInput(Input):
 
     @functools.cached_property
     def _contents(self):
-        return [pathlib.Path(USING, path).read_bytes() for path in self._paths] or [single_inputs[self._key]]
+        if not self._paths and self._key in single_inputs:
+            return [single_inputs[self._key]]
+        # A preparation runs before standard input is read, so it takes a single file from /using too.
+        return [pathlib.Path(USING, path).read_bytes() for path in self._paths or [self._key]]
 
     @functools.cached_property
     def _source(self):
@@ -112,12 +123,16 @@ class FurtherInput(Input):
 def further_input(key):
     in_folders = json.loads(os.environ.get("LUX9_USING_FILES", "[]"))
     paths = [path for path in in_folders if path == key or path.startswith(key + "/")]
-    if paths or key in single_inputs:
+    if paths or key in json.loads(os.environ.get("LUX9_USING", "[]")):
         return FurtherInput(key, paths)
     folder, _, name = key.partition("/")
     if any(path.startswith(folder + "/") for path in in_folders):
         raise ValueError(f"The further input {folder} has no file {name}")
     raise ValueError(f"There is no further input {key}: add `using: {{{folder}: PATH}}` to the recipe")
+
+
+def run_preparation(prepare):
+    preparation.append(prepare(further_input))
 
 
 class Lines:

@@ -1,6 +1,8 @@
 """
 The program of the Python interpreter. Its top level runs once, when componentize-py builds the interpreter, and Run.run at
 each run. translators/script/python_module.ts describes the variable LUX9_SCRIPT.
+
+To take an image, translators/engine/guest/images/python_loader.py calls load, and then replaces load and prepare.
 """
 
 import binascii
@@ -21,7 +23,7 @@ import lux9_imports
 import lux9_libc
 import lux9_library
 from lux9_imports import SCRIPT
-from lux9_input import standard_input
+from lux9_input import run_preparation, standard_input
 from lux9_output import BUFFER_BYTES, NotJson, write_result
 
 OBJECTS_BETWEEN_COLLECTIONS = 50_000
@@ -80,6 +82,9 @@ def load(path):
     thresholds = gc.get_threshold()
     gc.set_threshold(OBJECTS_BETWEEN_COLLECTIONS)
     spec.loader.exec_module(module)
+    # A trial at installation has no further inputs.
+    if "lux9_prepare" in vars(module) and "LUX9_LOAD_ONLY" not in os.environ:
+        run_preparation(module.lux9_prepare)
     gc.freeze()
     gc.set_threshold(*thresholds)
     if not callable(getattr(module, "translate", None)):
