@@ -12,7 +12,7 @@ import { requestOf } from "./modules/local_run.ts";
 import { currentModule } from "./modules/current_module.ts";
 import type { ModuleFiles } from "./modules/module_files.ts";
 import { wasmShape } from "./modules/wasm_shape.ts";
-import { print, printJson, visible } from "../output.ts";
+import { note, print, printJson, visible } from "../output.ts";
 import { styled } from "../terminal/mod.ts";
 
 interface Options {
@@ -52,6 +52,8 @@ needed.
 
 With an inverse, each case also checks that saving the unchanged view changes no byte.
 
+For a script, a note says if runs cannot start from an image of the loaded script, and why.
+
 Exit code 1 if a case fails.
 
 Examples:
@@ -74,12 +76,14 @@ export async function test(dir: string, { home, json }: Options): Promise<void> 
     "test",
   );
   const results: { name: string; problem?: string }[] = [];
+  const whyNoImage = new Set<string>();
   for (const one of cases) {
     const problem = await checkCase(
       one,
       module.bytes,
       module.manifest.parameters,
-      (_, argv, stdin, env) => runCase(engine, module, argv, stdin, env, join(folder.path, "output")),
+      (_, argv, stdin, env) =>
+        runCase(engine, module, argv, stdin, env, join(folder.path, "output"), whyNoImage),
       module.manifest,
     );
     results.push({ name: one.name, ...(problem === undefined ? {} : { problem }) });
@@ -90,6 +94,9 @@ export async function test(dir: string, { home, json }: Options): Promise<void> 
         : `${styled("red", "FAIL")}  ${visible(one.name)}`,
     );
     if (problem !== undefined) print(`      ${escapeLines(problem)}`);
+  }
+  for (const why of whyNoImage) {
+    note(`This script has no image, so each run loads it anew, which is slower: ${visible(why)}`);
   }
   const failed = results.filter(({ problem }) => problem !== undefined).length;
   if (json) printJson(results);
@@ -105,15 +112,17 @@ async function runCase(
   stdin: Uint8Array,
   env: Environment | undefined,
   spool: string,
+  whyNoImage: Set<string>,
 ): Promise<RunResult> {
   const request = requestOf({ module, argv }, {
     stdin: { kind: "bytes", bytes: stdin },
     output: { inlineBytesMax: INLINE_BYTES_MAX, spool },
     timeMs: module.manifest.limits.time,
   });
-  const { failure, output, exitCode, stderr } = await engine.run(
+  const { failure, output, exitCode, stderr, whyNoImage: why } = await engine.run(
     env ? { ...request, env, isSeekable: true } : request,
   );
+  if (why !== undefined && !failure) whyNoImage.add(why);
   if (failure && failure.reason !== "exit code") throw failure.error;
   if (output.kind === "bytes") return { exitCode, stdout: output.bytes, stderr };
   try {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { runOnV8 } from "../../translators/gallery/testing/v8_wasi_fixture.ts";
 import { keyOf } from "../../translators/compute/key.ts";
 import { Grants, Library } from "../../translators/library/mod.ts";
+import { scriptModule } from "../../translators/script/mod.ts";
 import { buildTranslator, newTranslator } from "../../translators/sdk/mod.ts";
 import { run } from "../interop/command.ts";
 import { skipUnless, WASMTIME } from "../support/skip.ts";
@@ -148,6 +149,25 @@ Deno.test("a translator in TypeScript", async (t) => {
     );
     equal(await read("lone:n=1", ""), "1");
     match(await read("lone:37", ""), /"37" has no name: write NAME=VALUE/);
+  });
+
+  await t.step("translator test says when a script has no image, and why", async () => {
+    const project = join(node.home, "dice");
+    await Deno.mkdir(project);
+    await Deno.writeTextFile(`${project}/manifest.yaml`, "name: dice\n");
+    await Deno.writeTextFile(`${project}/cases.yaml`, "- {name: plain, input: a, output: a}\n");
+    for (
+      const [load, note] of [["Date.now()", /^$/], [
+        "Math.random()",
+        /no image.*uses random numbers/,
+      ]] as const
+    ) {
+      const code = `${load}; export default (input) => input.text()`;
+      await Deno.writeFile(`${project}/module.wasm`, scriptModule(code, {}, { files: [], lines: [] }));
+      const tested = await run(LAUNCHER, ["--home", node.home, "translator", "test", project]);
+      equal(tested.code, 0, tested.stderr);
+      match(tested.stderr, note);
+    }
   });
 
   await t.step("dev installs at each save, unless a case fails", async () => {

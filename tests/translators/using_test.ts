@@ -7,8 +7,8 @@ import { interopTest } from "../interop/interop_test_case.ts";
 import { text } from "../support/read_tree.ts";
 import { computingNode, whyNot } from "./computing_node.ts";
 
-/** Evaluates its input as an expression. It is as long as a script with packages, so its runs start from an image. */
-const SCRIPT = "export default (input) => String(eval(input.text()))".padEnd(10_000);
+/** Evaluates its input as an expression. */
+const SCRIPT = "export default (input) => String(eval(input.text()))";
 const LIST = "input.using('t').files().map((file) => `${file.name}=${file.text()}`)";
 
 interopTest("a recipe uses folders and patterns", whyNot(), async (t) => {
@@ -78,6 +78,37 @@ interopTest("a recipe uses folders and patterns", whyNot(), async (t) => {
         await assert.rejects(text(other, "/data/out"), { code: "EACCES" });
         await tree.setattr(path, { mode: 0o755 });
       }
+    },
+  );
+
+  await t.step(
+    "a preparation follows edits, and its image serves only those who may read its files",
+    async () => {
+      const code = `const all = Lux9.prepare((using) => using("t").text());
+      export default (input) => all() + input.text()`;
+      await tree.mkdir("/translators/ready");
+      await tree.writeFile(
+        "/translators/ready/module.wasm",
+        scriptModule(code, {}, { files: [], lines: [] }),
+      );
+      await tree.mkdir("/data/own");
+      // With the long file, the inputs reach the run as a stream.
+      for (
+        const [age, more] of [["old", { long: "long" }], ["mid", { long: "long" }], ["new", {}]] as const
+      ) {
+        await tree.writeFile("/data/own/text", age);
+        for (const input of "123") {
+          assert.equal(await resultOf({ t: "own", ...more }, input, "ready"), age + input);
+        }
+      }
+      await using other = await Tree.dial(node.address(), { nUname: 4242 });
+      for (const input of "456") {
+        await tree.writeFile("/data/code.js", input);
+        assert.equal(await text(other, "/data/out"), `new${input}`);
+      }
+      await tree.setattr("/data/own/text", { mode: 0o600 });
+      await tree.writeFile("/data/code.js", "7");
+      await assert.rejects(text(other, "/data/out"), { code: "EACCES" });
     },
   );
 

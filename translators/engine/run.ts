@@ -21,6 +21,8 @@ export interface RunRequest {
   readonly isSeekable?: boolean;
   /** A trial: the module is instantiated, or a script's top level runs, but nothing is translated. */
   readonly isLoadOnly?: boolean;
+  /** A script is loaded in the run itself, as one that can have no image is. For tests. */
+  readonly isWithoutImage?: boolean;
   readonly preopens?: readonly Preopen[];
   readonly output: OutputPlan;
   /** The user. Callers take turns, however many runs one of them asks for. */
@@ -121,6 +123,8 @@ export interface RunResult {
   /** In the Worker, without the time in the queue. */
   readonly wallUs: number;
   readonly memoryBytes: number;
+  /** Why each run has to load this script anew, as a clause such as "it uses random numbers while it loads". Escape it. */
+  readonly whyNoImage?: string;
 }
 
 /** Why a run failed, for counters; the error is for the reader and the log. */

@@ -3,7 +3,13 @@ import { callersOf } from "./pool/callers.ts";
 import { errnoOf, NineError, reasonOf, startWorker } from "../../os/mod.ts";
 import { Clockwork, CLOCKWORK_BYTES } from "./protocol/clockwork.ts";
 import { CANCELLED, EngineError, failedResult, failure, resultOf } from "./failure.ts";
-import { findLibrary, MEMORY_BYTES_MAX, runsThatFit, TABLE_ELEMENTS_MAX } from "../wasmtime/mod.ts";
+import {
+  findLibrary,
+  MEMORY_BYTES_MAX,
+  runsThatFit,
+  type Settings,
+  TABLE_ELEMENTS_MAX,
+} from "../wasmtime/mod.ts";
 import type { EngineOwnerStart, Engines, FromEngineOwner } from "./protocol/messages.ts";
 import { ModuleStore, type Pin } from "./modules/module_store.ts";
 import { Pool } from "./pool/pool.ts";
@@ -108,7 +114,7 @@ export class WasmEngine {
     try {
       const { library } = await this.#start();
       const resolved = await this.#scripts.resolve({ module });
-      (await this.#store.pin(resolved.module, metered, library, caller)).release();
+      (await this.#store.pin(resolved.module, settingsOf(resolved, metered), library, caller)).release();
     } catch (error) {
       throw this.#failureOf(error).error;
     }
@@ -153,7 +159,7 @@ export class WasmEngine {
         if (request.signal?.aborted) throw new EngineError("aborted", CANCELLED);
         const pinned = this.#store.pin(
           request.module,
-          request.limits.fuel !== undefined,
+          settingsOf(request, request.limits.fuel !== undefined),
           library,
           callersOf(request)[0],
           !isTrusted,
@@ -237,6 +243,11 @@ export class WasmEngine {
       throw error;
     }
   }
+}
+
+/** With fuel, every run must use the same amount, so none starts from an image. */
+function settingsOf(request: { module: ModuleSource; isInterpreted?: boolean }, metered: boolean): Settings {
+  return { metered, mapped: request.isInterpreted && !metered };
 }
 
 /** js runs code from any user who may read `/x`. */

@@ -12,6 +12,7 @@ export {
   type SourceLocations,
 } from "./script_module.ts";
 export { isPythonModule, pythonModule, pythonPartsOf } from "./python_module.ts";
+export { splitInterpreter } from "./split_interpreter.ts";
 export { findUnboundedBuiltin } from "./component_builtins.ts";
 export {
   PACKED_BYTES_MAX,

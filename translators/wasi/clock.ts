@@ -39,6 +39,15 @@ export class RunClock implements Clock {
     return this.#monotonic += this.resolutionNs;
   }
 
+  /** Both times. Getting them does not count as a look at the clock. */
+  get times(): readonly [realtimeNs: bigint, monotonicNs: bigint] {
+    return [this.#realtime, this.#monotonic];
+  }
+
+  set times(times: readonly [realtimeNs: bigint, monotonicNs: bigint]) {
+    [this.#realtime, this.#monotonic] = times;
+  }
+
   advance(ns: bigint): void {
     this.#realtime += ns;
     this.#monotonic += ns;

@@ -4,16 +4,16 @@ import type { Pointer } from "./owned.ts";
 
 /** A core module or a component, linked to the host's functions. */
 export interface Guest {
-  /** Instantiates it in the store of `context`. Then calls its entry point, unless `isLoadOnly`. */
-  run(context: Pointer, options: WasiOptions, isLoadOnly: boolean, script?: LongScript): GuestEnd;
+  /** Instantiates it in the store of `context`, and does that much with it. */
+  run(context: Pointer, options: WasiOptions, task: GuestTask): GuestEnd;
   close(): void;
 }
 
-/** A script that is worth loading only once. Only the built-in module js may get one, as its exports are called unchecked. */
-export interface LongScript {
-  readonly hash: string;
-  readonly text: string;
-}
+/**
+ * "start" calls the entry point. With `load`, that script is loaded instead. Only the built-in module js may get one, as its
+ * exports are called unchecked.
+ */
+export type GuestTask = "instantiate" | "start" | { readonly load: string };
 
 export interface GuestEnd {
   /** Absent if the guest returned. */

@@ -11,7 +11,6 @@ const NO_MEMORY: MemoryView = { bytes: new Uint8Array(0), view: new DataView(new
 const NAME = new TextEncoder().encode("memory");
 /** Slots of the pool that this Worker has seen, with the size of the last look. */
 const VIEWS_MAX = 32;
-const PAGE_BYTES = 64 * 1024;
 
 /**
  * Finds the memory of the guest that runs, and looks at it anew each time the guest was entered: it may have grown.
@@ -70,15 +69,6 @@ export class GuestMemory {
 
   get bytes(): Uint8Array {
     return this.#look().bytes;
-  }
-
-  /** False if the run's limit does not allow that size. */
-  growTo(bytes: number): boolean {
-    const native = this.#native;
-    const pages = (bytes - native.wasmtime_memory_data_size(this.#context, this.#memory)) / PAGE_BYTES;
-    const error = native.wasmtime_memory_grow(this.#context, this.#memory, BigInt(pages), new Uint8Array(8));
-    if (error !== null) native.wasmtime_error_delete(error);
-    return error === null;
   }
 
   #look(): MemoryView {

@@ -24,8 +24,6 @@ export class Host {
   readonly memory: GuestMemory;
   /** The exception that ended the run from within a host call. */
   stopped: unknown;
-  /** Whether the guest has called any function since `begin`. */
-  wasCalled = false;
   readonly #native: Native;
   readonly #callbacks: Callback[] = [];
   #process: WasiProcess | undefined;
@@ -43,7 +41,6 @@ export class Host {
   begin(process: WasiProcess, context: Pointer): void {
     this.#process = process;
     this.stopped = undefined;
-    this.wasCalled = false;
     this.memory.begin(context);
   }
 
@@ -95,7 +92,6 @@ export class Host {
         ? frame.getBigUint64(i * VALUE_BYTES, true)
         : frame.getUint32(i * VALUE_BYTES, true);
     return new Deno.UnsafeCallback(CALLBACK, (_data, caller, at) => {
-      this.wasCalled = true;
       try {
         const f = at === this.#frameAt ? this.#frame : this.#frameOf(at);
         const memory = this.memory.look(caller);

@@ -1,11 +1,10 @@
 import { type WasiOptions, WasiProcess } from "../wasi/mod.ts";
 import { enter, type Left } from "./enter.ts";
-import type { Guest, GuestEnd, LongScript } from "./guest.ts";
+import type { Guest, GuestEnd, GuestTask } from "./guest.ts";
 import type { Host } from "./host.ts";
 import { created } from "./module.ts";
 import { Owned, type Pointer } from "./owned.ts";
 import type { Native } from "./symbols.ts";
-import { type ScriptImage, ScriptImages } from "./script_images.ts";
 
 const START = new TextEncoder().encode("_start");
 /** Of translators/gallery/js/js.c. */
@@ -18,7 +17,6 @@ const Kind = { FUNCTION: 0, MEMORY: 3 } as const;
 /** A WASI preview 1 command that is ready to run. */
 export class LinkedModule implements Guest {
   readonly #linked: Owned;
-  readonly #images = new ScriptImages();
   /** sizeof(wasmtime_instance_t) */
   readonly #instance = new Uint8Array(16);
   /** sizeof(wasmtime_extern_t), a wasmtime_func_t in it begins at 8. */
@@ -35,12 +33,9 @@ export class LinkedModule implements Guest {
     );
   }
 
-  run(context: Pointer, options: WasiOptions, isLoadOnly: boolean, script?: LongScript): GuestEnd {
+  run(context: Pointer, options: WasiOptions, task: GuestTask): GuestEnd {
     const { native, host } = this;
-    const image = script && this.#images.get(script.hash);
-    using process = new WasiProcess(
-      image === "none" ? { ...options, env: [...options.env, ["LUX9_SCRIPT", script!.text]] } : options,
-    );
+    using process = new WasiProcess(options);
     host.begin(process, context);
     try {
       let left = enter(
@@ -49,8 +44,8 @@ export class LinkedModule implements Guest {
       );
       // Without an instance there is nothing to ask: an instance of no store ends the process.
       if (left !== undefined) return { left, stopped: host.stopped };
-      if (script && image !== "none") left = this.#load(context, script, image);
-      if (!isLoadOnly) left ??= this.#call(context, START);
+      if (task === "start") left = this.#call(context, START);
+      else if (task !== "instantiate") left = this.#load(context, task.load);
       const memoryBytes = this.#findExport(context, MEMORY, Kind.MEMORY)
         ? host.memory.sizeOf(this.#extern)
         : 0;
@@ -64,26 +59,17 @@ export class LinkedModule implements Guest {
     this.#linked.close();
   }
 
-  /** Loads a script, or copies its image. A load that never calls the host has seen nothing of its run, so others can share it. */
-  #load(context: Pointer, { hash, text }: LongScript, image: ScriptImage | undefined): Left | undefined {
+  #load(context: Pointer, script: string): Left | undefined {
     const { memory } = this.host;
     this.#findExport(context, MEMORY, Kind.MEMORY);
     memory.use(this.#extern);
-    if (image && memory.growTo(image.memoryBytes)) {
-      const into = memory.bytes;
-      for (const { at, bytes } of image.parts) into.set(bytes, at);
-      return undefined;
-    }
-    const fresh = memory.bytes.slice();
-    const code = new TextEncoder().encode(text);
+    const code = new TextEncoder().encode(script);
     const value = new Uint32Array(this.#values.buffer);
     value[0] = code.length;
-    let left = this.#call(context, SCRIPT_BUFFER);
+    const left = this.#call(context, SCRIPT_BUFFER);
     if (left !== undefined) return left;
     memory.bytes.set(code, value[0]);
-    left = this.#call(context, LOAD_SCRIPT);
-    if (left === undefined) this.#images.add(hash, fresh, this.host.wasCalled ? undefined : memory.bytes);
-    return left;
+    return this.#call(context, LOAD_SCRIPT);
   }
 
   #call(context: Pointer, name: Uint8Array<ArrayBuffer>): Left | undefined {

@@ -2,6 +2,7 @@ import { Owned } from "./owned.ts";
 import type { Native } from "./symbols.ts";
 import { WASMTIME_VERSION } from "./library.ts";
 import { canReserve } from "./can_reserve.ts";
+import type { MemoryCreator } from "./memory/memory_creator.ts";
 
 /** 64 KiB below 4 GiB, so that the size of a memory fits a u32. */
 export const MEMORY_BYTES_MAX = 2 ** 32 - 2 ** 16;
@@ -22,11 +23,14 @@ const POOL_HEADROOM = 4;
 /** How a module is compiled: `metered` counts fuel, which costs time (docs/design/translators.md#time-and-fuel). */
 export interface Settings {
   readonly metered: boolean;
+  /** For the interpreter of a script, whose memory is mapped from an image. Never together with `metered`. */
+  readonly mapped?: boolean | undefined;
 }
 
 /** Whatever changes compiled code is in here: compiled modules are kept under it. */
-export function fingerprint({ metered }: Settings): string {
-  return `wasmtime ${WASMTIME_VERSION}, settings 3, ${metered ? "metered" : "not metered"}`;
+export function fingerprint({ metered, mapped }: Settings): string {
+  const kind = mapped ? "mapped 1" : metered ? "metered" : "not metered";
+  return `wasmtime ${WASMTIME_VERSION}, settings 3, ${kind}`;
 }
 
 /**
@@ -35,12 +39,13 @@ export function fingerprint({ metered }: Settings): string {
  *
  * Where the address space allows it, a pool is reserved for `storesMax` stores at one time. Elsewhere, as on a Raspberry Pi 4,
  * each run maps its own memory, which takes a little longer. The compiled code is the same for both.
+ * A `mapped` engine has no pool, and needs a `creator` to run guests.
  */
 export function newEngine(
   native: Native,
-  { metered }: Settings,
+  { metered, mapped }: Settings,
   storesMax: number,
-  stackBytes = STACK_BYTES_MAX,
+  { stackBytes = STACK_BYTES_MAX, creator }: { stackBytes?: number; creator?: MemoryCreator } = {},
 ): Owned {
   const config = new Owned("configuration", native.wasm_config_new(), () => {});
   const c = config.ptr();
@@ -62,7 +67,11 @@ export function newEngine(
   native.wasmtime_config_wasm_multi_memory_set(c, false);
   native.wasmtime_config_wasm_memory64_set(c, false);
   native.wasmtime_config_memory_may_move_set(c, false);
-  if (hasRoomForPool(storesMax)) {
+  if (mapped) {
+    // Wasmtime aborts if it has an image of its own for a memory that it did not map.
+    native.wasmtime_config_memory_init_cow_set(c, false);
+    if (creator) native.wasmtime_config_host_memory_creator_set(c, creator.struct);
+  } else if (hasRoomForPool(storesMax)) {
     using pooling = newPooling(native, storesMax);
     native.wasmtime_pooling_allocation_strategy_set(c, pooling.ptr());
   }

@@ -49,6 +49,10 @@ export const SYMBOLS = {
   wasmtime_config_cranelift_nan_canonicalization_set: { parameters: ["pointer", "bool"], result: "void" },
   /** `void wasmtime_config_memory_may_move_set(wasm_config_t *config, bool enable);` */
   wasmtime_config_memory_may_move_set: { parameters: ["pointer", "bool"], result: "void" },
+  /** `void wasmtime_config_memory_init_cow_set(wasm_config_t *config, bool enable);` */
+  wasmtime_config_memory_init_cow_set: { parameters: ["pointer", "bool"], result: "void" },
+  /** `void wasmtime_config_host_memory_creator_set(wasm_config_t *config, wasmtime_memory_creator_t *creator);` */
+  wasmtime_config_host_memory_creator_set: { parameters: ["pointer", "buffer"], result: "void" },
   /** `wasmtime_pooling_allocation_config_t *wasmtime_pooling_allocation_config_new(void);` */
   wasmtime_pooling_allocation_config_new: { parameters: [], result: "pointer" },
   /** `void wasmtime_pooling_allocation_config_delete(own wasmtime_pooling_allocation_config_t *pooling);` */
@@ -242,8 +246,6 @@ export const SYMBOLS = {
   },
   /** `bool wasmtime_caller_export_get(wasmtime_caller_t *caller, const char *name, size_t name_len, own wasmtime_extern_t *item);` */
   wasmtime_caller_export_get: { parameters: ["pointer", "buffer", "usize", "buffer"], result: "bool" },
-  /** `wasmtime_error_t *wasmtime_memory_grow(wasmtime_context_t *context, const wasmtime_memory_t *memory, uint64_t delta, uint64_t *prev_size);` */
-  wasmtime_memory_grow: { parameters: ["pointer", "buffer", "u64", "buffer"], result: "pointer" },
   /** `uint8_t *wasmtime_memory_data(wasmtime_context_t *context, const wasmtime_memory_t *memory);` */
   wasmtime_memory_data: { parameters: ["pointer", "buffer"], result: "pointer" },
   /** `size_t wasmtime_memory_data_size(const wasmtime_context_t *context, const wasmtime_memory_t *memory);` */

@@ -1,4 +1,4 @@
-/** The files of translators in Python, the lists that name them, and the memory images of scripts. */
+/** The files of translators in Python, the lists that name them, and the interpreters of scripts. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { deflateSync } from "node:zlib";
@@ -6,10 +6,9 @@ import { isWithin, NineError } from "../../../os/mod.ts";
 import { PackedTrees } from "../../../translators/engine/guest/files/packed_trees.ts";
 import { contentsOf, type TreeNode } from "../../../translators/engine/guest/files/read_only_tree.ts";
 import { RunStop } from "../../../translators/engine/guest/stop.ts";
-import { packFiles } from "../../../translators/script/mod.ts";
+import { packFiles, scriptModule, splitInterpreter } from "../../../translators/script/mod.ts";
 import { declaredPaths } from "../../../translators/sdk/python/data_files.ts";
 import { requirementFiles } from "../../../translators/sdk/python/requirements.ts";
-import { type ScriptImage, ScriptImages } from "../../../translators/wasmtime/script_images.ts";
 import { ofBytes, ofText, type Parser } from "./parsers.ts";
 
 const FILES = ["/script/a.py", "/script/d/é"].map((path) => ({
@@ -17,7 +16,6 @@ const FILES = ["/script/a.py", "/script/d/é"].map((path) => ({
   size: 8,
   deflated: deflateSync("contents"),
 }));
-const FRESH = Buffer.alloc(4 * 4096, 1);
 
 export const SCRIPTS: Readonly<Record<string, Parser>> = {
   "scripts: packed trees": ofBytes(
@@ -42,17 +40,25 @@ export const SCRIPTS: Readonly<Record<string, Parser>> = {
         assert.equal((await requirementFiles(folder))[0], `${folder}/requirements.txt`);
       }), Buffer.from('a==1 \\\n --hash=sha256:00 # c\n-r requirements.txt\n-f "."\nb[c] @ file:b%20.whl\n')),
   },
-  "scripts: memory images": ofBytes((bytes) => {
-    const loaded = new Uint8Array(2 * FRESH.length);
-    loaded.set(bytes.subarray(0, loaded.length));
-    const images = new ScriptImages();
-    images.add("hash", FRESH, loaded);
-    const { memoryBytes, parts } = images.get("hash") as ScriptImage;
-    const restored = Buffer.concat([FRESH], memoryBytes);
-    for (const { at, bytes } of parts) restored.set(bytes, at);
-    assert.ok(restored.equals(loaded));
-  }, Buffer.concat([FRESH], 2 * FRESH.length)),
+  "scripts: the data of interpreters": ofBytes((bytes) => {
+    const split = splitInterpreter(bytes);
+    const expected = split && initialMemoryOf(new Uint8Array(bytes));
+    if (!expected) throw new NineError("EINVAL", "It is no interpreter that can be split");
+    assert.ok(expected.equals(split.memory));
+    assert.ok(initialMemoryOf(split.wasm)!.equals(Buffer.alloc(expected.length)));
+  }, scriptModule("", {}, { files: [], lines: [] })),
 };
+
+/** As V8 sets it up. Undefined if V8 refuses the module. */
+function initialMemoryOf(wasm: Uint8Array<ArrayBuffer>): Buffer | undefined {
+  try {
+    const imports = { wasi_snapshot_preview1: { fd_write() {}, proc_exit() {} } };
+    const { exports } = new WebAssembly.Instance(new WebAssembly.Module(wasm), imports);
+    return Buffer.from((exports.memory as WebAssembly.Memory).buffer);
+  } catch {
+    return undefined;
+  }
+}
 
 function readTree(bytes: Uint8Array): void {
   try {

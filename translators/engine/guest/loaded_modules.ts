@@ -1,5 +1,5 @@
 import { evictOldest } from "../../../lib/evict_oldest.ts";
-import { readCompiled } from "../protocol/compiled_file.ts";
+import { memoryAndCode, readCompiled } from "../protocol/compiled_file.ts";
 import type { ModuleTicket } from "../protocol/messages.ts";
 import {
   Component,
@@ -9,10 +9,12 @@ import {
   Host,
   LinkedComponent,
   LinkedModule,
+  MemoryImage,
   moduleOf,
   type Native,
   type Owned,
   type Pointer,
+  type Settings,
 } from "../../wasmtime/mod.ts";
 
 /** Modules that a Worker has linked. */
@@ -23,17 +25,24 @@ export class StaleModule extends Error {}
 /** The module has an import that is not provided. */
 export class LinkError extends Error {}
 
+/** The place of a module's engine in a list of engines. Only a confined process has the third. */
+export function engineIndexOf({ metered, mapped }: Settings): number {
+  return mapped ? 2 : Number(metered);
+}
+
 /** A Worker's modules, each linked once to the Worker's own functions. */
 export class LoadedModules {
   readonly #native: Native;
   readonly #linked = new Map<string, Guest>();
-  readonly #engines: readonly [Pointer, Pointer];
+  /** The initial memories of mapped interpreters. */
+  readonly #memories = new Map<string, MemoryImage>();
+  readonly #engines: readonly Pointer[];
   readonly #host: Host;
   readonly #componentHost: ComponentHost;
   /** For the core modules of each engine. */
   readonly #linkers: readonly Owned[];
 
-  constructor(native: Native, engines: readonly [Pointer, Pointer]) {
+  constructor(native: Native, engines: readonly Pointer[]) {
     this.#native = native;
     this.#engines = engines;
     this.#host = new Host(native);
@@ -59,15 +68,31 @@ export class LoadedModules {
     if (compiled === undefined) {
       throw new StaleModule(`${ticket.file} was changed since this program wrote it`);
     }
-    if (compiled.kind === "component") return { linked: this.#linkComponent(ticket, compiled.code) };
-    using module = this.#load(ticket, compiled.code);
-    const linked = this.#link(ticket, module.ptr());
-    return { linked, loaded: BigInt(Deno.UnsafePointer.value(module.consume())) };
+    const { memory, code } = ticket.mapped
+      ? memoryAndCode(compiled.code)
+      : { ...compiled, memory: undefined };
+    try {
+      if (memory) this.#memories.set(ticket.key, new MemoryImage(memory));
+      if (compiled.kind === "component") return { linked: this.#linkComponent(ticket, code) };
+      using module = this.#load(ticket, code);
+      const linked = this.#link(ticket, module.ptr());
+      return { linked, loaded: BigInt(Deno.UnsafePointer.value(module.consume())) };
+    } catch (thrown) {
+      this.drop(ticket.key);
+      throw thrown;
+    }
+  }
+
+  /** Undefined unless the module is a mapped interpreter, and linked. */
+  initialMemoryOf({ key }: ModuleTicket): MemoryImage | undefined {
+    return this.#memories.get(key);
   }
 
   drop(key: string): void {
     this.#linked.get(key)?.close();
     this.#linked.delete(key);
+    this.#memories.get(key)?.close();
+    this.#memories.delete(key);
   }
 
   close(): void {
@@ -77,27 +102,30 @@ export class LoadedModules {
     this.#componentHost.close();
   }
 
-  #load({ metered }: ModuleTicket, code: Uint8Array<ArrayBuffer>): Owned {
+  #load(ticket: ModuleTicket, code: Uint8Array<ArrayBuffer>): Owned {
     const native = this.#native;
-    const engine = this.#engines[Number(metered)];
+    const engine = this.#engines[engineIndexOf(ticket)];
     const deserialize = (out: Uint8Array<ArrayBuffer>) =>
       native.wasmtime_module_deserialize(engine, code, BigInt(code.length), out);
     return moduleOf(native, failingAs(StaleModule, () => created(native, deserialize)));
   }
 
-  #link({ key, metered }: ModuleTicket, module: Pointer): Guest {
-    const linker = this.#linkers[Number(metered)].ptr();
+  #link(ticket: ModuleTicket, module: Pointer): Guest {
+    const linker = this.#linkers[engineIndexOf(ticket)].ptr();
     return this.#keep(
-      key,
+      ticket.key,
       failingAs(LinkError, () => new LinkedModule(this.#native, this.#host, linker, module)),
     );
   }
 
-  #linkComponent({ key, metered }: ModuleTicket, code: Uint8Array<ArrayBuffer>): Guest {
-    const engine = this.#engines[Number(metered)];
+  #linkComponent(ticket: ModuleTicket, code: Uint8Array<ArrayBuffer>): Guest {
+    const engine = this.#engines[engineIndexOf(ticket)];
     const component = failingAs(StaleModule, () => Component.deserialize(this.#native, engine, code));
     try {
-      return this.#keep(key, failingAs(LinkError, () => new LinkedComponent(this.#componentHost, component)));
+      return this.#keep(
+        ticket.key,
+        failingAs(LinkError, () => new LinkedComponent(this.#componentHost, component)),
+      );
     } catch (thrown) {
       component.close();
       throw thrown;

@@ -157,6 +157,10 @@ export class Tail {
     this.write(new TextEncoder().encode(`${isInLine ? "\n" : ""}${line}\n`));
   }
 
+  clear(): void {
+    this.#total = 0;
+  }
+
   take(): Uint8Array<ArrayBuffer> {
     const size = this.#max;
     if (this.#total <= size) return this.#bytes.slice(0, this.#total);

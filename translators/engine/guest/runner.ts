@@ -1,31 +1,35 @@
 import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
 import { WasiExit, type WasiOptions } from "../../wasi/mod.ts";
 import { type ComponentOptions, WasiMisuse } from "../../wasi/preview2/mod.ts";
-import { ChaCha20, type Preopen } from "../../wasi/mod.ts";
+import { ChaCha20, type Preopen, type RunClock } from "../../wasi/mod.ts";
 import type { Answer, Line } from "../protocol/control.ts";
 import {
   type Guest,
   type GuestEnd,
+  type GuestTask,
   INSTANCES_MAX,
   type Left,
   type Library,
   LinkedComponent,
+  type MemoryCreator,
   type Native,
   type Pointer,
   TABLES_MAX,
 } from "../../wasmtime/mod.ts";
 import { guestInput, readRange } from "./guest_input.ts";
-import { LinkError, LoadedModules, StaleModule } from "./loaded_modules.ts";
+import { engineIndexOf, LinkError, LoadedModules, StaleModule } from "./loaded_modules.ts";
 import type { FromWorker, HostAsk, Outcome, RunOrder } from "../protocol/messages.ts";
-import { Output, type Spools, Tail } from "./output.ts";
+import { Output, type Spools, type Tail } from "./output.ts";
 import { GUEST_CALL, type NodeCard, RemoteFiles } from "../protocol/remote_files.ts";
 import { RunStop } from "./stop.ts";
 import { CANCELLED } from "../failure.ts";
-import { mountFurtherInputs } from "./files/further_inputs.ts";
+import { type GuestInputs, mountFurtherInputs } from "./files/further_inputs.ts";
 import { PackedTrees } from "./files/packed_trees.ts";
 import { ScriptFiles } from "./files/script_files.ts";
 import { temporaryFolder } from "./files/temporary_folder.ts";
+import { type ScriptEnd, ScriptRuns, withScriptText } from "./images/script_runs.ts";
 import { clockFor } from "./noted_clock.ts";
+import { RunNotes } from "./run_notes.ts";
 
 /** Longest single wait, ms: the deadline and the order to stop are looked at in between in any case. */
 const WAIT_MS_MAX = 1000;
@@ -39,15 +43,23 @@ const TICKS_BETWEEN_LOOKS = 1n;
 
 type Post = (message: FromWorker) => void;
 
+/** The parts that a confined process has, and a Worker has not. */
+interface ProcessParts {
+  readonly spools: Spools;
+  /** Of the engine for mapped interpreters. */
+  readonly creator: MemoryCreator;
+}
+
 /** Runs guests in this isolate, one at a time, each in a store of its own. */
 export class Runner {
   readonly #native: Native;
-  readonly #engines: readonly [Pointer, Pointer];
+  readonly #engines: readonly Pointer[];
   readonly #line: Line;
-  readonly #spools: Spools | undefined;
+  readonly #process: ProcessParts | undefined;
   readonly #post: Post;
   readonly #modules: LoadedModules;
   readonly #packedTrees = new PackedTrees();
+  readonly #scriptRuns = new ScriptRuns();
   readonly #epoch: Deno.UnsafeCallback<typeof EPOCH_CALLBACK>;
   readonly #fuel = new BigUint64Array(1);
   #run = 0;
@@ -61,16 +73,16 @@ export class Runner {
 
   constructor(
     library: Library,
-    engines: readonly [Pointer, Pointer],
+    engines: readonly Pointer[],
     line: Line,
     post: Post,
-    spools?: Spools,
+    process?: ProcessParts,
   ) {
     const native = library.symbols;
     this.#native = native;
     this.#engines = engines;
     this.#line = line;
-    this.#spools = spools;
+    this.#process = process;
     this.#post = post;
     this.#modules = new LoadedModules(native, engines);
     this.#epoch = new Deno.UnsafeCallback(EPOCH_CALLBACK, (_context, _data, delta) => this.#tick(delta));
@@ -100,10 +112,10 @@ export class Runner {
       order.output.inlineBytesMax,
       order.output.spool,
       (bytes) => this.#post({ kind: "progress", run, bytes }),
-      this.#spools,
+      this.#process?.spools,
     );
     this.#output = output;
-    const stderr = new Tail(limits.stderrBytes);
+    const notes = new RunNotes(limits.stderrBytes);
     const outcome: Outcome = {
       exitCode: 0,
       stderr: NOTHING,
@@ -115,9 +127,7 @@ export class Runner {
       this.checkpoint();
       const { linked, loaded } = this.#modules.link(order.module);
       if (loaded !== undefined) outcome.loaded = loaded;
-      let options = this.#wasiOptions(order, output, stderr);
-      if (linked instanceof LinkedComponent) options = this.#withComponentFiles(order, options, stderr);
-      this.#enterStore(order, linked, options, outcome);
+      this.#recordEnd(this.#runGuest(order, linked, output, notes, outcome), outcome);
     } catch (thrown) {
       outcome.failure = failureOf(thrown);
     } finally {
@@ -133,7 +143,7 @@ export class Runner {
         detail: `The output could not be written: ${reasonOf(thrown)}`,
       };
     }
-    outcome.stderr = stderr.take();
+    outcome.stderr = notes.stderr.take();
     outcome.wallUs = Math.round((performance.now() - startedAt) * 1000);
     return outcome;
   }
@@ -151,18 +161,41 @@ export class Runner {
     return new RunStop("deadline", `The run timed out: its time limit is ${limitMs} ms`);
   }
 
+  #runGuest(order: RunOrder, guest: Guest, output: Output, notes: RunNotes, outcome: Outcome): ScriptEnd {
+    const clock = clockFor(order, notes);
+    const inputs = mountFurtherInputs(
+      order.env,
+      order.stdin ?? ((offset, count) => this.#awaitInput({ op: "stdin", offset, count })),
+      order.limits.memoryBytes,
+    );
+    let options = this.#wasiOptions(order, inputs, clock, output, notes.stderr);
+    if (guest instanceof LinkedComponent) options = this.#withComponentFiles(order, options, notes);
+    const initial = this.#modules.initialMemoryOf(order.module);
+    if (!initial) {
+      const task = order.isLoadOnly ? "instantiate" : "start";
+      const end = this.#enterStore(order, guest, withScriptText(options, order), task, outcome);
+      return order.script || order.packed ? { ...end, whyNoImage: "its manifest sets limits.fuel" } : end;
+    }
+    return this.#scriptRuns.run({
+      order,
+      options,
+      clock,
+      notes,
+      initial,
+      further: inputs.further,
+      enter: (memory, options, task) =>
+        this.#process!.creator.lend(memory, () => this.#enterStore(order, guest, options, task, outcome)),
+    });
+  }
+
   #wasiOptions(
-    { args, env, script, seed, hasLateSeed, stdin, seekableBytes, preopens, limits }: RunOrder,
+    { args, seed, hasLateSeed, seekableBytes, preopens, limits }: RunOrder,
+    inputs: GuestInputs,
+    clock: RunClock,
     output: Output,
     stderr: Tail,
   ): WasiOptions {
-    const clock = clockFor({ args, env, script }, (line) => stderr.writeLine(line));
     let random: ChaCha20 | undefined;
-    const inputs = mountFurtherInputs(
-      env,
-      stdin ?? ((offset, count) => this.#awaitInput({ op: "stdin", offset, count })),
-      limits.memoryBytes,
-    );
     return {
       args,
       env: inputs.env,
@@ -205,12 +238,12 @@ export class Runner {
     };
   }
 
-  #withComponentFiles({ packed, limits }: RunOrder, options: WasiOptions, stderr: Tail): ComponentOptions {
+  #withComponentFiles({ packed, limits }: RunOrder, options: WasiOptions, notes: RunNotes): ComponentOptions {
     const preopens = [...options.preopens, temporaryFolder(limits.memoryBytes)];
     if (!packed) return { ...options, preopens };
     const ask = (offset: number, count: number) => this.#ask({ op: "packed", offset, count }).raw;
     const tree = this.#packedTrees.get(packed.hash, () => readRange(ask, 0, packed.size));
-    const files = new ScriptFiles(tree, (line) => stderr.writeLine(line));
+    const files = new ScriptFiles(tree, notes);
     return {
       ...options,
       preopens: [...preopens, files.preopenAt("/")],
@@ -230,10 +263,15 @@ export class Runner {
     });
   }
 
-  #enterStore(order: RunOrder, guest: Guest, options: WasiOptions, outcome: Outcome): void {
+  #enterStore(
+    { limits, module }: RunOrder,
+    guest: Guest,
+    options: WasiOptions,
+    task: GuestTask,
+    outcome: Outcome,
+  ): GuestEnd {
     const native = this.#native;
-    const { limits, module } = order;
-    const store = native.wasmtime_store_new(this.#engines[Number(module.metered)], null, null);
+    const store = native.wasmtime_store_new(this.#engines[engineIndexOf(module)], null, null);
     if (store === null) throw new Error("Wasmtime made no store");
     try {
       const context = native.wasmtime_store_context(store)!;
@@ -249,18 +287,20 @@ export class Runner {
       // A store begins with its deadline passed.
       native.wasmtime_store_epoch_deadline_callback(store, this.#epoch.pointer, null, null);
       native.wasmtime_context_set_epoch_deadline(context, TICKS_BETWEEN_LOOKS);
-      this.#recordEnd(guest.run(context, options, order.isLoadOnly ?? false, order.script), outcome);
+      const end = guest.run(context, options, task);
       if (module.metered) {
         native.wasmtime_context_get_fuel(context, new Uint8Array(this.#fuel.buffer));
         outcome.fuel = limits.fuel! - this.#fuel[0];
       }
+      return { ...end, stopped: end.stopped ?? this.#stop };
     } finally {
       native.wasmtime_store_delete(store);
     }
   }
 
   /** A stop by the host or the clock takes precedence over the trap that it caused. */
-  #recordEnd({ left, stopped = this.#stop, memoryBytes = 0 }: GuestEnd, outcome: Outcome): void {
+  #recordEnd({ left, stopped, memoryBytes = 0, whyNoImage }: ScriptEnd, outcome: Outcome): void {
+    if (whyNoImage) outcome.whyNoImage = whyNoImage;
     outcome.memoryBytes = memoryBytes;
     if (stopped instanceof WasiExit) {
       outcome.exitCode = stopped.code;
@@ -351,7 +391,7 @@ function trapFailure({ code, message }: Left): NonNullable<Outcome["failure"]> {
       return { reason: "fuel", detail: message };
     case undefined:
       // The machine is at fault here, not the module's limit.
-      if (/^mmap failed/.test(message)) {
+      if (/^mmap (failed|of)/.test(message)) {
         return {
           reason: "engine",
           detail: `The node has too little address space for this run (ulimit -v): ${message}`,

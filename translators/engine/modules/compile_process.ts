@@ -8,7 +8,7 @@ import { createHash } from "node:crypto";
 import { gunzipSync } from "node:zlib";
 import { c } from "../../../os/libc/mod.ts";
 import { Errno, errnoOf, reasonOf } from "../../../os/mod.ts";
-import { type Compiled, compiledHead } from "../protocol/compiled_file.ts";
+import { type Compiled, compiledHead, withMemory } from "../protocol/compiled_file.ts";
 import {
   compileModule,
   Component,
@@ -18,6 +18,7 @@ import {
   openLibrary,
   type Owned,
   serializeModule,
+  type Settings,
 } from "../../wasmtime/mod.ts";
 import {
   findUnboundedBuiltin,
@@ -25,11 +26,11 @@ import {
   isCoreModule,
   isPythonModule,
   pythonPartsOf,
+  splitInterpreter,
 } from "../../script/mod.ts";
 
-export interface CompileOrder {
+export interface CompileOrder extends Settings {
   library: string;
-  metered: boolean;
   /** Of the .wasm, or of the interpreter in a Python module: sha256 in hex. */
   hash: string;
   /** With a length, it comes by standard input. */
@@ -90,7 +91,7 @@ async function compile(order: CompileOrder): Promise<CompileAnswer> {
     const binary = interpreter
       ? new Uint8Array(gunzipSync(interpreter, { maxOutputLength: INTERPRETER_BYTES_MAX }))
       : wasm;
-    compiled = compileCommand(native, engine, binary);
+    compiled = (order.mapped ? compileInterpreter : compileCommand)(native, engine, binary);
   } catch (error) {
     if (interpreter && (error as { code?: string }).code === "ERR_BUFFER_TOO_LARGE") {
       return {
@@ -128,6 +129,13 @@ function compileCommand(native: Native, engine: Owned, wasm: Uint8Array<ArrayBuf
   }
   using module = compileModule(native, engine, wasm);
   return findProblem(native, module) ?? { kind: "module", code: serializeModule(native, module) };
+}
+
+function compileInterpreter(native: Native, engine: Owned, wasm: Uint8Array<ArrayBuffer>): Compiled | string {
+  const split = splitInterpreter(wasm) ?? { wasm, memory: new Uint8Array(0) };
+  const compiled = compileCommand(native, engine, split.wasm);
+  if (typeof compiled === "string") return compiled;
+  return { kind: compiled.kind, code: withMemory(split.memory, compiled.code) };
 }
 
 function limitMyself({ cpuSeconds, dataBytes }: CompileOrder): void {

@@ -5,6 +5,7 @@ import { FairQueue } from "../fair_queue.ts";
 import { EngineError } from "../failure.ts";
 import { type EngineProcess, startProcess } from "../process/start_process.ts";
 import type { FailureReason, ModuleSource } from "../run.ts";
+import type { Settings } from "../../wasmtime/mod.ts";
 
 const PROGRAM = new URL("./compile_process.ts", import.meta.url);
 const PRINTED_BYTES_MAX = 32 * 1024;
@@ -45,7 +46,7 @@ export class Compiler {
   /** Writes the compiled module into a new file of `folder`, and gives its path: rename it, or remove it. */
   async compile(
     source: ModuleSource,
-    metered: boolean,
+    settings: Settings,
     library: string,
     folder: string,
     caller: string,
@@ -64,7 +65,7 @@ export class Compiler {
       using _shown = onCompile?.(length);
       const order: CompileOrder = {
         library,
-        metered,
+        ...settings,
         hash: source.hash,
         module: "path" in source ? { path: resolve(source.path) } : { length },
         bytesMax: moduleBytesMax,

@@ -4,7 +4,7 @@ import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { Compiler, type CompilerOptions } from "./compiler.ts";
 import type { ModuleTicket } from "../protocol/messages.ts";
 import type { ModuleSource } from "../run.ts";
-import { fingerprint } from "../../wasmtime/mod.ts";
+import { fingerprint, type Settings } from "../../wasmtime/mod.ts";
 import { EngineError } from "../failure.ts";
 
 /** Modules in memory that nobody uses at the moment and that are kept all the same. */
@@ -26,7 +26,7 @@ export interface ModuleStoreOptions extends CompilerOptions {
 
 interface Known {
   readonly key: string;
-  readonly metered: boolean;
+  readonly settings: Settings;
   readonly file: string;
   address?: bigint;
   /** Runs that use it. */
@@ -58,12 +58,12 @@ export class ModuleStore {
   /** At once where the module is known. A process needs the file, also while the Workers have the module in memory. */
   pin(
     source: ModuleSource,
-    metered: boolean,
+    settings: Settings,
     library: string,
     caller: string,
     isForProcess = false,
   ): Pin | Promise<Pin> {
-    const key = keyOf(source.hash, metered) + (isForProcess ? " for processes" : "");
+    const key = keyOf(source.hash, settings) + (isForProcess ? " for processes" : "");
     const known = this.#known.get(key);
     if (known !== undefined) {
       // The last one used is the last one dropped.
@@ -73,7 +73,7 @@ export class ModuleStore {
     }
     // Concurrent runs of a module share one compilation.
     const make = () =>
-      this.#make(key, source, metered, library, caller).finally(() => this.#coming.delete(key));
+      this.#make(key, source, settings, library, caller).finally(() => this.#coming.delete(key));
     return this.#coming.getOrInsertComputed(key, make).then((known) => this.#pin(known));
   }
 
@@ -92,7 +92,7 @@ export class ModuleStore {
   async #make(
     key: string,
     source: ModuleSource,
-    metered: boolean,
+    settings: Settings,
     library: string,
     caller: string,
   ): Promise<Known> {
@@ -100,10 +100,10 @@ export class ModuleStore {
     if (failed !== undefined && performance.now() < failed.until) throw failed.error;
     this.#failures.delete(key);
     await this.#prepare();
-    const file = join(this.#options.folder, `${keyOf(source.hash, metered)}.cwasm`);
+    const file = join(this.#options.folder, `${keyOf(source.hash, settings)}.cwasm`);
     if (!await touch(file)) {
       try {
-        const made = await this.#compiler.compile(source, metered, library, this.#options.folder, caller);
+        const made = await this.#compiler.compile(source, settings, library, this.#options.folder, caller);
         await Deno.rename(made, file);
         await this.#prune(file);
       } catch (error) {
@@ -111,7 +111,7 @@ export class ModuleStore {
         throw error;
       }
     }
-    const known: Known = { key, metered, file, pins: 0 };
+    const known: Known = { key, settings, file, pins: 0 };
     this.#known.set(key, known);
     return known;
   }
@@ -122,7 +122,7 @@ export class ModuleStore {
     return {
       ticket: () => ({
         key: known.key,
-        metered: known.metered,
+        ...known.settings,
         file: known.file,
         ...(known.address !== undefined && { address: known.address }),
       }),
@@ -202,11 +202,12 @@ export class ModuleStore {
 const SETTINGS = {
   plain: digest(fingerprint({ metered: false })),
   metered: digest(fingerprint({ metered: true })),
+  mapped: digest(fingerprint({ metered: false, mapped: true })),
 };
 
 /** Content and whatever changes compiled code. */
-function keyOf(hash: string, metered: boolean): string {
-  return `${hash}-${metered ? SETTINGS.metered : SETTINGS.plain}`;
+function keyOf(hash: string, { metered, mapped }: Settings): string {
+  return `${hash}-${mapped ? SETTINGS.mapped : metered ? SETTINGS.metered : SETTINGS.plain}`;
 }
 
 function digest(text: string): string {

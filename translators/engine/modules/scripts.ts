@@ -11,13 +11,12 @@ import {
 } from "../../script/mod.ts";
 import { EngineError } from "../failure.ts";
 import type { ModuleSource, RunRequest } from "../run.ts";
-import type { LongScript } from "../../wasmtime/mod.ts";
+import type { ScriptText } from "../protocol/messages.ts";
 
 /** Of all scripts that are kept. */
 const KEPT_CHARS_MAX = 64 * 1024 * 1024;
-/** A shorter script is parsed faster than its image is copied. */
-const LONG_CHARS_MIN = 8 * 1024;
 const NATIVE_MAX = 1000;
+const JS = join(galleryFolder("js"), "module.wasm");
 
 interface Script {
   readonly text: string;
@@ -40,29 +39,26 @@ export class Scripts {
     this.#moduleBytesMax = moduleBytesMax;
   }
 
-  /** The module to run, and its variables. */
+  /** The module to run, and its variables. `isInterpreted` is set if that is the interpreter of a script or a one-liner. */
   async resolve<R extends Pick<RunRequest, "module" | "env" | "isLoadOnly"> & Partial<RunRequest>>(
     request: R,
-  ): Promise<R & { script?: LongScript }> {
+  ): Promise<R & { script?: ScriptText; isInterpreted?: boolean }> {
+    // One-liners share the compiled code with scripts.
+    if ("path" in request.module && request.module.path === JS) return { ...request, isInterpreted: true };
     if (this.#native.has(request.module.hash)) return request;
     const script = this.#scripts.get(request.module.hash) ?? await this.#read(request.module);
     if (script === undefined) return request;
     const module = script.interpreterHash === undefined
       ? this.#interpreter ??= await interpreter()
       : { ...request.module, hash: script.interpreterHash };
-    // With fuel, every run must use the same amount.
-    const { limits, isLoadOnly } = request;
-    const isLong = script.interpreterHash === undefined && script.text.length >= LONG_CHARS_MIN;
-    if (isLong && limits && limits.fuel === undefined && !isLoadOnly) {
-      // A load that runs out of memory may end differently under another limit.
-      const hash = `${request.module.hash} ${limits.memoryBytes}`;
-      return { ...request, module, script: { hash, text: script.text } };
-    }
-    const env = [...request.env ?? [], ["LUX9_SCRIPT", script.text]];
+    const { hash } = request.module;
+    const env = [...request.env ?? []];
     // To load the script, its interpreter has to run.
     if (request.isLoadOnly) env.push(["LUX9_LOAD_ONLY", "1"]);
-    const packed = script.files && { hash: request.module.hash, bytes: script.files };
-    return { ...request, module, env, packed, isLoadOnly: false };
+    const resolved = { ...request, module, env, isLoadOnly: false, isInterpreted: true };
+    if (script.interpreterHash === undefined) return { ...resolved, script: { hash, text: script.text } };
+    env.push(["LUX9_SCRIPT", script.text]);
+    return { ...resolved, packed: script.files && { hash, bytes: script.files } };
   }
 
   ranByItself({ hash }: ModuleSource): void {
@@ -117,8 +113,7 @@ function sizeOf({ text, files }: Script): number {
 }
 
 async function interpreter(): Promise<ModuleSource> {
-  const path = join(galleryFolder("js"), "module.wasm");
-  return { path, hash: await hashOf(await Deno.readFile(path)) };
+  return { path: JS, hash: await hashOf(await Deno.readFile(JS)) };
 }
 
 function carriesScript(head: Uint8Array): boolean {

@@ -253,6 +253,7 @@ export class Pool {
         ...(isInline(request) && { stdin: request.stdin.bytes }),
         ...(request.isSeekable && { seekableBytes: sizeOf(request.stdin) }),
         ...(request.isLoadOnly && { isLoadOnly: true }),
+        ...(request.isWithoutImage && { isWithoutImage: true }),
         script: request.script,
         more: request.more,
         preopens: files.admit(request.preopens ?? []),

@@ -1,14 +1,13 @@
 import { callersOf } from "./callers.ts";
 import { Precedence } from "../../../lib/async/precedence.ts";
 import { FairQueue, type QueueBounds } from "../fair_queue.ts";
-import type { Outcome } from "../protocol/messages.ts";
+import type { Outcome, RunOrder } from "../protocol/messages.ts";
 import type { Pin } from "../modules/module_store.ts";
 import type { CallerTerms, RunRequest } from "../run.ts";
 import { EngineError } from "../failure.ts";
-import type { LongScript } from "../../wasmtime/mod.ts";
 
 export interface Job {
-  readonly request: RunRequest & { readonly script?: LongScript };
+  readonly request: RunRequest & Pick<RunOrder, "script">;
   readonly pin: Pin;
   /** It may run in a Worker. */
   readonly isTrusted: boolean;

@@ -51,9 +51,9 @@ export class Connection {
   }
 
   run(order: RunOrder): void {
-    const { key, metered, file } = order.module;
+    const { key, metered, mapped, file } = order.module;
     const script = order.script && this.#scripts.toSend(order.script);
-    this.#send({ ...order, script, module: { key, metered, file } });
+    this.#send({ ...order, script, module: { key, metered, mapped, file } });
     this.#current = { order, spooledBytes: 0, isCalling: false };
   }
 

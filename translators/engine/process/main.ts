@@ -1,7 +1,8 @@
 /** A confined process that runs guests, one after the other: `deno run main.ts LIBRARY`. Its orders come by wire.ts. */
 import { c } from "../../../os/libc/mod.ts";
-import { newEngine, openLibrary } from "../../wasmtime/mod.ts";
+import { MemoryCreator, newEngine, openLibrary } from "../../wasmtime/mod.ts";
 import type { Spools } from "../guest/output.ts";
+import { engineIndexOf } from "../guest/loaded_modules.ts";
 import { Runner } from "../guest/runner.ts";
 import { SocketLine } from "./socket_line.ts";
 import { GUEST_STACK_BYTES, THREAD_STACK_BYTES } from "./stack.ts";
@@ -18,10 +19,11 @@ if (Deno.args.length > 0) serve(Deno.args[0]);
 function serve(path: string): never {
   setLimits();
   const library = openLibrary(path);
-  const [plain, metered] = [false, true].map((metered) =>
-    newEngine(library.symbols, { metered }, 1, GUEST_STACK_BYTES).consume()
+  const creator = new MemoryCreator(library.symbols);
+  const engines = [{ metered: false }, { metered: true }, { metered: false, mapped: true }].map((settings) =>
+    newEngine(library.symbols, settings, 1, { stackBytes: GUEST_STACK_BYTES, creator }).consume()
   );
-  const tickers = [plain, metered].map((engine) => new Ticker(path, engine));
+  const tickers = engines.map((engine) => new Ticker(path, engine));
   const line = new SocketLine();
   const scripts = new SentScripts();
   let run = 0;
@@ -37,13 +39,13 @@ function serve(path: string): never {
     // The node does, when it hears of the failure.
     remove() {},
   };
-  const runner = new Runner(library, [plain, metered], line, (message) => line.post(message), spools);
+  const runner = new Runner(library, engines, line, (message) => line.post(message), { spools, creator });
   line.post({ kind: "ready" });
   for (;;) {
     const order = line.nextOrder();
     run = order.run;
     order.script &&= scripts.received(order.script);
-    const { loaded, ...outcome } = tickers[Number(order.module.metered)].during(() =>
+    const { loaded, ...outcome } = tickers[engineIndexOf(order.module)].during(() =>
       withExtraRuns(order, (one) => runner.run(one))
     );
     line.post({ kind: "done", run, outcome });

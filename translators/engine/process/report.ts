@@ -67,6 +67,7 @@ const outcome = z.object({
   fuel: z.bigint().nonnegative(),
   wallUs: count,
   memoryBytes: count,
+  whyNoImage: text.optional(),
 });
 
 const report = z.discriminatedUnion("kind", [

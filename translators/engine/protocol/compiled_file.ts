@@ -22,6 +22,22 @@ export function compiledHead({ kind, code }: Compiled): Uint8Array {
   ]);
 }
 
+/** The `code` of a mapped interpreter: `memoryBytes[4] memory[memoryBytes] code`. The memory is empty if the code has its data. */
+export function withMemory(memory: Uint8Array, code: Uint8Array): Uint8Array<ArrayBuffer> {
+  const bytes = new Uint8Array(4 + memory.length + code.length);
+  new DataView(bytes.buffer).setUint32(0, memory.length, true);
+  bytes.set(memory, 4);
+  bytes.set(code, 4 + memory.length);
+  return bytes;
+}
+
+export function memoryAndCode(
+  bytes: Uint8Array<ArrayBuffer>,
+): { memory: Uint8Array; code: Uint8Array<ArrayBuffer> } {
+  const end = 4 + new DataView(bytes.buffer, bytes.byteOffset).getUint32(0, true);
+  return { memory: bytes.subarray(4, end), code: bytes.subarray(end) };
+}
+
 /** Undefined if the file is not there or not whole. */
 export function readCompiled(file: string): Compiled | undefined {
   let bytes: Uint8Array<ArrayBuffer>;

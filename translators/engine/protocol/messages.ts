@@ -1,7 +1,7 @@
 /** The messages between the main isolate and its Workers. */
 import type { FailureReason, Limits, RunRequest } from "../run.ts";
 import type { FileOp, NodeCard } from "./remote_files.ts";
-import type { LongScript } from "../../wasmtime/mod.ts";
+import type { Settings } from "../../wasmtime/mod.ts";
 
 /** Main isolate to a Worker. */
 export type ToWorker =
@@ -35,16 +35,23 @@ export interface RunOrder {
   /** The input's size, if the guest gets it as a regular file. */
   seekableBytes?: number;
   isLoadOnly?: boolean;
-  script?: LongScript;
+  script?: ScriptText;
+  /** The script is loaded anew in this run's only instance. */
+  isWithoutImage?: boolean;
   more?: RunRequest["more"];
   preopens: readonly { card: NodeCard; guestPath: string; writable: boolean; server: number }[];
   output: { inlineBytesMax: number; spool: string; survivesExitCode: boolean };
 }
 
+/** The script that the module js is to run, and the hash of the module that carries it. */
+export interface ScriptText {
+  readonly hash: string;
+  readonly text: string;
+}
+
 /** A compiled module: where it is in memory, else the file to load it from. */
-export interface ModuleTicket {
+export interface ModuleTicket extends Settings {
   readonly key: string;
-  readonly metered: boolean;
   readonly address?: bigint;
   readonly file: string;
 }
@@ -73,6 +80,8 @@ export interface Outcome {
   fuel: bigint;
   wallUs: number;
   memoryBytes: number;
+  /** See `RunResult`. */
+  whyNoImage?: string;
   /** The module was loaded for this run, and is for the main isolate to keep and share. */
   loaded?: bigint;
 }

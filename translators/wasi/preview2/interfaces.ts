@@ -91,7 +91,10 @@ export const INTERFACES: Readonly<Record<string, Readonly<Record<string, HostFun
   },
   "wasi:filesystem/preopens": { "get-directories": getDirectories },
   "wasi:filesystem/types": FILESYSTEM_TYPES,
-  [PACKED]: { "read-base64": ({ options }, args) => options.packedFile?.(args.path(0))?.toBase64() ?? "" },
+  [PACKED]: {
+    "read-base64": ({ options, files }, args) =>
+      options.packedFile?.(args.path(0), files.descriptors)?.toBase64() ?? "",
+  },
   "wasi:sockets/network": {},
   "wasi:sockets/instance-network": { "instance-network": (process) => process.open("network") },
   "wasi:sockets/ip-name-lookup": { "resolve-addresses": () => DENIED },

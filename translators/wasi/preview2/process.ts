@@ -5,8 +5,8 @@ import type { CallArguments, Resource, Value } from "./value.ts";
 export type HostFunction = (process: ComponentProcess, args: CallArguments) => Value | undefined;
 
 export interface ComponentOptions extends WasiOptions {
-  /** The contents of a file that the translator carries, if it has one at that path. */
-  readonly packedFile?: (path: string) => Uint8Array | undefined;
+  /** The contents of a file that the translator carries, if it has one at that path. `open` has the files that the guest has open. */
+  readonly packedFile?: (path: string, open: { readonly size: number }) => Uint8Array | undefined;
 }
 
 /** Each handle takes memory outside the guest's limit. */

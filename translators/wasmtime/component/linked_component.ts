@@ -1,7 +1,7 @@
 import { type ComponentOptions, ComponentProcess } from "../../wasi/preview2/mod.ts";
 import { WasiExit } from "../../wasi/mod.ts";
 import { enter, type Left } from "../enter.ts";
-import type { Guest, GuestEnd } from "../guest.ts";
+import type { Guest, GuestEnd, GuestTask } from "../guest.ts";
 import type { Owned, Pointer } from "../owned.ts";
 import type { Component } from "./component.ts";
 import type { ComponentHost } from "./host.ts";
@@ -23,7 +23,7 @@ export class LinkedComponent implements Guest {
     this.#run = component.findRun()!;
   }
 
-  run(context: Pointer, options: ComponentOptions, isLoadOnly: boolean): GuestEnd {
+  run(context: Pointer, options: ComponentOptions, task: GuestTask): GuestEnd {
     const { host, component } = this;
     const { native } = host;
     host.process = new ComponentProcess(options);
@@ -40,7 +40,7 @@ export class LinkedComponent implements Guest {
             instance,
           ),
       );
-      if (left === undefined && !isLoadOnly) left = this.#callRun(context, instance);
+      if (left === undefined && task === "start") left = this.#callRun(context, instance);
       return { left, stopped: host.stopped };
     } finally {
       host.process.files.descriptors.closeAll();

@@ -7,12 +7,20 @@ import type { Preopen } from "../../../wasi/mod.ts";
 import type { RunOrder } from "../../protocol/messages.ts";
 import { type InputSource, readRange } from "../guest_input.ts";
 import { RunStop } from "../stop.ts";
-import { ReadOnlyTree, treeOf } from "./read_only_tree.ts";
+import { ReadOnlyTree, type TreeNode, treeOf } from "./read_only_tree.ts";
 
-interface GuestInputs {
+export interface GuestInputs {
   readonly env: RunOrder["env"];
   readonly source: InputSource;
   readonly preopens: readonly Preopen[];
+  readonly further?: FurtherInputs;
+}
+
+export interface FurtherInputs {
+  /** The folder /using. */
+  readonly root: TreeNode;
+  /** Of its files, in the order of the variables that name them. */
+  readonly sizes: readonly number[];
 }
 
 /** Files that the guest has read stay in memory, up to `bytesMax` together. */
@@ -47,5 +55,6 @@ export function mountFurtherInputs(env: RunOrder["env"], source: InputSource, by
       ? source.subarray(skipped)
       : (offset, count) => source(skipped + offset, count),
     preopens: [new ReadOnlyTree(root).preopenAt("/using")],
+    further: { root, sizes: ranges.slice(0, paths.length).map(([start, end]) => end - start) },
   };
 }

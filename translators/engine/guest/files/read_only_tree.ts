@@ -54,6 +54,12 @@ export function treeOf(files: Iterable<TreeFile>): TreeNode {
   return root;
 }
 
+export function nodeAt(root: TreeNode, names: readonly string[]): TreeNode | undefined {
+  let node: TreeNode | undefined = root;
+  for (const name of names) node = node?.children.get(name);
+  return node;
+}
+
 export function contentsOf(node: TreeNode): Uint8Array {
   return node.bytes ??= node.file!.load();
 }

@@ -1,15 +1,15 @@
 import type { Entry, U64 } from "../../../../9p/mod.ts";
 import { notice } from "../../../../lib/text/notice.ts";
 import { isWithin } from "../../../../os/mod.ts";
+import type { RunNotes } from "../run_notes.ts";
 import type { PackedTree } from "./packed_trees.ts";
-import { contentsOf, ReadOnlyTree, type TreeNode } from "./read_only_tree.ts";
+import { contentsOf, nodeAt, ReadOnlyTree, type TreeNode } from "./read_only_tree.ts";
 
 const SCRIPT = "/script";
 /** Libraries probe these for optional settings and time zones. */
 const SYSTEM = /^\/(python|packages|using|usr|etc|lib|share|bin|sbin|dev|proc|sys)(\/|$)/;
 /** Libraries such as feedparser try their argument as a file name before they take it for markup or JSON. */
 const DOCUMENT = /[<>{"\p{Cc}]/u;
-const NOTES_MAX = 3;
 const ADVICE = "name it in the script's list lux9_files, or under using in the recipe";
 
 /**
@@ -17,17 +17,13 @@ const ADVICE = "name it in the script's list lux9_files, or under using in the r
  * for one that python3 might have found.
  */
 export class ScriptFiles extends ReadOnlyTree {
-  readonly #notes = new Set<string>();
-  readonly #notices = new Set<string>();
-
-  constructor(readonly packed: PackedTree, readonly onNote: (line: string) => void) {
+  constructor(readonly packed: PackedTree, readonly notes: RunNotes) {
     super(packed.root);
   }
 
   /** Undefined unless the absolute path is that of a file. */
   contents(path: string): Uint8Array | undefined {
-    let node: TreeNode | undefined = this.root;
-    for (const name of path.split("/").slice(1)) node = node?.children.get(name);
+    const node = nodeAt(this.root, path.split("/").slice(1));
     return node?.file && contentsOf(node);
   }
 
@@ -40,8 +36,8 @@ export class ScriptFiles extends ReadOnlyTree {
     const path = pathOf(dir);
     if (isWithin(path, SCRIPT) && !this.#isWhole(path)) {
       const folder = path === SCRIPT ? "its own folder" : shown(path);
-      this.#say(
-        this.#notices,
+      this.notes.say(
+        "file notice",
         notice(`The script listed ${folder}, and saw only its modules and the files in lux9_files`),
       );
     }
@@ -51,13 +47,13 @@ export class ScriptFiles extends ReadOnlyTree {
   #reportMissing(path: string): void {
     const omitted = this.packed.omitted.find((one) => isWithin(one, path));
     if (omitted !== undefined) {
-      this.#say(
-        this.#notes,
+      this.notes.say(
+        "file note",
         `The script looked for ${shown(omitted)}, which was not packed with it: ${ADVICE}`,
       );
     } else if (!SYSTEM.test(path) && !DOCUMENT.test(path) && !this.#isWhole(path)) {
-      this.#say(
-        this.#notices,
+      this.notes.say(
+        "file notice",
         notice(
           `The script looked for ${shown(path)}, which is not in its sandbox. If it is needed, ${ADVICE}`,
         ),
@@ -68,12 +64,6 @@ export class ScriptFiles extends ReadOnlyTree {
   /** A folder is packed without its dot files. */
   #isWhole(path: string): boolean {
     return this.packed.whole.some((folder) => isWithin(path, folder) && !path.includes("/.", folder.length));
-  }
-
-  #say(said: Set<string>, line: string): void {
-    if (said.has(line) || said.size === NOTES_MAX) return;
-    said.add(line);
-    this.onNote(line);
   }
 }
 
