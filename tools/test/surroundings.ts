@@ -95,7 +95,7 @@ export async function processesWith(name: string, value: string): Promise<Proces
 const TICK_MS = 10;
 
 /** Processor time of processes and of those that they waited for. */
-export async function cpuMsOf(processes: readonly Process[]): Promise<number> {
+export async function cpuMsOf(processes: readonly Pick<Process, "pid">[]): Promise<number> {
   let ticks = 0;
   for (const { pid } of processes) {
     const stat = await Deno.readTextFile(`/proc/${pid}/stat`).catch(() => "");

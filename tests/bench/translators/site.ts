@@ -7,14 +7,16 @@ import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { Tree } from "../../../9p/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
+import { bytesText } from "../../../lib/text/bytes_text.ts";
 import { mustRun } from "../../interop/command.ts";
 import { inFolder, ok } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
 import { cpuName, median, table } from "../report.ts";
 import { LAUNCHER } from "../../../os/mod.ts";
 import { preparePython } from "../../translators/python_home.ts";
+import { confinedProcesses, memoryOf } from "./confined_processes.ts";
 import { countedRequests } from "./counted_requests.ts";
-import { postText, RENDERERS } from "./site_pages.ts";
+import { postText, type Renderer, RENDERERS } from "./site_pages.ts";
 
 const VERSION = "3.1.8";
 const PACKAGES = fileURLToPath(new URL(`../../../.lux9/eleventy-${VERSION}`, import.meta.url));
@@ -30,10 +32,17 @@ const { values } = parseArgs({
     posts: { type: "string", default: "1000" },
     rounds: { type: "string", default: "3" },
     libraries: { type: "boolean" },
+    /** Measures only the first builds with those libraries whose row has this text. */
+    only: { type: "string" },
   },
 });
 
+const renderers = Object.entries(RENDERERS)
+  .filter(([name]) => values.only === undefined ? values.libraries : name.includes(values.only));
+assert.ok(values.only === undefined || renderers.length > 0, `No row has "${values.only}"`);
 let requestCount: number | undefined;
+/** Lines for below the table. */
+const remarks: string[] = [];
 
 interface Builder {
   readonly command: readonly string[];
@@ -104,7 +113,7 @@ async function measure(folder: string, builder: Builder): Promise<Map<string, nu
   return medians();
 }
 
-async function withLux9(folder: string, renderer?: Record<string, string>): Promise<Map<string, number>> {
+async function withLux9(folder: string, renderer?: Renderer, name = ""): Promise<Map<string, number>> {
   await using node = await TestNode.start({ data: "volume" });
   const home = ["--home", node.home];
   await cp(BLOG, `${folder}/blog`, {
@@ -137,6 +146,18 @@ async function withLux9(folder: string, renderer?: Record<string, string>): Prom
     finished: "written",
     write: (name, text) => tree.writeFile(`/data/blog/${name}`, text),
   });
+  if (renderer) {
+    for (const { pid } of confinedProcesses(node.pid)) {
+      const { peakBytes, withImagesBytes } = memoryOf(pid);
+      remarks.push(
+        `${name}: a confined process has ${bytesText(withImagesBytes)} with its images; ` +
+          `its resident memory was at most ${bytesText(peakBytes)}`,
+      );
+    }
+    if ("render.py" in renderer) {
+      remarks.push(`${name}: python3 takes ${(await python3Ms(folder)).toFixed(0)} ms`);
+    }
+  }
   if (renderer || requestCount !== undefined) return times;
   for (let i = 0; i < Number(values.posts); i++) {
     await tree.writeFile(`/data/blog/${postName(i)}.md`, postText(`Run ${i}`, ""));
@@ -146,6 +167,39 @@ async function withLux9(folder: string, renderer?: Record<string, string>): Prom
     (address) => ok("compute", "--addr", address, "/data/blog/site", "--to", `${folder}/counted`),
   );
   return times;
+}
+
+/** One python3 runs the script for all posts. It gets them as HTML, and makes no index or feed. Its pages must equal Lux9's. */
+async function python3Ms(folder: string): Promise<number> {
+  const script = `${folder}/script`;
+  const packages = `${script}/packages`;
+  await mustRun(
+    "python3",
+    ["-m", "pip", "install", "--target", packages, "-r", `${script}/requirements.txt`],
+    {
+      timeoutMs: 120_000,
+    },
+  );
+  const pages: string[] = [];
+  for (let i = 0; i < Number(values.posts); i++) {
+    pages.push(await Deno.readTextFile(`${folder}/public/${postName(i)}.html`));
+    await writeFile(`${folder}/contents/${i}`, /<main>\n(.*)\n<\/main>/s.exec(pages[i])![1]);
+  }
+  await Deno.mkdir(`${folder}/pages`);
+  // The program itself, as python3 may be a slow wrapper.
+  const python = (await mustRun("python3", ["-c", "import sys; print(sys.executable)"])).trim();
+  const args = [`${import.meta.dirname}/site_in_python.py`, `${script}/render.py`, `${BLOG}/templates`];
+  const beganMs = performance.now();
+  await mustRun(python, [...args, "contents", "pages"], {
+    cwd: folder,
+    env: { PYTHONPATH: packages },
+    timeoutMs: 600_000,
+  });
+  const tookMs = performance.now() - beganMs;
+  for (const [i, page] of pages.entries()) {
+    assert.equal(await Deno.readTextFile(`${folder}/pages/${i}`), page);
+  }
+  return tookMs;
 }
 
 async function withEleventy(folder: string): Promise<Map<string, number>> {
@@ -177,7 +231,7 @@ async function withEleventy(folder: string): Promise<Map<string, number>> {
   );
   return await measure(folder, {
     command: [ELEVENTY, "--input=source", "--output=public", "--quiet"],
-    watchFlags: ["--watch", "--incremental"],
+    watchFlags: values.only === undefined ? ["--watch", "--incremental"] : undefined,
     finished: "Wrote",
     write,
   });
@@ -187,10 +241,10 @@ await inFolder(async (folder) => {
   const ours: Map<string, number>[] = [];
   const theirs: Map<string, number>[] = [];
   for (let round = 0; round < Number(values.rounds); round++) {
-    ours.push(await withLux9(`${folder}/lux9-${round}`));
+    ours.push(values.only === undefined ? await withLux9(`${folder}/lux9-${round}`) : new Map());
     theirs.push(await withEleventy(`${folder}/eleventy-${round}`));
-    for (const [i, [name, renderer]] of Object.entries(values.libraries ? RENDERERS : {}).entries()) {
-      const times = await withLux9(`${folder}/lux9-${round}-${i}`, renderer);
+    for (const [i, [name, renderer]] of renderers.entries()) {
+      const times = await withLux9(`${folder}/lux9-${round}-${i}`, renderer, name);
       ours[round].set(`first build with ${name}`, times.get("first build")!);
       theirs[round].set(`first build with ${name}`, theirs[round].get("first build")!);
     }
@@ -204,5 +258,6 @@ await inFolder(async (folder) => {
     `${values.posts} posts, median of ${values.rounds} interleaved rounds, ${navigator.hardwareConcurrency} cores of ${await cpuName()}\n`,
   );
   console.log(table(["work", "Lux9, ms", `Eleventy ${VERSION}, ms`, "times as fast"], rows));
-  console.log(`\n9P requests in a first build: ${requestCount}`);
+  if (requestCount !== undefined) remarks.push(`9P requests in a first build: ${requestCount}`);
+  console.log(`\n${remarks.toSorted().join("\n")}`);
 });

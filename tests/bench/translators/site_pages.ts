@@ -10,9 +10,10 @@ export function postText(title: string, mark: string): string {
 }
 
 /** The files of a translator named render, with its script first. */
-export const RENDERERS: Readonly<Record<string, Record<string, string>>> = {
-  "markdown-it and Nunjucks, as Eleventy uses": {
-    "render.ts": String.raw`
+export type Renderer = Readonly<Record<string, string>>;
+
+export const MARKDOWN_IT: Renderer = {
+  "render.ts": String.raw`
 import markdownIt from "npm:markdown-it@14.1.0";
 import nunjucks from "npm:nunjucks@3.2.4/browser/nunjucks.js";
 const markdown = markdownIt({ html: true });
@@ -21,9 +22,10 @@ export default function (input) {
   const loader = { getSource: (path) => ({ path, src: input.using("templates/" + path).text() }) };
   return new nunjucks.Environment(loader, { autoescape: false }).render("layout.html", { title, content: markdown.render(body) });
 }`,
-  },
-  "md2html, and Python with Jinja2": {
-    "render.py": `
+};
+
+export const JINJA: Renderer = {
+  "render.py": `
 import re
 from jinja2 import Environment, FileSystemLoader
 def translate(input):
@@ -31,6 +33,25 @@ def translate(input):
     layout = Environment(loader=FileSystemLoader(input.using("templates"))).get_template("layout.html")
     return layout.render(title=re.search("<h1[^>]*>(.*?)</h1>", content)[1], content=content)
 `,
-    "requirements.txt": "jinja2==3.1.6\n",
-  },
+  "requirements.txt": "jinja2==3.1.6\n",
+};
+
+export const PREPARED_JINJA: Renderer = {
+  ...JINJA,
+  "render.py": `
+import re
+from jinja2 import Environment, FileSystemLoader
+def lux9_prepare(using):
+    templates = Environment(loader=FileSystemLoader(using("templates")), auto_reload=False)
+    return {name: templates.get_template(name) for name in templates.list_templates()}
+def translate(input):
+    content = input.text()
+    return input.prepared["layout.html"].render(title=re.search("<h1[^>]*>(.*?)</h1>", content)[1], content=content)
+`,
+};
+
+export const RENDERERS: Readonly<Record<string, Renderer>> = {
+  "markdown-it and Nunjucks, as Eleventy uses": MARKDOWN_IT,
+  "md2html, and Python with Jinja2": JINJA,
+  "md2html, and Python with Jinja2, prepared": PREPARED_JINJA,
 };
