@@ -2,24 +2,34 @@ import { z } from "zod";
 import type { WebSettings } from "../../lib/io/http_client.ts";
 import { checkedYaml } from "../../lib/yaml/mod.ts";
 import { CONFIG_BYTES_MAX, configFileOf, readConfigText } from "../../node/config/schema/config_file.ts";
-import { reasonOf } from "../../os/mod.ts";
+import { NineError, reasonOf } from "../../os/mod.ts";
 import { OUTBOUND, webSettingsOf } from "../../services/outbound/settings.ts";
 import { homePath } from "../home.ts";
 import { visible, warn } from "../output.ts";
 
-/** `outbound:` of the home, for the requests that a command makes itself. A broken home must not prevent a restore. */
+/**
+ * `outbound:` of the home, for the requests that a command makes itself. A broken home must not prevent a restore, unless
+ * the requests could then go past its proxy.
+ */
 export function webSettingsIn(option: string | undefined): WebSettings {
+  let text = "";
   try {
     const home = homePath(option);
     const file = configFileOf(home);
+    text = readConfigText(file);
     const { value } = checkedYaml(
       z.object({ outbound: OUTBOUND.optional() }),
-      readConfigText(file),
+      text,
       file,
       CONFIG_BYTES_MAX,
     );
     return webSettingsOf(home, value.outbound);
   } catch (thrown) {
+    if (/^[^#\n]*\bproxy["']?\s*:/m.test(text)) {
+      const advice = "Correct the file, or pass --home with an empty folder to connect without its proxy";
+      const message = `The proxy in lux9.yaml cannot be read: ${reasonOf(thrown)}. ${advice}`;
+      return { unknownProxy: new NineError("EINVAL", message) };
+    }
     warn(visible(`No proxy or certificate from lux9.yaml is used: ${reasonOf(thrown)}`));
     return {};
   }

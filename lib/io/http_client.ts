@@ -2,12 +2,18 @@
 export interface WebSettings {
   /** Replaces the proxy of the environment. */
   readonly proxy?: string;
+  /** Why the settings could not be read, although they may have a proxy. Requests that would need it fail with this. */
+  readonly unknownProxy?: Error;
   readonly noProxy?: readonly string[];
   /** Files with certificates that are trusted for one origin, beside the system's authorities. */
   readonly certificates?: readonly { readonly origin: string; readonly file: string }[];
 }
 
+type Variables = Readonly<Record<string, string | undefined>>;
+
 const LOOPBACK = "localhost,127.0.0.0/8,::1";
+/** Stands in for an unusable proxy, so that a redirect from an exempt host to another one fails too. */
+const DEAD_SOCKET = "/dev/null/proxy";
 let loadSettings = (): Promise<WebSettings> => Promise.resolve({});
 let loadedSettings: Promise<WebSettings> | undefined;
 /** By origin. */
@@ -35,19 +41,57 @@ export async function webFetch(url: string | URL, init: RequestInit = {}): Promi
   }
 }
 
-/** A new client for requests to one origin. It trusts the system's authorities too, as curl does. */
+/**
+ * A new client for requests to one origin. It trusts the system's authorities too, as curl does. Throws if the origin needs a proxy,
+ * and the one that is set cannot be used.
+ */
 export async function webClient(origin: string): Promise<Deno.HttpClient> {
-  // A process with few permissions gets them by DENO_TLS_CA_STORE.
-  if (Deno.permissions.querySync({ name: "sys" }).state !== "granted") return httpClient();
-  const { proxy, noProxy = [], certificates = [] } = await (loadedSettings ??= loadSettings());
+  const settings = await (loadedSettings ??= loadSettings());
+  const { options, variables } = await routeTo(new URL(origin), settings);
+  // A process with few permissions gets its authorities by DENO_TLS_CA_STORE.
+  if (Deno.permissions.querySync({ name: "sys" }).state !== "granted") {
+    return clientWithSettings(variables, options);
+  }
   const { readCertificates, trustedRoots }: typeof import("./trusted_roots.ts") = await import(
     import.meta.resolve("./trusted_roots.ts")
   );
   const caCerts = await trustedRoots();
-  for (const one of certificates) {
+  for (const one of settings.certificates ?? []) {
     if (one.origin === origin) caCerts.push(...await readCertificates(one.file));
   }
-  return httpClient({ caCerts }, [LOOPBACK, ...noProxy].join(), proxy);
+  return clientWithSettings(variables, { ...options, caCerts });
+}
+
+/** The options and variables that make a client use the proxy, also after a redirect. */
+async function routeTo(
+  { protocol, hostname }: URL,
+  { proxy, noProxy = [], unknownProxy }: WebSettings,
+): Promise<{ options: Deno.CreateHttpClientOptions; variables: Variables }> {
+  const { isExempt, parseProxy, proxyOfEnvironment }: typeof import("./proxy_settings.ts") = await import(
+    import.meta.resolve("./proxy_settings.ts")
+  );
+  const configured = unknownProxy ?? (proxy === undefined ? undefined : parseProxy(proxy, "outbound.proxy"));
+  const http = configured ?? proxyOfEnvironment("http:");
+  const https = configured ?? proxyOfEnvironment("https:");
+  const direct = [LOOPBACK, ...noProxy, ...configured ? [] : [noProxyVariable() ?? ""]]
+    .flatMap((list) => list.toLowerCase().split(",")).map((entry) => entry.trim()).filter(Boolean);
+  // Deno applies * only to names.
+  if (direct.includes("*")) direct.push("0.0.0.0/0", "::/0");
+  const needed = protocol === "https:" ? https : http;
+  if (needed instanceof Error && !isExempt(hostname, direct)) throw needed;
+  const NO_PROXY = direct.join();
+  // Other threads share the variables, so a configured proxy and its password stay out of them.
+  if (configured) {
+    const proxy: Deno.Proxy = configured instanceof Error
+      ? { transport: "unix", path: DEAD_SOCKET }
+      : { url: configured };
+    return { options: { proxy }, variables: { NO_PROXY } };
+  }
+  const [HTTP_PROXY, HTTPS_PROXY] = [http, https].map((one) =>
+    one instanceof Error ? `unix:${DEAD_SOCKET}` : one
+  );
+  const ALL_PROXY = HTTP_PROXY === HTTPS_PROXY ? HTTP_PROXY : undefined;
+  return { options: {}, variables: { HTTP_PROXY, HTTPS_PROXY, ALL_PROXY, NO_PROXY } };
 }
 
 function dropClient(origin: string): void {
@@ -57,22 +101,16 @@ function dropClient(origin: string): void {
 }
 
 /** A client that uses no proxy for the hosts in `direct`, a list as in NO_PROXY, also after a redirect. */
-export function httpClient(
-  options: Deno.CreateHttpClientOptions = {},
-  direct = LOOPBACK,
-  proxy: string | undefined = undefined,
-): Deno.HttpClient {
-  if (proxy !== undefined) {
-    return clientWithSettings(
-      { ALL_PROXY: proxy, HTTP_PROXY: proxy, HTTPS_PROXY: proxy, NO_PROXY: direct },
-      options,
-    );
-  }
-  const own = Deno.env.get("NO_PROXY") ?? Deno.env.get("no_proxy");
+export function httpClient(options: Deno.CreateHttpClientOptions = {}, direct = LOOPBACK): Deno.HttpClient {
+  const own = noProxyVariable();
   return clientWithSettings(
     { NO_PROXY: own?.trim() === "*" ? own : own ? `${own},${direct}` : direct },
     options,
   );
+}
+
+function noProxyVariable(): string | undefined {
+  return Deno.env.get("NO_PROXY") ?? Deno.env.get("no_proxy");
 }
 
 /** The name of a variable by which this process's environment sets a proxy. */
@@ -104,7 +142,7 @@ export function trustNoAuthority(): boolean {
 
 /** Deno takes some settings only from the environment. It is put back for the programs that this process starts. */
 function clientWithSettings(
-  settings: Readonly<Record<string, string | undefined>>,
+  settings: Variables,
   options: Deno.CreateHttpClientOptions = {},
 ): Deno.HttpClient {
   trustsNone ??= false;

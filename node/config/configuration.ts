@@ -101,11 +101,9 @@ export class Configuration {
       const warnings = candidate && this.#stored.wouldLoseEdits(this.#stored.written(), textOf(config))
         ? ["lux9.yaml has edits that were never applied: they would be replaced, and kept as a generation"]
         : [];
-      return {
-        generation: this.generations.index.current,
-        changes: await this.#target.verify(config),
-        warnings,
-      };
+      const changes = await this.#target.verify(config);
+      warnings.push(...changes.flatMap((change) => change.warnings ?? []));
+      return { generation: this.generations.index.current, changes, warnings };
     };
     // Without a node it needs no `start`, which may write.
     return this.#target.isStopped ? plan() : this.#enqueue(plan, "apply");

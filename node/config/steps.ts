@@ -26,7 +26,7 @@ export class Steps {
   async verified(step: Step): Promise<Outcome> {
     this.#stored.requireRestored();
     const changes = await this.#target.verify(step.config);
-    const warnings: string[] = [];
+    const warnings = changes.flatMap(({ warnings = [] }) => warnings);
     let snapshot: string | undefined;
     // A change that only waits for its restart was applied before.
     if (changes.length > 0 && textOf(step.config) !== this.#stored.text) {

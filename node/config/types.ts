@@ -12,6 +12,8 @@ export interface Change {
   readonly needsRestart?: boolean;
   /** The data that is lost for good, even if the earlier configuration comes back. */
   readonly irreversible?: string;
+  /** Settings that are accepted, and will not do what they seem to. */
+  readonly warnings?: readonly string[];
 }
 
 /** The target of a configuration: the services of a node, or a home where none runs. */

@@ -1,6 +1,8 @@
 import { resolve } from "node:path";
 import { NineError, statIfThere } from "../../os/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
+import type { OutboundConfig } from "../outbound/settings.ts";
+import { verifyProxy } from "../outbound/troubles.ts";
 import { type Answer, answerRequest, type Request } from "./requests.ts";
 import {
   type Change,
@@ -14,7 +16,7 @@ import {
 
 /**
  * Answers a request on a home where no node runs; the caller holds its lock. It starts no service, so it also works on a
- * configuration that keeps the node from starting. It checks only the schema and the host folders.
+ * configuration that keeps the node from starting. It checks only the schema, the host folders and the proxy.
  */
 export async function answerWithoutNode(
   home: string,
@@ -37,6 +39,7 @@ export async function answerWithoutNode(
   function verify(next: Config): Change[] {
     const before = configuration.parse(configuration.text);
     warnings.push(...missingFolders(home, before, next), ...filesOfNewLinks(before, next));
+    warnings.push(...verifyProxy((before as { outbound?: OutboundConfig }).outbound, next));
     return differences(before, next);
   }
   const configuration = new Configuration(home, { keys, isStopped: true, verify, apply() {} }, running);

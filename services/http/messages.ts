@@ -1,8 +1,11 @@
+import type { WebSettings } from "../../lib/io/http_client.ts";
 import type { HttpListen } from "../../node/config/mod.ts";
 import type { UsersConfig } from "../../node/users/mod.ts";
 import type { WaitingListener } from "../../lib/io/own_address.ts";
 
-/** The first message to the Worker. The second and last one is "stop". */
+/** The Worker gets the settings for its requests to an ACME authority before `Start`, and whenever they may have changed. */
+export type Order = { readonly web: WebSettings } | Start | "stop";
+
 export interface Start {
   readonly listens: readonly HttpListen[];
   readonly home: string;

@@ -5,6 +5,7 @@ import { type RunningHttp, startHttp } from "./mod.ts";
 import { addRemark, listChanges, withFlags, without } from "../../node/service/changes.ts";
 import { listeners } from "../listeners/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
+import { outbound } from "../outbound/service.ts";
 import { users } from "../users/service.ts";
 import { hasAddress, missingAddressText, waitingText } from "../../lib/io/own_address.ts";
 
@@ -14,7 +15,7 @@ import { hasAddress, missingAddressText, waitingText } from "../../lib/io/own_ad
  */
 export const http = declareService({
   name: "http",
-  needs: { listeners, users },
+  needs: { listeners, outbound, users },
   keys: { http: KEYS.http },
   paths: { "http.outer": { kind: "control" } },
   home: ["http"],
@@ -28,6 +29,8 @@ export const http = declareService({
 
     async function apply(config: Config): Promise<void> {
       const known = needs.users.running();
+      const web = needs.outbound.webSettings();
+      running?.configureWeb(web);
       if (changes(config).length === 0 && served.users === known) return;
       // A listener that stays keeps the port that it got for port 0.
       const ports = served.texts.map((text, i) => ({ text, port: running!.listening().ports[i] }));
@@ -40,14 +43,18 @@ export const http = declareService({
       served = { texts: [], users: known };
       if (listens.length === 0) return;
 
-      running = await startHttp({
-        listens,
-        home,
-        socket: socketOf(home),
-        folder: httpFolder(home),
-        version: launch!.version,
-        users: { users: known.users, groups: known.groups },
-      }, onRested);
+      running = await startHttp(
+        {
+          listens,
+          home,
+          socket: socketOf(home),
+          folder: httpFolder(home),
+          version: launch!.version,
+          users: { users: known.users, groups: known.groups },
+        },
+        web,
+        onRested,
+      );
       served.texts = wanted(config);
     }
 

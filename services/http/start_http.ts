@@ -1,11 +1,13 @@
+import type { WebSettings } from "../../lib/io/http_client.ts";
 import { Child, type Instance, type Run, WorkerThread } from "../../lib/supervisor/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import type { Listening, Report, Start } from "./messages.ts";
+import type { Listening, Order, Report, Start } from "./messages.ts";
 
 export interface RunningHttp {
   listening(): Listening;
   /** Why listeners lack a certificate or cannot renew it. */
   troubles(): readonly string[];
+  configureWeb(settings: WebSettings): void;
   stop(): Promise<void>;
 }
 
@@ -13,15 +15,16 @@ export interface RunningHttp {
  * Resolves when all listeners are open or wait for their addresses, and throws any other failure. From then on the Worker is supervised. `onRested` is
  * called when requests have ceased.
  */
-export async function startHttp(start: Start, onRested?: () => void): Promise<RunningHttp> {
+export async function startHttp(start: Start, web: WebSettings, onRested?: () => void): Promise<RunningHttp> {
   const listening = Promise.withResolvers<void>();
   let { listens } = start;
   let errors: readonly string[] = [];
   let latest: Listening | undefined;
+  let running: WorkerThread<Order, Report> | undefined;
 
   function spawn(run: Run): Instance {
     let isReady = false;
-    const thread = new WorkerThread<Start | "stop", Report>(new URL("./worker.ts", import.meta.url), {
+    const thread = running = new WorkerThread<Order, Report>(new URL("./worker.ts", import.meta.url), {
       name: "http",
       onMessage(report) {
         if (report.kind === "listening") {
@@ -39,12 +42,14 @@ export async function startHttp(start: Start, onRested?: () => void): Promise<Ru
         else thread.kill();
       },
       onExit(reason) {
+        running = undefined;
         errors = [];
         listening.reject(new NineError("EIO", `The Worker for HTTP failed: ${reason}`));
         if (!latest) void child.close();
         run.exited(reason);
       },
     });
+    thread.post({ web });
     thread.post({ ...start, listens });
     return {
       stop: () => thread.post("stop"),
@@ -61,6 +66,10 @@ export async function startHttp(start: Start, onRested?: () => void): Promise<Ru
     return {
       listening: () => latest!,
       troubles: () => errors,
+      configureWeb(settings) {
+        web = settings;
+        running?.post({ web });
+      },
       stop: () => child.close(),
     };
   } catch (thrown) {

@@ -3,12 +3,13 @@ import { errnoOf, reasonOf, Tree } from "../../9p/mod.ts";
 import { type Grant, SetupRights, Tokens } from "../../faces/access/mod.ts";
 import { Files } from "../../faces/files/mod.ts";
 import { Callers, CLIENT_TIMEOUT_MS, Gate, logFault, PartNotes } from "../../faces/http/mod.ts";
+import { configureWeb } from "../../lib/io/http_client.ts";
 import { supervised } from "../../lib/supervisor/mod.ts";
 import { delegatedUname, hasUser, loadUsers } from "../../node/users/mod.ts";
 import { within } from "../../lib/async/pause.ts";
 import { FACES } from "./faces.ts";
 import { Listener } from "./listener.ts";
-import type { Report, Start } from "./messages.ts";
+import type { Order, Report, Start } from "./messages.ts";
 import { serveGrants } from "../setup/grant_socket.ts";
 import type { NodeSetup } from "../setup/mod.ts";
 
@@ -16,7 +17,7 @@ const loadSetup = (): Promise<typeof import("../setup/mod.ts")> =>
   import(import.meta.resolve("../setup/mod.ts"));
 
 const port = self as unknown as {
-  onmessage: (event: MessageEvent<Start>) => void;
+  onmessage: (event: MessageEvent<Order>) => void;
   postMessage(report: Report): void;
 };
 
@@ -28,9 +29,12 @@ const REST_CHECK_MS = 5000;
 
 supervised();
 
+// "stop" may come before the listeners are open.
+let stop = (): void | Promise<void> => port.postMessage({ kind: "stopped" });
+
 port.onmessage = ({ data }) => {
-  // "stop" may come before the listeners are open.
-  port.onmessage = () => port.postMessage({ kind: "stopped" });
+  if (data === "stop") return stop();
+  if ("web" in data) return configureWeb(() => Promise.resolve(data.web));
   serve(data).catch((thrown) =>
     port.postMessage({ kind: "failed", errno: errnoOf(thrown), message: reasonOf(thrown) })
   );
@@ -118,7 +122,7 @@ async function serve({ listens, home, socket, folder, version, users }: Start): 
     listeners.push(listener);
   }
   const all = listeners.flatMap((listener) => [listener, ...listener.claimLocalhost()]);
-  port.onmessage = async () => {
+  stop = async () => {
     stopping.abort();
     await within(DRAIN_MS, Promise.allSettled(all.map((listener) => listener.close())));
     callers.close();

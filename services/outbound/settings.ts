@@ -2,14 +2,10 @@ import { resolve } from "node:path";
 import { z } from "zod";
 import type { WebSettings } from "../../lib/io/http_client.ts";
 
-// The usual message quotes a wrong value, and this one may have a password.
-const NO_PROXY_URL = "must be a URL that begins with http://, https://, socks5:// or socks5h://";
-
 /** `outbound:` of lux9.yaml. */
 export const OUTBOUND = z.strictObject({
-  proxy: z.string().max(4096)
-    .refine((text) => /^(https?|socks5h?):\/\/[!-~]+$/.test(text) && URL.canParse(text), NO_PROXY_URL)
-    .optional(),
+  // `verifyProxy` checks the URL, so that a node starts with a wrong one. The usual message would quote its password.
+  proxy: z.string().max(4096, "must have at most 4096 characters").optional(),
   noProxy: z.array(
     z.string().regex(/^[\w.:/-]{1,255}$/, "must be a host, a domain or a range such as 10.0.0.0/8"),
   ).max(256).optional(),

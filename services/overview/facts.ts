@@ -24,6 +24,7 @@ export interface Facts {
     readonly update?: string;
     readonly linkTrouble?: string;
     readonly notifyTrouble?: string;
+    readonly outboundTrouble?: string;
     readonly serverNotice?: string;
     readonly kvNotice?: string;
     readonly refusedSaves?: readonly {

@@ -156,6 +156,9 @@ function warningLines({ status, advice, health, folders = [] }: Facts): Line[] {
   if (status?.linkTrouble) {
     lines.push({ ...warning, name: "dotfiles", text: status.linkTrouble, command: "lux9 link ls" });
   }
+  if (status?.outboundTrouble) {
+    lines.push({ ...warning, name: "outbound", text: status.outboundTrouble, command: "lux9 apply" });
+  }
   if (status?.notifyTrouble) {
     lines.push({ ...warning, name: "notify", text: status.notifyTrouble, command: "lux9 notify test" });
   }

@@ -4,9 +4,11 @@ import { type CertifiedKey, issue, newAuthority } from "../../faces/certificates
 import { socketOf } from "../../node/home/mod.ts";
 import { delegatedUname } from "../../node/users/mod.ts";
 import { LAUNCHER } from "../../os/mod.ts";
+import { freePort } from "../../tools/test/free_port.ts";
 import { run } from "../interop/command.ts";
 import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
+import { eventually } from "../support/slowness.ts";
 import { newPaperKey } from "../../services/vaults/format/mod.ts";
 
 const LOOPBACK = { hostname: "127.0.0.1", port: 0, onListen() {} };
@@ -85,4 +87,52 @@ Deno.test("outbound: gives a running node a proxy and certificates", (t) =>
       await assert.rejects(token.readText("/configuration/running.yaml"), /denied|owner/i);
       await assert.rejects(token.writeFile("/configuration/ctl", "apply bytes=2\n{}"), /denied|owner/i);
     });
+
+    await t.step("orders of certificates use a proxy that is set while their listener runs", async () => {
+      const proxy = stack.use(Deno.listen({ hostname: "127.0.0.1", port: 0 }));
+      const http = [`127.0.0.1:0,acme=https://acme.invalid/dir,name=a.test,challenge=${freePort()}`];
+      await apply({ http, outbound: { proxy: "http://127.0.0.1:1" } });
+      await apply({ http, outbound: { proxy: `http://127.0.0.1:${proxy.addr.port}` } });
+      let asked = "";
+      proxy.accept().then(async (connection) => {
+        const bytes = new Uint8Array(100);
+        await connection.read(bytes).finally(() => connection.close());
+        asked = new TextDecoder().decode(bytes);
+      }, () => {});
+      await eventually(() => asked.startsWith("CONNECT acme.invalid:443 "));
+    });
+  }));
+
+Deno.test("outbound: an unusable proxy is refused when it is new, and else fails requests", () =>
+  inFolder(async (home) => {
+    const write = (config: object) => Deno.writeTextFile(`${home}/lux9.yaml`, JSON.stringify(config));
+    const unusable = { proxy: "socks4://ann:SECRET@127.0.0.1:1" };
+    const notify = { url: "http://hook.invalid/" };
+    async function refusesAnother(): Promise<void> {
+      await Deno.writeTextFile(`${home}/new.yaml`, "outbound: {proxy: 'http://ann:SECRET@127.0.0.1:99999'}");
+      const { code, err } = await lux9("apply", `${home}/new.yaml`, "--home", home);
+      assert.equal(code, 1);
+      assert.match(err, /new.yaml:1.*outbound.proxy cannot be used: its port/);
+      assert.doesNotMatch(err, /SECRET/);
+    }
+    await write({ notify, outbound: unusable });
+    await refusesAnother();
+
+    await using _node = await TestNode.start({ home });
+    await refusesAnother();
+    assert.match((await lux9("notify", "test", "--home", home)).out, /outbound.proxy cannot be used/);
+    assert.match(await ok("status", "--home", home), /outboundTrouble +outbound.proxy cannot be used/);
+    assert.match((await lux9("status", "--short", "--home", home)).out, /outbound.proxy cannot be used/);
+
+    await write({ notify, outbound: { ...unusable, noProxy: ["nas", "nas:9000"] } });
+    const { code, err } = await lux9("apply", "--home", home);
+    assert.equal(code, 0);
+    assert.match(err, /Entry 2 of outbound.noProxy has no effect: it has a port/);
+    await write({});
+    await ok("apply", "--home", home);
+    assert.doesNotMatch(await ok("status", "--home", home), /outbound/);
+
+    await Deno.writeTextFile(`${home}/lux9.yaml`, "outbound:\n  proxy: http://127.0.0.1:1\n  mistyped: 1\n");
+    const listed = await run(LAUNCHER, ["release", "list", "--repository", notify.url, "--home", home]);
+    assert.match(listed.stderr, /The proxy in lux9.yaml cannot be read/);
   }));
