@@ -86,7 +86,7 @@ async function v9fsArgs(address: Address, folder: string, { aname }: MountOption
 /** The kernel takes no names of hosts, and before 6.13 IPv4 alone. */
 async function numeric(host: string): Promise<string> {
   try {
-    return (await lookup(host, { family: 4 })).address;
+    return (await lookup(host, { order: "ipv4first" })).address;
   } catch {
     return host;
   }

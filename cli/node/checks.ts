@@ -20,6 +20,7 @@ import { findFusermount, fuseMissing } from "../mount/fuse_missing.ts";
 import { addressOf, type ConnectOptions, connectToNode } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { VERSION } from "../version.ts";
+import { grantedPaths } from "./granted_paths_check.ts";
 import { type Requirement, REQUIREMENTS } from "./requirements.ts";
 
 /** One line of `lux9 doctor`. */
@@ -66,6 +67,7 @@ export const CHECKS: readonly ((options: ConnectOptions) => Check | Promise<Chec
   mounting,
   wasmtime,
   ...REQUIREMENTS.map((one) => () => requirement(one)),
+  grantedPaths,
   ...Object.values(LANGUAGES).filter(({ tools }) => tools.length > 0).map((language) => () =>
     tools(language)
   ),

@@ -2,6 +2,7 @@
 import { hostname } from "node:os";
 import { isWithin, joinPath, NineError } from "../../os/mod.ts";
 import type { Mount } from "./layout.ts";
+import { readResolverFile } from "./resolver_files.ts";
 import { STAGE } from "./steps.ts";
 
 const PATH_DEFAULT = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -33,7 +34,7 @@ export async function furnish(
     passwd: `${user}:x:${Deno.uid()}:${Deno.gid()}::${home}:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n`,
     group: `${user}:x:${Deno.gid()}:\nnogroup:x:65534:\n`,
     ...hasNetwork
-      ? { hosts: await ofMachine("hosts"), "resolv.conf": await ofMachine("resolv.conf") }
+      ? { hosts: await readResolverFile("hosts"), "resolv.conf": await readResolverFile("resolv.conf") }
       : { hosts: `127.0.0.1 localhost ${hostname()}\n::1 localhost\n` },
   };
   const isFree = (path: string) => !targets.some((target) => isWithin(path, target));
@@ -54,10 +55,4 @@ export async function furnish(
       ),
     ],
   };
-}
-
-/** The launcher's list has little room, and some machines block advertisers with a huge file of hosts. */
-async function ofMachine(name: string): Promise<string> {
-  const text = await Deno.readTextFile(`/etc/${name}`).catch(() => "");
-  return text.length <= 16_384 ? text : text.slice(0, text.lastIndexOf("\n", 16_384) + 1);
 }

@@ -22,6 +22,7 @@ import { sandboxFilter } from "./filter.ts";
 import { furnish } from "./furnish.ts";
 import { layoutArguments, type Mount } from "./layout.ts";
 import { SandboxLimits } from "./limits.ts";
+import { followResolverFile, RESOLVER_FILES } from "./resolver_files.ts";
 import { ServedMount, type ServingOptions } from "./served_mount.ts";
 import {
   addBubblewrap,
@@ -171,10 +172,12 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
   const outside = new Steps();
   await launch.addClosingInherited(outside);
   addNamespace(outside);
+  const updated = hasNetwork ? RESOLVER_FILES : [];
   addStage(outside, {
     bytes: limits.memory === undefined ? undefined : parseSize(limits.memory),
     folders: [EMPTY, ...furnishing.folders],
     texts: furnishing.texts,
+    updated,
     trees: mounts.filter(({ isOfMachine }) => !isOfMachine)
       .map((mount) => ({ ...mount, name: mount.source.slice(STAGE.length + 1) })),
   });
@@ -194,6 +197,11 @@ export async function startSandbox(options: SandboxOptions): Promise<Sandbox> {
       }`,
     );
   };
+  const ended = new AbortController();
+  void launch.exited.then(() => ended.abort());
+  for (const name of updated) {
+    void followResolverFile({ name, fd: await receive(outside), text: furnishing.texts[name] }, ended.signal);
+  }
   for (const tree of trees) tree.serve(await receive(outside));
   const held: number[] = [];
   unlessStarted.defer(() => held.forEach((fd) => c.close(fd)));

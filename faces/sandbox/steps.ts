@@ -40,7 +40,9 @@ export interface Stage {
   readonly bytes?: number;
   readonly folders: readonly string[];
   readonly texts: Readonly<Record<string, string>>;
-  /** The launcher sends a descriptor of /dev/fuse for each, in this order. */
+  /** Names of `texts`. The launcher sends a descriptor of each, for writing, in this order. */
+  readonly updated: readonly string[];
+  /** After those, it sends a descriptor of /dev/fuse for each, in this order. */
   readonly trees: readonly { name: string; isDirectory: boolean; readOnly: boolean }[];
 }
 
@@ -69,7 +71,7 @@ function addReadOnlyDevices(steps: Steps): void {
   steps.add(purpose, "mount", 0, "/dev", 0, MS_REMOUNT | MS_BIND | MS_RDONLY | locked, 0);
 }
 
-export function addStage(steps: Steps, { bytes, folders, texts, trees }: Stage): void {
+export function addStage(steps: Steps, { bytes, folders, texts, updated, trees }: Stage): void {
   const size = bytes === undefined ? "" : `,size=${bytes}`;
   steps.add(MAKE_NAMESPACE, "mount", "tmpfs", STAGE, "tmpfs", MS_NOSUID_NODEV, `mode=755${size}`);
   const addFolder = (name: string) =>
@@ -77,6 +79,10 @@ export function addStage(steps: Steps, { bytes, folders, texts, trees }: Stage):
   const addFile = (name: string, text: string) => addWriting(steps, "Make a file", `${STAGE}/${name}`, text);
   folders.forEach(addFolder);
   for (const [name, text] of Object.entries(texts)) addFile(name, text);
+  for (const name of updated) {
+    steps.add("Open a file", "openat", AT.FDCWD, `${STAGE}/${name}`, O_WRONLY, 0);
+    addHandingOver(steps);
+  }
   for (const { name, isDirectory, readOnly } of trees) {
     if (isDirectory) addFolder(name);
     else addFile(name, "");

@@ -185,6 +185,8 @@ export const SYMBOLS = {
 
   /** `int socket(int domain, int type, int protocol);` */
   socket: { parameters: ["i32", "i32", "i32"], result: "i32" },
+  /** `unsigned int if_nametoindex(const char *ifname);` */
+  if_nametoindex: { parameters: ["buffer"], result: "u32" },
   /** `int socketpair(int domain, int type, int protocol, int sv[2]);` */
   socketpair: { parameters: ["i32", "i32", "i32", "buffer"], result: "i32" },
   /** `int connect(int sockfd, const struct sockaddr *addr, socklen_t addrlen);` */

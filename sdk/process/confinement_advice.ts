@@ -18,6 +18,11 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
     "VACUUM and ATTACH need a kernel with Landlock, or an unconfined server",
   ],
   [
+    /EPERM: operation not permitted, watch |^Operation not permitted about \[/,
+    "a server can watch files, even in its state folder, only if it is granted a folder: " +
+    "add one in lux9.yaml, with grants.read or grants.write",
+  ],
+  [
     /\b(connect|listen|bind) E(PERM|ACCES)|EAI_AGAIN|failed to lookup address|tcp \w+ error: (Permission denied|Operation not permitted)|^(Permission denied|Operation not permitted)$/,
     "if the server lacks this address, grant it in lux9.yaml, with grants.connect or grants.listen",
   ],

@@ -22,13 +22,21 @@ export function formatEndpoint({ host, port }: Endpoint): string {
   return `${host}!${port}`;
 }
 
+let addressesOf = async (name: string): Promise<string[]> =>
+  (await lookup(name, { all: true })).map(({ address }) => address);
+
+/** Replaces the resolver of this process. A failure has a `code`, as in node:dns. */
+export function useResolver(resolver: typeof addressesOf): void {
+  addressesOf = resolver;
+}
+
 /** The addresses of a name or an address, each in its plain form. */
 export async function resolve(host: string): Promise<string[]> {
   if (isIP(host)) return [plainAddress(host)];
-  const found = await lookup(host, { all: true }).catch((thrown) => {
+  const found = await addressesOf(host).catch((thrown) => {
     throw new NineError("EHOSTUNREACH", `${host} has no address (${thrown.code})`);
   });
-  return [...new Set(found.map(({ address }) => plainAddress(address)))];
+  return [...new Set(found.map(plainAddress))];
 }
 
 /** One spelling for each address, so that `::ffff:7f00:1` is judged as `127.0.0.1`. */

@@ -92,6 +92,11 @@ export class ServerInstance {
     return this.#process?.fences;
   }
 
+  /** Undefined also for the server of `/net`, since the node looks its names up. */
+  get replacedFile(): Process["replacedFile"] {
+    return this.netChannel ? undefined : this.#process?.replacedFile;
+  }
+
   get launch(): Launch | undefined {
     return this.#launch;
   }

@@ -12,7 +12,7 @@ import { ServerInstance } from "./instance.ts";
 import { launchOf } from "./launch.ts";
 import { ServerLog } from "./server_log.ts";
 import { ServerTree } from "./server_tree.ts";
-import { prepare, save, Swapper } from "./swap/mod.ts";
+import { followResolverFiles, prepare, save, Swapper } from "./swap/mod.ts";
 import type { Server, ServiceContext } from "../../node/service/declaration.ts";
 
 export interface Surroundings {
@@ -179,6 +179,7 @@ export class HostedServer {
     if (instance) {
       this.#adopt(instance);
       this.#followData(instance);
+      this.#followResolverFiles(instance);
     }
     this.#configure();
     this.#onChange();
@@ -270,6 +271,7 @@ export class HostedServer {
     this.swaps.onReady(instance);
     this.#watchDevice(instance);
     this.#followData(instance);
+    this.#followResolverFiles(instance);
     this.#watchIdleness();
     this.#around.onReady();
   }
@@ -310,6 +312,14 @@ export class HostedServer {
     launch?.followData?.(exited).catch((thrown) =>
       this.log.add("lux9", `new files beside its code appear only after a restart: ${reasonOf(thrown)}`)
     );
+  }
+
+  #followResolverFiles(instance: ServerInstance): void {
+    void followResolverFiles(instance, {
+      isSettled: () => this.#instance === instance && this.isServing && !this.swaps.isSwapping,
+      renew: () => this.swaps.renew(),
+      log: (text) => this.log.add("lux9", text),
+    });
   }
 
   #watchDevice(instance: ServerInstance): void {

@@ -1,7 +1,9 @@
 import { Buffer } from "node:buffer";
+import { isIP } from "node:net";
 import { resolve } from "node:path";
 import { c, F_SETFD, OPEN } from "../../../os/libc/mod.ts";
 import { Errno, errnoOf, exists, NineError, SpecificError } from "../../../os/mod.ts";
+import { parseAddress } from "./address.ts";
 import { runBroker } from "./broker/broker.ts";
 import { addCapabilities, capabilitiesFor } from "./capabilities.ts";
 import { checked } from "./descriptors.ts";
@@ -12,7 +14,9 @@ import { aboveChannel, addSending, Launch } from "./launch.ts";
 import { CHANNEL, Steps, words } from "./launcher.ts";
 import { Limiter, statusOf } from "./limiter.ts";
 import { existingRules, pathRule } from "./paths.ts";
-import { findProgram, systemRules } from "./program.ts";
+import { findProgram, RESOLVER_FILES, systemRules } from "./program.ts";
+import { addProbes, rulesToProbe } from "./refused_paths.ts";
+import { firstReplacedFile } from "./replaced_files.ts";
 import type { Grants, Limits } from "./schema.ts";
 import { ARGUMENT, seccompFilter } from "./seccomp.ts";
 import { canBroker, FILTER_FLAG, hasFilterFlags, SECCOMP_SET_MODE_FILTER } from "./probes.ts";
@@ -52,6 +56,8 @@ export interface Confined {
   readonly killedBy: Promise<string | undefined>;
   signal(name: Deno.Signal): void;
   memory(): Promise<{ rssBytes: number } | undefined>;
+  /** Only if it may find hosts by name: a file of the resolver that has been replaced, and that it therefore cannot read. */
+  readonly replacedFile?: () => Promise<string | undefined>;
 }
 
 /** All that is known of a process before it has a pid. */
@@ -59,6 +65,8 @@ interface Plan extends Confinement {
   readonly program: string;
   readonly env: Readonly<Record<string, string>>;
   readonly rules: readonly PathRule[];
+  /** The launcher opens these once it is confined. */
+  readonly probed: readonly PathRule[];
 }
 
 /** Resolves when the program runs. The descriptors are duplicated before this returns: the caller may close its own at once. */
@@ -107,8 +115,9 @@ async function planOf(options: ConfinedOptions): Promise<Plan> {
     Deno.realPath(options.home),
   ]);
   const own = [...program.rules, ...code, ...state ? [state] : [], ...cache];
-  const [capabilities] = await Promise.all([
+  const [capabilities, probed] = await Promise.all([
     capabilitiesFor(granted, own),
+    rulesToProbe([...own, ...granted]),
     grants.unconfined || checkRules([...own, ...granted], home),
   ]);
   // Without UDP, glibc is to ask name servers by TCP.
@@ -118,6 +127,7 @@ async function planOf(options: ConfinedOptions): Promise<Plan> {
     program: program.path,
     env: { HOME: folder, TMPDIR: folder, PATH: program.searchPath, ...resolver, ...options.env },
     rules: [...system, ...own, ...granted],
+    probed,
     landlockAbi: abi,
     grants,
     capabilities,
@@ -151,6 +161,11 @@ function checkKernel({ name, grants = {}, withoutLandlock }: ConfinedOptions, la
 
 function hasAddresses({ connect, listen, network }: Grants): boolean {
   return Boolean(connect?.length || listen?.length || network);
+}
+
+function needsResolverFiles({ grants: { connect = [], network, unconfined }, landlockAbi }: Plan): boolean {
+  const usesNames = network || connect.some((address) => !isIP(parseAddress(address)!.host));
+  return usesNames && !unconfined && landlockAbi > 0;
 }
 
 async function start(
@@ -198,6 +213,7 @@ async function start(
       const kib = (await statusOf(pid))("VmRSS");
       return kib === 0 ? undefined : { rssBytes: kib * 1024 };
     },
+    replacedFile: needsResolverFiles(plan) ? () => firstReplacedFile(RESOLVER_FILES, plan.rules) : undefined,
   };
 }
 
@@ -214,7 +230,10 @@ function addConfinement(steps: Steps, plan: Plan, launch: Launch, free: readonly
     return { named: path, path, isFolder: false, use: "read" };
   });
   steps.add("Forbid new privileges", "prctl", ARGUMENT.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-  if (landlockAbi > 0) addLandlock(steps, landlockAbi, [...plan.rules, ...ofItself], free);
+  if (landlockAbi > 0) {
+    addLandlock(steps, landlockAbi, [...plan.rules, ...ofItself], free);
+    addProbes(steps, plan.probed, free);
+  }
   addCapabilities(steps, plan.capabilities);
   const filter = seccompFilter({
     pid: launch.pid,

@@ -47,6 +47,9 @@ export interface PathRule {
   readonly path: string;
   readonly isFolder: boolean;
   readonly use: keyof typeof RIGHTS;
+  /** Of the file that was at the path when the rule was made. */
+  readonly device?: number;
+  readonly inode?: number | null;
 }
 
 /** The kernel's version of Landlock, or 0 if it has none or has it turned off. */

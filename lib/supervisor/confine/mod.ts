@@ -10,4 +10,5 @@ export { type Fence, type Fences, fencesText } from "./fences.ts";
 export { checkGrants } from "./grants.ts";
 export { landlockAbi, SINCE as LANDLOCK_SINCE } from "./landlock.ts";
 export { canBroker } from "./probes.ts";
+export { pathsThatLandlockRefuses } from "./refused_paths.ts";
 export type { Grants, Limits } from "./schema.ts";

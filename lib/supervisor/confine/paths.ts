@@ -2,8 +2,8 @@ import { dirname } from "node:path";
 import type { PathRule } from "./landlock.ts";
 
 export async function pathRule(named: string, use: PathRule["use"]): Promise<PathRule> {
-  const [path, { isDirectory }] = await Promise.all([Deno.realPath(named), Deno.stat(named)]);
-  return { named, path, isFolder: isDirectory, use };
+  const [path, { isDirectory, dev, ino }] = await Promise.all([Deno.realPath(named), Deno.stat(named)]);
+  return { named, path, isFolder: isDirectory, use, device: dev, inode: ino };
 }
 
 export async function existingRules(paths: readonly string[], use: PathRule["use"]): Promise<PathRule[]> {

@@ -16,10 +16,18 @@ const COMMON: Record<"execute" | "read" | "device", readonly string[]> = {
   ],
   device: ["/dev/null"],
 };
+/** The files that glibc reads to find a host by name. */
+// deno-fmt-ignore
+export const RESOLVER_FILES: readonly string[] = [
+  "/etc/resolv.conf", "/etc/hosts", "/etc/nsswitch.conf", "/etc/gai.conf", "/etc/host.conf",
+];
 /** For finding hosts by name and checking their certificates. */
 // deno-fmt-ignore
 const FOR_CONNECTING = [
-  "/etc/hosts", "/etc/resolv.conf", "/etc/nsswitch.conf", "/etc/gai.conf", "/etc/host.conf", "/etc/ssl/certs",
+  ...RESOLVER_FILES,
+  // With systemd-resolved, resolv.conf is a link into this folder, whose grant also covers the files that replace it.
+  "/run/systemd/resolve",
+  "/etc/ssl/certs",
   "/etc/ssl/openssl.cnf", "/etc/pki/ca-trust", "/usr/share/ca-certificates", "/etc/services",
   // On Arch and SUSE, the bundle is a link out of those folders.
   ...CERTIFICATE_BUNDLES,

@@ -70,6 +70,8 @@ export const ARGUMENT = {
   IPPROTO_UDP: 17,
   IPPROTO_IPV6: 41,
   IP_TOS: 1,
+  IP_RECVERR: 11,
+  IPV6_RECVERR: 25,
   IPV6_V6ONLY: 26,
   IPV6_TCLASS: 67,
   TCP_ULP: 31,
@@ -150,13 +152,13 @@ function rules(options: FilterOptions): Partial<Record<SyscallName, Verdict>> {
   // Landlock does not judge the access mode 3, which opens any file or device for ioctl alone.
   const unjudged = [K.O_ACCMODE, K.O_ACCMODE | K.O_TRUNC, ...truncates ? [K.O_TRUNC] : []];
   const opening = (flags: number) => when(flags, unjudged, REFUSE, ALLOW, K.O_TRUNC | K.O_ACCMODE);
-  // Other options of IP could route packets by way of another host.
+  // Other options of IP could route packets by way of another host. The resolver of glibc gives up unless it can set RECVERR.
   const option = (level: number, names: number[], otherwise: Verdict) =>
     when(1, [level], when(2, names, ALLOW, REFUSE), otherwise);
   const ofIp = option(
     K.IPPROTO_IP,
-    [K.IP_TOS],
-    option(K.IPPROTO_IPV6, [K.IPV6_V6ONLY, K.IPV6_TCLASS], REFUSE),
+    [K.IP_TOS, K.IP_RECVERR],
+    option(K.IPPROTO_IPV6, [K.IPV6_V6ONLY, K.IPV6_TCLASS, K.IPV6_RECVERR], REFUSE),
   );
   // deno-fmt-ignore
   const prctls = [

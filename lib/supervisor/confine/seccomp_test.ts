@@ -80,6 +80,16 @@ for (const architecture of ["x86_64", "aarch64"] as const) {
       Array(4).fill(REFUSED),
     );
 
+    const IP_OPTIONS = 4;
+    assert.deepEqual(
+      [
+        withUdp("setsockopt", 3, ARGUMENT.IPPROTO_IP, ARGUMENT.IP_RECVERR),
+        withUdp("setsockopt", 3, ARGUMENT.IPPROTO_IPV6, ARGUMENT.IPV6_RECVERR),
+        withUdp("setsockopt", 3, ARGUMENT.IPPROTO_IP, IP_OPTIONS),
+      ],
+      [ACTION.ALLOW, ACTION.ALLOW, REFUSED],
+    );
+
     const alone = of(seccompFilter({ ...options, hasAddresses: true, hasBroker: false }, architecture));
     for (const call of ["fchmodat", "connect", "bind", "listen"] as const) assert.equal(alone(call), REFUSED);
   });

@@ -4,6 +4,7 @@
  *
  * @module
  */
+export { followResolverFiles } from "./follow_resolver_files.ts";
 export { checkSwap, obeySwap, ROLLBACK_ORDER, SWAP_ORDER } from "./orders.ts";
 export { Swapper } from "./swapper.ts";
 export { codeOf } from "./version.ts";

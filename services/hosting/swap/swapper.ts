@@ -49,6 +49,8 @@ export interface Swapped {
 interface Running extends PromiseWithResolvers<Swapped> {
   readonly jobs: SwapJobs;
   readonly isApplied: boolean;
+  /** It has changed the server's entry, which a failure must undo. */
+  readonly hasOwnEntry: boolean;
   job?: AbortController;
   pauseMs?: number;
 }
@@ -135,6 +137,11 @@ export class Swapper {
     const done = this.#queue.then(async () => this.#swap(new Version(await code()), options));
     this.#queue = done.catch(() => {});
     return done;
+  }
+
+  /** Swaps to a new process of the same version, and leaves lux9.yaml alone. */
+  renew(): Promise<Swapped> {
+    return this.swap(() => this.code, { probationSeconds: 0, isApplied: true });
   }
 
   /** The version before the last swap. */
@@ -269,7 +276,8 @@ export class Swapper {
     const needsCopy = !wasStopped && !isUndo && next.id !== old.id;
     const jobs = new SwapJobs(this.#server, this.#wayBack, next, { before, isUndo, needsCopy, whileStopped });
     if (options.entry) this.#server.entry = { ...entry, ...old.code };
-    const { promise } = this.#running = { jobs, isApplied, ...Promise.withResolvers() };
+    const hasOwnEntry = options.entry !== undefined;
+    const { promise } = this.#running = { jobs, isApplied, hasOwnEntry, ...Promise.withResolvers() };
     this.#take({ kind: "swap", next, probationMs: probationSeconds * 1000, isApplied });
     try {
       const swapped = await promise;
@@ -341,7 +349,7 @@ export class Swapper {
         return this.#run(action.job, running);
       case "abandon":
         running.job?.abort();
-        if (running.isApplied) server.update({ ...running.jobs.terms.before, ...this.code });
+        if (running.hasOwnEntry) server.update({ ...running.jobs.terms.before, ...this.code });
         if (before.swap?.job === "restart") server.handover.renumber();
         return this.#await(running.jobs.abandon());
       case "promote":

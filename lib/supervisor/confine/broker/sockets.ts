@@ -51,6 +51,7 @@ export class Sockets {
     if (!this.#hasNetwork && !await this.#isGranted(address) || isOfNode(address)) {
       throw new NineError("EACCES", "Not granted");
     }
+    addScopeOfNameServer(address);
     const { socket, flags } = newSocket(asked, address, this.#isUdp(asked));
     const result = c.connect(socket, address, address.length) < 0 ? errno() : 0;
     if (result === 0 || result === EINPROGRESS) asked.replaceDescriptor(asked.int(0), socket, flags);
@@ -149,6 +150,20 @@ function portOf(address: Sockaddr): number {
 function isAt(address: Sockaddr, hostname: string, port: number): boolean {
   const endpoint = endpointOf({ transport: "tcp", hostname, port });
   return endpoint !== undefined && isAtEndpoint(address, endpoint);
+}
+
+/**
+ * A name server such as fe80::1%wlan0 is reached only with the index of its interface. A server may not ask the kernel for that, so
+ * glibc leaves it at 0.
+ */
+function addScopeOfNameServer(address: Sockaddr): void {
+  const SCOPE_ID = 24;
+  const fields = new DataView(address.buffer, address.byteOffset);
+  if (address[0] !== AF_INET6 || portOf(address) !== DNS_PORT || fields.getUint32(SCOPE_ID, true) !== 0) {
+    return;
+  }
+  const name = nameServers().find((ip) => isAt(address, ip, DNS_PORT))?.split("%")[1];
+  if (name) fields.setUint32(SCOPE_ID, c.if_nametoindex(cText(name)), true);
 }
 
 /** By resolv.conf(5), which means this machine if it names none. */
