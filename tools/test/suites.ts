@@ -119,6 +119,8 @@ const ALWAYS: readonly string[] = [
   "tests/scenarios/mesh/hostile_member_test.ts",
   "tests/isolation/isolation_test.ts",
   "tests/http/share_test.ts",
+  // Confinement must not break DNS.
+  "tests/names/confined_test.ts",
 ];
 
 /** These take about a minute of processor time or more, so they rotate. A new suite in their folders always runs. */
@@ -238,6 +240,7 @@ const WATCHED: Readonly<Record<string, readonly string[]>> = {
   ],
   "tests/interop/": ["9p/", "os/libc/", "servers/", "cli/mount/"],
   "tests/interop/fuse/": ["faces/fuse/", "os/libc/", "cli/sharing/placements/"],
+  "tests/names/": ["lib/supervisor/confine/", "faces/sandbox/", "servers/net/", "services/outbound/"],
   "tests/net/": ["mesh/network/resumable/", "services/forward/"],
   "tests/mcp/": ["faces/files/"],
   "tests/page/": [

@@ -1,0 +1,58 @@
+/** Host names in confined processes, against dnsmasq. commands_test.ts has the other users of names. */
+import assert from "node:assert/strict";
+import { Tree } from "../../9p/mod.ts";
+import { interopTest } from "../interop/interop_test_case.ts";
+import { CASES, NameLab, nameLabMissing } from "./name_lab.ts";
+import { comesTo, dialByNet, FETCHING_MODULE } from "./users.ts";
+
+interopTest("confined processes find hosts in DNS", await nameLabMissing(), async (t) => {
+  await using lab = await NameLab.start();
+  await Promise.all([lab.startEnds("far"), lab.startEnds("dns")]);
+  const module = `${lab.folder}/fetching.js`;
+  const closed = `${lab.folder}/closed.js`;
+  await Deno.writeTextFile(module, FETCHING_MODULE);
+  await Deno.writeTextFile(closed, FETCHING_MODULE.replace("far.test", "secret.test"));
+  const node = await lab.startNode("near", {
+    allow: { "user:none": { net: ["far.test:8000"] } },
+    servers: {
+      connect: { module, grants: { connect: ["far.test:8000"] } },
+      network: { module, grants: { network: true } },
+      closed: { module: closed },
+    },
+  });
+  await using tree = await Tree.dial(node.socket);
+  await using lasting = await dialByNet(tree, `${lab.network.address("dns")}!7000`);
+  assert.equal(await tree.readText("/srv/connect/reads"), "1");
+
+  const users: Record<string, () => Promise<string>> = {
+    async "/net"() {
+      await using connection = await dialByNet(tree, "far.test!8000");
+      return connection.remote;
+    },
+    "a server with connect": () => tree.readText("/srv/connect/address"),
+    "a server with network": () => tree.readText("/srv/network/address"),
+  };
+  for (const [name, change] of Object.entries(CASES)) {
+    await change(lab);
+    for (const [user, ask] of Object.entries(users)) {
+      await t.step(`${user}: ${name}`, () => comesTo(lab.farAddress, ask));
+    }
+    await t.step(`a server without a grant asks nothing: ${name}`, async () => {
+      await assert.rejects(tree.readText("/srv/closed/address"), /grants\.connect/);
+      // The log has the questions in their order, so an earlier one would be there by then.
+      await lab.try("near", "getent", "hosts", "last.test");
+      await comesTo("true", () => Promise.resolve(`${lab.questions.includes("last.test")}`));
+      assert.doesNotMatch(lab.questions, /secret\.test/);
+    });
+  }
+
+  await t.step("a new resolv.conf costs a server no state, and /net no connection", async () => {
+    assert.equal(await tree.readText("/srv/connect/reads"), "2");
+    await lasting.data.write(0, Uint8Array.of(42));
+    assert.deepEqual([...await lasting.data.readBytes(0, 1)], [42]);
+  });
+  await t.step("/net names a host that has no address", async () => {
+    await assert.rejects(dialByNet(tree, "nobody.test!8000"), { code: "EHOSTUNREACH" });
+    assert.match(await tree.readText("/log/errors"), /nobody\.test has no address \(ENOTFOUND\)/);
+  });
+});
