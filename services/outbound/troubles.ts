@@ -11,7 +11,9 @@ export function verifyProxy(
   next: Config & { outbound?: OutboundConfig },
 ): string[] {
   const { proxy, noProxy } = next.outbound ?? {};
-  const parsed = proxy === undefined || proxy === now?.proxy ? undefined : parseProxy(proxy, "outbound.proxy");
+  const parsed = proxy === undefined || proxy === now?.proxy
+    ? undefined
+    : parseProxy(proxy, "outbound.proxy");
   if (parsed instanceof Error) throw refusal(next, ["outbound", "proxy"], parsed);
   return String(noProxy) === String(now?.noProxy) ? [] : ignoredEntries(noProxy);
 }
