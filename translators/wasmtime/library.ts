@@ -2,11 +2,11 @@ import { createHash } from "node:crypto";
 import { NineError, PROGRAM_ROOT, statIfThere } from "../../os/mod.ts";
 import { type Library, SYMBOLS } from "./symbols.ts";
 
-export const WASMTIME_VERSION = "50.0.1";
+export const WASMTIME_VERSION = "51.0.0";
 /** Of `_libwasmtime.so` in the wheel. The launcher (`lux9`) checks the same. */
 export const WASMTIME_SHA256: string = {
-  x86_64: "3127ca42fe7cdd3f0a43a358e79177dcfedd46c1746329826403b9d854de6178",
-  aarch64: "4777b787fcc6651c98130ccc7c8ce9160faba5f3b34918886785a43094026fc9",
+  x86_64: "e3b6f82a76730979875b0c336e573583e1bd9deb052ac44be771e19b1dc51e00",
+  aarch64: "ed81f5ae191b0215640b9ea6df1ea16205240e70f2c238333065badca78cd3c2",
 }[Deno.build.arch];
 /** The hint for a missing library. */
 export const WASMTIME_HOW =

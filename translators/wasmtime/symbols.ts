@@ -1,7 +1,7 @@
 import { COMPONENT_SYMBOLS } from "./component/symbols.ts";
 
 /**
- * The functions of wasmtime's C API 50.0.1 that this folder calls, each below its C prototype (wasm.h, wasmtime/*.h).
+ * The functions of wasmtime's C API 51.0.0 that this folder calls, each below its C prototype (wasm.h, wasmtime/*.h).
  *
  * Sizes and numbers of a few bits only are taken as `u32`, as a `usize` costs a BigInt: no guest memory here reaches 4 GiB
  * (settings.ts). What C writes into is a `buffer`, never undefined unless the header allows NULL.

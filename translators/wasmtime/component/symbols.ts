@@ -1,5 +1,5 @@
 /**
- * The functions of wasmtime's C API 50.0.1 for components, each below its prototype in wasmtime/component/. The prototypes
+ * The functions of wasmtime's C API 51.0.0 for components, each below its prototype in wasmtime/component/. The prototypes
  * leave out the prefix `wasmtime_component_`.
  */
 export const COMPONENT_SYMBOLS = {

@@ -2,11 +2,8 @@ import { reasonOf } from "../../../os/mod.ts";
 import type { Native } from "../symbols.ts";
 import type { MappedMemory } from "./mapped_memory.ts";
 
-/** wasmtime_new_memory_callback_t: env, type, minimum, maximum, reserved size, guard size, and the place of the result. */
-const CREATE = {
-  parameters: ["pointer", "pointer", "u64", "u64", "u64", "u64", "pointer"],
-  result: "pointer",
-} as const;
+/** wasmtime_new_memory_callback_t: env, the request, and the place of the result. */
+const CREATE = { parameters: ["pointer", "pointer", "pointer"], result: "pointer" } as const;
 /** wasmtime_memory_get_callback_t: env, and the places of the size and the capacity. It returns the base. */
 const GET = { parameters: ["pointer", "pointer", "pointer"], result: "u64" } as const;
 /** wasmtime_memory_grow_callback_t: env, the new size. */
@@ -20,8 +17,10 @@ export class MemoryCreator {
   readonly #native: Native;
   readonly #create = new Deno.UnsafeCallback(
     CREATE,
-    (_env, _type, minimum, _maximum, reserved, guard, result) =>
+    (_env, request, result) =>
       this.#orError(() => {
+        // wasmtime_memory_request_t: type, minimum, maximum, reserved size, guard size, kind.
+        const [, minimum, , reserved, guard] = wordsAt(request, 5);
         // Wasmtime asks for an empty memory as the heap for exceptions. No interpreter has one, and it must not get an image.
         if (!this.#memory || this.#isTaken || minimum === 0n) throw new Error("memory count too high");
         this.#isTaken = true;
@@ -80,5 +79,9 @@ function addressOf({ pointer }: { pointer: Deno.PointerValue }): bigint {
 }
 
 function writeWords(at: Deno.PointerValue, words: readonly bigint[]): void {
-  new BigUint64Array(Deno.UnsafePointerView.getArrayBuffer(at!, 8 * words.length)).set(words);
+  wordsAt(at, words.length).set(words);
+}
+
+function wordsAt(at: Deno.PointerValue, count: number): BigUint64Array {
+  return new BigUint64Array(Deno.UnsafePointerView.getArrayBuffer(at!, 8 * count));
 }
