@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { LaunchCommand } from "../../node/releases/versions/launch_command.ts";
 import { mustRun, run, which } from "../interop/command.ts";
+import { cacheFolder, madeOnce } from "../interop/guest/cache.ts";
 
 /** The first release with a mesh. */
 export const MESH_RELEASE = "c273337";
@@ -18,12 +19,12 @@ export const THIN_RELEASE = "f96febb5";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
-/** Its launcher finds these installed, and installs other versions itself where it pins others. */
+/** The release's launcher takes what it can from the folder $3, and installs the rest. */
 const UNPACK = `
-git -C "$0" archive "$1" | tar -x -C "$2"
 mkdir -p "$2/.lux9/deno-dir"
-for part in "$0"/.lux9/deno-[0-9]* "$0"/.lux9/wasmtime-[0-9]*; do [ ! -d "$part" ] || ln -s "$part" "$2/.lux9/"; done
-[ ! -d "$0/.lux9/deno-dir/npm" ] || ln -s "$0/.lux9/deno-dir/npm" "$2/.lux9/deno-dir/"
+git -C "$0" archive "$1" | tar -x -C "$2"
+for part in "$3"/.lux9/deno-[0-9]* "$3"/.lux9/wasmtime-[0-9]*; do [ ! -d "$part" ] || ln -s "$part" "$2/.lux9/"; done
+[ ! -d "$3/.lux9/deno-dir/npm" ] || ln -s "$3/.lux9/deno-dir/npm" "$2/.lux9/deno-dir/"
 "$2/lux9" version`;
 
 /** Why the release cannot be unpacked here, or undefined. */
@@ -36,11 +37,18 @@ export async function releaseMissing(commit: string): Promise<string | undefined
 /** Unpacks the release into `folder`, and returns the path of its launcher. */
 export async function unpackRelease(commit: string, folder: string): Promise<string> {
   const place = `${folder}/lux9-${commit}`;
-  if (!existsSync(place)) {
-    await Deno.mkdir(place);
-    await mustRun("sh", ["-ec", UNPACK, ROOT, commit, place], { timeoutMs: 300_000 });
-  }
+  if (!existsSync(place)) await unpack(commit, place, await installedOnce(commit));
   return `${place}/lux9`;
+}
+
+/** Releases pin other npm packages and another wasmtime. Those with the same lock file share one download. */
+async function installedOnce(commit: string): Promise<string> {
+  const lock = (await mustRun("git", ["-C", ROOT, "rev-parse", `${commit}:deno.lock`])).trim();
+  return await madeOnce(`${cacheFolder("released")}/${lock}`, (place) => unpack(commit, place, ROOT));
+}
+
+async function unpack(commit: string, place: string, installed: string): Promise<void> {
+  await mustRun("sh", ["-ec", UNPACK, ROOT, commit, place, installed], { timeoutMs: 300_000 });
 }
 
 /** The function by which the keeper of an unpacked release starts the program in a folder. */
