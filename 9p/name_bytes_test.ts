@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { bytesOfName, bytesOfPath, nameOfBytes, pathOfBytes } from "./name_bytes.ts";
 
 fc.configureGlobal({ seed: 1 });

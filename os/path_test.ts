@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { joinPath, resolvePath } from "./path.ts";
 
 fc.configureGlobal({ seed: 1 });

@@ -1,5 +1,5 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { changesOf, linesOf } from "./line_changes.ts";
 
 const changes = (before: string, after: string) => changesOf(linesOf(before), linesOf(after));

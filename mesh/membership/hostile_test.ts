@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { encode } from "cborg";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { NineError } from "../../9p/mod.ts";
 import { amount } from "../../tests/support/amount.ts";
 import { concatenate } from "../../lib/concatenate.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Node, secretOf, signerNamed } from "./testing/fixture.ts";
 import { admit, joinRequest } from "./invitation.ts";
 import { type InvitationLine, invitationLine, parseInvitation } from "./invitation_line.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { amount } from "../../tests/support/amount.ts";
 import type { DocId, Key, TreeDocument } from "../tree/mod.ts";
 import { automerge } from "./mod.ts";

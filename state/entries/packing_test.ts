@@ -1,5 +1,5 @@
 import { deepStrictEqual as assertEquals, ok as assert, throws as assertThrows } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type Attributes, newAttributes, packAttributes, unpackAttributes } from "./attributes.ts";
 import { Malformed, Packer, Unpacker } from "./bytes.ts";
 import { packVersion, unpackVersion } from "./content.ts";

@@ -1,6 +1,6 @@
 import { deepStrictEqual as assertEquals } from "node:assert/strict";
 import { createHash } from "node:crypto";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { randomFrom } from "../tree/testing/simulation.ts";
 import { linesOf } from "../../lib/text/line_changes.ts";
 import { mergeText } from "./merge_text.ts";

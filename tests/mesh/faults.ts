@@ -111,7 +111,7 @@ const away: MeshCase = {
     }, isLong ? 60_000 : 10_000);
     const ms = performance.now() - started;
     await allEqual(lab.nodes, 5000, (tree) => tree.every((line) => !line.includes("before")));
-    const cpuMs = await cpuMsOf([{ pid: beta.node.pid, command: "" }]);
+    const cpuMs = await cpuMsOf([{ pid: beta.node.pid }]);
     tell(
       `${count} changed files are equal ${ms.toFixed(0)} ms after the node was back, ` +
         `which has used ${cpuMs} ms of processor time since`,

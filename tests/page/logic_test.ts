@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { diffLines } from "../../faces/page/app/base/diff.ts";
 import { numbered } from "../../faces/page/app/base/paths.ts";
 import { recipeText, stageText } from "../../faces/page/app/base/pipeline.ts";

@@ -1,6 +1,6 @@
 /** Random edits of realistic files, by a tool that prints all numbers anew. A comment `# of WORD` belongs to the entry with that word. */
 import { deepEqual, equal, ok } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parse } from "yaml";
 import { INVERSE } from "../listing/mod.ts";
 import { galleryFolder } from "./gallery.ts";

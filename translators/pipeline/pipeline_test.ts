@@ -1,5 +1,5 @@
 import { deepStrictEqual, match, throws } from "node:assert/strict";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseManifest } from "../manifest/mod.ts";
 import { argvOf, formatPipeline, parsePipeline } from "./mod.ts";
 

@@ -1,7 +1,7 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import * as Automerge from "@automerge/automerge";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { seeds } from "../../../tests/support/seeds.ts";
 import { FIRST_VERSION, RandomEdits } from "../testing/random_edits.ts";
 import { seeded } from "../../../state/disk/random.ts";
