@@ -175,7 +175,7 @@ Deno.test("volumes: verify looks at a volume where nothing may be written, stopp
     await Deno.writeFile(`${database}-wal`, log);
     // As in a copy of a home that left it out: SQLite cannot read its log there.
     await Deno.remove(`${database}-shm`);
-    await look("killed, and copied in part", /replica the data directory to a folder that you can write to/);
+    await look("killed, and copied in part", /copy the data directory to a folder that you can write to/);
   } finally {
     for (const folder of [home, shown]) await Deno.remove(folder, { recursive: true });
   }
