@@ -89,7 +89,7 @@ export class RefusedTexts {
         throw thrown;
       }
       this.#kept.set(name, kept);
-      this.#dropOldest(folder);
+      this.#makeRoom(folder);
       this.onChange();
       return `${this.options.shownAt}/${name}`;
     });
@@ -167,12 +167,16 @@ export class RefusedTexts {
     );
   }
 
-  #dropOldest(folder: string): void {
+  /** The file with the most texts loses its oldest, so that a failing script does not push out another file's only text. */
+  #makeRoom(folder: string): void {
     const texts = visibleIn(folder).filter((name) => !(this.options.hasReasonFiles && name.endsWith(WHY)));
-    let bytes = 0;
-    for (const [i, name] of texts.reverse().entries()) {
-      bytes += sizeOf(`${folder}/${name}`) ?? 0;
-      if (i >= TEXTS_MAX || i > 0 && bytes > this.options.bytesMax) this.#delete(folder, name, true);
+    const sizes = new Map(texts.map((name) => [name, sizeOf(`${folder}/${name}`) ?? 0]));
+    const isTooLarge = () => sizes.values().reduce((sum, size) => sum + size) > this.options.bytesMax;
+    while (sizes.size > TEXTS_MAX || sizes.size > 1 && isTooLarge()) {
+      const byFile = Map.groupBy(sizes.keys(), (name) => this.#kept.get(name)?.file ?? name);
+      const [oldest] = byFile.values().reduce((most, names) => names.length > most.length ? names : most);
+      this.#delete(folder, oldest, true);
+      sizes.delete(oldest);
     }
   }
 

@@ -53,3 +53,15 @@ Deno.test("refused texts: older texts of the same user make room", async () => {
   assert.deepEqual(texts.names(ANN).map((name) => name.split("-").at(-1)), ["b", "b.why"]);
   assert.deepEqual(texts.reports().map(({ file }) => file), ["b", "mine"]);
 });
+
+Deno.test("refused texts: the file with the most texts makes room first", async () => {
+  using folder = tempFolder();
+  const texts = new RefusedTexts(folder.path, { shownAt: "kept", bytesMax: 3 });
+  const kept = () => texts.names(ANN).map((name) => Deno.readTextFileSync(texts.pathOf(ANN, name)!)).join("");
+  for (const [i, file] of [..."abbbb"].entries()) {
+    await texts.keep({ user: "ann", file }, bytes(`${i}`), "Bad");
+  }
+  assert.equal(kept(), "034");
+  await texts.keep({ user: "ann", file: "c" }, bytes("5"), "Bad");
+  assert.equal(kept(), "045");
+});
