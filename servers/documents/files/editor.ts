@@ -181,6 +181,8 @@ export class Editor {
     const old = await documents.names.idOf(name);
     const file = await parseSave(documents, bytes, old);
     const base = baseOf(file.$base);
+    // Otherwise the save would conflict with its own user's removal.
+    if (base && base.id === old) await this.#bringBack(name, user);
     const isFollowUp = base?.id === old || file.$base === "now";
     if (old && (isFollowUp || await documents.isPresent(old))) {
       const doubt = await saveFile(documents, old, file, user, this.settings, isMoved);

@@ -1,5 +1,6 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
+import * as Automerge from "@automerge/automerge";
 import { RefusedTexts } from "../../../lib/saves/mod.ts";
 import { settingsOf } from "../settings.ts";
 import { MemoryNode } from "../testing/memory_node.ts";
@@ -35,6 +36,29 @@ Deno.test("a save that may not do what its writer meant is refused or reported",
     const [, time] = /restore a\.json ([\w:.-]+)/.exec(noticeOf("a.json")!.text)!;
     await node.restore((await editor.idOf("a.json"))!, time);
     assert.equal((await read("a.json")).a, "good");
+  });
+
+  await t.step("a script that had nothing to do gets no notice for the edits of others", async () => {
+    await write("idle.json", { a: 1 });
+    const id = (await editor.idOf("idle.json"))!;
+    const unchanged = await read("idle.json");
+    await node.sync(id, Automerge.change(await node.sync(id), (doc: any) => doc.a = 2));
+    const bobs = JSON.stringify({ ...await read("idle.json"), b: 1 });
+    await editor.write("idle.json", new TextEncoder().encode(bobs), "bob");
+    await move("idle.json", unchanged);
+    assert.equal(noticeOf("idle.json"), undefined);
+    await write("idle.json", { $base: "now", a: 3 });
+    await move("idle.json", unchanged);
+    assert.match(noticeOf("idle.json")!.text, /also those of other writers/);
+  });
+
+  await t.step("a user who removes a file and saves it again gets no conflict", async () => {
+    await write("again.json", { a: 1 });
+    const file = await read("again.json");
+    await editor.remove("again.json", "ada");
+    await write("again.json", { ...file, a: 2 });
+    const { a, $conflicts } = await read("again.json");
+    assert.deepEqual([a, $conflicts], [2, []]);
   });
 
   await t.step("a script that undoes another's save from the same read leaves that text", async () => {

@@ -92,9 +92,10 @@ export class Status {
   async noteDoubt(doubt: Doubt, file: string, saved: Uint8Array, user: string): Promise<void> {
     const { refused } = this;
     const advice = doubt.kind === "unchanged"
-      ? `To go back to that version, write "restore ${file} ${
-        new Date(doubt.versionMs).toISOString()
-      }" to ctl`
+      ? "If it was a backup, copy the values that you need from it. " +
+        `To undo all later edits, also those of other writers and applications, write "restore ${file} ${
+          new Date(doubt.versionMs).toISOString()
+        }" to ctl`
       : "If two writers shared one copy of the file, save the first text again, and give each writer its own read";
     const text = doubt.kind === "unchanged" ? saved : new TextEncoder().encode(format(doubt.file));
     const last = refused.reports(user).find((one) =>

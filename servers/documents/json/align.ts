@@ -1,5 +1,6 @@
 import { FieldIndex } from "./field_index.ts";
 import { canonical, isObject, isSame, type Json } from "./json.ts";
+import { RowEvidence } from "./row_evidence.ts";
 
 /** An item's index in the old list, and its index in the new one. */
 type Pair = readonly [number, number];
@@ -27,24 +28,33 @@ export function align(old: readonly Json[], edited: readonly Json[]): Pair[] {
   function score(i: number, j: number): number {
     if (oldKeys[i] === newKeys[j]) return SAME;
     // An item that is elsewhere now was not edited. Otherwise sorting would mix the fields of different items.
-    return isKept(oldKeys[i]) || isKept(newKeys[j]) ? 0 : likeness(old[i], edited[j]);
+    const alike = isKept(oldKeys[i]) || isKept(newKeys[j]) ? 0 : likeness(old[i], edited[j]);
+    return alike > 0 && (isPlain(old[i]) || isBestMatch(i, j)) ? alike : 0;
   }
 
-  let fields: FieldIndex | undefined;
-  /** If the items have shifted, the one at the same position is a neighbour, which must not get this item's concurrent edits. */
+  let evidence: RowEvidence | undefined;
+  let oldFields: FieldIndex | undefined;
+  let newFields: FieldIndex | undefined;
+  /** A wrong pair would give one row the concurrent edits of another. Without a pair, those edits are listed as conflicts. */
   function isBestMatch(i: number, j: number): boolean {
-    const own = score(i, j);
-    fields ??= new FieldIndex(edited);
-    return own > 0 && fields.candidatesFor(old[i]).every((other) => score(i, other) <= own);
+    const kept = (i: number, j: number) =>
+      (evidence ??= new RowEvidence(old, edited)).weigh(old[i], edited[j]);
+    const own = kept(i, j);
+    if (own === 0) return false;
+    const isOldRival = (k: number) =>
+      oldKeys[k] !== oldKeys[i] && !inNew.has(oldKeys[k]) && kept(k, j) >= own;
+    const isNewRival = (k: number) =>
+      newKeys[k] !== newKeys[j] && !inOld.has(newKeys[k]) && kept(i, k) >= own;
+    return !(oldFields ??= new FieldIndex(old)).candidatesFor(edited[j]).some(isOldRival) &&
+      !(newFields ??= new FieldIndex(edited)).candidatesFor(old[i]).some(isNewRival);
   }
 
   const unique = oldKeys.flatMap((key, i): Pair[] => isUnique(key) ? [[i, inNew.get(key)![0]]] : []);
   const anchors: Pair[] = [[-1, -1], ...longestAscending(unique), [old.length, edited.length]];
-  return anchors.slice(1).flatMap((anchor, k) => [...between(anchors[k], anchor, score, isBestMatch), anchor])
-    .slice(
-      0,
-      -1,
-    );
+  return anchors.slice(1).flatMap((anchor, k) => [...between(anchors[k], anchor, score), anchor]).slice(
+    0,
+    -1,
+  );
 }
 
 /** Identifies an item wherever it is in its list. */
@@ -56,9 +66,12 @@ function hasId(item: Json): item is { id: Json } {
   return isObject(item) && item.id !== undefined && item.id !== null;
 }
 
-/** Objects and lists are one item if they share half of their fields. A plain value may replace any other. */
+function isPlain(value: Json): boolean {
+  return typeof value !== "object" || value === null;
+}
+
+/** Objects and lists are alike if they share half of their fields. A plain value may replace any other. */
 export function likeness(a: Json, b: Json): number {
-  const isPlain = (value: Json) => typeof value !== "object" || value === null;
   if (isPlain(a) || isPlain(b)) return isPlain(a) && isPlain(b) ? 0.001 : 0;
   if (Array.isArray(a) !== Array.isArray(b) || hasId(a) && hasId(b)) return 0;
   const fields = Object.entries(a!);
@@ -94,7 +107,6 @@ function between(
   [i, j]: Pair,
   [endI, endJ]: Pair,
   score: (i: number, j: number) => number,
-  isBestMatch: (i: number, j: number) => boolean,
 ): Pair[] {
   const pairs: Pair[] = [];
   const tail: Pair[] = [];
@@ -103,7 +115,7 @@ function between(
   tail.reverse();
   if (i === endI || j === endJ) return pairs.concat(tail);
   if ((endI - i) * (endJ - j) > COMPARISONS_MAX) {
-    for (; i < endI && endI - i === endJ - j; i++, j++) if (isBestMatch(i, j)) pairs.push([i, j]);
+    for (; i < endI && endI - i === endJ - j; i++, j++) if (score(i, j) > 0) pairs.push([i, j]);
     return pairs.concat(tail);
   }
   // best[n][m] is the total for the last n old items and the last m new ones.

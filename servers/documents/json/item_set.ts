@@ -15,9 +15,10 @@ export class ItemSet {
     if (items.length > COMPARED_MAX) this.#fields = new FieldIndex(items);
   }
 
-  hasLike(other: Json): boolean {
+  /** `except` is one of the items, which counts only if it has the same key. */
+  hasLike(other: Json, except?: Json): boolean {
     if (this.#keys.has(keyOf(other))) return true;
     const compared = this.#fields?.candidatesFor(other).map((i) => this.items[i]) ?? this.items;
-    return compared.some((item) => likeness(other, item) >= 0.5);
+    return compared.some((item) => item !== except && likeness(other, item) >= 0.5);
   }
 }

@@ -28,6 +28,9 @@ const REASONS = {
   gone: "another writer moved, replaced or removed this while it was edited",
   kept: "another writer moved or removed this, but it stays since it was also changed",
   twice: "several writers moved this item, so it appears more than once",
+  added: "another writer also changed this counter, and the document has the sum of both changes",
+  once: "another writer made the same change to a counter in this item, and the document has it only once",
+  blended: "another writer changed the same word, and the document has a mixture of both",
 };
 
 export function conflict(kind: keyof typeof REASONS, operation: string, path: Path, value: Json): Conflict {

@@ -2,7 +2,7 @@
 import { canonical, isObject, isSame, type Json, type JsonObject } from "../json/mod.ts";
 
 export type Doubt =
-  /** The file has no edit, and the document has changed since its version. It may be a backup that was meant to undo that. */
+  /** The file has no edit, and its user has saved the document since its version. It may be a backup that was meant to undo that. */
   | { readonly kind: "unchanged"; readonly versionMs: number }
   /** The save has undone the previous one from the same read, which may have been another writer's. Saving `file` makes that edit again. */
   | { readonly kind: "undone"; readonly file: JsonObject };

@@ -18,7 +18,9 @@ export interface Editing extends Elsewhere {
 }
 
 export interface Edit {
-  readonly note: Pick<Note, "spliced" | "dropped">;
+  readonly note: Pick<Note, "spliced" | "merging" | "dropped">;
+  /** The edit adds to a counter, so making it twice differs from making it once. */
+  readonly isCounting: boolean;
   apply(): void;
 }
 
@@ -52,6 +54,8 @@ export function planEdit(root: StoredValue, wanted: JsonObject, editing: Editing
   const { differences, removed, rewritten } = compare(root, wanted, editing.restored);
   using origins = new Origins(root, { removed, rewritten }, editing);
   const spliced: string[] = [];
+  const merging: string[] = [];
+  let isCounting = false;
   /** Values that lose their type, or some of their formatting, in their own place. */
   const overwritten: StoredValue[] = [];
 
@@ -78,6 +82,7 @@ export function planEdit(root: StoredValue, wanted: JsonObject, editing: Editing
   function planUpdate(parent: string, key: Key, old: StoredValue, wanted: string | number): () => void {
     const added = +wanted - +old.json!;
     if (old.type === "counter" && [old.json, wanted, added].every(Number.isSafeInteger)) {
+      isCounting = true;
       return () => doc.increment(parent, key, added);
     }
     const scalar = inTypeOf(old, wanted);
@@ -91,12 +96,14 @@ export function planEdit(root: StoredValue, wanted: JsonObject, editing: Editing
   function planSplices(old: StoredValue, wanted: string): (() => void) | undefined {
     const { id, marks } = old;
     const text = old.json as string;
+    const isProse = editing.prose.has(`${old.key}`);
+    if (old.isFormatted || isProse) merging.push(id);
     if (old.isFormatted) {
       const splices = formattedSplices(old, wanted);
       if (removesFormatting(old, splices)) overwritten.push(old);
       return () => applySplices(doc, id, splices, marks);
     }
-    if (editing.prose.has(`${old.key}`)) return () => doc.updateText(id, wanted);
+    if (isProse) return () => doc.updateText(id, wanted);
     if (text.length < SPLICED_LENGTH || !editing.canSplice(id)) return undefined;
     const splices = splicesBetween(text, wanted);
     const operations = splices.reduce((sum, one) => sum + one.end - one.start + one.text.length, 0);
@@ -109,7 +116,12 @@ export function planEdit(root: StoredValue, wanted: JsonObject, editing: Editing
   if (!editing.restored) origins.checkNothingIsLost();
   const dropped = slotsOf([...removed, ...overwritten].filter((old) => origins.isDropped(old)));
   return {
-    note: { ...spliced.length > 0 && { spliced }, ...dropped.length > 0 && { dropped } },
+    note: {
+      ...spliced.length > 0 && { spliced },
+      ...merging.length > 0 && { merging },
+      ...dropped.length > 0 && { dropped },
+    },
+    isCounting: isCounting || origins.hasChangedCounter,
     apply: () => steps.forEach((step) => step()),
   };
 }
@@ -214,7 +226,7 @@ function withReplacements(
   const all: (Difference | undefined)[] = [...differences];
   for (const { firstInsertion, olds } of gaps) {
     const insertions = differences.slice(firstInsertion, firstInsertion + olds.length);
-    if (insertions.some(({ wanted }) => gone.hasLike(wanted!))) continue;
+    if (insertions.some(({ wanted }, i) => gone.hasLike(wanted!, olds[i].json))) continue;
     all.fill(undefined, firstInsertion - olds.length, firstInsertion);
     for (const [i, old] of olds.entries()) all[firstInsertion + i] = { ...insertions[i], old };
   }

@@ -76,7 +76,7 @@ Deno.test("each kind of hidden edit is a conflict", () => {
     assert.deepEqual(merged(list, other, tick).conflicts, [["/items/0", { id: 1, done: true }]]);
   }
   assert.equal(merged(list, (f) => f.items = null, tick).conflicts[0][0], "/items");
-  assert.deepEqual(merged(list, move, move).conflicts, [["/items/0", { id: 1 }]]);
+  assert.deepEqual(merged(list, move, (f) => f.other = move(f)).conflicts, [["/items/0", { id: 1 }]]);
   assert.deepEqual(merged({ a: 1 }, (f) => delete f.a, (f) => f.a = 2), { a: 2, conflicts: [["/a", 2]] });
   assert.deepEqual(merged(list, (f) => f.items.pop(), (f) => f.items.pop(), tick).conflicts, []);
 });
@@ -115,7 +115,7 @@ Deno.test("a file without $conflicts resolves none", () => {
 Deno.test("a card that moves to another list, or changes as it moves, conflicts with another move or a removal", () => {
   const board = { todo: [{ title: "a", by: "ada" }, { title: "b" }], done: [] };
   const move = (f: any) => f.done.push(f.todo.shift());
-  for (const other of [move, (f: any) => f.todo.shift()]) {
+  for (const other of [(f: any) => f.other = move(f), (f: any) => f.todo.shift()]) {
     for (const first of [move, (f: any) => f.todo.push({ ...f.todo.shift(), by: "bo" })]) {
       assert.deepEqual(merged(board, first, other).conflicts, [["/todo/0", board.todo[0]]]);
     }

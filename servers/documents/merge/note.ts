@@ -8,7 +8,7 @@ export type Slot = readonly [object: string, key?: Key];
 export interface Note {
   /** Automerge's own time has only seconds. */
   readonly timeMs: number;
-  /** Identifies the read that the save began with. */
+  /** Identifies the read that the save began with. After a space follows the user. */
   readonly ticket?: string;
   /** The ids of the conflicts that the writer deleted from `$conflicts`. */
   readonly resolved?: readonly string[];
@@ -18,6 +18,8 @@ export interface Note {
   readonly copiedFrom?: string;
   /** The ids of the texts that the save has spliced, although they are neither prose nor formatted. */
   readonly spliced?: readonly string[];
+  /** The ids of the prose and rich texts that the save has edited, which merge by characters. */
+  readonly merging?: readonly string[];
   /** The places of the typed values that the save has removed, in the version before it. */
   readonly dropped?: readonly Slot[];
   /** The change replaces a mixed text with its whole text as of this save. */
@@ -47,9 +49,10 @@ export function noteOf(change: { readonly message: string | null } | null): Note
     const note = JSON.parse(change.message.slice(PREFIX.length));
     const { ticket, copiedFrom, resolved, spliced = [], repair = { text: "", save: "" } } = note;
     const texts = [ticket ?? "", copiedFrom ?? "", ...resolved ?? [], repair.text, repair.save];
-    const { dropped = [] } = note;
+    const { dropped = [], merging = [] } = note;
     const areSlots = dropped.length <= SLOTS_MAX && dropped.every(isSlot);
-    return Number.isSafeInteger(note.timeMs) && spliced.every(isObjectId) && areSlots &&
+    return Number.isSafeInteger(note.timeMs) && spliced.every(isObjectId) && merging.every(isObjectId) &&
+        areSlots &&
         texts.every((text) => typeof text === "string")
       ? note
       : undefined;

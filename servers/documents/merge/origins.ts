@@ -45,6 +45,8 @@ const DISTINCTIVE_COUNT = 100;
  * then in the whole document, and last among the values that earlier saves removed.
  */
 export class Origins implements Disposable {
+  /** A counter was copied with a new value. */
+  hasChangedCounter = false;
   readonly #copier = new Copier();
   readonly #removed: ValuePool;
   readonly #rewritten: ValuePool;
@@ -212,6 +214,7 @@ export class Origins implements Disposable {
   #typedLeaf(json: string | number, place: Place, known?: StoredValue): TypedValue {
     const scalar = known && inTypeOf(known, json);
     if (scalar) {
+      this.hasChangedCounter ||= known.type === "counter";
       this.#carried.add(known);
       return scalar;
     }
@@ -225,9 +228,19 @@ export class Origins implements Disposable {
       this.#editedTexts.getOrInsert(text, []).push(json as string);
       return this.#copier.copyText(text, formattedSplices(text, json as string));
     }
+    const refilled = this.#inTypeBeforeNull(json, place);
+    if (refilled) return refilled;
     if (known && this.#isTaken(known)) checkNoNearMiss(known, json);
     this.#untyped.push({ ...place, json });
     return json;
+  }
+
+  /** A key that an earlier save has set to null gets its type back with the next value that fits. */
+  #inTypeBeforeNull(json: string | number, { parent, path }: Place): TypedValue | undefined {
+    const key = path.at(-1);
+    if (typeof key !== "string" || parent?.children.get(key)?.json !== null) return undefined;
+    const before = this.#dropped.at(parent, key).find((one) => one.json !== null);
+    return before?.essence ? inTypeOf(before, json) : undefined;
   }
 
   #originOf(json: Json, place: Place): StoredValue | undefined {

@@ -89,7 +89,7 @@ export function save(doc: Backend, file: JsonObject, saving: Saving): Doubt | un
   const wanted = withoutOwnKeys(file);
   const base = baseOf(file.$base);
   const resolved = resolvedIn(file, base);
-  const ticket = base && `${base.ticket} ${user}`;
+  const ticket = `${base?.ticket ?? "-"} ${user}`;
   const now = doc.getHeads();
   if (now.length === 0 && base?.id !== id) {
     if (!base && (file.$base ?? "") !== "" && file.$base !== "now") throw reserved("$base");
@@ -97,7 +97,7 @@ export function save(doc: Backend, file: JsonObject, saving: Saving): Doubt | un
     commit(doc, { timeMs, ticket, resolved, copiedFrom: base && file.$base as string });
     return;
   }
-  const heads = file.$base === "now" ? now : base && startOf(doc, base, id, ticket!);
+  const heads = file.$base === "now" ? now : base && startOf(doc, base, id, ticket);
   if (!heads) {
     if (isSame(withoutOwnKeys(present ?? contentsOf(doc)), wanted)) return;
     const fault = base ? "belongs to another document" : "$base" in file ? "was changed" : "is missing";
@@ -110,7 +110,7 @@ export function save(doc: Backend, file: JsonObject, saving: Saving): Doubt | un
   const old = isCurrent ? present ?? contentsOf(doc) : contentsOf(doc, heads);
   const unseen = isCurrent ? [] : doc.getChangesMeta(heads);
   const splicedSince = new Set(unseen.flatMap((change) => noteOf(change)?.spliced ?? []));
-  const { note, apply } = planEdit(rootOf(doc, isCurrent ? undefined : heads, old), wanted, {
+  const { note, isCounting, apply } = planEdit(rootOf(doc, isCurrent ? undefined : heads, old), wanted, {
     prose,
     canSplice: (text) => isCurrent || !splicedSince.has(text) && infoOf(doc, text)?.path !== undefined,
     conflicts: () =>
@@ -119,6 +119,12 @@ export function save(doc: Backend, file: JsonObject, saving: Saving): Doubt | un
       ),
     dropped: () => droppedValues(doc, saving.droppingSaves ?? [], timeMs),
   });
+  const isShown = !isCurrent && isSame(withoutOwnKeys(present ?? contentsOf(doc)), wanted);
+  if (isShown && !isCounting && !isSame(withoutOwnKeys(old), wanted)) {
+    // Another writer has made the same edit. The ticket lets this writer's next save start from here.
+    commit(doc, { timeMs, ticket, resolved });
+    return;
+  }
   if (!isCurrent) doc.isolate(heads);
   apply();
   const hasEdit = doc.pendingOps() > 0;
@@ -134,9 +140,9 @@ export function save(doc: Backend, file: JsonObject, saving: Saving): Doubt | un
     const { $base } = JSON.parse(editableText(id, base.heads, {}, []));
     return { kind: "undone", file: { $base, ...withoutOwnKeys(old) } };
   }
-  if (
-    hasEdit || isCurrent || resolved?.length || isSame(withoutOwnKeys(present ?? contentsOf(doc)), wanted)
-  ) return;
+  // A user puts a backup back to undo a save of their own. After the edits of others, this is a script that had nothing to do.
+  const hasSavedSince = unseen.some((change) => noteOf(change)?.ticket?.replace(/^\S+ /, "") === user);
+  if (hasEdit || isShown || resolved?.length || !hasSavedSince) return;
   return { kind: "unchanged", versionMs: timeOf(doc, heads, timeMs) };
 }
 

@@ -5,6 +5,7 @@ import type { StoredValue } from "./stored_value.ts";
 export class ValuePool {
   #values: StoredValue[] | undefined;
   #leaves: Map<Json, StoredValue[]> | undefined;
+  #fields: Map<string, StoredValue[]> | undefined;
   #containers: Containers | undefined;
   #formatted: [StoredValue, ReadonlySet<string>][] | undefined;
 
@@ -21,6 +22,12 @@ export class ValuePool {
     }
     const { byText } = this.#indexed;
     return byText.size > 0 && byText.get(canonical(json)) || [];
+  }
+
+  /** The values that a key of this object has had. */
+  at(object: StoredValue, key: string): readonly StoredValue[] {
+    this.#fields ??= Map.groupBy(this.values, (one) => `${one.parent?.id} ${one.key}`);
+    return this.#fields.get(`${object.id} ${key}`) ?? [];
   }
 
   /** The objects with this one's `id`. */

@@ -5,6 +5,7 @@ import type { Backend, Change, Heads } from "../engine.ts";
 import { noteOf } from "../note.ts";
 import { StoredValue } from "../stored_value.ts";
 import { infoOf, jsonOf, type Path, type Value } from "../values.ts";
+import { blendedCounters, blendedWords, hiddenSteps } from "./blended_values.ts";
 import { type Contest, contestsIn } from "./contests.ts";
 import type { Fork } from "./forks.ts";
 import { mixedTexts } from "./mixed_texts.ts";
@@ -62,7 +63,11 @@ export function* examineFork(
   }
 
   const mixed = mixedTexts(doc, fork.changes);
-  const conflicts = [...mixed].flatMap(([id, saves]) => losingTexts(doc, id, saves, repairs.get(id)));
+  const conflicts = [...mixed].flatMap(([id, saves]) => losingTexts(doc, id, saves, repairs.get(id)))
+    .concat(
+      [...blendedCounters(doc, fork, operations), ...hiddenSteps(doc, fork, operations)],
+      yield* blendedWords(doc, fork),
+    );
   const hasApplication = fork.changes.some((change) => !noteOf(change));
   const comparedLists = new Set<string>();
   for (const [id, all] of successors) {
