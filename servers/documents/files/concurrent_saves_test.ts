@@ -126,6 +126,12 @@ Deno.test("concurrent saves give what their writers meant, or a conflict", async
     assert.deepEqual((await node.read(id)).items, second.items);
   });
 
+  await t.step("two saves that append an equal item give two items", async () => {
+    const append = (f: any) => f.log.push("tick");
+    const { file } = await merged((d) => d.log = ["start"], append, append);
+    assert.deepEqual(file.log, ["start", "tick", "tick"]);
+  });
+
   await t.step("a date that was null for a while is a date again", async () => {
     const { id } = await merged((d) => [d.due = new Date(0), d.other = null], (f) => f.due = null);
     await node.update(id, (f) => [f.due = "2027-02-01", f.other = "2027-02-02"]);

@@ -120,7 +120,9 @@ export function save(doc: Backend, file: JsonObject, saving: Saving): Doubt | un
     dropped: () => droppedValues(doc, saving.droppingSaves ?? [], timeMs),
   });
   const isShown = !isCurrent && isSame(withoutOwnKeys(present ?? contentsOf(doc)), wanted);
-  if (isShown && !isCounting && !isSame(withoutOwnKeys(old), wanted)) {
+  // Two writers who each append an equal item, as to a log, mean two items.
+  const isAdding = () => isCounting || countItems(wanted) > countItems(withoutOwnKeys(old));
+  if (isShown && !isAdding() && !isSame(withoutOwnKeys(old), wanted)) {
     // Another writer has made the same edit. The ticket lets this writer's next save start from here.
     commit(doc, { timeMs, ticket, resolved });
     return;
@@ -205,4 +207,11 @@ function startOf(doc: Backend, base: Base, id: string, ticket: string): Heads | 
   }
   const last = doc.getChangesMeta(heads ?? []).findLast((change) => noteOf(change)?.ticket === ticket);
   return last ? [last.hash] : heads;
+}
+
+/** The items of all lists in a value. */
+function countItems(value: unknown): number {
+  if (typeof value !== "object" || value === null) return 0;
+  const inner = Object.values(value);
+  return inner.reduce((sum: number, one) => sum + countItems(one), Array.isArray(value) ? inner.length : 0);
 }
