@@ -32,6 +32,7 @@ import {
   checkLink,
   checkSticky,
   checkType,
+  type Owned,
   permits,
   Want,
 } from "./permission.ts";
@@ -40,6 +41,8 @@ import type { Positions } from "./positions.ts";
 /** The guard's queries about files. */
 export interface Files {
   getattr(node: Node, handle: undefined, call: RequestContext): MaybePromise<Attr>;
+  /** The permissions that the node's ACL gives the caller, if it has one. */
+  aclGrants(node: Node, attr: Attr, call: RequestContext): MaybePromise<number[] | undefined>;
   /** The directory that has the node's name. */
   holder(node: Node): Node;
   path(node: Node, name?: string): string;
@@ -64,7 +67,7 @@ const PART_PATH = /\/\.lux9-part-[0-9a-f]{24}$/;
 const AWAIT_HISTORY_XATTR = "lux9.history@0";
 
 /**
- * The only access check: policies first, then permission bits if the policies defer to them. A check returns
+ * The only access check: policies first, then permission bits and ACLs if the policies defer to them. A check returns
  * or throws EACCES or EPERM; the node's owner passes without a getattr. For a union, the caller checks each
  * member that it uses.
  */
@@ -134,20 +137,27 @@ export class Guard {
     throw refusal;
   }
 
-  #statAndCheckBits(node: Node, wanted: number, call: RequestContext): MaybePromise<void> {
-    return then(
-      this.files.getattr(node, undefined, call),
-      (attr) => this.#checkBits(node, attr, wanted, call),
-    );
+  /** The node's mode, owner and group, and the part of its ACL that applies to the caller. */
+  #rightsOf(node: Node, call: RequestContext): MaybePromise<Owned> {
+    return then(this.files.getattr(node, undefined, call), (attr) =>
+      then(
+        this.files.aclGrants(node, attr, call),
+        (aclGrants): Owned => aclGrants ? { ...attr, aclGrants } : attr,
+      ));
   }
 
-  #checkBits(node: Node, attr: Attr, wanted: number, { user }: RequestContext): void {
+  #statAndCheckBits(node: Node, wanted: number, call: RequestContext): MaybePromise<void> {
+    return then(this.#rightsOf(node, call), (attr) => this.#checkBits(node, attr, wanted, call));
+  }
+
+  #checkBits(node: Node, attr: Owned, wanted: number, { user }: RequestContext): void {
     if (permits(attr, user, wanted)) return;
     const letters = [wanted & 4 ? "r" : "", wanted & 2 ? "w" : "", wanted & 1 ? "x" : ""].join("");
     throw new NineError(
       "EACCES",
       `${user.name} needs ${letters} permission on ${this.files.path(node)}, ` +
-        `which has mode 0${(attr.mode & 0o7777).toString(8)}, owner ${attr.uid} and group ${attr.gid}`,
+        `which has mode 0${(attr.mode & 0o7777).toString(8)}, owner ${attr.uid} and group ${attr.gid}` +
+        (attr.aclGrants ? ". Both the mode and its ACL must allow it" : ""),
     );
   }
 
@@ -181,7 +191,7 @@ export class Guard {
     return then(
       this.#checkNewName(dir, name, call),
       () =>
-        then(this.files.getattr(node, undefined, call), (attr) => {
+        then(this.#rightsOf(node, call), (attr) => {
           this.#checkMove("link", node, attr, this.positions.of(dir, name), call);
           if (remaining !== "free") checkLink(attr, call.user);
         }),
@@ -194,7 +204,7 @@ export class Guard {
     checkType(call.user, creation);
     if ((creation.mode & S.IFMT) !== S.IFDIR) this.checkRules(dir, "write", call, name);
     if (remaining === "free") return creation;
-    return then(this.files.getattr(dir, undefined, call), (attr) => {
+    return then(this.#rightsOf(dir, call), (attr) => {
       if (remaining === "bits") this.#checkBits(dir, attr, Want.WRITE | Want.EXEC, call);
       return checkCreation(attr, call.user, creation);
     });
@@ -226,7 +236,7 @@ export class Guard {
   /** As in Unix, the directory's bits decide, including its sticky bit. */
   #checkRemovalBits(node: Node, call: RequestContext): MaybePromise<void> {
     const dir = this.files.holder(node);
-    return then(this.files.getattr(dir, undefined, call), (dirAttr) => {
+    return then(this.#rightsOf(dir, call), (dirAttr) => {
       this.#checkBits(dir, dirAttr, Want.WRITE | Want.EXEC, call);
       if (dirAttr.mode & S.ISVTX) {
         return then(
@@ -255,7 +265,7 @@ export class Guard {
       const changesParent = asksBits && this.files.holder(node).inner !== dir.inner;
       const target = this.positions.of(dir, name);
       if (!changesParent && !target) return;
-      return then(this.files.getattr(node, undefined, call), (attr) => {
+      return then(this.#rightsOf(node, call), (attr) => {
         this.#checkMove("rename", node, attr, target, call);
         // rename(2): a directory that changes its parent is written to, as its ".." changes.
         if (changesParent && (attr.mode & S.IFMT) === S.IFDIR) this.#checkBits(node, attr, Want.WRITE, call);
@@ -270,7 +280,7 @@ export class Guard {
   #checkMove(
     verb: string,
     node: Node,
-    attr: Attr,
+    attr: Owned,
     target: Position | undefined,
     { user }: RequestContext,
   ): void {
@@ -296,7 +306,7 @@ export class Guard {
     const remaining = this.#applyPolicies(node, actionOf(change), call);
     const remainingForSize = change.size === undefined ? undefined : this.#applyPolicies(node, "write", call);
     if (remaining === "free") return change;
-    return then(this.files.getattr(node, undefined, call), (attr) => {
+    return then(this.#rightsOf(node, call), (attr) => {
       if (remaining === "bits") {
         return checkChange(attr, call.user, change, isOpenToWrite || remainingForSize === "granted");
       }
@@ -341,7 +351,7 @@ export class Guard {
     if (user.standing === "owner" || user.exports) {
       throw new NineError("ENODATA", `The node does not check permission bits for ${user.name}`);
     }
-    return then(this.files.getattr(node, undefined, call), (attr) => {
+    return then(this.#rightsOf(node, call), (attr) => {
       const bitFor = (action: Action, wanted: number) => {
         const { effect } = may(user, action, () => this.files.path(node), this.positions.of(node));
         return effect === "allow" || effect === "permissions" && permits(attr, user, wanted) ? wanted : 0;

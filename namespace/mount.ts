@@ -1,4 +1,4 @@
-import { type FileServer, pathOfText, type Qid, type U64, type Watch } from "../9p/mod.ts";
+import { type FileServer, pathOfText, type Principals, type Qid, type U64, type Watch } from "../9p/mod.ts";
 import type { NamesBehind, Origin } from "./aliases.ts";
 import { Node } from "./node.ts";
 import type { Point } from "./point.ts";
@@ -14,6 +14,8 @@ export class Source {
   watch: Watch | undefined;
   origin: Origin | undefined;
   namesBehind: NamesBehind | undefined;
+  /** See `MountOptions.aclIds`. */
+  aclIds: Principals | undefined;
   readonly #saltLow: number;
   readonly #saltHigh: number;
   /** Maps foreign paths of 2^53 and above to smaller ones. */

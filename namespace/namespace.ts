@@ -3,6 +3,7 @@ import {
   type Invalidation,
   type MaybePromise,
   NineError,
+  type Principals,
   type RequestContext,
   type User,
   type Watch,
@@ -48,6 +49,8 @@ export interface MountOptions {
   readonly origin?: Origin;
   /** So that a rule for one of its files holds through every way to that file. */
   readonly namesBehind?: NamesBehind | undefined;
+  /** Set if its files can have ACLs, which the guard then obeys. It has the numbers by which they name users and groups. */
+  readonly aclIds?: Principals | undefined;
   /** The result of an earlier attach that is still mounted. The server is then not asked again. */
   readonly root?: object;
 }
@@ -133,6 +136,7 @@ export class Namespace {
     source.isExclusive = isFirst && (options.isExclusive ?? false);
     source.watch = isFirst ? options.watch : undefined;
     source.origin ??= options.origin;
+    source.aclIds ??= options.aclIds;
     source.namesBehind = options.namesBehind;
     await this.#add(source, root, at, options, call);
   }

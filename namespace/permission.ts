@@ -4,12 +4,20 @@ import { type Attr, type Change, type Creation, NineError, primaryGroup, S, type
 /** The kinds of access, as permission bits. */
 export const Want = { READ: 4, WRITE: 2, EXEC: 1 } as const;
 
-type Owned = Pick<Attr, "mode" | "uid" | "gid">;
+/** A file as the checks see it. */
+export interface Owned extends Pick<Attr, "mode" | "uid" | "gid"> {
+  /** If it has an ACL: the permissions of the entries that apply to the user who is checked. */
+  readonly aclGrants?: readonly number[];
+}
 
-/** Whether the bits give `user` all of `wanted`. Only the first class that fits counts: owner, group, others. */
+/**
+ * Whether the bits give `user` all of `wanted`. Only the first class that fits counts: owner, group, others. An ACL can refuse what
+ * the bits give, but adds nothing to them.
+ */
 export function permits(file: Owned, user: User, wanted: number): boolean {
   const shift = user.standing === "none" ? 0 : user.name === file.uid ? 6 : user.groups.has(file.gid) ? 3 : 0;
-  return ((file.mode >> shift) & wanted) === wanted;
+  const suffices = (bits: number) => (bits & wanted) === wanted;
+  return suffices(file.mode >> shift) && (file.aclGrants?.some(suffices) ?? true);
 }
 
 /**

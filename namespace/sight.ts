@@ -1,4 +1,12 @@
-import { type Attr, type FileServer, NineError, O, type RequestContext, type User } from "../9p/mod.ts";
+import {
+  type Attr,
+  type FileServer,
+  type MaybePromise,
+  NineError,
+  O,
+  type RequestContext,
+  type User,
+} from "../9p/mod.ts";
 import { Guard } from "./guard.ts";
 import { passing } from "./members.ts";
 import type { Node } from "./node.ts";
@@ -27,6 +35,7 @@ export class Sight {
   constructor(readonly tree: MountTree, positions: Positions) {
     this.#guard = new Guard({
       getattr: (node) => this.#attr(node),
+      aclGrants: (node, attr, call) => atOnce(tree.aclGrants(node, attr, call)),
       holder: (node) => tree.holder(node),
       path: (node, name) => tree.path(node, name),
       members: (node) => tree.members(node),
@@ -55,7 +64,7 @@ export class Sight {
   #decide(dir: Node, user: User): boolean {
     const call: RequestContext = { user, signal: NEVER };
     try {
-      // These calls are synchronous: `#attr` throws instead of returning a promise.
+      // These calls are synchronous: the guard's queries throw instead of returning a promise.
       passing(this.tree.members(dir), (member) => this.#guard.open(member, O.RDONLY, call));
       let node = dir;
       for (let depth = 0; depth < DEPTH_MAX; depth++) {
@@ -89,6 +98,12 @@ export class Sight {
 
 /** Attributes are looked at on the node's own behalf. */
 const OWNER: User = { name: "owner", groups: new Set(), standing: "owner" };
+
+function atOnce<T>(answer: MaybePromise<T>): T {
+  if (!(answer instanceof Promise)) return answer;
+  answer.catch(() => {});
+  throw notNow();
+}
 
 function notNow(): NineError {
   return new NineError("EAGAIN", "The file server does not say at once who may see its files");

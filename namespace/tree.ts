@@ -13,6 +13,7 @@ import {
   S,
   then,
 } from "../9p/mod.ts";
+import { readAclGrants } from "./acl.ts";
 import { isSkipped, memberError } from "./away.ts";
 import { MOUNT_XATTR } from "../9p/interface/mod.ts";
 import { pointQid } from "./union_listing.ts";
@@ -276,6 +277,12 @@ export class MountTree {
       return attr;
     };
     return later instanceof Promise ? later.then(localize) : localize(later);
+  }
+
+  /** See `readAclGrants`. `attr` is the node's. */
+  aclGrants(node: Node, attr: Attr, call: RequestContext): MaybePromise<number[] | undefined> {
+    if (!this.backing(node, undefined)) return undefined;
+    return this.askBacking(node, (backing) => readAclGrants(backing, attr, call));
   }
 
   /** A union keeps its qid whichever member answers, or clients would take it for another directory. */

@@ -66,6 +66,25 @@ export function modeWithoutAcl(mode: number, acl: Uint8Array): number {
   return mode & ~0o77 | group << 3 | others;
 }
 
+/**
+ * The permissions of the ACL's entries that apply to a user who does not own the file. By acl(5), a single one of them must grant
+ * all of a request.
+ */
+export function aclGrantsFor(
+  acl: Uint8Array,
+  { mode, gid }: Pick<FileRights, "mode" | "gid">,
+  user: { readonly uid: number; readonly gids: readonly number[] },
+): number[] {
+  const view = new DataView(acl.buffer, acl.byteOffset, acl.length);
+  const idAt = (at: number) => view.getUint32(at + 2, true);
+  const own = permissionOffsets(acl, [Tag.USER]).filter((at) => idAt(at) === user.uid);
+  const applying = own.length > 0 ? own : [
+    ...user.gids.includes(gid) ? permissionOffsets(acl, [Tag.GROUP_OBJ]) : [],
+    ...permissionOffsets(acl, [Tag.GROUP]).filter((at) => user.gids.includes(idAt(at))),
+  ];
+  return applying.length > 0 ? applying.map((at) => acl[at] & mode >> 3 & 7) : [mode & 7];
+}
+
 /** The permissions that all entries with these tags have. */
 function sharedBy(acl: Uint8Array, tags: readonly number[]): number {
   return permissionOffsets(acl, tags).reduce((bits, at) => bits & acl[at], 7);

@@ -6,6 +6,7 @@
  */
 export {
   ACCESS_ACL,
+  aclGrantsFor,
   CAPABILITY,
   DEFAULT_ACL,
   type FileRights,

@@ -329,7 +329,8 @@ export class MountPlan {
     const options = { order, create, skipAway, label: folder ?? "mem", isExportable: true };
     if (folder) await this.#node.servers.ownMounts.check(folder);
     const origin = folder && existsSync(folder) ? folderOrigin(folder) : undefined;
-    await draft.mount(this.#servers.filesOf(server), at, this.#node.call, { ...options, origin });
+    const aclIds = folder ? this.#node.servers.users.principals : undefined;
+    await draft.mount(this.#servers.filesOf(server), at, this.#node.call, { ...options, origin, aclIds });
   }
 
   async #mount(draft: Namespace, id: string, mount: MountConfig, isTrial: boolean): Promise<void> {
@@ -385,7 +386,9 @@ export class MountPlan {
       await servers.ownMounts.check(folder);
       const server = servers.host(folder);
       const { watch } = server;
-      return { server, options: { label: folder, isExportable: true, origin: folderOrigin(folder), watch } };
+      const origin = folderOrigin(folder);
+      const aclIds = servers.users.principals;
+      return { server, options: { label: folder, isExportable: true, origin, watch, aclIds } };
     }
     if ("mem" in mount) {
       const limit = { ...owned, ...mount.mem };
