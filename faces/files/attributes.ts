@@ -20,15 +20,26 @@ export async function readAttributes(
   return attributes;
 }
 
-/** Copies users' attributes and the access list, as far as the target takes them. */
-export async function copyAttributes(tree: Tree, from: string, to: string): Promise<void> {
+/** Copies users' attributes and the access list, as far as the target takes them. With `needsAccessList`, it throws if that is lost. */
+export async function copyAttributes(
+  tree: Tree,
+  from: string,
+  to: string,
+  { needsAccessList = false } = {},
+): Promise<void> {
   await using source = await tree.walk(from);
   const isWanted = (name: string) => isUserAttribute(name) || name === ACCESS_LIST;
-  const attributes = await ignoreErrno(["EACCES"], readAttributes(source, isWanted));
+  const attributes = await ignoreErrno(["EACCES"], readAttributes(source, isWanted)) ??
+    // A user who may not read the file can still read its access list.
+    await ignoreErrno(
+      needsAccessList ? [] : ["EACCES"],
+      readAttributes(source, (name) => name === ACCESS_LIST),
+    );
   if (!attributes?.size) return;
   await using target = await tree.walk(to);
   for (const [name, value] of attributes) {
-    await ignoreErrno(["EOPNOTSUPP", "EPERM", "EACCES"], target.setxattr(name, value));
+    const isNeeded = needsAccessList && name === ACCESS_LIST;
+    await ignoreErrno(isNeeded ? [] : ["EOPNOTSUPP", "EPERM", "EACCES"], target.setxattr(name, value));
   }
 }
 

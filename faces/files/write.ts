@@ -167,7 +167,8 @@ export class Draft {
     }
     if (old) {
       await dropInheritedAccess(tree, part);
-      await copyAttributes(tree, path, part);
+      // Without its access list, the mode would let in users who were shut out. The refusal leads to a write in place.
+      await copyAttributes(tree, path, part, { needsAccessList: true });
       const { uid, gid } = await tree.stat(part);
       // Another group must not get this one's rights.
       const groupMatters = (old.mode >> 3 & 7) !== (old.mode & 7);
