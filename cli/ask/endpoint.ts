@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { describeIntents, type Model } from "../../faces/ask/mod.ts";
-import { webFetch } from "../../lib/io/http_client.ts";
+import { throughProxy, webFetch } from "../../lib/io/http_client.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 
@@ -57,10 +57,10 @@ export function endpointModel(endpoint: string, model: string): Model {
       return new Map(commands.map((name) => [name, BONUSES[commands.indexOf(name)]]));
     } catch (thrown) {
       const isMalformed = thrown instanceof z.ZodError || thrown instanceof SyntaxError;
-      throw new NineError(
-        "EIO",
-        `${url} chose no command: ${isMalformed ? "its answer does not fit the schema" : reasonOf(thrown)}`,
-      );
+      const reason = isMalformed
+        ? "its answer does not fit the schema"
+        : reasonOf(thrown) + await throughProxy(url);
+      throw new NineError("EIO", `${url} chose no command: ${reason}`);
     }
   };
 }

@@ -1,3 +1,5 @@
+import { NineError, reasonOf } from "../../os/mod.ts";
+
 /** The user's settings for all HTTP requests of a process. */
 export interface WebSettings {
   /** Replaces the proxy of the environment. */
@@ -28,16 +30,52 @@ export function configureWeb(load: () => Promise<WebSettings>): void {
   for (const origin of clients.keys()) dropClient(origin);
 }
 
-/** `fetch` by the user's proxy, except for loopback: Deno would hand those requests to the proxy too. */
+/**
+ * `fetch` by the user's proxy, except for loopback: Deno would hand those requests to the proxy too. Throws EACCES if the proxy
+ * refuses the login. Callers add `throughProxy` to their other errors.
+ */
 export async function webFetch(url: string | URL, init: RequestInit = {}): Promise<Response> {
   const { origin } = new URL(url);
   const client = clients.getOrInsertComputed(origin, webClient);
+  let response: Response;
   try {
-    return await fetch(url, { ...init, client: await client });
+    response = await fetch(url, { ...init, client: await client });
   } catch (thrown) {
     // The user may now install a certificate, which only a new client would know.
     if (!init.signal?.aborted && clients.get(origin) === client) dropClient(origin);
-    throw thrown;
+    // For an HTTPS request, Deno reports the status 407 only in these words.
+    const wantsLogin = thrown instanceof TypeError &&
+      /proxy authentication required/.test(reasonOf(thrown.cause ?? thrown));
+    throw wantsLogin && await loginRefusal(url) || thrown;
+  }
+  const refusal = response.status === 407 && await loginRefusal(response.url);
+  if (!refusal) return response;
+  await response.body?.cancel();
+  throw refusal;
+}
+
+/** For an error message: " through the proxy HOST:PORT" if requests to the URL use a proxy, else nothing. */
+export async function throughProxy(url: string | URL): Promise<string> {
+  const name = await proxyNameFor(url);
+  return name ? ` through the proxy ${name}` : "";
+}
+
+async function loginRefusal(url: string | URL): Promise<NineError | undefined> {
+  const name = await proxyNameFor(url);
+  if (!name) return undefined;
+  const source = await proxySource();
+  return new NineError(
+    "EACCES",
+    `The proxy ${name} refuses the login (status 407): check the user and password in ${source}`,
+  );
+}
+
+async function proxyNameFor(url: string | URL): Promise<string | undefined> {
+  try {
+    return (await routeTo(new URL(url), await (loadedSettings ??= loadSettings()))).proxyName;
+  } catch {
+    // The request has failed for the same reason, and its error says so.
+    return undefined;
   }
 }
 
@@ -62,36 +100,35 @@ export async function webClient(origin: string): Promise<Deno.HttpClient> {
   return clientWithSettings(variables, { ...options, caCerts });
 }
 
-/** The options and variables that make a client use the proxy, also after a redirect. */
+/** The options and variables that make a client use the proxy, also after a redirect. `proxyName` is set if this URL needs it. */
 async function routeTo(
   { protocol, hostname }: URL,
   { proxy, noProxy = [], unknownProxy }: WebSettings,
-): Promise<{ options: Deno.CreateHttpClientOptions; variables: Variables }> {
-  const { isExempt, parseProxy, proxyOfEnvironment }: typeof import("./proxy_settings.ts") = await import(
-    import.meta.resolve("./proxy_settings.ts")
-  );
+): Promise<{ options: Deno.CreateHttpClientOptions; variables: Variables; proxyName?: string }> {
+  const { exemptionsOf, isExempt, nameOfProxy, parseProxy, proxyOfEnvironment }:
+    typeof import("./proxy_settings.ts") = await import(
+      import.meta.resolve("./proxy_settings.ts")
+    );
   const configured = unknownProxy ?? (proxy === undefined ? undefined : parseProxy(proxy, "outbound.proxy"));
   const http = configured ?? proxyOfEnvironment("http:");
   const https = configured ?? proxyOfEnvironment("https:");
-  const direct = [LOOPBACK, ...noProxy, ...configured ? [] : [noProxyVariable() ?? ""]]
-    .flatMap((list) => list.toLowerCase().split(",")).map((entry) => entry.trim()).filter(Boolean);
-  // Deno applies * only to names.
-  if (direct.includes("*")) direct.push("0.0.0.0/0", "::/0");
-  const needed = protocol === "https:" ? https : http;
-  if (needed instanceof Error && !isExempt(hostname, direct)) throw needed;
+  const direct = exemptionsOf([LOOPBACK, ...noProxy, ...configured ? [] : [noProxyVariable() ?? ""]]);
+  const needed = isExempt(hostname, direct) ? undefined : protocol === "https:" ? https : http;
+  if (needed instanceof Error) throw needed;
+  const proxyName = needed && nameOfProxy(needed);
   const NO_PROXY = direct.join();
   // Other threads share the variables, so a configured proxy and its password stay out of them.
   if (configured) {
     const proxy: Deno.Proxy = configured instanceof Error
       ? { transport: "unix", path: DEAD_SOCKET }
       : { url: configured };
-    return { options: { proxy }, variables: { NO_PROXY } };
+    return { options: { proxy }, variables: { NO_PROXY }, proxyName };
   }
   const [HTTP_PROXY, HTTPS_PROXY] = [http, https].map((one) =>
     one instanceof Error ? `unix:${DEAD_SOCKET}` : one
   );
   const ALL_PROXY = HTTP_PROXY === HTTPS_PROXY ? HTTP_PROXY : undefined;
-  return { options: {}, variables: { HTTP_PROXY, HTTPS_PROXY, ALL_PROXY, NO_PROXY } };
+  return { options: {}, variables: { HTTP_PROXY, HTTPS_PROXY, ALL_PROXY, NO_PROXY }, proxyName };
 }
 
 function dropClient(origin: string): void {
@@ -120,9 +157,13 @@ export function proxyVariable(): string | undefined {
   ) => Deno.env.get(name));
 }
 
+async function proxySource(): Promise<string | undefined> {
+  return (await (loadedSettings ??= loadSettings())).proxy ? "outbound.proxy" : proxyVariable();
+}
+
 /** For a server that cannot be reached: says whether a proxy was in the way, or may be missing. */
 export async function proxyAdvice(): Promise<string> {
-  const source = (await (loadedSettings ??= loadSettings())).proxy ? "outbound.proxy" : proxyVariable();
+  const source = await proxySource();
   return source
     ? `A proxy is set by ${source}: check it, or list the host under outbound.noProxy in lux9.yaml`
     : "If this network needs a proxy, set outbound.proxy in lux9.yaml: a node does not get the variables of your shell";

@@ -66,7 +66,27 @@ export function whyNeverMatches(entry: string): string | undefined {
   return isName ? undefined : "it is no host, domain, address or range such as 10.0.0.0/8";
 }
 
-/** Whether requests to a URL's host go past the proxy, by Deno's rules. The entries are in lower case. */
+/**
+ * The entries of lists such as NO_PROXY, in the form that Deno needs. It compares names letter by letter, while a final dot
+ * means nothing to curl, so each name is given with and without one.
+ */
+export function exemptionsOf(lists: readonly string[]): string[] {
+  const entries = lists.flatMap((list) => list.toLowerCase().split(",")).map((entry) => entry.trim());
+  return entries.flatMap((entry) => {
+    // Deno applies * only to names.
+    if (entry === "*") return [entry, "0.0.0.0/0", "::/0"];
+    if (rangeOf(entry)) return entry;
+    const name = entry.replace(/\.$/, "");
+    return whyNeverMatches(entry) ? [] : [name, `${name}.`];
+  });
+}
+
+/** A proxy's host and port, without its login. `proxy` comes from `parseProxy` or `proxyOfEnvironment`. */
+export function nameOfProxy(proxy: string): string {
+  return proxy.replace(/^\w+:\/\/(.*@)?/, "");
+}
+
+/** Whether requests to a URL's host go past the proxy, by Deno's rules. The entries come from `exemptionsOf`. */
 export function isExempt(hostname: string, entries: readonly string[]): boolean {
   const address = hostname.replace(/^\[|\]$/g, "");
   if (!isIP(address)) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { configureWeb, webFetch, type WebSettings } from "./http_client.ts";
-import { isExempt, parseProxy, proxyOfEnvironment, whyNeverMatches } from "./proxy_settings.ts";
+import { exemptionsOf, isExempt, parseProxy, proxyOfEnvironment, whyNeverMatches } from "./proxy_settings.ts";
 
 const LOOPBACK = { hostname: "127.0.0.1", port: 0, onListen() {} };
 
@@ -100,4 +100,17 @@ Deno.test("an entry of noProxy matches, or has a reason why it cannot", () => {
   for (const entry of ["nas:9000", "https://nas", "nas/x", "10.0.0.0/33", "192.168.", "10.0.0.1:80", "."]) {
     assert.ok(whyNeverMatches(entry), entry);
   }
+});
+
+Deno.test("a final dot makes no difference, in an entry of noProxy or in a URL", async () => {
+  await using proxy = Deno.serve(LOOPBACK, () => new Response("proxy"));
+  const settings = { proxy: `http://127.0.0.1:${proxy.addr.port}`, noProxy: ["."] };
+  assert.equal(await fetchWith(settings, "http://far.invalid./"), "proxy");
+  for (const entry of ["web.corp.test", "web.corp.test.", "corp.test", ".corp.test."]) {
+    for (const host of ["web.corp.test", "web.corp.test."]) {
+      assert.ok(isExempt(host, exemptionsOf([entry])), `${entry} for ${host}`);
+    }
+    assert.ok(!isExempt("notcorp.test.", exemptionsOf([entry])));
+  }
+  assert.deepEqual(exemptionsOf(["NAS., 10.0.0.1", "10.0.0.2."]), ["nas", "nas.", "10.0.0.1"]);
 });

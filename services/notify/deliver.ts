@@ -2,7 +2,7 @@
 import { onAbort } from "../../lib/async/or_aborted.ts";
 import { within } from "../../lib/async/pause.ts";
 import { certificateAdvice } from "../../lib/io/certificate_advice.ts";
-import { trustNoAuthority, webFetch } from "../../lib/io/http_client.ts";
+import { throughProxy, trustNoAuthority, webFetch } from "../../lib/io/http_client.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import type { Message } from "./message.ts";
 import { postOf } from "./formats.ts";
@@ -15,7 +15,7 @@ const OUTPUT_LENGTH_MAX = 500;
 const OUTPUT_MS = 500;
 /** The errors of `fetch` quote the URL, so only these phrases are passed on. */
 const CAUSES =
-  /connection (refused|reset|closed)|network is unreachable|no route to host|dns error|invalid peer certificate|timed out/i;
+  /connection (refused|reset|closed)|network is unreachable|no route to host|dns error|invalid peer certificate|timed out|unsuccessful tunnel/i;
 
 /** These say nothing about the message. */
 const BUSY_STATUSES = [408, 429, 502, 503, 504];
@@ -37,9 +37,10 @@ export async function request(
     // Following a redirect would turn the POST into a GET, and a page for signing in would pass for success.
     redirect: "manual",
     signal: AbortSignal.any([stop, timeout]),
-  }).catch((thrown) => {
+  }).catch(async (thrown) => {
+    const route = await throughProxy(url);
     if (timeout.aborted) {
-      throw new NineError("ETIMEDOUT", `The server did not answer within ${TIMEOUT_SEC} s`);
+      throw new NineError("ETIMEDOUT", `The server did not answer${route} within ${TIMEOUT_SEC} s`);
     }
     if (thrown instanceof NineError) throw thrown;
     const reason = reasonOf(thrown.cause ?? thrown);
@@ -47,21 +48,22 @@ export async function request(
     const advice = certificateAdvice(reason);
     throw new NineError(
       "EHOSTUNREACH",
-      `The server cannot be reached${cause ? `: ${cause.toLowerCase()}` : ""}${advice ? `. ${advice}` : ""}`,
+      `The server cannot be reached${route}${cause ? `: ${cause.toLowerCase()}` : ""}${
+        advice ? `. ${advice}` : ""
+      }`,
     );
   });
   const { ok, status } = response;
   const body = await startOfBody(response);
   const reply = quote(body, url);
   if (ok && !deniesSuccess(body)) return reply;
-  const said = `The server answered with status ${status}${reply && `: "${reply}"`}`;
+  const route = await throughProxy(url);
+  const answered = route
+    ? `The request${route} was answered with status ${status}`
+    : `The server answered with status ${status}`;
+  const said = `${answered}${reply && `: "${reply}"`}`;
   if (ok) throw new Refusal(`${said}. It has not accepted the request: check the URL`);
-  if (status < 400) {
-    throw new NineError(
-      "EIO",
-      `The server answered with status ${status}: write the URL that it redirects to`,
-    );
-  }
+  if (status < 400) throw new NineError("EIO", `${answered}: write the URL that it redirects to`);
   if (BUSY_STATUSES.includes(status)) throw new NineError("EIO", said);
   const mayWantJson = post?.format === "text" && MALFORMED_STATUSES.includes(status);
   throw new Refusal(

@@ -26,13 +26,19 @@ export function deniesSuccess(body: string): boolean {
   return /^OK \((not found|rate limited)\)$|^\{\s*"ok"\s*:\s*false\b/.test(body);
 }
 
+/** Proxies and web servers explain an error with a page of HTML, whose title says the same. */
+function withoutMarkup(body: string): string {
+  if (!/^<(!doctype html|html|\?xml[^>]*>\s*<!doctype html)/i.test(body)) return body;
+  return /<(?:title|h1)>([^<]*)/i.exec(body)?.[1].trim() ?? "";
+}
+
 /** The start of a reply as one line. Servers often repeat the request, so the words of its URL are left out. */
 export function quote(body: string, url: string): string {
   const { username, password, pathname, search } = new URL(url);
   const login = Buffer.from(unescape(`${username}:${password}`)).toString("base64");
   const parts = [username, password, pathname, search, login].join(" ");
   const words = `${parts} ${unescape(parts)}`.match(/[\p{L}\p{N}]+/gu) ?? [];
-  let text = body;
+  let text = withoutMarkup(body);
   for (const word of words.filter((word) => !PUBLIC_WORDS.has(word)).sort((a, b) => b.length - a.length)) {
     // A short word also occurs by chance inside others.
     text = text.replaceAll(word.length < 4 ? new RegExp(`\\b${word}\\b`, "g") : word, "…");

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { dirname, join } from "node:path";
 import { writeAll } from "../../../lib/io/write_all.ts";
-import { webFetch } from "../../../lib/io/http_client.ts";
+import { throughProxy, webFetch } from "../../../lib/io/http_client.ts";
 import { type ModelName, PINS } from "./pins.ts";
 
 const FILE_BYTES_MAX = 100_000_000;
@@ -17,7 +17,7 @@ for (const [file, wanted] of Object.entries(files)) {
   try {
     await download(url, join(folder, file), wanted);
   } catch (thrown) {
-    console.error(`${url}: ${(thrown as Error).message}`);
+    console.error(`${url}${await throughProxy(url)}: ${(thrown as Error).message}`);
     Deno.exit(1);
   }
 }

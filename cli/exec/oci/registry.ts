@@ -1,6 +1,6 @@
 /** Pulls as the OCI distribution specification says, without an account. Only loopback is asked without TLS. */
 import { pause } from "../../../lib/async/pause.ts";
-import { webFetch } from "../../../lib/io/http_client.ts";
+import { throughProxy, webFetch } from "../../../lib/io/http_client.ts";
 import { backOffMs, NineError, reasonOf } from "../../../os/mod.ts";
 
 export const MANIFEST_TYPES = [
@@ -41,7 +41,10 @@ export function inRegistry(
       } catch (thrown) {
         const waitMs = thrown instanceof Refusal ? thrown.waitMs : 0;
         if (++failures === TRIES_MAX || waitMs > WAIT_MS_MAX) {
-          throw new NineError("EIO", `Cannot fetch ${url}: ${reasonOf((thrown as Error).cause ?? thrown)}`);
+          throw new NineError(
+            "EIO",
+            `Cannot fetch ${url}${await throughProxy(url)}: ${reasonOf((thrown as Error).cause ?? thrown)}`,
+          );
         }
         await pause(Math.max(waitMs, backOffMs(BACK_OFF, failures)));
       }

@@ -1,4 +1,4 @@
-import { webFetch } from "../../../lib/io/http_client.ts";
+import { throughProxy, webFetch } from "../../../lib/io/http_client.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
 import type { RepositorySource } from "./source.ts";
 
@@ -24,7 +24,10 @@ export function webSource(base: string, stepMs = STEP_MS): RepositorySource {
           await response.body?.cancel();
           // Object stores answer 403 for a missing file.
           const code = [403, 404].includes(response.status) ? "ENOENT" : "EIO";
-          throw new NineError(code, `${url} answered with status ${response.status}`);
+          throw new NineError(
+            code,
+            `${url} answered with status ${response.status}${await throughProxy(url)}`,
+          );
         }
         let bytes = 0;
         for await (const piece of response.body ?? []) {
@@ -38,8 +41,14 @@ export function webSource(base: string, stepMs = STEP_MS): RepositorySource {
       } catch (thrown) {
         signal?.throwIfAborted();
         if (thrown instanceof NineError) throw thrown;
-        if (stalled.signal.aborted) throw new NineError("ETIMEDOUT", `${url} stalled for ${stepMs / 1000} s`);
-        throw new NineError("EIO", `${url} cannot be read: ${reasonOf((thrown as Error).cause ?? thrown)}`);
+        const route = await throughProxy(url);
+        if (stalled.signal.aborted) {
+          throw new NineError("ETIMEDOUT", `${url} stalled for ${stepMs / 1000} s${route}`);
+        }
+        throw new NineError(
+          "EIO",
+          `${url} cannot be read${route}: ${reasonOf((thrown as Error).cause ?? thrown)}`,
+        );
       } finally {
         clearTimeout(timer);
       }

@@ -7,7 +7,7 @@ import {
   orderCertificate,
   renewalMs,
 } from "../../../faces/certificates/mod.ts";
-import { trustNoAuthority, webClient } from "../../../lib/io/http_client.ts";
+import { throughProxy, trustNoAuthority, webClient } from "../../../lib/io/http_client.ts";
 import { backOffMs, Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import type { HttpTls } from "../../../node/config/mod.ts";
 import { keep, kept } from "./kept.ts";
@@ -93,7 +93,8 @@ export function fromAcme(
       const askedMs = Math.min(thrown instanceof AcmeError && thrown.retryAfterMs || 0, ASKED_MS_MAX);
       const advice =
         `. Port 80 of each name must lead to port ${tls.challenge.port} here; challenge=PORT sets another`;
-      const reason = reasonOf((thrown as Error).cause ?? thrown) + (isInvalid ? advice : "");
+      const reason = reasonOf((thrown as Error).cause ?? thrown) +
+        (isInvalid ? advice : await throughProxy(tls.directory));
       await wait(failures, Math.max(askedMs, doubled(isInvalid ? INVALID_FIRST_MS : FIRST_MS)), reason);
       throw waiting(backOff!);
     }

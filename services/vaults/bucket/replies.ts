@@ -16,13 +16,15 @@ export interface Reply {
   readonly status: number;
   readonly headers: Headers;
   readonly bytes: Uint8Array;
+  /** Of an error: the words that name the proxy, which may have answered itself. */
+  readonly route?: string;
   /** Of an error: `Code`, `Message` and the like. */
   field(name: string): string | undefined;
 }
 
-export function replyOf({ status, headers }: Response, bytes: Uint8Array): Reply {
+export function replyOf({ status, headers }: Response, bytes: Uint8Array, route = ""): Reply {
   const texts = status >= 300 ? textsOf(bytes) : undefined;
-  return { status, headers, bytes, field: (name) => texts?.get(`Error/${name}`)?.[0].slice(0, 200) };
+  return { status, headers, bytes, route, field: (name) => texts?.get(`Error/${name}`)?.[0].slice(0, 200) };
 }
 
 /** The texts of a document by the paths of their elements; undefined if it is malformed. */
@@ -77,7 +79,7 @@ export function quoted({ status, field }: Reply, { keys }: BucketSettings): stri
 export function failureOf(reply: Reply, settings: BucketSettings): NineError {
   const { status, headers, field } = reply;
   const { endpoint } = settings;
-  const said = quoted(reply, settings);
+  const said = quoted(reply, settings) + (reply.route ?? "");
   if (isFull(reply) && TRAFFIC.test(said)) {
     return new NineError(
       "EACCES",

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { AwsV4Signer } from "aws4fetch";
 import { pause } from "../../../lib/async/pause.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
-import { trustNoAuthority, webFetch } from "../../../lib/io/http_client.ts";
+import { throughProxy, trustNoAuthority, webFetch } from "../../../lib/io/http_client.ts";
 import { certificateAdvice } from "../../../lib/io/certificate_advice.ts";
 import { backOffMs, NineError, reasonOf } from "../../../os/mod.ts";
 import { type BucketSettings, OBJECT_BYTES_MAX, Outage } from "../store/mod.ts";
@@ -225,7 +225,8 @@ export class S3 {
           /^error sending request .*?\): /,
           "",
         );
-        const text = `${this.settings.endpoint} cannot be reached: ${reason}`;
+        const { endpoint } = this.settings;
+        const text = `${endpoint} cannot be reached${await throughProxy(endpoint)}: ${reason}`;
         const advice = certificateAdvice(reason);
         if (advice) throw new NineError("EACCES", `${text}. ${advice}`);
         if (thrown instanceof DOMException) silences++;
@@ -273,7 +274,9 @@ export class S3 {
       parts = [];
       break;
     }
-    const reply = replyOf(response, concatenate(parts));
+    // A missing object is an everyday answer, so its route is not looked up.
+    const route = response.ok || response.status === 404 ? "" : await throughProxy(url);
+    const reply = replyOf(response, concatenate(parts), route);
     parts.forEach(freeNow);
     const region = response.ok
       ? undefined
