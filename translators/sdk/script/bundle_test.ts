@@ -78,6 +78,26 @@ Deno.test("bundle: a package keeps its browser variant unless that needs documen
   assert.match(printed, /^Warning: .*\n {2}eager: node:fs\n {2}lazy: document\n$/);
 });
 
+Deno.test("bundle: a package keeps its browser variant if the one with Buffer needs something missing", async () => {
+  const needs = {
+    fs: 'require("fs").constants',
+    tries: 'try { require("vm"); } catch {}',
+    os: 'require("os")',
+  };
+  const names = Object.keys(needs);
+  const { code, printed } = await built(
+    `${names.map((name) => `import ${name} from "npm:${name}-user";`).join("")} export default [${names}];`,
+    Object.assign(
+      {},
+      ...Object.entries(needs).map(([name, need]) => ({
+        ...variants(`${name}-user`, ""),
+        [`${name}-user/node.js`]: `${need}; module.exports = Buffer.from("node");`,
+      })),
+    ),
+  );
+  assert.deepEqual([await valueOf(code), printed], [["browser", "browser", "browser"], ""]);
+});
+
 Deno.test("bundle: names what a package lacks, and only a call of it fails", async () => {
   const { code, printed } = await built('import one from "npm:one"; export default one;', {
     "one/package.json": { name: "one", version: "1.0.0" },
@@ -104,13 +124,15 @@ Deno.test("bundle: polyfills that differ from their hashes are left out, and the
     { hostname: "127.0.0.1", port: 0, onListen() {} },
     () => new Response("forged"),
   );
-  const { code, printed } = await built('import one from "npm:one"; export default one;', {
+  const { code, printed } = await built('import one from "npm:one"; import "npm:two"; export default one;', {
+    ...variants("two", ""),
+    "two/node.js": 'module.exports = require("buffer");',
     "one/package.json": { name: "one", version: "1.0.0" },
     "one/index.js": 'module.exports = () => [require("events"), Buffer.alloc(1)];',
   }, { NPM_CONFIG_REGISTRY: `http://127.0.0.1:${registry.addr.port}/` });
   assert.match(
     printed,
-    /one: Buffer, node:events\nBuffer and the modules of Node come from the npm [^]*checksum/,
+    /two: Buffer\n {2}one: Buffer, node:events\nBuffer and the modules of Node come from the npm [^]*checksum/,
   );
   assert.doesNotMatch(code, /forged/);
 });

@@ -1,13 +1,15 @@
-/** Joins a script and its packages into one ES module with esbuild, and chooses each package's variant for the sandbox. */
+/** Joins a script and its packages into one ES module with esbuild. */
 import { resolve } from "node:path";
-import type { BuildOptions, BuildResult, Message, Metafile, PluginBuild } from "esbuild";
-import { type GlobalName, loadingWithDocument, MARKS, neededGlobals } from "./free_globals.ts";
+import type { BuildOptions, BuildResult, Message, PluginBuild } from "esbuild";
+import { withRequireNotes } from "./dynamic_require.ts";
+import { loadingWithDocument, MARKS, neededGlobals } from "./free_globals.ts";
 import type { InstalledPackage, ModuleGraph } from "./module_graph.ts";
 import { Packages, titleOf } from "./packages.ts";
 import { NODE_GLOBALS, usesNodeGlobals, withPlainTests } from "./node_globals.ts";
 import { type PolyfillPackages, sourceFile } from "./polyfills.ts";
 import { REMOTE, Resolver, SCRIPT, UNAVAILABLE } from "./resolver.ts";
 import type { Gap } from "./gaps.ts";
+import { type Trial, Variants } from "./variants.ts";
 
 type Built = BuildResult<{ write: false; metafile: true }>;
 type Esbuild = typeof import("esbuild");
@@ -33,16 +35,6 @@ export interface Linked {
 
 /** The script or one of its packages has errors. The message lists them. */
 export class LinkFailure extends Error {}
-
-/** The result of a trial build. */
-interface Trial {
-  readonly inputs: Metafile["inputs"];
-  readonly exports: string[];
-  readonly usesNodeGlobals: boolean;
-  /** Only the inputs that have code in the bundle. */
-  readonly needed: Map<string, Set<GlobalName>>;
-  readonly loadingWithDocument: Set<string>;
-}
 
 const DEFINED = {
   ...NODE_GLOBALS,
@@ -82,7 +74,16 @@ class Linker {
   ) {}
 
   async link(): Promise<Linked> {
-    const trial = await this.#withoutDocument(await this.#trial());
+    const variants = new Variants(this.packages, this.resolver, {
+      trial: () =>
+        this.#trial().catch((thrown) => {
+          if (thrown instanceof LinkFailure) return undefined;
+          throw thrown;
+        }),
+      gapsOf: (trial) => this.#gapsOf(trial),
+      ownerOf: (input) => this.#ownerOf(input),
+    });
+    const trial = await variants.choose(await this.#trial());
     const hasBuffer = trial.needed.values().some((names) => names.has("Buffer")) &&
       await this.resolver.hasPolyfill("buffer");
     const { outputFiles } = await this.#build({
@@ -93,50 +94,14 @@ class Linker {
     });
     const textOf = (ending: string) => outputFiles.find(({ path }) => path.endsWith(ending))!.text;
     return {
-      code: this.#asInNode(withPlainTests(textOf(".js"))),
+      code: this.#asInNode(withRequireNotes(withPlainTests(textOf(".js")))),
       map: JSON.parse(textOf(".js.map")),
       exports: trial.exports,
-      gaps: this.#gapsOf(trial).filter(({ feature }) => !(feature === "Buffer" && hasBuffer)),
+      gaps: [...this.#gapsOf(trial), ...variants.gaps].filter(({ feature }) =>
+        !(feature === "Buffer" && hasBuffer)
+      ),
       installFailure: this.resolver.installFailure,
     };
-  }
-
-  /** Gives each package whose browser variant needs `document` its other variant, if that is better. */
-  async #withoutDocument(first: Trial): Promise<Trial> {
-    const needsDocument = ({ needed }: Trial) =>
-      [...needed].flatMap(([input, names]) => names.has("document") && this.#ownerOf(input) || []);
-    const { withoutBrowser } = this.resolver;
-    const tried = new Set<string>();
-    for (let trial = first;;) {
-      const owner = needsDocument(trial).find((one) =>
-        !tried.has(one.folder) && this.packages.hasBrowserVariant(one)
-      );
-      if (!owner) return trial;
-      tried.add(owner.folder);
-      withoutBrowser.add(owner.folder);
-      const other = await this.#trial().catch((thrown) => {
-        if (!(thrown instanceof LinkFailure)) throw thrown;
-      });
-      if (other && this.#isBetter(other, trial, owner)) trial = other;
-      else withoutBrowser.delete(owner.folder);
-    }
-  }
-
-  /** A browser variant that loads may well do the job, so it does not give way to one that needs Node's I/O instead. */
-  #isBetter(other: Trial, trial: Trial, { folder }: InstalledPackage): boolean {
-    const usersIn = ({ needed }: Trial) =>
-      [...needed.keys()].filter((input) =>
-        needed.get(input)!.has("document") && this.#ownerOf(input)?.folder === folder
-      );
-    if (usersIn(other).length > 0) return false;
-    if (usersIn(trial).some((input) => trial.loadingWithDocument.has(input))) return true;
-    const missingModules = (one: Trial) =>
-      new Set(
-        this.#gapsOf(one).flatMap(({ asker, feature }) =>
-          feature.startsWith("node:") ? `${asker} ${feature}` : []
-        ),
-      );
-    return missingModules(other).isSubsetOf(missingModules(trial));
   }
 
   #asInNode(bundle: string): string {

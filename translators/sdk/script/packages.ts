@@ -69,6 +69,12 @@ export class Packages {
     return browser !== undefined || JSON.stringify([exports, imports]).includes('"browser":');
   }
 
+  /** Whether Node gets other files of the package than a browser does. */
+  hasNodeVariant(owner: InstalledPackage): boolean {
+    const { exports, imports } = this.#manifest(owner);
+    return this.hasBrowserVariant(owner) || JSON.stringify([exports, imports]).includes('"node":');
+  }
+
   /** A folder whose node_modules has only this package. From there, esbuild applies the package's `exports` as Node would. */
   linkedIn({ name, folder }: InstalledPackage): Promise<string> {
     return this.#links.getOrInsertComputed(folder, async () => {

@@ -1,5 +1,6 @@
 /** The modules of Node that need no I/O. The sandbox has none of them, so a script that uses one carries its code. */
 import { join } from "node:path";
+import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { withoutSecrets } from "../../../lib/registries/mod.ts";
 import { NineError } from "../../../os/mod.ts";
@@ -15,7 +16,6 @@ const ALIASES: Readonly<Record<string, string>> = {
   "assert": 'require("npm:assert")',
   "assert/strict": 'require("node:assert").strict',
   "console": "console",
-  "events": 'require("npm:events")',
   "path/posix": 'require("node:path")',
   "perf_hooks": "{ performance }",
   "process": "process",
@@ -27,15 +27,60 @@ const ALIASES: Readonly<Record<string, string>> = {
   "timers": "{ setTimeout, clearTimeout, setInterval, clearInterval, setImmediate, clearImmediate }",
   "tty": "{ isatty: () => false }",
   "util/types": 'require("node:util").types',
-  "zlib": 'require("npm:browserify-zlib")',
 };
 /** The modules that have a file in the folder node. */
-const WRITTEN = ["async_hooks", "buffer", "crypto", "module", "os", "path", "querystring", "url", "util"];
+const WRITTEN = [
+  "async_hooks",
+  "buffer",
+  "crypto",
+  "events",
+  "module",
+  "os",
+  "path",
+  "querystring",
+  "url",
+  "util",
+  "zlib",
+];
+/** The modules that lack only a few of Node's functions. */
+const ALMOST_COMPLETE = [
+  "assert",
+  "buffer",
+  "events",
+  "path",
+  "querystring",
+  "stream",
+  "url",
+  "util",
+  "zlib",
+];
+
+export const SUPPLIED: readonly string[] = [...Object.keys(ALIASES), ...WRITTEN];
+/** The modules that lack much of what packages use them for, such as ciphers or Brotli. */
+export const PARTIAL: readonly string[] = [
+  "async_hooks",
+  "crypto",
+  "module",
+  "os",
+  "perf_hooks",
+  "tty",
+  "zlib",
+];
 
 /** The CommonJS source of a module such as `path`, in which `npm:NAME` is a pinned package. Undefined if there can be none. */
 export async function polyfillSource(name: string): Promise<string | undefined> {
-  if (Object.hasOwn(ALIASES, name)) return `module.exports = ${ALIASES[name]};`;
-  return WRITTEN.includes(name) ? await sourceFile(name) : undefined;
+  if (!SUPPLIED.includes(name)) return undefined;
+  const source = WRITTEN.includes(name) ? await sourceFile(name) : `module.exports = ${ALIASES[name]};\n`;
+  return ALMOST_COMPLETE.includes(name) ? source + standInsFor(name) : source;
+}
+
+/** Code that makes each function which Deno's module has, and the polyfill lacks, fail with its name. */
+function standInsFor(name: string): string {
+  const functions = Object.entries(process.getBuiltinModule(name)!)
+    .flatMap(([key, value]) => typeof value === "function" && !key.startsWith("_") ? key : []);
+  return `require("lux9:unavailable").addMissing("${name}", module.exports, ${
+    JSON.stringify(functions.sort())
+  });`;
 }
 
 /** A file of the folder node. */

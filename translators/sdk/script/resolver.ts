@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { isBuiltin } from "node:module";
 import type { Loader, OnLoadArgs, OnLoadResult, OnResolveArgs, OnResolveResult, PluginBuild } from "esbuild";
 import { reasonOf } from "../../../os/mod.ts";
+import { withPlainRequires } from "./dynamic_require.ts";
 import { type GraphModule, type InstalledPackage, type ModuleGraph, pathOrUrl } from "./module_graph.ts";
 import type { Packages } from "./packages.ts";
 import { type PolyfillPackages, polyfillSource, sourceFile } from "./polyfills.ts";
@@ -44,10 +45,13 @@ export interface ResolverOptions {
 export class Resolver {
   /** The folders of the packages that do not use their browser variant. */
   readonly withoutBrowser = new Set<string>();
+  /** The folders of the packages that the polyfills consist of, once a script uses one. */
+  readonly polyfillFolders = new Set<string>();
   /** Why the polyfills could not be installed. */
   installFailure: string | undefined;
   /** A script is built at least twice, and each request makes esbuild read the folders again. */
   readonly #resolved = new Map<string, ReturnType<Resolve>>();
+  readonly #rewritten = new Map<string, Promise<OnLoadResult | undefined>>();
   #polyfills: Promise<PolyfillPackages | undefined> | undefined;
 
   constructor(readonly options: ResolverOptions) {}
@@ -184,6 +188,7 @@ export class Resolver {
   #installed(): Promise<PolyfillPackages | undefined> {
     return this.#polyfills ??= this.options.installPolyfills().then((polyfills) => {
       this.options.packages.add(polyfills.all);
+      for (const { folder } of polyfills.all) this.polyfillFolders.add(folder);
       return polyfills;
     }, (thrown) => void (this.installFailure = reasonOf(thrown)));
   }
@@ -213,7 +218,9 @@ export class Resolver {
       };
     }
     const raw: Loader | undefined = type === "text" ? "text" : type === "bytes" ? "binary" : undefined;
-    if (namespace !== REMOTE) return raw && { contents: await Deno.readFile(path), loader: raw };
+    if (namespace !== REMOTE) {
+      return raw ? { contents: await Deno.readFile(path), loader: raw } : await this.#withPlainRequires(path);
+    }
     const { local, mediaType } = this.options.graph.module(path)!;
     const bytes = await readFile(local!);
     // Deno keeps the response's headers in a last line of the cached file.
@@ -222,5 +229,14 @@ export class Resolver {
       contents: end < 0 ? bytes : bytes.subarray(0, end),
       loader: raw ?? LOADERS[mediaType ?? ""] ?? "js",
     };
+  }
+
+  #withPlainRequires(path: string): Promise<OnLoadResult | undefined> {
+    return this.#rewritten.getOrInsertComputed(path, async () => {
+      if (!/\.c?js$/.test(path) || !this.options.packages.ownerOf(path)) return undefined;
+      // esbuild itself deals with a file that cannot be read, or that the `browser` field turns off.
+      const contents = withPlainRequires(await readFile(path, "utf8").catch(() => ""));
+      return contents === undefined ? undefined : { contents };
+    });
   }
 }
