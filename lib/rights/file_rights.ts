@@ -18,7 +18,10 @@ const DIRECTORY = 0o040000;
 const SETID = 0o6000;
 const SETGID = 0o2000;
 /** The tags of an ACL's entries, from Linux's posix_acl.h. */
-const Tag = { USER: 0x02, GROUP_OBJ: 0x04, GROUP: 0x08, OTHER: 0x20 } as const;
+const Tag = { USER_OBJ: 0x01, USER: 0x02, GROUP_OBJ: 0x04, GROUP: 0x08, MASK: 0x10, OTHER: 0x20 } as const;
+const ACL_VERSION = 2;
+/** The id of an entry that names nobody. */
+const NO_ID = 0xffff_ffff;
 
 export function isAcl(name: string): boolean {
   return name === ACCESS_ACL || name === DEFAULT_ACL;
@@ -83,6 +86,56 @@ export function aclGrantsFor(
     ...permissionOffsets(acl, [Tag.GROUP]).filter((at) => user.gids.includes(idAt(at))),
   ];
   return applying.length > 0 ? applying.map((at) => acl[at] & mode >> 3 & 7) : [mode & 7];
+}
+
+/**
+ * The mode of a file with an ACL, after a copy without one has gone from the mode `before` to `after`. The mask and the others'
+ * bits gain what the copy's have gained. If the copy's have lost any access, they are set as by chmod.
+ */
+export function modeWithMask(mode: number, before: number, after: number): number {
+  const bitsOf = (users: number) => (before & ~after & users ? after : mode | after & ~before) & users;
+  return after & ~0o77 | bitsOf(0o70) | bitsOf(0o07);
+}
+
+/** The mode that a file with these rights has while its copy without an ACL has `modeOfCopy`. */
+export function modeAfterChange({ mode, xattrs }: Access, modeOfCopy: number): number {
+  const acl = xattrs.get(ACCESS_ACL);
+  return acl ? modeWithMask(mode, modeWithoutAcl(mode, acl), modeOfCopy) : modeOfCopy;
+}
+
+/**
+ * The ACL that gives `uid` the owner's permissions, and everybody else the same as before. Undefined if every user has those
+ * permissions anyway.
+ */
+export function aclForFormerOwner({ mode, xattrs }: Access, uid: number): Uint8Array | undefined {
+  const owner = mode >> 6 & 7;
+  const mask = mode >> 3 & 7;
+  const others = mode & 7;
+  const acl = xattrs.get(ACCESS_ACL);
+  const entries: [tag: number, bits: number, id: number][] = acl ? [] : [[Tag.GROUP_OBJ, mask, NO_ID]];
+  if (acl) {
+    const view = new DataView(acl.buffer, acl.byteOffset, acl.length);
+    for (const at of permissionOffsets(acl, [Tag.USER, Tag.GROUP_OBJ, Tag.GROUP])) {
+      // The new mask may be wider, so each entry is cut to the old one.
+      entries.push([acl[at - 2], acl[at] & mask, view.getUint32(at + 2, true)]);
+    }
+  }
+  if (entries.reduce((shared, [, bits]) => shared & bits, owner & others) === owner) return undefined;
+  const all = [
+    ...entries.filter(([tag, , id]) => tag !== Tag.USER || id !== uid),
+    [Tag.USER_OBJ, owner, NO_ID],
+    [Tag.USER, owner, uid],
+    [Tag.MASK, mask | owner, NO_ID],
+    [Tag.OTHER, others, NO_ID],
+  ].sort((a, b) => a[0] - b[0] || a[2] - b[2]);
+  const result = new DataView(new ArrayBuffer(4 + 8 * all.length));
+  result.setUint32(0, ACL_VERSION, true);
+  for (const [i, [tag, bits, id]] of all.entries()) {
+    result.setUint16(4 + 8 * i, tag, true);
+    result.setUint16(6 + 8 * i, bits, true);
+    result.setUint32(8 + 8 * i, id, true);
+  }
+  return new Uint8Array(result.buffer);
 }
 
 /** The permissions that all entries with these tags have. */

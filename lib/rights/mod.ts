@@ -6,6 +6,7 @@
  */
 export {
   ACCESS_ACL,
+  aclForFormerOwner,
   aclGrantsFor,
   CAPABILITY,
   DEFAULT_ACL,
@@ -13,7 +14,9 @@ export {
   forOtherGroup,
   isAcl,
   isPrivileged,
+  modeAfterChange,
   modeForAnyGroup,
+  modeWithMask,
   modeWithoutAcl,
   withoutPrivileges,
 } from "./file_rights.ts";

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { statfsSync } from "node:fs";
+import { setTimeout as delay } from "node:timers/promises";
 import { O } from "../../9p/mod.ts";
 import { liveNode } from "../../services/testing/live_node.ts";
 import { assertBytes } from "../support/assert_bytes.ts";
@@ -10,7 +11,7 @@ import { guard } from "../interop/guard.ts";
 import { until } from "../support/slowness.ts";
 import { add, CREATE, rowsIn, sql } from "./sqlite_user.ts";
 import { mountSshfs, SSH_COMMANDS, sshfsMissing } from "../bench/mount/sshfs.ts";
-import { FolderNode, plain, SyncedFolder } from "./synced_folder.ts";
+import { type Files, FolderNode, plain, settle, SyncedFolder } from "./synced_folder.ts";
 
 const MIB = 1 << 20;
 
@@ -23,6 +24,14 @@ async function mounted(at: string, ...words: string[]): Promise<AsyncDisposable>
       await guarded[Symbol.asyncDispose]();
     },
   };
+}
+
+function mountLayers(layers: string, upper: string): Promise<AsyncDisposable> {
+  for (const name of [upper, `${upper}.work`, "root"]) {
+    Deno.mkdirSync(`${layers}/${name}`, { recursive: true });
+  }
+  const options = `lowerdir=${layers}/lower,upperdir=${layers}/${upper},workdir=${layers}/${upper}.work`;
+  return mounted(`${layers}/root`, "-t", "overlay", "-o", options, "overlay");
 }
 
 async function image(path: string, ...mkfs: string[]): Promise<string[]> {
@@ -78,27 +87,73 @@ Deno.test({
 
     await t.step("a folder on overlayfs syncs after its copy-up, but not in a new container", async () => {
       const { folder: layers } = lab.folder({ "lower/notes/a": "one" });
-      const mountLayers = (upper: string) => {
-        for (const name of [upper, `${upper}.work`, "root"]) {
-          Deno.mkdirSync(`${layers}/${name}`, { recursive: true });
-        }
-        const options =
-          `lowerdir=${layers}/lower,upperdir=${layers}/${upper},workdir=${layers}/${upper}.work`;
-        return mounted(`${layers}/root`, "-t", "overlay", "-o", options, "overlay");
-      };
       await using stack = new AsyncDisposableStack();
-      const first = await mountLayers("first");
+      const first = await mountLayers(layers, "first");
       const f = await new SyncedFolder(lab.node, `${layers}/root/notes`, "/data/overlay").add();
       await f.whilePaused(() => Deno.writeTextFileSync(f.at("a"), " two", { append: true }));
       f.write("b", "new");
       await f.has({ a: "one two", b: "new" });
       const { state } = await f.whilePaused(async () => {
         await first[Symbol.asyncDispose]();
-        stack.use(await mountLayers("second"));
+        stack.use(await mountLayers(layers, "second"));
         f.write("c", "other");
       });
       assert.equal(state, "missing");
       assert.deepEqual(await f.inTree(), { a: "one two", b: "new" });
+    });
+
+    await t.step("a new container with most of the files is a copy, and undoes no change", async () => {
+      const { folder: layers } = lab.folder({ "lower/app/a": "1", "lower/app/b": "2", "lower/app/c": "3" });
+      await using stack = new AsyncDisposableStack();
+      const first = await mountLayers(layers, "first");
+      const f = await new SyncedFolder(lab.node, `${layers}/root/app`, "/data/container").add();
+      f.write("a", "edited");
+      f.write("new", "4");
+      await f.has({ a: "edited", b: "2", c: "3", new: "4" });
+      const { notice } = await f.whilePaused(async () => {
+        await first[Symbol.asyncDispose]();
+        stack.use(await mountLayers(layers, "second"));
+      });
+      await f.has({ a: "edited", "a.conflict": "1", b: "2", c: "3", new: "4" });
+      assert.match(notice!, /is a copy/);
+    });
+
+    await t.step({
+      name: "an earlier image of the disk is a copy, and undoes no change",
+      ignore: !hasLoop || which("mkfs.ext4") === undefined,
+      async fn() {
+        const f = lab.folder();
+        const [disk, earlier] = ["disk", "earlier"].map((name) => `${lab.scratch}/${name}.img`);
+        await mustRun("mkfs.ext4", ["-q", disk, "8M"]);
+        await using _disk = await mounted(f.folder, "-o", "loop", disk);
+        const remount = (from: string, to: string) =>
+          f.whilePaused(async () => {
+            await mustRun("sh", [
+              "-ec",
+              'umount "$0"; cp "$1" "$2"; mount -o loop "$3" "$0"',
+              f.folder,
+              from,
+              to,
+              disk,
+            ]);
+            // The next changes must be clearly later than the image.
+            await delay(100);
+          });
+        let files: Files = { a: "1", "sub/b": "2", "sub/deleted": "3" };
+        for (const [name, text] of Object.entries(files)) f.write(name, text);
+        await f.add();
+        assert.equal((await f.whilePaused(() => Deno.removeSync(f.at("sub/deleted")))).notice, undefined);
+        await f.has(files = { a: "1", "sub/b": "2" });
+        for (const [name, kept] of [["new", {}], ["sub/new", {}], ["a", { "a.conflict": "1" }]] as const) {
+          await remount(disk, earlier);
+          f.write(name, "later");
+          await f.has(files = { ...files, [name]: "later" });
+          await settle(f);
+          const { notice } = await remount(earlier, disk);
+          await f.has({ ...files, ...kept });
+          assert.match(notice!, /is a copy/);
+        }
+      },
     });
 
     await t.step("a file system that is mounted over a directory hides no file from the others", async () => {

@@ -227,6 +227,8 @@ export interface Attributes {
 export interface Loaded {
   readonly entry: Entry;
   readonly xattrs: Xattrs;
+  /** Of a folder's file with an ACL: the mode that is synced. In the entry's, the group's bits are the ACL's mask. */
+  readonly modeWithoutAcl?: number;
   readonly bytes?: Uint8Array;
   /** The volume would have to fetch the contents, so they were not read. */
   readonly isAbsent?: boolean;

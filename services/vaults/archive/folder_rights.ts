@@ -1,6 +1,6 @@
 import { crc32 } from "node:zlib";
 import { S } from "../../../9p/qid.ts";
-import { isPrivileged, withoutPrivileges } from "../../../lib/rights/mod.ts";
+import { isPrivileged, modeAfterChange, withoutPrivileges } from "../../../lib/rights/mod.ts";
 import { isWithin, NineError } from "../../../os/mod.ts";
 import { sameBytes } from "../../../state/store/mod.ts";
 import type { BackedUpFolder } from "../../folders/mod.ts";
@@ -85,7 +85,7 @@ export class FolderRights implements Disposable {
   #recorded(local: LocalRights, allowedMode: number): RecordedRights {
     const { mode, uid, gid, xattrs, mtime } = local;
     return {
-      mode: mode & (~0o777 | allowedMode),
+      mode: mode & (~0o777 | modeAfterChange(local, allowedMode)),
       uid,
       gid,
       xattrs,
@@ -107,7 +107,10 @@ function keptRights(before: Entry, entry: Entry): Entry["rights"] {
   if (typeof rights !== "object") return rights;
   if (before.mtime.sec !== entry.mtime.sec) rights = { ...rights, mtime: undefined };
   if (before.mode !== entry.mode) {
-    return withoutPrivileges({ ...rights, mode: rights.mode & ~0o1777 | entry.mode & 0o1777 });
+    return withoutPrivileges({
+      ...rights,
+      mode: rights.mode & ~0o1777 | modeAfterChange(rights, entry.mode) & 0o1777,
+    });
   }
   return sameBytes(before.content, entry.content) ? rights : withoutPrivileges(rights);
 }

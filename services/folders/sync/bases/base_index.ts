@@ -174,6 +174,16 @@ export class BaseIndex implements Disposable {
     return (rows as unknown as [string, string][]).map(([dir, name]) => childOf(dir, name));
   }
 
+  /** Some files and symlinks with the latest change times in the folder up to the second `untilSec`, the latest first. */
+  lastChanged(untilSec: number): string[] {
+    // A stamp ends with the ctime.
+    const sec = "CAST(substr(folder_stamp, length(rtrim(folder_stamp, '0123456789.')) + 1) AS INTEGER)";
+    const rows = this.#prepared(
+      `SELECT dir, name, ${sec} AS sec FROM bases WHERE kind != 'directory' AND sec BETWEEN 1 AND ? ORDER BY sec DESC LIMIT 64`,
+    ).all(untilSec);
+    return (rows as unknown as [string, string][]).map(([dir, name]) => childOf(dir, name));
+  }
+
   /** The regular files above a size, at or below a path. */
   filesLargerThan(bytes: number, path: string): string[] {
     const select = `SELECT dir, name FROM bases WHERE kind = 'file' AND size > ${bytes}`;

@@ -109,12 +109,16 @@ export class Disk implements Disposable {
     return `${this.#type} ${stat.btimeSec === 0 ? stat.inoLow : `${stat.btimeSec}.${stat.btimeNsec}`}`;
   }
 
+  get isOverlay(): boolean {
+    return this.#type === OVERLAYFS_SUPER_MAGIC;
+  }
+
   /**
    * On overlayfs, a directory gets a new time of birth when the first change below it copies it to the upper layer. Afterwards,
    * that would look like a new container. So this causes the copy now, by a chown that changes nothing.
    */
   settleIdentity(): void {
-    if (this.#type !== OVERLAYFS_SUPER_MAGIC) return;
+    if (!this.isOverlay) return;
     const { fd } = this.#open[0];
     const isCopied = c.fchownat(fd, EMPTY, KEEP_ID, KEEP_ID, AT.EMPTY_PATH) === 0;
     if (isCopied && statFd(fd)) this.identity = this.#lastIdentity();
@@ -294,16 +298,19 @@ export class Disk implements Disposable {
     );
   }
 
-  /** Throws ESTALE if the path leads to another file than `entry`. */
-  setAttributes(path: string, entry: Entry, attributes: Attributes): void {
+  /** Throws ESTALE if the path leads to another file than `entry`. False if the file system has modes, but refuses this one. */
+  setAttributes(path: string, entry: Entry, attributes: Attributes): boolean {
     if (entry.kind !== "symlink") {
       using file = this.open(path);
       if (file.entry.id !== entry.id) throw changedMeanwhile(path);
-      file.setAttributes(attributes);
-    } else if (attributes.mtime !== undefined) {
+      const hasModes = this.keepsNames || NETWORK_MAGICS.includes(this.#type);
+      return file.setAttributes(attributes) || !hasModes;
+    }
+    if (attributes.mtime !== undefined) {
       const [dir, name] = split(path);
       c.utimensat(this.directory(dir), component(name), timesOf(attributes.mtime), AT.SYMLINK_NOFOLLOW);
     }
+    return true;
   }
 
   /** A node that runs as root gives a new name to the owner of its directory. */

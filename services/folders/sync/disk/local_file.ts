@@ -6,6 +6,7 @@ import { fileClosed, fileOpened } from "../../../../lib/supervisor/mod.ts";
 import { BLOCK_BYTES, changedMeanwhile, copiedBits, kindOf, parseTime } from "../entry.ts";
 import type { Attributes, Entry, Xattrs } from "../types.ts";
 import { hasLocalOpener, hasLocalWriter } from "./local_writers.ts";
+import { ACCESS_ACL, modeWithoutAcl } from "../../../../lib/rights/mod.ts";
 import { isCoarse, settleMs } from "../../../../lib/time/racy_times.ts";
 import { isOnNetwork, setLease, type Use, useOf } from "../../../../os/libc/file_use.ts";
 
@@ -106,12 +107,21 @@ export class LocalFile implements Disposable {
     return use === "unknown" && hasLocalOpener(this.fd) ? "open" : use;
   }
 
-  xattrs(): Xattrs {
-    return this.#xattrNames().flatMap((name) => {
-      const length = c.fgetxattr(this.fd, attribute(name), scratch, scratch.length);
-      if (length < 0 && errno() !== Errno.ENODATA) throw failure(errno(), `Read ${name} of ${this.path}`);
-      return length < 0 ? [] : [[name, scratch.slice(0, length)] as const];
+  /** The `user.*` attributes, and if the file has an ACL, the mode that gives nobody more access without it. */
+  syncedAttributes(): { xattrs: Xattrs; modeWithoutAcl?: number } {
+    const names = this.#xattrNames();
+    const xattrs = names.filter(isSynced).flatMap((name) => {
+      const value = this.#xattr(name);
+      return value ? [[name, value] as const] : [];
     });
+    const acl = names.includes(ACCESS_ACL) ? this.#xattr(ACCESS_ACL) : undefined;
+    return acl ? { xattrs, modeWithoutAcl: modeWithoutAcl(this.stat().mode, acl) } : { xattrs };
+  }
+
+  #xattr(name: string): Uint8Array | undefined {
+    const length = c.fgetxattr(this.fd, attribute(name), scratch, scratch.length);
+    if (length < 0 && errno() !== Errno.ENODATA) throw failure(errno(), `Read ${name} of ${this.path}`);
+    return length < 0 ? undefined : scratch.slice(0, length);
   }
 
   #xattrNames(): string[] {
@@ -120,18 +130,20 @@ export class LocalFile implements Disposable {
       throw failure(errno(), `List the attributes of ${this.path}`);
     }
     if (length <= 0) return [];
-    return decoder.decode(scratch.subarray(0, length)).split("\0")
-      .filter((name) => name.startsWith("user.") && !name.includes("\ufffd")).sort();
+    return decoder.decode(scratch.subarray(0, length)).split("\0").sort();
   }
 
-  /** Leaves out what the file system cannot hold. The engine records the result, so nothing is lost elsewhere. */
-  setAttributes({ mode, mtime, xattrs }: Attributes): void {
+  /**
+   * Leaves out what the file system cannot hold. The engine records the result, so nothing is lost elsewhere.
+   * Returns false if the node is not permitted to set the mode.
+   */
+  setAttributes({ mode, mtime, xattrs }: Attributes): boolean {
     this.stat();
     const before = stat.mode;
     if (xattrs !== undefined) {
       if (!(before & 0o200)) c.fchmod(this.fd, before & 0o7777 | 0o200);
       const wanted = new Map(xattrs);
-      for (const name of this.#xattrNames()) {
+      for (const name of this.#xattrNames().filter(isSynced)) {
         if (!wanted.has(name)) c.removexattr(procfd(this.fd), attribute(name));
       }
       for (const [name, value] of xattrs) {
@@ -140,13 +152,19 @@ export class LocalFile implements Disposable {
       if (!(before & 0o200)) c.fchmod(this.fd, before & 0o7777);
     }
     const inherited = (before & S.IFMT) === S.IFDIR ? before & S.ISGID : 0;
-    if (mode !== undefined) c.fchmod(this.fd, copiedBits(before & S.IFMT | mode) | inherited);
+    const isRefused = mode !== undefined &&
+      c.fchmod(this.fd, copiedBits(before & S.IFMT | mode) | inherited) !== 0 && errno() === Errno.EPERM;
     if (mtime !== undefined) c.futimens(this.fd, timesOf(mtime));
+    return !isRefused;
   }
 
   [Symbol.dispose](): void {
     closeFd(this.fd);
   }
+}
+
+function isSynced(xattr: string): boolean {
+  return xattr.startsWith("user.") && !xattr.includes("\ufffd");
 }
 
 export function openForWriting(): NineError {
@@ -195,6 +213,11 @@ export function racyChangeMs(entry: Entry, nowMs: number = Date.now()): number {
 /** `SECONDS.NANOSECONDS`, or empty for an empty stamp. */
 export function ctimeOf({ stamp }: Pick<Entry, "stamp">): string {
   return stamp.slice(stamp.lastIndexOf(" ") + 1);
+}
+
+/** The mode in a stamp, or 0 for an empty stamp. */
+export function modeOf({ stamp }: Pick<Entry, "stamp">): number {
+  return Number(stamp.split(" ")[2] ?? 0);
 }
 
 /** For utimensat(2). Valid until the next call. */

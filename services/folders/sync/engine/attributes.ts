@@ -1,8 +1,10 @@
+import { modeWithMask } from "../../../../lib/rights/mod.ts";
 import type { Attributes, Side } from "../types.ts";
 import type { Base, Recorded } from "../bases/base_index.ts";
 import { Look } from "../pending/marks.ts";
 import type { Pass } from "./pass.ts";
-import { type Name, recorded, type Seen } from "./seen.ts";
+import { type Name, recorded, recordedLocal, type Seen, syncedEntry } from "./seen.ts";
+import { modeOf } from "../disk/local_file.ts";
 import { split } from "../entry.ts";
 
 type Field = keyof Attributes;
@@ -24,9 +26,9 @@ export async function syncAttributes(
   local: Seen,
   remote: Seen,
 ): Promise<void> {
-  const { disk, index, direction } = pass.options;
+  const { disk, index, direction, backlog } = pass.options;
   const kind = local.entry.kind as Base["kind"];
-  let folder = recorded(local.entry, local.xattrs, local.isRacy);
+  let folder = recordedLocal(local, local.isRacy);
   let tree = recorded(remote.entry, remote.xattrs);
   // A chown, chmod or setfacl changes the stamp, but not the time.
   if (
@@ -35,23 +37,34 @@ export async function syncAttributes(
   ) pass.options.rights.changedLocally(path);
   const toFolder: Field[] = [];
   const toTree: Field[] = [];
+  const mode = modeForFolder(remote, local, base);
   for (const field of FIELDS[kind]) {
-    if (folder[field] === tree[field]) continue;
+    // A chmod may leave an ACL's mask to be narrowed, although the modes look equal.
+    if (folder[field] === tree[field] && (field !== "mode" || mode === local.entry.mode)) continue;
     if (base ? tree[field] !== base.tree[field] : direction !== "send-only") toFolder.push(field);
     else if (!base || folder[field] !== base.folder[field]) toTree.push(field);
+    else if (field === "mode" && hasNarrowedMask(local, base)) toTree.push(field);
   }
   if (toFolder.length > 0 && await pass.mayReceive(path, "attributes", remote.entry.stamp)) {
-    const wanted = pick(remote, toFolder);
+    const wanted = pick({ ...remote, entry: { ...remote.entry, mode } }, toFolder);
     // An edit since the file was read must keep its time, which is the only trace of it.
     if (kind !== "directory" && disk.stat(path)?.stamp !== local.entry.stamp) {
       return pass.options.mark(path, Look.TREE);
     }
-    disk.setAttributes(path, local.entry, wanted);
-    using file = kind === "symlink" ? undefined : disk.open(path);
-    // Without a stamp, so that the next pass reads the file and finds any edit that came between.
-    folder = recorded(file?.entry ?? disk.stat(path) ?? local.entry, file?.xattrs() ?? [], true);
-    pass.touched.add(split(path)[0]).add(path);
-    pass.options.mark(path, 0);
+    const isRefused = !disk.setAttributes(path, local.entry, wanted) && mode !== local.entry.mode;
+    if (isRefused) {
+      // The base keeps the change pending, so each scan and each change of the file tries again.
+      tree = withOld(tree, base?.tree ?? folder, ["mode"]);
+      backlog.note(path, "skipped", refusedModeReason(mode), { isFailure: true, isIncoming: true });
+    }
+    if (!isRefused || toFolder.length > 1) {
+      using file = kind === "symlink" ? undefined : disk.open(path);
+      const entry = file?.entry ?? disk.stat(path) ?? local.entry;
+      // Without a stamp, so that the next pass reads the file and finds any edit that came between.
+      folder = recordedLocal({ entry, xattrs: [], ...file?.syncedAttributes() }, true);
+      pass.touched.add(split(path)[0]).add(path);
+      pass.options.mark(path, 0);
+    }
   } else if (toFolder.length > 0) tree = withOld(tree, base?.tree ?? folder, toFolder);
   const isSameVersion = base?.tree.id === tree.id && base.tree.version === tree.version;
   const next = {
@@ -64,7 +77,7 @@ export async function syncAttributes(
   if (toTree.length > 0 && pass.maySend(path)) {
     const expected = kind === "directory" ? undefined : remote.entry.stamp;
     const attributes = pick(
-      { ...local, entry: { ...local.entry, mode: disk.modeToSend(local.entry) } },
+      { ...local, entry: { ...local.entry, mode: disk.modeToSend(syncedEntry(local)) } },
       toTree,
     );
     return pass.send({ op: "attributes", path, expected, attributes }, (entry) => {
@@ -74,6 +87,24 @@ export async function syncAttributes(
   }
   if (toTree.length > 0) folder = withOld(folder, base!.folder, toTree);
   index.set(path, { ...next, folder, tree });
+}
+
+/** Whether a chmod has narrowed an ACL's mask. That need not change the mode without the ACL, but the tree's may be wider. */
+function hasNarrowedMask({ entry, modeWithoutAcl }: Seen, base: Base): boolean {
+  return modeWithoutAcl !== undefined && (modeOf(base.folder) & ~entry.mode) !== 0;
+}
+
+function refusedModeReason(mode: number): string {
+  const octal = mode.toString(8).padStart(3, "0");
+  return `Its mode was changed in the volume, but the node may not change it here. Have its owner run chmod ${octal} on it. ` +
+    "If the node could not read it then, chown it to the node's user instead, or name it in .lux9ignore";
+}
+
+/** The tree's mode as the folder's file gets it. With an ACL, it keeps its mask unless a chmod has changed the group's access. */
+function modeForFolder(remote: Seen, { entry, modeWithoutAcl }: Seen, base: Base | undefined): number {
+  if (modeWithoutAcl === undefined) return remote.entry.mode;
+  const before = base?.folder.mode === modeWithoutAcl ? base.tree.mode : modeWithoutAcl;
+  return modeWithMask(entry.mode, before, remote.entry.mode);
 }
 
 /** Whether a file's attributes differ from those that one side of its base has. */
@@ -92,10 +123,11 @@ export function attributesFor(
   target: Seen | undefined,
   base: Base | undefined,
 ): { attributes: Required<Attributes>; record(now: Recorded): Recorded } {
-  const attributes = { mode: source.entry.mode, mtime: source.entry.mtime, xattrs: source.xattrs };
+  const mode = from === "tree" && target ? modeForFolder(source, target, base) : syncedEntry(source).mode;
+  const attributes = { mode, mtime: source.entry.mtime, xattrs: source.xattrs };
   if (!target || !base) return { attributes, record: (now) => now };
   const before = base[from === "tree" ? "folder" : "tree"];
-  const [ours, theirs] = [source, target].map(({ entry, xattrs }) => recorded(entry, xattrs));
+  const [ours, theirs] = [source, target].map((seen) => recorded(syncedEntry(seen), seen.xattrs));
   const kept = (["mode", "xattrs"] as const).filter((field) => ours[field] === base[from][field]);
   const unsent = kept.filter((field) => theirs[field] !== before[field]);
   return {

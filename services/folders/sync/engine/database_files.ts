@@ -124,7 +124,7 @@ async function readFolderFile(pass: Pass, { path, base, suffix }: DatabaseName):
   return {
     entry,
     isRacy,
-    xattrs: file.xattrs(),
+    ...file.syncedAttributes(),
     ...isKnown ? { hashes: base.hashes } : await readLocal(pass, file, base),
   };
 }

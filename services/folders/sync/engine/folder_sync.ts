@@ -36,6 +36,7 @@ import { dismissMassDeletion, recentMassDeletion } from "../bases/mass_deletion.
 import { acceptDamage } from "../bases/damage.ts";
 import { dismissSilentEdits, silentEditsNotice } from "../bases/silent_edits.ts";
 import { dismissUndoneEdits, undoneEdits } from "../bases/undone_edits.ts";
+import { noteStop } from "../bases/rollback.ts";
 import { ThinFolder } from "../thin/thin_folder.ts";
 import type { ThinSide } from "../tree/thin_side.ts";
 import { KeptRights } from "../rights/kept_rights.ts";
@@ -398,6 +399,8 @@ export class FolderSync implements Watcher {
     this.#watches.remove(this);
     this.#replacer.close();
     this.#restored.close();
+    // With the keys, both sides have been opened, so an earlier power cut has been allowed for.
+    if (this.#index && this.#keys) noteStop(this.#index);
     this.#closeIndex();
     for (const waiter of this.#waiters) this.#wake(waiter);
   }
@@ -528,6 +531,7 @@ export class FolderSync implements Watcher {
     }
     if (this.#backlog.deletions("tree").size === 0) endContinuation(index);
     this.#rights.finish(disk);
+    this.#keptRights.forgetRepaired(disk, isScan);
     if (isFull) this.#thin.changed("");
     await this.#thin.finish({ disk, index });
   }

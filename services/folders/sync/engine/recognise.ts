@@ -3,7 +3,7 @@ import { isTemporary } from "../disk/replacer.ts";
 import { BLOCK_BYTES, childOf, parseTime } from "../entry.ts";
 import type { Entry } from "../types.ts";
 import type { Base, BaseIndex } from "../bases/base_index.ts";
-import { recorded } from "./seen.ts";
+import { recordedLocal } from "../bases/recorded.ts";
 import { isFirstBlock } from "../block_hashes.ts";
 
 /** A `copy` was restored from a backup, or moved from another disk. Files that it lacks may not have been deleted. */
@@ -43,8 +43,9 @@ export function recognise(disk: Disk, index: BaseIndex, isSingle = false): Verdi
     // An index of an earlier release has no serial number.
     ? isSameType && (isSameDisk || (isMost(equal) || known === undefined && equal.length > 0) &&
         !present.some(({ found, base }) => secondsAfter(found, base) < -TICK_SEC))
+    // A new container has the inode numbers of its image, and only the time of birth tells it from the last one.
     : looksSame ||
-      index.meta("inode") === String(disk.inode) &&
+      !disk.isOverlay && index.meta("inode") === String(disk.inode) &&
         present.some(({ found, base }) => found.id === base.folder.id);
   if (isAtSamePlace && (hasKnownFile || isMost(present))) return "same";
   return isMost(equal) || hasKnownFile && hasOnlyKnownNames || sample.length === 0 ? "copy" : "other";
@@ -95,7 +96,8 @@ export async function fitToCopy(
       }
       // Attributes that the copy has lost are no change.
       using file = found.kind === "symlink" ? undefined : attempt(() => disk.open(path));
-      index.set(path, { ...base, folder: recorded(found, file?.xattrs() ?? [], true) });
+      const seen = { entry: found, xattrs: [], ...file?.syncedAttributes() };
+      index.set(path, { ...base, folder: recordedLocal(seen, true) });
     }
   }
   if (!isCurrent) newer.forEach((path) => index.forget(path));

@@ -11,6 +11,7 @@ import { BaseIndex } from "../bases/base_index.ts";
 import { fitToCopy, noteSigns, recognise } from "./recognise.ts";
 import { removeSendNotes } from "../bases/send_notes.ts";
 import { followRenumbering, idDifference } from "../bases/renumber.ts";
+import { isRolledBack } from "../bases/rollback.ts";
 import { addFlags } from "../add_flags.ts";
 import { adoptTree } from "../backup/adopt_tree.ts";
 import { beginContinuation } from "../backup/continuation.ts";
@@ -18,7 +19,8 @@ import { hasFiles } from "../backup/has_files.ts";
 import { returningText } from "../bases/returning_files.ts";
 
 const SLICE_MS = 10;
-const COPIED_FOLDER = "The folder is a copy of the one that was synced, as after a move to another disk. " +
+const COPIED_FOLDER =
+  "The folder is a copy of the one that was synced, as after a move to another disk or a return to a snapshot. " +
   "Changed files that may be outdated became conflict files";
 const OTHER_VOLUME = "The volume or its directory was replaced, as from a backup. " +
   "Each side got the files that it lacked. Where they differed, both versions were kept: see lux9 conflicts";
@@ -52,6 +54,7 @@ export class Sides {
   readonly #slice = new Slice(SLICE_MS);
   /** While the directory has this watch, it is the one that was recognised, whatever has become of its files. */
   #watch: number | undefined;
+  #isStart = true;
 
   constructor(options: SidesOptions) {
     this.#options = options;
@@ -82,7 +85,7 @@ export class Sides {
     const watch = this.#options.watch(disk);
     let needsScan = watch !== this.#watch;
     if (isNew || needsScan || watch === undefined) {
-      if (index.meta("folder") !== undefined && !await this.#isSame(disk, index)) needsScan = true;
+      if (index.meta("folder") !== undefined && !await this.#isSame(disk, index, needsScan)) needsScan = true;
       noteSigns(disk, index);
     }
     await followRenumbering(index, tree, treeRoot);
@@ -105,16 +108,19 @@ export class Sides {
     index.commit();
     if (earlier && isRetired(earlier)) removeIndexFile(earlier);
     this.#watch = watch;
+    this.#isStart = false;
     this.acceptsOther = false;
     stack.move();
     return { ...treeRoot, disk, needsScan };
   }
 
   /** Otherwise it fits the index to the directory, or throws. */
-  async #isSame(disk: Disk, index: BaseIndex): Promise<boolean> {
+  async #isSame(disk: Disk, index: BaseIndex, hasNewWatch: boolean): Promise<boolean> {
     const { root, folder, isSingle, tree } = this.#options;
     const verdict = recognise(disk, index, isSingle);
-    if (verdict === "same") return true;
+    // A folder without a watch comes here in every round, and the search for a rollback reads the whole index.
+    const mayBeEarlier = hasNewWatch || this.#isStart;
+    if (verdict === "same" && !(mayBeEarlier && isRolledBack(disk, index, this.#isStart))) return true;
     const diskWins = await this.#diskWins(false);
     if (verdict === "other" && !this.acceptsOther) {
       const effect = diskWins

@@ -40,6 +40,8 @@ export type Item =
     readonly isFailure?: boolean;
     readonly isMount?: boolean;
     readonly isSpecial?: boolean;
+    /** Only the folder lacks a change, so a backup has no gap. */
+    readonly isIncoming?: boolean;
     readonly damage?: Damage;
     readonly question?: Question;
   }
@@ -268,9 +270,9 @@ export class Backlog {
     path: string,
     kind: "skipped" | "unsynced",
     reason: string,
-    { isFailure = false, isMount = false, isSpecial = false } = {},
+    { isFailure = false, isMount = false, isSpecial = false, isIncoming = false } = {},
   ): void {
-    this.#items.set(path, { kind, reason, isFailure, isMount, isSpecial });
+    this.#items.set(path, { kind, reason, isFailure, isMount, isSpecial, isIncoming });
   }
 
   /** `repairError` says why a repair has failed. */
@@ -437,6 +439,7 @@ function gapKindOf(item: Item, holdsDeletions: boolean): PointGap["kind"] | unde
   if (item.question) {
     return ["send ignored", "replace unreadable"].includes(item.question) ? "held" : undefined;
   }
+  if (item.kind === "skipped" && item.isIncoming) return undefined;
   if (item.isFailure) return "unreadable";
   if (item.kind === "retry") {
     return item.isUnfinished || item.isHarmless && item.reason ? "unfinished" : undefined;

@@ -5,7 +5,12 @@
 import { rmSync } from "node:fs";
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { S } from "../../../../9p/qid.ts";
-import { type FileRights, modeForAnyGroup, withoutPrivileges } from "../../../../lib/rights/mod.ts";
+import {
+  type FileRights,
+  modeAfterChange,
+  modeForAnyGroup,
+  withoutPrivileges,
+} from "../../../../lib/rights/mod.ts";
 import { isPresent } from "../../../../os/mod.ts";
 import type { Disk } from "../disk/disk.ts";
 import { parseTime } from "../entry.ts";
@@ -104,7 +109,10 @@ export class RestoredRights {
     }
     const rights = withoutPrivileges(parseRights(row.json as string));
     if ((rights.mode & S.IFMT) !== TYPES[inTree.kind]) return;
-    if (setRights(file, { ...rights, mode: rights.mode & (~0o777 | inTree.mode) }) !== "all") {
+    if (
+      setRights(file, { ...rights, mode: rights.mode & (~0o777 | modeAfterChange(rights, inTree.mode)) }) !==
+        "all"
+    ) {
       this.#incomplete++;
     }
   }

@@ -41,7 +41,7 @@ export function setRights(file: LocalFile, rights: FileRights): "all" | "some" |
   return isNarrowed || mode !== rights.mode ? "narrowed" : isWhole && hasMode ? "all" : "some";
 }
 
-function setXattr({ fd }: LocalFile, name: string, value: Uint8Array): boolean {
+export function setXattr({ fd }: LocalFile, name: string, value: Uint8Array): boolean {
   return c.setxattr(procfd(fd), attribute(name), value as Uint8Array<ArrayBuffer>, value.length, 0) === 0;
 }
 

@@ -30,9 +30,9 @@ export async function readBusy(pass: Pass, path: string, wanted: BusyRead): Prom
   using file = disk.open(path);
   const { entry } = file;
   if (entry.kind !== "file") throw changedMeanwhile(path);
-  const xattrs = file.xattrs();
+  const attributes = file.syncedAttributes();
   const copyOf = (hashes: string, contents: ReadContents, isComplete: boolean): BusyCopy => ({
-    local: { entry, xattrs, hashes, isRacy: true },
+    local: { entry, ...attributes, hashes, isRacy: true },
     contents,
     isComplete,
   });

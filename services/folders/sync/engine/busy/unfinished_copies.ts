@@ -9,7 +9,7 @@ import {
 } from "../../../../../state/store/unfinished_copies.ts";
 import { findInTree } from "../find_in_tree.ts";
 import type { Pass } from "../pass.ts";
-import type { Name } from "../seen.ts";
+import { type Name, syncedEntry } from "../seen.ts";
 import { childOf, parseTime, split } from "../../entry.ts";
 import type { BusyCopy } from "./read_busy.ts";
 
@@ -17,7 +17,7 @@ import type { BusyCopy } from "./read_busy.ts";
 export async function storeUnfinished(
   pass: Pass,
   { path, tree }: Name,
-  { local: { entry, xattrs }, contents }: BusyCopy,
+  { local, local: { entry, xattrs }, contents }: BusyCopy,
 ): Promise<void> {
   const { disk, backlog } = pass.options;
   if (!("part" in contents)) throw new Error("An unfinished copy is never a patch");
@@ -30,7 +30,7 @@ export async function storeUnfinished(
     expected: (await findInTree(pass, hidden))?.stamp,
     source: { part: contents.part, size: entry.size },
     attributes: {
-      mode: disk.modeToSend(entry),
+      mode: disk.modeToSend(syncedEntry(local)),
       mtime: entry.mtime,
       xattrs: [...xattrs, [UNFINISHED_XATTR, note]],
     },

@@ -6,7 +6,7 @@ import { attributesFor } from "../attributes.ts";
 import type { Base } from "../../bases/base_index.ts";
 import { Look } from "../../pending/marks.ts";
 import type { Pass } from "../pass.ts";
-import { hashBlocks, type Name, recorded, type Seen } from "../seen.ts";
+import { hashBlocks, type Name, recorded, recordedLocal, type Seen, syncedEntry } from "../seen.ts";
 import { hasCuts } from "../../block_hashes.ts";
 import { addToSpool, fillPart, listChunks } from "./ingest.ts";
 import { chooseSendMethod, type SendMethod } from "./send_method.ts";
@@ -57,11 +57,11 @@ export async function prepareSend(
   const { attributes: wanted, record } = attributesFor(local, "folder", remote, base);
   const attributes = wanted.mode === remote?.entry.mode
     ? wanted
-    : { ...wanted, mode: disk.modeToSend(local.entry) };
+    : { ...wanted, mode: disk.modeToSend(syncedEntry(local)) };
   const common = { path, expected: remote?.entry.stamp, attributes };
   const { kind, size } = local.entry;
   let { hashes } = local;
-  const folder = recorded(local.entry, local.xattrs, local.isRacy);
+  const folder = recordedLocal(local, local.isRacy);
   const baseWith = (entry: Entry): Base => {
     const now = record(recorded(entry, attributes.xattrs));
     return { kind: kind as Base["kind"], size, hashes: hashes!, folder, tree: now };
