@@ -34,6 +34,27 @@ Deno.test({ name: "rights in a synced folder (needs root and setfacl)", ignore }
     assert.equal(await acls(), before);
   });
 
+  await step("a chmod that arrives does not open what a chmod here has closed meanwhile", async () => {
+    const f = lab.folder({ moded: "one", edited: "one" });
+    const names = ["moded", "edited"];
+    for (const name of names) Deno.chmodSync(f.at(name), 0o664);
+    await f.add();
+    const g = await lab.folder({}, f.path).add();
+    await f.whilePaused(async () => {
+      for (const name of names) Deno.chmodSync(g.at(name), 0o775);
+      g.write("edited", "two");
+      await g.order("wait");
+      for (const name of names) Deno.chmodSync(f.at(name), 0o600);
+    });
+    await settle(f, g);
+    await f.has({ moded: "one", edited: "two" });
+    await settle(f, g);
+    assert.deepEqual(
+      [f, g].flatMap((one) => names.map((name) => rightsOf(one.at(name)))),
+      Array(4).fill("0:0 711"),
+    );
+  });
+
   await step("both files of a conflict have the owner and group of the original", async () => {
     const f = lab.folder({ salaries: "one" });
     Deno.chmodSync(f.at("salaries"), 0o660);

@@ -18,7 +18,7 @@ const FIELDS = {
 
 /**
  * Records a name whose contents are equal on both sides, and copies each attribute that one side has changed. Where both
- * have, the tree's wins.
+ * have, the tree's wins, except that it reopens nothing.
  */
 export async function syncAttributes(
   pass: Pass,
@@ -37,7 +37,8 @@ export async function syncAttributes(
   ) pass.options.rights.changedLocally(path);
   const toFolder: Field[] = [];
   const toTree: Field[] = [];
-  const mode = modeForFolder(remote, local, base);
+  const closed = reopenedBits(remote, local, base);
+  const mode = modeForFolder(remote, local, base) & ~closed;
   for (const field of FIELDS[kind]) {
     // A chmod may leave an ACL's mask to be narrowed, although the modes look equal.
     if (folder[field] === tree[field] && (field !== "mode" || mode === local.entry.mode)) continue;
@@ -62,6 +63,8 @@ export async function syncAttributes(
       const entry = file?.entry ?? disk.stat(path) ?? local.entry;
       // Without a stamp, so that the next pass reads the file and finds any edit that came between.
       folder = recordedLocal({ entry, xattrs: [], ...file?.syncedAttributes() }, true);
+      // The next pass then finds the narrower mode, and sends it.
+      if (closed) folder = withOld(folder, base!.folder, ["mode"]);
       pass.touched.add(split(path)[0]).add(path);
       pass.options.mark(path, 0);
     }
@@ -100,6 +103,12 @@ function refusedModeReason(mode: number): string {
     "If the node could not read it then, chown it to the node's user instead, or name it in .lux9ignore";
 }
 
+/** The permissions that a chmod in the folder has taken from the group or others, and that a concurrent one in the tree would give back. */
+function reopenedBits(remote: Seen, local: Seen, base: Base | undefined): number {
+  if (!base || remote.entry.mode === base.tree.mode) return 0;
+  return base.folder.mode & ~syncedEntry(local).mode & remote.entry.mode & 0o077;
+}
+
 /** The tree's mode as the folder's file gets it. With an ACL, it keeps its mask unless a chmod has changed the group's access. */
 function modeForFolder(remote: Seen, { entry, modeWithoutAcl }: Seen, base: Base | undefined): number {
   if (modeWithoutAcl === undefined) return remote.entry.mode;
@@ -123,13 +132,16 @@ export function attributesFor(
   target: Seen | undefined,
   base: Base | undefined,
 ): { attributes: Required<Attributes>; record(now: Recorded): Recorded } {
-  const mode = from === "tree" && target ? modeForFolder(source, target, base) : syncedEntry(source).mode;
+  const isIncoming = from === "tree" && target !== undefined;
+  const closed = isIncoming ? reopenedBits(source, target, base) : 0;
+  const mode = isIncoming ? modeForFolder(source, target, base) & ~closed : syncedEntry(source).mode;
   const attributes = { mode, mtime: source.entry.mtime, xattrs: source.xattrs };
   if (!target || !base) return { attributes, record: (now) => now };
   const before = base[from === "tree" ? "folder" : "tree"];
   const [ours, theirs] = [source, target].map((seen) => recorded(syncedEntry(seen), seen.xattrs));
   const kept = (["mode", "xattrs"] as const).filter((field) => ours[field] === base[from][field]);
   const unsent = kept.filter((field) => theirs[field] !== before[field]);
+  if (closed) unsent.push("mode");
   return {
     attributes: { ...attributes, ...pick(target, kept) },
     record: (now) => unsent.length > 0 ? withOld(now, before, unsent) : now,
