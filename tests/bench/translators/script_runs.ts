@@ -48,6 +48,8 @@ const templates = ["layout.html", "menu.html"].map((name) =>
 );
 
 assert.equal(await releaseMissing(THIN_RELEASE), undefined);
+// Each side then takes the wasmtime in its own folder.
+Deno.env.delete("LUX9_WASMTIME_INSTALLED");
 await using before = await sideOf(dirname(await unpackRelease(THIN_RELEASE, `${PROGRAM_ROOT}/.lux9`)));
 await using now = await sideOf(PROGRAM_ROOT);
 const lines: string[][] = [];
