@@ -90,6 +90,8 @@ class Linker {
       ...hasBuffer && { entryPoints: [], stdin: { contents: entryWithBuffer(trial.exports) } },
       ...trial.usesNodeGlobals && { banner: { js: await sourceFile("globals") } },
       define: DEFINED,
+      // esbuild renames classes and functions, and scripts print or hash their names.
+      keepNames: true,
       sourcemap: "external",
     });
     const textOf = (ending: string) => outputFiles.find(({ path }) => path.endsWith(ending))!.text;
@@ -149,7 +151,7 @@ class Linker {
   }
 
   async #build(
-    more: Pick<BuildOptions, "banner" | "define" | "entryPoints" | "sourcemap" | "stdin">,
+    more: Pick<BuildOptions, "banner" | "define" | "entryPoints" | "keepNames" | "sourcemap" | "stdin">,
   ): Promise<Built> {
     const { home, config } = this.options;
     try {
