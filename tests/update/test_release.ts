@@ -34,7 +34,7 @@ export const MIGRATION: Patches = {
       .replace(/FORMAT = \d+;/, `FORMAT = ${NEXT_FORMAT};`),
 };
 
-/** Writes a release for `lux9 release publish`. It takes Deno and its caches from the environment of its keeper. */
+/** Writes a release for `lux9 release publish`. It uses this checkout's packages and wasmtime, since an older keeper has others. */
 export function writeTestRelease(folder: string, version: string, patches: Patches = {}): string {
   const write = (path: string, text: string, mode = 0o644) => {
     Deno.mkdirSync(dirname(`${folder}/${path}`), { recursive: true });
@@ -56,7 +56,9 @@ export function writeTestRelease(folder: string, version: string, patches: Patch
   write("deno.json", JSON.stringify({ imports, nodeModulesDir: "none", lock: pathOf("deno.lock") }));
   write("cli/main.ts", "");
   const command = `'${Deno.execPath()}' run --quiet -A --cached-only --config "\${0%/*}/deno.json"`;
-  write("lux9", `#!/bin/sh\nexec ${command} '${pathOf("cli/main.ts")}' "$@"\n`, 0o755);
+  const exports = ["DENO_DIR", "LUX9_WASMTIME_INSTALLED"].filter((name) => Deno.env.has(name))
+    .map((name) => `export ${name}='${Deno.env.get(name)}'\n`).join("");
+  write("lux9", `#!/bin/sh\n${exports}exec ${command} '${pathOf("cli/main.ts")}' "$@"\n`, 0o755);
   return folder;
 }
 
