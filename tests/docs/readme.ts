@@ -5,12 +5,7 @@ import { WASMTIME } from "../support/skip.ts";
 import { checkPage, type Need, type PageOptions } from "./page.ts";
 import { rigMissing } from "../interop/fuse/rig.ts";
 
-const needsOf = ({ uid, env }: ReadmeOptions): Need[] => [
-  {
-    pattern: /--lang ts/,
-    missing: () =>
-      env.PIP_NO_INDEX ? "the first build fetches esbuild, and this user has no network" : undefined,
-  },
+const needsOf = ({ uid }: ReadmeOptions): Need[] => [
   {
     pattern: /~\/tree/,
     missing: () => fuseMissing() ?? (uid && !isFuseForAll() ? "only root may use /dev/fuse" : undefined),
