@@ -11,7 +11,7 @@ import {
   modeForAnyGroup,
   withoutPrivileges,
 } from "../../../../lib/rights/mod.ts";
-import { isPresent } from "../../../../os/mod.ts";
+import { isPresent, NineError } from "../../../../os/mod.ts";
 import type { Disk } from "../disk/disk.ts";
 import { parseTime } from "../entry.ts";
 import type { Entry, VolumeLocation } from "../types.ts";
@@ -96,18 +96,18 @@ export class RestoredRights {
     const row = this.#rowOf(path);
     if (row === undefined) return;
     // A later file of the same name is not the restored one.
-    const isLater = parseTime(inTree.mtime).sec > Number(row.mtimeSec);
-    if (isLater && (inTree.kind !== "directory" || row.json === null)) return;
+    const isLater = parseTime(inTree.mtime).sec > row.mtimeSec;
+    if (isLater && (inTree.kind !== "directory" || row.rights === undefined)) return;
     using file = openPath(disk, made);
     if (file.entry.kind !== inTree.kind) return;
-    if (row.json === null) {
+    if (row.rights === undefined) {
       const mode = modeForAnyGroup(file.entry.mode);
       if (mode === file.entry.mode || path === "") return;
       chmod(file, mode);
       this.#incomplete++;
       return;
     }
-    const rights = withoutPrivileges(parseRights(row.json as string));
+    const rights = withoutPrivileges(row.rights);
     if ((rights.mode & S.IFMT) !== TYPES[inTree.kind]) return;
     if (
       setRights(file, { ...rights, mode: rights.mode & (~0o777 | modeAfterChange(rights, inTree.mode)) }) !==
@@ -117,15 +117,18 @@ export class RestoredRights {
     }
   }
 
-  #rowOf(path: string): Record<string, unknown> | undefined {
+  #rowOf(path: string): { mtimeSec: number; rights?: FileRights } | undefined {
     const source = this.#source;
     if (source === undefined) return undefined;
     try {
       source.find ??= source.db.prepare(`SELECT mtimeSec, json FROM rights WHERE path IN (?, '${ANY_PATH}')`);
-      return source.find.get(source.top + (path && `/${path}`));
+      const row = source.find.get(source.top + (path && `/${path}`));
+      if (row === undefined) return undefined;
+      const rights = row.json === null ? undefined : parseRights(row.json as string);
+      return { mtimeSec: Number(row.mtimeSec), rights };
     } catch {
       // Damage must not stop the folder. The rights count as unknown, which the notice reports.
-      return { mtimeSec: Infinity, json: null };
+      return { mtimeSec: Infinity };
     }
   }
 }
@@ -134,6 +137,9 @@ const TYPES: Partial<Record<Entry["kind"], number>> = { file: S.IFREG, directory
 
 function parseRights(json: string): FileRights {
   const [mode, uid, gid, xattrs]: [number, number, number, [string, string][]] = JSON.parse(json);
+  const isWhole = [mode, uid, gid].every((number) => number === number >>> 0) &&
+    xattrs.every(([name]) => /^[^\0]{1,255}$/.exec(name)?.[0] === name);
+  if (!isWhole) throw new NineError("EIO", `${FILE} is damaged`);
   return {
     mode,
     uid,
