@@ -33,6 +33,6 @@ export function damageNoteOf(volume: string): DamageNote | undefined {
     () => ignoreErrnoSync(["EACCES"], () => Deno.readTextFileSync(`${volume}/${FILE}`)) ?? "",
   );
   if (text === undefined) return undefined;
-  const [, problems = "1", digest = "unknown"] = /^(\d{1,9}) (\w{8})\n$/.exec(text) ?? [];
+  const [, problems = "1", digest = "unknown"] = /^([1-9]\d{0,8}) (\w{8})\n$/.exec(text) ?? [];
   return { problems: Number(problems), digest };
 }

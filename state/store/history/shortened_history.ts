@@ -13,9 +13,18 @@ export interface Shortened {
   readonly names: readonly string[];
 }
 
-/** Undefined if the stored note is missing or more than a week old. */
+/** Undefined if the stored note is missing, damaged or more than a week old. */
 export function shortenedOf(stored: unknown, nowSec: number): Shortened | undefined {
   if (typeof stored !== "string") return undefined;
-  const shortened: Shortened = JSON.parse(stored);
-  return nowSec - Date.parse(shortened.time) / 1000 <= REPORTED_SEC ? shortened : undefined;
+  try {
+    const { time, versions, names }: Shortened = JSON.parse(stored);
+    const isWhole = Number.isSafeInteger(versions) &&
+      [time, ...names.values()].every((text) => typeof text === "string");
+    return isWhole && nowSec - Date.parse(time) / 1000 <= REPORTED_SEC
+      ? { time, versions, names }
+      : undefined;
+  } catch {
+    // A damaged note must not stop garbage collection, which writes the next one.
+    return undefined;
+  }
 }

@@ -33,7 +33,9 @@ export class KeptVersions {
   #read(): Stored[] {
     try {
       const stored: Stored[] = JSON.parse(readFileSync(this.#path, "utf8"));
-      return stored.filter(({ ino, version, seq }) => [ino, version, seq].every(Number.isSafeInteger));
+      return stored.filter(({ ino, version, seq, timeMs }) =>
+        [ino, version, seq].every(Number.isSafeInteger) && typeof timeMs === "number"
+      );
     } catch {
       // Most volumes have no such file, and a damaged one must not stop garbage collection.
       return [];

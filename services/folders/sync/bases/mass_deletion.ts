@@ -1,5 +1,6 @@
 /** A backup folder does not hold a large deletion. It notes it in its index instead, so that the report outlasts a restart. */
 import type { BaseIndex } from "./base_index.ts";
+import { indexNote } from "./index_note.ts";
 import type { FolderStatus } from "../types.ts";
 import { WINDOW_MS } from "../pending/deletion_guard.ts";
 
@@ -32,6 +33,7 @@ export function dismissMassDeletion(index: BaseIndex): void {
 }
 
 function noted(index: BaseIndex): Noted | undefined {
-  const text = index.meta(KEY);
-  return text ? JSON.parse(text) : undefined;
+  const isWhole = ({ timeMs, files, total }: Noted) =>
+    [timeMs, files, total].every(Number.isSafeInteger) && !isNaN(new Date(timeMs).getTime());
+  return indexNote(index, KEY, isWhole);
 }

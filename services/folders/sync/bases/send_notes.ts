@@ -41,9 +41,11 @@ function prefixOf(index: BaseIndex): string {
 
 function parsed(line: string): SendNote[] {
   try {
-    return JSON.parse(line);
+    return (JSON.parse(line) as SendNote[]).filter(({ path, base }) =>
+      [path, ...base ? [base.folder.mtime, base.tree.mtime] : []].every((text) => typeof text === "string")
+    );
   } catch {
-    // The line was cut short.
+    // The line was cut short or damaged. Its files keep their old bases.
     return [];
   }
 }

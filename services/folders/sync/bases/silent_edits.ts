@@ -3,6 +3,7 @@
  * size and the mtime do not. Such a change is synced. It is noted in the index, so that the report outlasts a restart.
  */
 import type { BaseIndex } from "./base_index.ts";
+import { indexNote } from "./index_note.ts";
 
 const KEY = "silentEdits";
 const REPORTED_MS = 7 * 86_400_000;
@@ -33,7 +34,8 @@ export function dismissSilentEdits(index: BaseIndex): void {
 }
 
 function recentPaths(index: BaseIndex, nowMs: number): readonly string[] {
-  const text = index.meta(KEY);
-  const noted: Noted | undefined = text ? JSON.parse(text) : undefined;
+  const isWhole = ({ timeMs, paths }: Noted) =>
+    typeof timeMs === "number" && paths.every((path) => typeof path === "string");
+  const noted = indexNote(index, KEY, isWhole);
   return noted && nowMs - noted.timeMs <= REPORTED_MS ? noted.paths : [];
 }

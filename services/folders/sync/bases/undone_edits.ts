@@ -5,6 +5,7 @@
 import { hashOf } from "../entry.ts";
 import type { Replaced, UndoneEdit } from "../types.ts";
 import type { Base, BaseIndex } from "./base_index.ts";
+import { indexNote } from "./index_note.ts";
 
 const KEY = "undoneEdits";
 const REPORTED_MS = 7 * 86_400_000;
@@ -26,7 +27,9 @@ export function noteUndoneEdit(index: BaseIndex, path: string, version: number, 
 
 /** Those of the last week, newest first. Undefined if there are none. */
 export function undoneEdits(index: BaseIndex, nowMs: number): UndoneEdit[] | undefined {
-  const noted: UndoneEdit[] = JSON.parse(index.meta(KEY) || "[]");
+  const isWhole = ({ path, version, time }: UndoneEdit) =>
+    typeof path === "string" && Number.isSafeInteger(version) && typeof time === "string";
+  const noted = indexNote<UndoneEdit[]>(index, KEY, (edits) => edits.every(isWhole)) ?? [];
   const recent = noted.filter(({ time }) => nowMs - Date.parse(time) <= REPORTED_MS);
   return recent.length > 0 ? recent : undefined;
 }
