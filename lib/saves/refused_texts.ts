@@ -15,7 +15,9 @@ export interface RefusedSave {
   readonly isPartial?: boolean;
 }
 
-interface KeptText extends RefusedSave {
+interface KeptText extends Omit<RefusedSave, "user"> {
+  /** Its user's folder on the disk. */
+  readonly folder: string;
   /** Its name in the folder of refused texts. */
   readonly name: string;
   readonly reason: string;
@@ -54,12 +56,8 @@ export class RefusedTexts {
 
   constructor(readonly folder: string, readonly options: Options) {
     for (const path of this.#allFiles()) {
-      if (!/\/\.[^/]+$/.test(path)) continue;
-      try {
-        const { user, file, name, reason, isPartial } = JSON.parse(Deno.readTextFileSync(path));
-        const isWhole = [user, file, name, reason].every((field) => typeof field === "string");
-        if (isWhole) this.#kept.set(name, { user, file, name, reason, isPartial: isPartial === true });
-      } catch { /* A crash has cut the record short. Its text is still listed. */ }
+      const [, folder, name] = /^(.*)\/\.([^/]+)$/s.exec(path) ?? [];
+      if (name) this.#kept.set(name, { ...readRecord(path, name), folder, name });
     }
   }
 
@@ -88,7 +86,7 @@ export class RefusedTexts {
         this.#delete(folder, name, true);
         throw thrown;
       }
-      this.#kept.set(name, kept);
+      this.#kept.set(name, { ...kept, folder });
       this.#makeRoom(folder);
       this.onChange();
       return `${this.options.shownAt}/${name}`;
@@ -130,8 +128,8 @@ export class RefusedTexts {
    */
   reports(user?: string): { readonly file: string; readonly path: string; readonly text: string }[] {
     const present = [...this.#kept.values()]
-      .filter((one) => user === undefined || one.user === user)
-      .filter((one) => sizeOf(`${this.#folderOf(one.user)}/${one.name}`) !== undefined)
+      .filter((one) => user === undefined || one.folder === this.#folderOf(user))
+      .filter((one) => sizeOf(`${one.folder}/${one.name}`) !== undefined)
       .sort((a, b) => a.name < b.name ? 1 : -1);
     return [...Map.groupBy(present, ({ file }) => file)].map(([file, [last, ...earlier]]) => {
       const path = `${this.options.shownAt}/${last.name}`;
@@ -158,7 +156,7 @@ export class RefusedTexts {
 
   #folderFor(reader: Reader, name: string): string {
     const isOwner = reader.standing === "owner" && !reader.scopes;
-    return this.#folderOf(isOwner && this.#kept.get(name)?.user || reader.name);
+    return isOwner && this.#kept.get(name)?.folder || this.#folderOf(reader.name);
   }
 
   #allFiles(): string[] {
@@ -189,8 +187,18 @@ export class RefusedTexts {
   }
 }
 
+/** A text whose record is damaged, or was cut short by a crash, is reported under its own name. */
+function readRecord(path: string, name: string): Pick<KeptText, "file" | "reason" | "isPartial"> {
+  try {
+    const { file, reason, isPartial } = JSON.parse(Deno.readTextFileSync(path));
+    const isWhole = typeof file === "string" && typeof reason === "string";
+    if (isWhole) return { file, reason, isPartial: isPartial === true };
+  } catch { /* The same holds for a record that cannot be read. */ }
+  return { file: name, reason: "The record of its file and of the reason is damaged" };
+}
+
 /** Says how much of the text was kept, since its writer may discard the only other copy. */
-function placeText(path: string, { isPartial }: RefusedSave): string {
+function placeText(path: string, { isPartial }: Pick<RefusedSave, "isPartial">): string {
   return `${isPartial ? "The start of the" : "The"} text is in ${path}`;
 }
 
