@@ -34,10 +34,14 @@ export async function repeatedConfig(files: HomeFiles, next: string): Promise<Re
   const own = await files.read("lux9.yaml");
   // A declaration also serves to repair a file with which the node does not start.
   if (!isValid(own)) return { text: next, withheld: [], kept: [], notes: [] };
-  const texts = { last: isValid(last) ? last : "", own, next };
+  const isLastKnown = isValid(last);
+  const texts = { last: isLastKnown ? last : "", own, next };
   const { text: narrowed, withheld } = keepWithdrawals(texts, SERVICE_KEYS);
   const { text, kept } = keepAdditions(texts, narrowed, SERVICE_KEYS);
   const notes = [
+    ...isLastKnown ? [] : [
+      `The node's ${DECLARED} is damaged, so any right that was withdrawn on the node is given again: check its lux9.yaml`,
+    ],
     ...withheld.map((entry) =>
       `${entry} was later withdrawn or restricted on the node, and stays so: edit that entry, or run lux9 apply FILE there`
     ),
