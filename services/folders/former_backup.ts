@@ -3,7 +3,7 @@
  * or after the folder was removed. `lux9 folder add` then continues the backup, and does not sync the older state into the folder.
  */
 import { BACKUP_EXCLUSIONS, type BackupExclusions } from "../../lib/backup_exclusions.ts";
-import { ignoreErrno, replaceFile, statIfThere } from "../../os/mod.ts";
+import { ignoreErrno, NineError, replaceFile, statIfThere } from "../../os/mod.ts";
 
 const FILE = "former-backup";
 const EXCLUSIONS_FILE = "former-exclusions.json";
@@ -29,8 +29,17 @@ export function keepFormerExclusions(volumeFolder: string, exclusions: BackupExc
 }
 
 export async function formerExclusions(volumeFolder: string): Promise<BackupExclusions> {
-  const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${volumeFolder}/${EXCLUSIONS_FILE}`));
-  return text === undefined ? {} : BACKUP_EXCLUSIONS.parse(JSON.parse(text));
+  const file = `${volumeFolder}/${EXCLUSIONS_FILE}`;
+  const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(file));
+  try {
+    return text === undefined ? {} : BACKUP_EXCLUSIONS.parse(JSON.parse(text));
+  } catch {
+    // Without them, the backup would upload the files that it has always left out.
+    throw new NineError(
+      "EINVAL",
+      `${file} is damaged, so the backup's exclusions are unknown: remove that file, and give them again with lux9 vault add --exclude`,
+    );
+  }
 }
 
 export async function forgetFormerExclusions(volumeFolder: string): Promise<void> {
