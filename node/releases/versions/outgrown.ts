@@ -54,7 +54,13 @@ async function backupFolders(home: string): Promise<z.infer<typeof CONFIG>["fold
   const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${home}/lux9.yaml`));
   if (!text?.includes("backup")) return [];
   const { parseDocument } = await import("yaml");
-  return CONFIG.safeParse(parseDocument(text).toJS()).data?.folders.filter(({ backup }) => backup) ?? [];
+  try {
+    const settings = parseDocument(text, { stringKeys: true, logLevel: "error" }).toJS();
+    return CONFIG.parse(settings).folders.filter(({ backup }) => backup);
+  } catch {
+    // The file has no folders, or no version can read it, which the node reports.
+    return [];
+  }
 }
 
 async function activeLinks(home: string): Promise<z.infer<typeof LINK>[]> {
