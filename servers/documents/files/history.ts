@@ -32,7 +32,9 @@ export function historyFolder(documents: Documents, id: string): Folder {
 export function versionAt(doc: Backend, time: string): Heads {
   // A time without a fraction, as `date` prints it, includes its whole second.
   const timeMs = TIME.test(time) ? Date.parse(time) + (time.includes(".") ? 0 : 999) : NaN;
-  if (isNaN(timeMs)) {
+  // Date takes February 30 for a day in March.
+  const day = time.slice(0, 10);
+  if (isNaN(timeMs) || !new Date(day).toJSON()?.startsWith(day)) {
     throw new NineError("EINVAL", `${JSON.stringify(time)} is no time: write it as in 2027-01-31T14:00Z`);
   }
   const heads = headsAt(doc, timeMs, Date.now());

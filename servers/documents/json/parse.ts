@@ -4,7 +4,8 @@ import { spellsDouble } from "./spelling.ts";
 
 const DEPTH_MAX = 64;
 const SPACE = /[ \t\r\n]*/y;
-const STRING = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"/y;
+/** A pattern for a whole string would overflow V8's stack at a few million escapes. */
+const STRING_PART = /[^"\\\n]*(?:\\.[^"\\\n]*){0,1000}/y;
 const NUMBER = /-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?/y;
 const WORD = /true|false|null/y;
 
@@ -36,6 +37,18 @@ export function parseDocument(bytes: Uint8Array): JsonObject {
     return token;
   }
 
+  function takeString(): string | undefined {
+    if (!take(/"/y)) return undefined;
+    do {
+      STRING_PART.lastIndex = at;
+      const { length } = STRING_PART.exec(text)![0];
+      if (length === 0) break;
+      at += length;
+    } while (text[at] === "\\");
+    if (text[at] === '"') return text.slice(tokenAt, ++at);
+    at = tokenAt;
+  }
+
   function string(token: string): string {
     let parsed: string;
     try {
@@ -55,7 +68,7 @@ export function parseDocument(bytes: Uint8Array): JsonObject {
     const fields: JsonObject = {};
     if (take(/\}/y)) return fields;
     do {
-      const key = string(take(STRING) ?? expected("a key in double quotes"));
+      const key = string(takeString() ?? expected("a key in double quotes"));
       if (key === "__proto__") refuse("Automerge cannot show the key __proto__: choose another");
       if (Object.hasOwn(fields, key)) refuse("this key appears twice in its object: keep one");
       if (!take(/:/y)) expected("a colon");
@@ -75,7 +88,7 @@ export function parseDocument(bytes: Uint8Array): JsonObject {
     if (depth > DEPTH_MAX) refuse(`values are nested more than ${DEPTH_MAX} deep`);
     if (take(/\{/y)) return object(depth + 1);
     if (take(/\[/y)) return array(depth + 1);
-    const quoted = take(STRING);
+    const quoted = takeString();
     if (quoted) return string(quoted);
     const digits = take(NUMBER);
     return digits ? number(digits) : JSON.parse(take(WORD) ?? expected("a value"));
