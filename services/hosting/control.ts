@@ -24,7 +24,7 @@ export async function answerControl(
   line: string,
   { user }: RequestContext,
 ): Promise<string> {
-  const [, verb, name = "", rest = ""] = /^\s*(\S*)(?:\s+(\S+))?(?:\s+(.*?))?\s*$/s.exec(line)!;
+  const [, verb, name = "", rest = ""] = /^(\S*)(?:\s+(\S+))?(?:\s+(.*))?$/s.exec(line.trim())!;
   const answer = await obey(servers, verb, name, rest.startsWith("'") ? splitWords(rest)[0] : rest);
   if (!["ls", "log", "dev-ls"].includes(verb) && !verb.startsWith("check-")) {
     // The rest of the line may be a secret.
