@@ -98,7 +98,13 @@ export class Channels {
       if (this.#readers.size >= CHANNELS_MAX) void refuse();
       else this.#serve(bytes.toString(), this.#channel(number)).catch(refuse);
     } else if (kind === "data" && reader && reader.desiredSize! > 0) reader.enqueue(bytes);
-    else this.#endReading(number);
+    else if (kind === "data" && reader) {
+      // A plain end would make the bytes so far look complete.
+      reader.error(
+        new Error(`A channel through ssh has more than the ${UNREAD_BYTES_MAX} unread bytes allowed`),
+      );
+      this.#readers.delete(number);
+    } else this.#endReading(number);
   }
 
   #endReading(number: number): void {
