@@ -16,8 +16,14 @@ export interface Copy {
 }
 
 export async function readResolverFile(name: string): Promise<string> {
-  const text = await Deno.readTextFile(`/etc/${name}`).catch(() => "");
-  return text.length <= LENGTH_MAX ? text : text.slice(0, text.lastIndexOf("\n", LENGTH_MAX) + 1);
+  return withinRoom(await Deno.readTextFile(`/etc/${name}`).catch(() => ""));
+}
+
+/** A long file first loses its comments and the names that it blocks, and then its end. */
+export function withinRoom(text: string): string {
+  if (text.length <= LENGTH_MAX) return text;
+  const rest = text.replace(/^(#.*|0\.0\.0\.0[ \t].*)?\r?\n/gm, "");
+  return rest.length <= LENGTH_MAX ? rest : rest.slice(0, rest.lastIndexOf("\n", LENGTH_MAX) + 1);
 }
 
 /** Keeps a copy up to date, as when a laptop joins another network. It closes the descriptor when the signal aborts. */
