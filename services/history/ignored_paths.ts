@@ -1,7 +1,7 @@
 import { namesOf, S, type Tree } from "../../9p/mod.ts";
 import { splitGitPath } from "../../lib/git_layout.ts";
 import { ignoreErrno, isWithin, joinPath } from "../../os/mod.ts";
-import { IGNORE_FILE, IgnoreRules, splitCompanion } from "../folders/sync/mod.ts";
+import { decodeRules, IGNORE_FILE, IgnoreRules, splitCompanion } from "../folders/sync/mod.ts";
 import { attempt, Disk } from "../folders/sync/disk/disk.ts";
 import { CACHE_TAG, Exclusions } from "../folders/sync/ignore/exclusions.ts";
 import { counted } from "../../lib/text/counted.ts";
@@ -24,10 +24,12 @@ export async function ignoredText(
   for (const row of rows) {
     const known = new Map<string, IgnoreRules>();
     // The volume may have rules that the folder has not accepted yet.
-    const readRules = (dir: string) =>
-      row.unconfirmed && isOnNode
-        ? Deno.readTextFile(joinPath(row.folder, dir, IGNORE_FILE))
-        : tree.readText(joinPath(row.path, dir, IGNORE_FILE));
+    const readRules = async (dir: string) =>
+      decodeRules(
+        row.unconfirmed && isOnNode
+          ? await Deno.readFile(joinPath(row.folder, dir, IGNORE_FILE))
+          : await tree.readFile(joinPath(row.path, dir, IGNORE_FILE)),
+      );
     const ignored: string[] = [];
     for (const path of paths.filter((path) => isWithin(path, row.path))) {
       if (await isIgnored(tree, row, path, known, readRules) || await isExcluded(tree, row, path)) {

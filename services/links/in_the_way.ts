@@ -1,7 +1,7 @@
 /** Files of the machine that differ from the tree's when a link begins. The tree's win, and these go into history. */
 import { dirname } from "node:path";
 import { O, type Tree } from "../../9p/mod.ts";
-import { COMPANIONS, IGNORE_FILE, IgnoreRules, splitCompanion } from "../folders/sync/mod.ts";
+import { COMPANIONS, decodeRules, IGNORE_FILE, IgnoreRules, splitCompanion } from "../folders/sync/mod.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 import { digestOf, MACHINE, makeParents, treeSide } from "./sides.ts";
 
@@ -44,11 +44,11 @@ export function filesInTheWay(tree: Tree, file: string, source: string): Promise
   /** The ignore file that the folder will have. */
   async function ignoreText(below: string): Promise<string | undefined> {
     if ((await side.find(source + below))?.kind === "file") {
-      return await tree.readText(source + below, IGNORE_BYTES_MAX);
+      return decodeRules(await tree.readFile(source + below, IGNORE_BYTES_MAX));
     }
     const ours = await MACHINE.find(file + below);
     return ours?.kind === "file" && ours.size <= IGNORE_BYTES_MAX
-      ? await Deno.readTextFile(file + below)
+      ? decodeRules(await Deno.readFile(file + below))
       : undefined;
   }
 

@@ -1,7 +1,7 @@
 import { dirname, join, relative } from "node:path";
 import type { FolderFacts } from "../../lib/stages/mod.ts";
 import { isWithin, NineError } from "../../os/mod.ts";
-import { IGNORE_FILE, IgnoreRules } from "../folders/sync/mod.ts";
+import { decodeRules, IGNORE_FILE, IgnoreRules } from "../folders/sync/mod.ts";
 import { realPath } from "./backup/file_system.ts";
 
 /** Refuses a vault's folder that a synced folder would send to the volume. Each update would cause a larger one. */
@@ -34,7 +34,8 @@ async function isLeftOut(top: string, path: string): Promise<boolean> {
   let dir = "";
   for (const name of path.split("/")) {
     // Unreadable rules leave nothing out, so the vault is refused.
-    rules = new IgnoreRules(await Deno.readTextFile(join(top, dir, IGNORE_FILE)).catch(() => ""), dir, rules);
+    const text = await Deno.readFile(join(top, dir, IGNORE_FILE)).then(decodeRules, () => "");
+    rules = new IgnoreRules(text, dir, rules);
     dir = join(dir, name);
     if (rules.ignores(dir, true) || (await deviceOf(dir) ?? device) !== device) return true;
   }

@@ -19,4 +19,5 @@ export type {
   RightsCursor,
 } from "./types.ts";
 export { IGNORE_FILE, IgnoreRules } from "./ignore/ignore_rules.ts";
+export { decodeRules } from "./ignore/decode_rules.ts";
 export { COMPANIONS, splitCompanion } from "../../../state/store/sqlite_files.ts";

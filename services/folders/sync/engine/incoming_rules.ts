@@ -12,7 +12,8 @@ import type { TreeCalls } from "../tree/tree_side.ts";
 import type { Direction, Entry } from "../types.ts";
 import { CACHE_TAG } from "../ignore/exclusions.ts";
 import { holdsRules, IGNORE_FILE, IgnoreRules, mayIgnoreMore } from "../ignore/ignore_rules.ts";
-import { decodeRules, SYNCTHING_FILE } from "../ignore/rule_files.ts";
+import { decodeRules } from "../ignore/decode_rules.ts";
+import { SYNCTHING_FILE } from "../ignore/rule_files.ts";
 import { hasSyncthingSyntax } from "../ignore/syncthing_rules.ts";
 
 const FIRST_SYNC = "firstSync";

@@ -32,7 +32,8 @@ export class IgnoreRules {
   constructor(text: string, dir: string, above?: IgnoreRules, isWaived = false) {
     this.#dir = dir;
     this.#isWaived = isWaived;
-    this.#rules = text.split(/\r?\n/).flatMap(parseRule).reverse();
+    // Beside LF, a CR can be part of a name, as in macOS's `Icon\r`.
+    this.#rules = text.split(text.includes("\n") ? /\r?\n/ : "\r").flatMap(parseRule).reverse();
     this.#depth = dir === "" ? 0 : dir.split("/").length;
     this.#above = above;
   }

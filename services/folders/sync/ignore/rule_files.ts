@@ -1,20 +1,15 @@
 /** Reads the ignore files of a folder. */
 import { posix } from "node:path";
-import { textOf } from "../../../../lib/text/saved_text.ts";
 import { attempt, type Disk } from "../disk/disk.ts";
 import { BLOCK_BYTES, childOf } from "../entry.ts";
 import { ignoreErrnoSync } from "../../../../os/mod.ts";
+import { decodeRules } from "./decode_rules.ts";
 import type { Exclusions } from "./exclusions.ts";
 import { holdsRules, IGNORE_FILE, IgnoreRules } from "./ignore_rules.ts";
 import { hasSyncthingSyntax, SyncthingRules } from "./syncthing_rules.ts";
 
 export const SYNCTHING_FILE = ".stignore";
 const SYNCTHING_MARKER = ".stfolder";
-
-/** Read as UTF-8, a file from PowerShell would match nothing, and private files would be sent. */
-export function decodeRules(bytes: Uint8Array): string {
-  return textOf(bytes)?.text ?? new TextDecoder().decode(bytes);
-}
 
 /** Adds the rules that a directory with these names has on the disk now. */
 export function rulesIn(
