@@ -1,6 +1,8 @@
 /** The parsers of backups and thin copies: compressed chunks, rights, gaps, exclusions, Object Lock and the frames of peers. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { addExclusions } from "../../../lib/backup_exclusions.ts";
+import { checkedJson } from "../../../lib/json.ts";
 import { ACCESS_ACL, isPrivileged } from "../../../lib/rights/mod.ts";
 import { mergePointGaps, pointGapText } from "../../../lib/stages/mod.ts";
 import {
@@ -16,7 +18,9 @@ import { trustIn } from "../../../services/vaults/archive/restored_entry.ts";
 import { shownEntry } from "../../../services/vaults/browse/shown_entry.ts";
 import { lockRuleOf } from "../../../services/vaults/bucket/object_lock.ts";
 import type { S3 } from "../../../services/vaults/bucket/s3.ts";
+import { COMMAND } from "../../../services/vaults/control/commands.ts";
 import { compressChunk, expandChunk } from "../../../services/vaults/format/compression.ts";
+import { HEAD_SCHEMA } from "../../../services/vaults/head/mod.ts";
 import { datedName, idInName } from "../../../services/vaults/points/point_names.ts";
 import { parseExchangeRequest } from "../../../state/copies/exchange_messages.ts";
 import { HEAD } from "./messages.ts";
@@ -24,7 +28,7 @@ import { hex, ofBytes, ofText, type Parser } from "./parsers.ts";
 import { ENTRY, POINT } from "./restore_points.ts";
 
 const TEXT = Buffer.from(Array.from({ length: 100 }, (_, i) => `line ${i * i}\n`).join(""));
-const ACL = hex(
+export const ACL = hex(
   "02000000 01000700ffffffff 02000400e8030000 04000500ffffffff 10000500ffffffff 20000000ffffffff",
 );
 const RIGHTS = {
@@ -36,6 +40,8 @@ const RIGHTS = {
   mtime: { sec: 1, nsec: 2 },
   xattrs: new Map([[ACCESS_ACL, ACL]]),
 };
+const HEX_KEY = "ab".repeat(32);
+const EXCLUDED = { exclude: ["*.iso", "!/a"], excludeCaches: true, includeIgnored: ["a/b"] };
 const ANSWER = {
   number: 1,
   has: `1-${"a".repeat(32)}`,
@@ -96,6 +102,19 @@ export const BACKUPS: Readonly<Record<string, Parser>> = {
       assert.deepEqual(parseExchangeRequest(Buffer.from(JSON.stringify(request))), request);
     },
     '{"do":"rejoin","isVault":true,"replays":true,"vault":{"confirmed":1,"isRolledBack":false,"yieldsFork":true}}',
+  ),
+  "backups: exclusions in heads": ofText((text) => {
+    const { exclusions = {} } = checkedJson(HEAD_SCHEMA.shape.source.unwrap(), text, "source");
+    new Exclusions(addExclusions({}, exclusions)).patterns?.ignores("a/b.iso", false);
+  }, JSON.stringify({ key: HEX_KEY, incarnation: HEX_KEY.slice(0, 16), node: "a", exclusions: EXCLUDED })),
+  "backups: commands": ofText(
+    (text) => checkedJson(COMMAND, text, "command"),
+    JSON.stringify({
+      do: "add",
+      volume: "v",
+      vault: { name: "/d", path: "/d" },
+      source: { folder: "~/f", path: "/vol/v", backup: EXCLUDED },
+    }),
   ),
   "questions and answers of thin copies": ofBytes((payload) => {
     const question = parseJson(questionSchema, { kind: PEER.question, channel: 0, payload });

@@ -3,11 +3,15 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { encode } from "cborg";
 import { frameOf, SyncFrames } from "../../../lib/io/sync_frames.ts";
+import { versionAt } from "../../../servers/documents/files/history.ts";
 import { canonical, type JsonObject, parseDocument } from "../../../servers/documents/json/mod.ts";
+import { droppedValues } from "../../../servers/documents/merge/dropped_values.ts";
+import { decodeChange } from "../../../servers/documents/merge/forks/decode_change.ts";
 import { base58 } from "../../../servers/documents/merge/ids.ts";
 import {
   type Backend,
   baseOf,
+  type Change,
   contentsOf,
   editableText,
   Engine,
@@ -25,6 +29,14 @@ const JSON_TEXT =
   '{"items": [{"id": 1, "n": -1.5e3},\n"tea\\u0000", [0, 2], null],\n"notes": "né 😀\\n\\ud83d\\ude00 a b", "": {"a": true}}';
 const DATA = Uint8Array.of(1, 2, 3);
 const engine = new Engine(60, () => {});
+const typed = engine.library.create();
+typed.put("_root", "due", 1, "timestamp");
+typed.put("_root", "key", DATA, "bytes");
+typed.put("_root", "votes", 1, "counter");
+typed.put("_root", "big", 2n ** 60n as unknown as number, "int");
+const TYPED_LIST = typed.putObject("_root", "l", []);
+typed.insert(TYPED_LIST, 0, 1, "counter");
+typed.commit(undefined, 0);
 
 export const DOCUMENTS: Readonly<Record<string, Parser>> = {
   "documents' JSON": ofBytes(
@@ -50,6 +62,37 @@ export const DOCUMENTS: Readonly<Record<string, Parser>> = {
     if (note) assert.ok(Number.isSafeInteger(note.timeMs));
     for (const id of note?.resolved ?? []) assert.equal(typeof id, "string");
   }, 'lux9 {"timeMs":1,"ticket":"t ann","resolved":["a"],"isRemoval":true,"copiedFrom":"c"}'),
+  "documents' notes of removed values": ofText(
+    (message) => {
+      const change = { message, deps: typed.getHeads() } as Change;
+      if (noteOf(change)) Array.from(droppedValues(typed, [change], 1), ({ json }) => json);
+    },
+    `lux9 {"timeMs":1,"dropped":[["_root","due"],["${TYPED_LIST}",0],["${TYPED_LIST}"]],"merging":["1@aa"]}`,
+  ),
+  "documents' typed values": {
+    ...ofText((text) => {
+      const [due, key, votes, big, item] = [...text.toWellFormed().split("\n"), 0, 0, 0, 0].map((word) =>
+        /^-?\d{1,15}(\.\d+)?$/.test(`${word}`) ? Number(word) : word
+      );
+      using stack = new DisposableStack();
+      const doc = stack.adopt(typed.clone(), (clone) => clone.free());
+      const file = { $base: "now", due, key, votes, big, l: [item] };
+      save(doc, file, { id: ID, user: "ann", prose: new Set(), timeMs: 0 });
+      // The server reads the operations of every change, to find conflicts.
+      doc.getChanges([]).forEach(decodeChange);
+      checkSave(doc, contentsOf(doc));
+    }, "2027-01-31 14:00+01\nAQIDBA\n7\n9007199254740995\n-2"),
+    count: 100,
+  },
+  "documents' times of versions": ofText(
+    (text) => {
+      versionAt(typed, text);
+      const day = text.slice(0, 10);
+      assert.equal(new Date(day).toISOString().slice(0, 10), day);
+    },
+    "2027-02-28T14:00Z",
+    "2027-04-31T14:00:01.5+01:00",
+  ),
   "documents' chunks": ofBytes(
     (bytes) => assert.ok(outlineOf(chunkOf(bytes[0], bytes.subarray(1))).operations >= 0),
     hex(`00 0101aa 01${"02".repeat(32)} 010102 014205 7f00 03017e0107`),

@@ -4,12 +4,15 @@ import { Buffer } from "node:buffer";
 import { mkdtempDisposableSync, readdirSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { z } from "zod";
+import type { RequestContext } from "../../../9p/mod.ts";
 import { packState, unpackState } from "../../../cli/hosting/state_archive.ts";
 import { checkedJson } from "../../../lib/json.ts";
 import { absoluteMap, IMPORT_MAP, importMapFlag } from "../../../sdk/launch/import_maps.ts";
 import { LOCK, lockOfOnly } from "../../../sdk/launch/lock.ts";
 import { readConfig } from "../../../sdk/launch/read_json.ts";
 import { withConfinementAdvice } from "../../../sdk/process/confinement_advice.ts";
+import { answerControl } from "../../../services/hosting/control.ts";
+import type { HostedServers } from "../../../services/hosting/hosted_servers.ts";
 import { importedBy, languageOf } from "../../../services/hosting/programs/code_files.ts";
 import { ofText, type Parser } from "./parsers.ts";
 import { NineError } from "../../../os/mod.ts";
@@ -60,6 +63,21 @@ export const HOSTING: Readonly<Record<string, Parser>> = {
     },
     '["1/a.tmp","/notes","a.tmp","ann"]\ntext\n',
     '["1/a.tmp"]\n',
+  ),
+  "servers' control lines": ofText(
+    async (line) => {
+      const refuse = () => {
+        throw new NineError("ENOENT", "There is no such server");
+      };
+      const node = { config: {}, home: "/nonexistent" };
+      const servers = { all: new Map(), failedLogs: new Map(), required: refuse, node };
+      // Other verbs would need a node.
+      if (!/^\s*(ls|check-set|check-export|check-swap)(\s|$)/.test(line)) refuse();
+      await answerControl(servers as unknown as HostedServers, line, {} as RequestContext);
+    },
+    "ls",
+    `check-set a '{"options":{"b":1},"limits":{"c":null},"grants":{"read":["/d"],"tree":[{"path":"/e"}]}}'`,
+    "check-export a 0123456789abcdef",
   ),
   "servers' errors": ofText(
     (text) => assert.ok(withConfinementAdvice(text).length >= text.length),

@@ -1,14 +1,22 @@
 /** Each limit takes an input that reaches it, and refuses one that is just above it. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { deflateRawSync } from "node:zlib";
+import { encode } from "cborg";
 import { parseXml } from "../../../faces/webdav/xml.ts";
 import { readParcel } from "../../../mesh/network/connections/parcels.ts";
 import { UNREAD_BYTES_MAX } from "../../../mesh/network/resumable/resumable_stream.ts";
+import { parseConfig } from "../../../node/config/mod.ts";
 import { NineError } from "../../../os/mod.ts";
+import { parseDocument } from "../../../servers/documents/json/mod.ts";
+import { inflate } from "../../../servers/documents/merge/binary_format.ts";
+import { noteOf } from "../../../servers/documents/merge/mod.ts";
+import { parseMessage } from "../../../servers/documents/sync/messages.ts";
+import { SERVICE_KEYS } from "../../../services/mod.ts";
 import { textsOf } from "../../../services/vaults/bucket/replies.ts";
 import { LIST } from "../../../translators/listing/mod.ts";
 import { parsePipeline } from "../../../translators/pipeline/mod.ts";
-import { findUnboundedBuiltin } from "../../../translators/script/mod.ts";
+import { findUnboundedBuiltin, splitInterpreter } from "../../../translators/script/mod.ts";
 import { runModule } from "./modules.ts";
 import { frame, hex, PARSERS, resumed, sender } from "./parsers.ts";
 import { encodeHeader } from "../../../cli/tar/header.ts";
@@ -32,6 +40,9 @@ function readPaxHeaders(type: string, sizes: number[]) {
   ]);
   return new TarReader(sender(Buffer.concat(blocks), Infinity)).next();
 }
+
+const config = (text: string) => parseConfig(text, "f", SERVICE_KEYS);
+const backup = (settings: string) => config(`folders: [{folder: /a, path: /data/a, backup: {${settings}}}]`);
 
 const LIMITS: readonly (readonly [name: string, limit: number, read: (count: number) => unknown])[] = [
   ["bytes of lux9.yaml", KIB * KIB, padded("lux9.yaml")],
@@ -61,6 +72,23 @@ const LIMITS: readonly (readonly [name: string, limit: number, read: (count: num
       Buffer.concat([log.subarray(0, 32 + log.readUInt32LE(28)), Buffer.alloc(16 * n)]),
     );
   }],
+  ["exclusions of a backup", 1000, (n) => backup(`exclude: ${list("a", n)}`)],
+  ["characters of an exclusion", 4095, (n) => backup(`exclude: [${"a".repeat(n)}]`)],
+  ["included folders of a backup", 256, (n) => backup(`includeIgnored: ${list("a", n)}`)],
+  ["characters of a proxy's URL", 4096, (n) => config(`outbound: {proxy: ${"http://a/".padEnd(n, "a")}}`)],
+  ["exceptions from a proxy", 256, (n) => config(`outbound: {noProxy: ${list("a", n)}}`)],
+  [
+    "certificates",
+    64,
+    (n) => config(`outbound: {certificates: ${list("{endpoint: https://a, file: a}", n)}}`),
+  ],
+  ["levels of a document", 64, (n) => parseDocument(Buffer.from(`{"a":${nested(n)}}`))],
+  [
+    "inflated bytes of a document's change",
+    32 * KIB * KIB,
+    (n) => inflate(deflateRawSync(Buffer.alloc(n), { level: 1 })),
+  ],
+  ["values of a sync message", 10_000, (n) => parseMessage(encode(Array(n).fill(0)))],
   [
     "bytes of a punch",
     8 * KIB,
@@ -84,6 +112,10 @@ Deno.test("the limits for other machines' messages are exact", async () => {
     assert.equal(!textsOf(Buffer.from(`<a>${"x".repeat(2 * KIB * KIB - 7 + over)}</a>`)), over > 0);
     const offer = `{"port":1,"addresses":${list('{"host":"::2","port":1}', 12 + over)}}`;
     assert.equal(await Promise.try(run, "offers of a punch", offer).then(() => 0, () => 1), over);
+    assert.equal(
+      !noteOf({ message: `lux9 {"timeMs":1,"dropped":${list('["_root"]', 20 + over)}}` }),
+      over > 0,
+    );
     const count = UNREAD_BYTES_MAX + over;
     const data = await resumed(Buffer.concat([frame(0, 0, count), Buffer.alloc(count)]), Infinity);
     assert.equal(data.length < count, over > 0);
@@ -128,4 +160,14 @@ Deno.test("views refuse deep nesting without a trap", () => {
 
 Deno.test("a component's count of options is not followed beyond its section", () => {
   assert.match(findUnboundedBuiltin(hex("0061736d 0d000100 0807 01 010000 ffff7f")) ?? "", /truncated/);
+});
+
+Deno.test("an interpreter with more than 128 MiB of memory is not split", () => {
+  const withPages = (leb128: string) => splitInterpreter(hex(`0061736d 01000000 0504 0100 ${leb128}`));
+  assert.equal(withPages("8010")?.memory.length, 128 * KIB * KIB);
+  assert.equal(withPages("8110"), undefined);
+});
+
+Deno.test("a string of a document may have millions of escapes", () => {
+  assert.equal(`${parseDocument(Buffer.from(`{"a":"${"\\n".repeat(8e6)}"}`)).a}`.length, 8e6);
 });
