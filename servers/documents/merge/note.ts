@@ -61,6 +61,12 @@ export function noteOf(change: { readonly message: string | null } | null): Note
   }
 }
 
+/** Whether a node of version 0.4.0 has made this change from a file. */
+export function isOldSave(change: { readonly message: string | null }): boolean {
+  const note = noteOf(change);
+  return note !== undefined && !note.format;
+}
+
 function isObjectId(id: unknown): boolean {
   return typeof id === "string" && /^\d{1,9}@([0-9a-f]{2})+$/.test(id);
 }

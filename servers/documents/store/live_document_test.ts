@@ -114,6 +114,21 @@ Deno.test("concurrent edits of a document", async (t) => {
     }
   });
 
+  await t.step("a write that has not seen an edit of the losing value leaves that edit listed", async () => {
+    for (const message of ["of an application", 'lux9 {"timeMs":1}']) {
+      const id = await create({});
+      await a.update(id, (file) => file.item = { n: 1 });
+      await b.update(id, (file) => file.item = { n: 2 });
+      const offline = Automerge.merge(await a.sync(id), await b.sync(id));
+      await editApart(id, (file) => file.item.n += 10, (file) => file.item.n += 10);
+      await a.update(id, (file) => file.item = 0);
+      const [lost] = valuesOf(await a.read(id));
+      assert.ok(lost.n > 10);
+      await a.sync(id, Automerge.change(offline, { message }, (doc: any) => doc.item = 0));
+      assert.deepEqual(valuesOf(await a.read(id)), [lost], message);
+    }
+  });
+
   await t.step("the newest 100 conflicts are listed, and older ones when those are resolved", async () => {
     const id = await create({ old: 0 });
     await editApart(id, (file) => file.old = 1, (file) => file.old = 2);

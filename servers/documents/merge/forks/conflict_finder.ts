@@ -3,7 +3,7 @@ import { DROPPING_SAVES_MAX } from "../dropped_values.ts";
 import type { Backend, Change, Library } from "../engine.ts";
 import { noteOf } from "../note.ts";
 import { ROOT } from "../values.ts";
-import type { Contest } from "./contests.ts";
+import { type Contest, editOf } from "./contests.ts";
 import { examineFork, type Findings } from "./examine_fork.ts";
 import { forksOf } from "./forks.ts";
 import { type Operation, operationsOf } from "./operations.ts";
@@ -40,14 +40,15 @@ export class ConflictFinder {
   *find(doc: Backend, library: Library): Generator<void, Conflict[]> {
     const findings = yield* this.#examine(doc, library);
     const survivors = new Set(findings.flatMap((one) => one.survivors));
+    // A later fork has the later state of a losing value.
     const contests = new Map(
-      findings.flatMap((one) => one.contests).map((one) => [keyOf(one.conflict), one]),
+      findings.flatMap((one) => [...Map.groupBy(one.contests, ({ conflict }) => editOf(conflict))]),
     );
     const mayHaveLosers = survivors.size > 0 || findings.some((one) => one.isContested);
     // A contest that the document still has is listed with its present path and value.
     const present = mayHaveLosers ? [...conflictsBelow(doc, ["map", ROOT], [], survivors)] : [];
-    for (const one of present) contests.delete(keyOf(one));
-    const past = [...contests.values()].filter(({ conflict }) => !this.#resolved.has(conflict.id));
+    for (const one of present) contests.delete(editOf(one));
+    const past = [...contests.values()].flat().filter(({ conflict }) => !this.#resolved.has(conflict.id));
     const all = [
       ...yield* this.#withoutEndedByOldSaves(doc, library, past),
       ...present,
@@ -113,8 +114,4 @@ export class ConflictFinder {
     return past.filter(({ holders }) => !holders.some((id) => this.#overwrittenByOldSaves.has(id)))
       .map(({ conflict }) => conflict);
   }
-}
-
-function keyOf({ reason, operation }: Conflict): string {
-  return `${operation} ${reason}`;
 }

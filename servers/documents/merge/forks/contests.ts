@@ -1,28 +1,44 @@
+import { isSame } from "../../json/mod.ts";
 import { type Conflict, conflictsAt } from "../conflicts.ts";
 import type { Backend, Heads } from "../engine.ts";
-import { idOf, infoOf, jsonOf, type Key, type Path, ROOT } from "../values.ts";
+import { isOldSave } from "../note.ts";
+import { idOf, infoOf, jsonOf, type Key, type Path, ROOT, type Value } from "../values.ts";
+import type { Fork } from "./forks.ts";
 import { type Operation, unseenBy } from "./operations.ts";
 
 /** A conflict over one key or list item. Automerge forgets it at the next write there, or when an enclosing object moves. */
 export interface Contest {
   readonly conflict: Conflict;
-  /** The ids of its value and of the objects around it. */
+  /** The ids of its value and of the objects around it. A save of version 0.4.0 that overwrites one of them ends the conflict. */
   readonly holders: readonly string[];
 }
 
 /**
- * The contests in a fork that ends at `heads`: those that are open at its end, and those that a write inside it has overwritten.
+ * The contests in a fork: those that are open at its end, and those that a write inside it has overwritten.
  * `survivors` maps each operation that has undone a removal to the hash of that removal.
  */
 export function* contestsIn(
   doc: Backend,
   operations: readonly Operation[],
   survivors: ReadonlyMap<string, string>,
-  heads: Heads,
+  { changes, heads }: Fork,
 ): Generator<void, Contest[]> {
   const sets = operations.filter(({ action }) => action !== "del" && action !== "inc");
   const byId = new Map(sets.map((one) => [one.id, one]));
   const contests: Contest[] = [];
+  const oldSaves = new Set(changes.filter(isOldSave).map(({ hash }) => hash));
+  const oldOverwrites = new Map<string, Operation[]>();
+  for (const one of operations.filter(({ hash }) => oldSaves.has(hash))) {
+    for (const id of one.pred) oldOverwrites.getOrInsert(id, []).push(one);
+  }
+
+  /** Whether the writer knew the value `id` with all the edits that it has in `version`. */
+  function hasSeen({ hash, deps }: Operation, id: string, version: Heads): boolean {
+    if (byId.has(id) && unseenBy(doc, [hash]).has(byId.get(id)!.hash)) return false;
+    const type = infoOf(doc, id)?.type;
+    const value = [type, id] as Value;
+    return !type || isSame(jsonOf(doc, value, deps), jsonOf(doc, value, [...deps, ...version]));
+  }
 
   function examine(write: Operation, ids: readonly string[], version: Heads, kept: Set<string>): void {
     const { obj, key } = write;
@@ -30,7 +46,9 @@ export function* contestsIn(
     for (const at of key === undefined ? indexesOf(doc, obj, ids, byId, version) : [key]) {
       for (const conflict of conflictsAt(doc, doc.getAll(obj, at, version), [...path, at], kept, version)) {
         if (!ids.includes(conflict.operation)) continue;
-        contests.push({ conflict, holders: [...holders, conflict.operation] });
+        const mayEndIt = (id: string) =>
+          oldOverwrites.get(id)?.some((one) => hasSeen(one, conflict.operation, version)) ?? true;
+        contests.push({ conflict, holders: [...holders, conflict.operation].filter(mayEndIt) });
       }
     }
   }
@@ -39,7 +57,7 @@ export function* contestsIn(
   const overwrites = operations.filter(({ action, pred }) =>
     pred.length > 1 || action === "del" && byId.has(pred[0])
   );
-  for (const one of new Map(overwrites.map((one) => [`${one.pred}`, one])).values()) {
+  for (const one of new Map(overwrites.map((one) => [`${one.pred} ${one.deps}`, one])).values()) {
     examine(one, one.pred, one.deps, new Set());
     yield;
   }
@@ -60,7 +78,23 @@ export function* contestsIn(
     examine(first, rivals.map(({ id }) => id), heads, kept);
     yield;
   }
-  return contests;
+  return withoutOutdated(doc, contests);
+}
+
+/** Identifies a losing edit, whatever value it has. */
+export function editOf({ reason, operation }: Conflict): string {
+  return `${operation} ${reason}`;
+}
+
+/** Writers may have overwritten different states of one losing object. This leaves out each state that another one includes. */
+function withoutOutdated(doc: Backend, contests: readonly Contest[]): Contest[] {
+  const includes = (later: Conflict, { source }: Conflict) =>
+    source?.heads && later.source?.heads &&
+    isSame(jsonOf(doc, source.value, [...source.heads, ...later.source.heads]), later.value);
+  const distinct = new Map(contests.map((one) => [one.conflict.id, one])).values();
+  return [...Map.groupBy(distinct, ({ conflict }) => editOf(conflict)).values()].flatMap((states) =>
+    states.filter((one) => !states.some((other) => other !== one && includes(other.conflict, one.conflict)))
+  );
 }
 
 /** The path of an object in the first of the versions that shows it, and the ids of the objects on that path. */

@@ -111,7 +111,7 @@ export function* examineFork(
   const counter = fork.changes.reduce((most, { maxOp }) => Math.max(most, maxOp), 0);
   return {
     conflicts: conflicts.map((one) => ({ ...one, counter })),
-    contests: yield* contestsIn(doc, operations, survivors, fork.heads),
+    contests: yield* contestsIn(doc, operations, survivors, fork),
     survivors: [...survivors.keys()],
     isContested,
   };
