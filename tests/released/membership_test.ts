@@ -7,7 +7,7 @@ import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder } from "../support/lux9_command.ts";
 import { seeds } from "../support/seeds.ts";
 import { MembershipWorld } from "./membership_world.ts";
-import { BUCKET_RELEASE, releaseMissing, unpackRelease } from "./program.ts";
+import { BUCKET_RELEASE, releaseMissing, THIN_RELEASE, unpackRelease } from "./program.ts";
 
 interopTest(
   `no key gains a right that nobody gave it, in a mesh with the rules of ${BUCKET_RELEASE} and today's`,
@@ -66,5 +66,36 @@ interopTest(
         (await wayBack(new VersionsFolder(home), state)).refusal!,
         /does not know rules that this mesh uses/,
       );
+    }),
+);
+
+interopTest(
+  "an installed program follows a newer node's refusal to go back, also for a setting that it does not know",
+  await releaseMissing(THIN_RELEASE),
+  () =>
+    inFolder(async (home) => {
+      const folder = dirname(await unpackRelease(THIN_RELEASE, home));
+      const state = {
+        current: { version: "9.0.0", storageFormat: 8 },
+        previous: { version: "0.4.0", storageFormat: 8, folder },
+      };
+      const versions = new VersionsFolder(home);
+      const old = await import(`${folder}/node/releases/versions/mod.ts`);
+      const oldRefusal = async () => (await old.wayBack(new old.VersionsFolder(home), state)).refusal;
+      const setBackup = (settings: string) =>
+        Deno.writeTextFile(`${home}/lux9.yaml`, `folders: [{folder: /ada, backup: {${settings}}}]`);
+
+      await setBackup("includeIgnored: [Photos]");
+      await recordWayBack(versions, state);
+      assert.match(await oldRefusal() ?? "", /would stop backing up \/ada/);
+      assert.deepEqual(await versions.withdrawals(), {});
+
+      // This program now sees no obstacle either, as if only 9.0.0 knew the setting.
+      await setBackup("");
+      assert.match((await wayBack(versions, state)).refusal ?? "", /would stop backing up \/ada/);
+
+      assert.equal(await recordWayBack(versions, state), undefined);
+      assert.equal(await oldRefusal(), undefined);
+      assert.deepEqual(await wayBack(versions, state), { folder });
     }),
 );

@@ -36,7 +36,7 @@ export async function whyOutgrown(home: string, program: string): Promise<string
   }
   const including = backups.find(({ backup }) => Object.hasOwn(backup!, "includeIgnored"));
   if (including && !await knowsFolderSetting(program, "includeIgnored")) {
-    return `would stop backing up ${including.folder} (remove its setting "includeIgnored" from lux9.yaml first)`;
+    return `would stop backing up ${including.folder} (remove its setting "includeIgnored" from lux9.yaml, and run lux9 apply)`;
   }
 }
 

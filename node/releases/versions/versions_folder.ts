@@ -1,13 +1,14 @@
 import { z } from "zod";
 import { exists, ignoreErrno, joinPath, reasonOf, removeQuietly, replaceFile } from "../../../os/mod.ts";
 import { roomAt } from "../../../state/disk/mod.ts";
-import { VERSION_TEXT } from "../manifest/mod.ts";
+import { compareVersions, VERSION_TEXT } from "../manifest/mod.ts";
 import { STATE, type VersionsState } from "./state.ts";
 
-/** Marks an entry of `withdrawn.json` that is no admin's withdrawal. Only that file keeps 0.2.0 from going back. */
-const OUTGROWN = "for now, and only on this node: ";
-/** 0.3.0 ignores the entries with its own prefix, and judges by itself. It knows nothing of thin folders, so the prefixes differ. */
-const FORMER_OUTGROWN = "only on this node: ";
+/**
+ * An entry of `withdrawn.json` that is no admin's withdrawal, but a node's refusal to go back. It names the version that
+ * has refused, since an older keeper may not know the obstacle. 0.3.0 and 0.4.0 ignore entries that begin like their own.
+ */
+const OUTGROWN = /^(?:according to (?<judge>\S+), and |for now, and )?only on this node: (?<reason>.*)/s;
 
 /**
  * `versions/` of a home:
@@ -85,14 +86,19 @@ export class VersionsFolder {
   /** The reasons by version. Throws if the file is unreadable for another reason than damage. */
   async withdrawals(): Promise<Record<string, string>> {
     const all = Object.entries(await this.#readWithdrawn());
-    return Object.fromEntries(
-      all.filter(([, reason]) => !reason.startsWith(OUTGROWN) && !reason.startsWith(FORMER_OUTGROWN)),
-    );
+    return Object.fromEntries(all.filter(([, reason]) => !OUTGROWN.test(reason)));
   }
 
-  /** Sets the versions that cannot run this home any more, with the reasons. */
-  async saveOutgrown(reasons: Readonly<Record<string, string>>): Promise<void> {
-    const marked = Object.entries(reasons).map(([version, reason]) => [version, OUTGROWN + reason]);
+  /** Why a version cannot run this home any more, if a program newer than `own` has found that. */
+  async outgrownForNewer(version: string, own: string): Promise<string | undefined> {
+    const { judge, reason } = OUTGROWN.exec((await this.#readWithdrawn())[version] ?? "")?.groups ?? {};
+    return VERSION_TEXT.safeParse(judge).success && compareVersions(judge, own) > 0 ? reason : undefined;
+  }
+
+  /** Sets the versions that cannot run this home any more, with the reasons that the version `judge` has found. */
+  async saveOutgrown(reasons: Readonly<Record<string, string>>, judge: string): Promise<void> {
+    const prefix = `according to ${judge}, and only on this node: `;
+    const marked = Object.entries(reasons).map(([version, reason]) => [version, prefix + reason]);
     const all = { ...Object.fromEntries(marked), ...await this.withdrawals() };
     if (JSON.stringify(all) !== JSON.stringify(await this.#readWithdrawn())) await this.saveWithdrawals(all);
   }

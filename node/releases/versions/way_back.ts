@@ -15,6 +15,15 @@ export async function wayBack(
   versions: VersionsFolder,
   state: VersionsState,
 ): Promise<WayBack> {
+  const way = await wayBackAsSeenHere(versions, state);
+  if (way.folder === undefined) return way;
+  const { version: own } = await releaseFacts(PROGRAM_ROOT);
+  const refusal = await versions.outgrownForNewer(state.previous!.version, own);
+  return refusal === undefined ? way : { refusal, isOutgrown: true };
+}
+
+/** Leaves out the obstacles that only a newer program knows. */
+async function wayBackAsSeenHere(versions: VersionsFolder, state: VersionsState): Promise<WayBack> {
   const refusal = rollbackRefusal(state);
   if (refusal !== undefined) return { refusal };
   const { version, storageFormat, folder: installed = PROGRAM_ROOT } = state.previous!;
@@ -42,11 +51,14 @@ export async function recordWayBack(
   versions: VersionsFolder,
   state: VersionsState,
 ): Promise<string | undefined> {
-  const { refusal, isOutgrown } = await wayBack(versions, state);
+  const { refusal, isOutgrown } = await wayBackAsSeenHere(versions, state);
   // On a full disk, the next look tries again.
   await ignoreErrno(
     ["ENOSPC", "EDQUOT"],
-    versions.saveOutgrown(isOutgrown ? { [state.previous!.version]: refusal } : {}),
+    versions.saveOutgrown(
+      isOutgrown ? { [state.previous!.version]: refusal } : {},
+      state.current?.version ?? "",
+    ),
   );
   return refusal;
 }
