@@ -31,6 +31,16 @@ export function choosePoint(points: readonly Point[], at: string | undefined, no
   }
   const time = timeOf(at, now);
   if (time === undefined) {
+    const untrusted = points.findLast(({ snapshot }) => snapshot?.name === at);
+    if (untrusted) {
+      throw new Exit(
+        "failed",
+        visible(
+          `The snapshot ${at} is an untrusted restore point, as after a takeover or a revocation. ` +
+            `To restore it anyway, use --at ${untrusted.id}`,
+        ),
+      );
+    }
     throw new Exit(
       "failed",
       visible(
@@ -40,11 +50,8 @@ export function choosePoint(points: readonly Point[], at: string | undefined, no
       ),
     );
   }
-  // A typed time has no fraction, and includes its whole second.
-  const endMs = (Math.floor(time.getTime() / 1000) + 1) * 1000;
-  // A remnant is no state that the volume ever had.
-  const byTime = trusted.filter(({ isRemnant }) => !isRemnant).sort((a, b) => a.timeMs - b.timeMs);
-  const found = byTime.findLast(({ timeMs }) => timeMs < endMs);
+  const byTime = statesByTime(trusted);
+  const found = lastUntil(byTime, time);
   if (found) return found;
   throw new Exit(
     "failed",
@@ -52,6 +59,33 @@ export function choosePoint(points: readonly Point[], at: string | undefined, no
       momentText(dateOf(byTime[0]))
     }`,
   );
+}
+
+/** The untrusted point that the user may have meant instead of `chosen`: the one of that time, or else a node's last one. */
+export function passedOver(
+  points: readonly Point[],
+  chosen: Point,
+  at: string | undefined,
+  now: Date,
+): Point | undefined {
+  if (chosen.isForeign || at === chosen.id) return undefined;
+  const time = at === undefined || at === chosen.snapshot?.name ? undefined : timeOf(at, now);
+  const untrusted = points.filter(({ isForeign }) => isForeign);
+  const ofThatTime = time && lastUntil(statesByTime(untrusted), time);
+  return ofThatTime && ofThatTime.timeMs > chosen.timeMs
+    ? ofThatTime
+    : untrusted.findLast(({ isKept }) => isKept);
+}
+
+/** A remnant is no state that the volume ever had. */
+function statesByTime(points: readonly Point[]): Point[] {
+  return points.filter(({ isRemnant }) => !isRemnant).sort((a, b) => a.timeMs - b.timeMs);
+}
+
+/** A typed time has no fraction, and includes its whole second. */
+function lastUntil(byTime: readonly Point[], time: Date): Point | undefined {
+  const endMs = (Math.floor(time.getTime() / 1000) + 1) * 1000;
+  return byTime.findLast(({ timeMs }) => timeMs < endMs);
 }
 
 function dateOf({ timeMs }: Point): string {

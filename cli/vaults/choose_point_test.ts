@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Point } from "../../services/vaults/head/mod.ts";
 import { pointsByName } from "../../services/vaults/points/point_names.ts";
 import { momentText } from "../text/field_text.ts";
-import { choosePoint } from "./choose_point.ts";
+import { choosePoint, passedOver } from "./choose_point.ts";
 
 const NOW = new Date("2031-01-02T00:00:00Z");
 const point = (id: string, clock: string, more: Partial<Point> = {}): Point => (
@@ -53,4 +53,19 @@ Deno.test("a name that two snapshots have is refused", () => {
   );
   assert.equal(choosePoint(points.slice(1), "xmas", NOW).id, "other");
   assert.throws(() => choosePoint(points, "xmas", NOW), /several snapshots xmas.* one .* other /);
+});
+
+Deno.test("an untrusted point that a time or a snapshot's name would have found is named", () => {
+  const points = [
+    point("before", "10:00"),
+    point("meant", "11:00", { isForeign: true, snapshot: { name: "xmas", seq: 1, holders: [] } }),
+    point("last", "12:00", { isForeign: true, isKept: true }),
+    point("after", "13:00"),
+  ];
+  const named = (at?: string) => passedOver(points, choosePoint(points, at, NOW), at, NOW)?.id;
+  assert.equal(named("2031-01-01T11:30:00Z"), "meant");
+  assert.equal(named(), "last");
+  assert.equal(named("after"), undefined);
+  assert.equal(named("meant"), undefined);
+  assert.throws(() => choosePoint(points, "xmas", NOW), /snapshot xmas is an untrusted .* --at meant/);
 });

@@ -24,7 +24,7 @@ import { plural, print, printJson, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
 import { Pace } from "../../services/jobs/pace.ts";
 import { momentText } from "../text/field_text.ts";
-import { choosePoint } from "./choose_point.ts";
+import { choosePoint, passedOver } from "./choose_point.ts";
 import { olderVersionText, unfinishedText } from "./incomplete_text.ts";
 import { type PointsOptions, withPoints } from "./open_points.ts";
 import { marksOf, pointRow } from "./point_text.ts";
@@ -219,8 +219,7 @@ function report(
     ...failures.map(({ path, reason }) => `${path.slice(1)}: ${reason}`),
     ...older,
   ];
-  const passedOver = !point.isForeign && at !== point.id &&
-    all.findLast(({ isForeign, isKept }) => isForeign && isKept);
+  const untrusted = passedOver(all, point, at, new Date());
   const incidents = [
     points.vault.objects.damageText,
     ...point.gaps?.map(pointGapText) ?? [],
@@ -229,10 +228,10 @@ function report(
     "This restore point has expired, and only has the last complete versions of some files",
     ...warnings,
     ...Array.from(lost, ([what, count]) => `A file could not keep ${what} (${plural(count, "time")})`),
-    passedOver &&
+    untrusted &&
     `The vault also has ${
-      describe(passedOver)
-    }, which was not merged, as after a takeover or a revocation: --at ${passedOver.id} restores that`,
+      describe(untrusted)
+    }, which was not merged, as after a takeover or a revocation: --at ${untrusted.id} restores that`,
   ].filter((line) => typeof line === "string");
   if (json) {
     printJson([{ volume, vault, ...pointRow(point), files, bytes, at: [folder], problems, incidents }]);
