@@ -4,6 +4,7 @@
  * @module
  */
 export { NodeFolders } from "./node_folders.ts";
+export { formerBackupFolders } from "./former_backup_folders.ts";
 export { foldersInVolume } from "./namespace_access.ts";
 export type { BackedUpFolder } from "./folder_reports.ts";
 export type { NestedFolder } from "./nested_folders.ts";

@@ -101,6 +101,8 @@ export const folders = declareService({
         await starting;
         return await all.value?.entriesIn(volume, declared) ?? [];
       },
+      formerBackupsIn: async (volume: string): Promise<FolderEntry[]> =>
+        (await load()).formerBackupFolders(configuration, volume),
       vaults,
       async add(entry: FolderEntry, takesOver?: boolean): Promise<void> {
         await starting;

@@ -4,6 +4,7 @@ import { newSecret, pemOf, secretInPem } from "../../lib/signing/mod.ts";
 import { Backup } from "./backup/backup.ts";
 import { type BackupFile, backupName, readBackup } from "./backup_file.ts";
 import { isSameLocation, nameOf } from "./locations.ts";
+import { sourceFolders } from "./backup/source_folders.ts";
 import { VaultAccess } from "./backup/vault_access.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 import type { Command } from "./control/commands.ts";
@@ -37,6 +38,10 @@ export class Backups {
           ["ENOENT", "ENOTDIR"],
           readBackup(`${this.host.folder}/links/${name}`),
         );
+        if (file?.memory.head && !file.isRemoved) {
+          // 0.4.0 does not remember the folders, and drops that list. Its `deploy` and its rollback could remove a folder.
+          file.sources ??= sourceFolders([], await this.host.formerBackupFolders(file.volume));
+        }
         if (this.#unread.delete(name) && file && !this.get(file)) this.enter(file);
       } catch (thrown) {
         // Reading damaged settings again would not help.

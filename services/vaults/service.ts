@@ -53,6 +53,7 @@ export const vaults = declareService({
         copyOf: needs.mesh.copyOf,
         foldersOf: needs.folders.facts,
         declaredFolders: needs.folders.declaredIn,
+        formerBackupFolders: needs.folders.formerBackupsIn,
         folderReports: needs.folders.reports,
         addFolder: needs.folders.add,
         hasOneWayBackup: needs.folders.hasOneWayBackup,

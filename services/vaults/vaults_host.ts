@@ -25,6 +25,8 @@ export interface VaultsHost {
   foldersOf(volume: string): Promise<FolderFacts[]>;
   /** The entries of lux9.yaml whose paths are in the volume. */
   declaredFolders(volume: string): Promise<FolderEntry[]>;
+  /** The backup folders that a volume had in earlier generations of lux9.yaml. */
+  formerBackupFolders(volume: string): Promise<FolderEntry[]>;
   /** The folders that send to a volume, with their gaps, and their changes of rights since the cursors. */
   folderReports(volume: string, cursors: readonly RightsCursor[]): Promise<BackedUpFolder[]>;
   /** Adds a folder or changes its settings, and does not wait for its files. One that `takesOver` a backup is never filled from it. */

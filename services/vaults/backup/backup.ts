@@ -152,8 +152,8 @@ export class Backup {
   /** Compares the remembered folders with lux9.yaml, and returns those that the backup has lost. */
   async noteFolders(): Promise<SourceFolder[]> {
     const declared = await this.host.declaredFolders(this.file.volume);
-    const before = this.file.sources ?? [];
-    const sources = sourceFolders(before, declared);
+    const before = this.file.sources;
+    const sources = sourceFolders(before ?? [], declared);
     // The settings of a backup that has not begun, or has ended, must not appear in the home.
     const isActive = this.file.memory.head !== undefined && !this.#stop.signal.aborted;
     if (isActive && JSON.stringify(sources) !== JSON.stringify(before)) {

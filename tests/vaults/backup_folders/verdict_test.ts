@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { inFolder, lux9 } from "../../support/lux9_command.ts";
+import { inFolder, lux9, ok } from "../../support/lux9_command.ts";
+import { TestNode } from "../../support/node.ts";
 import { startNode } from "../vault_node.ts";
 import { shellIn } from "./files.ts";
 
@@ -69,4 +70,29 @@ Deno.test("the verdict on a backup folder", (t) =>
       await on("volume", "verify", "ada");
       assert.doesNotMatch(await on("advise"), /damaged/);
     });
+  }));
+
+Deno.test("a backup folder that was lost under 0.4.0 is reported after the upgrade, until it is retired", () =>
+  inFolder(async (top) => {
+    const sh = shellIn(top);
+    const home = `${top}/home`;
+    const on = (...words: string[]) => ok(...words, "--home", home);
+    const lostFolders = async () => JSON.parse(await on("cat", "/vaults.json")).vaults[0].lostFolders;
+    sh("mkdir home ada; echo 1 >ada/text; echo '{}' >deployed.yaml");
+    {
+      await using _node = await TestNode.start({ home, data: "volume" });
+      await on("vault", "add", `${top}/ada`, `${top}/usb`, "--exclude", "*.iso");
+      await on("apply", `${top}/deployed.yaml`);
+    }
+    // 0.4.0 does not remember the folders of a backup, and drops that list when it updates the vault.
+    sh(`sed -i 's/"sources":/"dropped":/' home/vaults/links/*/link.json`);
+    {
+      await using _node = await TestNode.start({ home, data: "volume" });
+      assert.deepEqual(await lostFolders(), [
+        { folder: `${top}/ada`, path: "/vol/ada", backup: { exclude: ["*.iso"] } },
+      ]);
+      await on("folder", "retire", `${top}/ada`);
+    }
+    await using _node = await TestNode.start({ home, data: "volume" });
+    assert.equal(await lostFolders(), undefined);
   }));
