@@ -19,6 +19,7 @@ import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
 import { foldersInVolume, namespaceAccess, openingOf, volumeAt } from "./namespace_access.ts";
 import { checkFolder, checkPlace, type FolderLocation, realPath } from "./check_place.ts";
+import { missedExclusions } from "./missed_exclusions.ts";
 import { groupIgnored } from "./group_ignored.ts";
 import { type NestedFolder, nestedFolders } from "./nested_folders.ts";
 import { folderIn } from "./edits.ts";
@@ -251,6 +252,7 @@ export class NodeFolders {
       const { folder, path, direction = "both", thin, backup } = entry;
       const { ignoredBelow = [], ...status } = await running?.status() ??
         idleStatus(failure === undefined ? "paused" : "failing", failure);
+      const missed = await missedExclusions(this.#options, entry);
       return {
         folder,
         path,
@@ -259,6 +261,7 @@ export class NodeFolders {
         ...backup && { backup },
         ...status,
         ...groupIgnored(real, ignoredBelow, backup ? synced : []),
+        ...missed.length > 0 && { missedExclusions: missed },
       };
     }));
   }

@@ -49,6 +49,8 @@ export type FolderRow =
     readonly ignored?: Omit<IgnoredNames, "dir">;
     /** Of a backup folder: the names that only the ignore rules of a synced folder in it keep out. `dir` is that folder. */
     readonly ignoredByInner?: readonly IgnoredNames[];
+    /** Of a backup folder: the exclusions whose brackets keep them from matching the path that they spell out. */
+    readonly missedExclusions?: readonly string[];
   };
 
 /** The absolute path of an entry's `folder`. It is normalized because HOME may end with a slash. */

@@ -1,6 +1,7 @@
 import { folderGap, type Gap, gapText, vaultGap } from "../../lib/stages/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { counted } from "../../lib/text/counted.ts";
+import { shellWord } from "../../lib/text/shell_word.ts";
 import { escapeGlob } from "../../lib/text/glob.ts";
 import { massDeletionText } from "../folders/mass_deletion_text.ts";
 import type { FolderRow } from "../folders/settings.ts";
@@ -285,6 +286,20 @@ function folderLine(row: FolderRow, measured: Gap | undefined): Line {
         `To accept that, add to ${name}/.lux9ignore a line for each: ${
           row.skippedMounts.map((mount) => `/${escapeGlob(mount)}`).join(", ")
         }`,
+      isSent: true,
+    };
+  }
+  if (!gap && row.missedExclusions) {
+    const paths = row.missedExclusions.map((pattern) => name + pattern);
+    const options = paths.map((one) => `--exclude ${shellWord(one)}`).join(" ");
+    return {
+      ...line,
+      level: "attention",
+      text:
+        `backs up ${
+          paths.join(", ")
+        }, although you have excluded that: in a pattern, brackets are wildcards. ` +
+        `To leave it out, run ${commandOf("vault", "add", name)} VAULT ${options}`,
       isSent: true,
     };
   }

@@ -33,6 +33,20 @@ Deno.test("the verdict on a backup folder", (t) =>
       await on("rm", "-r", "/data/notes");
     });
 
+    await t.step(
+      "an exclusion of 0.4.0 that misses its path fails the check until it is repeated",
+      async () => {
+        sh(`mkdir 'ada/Tax [2025]'; echo 1 >'ada/Tax [2025]/form'; cp ${home}/lux9.yaml before.yaml`);
+        sh(`sed 's|"\\*.iso"|"/Tax [2025]"|' before.yaml >old.yaml`);
+        await on("apply", `${top}/old.yaml`);
+        await check(1, /backs up \S+ada\/Tax \[2025\], although .* --exclude '\S+ada\/Tax \[2025\]'/s);
+        await on("vault", "add", ada, usb, "--exclude", `${ada}/Tax [2025]`);
+        await check(0, /^All is in sync and backed up\n/);
+        sh("rm -r 'ada/Tax [2025]'");
+        await on("apply", `${top}/before.yaml`);
+      },
+    );
+
     await t.step("its loss fails the check until it is back, with its exclusions", async () => {
       sh("echo '{}' >deployed.yaml");
       await on("apply", `${top}/deployed.yaml`);
