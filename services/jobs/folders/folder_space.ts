@@ -26,7 +26,9 @@ export async function checkFolder(
   const before = rows.find((one) => one.folder === folder);
   // The node checks this too, but only after the command has made or fetched a volume.
   const home = before ? undefined : await localHomeOf(tree);
-  if (home !== undefined) checkPlace({ folder, path, backup: plan?.backup }, rows, home);
+  // Only the node knows whether a folder continues the backup of a present volume, and so may contain others.
+  const backup = plan ? plan.backup : {};
+  if (home !== undefined) checkPlace({ folder, path, backup }, rows, home);
   // No copy starts then, except for a thin folder that becomes ordinary, which the node checks.
   if (before && (before.direction === direction || before.direction === "both" || before.path !== path)) {
     return thin;

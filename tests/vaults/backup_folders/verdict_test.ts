@@ -55,7 +55,12 @@ Deno.test("the verdict on a backup folder", (t) =>
         /ada is not backed up\n.*lux9 folder retire \S+ada,.*lux9 folder add \S+ada \/vol\/ada /s,
       );
       assert.match(await on("vault", "sync"), /lacks the later changes of \S+ada$/m);
+      // Only a backup folder may contain another synced folder.
+      await on("folder", "add", `${ada}/notes`, "/data/notes");
+      await node.fails(/overlaps/, "folder", "add", ada, "/data/ada");
       await on("folder", "add", ada, "/vol/ada");
+      await on("folder", "rm", `${ada}/notes`);
+      await on("rm", "-r", "/data/notes");
       assert.deepEqual((await node.json("/folders.json"))[0].backup, { exclude: ["*.iso"] });
       await check(0, /^All is in sync and backed up\n/);
     });
