@@ -49,8 +49,12 @@ export interface Appender {
   end: number | undefined;
   /** One of its writes went to the real end instead, so its client's offsets no longer hold. */
   isMoved: boolean;
-  /** Its first write was at the end of a file that was not empty, so the file is probably a log. */
+  /** The length that the kernel believed at the open. Undefined for the file's creator. */
+  readonly sizeAtOpen: number | undefined;
+  /** Its first write was at the end of a file that it has not created, so the file is probably a log. */
   continuesFile: boolean;
+  /** All its writes were short and ended a line, unlike those of a copy. */
+  writesLines: boolean;
   /** Its server does not know the file's length at once. */
   isFar: boolean;
   /** Until then, its next write is not checked. */

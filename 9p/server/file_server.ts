@@ -75,6 +75,11 @@ export interface RequestContext {
    * file's length.
    */
   readonly needsSameFile?: boolean;
+  /**
+   * In `write`: the offset is the file's end, as `getattr` has just given it. A server whose files can grow without its
+   * knowledge writes as with O_APPEND.
+   */
+  readonly appends?: boolean;
 }
 
 /** The result of stat(2). Always a fresh object, which the caller may modify. */

@@ -2,6 +2,7 @@ import type { Attr } from "./file_server.ts";
 
 /** 9pfuse lets the kernel keep attributes for a second. The rest allows for their way there. */
 const CACHED_MS = 1100;
+const EARLIER_SIZES_MAX = 64;
 
 /**
  * The attributes that the kernel behind 9pfuse has of one file. 9pfuse has an unopened fid for each inode, and clones it for
@@ -16,6 +17,8 @@ export class KernelInode {
   name: string | undefined;
   /** It was looked up just after an open of its name was refused, so its first open may be the kernel's last attempt. */
   followsRefusal = false;
+  /** Lengths that a Tstat has replaced. The kernel may have chosen an offset before the reply, or dropped the reply. */
+  #earlierSizes: number[] = [];
   #attr: Pick<Attr, "mode" | "mtimeSec"> | undefined;
   #expiresMs = 0;
 
@@ -29,7 +32,17 @@ export class KernelInode {
     return this.#attr?.mode;
   }
 
+  /** Whether an append can arrive at this offset. */
+  mayAppendAt(offset: number): boolean {
+    return offset === this.size || this.#earlierSizes.includes(offset);
+  }
+
   sent({ size, mode, mtimeSec }: Attr): void {
+    if (this.size !== undefined && size !== this.size) {
+      this.#earlierSizes = size > this.size
+        ? [...this.#earlierSizes, this.size].slice(-EARLIER_SIZES_MAX)
+        : [];
+    }
     this.size = size;
     this.#attr = { mode, mtimeSec };
     this.#expiresMs = performance.now() + CACHED_MS;
@@ -43,6 +56,10 @@ export class KernelInode {
   wrote(end: number): void {
     this.#expiresMs = 0;
     if (this.size !== undefined) this.size = Math.max(this.size, end);
+    if (this.#earlierSizes.length === 0) return;
+    this.#earlierSizes = this.#earlierSizes.map((size) => Math.max(size, end)).filter((size) =>
+      size !== this.size
+    );
   }
 
   matches({ size, mode, mtimeSec }: Attr): boolean {

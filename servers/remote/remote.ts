@@ -26,6 +26,7 @@ import {
   untilAnswered,
 } from "../../9p/mod.ts";
 import { ignoreErrno } from "../../os/mod.ts";
+import { AppendingHandles } from "./appending_handles.ts";
 import { removeByName, renameByName } from "./by_name.ts";
 import { afterChange, cloneFor, type Walked, walkWithAttr } from "./chained.ts";
 import { newFile } from "./creation.ts";
@@ -80,6 +81,10 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   let known: Dentries | undefined;
   const requester = new Requester(link, () => known!);
   const files = new OpenFiles(requester);
+  const appending = new AppendingHandles(
+    files,
+    async ({ place }, flags, call): Promise<Handle> => await server.open!(place, flags, call),
+  );
   link.hasOpenFiles = () => files.handles.size > 0;
   /** The root's last known attributes. */
   let rootAttr: Attr | undefined;
@@ -252,10 +257,12 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       const send = (file: RemoteFile) => file.make(name, newFile(what, file.client), call.signal);
       return (await makeName(dir, name, call, send)).found ?? await made(dir, name, call);
     },
-    close: (_dentry, handle, { signal, dropped }) => files.close(handle, signal, dropped),
+    close: (_dentry, handle, { signal, dropped }) =>
+      appending.both(handle, (one) => files.close(one, signal, dropped)),
 
     read: (_dentry, handle, offset, into, call) => files.read(handle, offset, into, call),
-    write: (_dentry, handle, offset, data, call) => files.write(handle, offset, data, call),
+    write: (_dentry, handle, offset, data, call) =>
+      (call.appends ? appending : files).write(handle, offset, data, call),
     list: (dir, handle, cookie, max, _withAttr, { signal }) => {
       if (dir === known!.root && !link.isConnected) throw link.absent();
       return files.list(handle, cookie, max, signal);
@@ -264,7 +271,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
     locks: (_dentry, handle) => handle.life.client.dialect === "9P2000.L" ? files.locks(handle) : undefined,
     fsync: (dentry, handle, dataOnly, call) =>
       handle
-        ? files.fsync(handle, dataOnly, call.signal)
+        ? appending.both(handle, (one) => files.fsync(one, dataOnly, call.signal))
         : requester.by(dentry, call, ({ file }) => file.fsync(dataOnly, call.signal)),
 
     async remove(dentry, call) {

@@ -29,7 +29,15 @@ export function watchAppends(fid: Fid): void {
   if (fid.use.kind !== "open") return;
   const { flags } = fid.use;
   if (!canWrite(flags) || flags & (O.TRUNC | O.APPEND)) return;
-  fid.appender = { end: undefined, isMoved: false, continuesFile: false, isFar: false, burstEndsMs: 0 };
+  fid.appender = {
+    end: undefined,
+    isMoved: false,
+    sizeAtOpen: fid.inode?.size,
+    continuesFile: false,
+    writesLines: true,
+    isFar: false,
+    burstEndsMs: 0,
+  };
 }
 
 /** For O_TRUNC, the kernel opens a file and then truncates it by another fid. Its writer is `>`, and behaves as on a disk. */
@@ -50,21 +58,27 @@ export function writeAppending(
   const believed = fid.inode!.size;
   const { node, handle } = fid;
   const isStored = looksStored(server.qid(node));
-  if (appender.end === undefined) appender.continuesFile = offset > 0 && offset === believed;
+  const isFirst = appender.end === undefined;
+  // Programs that write in place mostly do so at 0, so that counts only if the file was empty at the open.
+  const mayAppend = offset === believed ||
+    (offset > 0 || !appender.sizeAtOpen) && fid.inode!.mayAppendAt(offset) && isText(data);
+  const isLine = data.length < PIECE_BYTES && data.at(-1) === NEWLINE;
+  if (isFirst) appender.continuesFile = mayAppend && (offset > 0 || appender.sizeAtOpen === 0);
+  appender.writesLines &&= isLine;
+  // The first write of a file's creator is left out, since every copy of a short text would pay for it.
+  const isLog = isStored && (appender.continuesFile || appender.writesLines && !isFirst) && isText(data);
   const write = (at: number, bytes: Uint8Array, isAtEnd = false) => {
-    const isLogLine = isAtEnd && isStored && appender.isFar && (appender.continuesFile || appender.isMoved) &&
-      bytes.length < PIECE_BYTES && bytes.at(-1) === NEWLINE && !bytes.includes(0);
-    const writing = isLogLine
-      ? appendLine(fid, at, bytes, request)
-      : server.write!(node, handle, at, bytes, request);
-    return then(writing, (count) => {
+    // The length may come from a cache, and another program may append before the write arrives.
+    request.appends = isAtEnd && (isLog || isStored && appender.isMoved);
+    return then(server.write!(node, handle, at, bytes, request), (count) => {
       appender.end = offset + count;
       appender.burstEndsMs = appender.isFar && count >= PIECE_BYTES ? performance.now() + BURST_MS : 0;
       return count;
     });
   };
   // Asking another machine for the length before each piece would halve the speed of a copy.
-  const isBurst = offset === appender.end && !appender.isMoved && performance.now() < appender.burstEndsMs;
+  const isBurst = offset === appender.end && !appender.isMoved && !isLog &&
+    performance.now() < appender.burstEndsMs;
   if (isBurst || data.length === 0) return write(offset, data);
 
   const writeAt = (size: number, bytes: Uint8Array): MaybePromise<number> => {
@@ -76,7 +90,7 @@ export function writeAppending(
       return write(appender.isMoved ? 0 : offset, bytes);
     }
     const copy = bytes.slice();
-    return placeOf(fid, appender, { offset, data: copy, size, believed }, request).then((at) =>
+    return placeOf(fid, appender, { offset, data: copy, size, mayAppend }, request).then((at) =>
       write(at, copy, at === size)
     );
   };
@@ -100,55 +114,42 @@ export function writeAppending(
   return written;
 }
 
-/** Lets the other machine choose the offset, since one of its programs may have appended after the length was measured. */
-async function appendLine(
-  { node, handle }: Fid,
-  at: number,
-  line: Uint8Array,
-  request: Request,
-): Promise<number> {
-  const { server } = request.session;
-  const appending = await recover(() => server.open?.(node, O.WRONLY | O.APPEND, request), () => undefined);
-  // A file that was removed or made read-only since it was opened cannot be opened again.
-  if (appending === undefined) return await server.write!(node, handle, at, line, request);
-  try {
-    return await server.write!(node, appending, at, line, request);
-  } finally {
-    await server.close?.(node, appending, request);
-  }
-}
-
 interface Write {
   readonly offset: number;
   readonly data: Uint8Array;
-  /** The file's real length, and the one that the kernel believes. */
+  /** The file's real length. */
   readonly size: number;
-  readonly believed: number | undefined;
+  /** The offset is a length that the kernel may believe. */
+  readonly mayAppend: boolean;
 }
 
 /** The offset for a write that is not at the real end of its file. */
 async function placeOf(
   fid: Fid,
   appender: Appender,
-  { offset, data, size, believed }: Write,
+  { offset, data, size, mayAppend }: Write,
   request: Request,
 ): Promise<number> {
   if (appender.isMoved) {
-    if (offset === believed || offset === appender.end) return size;
+    if (mayAppend || offset === appender.end) return size;
     throw refusal(offset, size);
   }
   const inPlace = () => {
     fid.appender = undefined;
     return offset;
   };
-  if (offset !== believed) return inPlace();
+  if (!mayAppend) return inPlace();
   const there = offset < size ? await bytesAt(fid, offset, data.length, request) : undefined;
   if (there?.every((byte) => byte === 0)) return inPlace();
   // Two copies of one file write the same pieces, whereas two logs may well have the same line.
   if (data.at(-1) !== NEWLINE && there?.every((byte, i) => byte === data[i])) return inPlace();
-  if (!data.includes(NEWLINE) || data.includes(0)) throw refusal(offset, size);
+  if (!isText(data)) throw refusal(offset, size);
   appender.isMoved = true;
   return size;
+}
+
+function isText(data: Uint8Array): boolean {
+  return data.includes(NEWLINE) && !data.includes(0);
 }
 
 /** The bytes that a write would replace. Undefined if its user may not read them. */

@@ -1,6 +1,6 @@
-import { Errno, NineError, O, S } from "../../../9p/interface/mod.ts";
+import { Errno, NineError, O, Qt, S } from "../../../9p/interface/mod.ts";
 import type { MaybePromise, RequestContext } from "../../../9p/mod.ts";
-import { c, errno, F_DUPFD_CLOEXEC, failure, OPEN } from "../../../os/libc/mod.ts";
+import { c, errno, F_DUPFD_CLOEXEC, F_SETFL, failure, OPEN } from "../../../os/libc/mod.ts";
 import type { Handle } from "../handle.ts";
 import { stat, statFd } from "../libc/statx.ts";
 import type { Dentry } from "../dentry.ts";
@@ -52,6 +52,18 @@ export function write(
 ): MaybePromise<number> {
   if (data.length === 0) return 0;
   if (handle.clearSetid) clearSetid(tree, dentry, handle);
+  if (
+    call.appends && handle.kind === "regular" && !(handle.flags & O.APPEND) &&
+    !(dentry.inode.flags & Qt.APPEND)
+  ) {
+    // With O_APPEND, Linux ignores the offset of pwrite(2).
+    c.fcntl(handle.fd, F_SETFL, OPEN.NONBLOCK | OPEN.APPEND);
+    try {
+      return write(tree, dentry, handle, offset, data, { user: call.user, signal: call.signal });
+    } finally {
+      c.fcntl(handle.fd, F_SETFL, OPEN.NONBLOCK);
+    }
+  }
   if (handle.writes === undefined || handle.writes.isEmpty) {
     const size = writeOnce(tree, dentry, handle, offset, data as Uint8Array<ArrayBuffer>);
     if (size !== undefined) return size;

@@ -87,8 +87,8 @@ export function gated(inner: Server, gate: Gate): Server {
   return {
     ...inner,
     ...Object.fromEntries(plain) as Partial<Server>,
-    write(dentry, handle, offset, data, { user, signal, keepsData }: CachingContext) {
-      const call: CachingContext = { user, signal, keepsData: true };
+    write(dentry, handle, offset, data, { user, signal, keepsData, appends = false }: CachingContext) {
+      const call: CachingContext = { user, signal, keepsData: true, appends };
       const write = (bytes: Uint8Array) =>
         gate.pass(signal, () => inner.write!(dentry, handle, offset, bytes, call));
       return keepsData ? write(data) : withCopy(data, write);

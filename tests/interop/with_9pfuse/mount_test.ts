@@ -122,6 +122,13 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
     await fails("truncate -s 1E tree/data/huge", /Input\/output error/);
   });
 
+  await t.step("a log in a served folder keeps the lines that a program appends directly", async () => {
+    const script = `echo first >$HOST/busy; (for i in $(seq 20000); do echo there $i >>$HOST/busy; done) &
+      for i in $(seq 300); do echo here $i; done >>tree/data/busy; wait
+      grep -cE '^(first|t?here [0-9]+)$' $HOST/busy`;
+    assert.equal(await sh(script), "20301\n");
+  });
+
   await t.step("a log on another node keeps the lines that a program appends there", async () => {
     await using far = await startNode();
     await mustRun(LAUNCHER, ["import", `unix!${far.socket}`, "/far", "--home", home]);
@@ -129,6 +136,13 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
       for i in $(seq 300); do echo here $i; done >>tree/far/data/log; wait
       grep -cE '^(first|t?here [0-9]+)$' $LOG; sort -u $LOG | wc -l`;
     assert.equal(await sh(script, { LOG: `${far.hostFolder}/log` }), "601\n601\n");
+    // A draft must not be split between two handles.
+    const rule = "  - { deny: read, who: none, path: /data/a }";
+    await sh(`(echo rules:; echo '${rule}') >tree/far/policies/p.yaml`);
+    await until(
+      "the policy",
+      async () => await sh("cat tree/far/policies/p.yaml || true") === `rules:\n${rule}\n`,
+    );
     await mustRun(LAUNCHER, ["unmount", "/far", "--home", home]);
   });
 
