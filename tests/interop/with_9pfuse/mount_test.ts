@@ -91,6 +91,7 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
       "copy/file:text\ncopy/sub/link:text\ntree/data/p/file:text\ntree/data/p/sub/link:text\nfile\nsub\n",
     );
     assert.match(warnings, /miss other links and special files/);
+    assert.match(warnings, /seem to succeed when the node refuses a policy/);
     await fails("cat tree/data/p/pipe", /Permission denied/);
     await fails("mv tree/data/p/dangling tree/data/q", /Permission denied/);
     await fails("mv tree/data/p/sub/link tree/data/p/file", /same file/);
