@@ -80,3 +80,16 @@ Deno.test("a lone script needs no annotations, and takes its packages' versions 
     const text = new TextDecoder().decode((await currentModule(`${folder}/matter.js`)).bytes);
     assert.deepEqual(new Set(text.match(/gray-matter\/[\d.]+/g)), new Set(["gray-matter/4.0.2"]));
   }));
+
+Deno.test("a project takes its packages from package.json, without node_modules", () =>
+  inFolder(async (folder) => {
+    write(folder, {
+      "build.json": '{"script": "main.js"}',
+      "deno.json": "{}",
+      "package.json": '{"dependencies": {"gray-matter": "4.0.2"}}',
+      "main.js": 'export { default } from "gray-matter";',
+    });
+    const text = new TextDecoder().decode((await currentModule(folder)).bytes);
+    assert.deepEqual(new Set(text.match(/gray-matter\/[\d.]+/g)), new Set(["gray-matter/4.0.2"]));
+    assert.ok(!existsSync(`${folder}/node_modules`));
+  }));

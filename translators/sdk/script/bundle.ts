@@ -9,7 +9,7 @@ import { placesOf } from "./places.ts";
 import { mayNeedInference, onlyLacksAnnotations, withOwnAdvice } from "./diagnostics.ts";
 import { reportGaps } from "./gaps.ts";
 import { link, LinkFailure } from "./link.ts";
-import { packageImports } from "./package_versions.ts";
+import { importMapFlags, packageImports } from "./package_versions.ts";
 import { installPolyfills } from "./polyfills.ts";
 import { POLYFILL, REMOTE } from "./resolver.ts";
 
@@ -33,7 +33,9 @@ export async function bundle(
   work.defer(() => Deno.remove(temporary, { recursive: true }));
   const deno = await BundlerDeno.of(folder, run, cache, temporary);
   const imports = isAlone ? await packageImports(folder) : {};
-  const flags = isAlone ? ["--no-lock", `--config=${await writeLoneConfig(temporary, imports)}`] : [];
+  const flags = isAlone
+    ? ["--no-lock", `--config=${await writeLoneConfig(temporary, imports)}`]
+    : await importMapFlags(folder, temporary);
   const print = (text: string) => text === "" ? undefined : onOutput(new TextEncoder().encode(text));
   const failure = () => new NineError("EIO", `${join(folder, script)} could not be built`);
 

@@ -22,6 +22,28 @@ export async function packageImports(folder: string): Promise<Record<string, str
   return imports;
 }
 
+/**
+ * The flags with which Deno finds the packages of a project's package.json, and needs no node_modules for them. None if the
+ * project has an import map of its own, which they would replace.
+ */
+export async function importMapFlags(folder: string, temporary: string): Promise<string[]> {
+  for (const name of ["deno.json", "deno.jsonc"]) {
+    const config = await ignoreErrno(["ENOENT"], Deno.readTextFile(join(folder, name)));
+    if (/"(imports|importMap)"/.test(config ?? "")) return [];
+  }
+  const imports: Record<string, string> = {};
+  for (const [name, target] of Object.entries(await packageImports(folder))) {
+    // deno.lock has the versions of these.
+    if (name.startsWith("npm:")) continue;
+    imports[name] = target;
+    imports[`${name}/`] = `${target.replace("npm:", "npm:/")}/`;
+  }
+  if (Object.keys(imports).length === 0) return [];
+  const path = join(temporary, "imports.json");
+  await Deno.writeTextFile(path, JSON.stringify({ imports }));
+  return [`--import-map=${path}`];
+}
+
 async function readPackage(folder: string): Promise<z.infer<typeof PACKAGE> | undefined> {
   const path = join(folder, "package.json");
   const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(path));
