@@ -4,6 +4,7 @@ import type { VotersStatus } from "../../../mesh/consensus/agreed/mod.ts";
 import { Exit } from "../../exit.ts";
 import { orderMesh, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { recoveryWords } from "../recovery_key.ts";
+import { settledVoters } from "../settled_voters.ts";
 import { withMesh } from "../with_mesh.ts";
 import { plural, print, printJson, table, visible } from "../../output.ts";
 import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
@@ -66,7 +67,8 @@ async function voters(change: string | undefined, nodes: string[], options: Opti
   await withMesh(connectOptions, async (tree) => {
     if (reset) await orderMesh(tree, ["reset-voters", ...words]);
     for (const node of nodes) await orderMesh(tree, [`${change}-voter`, node]);
-    const status: VotersStatus = JSON.parse(await readMesh(tree, "voters.json"));
+    const read = async (): Promise<VotersStatus> => JSON.parse(await readMesh(tree, "voters.json"));
+    const status = await (change ? settledVoters(read) : read());
     if (json) return printJson(status);
     for (const line of votersLines(status)) print(visible(line));
   });
