@@ -159,7 +159,7 @@ function unreachedBy(
   on: string,
   synced: FolderRow | undefined,
 ): string[] {
-  const { currentFiles, openFiles, snapshots, sharedBytes, mergeBytes } = report;
+  const { currentFiles, openFiles, snapshots, sharedBytes, mergeBytes, strayVersions } = report;
   const others = copies.filter(({ isThis }) => !isThis).map(({ name, key }) => name || key);
   const them = currentFiles > 1 ? "them" : "it";
   const everywhere = others.length > 0 ? ", also on all other nodes" : "";
@@ -185,8 +185,15 @@ function unreachedBy(
     sharedBytes > 0 && `${bytesText(sharedBytes)} that current files, snapshots or other paths have too`,
     mergeBytes > 0 &&
     `${bytesText(mergeBytes)} that texts are merged from, until the file is removed or saved again`,
+    strayVersions !== undefined && strayLine(strayVersions.count, strayVersions.paths),
     waitingBytes !== undefined && "the volume's log, until the disk has room for the writes that wait in it",
     others.length > 0 && `other replicas (${others.join(", ")}): run the same command there`,
     "other backups, results that translators computed, names in the audit log, and freed blocks of the disk",
   ].filter((line) => line !== false);
+}
+
+function strayLine(count: number, paths: readonly string[]): string {
+  const versions = `${plural(count, "old version")} that an earlier data directory left in a thin folder`;
+  const rest = count > paths.length ? ", and purge again to see the rest" : "";
+  return `${versions}: only to give that up, run rm ${paths.map((path) => shellWord(path)).join(" ")}${rest}`;
 }

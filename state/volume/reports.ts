@@ -42,6 +42,8 @@ export interface PurgeReport {
   readonly openFiles: number;
   /** Snapshots that have files at the path. */
   readonly snapshots: readonly string[];
+  /** Old versions in thin folders that the volume does not know, and the machine's paths of the first ones. */
+  readonly strayVersions?: { readonly count: number; readonly paths: readonly string[] };
 }
 
 /** The snapshots that lack the contents of some files. `paths` has the first of those, from the volume's root. */

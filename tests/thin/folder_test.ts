@@ -148,6 +148,17 @@ Deno.test("thin folders", async (t) => {
     assert.ok(!isStoredIn(volume, photo) && !isStoredIn(volume, next));
   });
 
+  await t.step("a purge names the old versions that a lost data directory left in the folder", async () => {
+    const { f, photo, path } = await withPhoto();
+    const stray = `${KEPT_DIRECTORY}/${"0".repeat(32)}`;
+    f.write(stray, photo);
+    const { out } = await lux9("volume", "purge", path, "--yes", "--home", node.home);
+    assert.ok(out.includes("1 old version that an earlier data directory left"), out);
+    assert.ok(out.includes(`rm ${f.at(stray)}\n`), out);
+    assertBytes(fs.readFileSync(f.at(stray)), photo);
+    fs.rmSync(f.at(KEPT_DIRECTORY), { recursive: true });
+  });
+
   await t.step("an old version leaves the disk once the folder has all that is needed of it", async () => {
     const { f, photo, path } = await withPhoto();
     const { ino } = fs.statSync(f.at("a"));

@@ -1,6 +1,7 @@
+import { readdir } from "node:fs/promises";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { pause } from "../../../lib/async/pause.ts";
-import { Errno, errnoOf, NineError, reasonOf, Subscribers } from "../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, reasonOf, Subscribers } from "../../../os/mod.ts";
 import { type ChunkReader, decodeDescriptor } from "../../chunks/mod.ts";
 import { roomAt } from "../../disk/mod.ts";
 import type { IndexReader } from "../../store/mod.ts";
@@ -15,6 +16,7 @@ import {
 } from "../../store/thin_rows.ts";
 import type { OnDemand } from "../copies/on_demand.ts";
 import type { Questions } from "../questions.ts";
+import type { PurgeReport } from "../reports.ts";
 import type { CollectionScheduler } from "../space/collection_scheduler.ts";
 import type { FreeSpace } from "../space/free_space.ts";
 import type { KeptContents, SyncedFile, ThinJobs, ThinStep } from "../thin_jobs.ts";
@@ -34,6 +36,7 @@ const LOOK_MS = 100;
 /** A folder that lacks room says so after each of its rounds. */
 const LACKING_MS = 5 * 60_000;
 const COUNTED_FILES_MAX = 2000;
+const STRAY_PATHS_MAX = 20;
 
 export interface ThinVolumeOptions {
   readonly reader: ChunkReader;
@@ -204,6 +207,24 @@ export class ThinVolume {
     return this.#options.index().thin.filesWith(content).filter(isKept).map(({ root, path }) =>
       `${this.roots().find(({ number }) => number === root)?.folder ?? this.#options.space.folder}/${path}`
     );
+  }
+
+  /**
+   * A thin folder can outlive the data directory that kept old versions in it. Those may be last copies,
+   * and nothing tells which paths they had, so only the user may delete them.
+   */
+  async strayVersions(): Promise<PurgeReport["strayVersions"]> {
+    const paths: string[] = [];
+    for (const { number, folder } of this.roots()) {
+      const listing = readdir(`${folder}/${KEPT_DIRECTORY}`);
+      for (
+        const name of await ignoreErrno(["ENOENT", "ENOTDIR", "EACCES", "EIO", "ENOTCONN"], listing) ?? []
+      ) {
+        const path = `${KEPT_DIRECTORY}/${name}`;
+        if (this.#options.index().thin.filesAt(number, path).length === 0) paths.push(`${folder}/${path}`);
+      }
+    }
+    return paths.length > 0 ? { count: paths.length, paths: paths.slice(0, STRAY_PATHS_MAX) } : undefined;
   }
 
   /** The conflict files with this prefix, beside a file that is gone, whose contents went with that file. */
