@@ -16,7 +16,7 @@ export async function warnOfStaleVolumes(
     for (const stale of text === undefined ? [] : staleVolumes(JSON.parse(text), lastHolder)) {
       warn(
         visible(
-          `${stale}, and a lock does not wait for them. lux9 mesh status says why; between connected copies, lux9 status --wait waits`,
+          `${stale}, and a lock does not wait for them. lux9 mesh status says why; between connected replicas, lux9 status --wait waits`,
         ),
       );
     }

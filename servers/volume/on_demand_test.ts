@@ -205,7 +205,7 @@ Deno.test("a read times out on a silent peer, and fails at once if the peer lack
     assert.ok(verify(`${folder}/c`).absent > 0);
     {
       await using _ = await stand(c, b);
-      await assert.rejects(c.read("file"), isRefused(/No connected copy has the contents/));
+      await assert.rejects(c.read("file"), isRefused(/No connected replica has the contents/));
     }
     await sync(c, a);
     assert.deepEqual(await c.read("file"), noise(300_000, 1));

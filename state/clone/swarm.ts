@@ -87,7 +87,7 @@ export class Swarm {
     const peers = [...this.#peers.values()];
     const lacking = [...this.#window].filter(([, { bytes }]) => bytes === undefined);
     if (peers.every(({ missing }) => missing.has(lacking[0][0]))) {
-      throw new NineError("EIO", "The clone is incomplete: no connected copy has the next contents");
+      throw new NineError("EIO", "The clone is incomplete: no connected replica has the next contents");
     }
     for (const [name, { chunk }] of lacking) {
       if (peers.some((peer) => peer.isAsked(name))) continue;

@@ -58,5 +58,8 @@ Deno.test("Swarm: a silent, a slow and a lying copy hold nothing up, and the lia
 Deno.test("Swarm: copies that each have a part give the whole; a chunk that none has is an error", () => {
   const having = (has: (i: number) => boolean) => new Copy(100, (i) => has(i) ? CONTENTS[i] : undefined);
   ticksWith(having((i) => i % 2 === 0), having((i) => i % 2 === 1));
-  assert.throws(() => ticksWith(having((i) => i !== 700), having((i) => i < 600)), /no connected copy has/);
+  assert.throws(
+    () => ticksWith(having((i) => i !== 700), having((i) => i < 600)),
+    /no connected replica has/,
+  );
 });

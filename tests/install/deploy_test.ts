@@ -39,7 +39,7 @@ interopTest("a fleet", missing, (t) =>
         touch ann/done; wait $!
         ssh cat@vps .local/bin/lux9 lock job -- echo next holder
         lux9 up --detach`,
-        "…refused\nnext holder…",
+        "…refused\n…next holder…",
       ));
     await t.step(
       "a host without a path is reported, and so are hosts that only the laptop connects",

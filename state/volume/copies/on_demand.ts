@@ -9,7 +9,7 @@ const FETCH_BYTES = 2 * 1024 * 1024;
 const WAIT_MS = 30_000;
 const WAITING_MAX = 256;
 const HOW =
-  "in a mesh, start a node that lux9 mesh status lists as a copy. Otherwise lux9 sync OTHER --watch fetches contents when they are read, lux9 sync OTHER --contents whole fetches all";
+  "in a mesh, start a node that lux9 mesh status lists as a replica. Otherwise lux9 sync OTHER --watch fetches contents when they are read, lux9 sync OTHER --contents whole fetches all";
 
 type Demanded = Extract<FromWorker, { kind: "demanded" }>;
 
@@ -151,7 +151,7 @@ export class OnDemand {
     throw this.#usesVault
       ? new NotFound(
         "EIO",
-        "Neither a vault nor a connected copy has the contents: see lux9 status, and lux9 vault check",
+        "Neither a vault nor a connected replica has the contents: see lux9 status, and lux9 vault check",
       )
       : notFound;
   }
@@ -182,8 +182,8 @@ export class OnDemand {
     const { id, unmet } = answer;
     this.#waiting.get(id)?.onAnswer(answer);
     const reason = unmet === "nobody"
-      ? `The contents are on another copy, and none is connected: ${HOW}`
-      : "No connected copy has the contents: start a node of the mesh that has them, or run lux9 sync with such a copy";
+      ? `The contents are on another replica, and none is connected: ${HOW}`
+      : "No connected replica has the contents: start a node of the mesh that has them, or run lux9 sync with such a replica";
     this.#end(id, unmet && new NotFound("EIO", reason));
   }
 
@@ -198,12 +198,12 @@ export class OnDemand {
     const known = this.#byKey.get(key);
     if (known !== undefined) return this.#waiting.get(known)!.came.promise;
     if (!isFromFolders && !this.#options.isCarried()) {
-      throw new NotFound("EIO", `The contents are on another copy, and none is connected: ${HOW}`);
+      throw new NotFound("EIO", `The contents are on another replica, and none is connected: ${HOW}`);
     }
     if (this.#waiting.size >= WAITING_MAX) {
       throw new NineError(
         "EIO",
-        `${this.#waiting.size} parts of contents are being fetched from other copies; the limit is ${WAITING_MAX}: read again`,
+        `${this.#waiting.size} parts of contents are being fetched from other replicas; the limit is ${WAITING_MAX}: read again`,
       );
     }
     const demand = {
@@ -227,7 +227,9 @@ export class OnDemand {
     const waitMs = this.#options.waitMs ?? WAIT_MS;
     const timer = setTimeout(() => {
       this.#options.say({ kind: "undemand", id });
-      const reason = `Fetching the contents from another copy timed out after ${waitMs / 1000} s: read again`;
+      const reason = `Fetching the contents from another replica timed out after ${
+        waitMs / 1000
+      } s: read again`;
       this.#end(id, new NineError("EIO", reason));
     }, waitMs);
     const came = Promise.withResolvers<void>();
