@@ -14,7 +14,7 @@ printf '%s\n' 'link set lo up' 'tuntap add lan mode tap' 'addr add 10.77.0.1/24 
 cp --sparse=always "$3/disk" disk
 # tests/interop/guest/guest.ts has the reasons for these options.
 processor='-accel tcg -cpu Nehalem'
-if [ -r /dev/kvm ] && [ -w /dev/kvm ]; then processor='-accel kvm -cpu host'; fi
+if [ "${LUX9_TEST_KVM-}" = 1 ] && [ -r /dev/kvm ] && [ -w /dev/kvm ]; then processor='-accel kvm -cpu host'; fi
 qemu-system-x86_64 -M q35 $processor -m "${4-3072}" -nodefaults -display none -serial file:console \
     -kernel "$3/vmlinuz" -initrd "$3/initrd.img" -drive file=disk,format=raw,if=virtio,cache=unsafe \
     -append 'root=/dev/vda rw console=ttyS0 quiet mitigations=off norandmaps no_timer_check' -device virtio-rng-pci \

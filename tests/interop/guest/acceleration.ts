@@ -7,10 +7,14 @@ export function guestsLeftOut(): string | undefined {
   return Deno.env.get("LUX9_TEST_NO_GUESTS") === "1" ? "--no-guests leaves out guests" : undefined;
 }
 
-/** QEMU's arguments for KVM where this user may use it, and otherwise for an emulated processor. */
+/**
+ * QEMU's arguments for KVM if `LUX9_TEST_KVM=1` asks for it, and otherwise for an emulated processor. Inside a virtual machine,
+ * /dev/kvm can be there although its guests hang.
+ */
 export function processorArguments(
   arch: Architecture,
   emulatedCpu: string = ARCHITECTURES[arch].qemu.emulatedCpu,
 ): string[] {
-  return canUseKvm(arch) ? ["-accel", "kvm", "-cpu", "host"] : ["-accel", "tcg", "-cpu", emulatedCpu];
+  const isKvm = Deno.env.get("LUX9_TEST_KVM") === "1" && canUseKvm(arch);
+  return isKvm ? ["-accel", "kvm", "-cpu", "host"] : ["-accel", "tcg", "-cpu", emulatedCpu];
 }
