@@ -95,8 +95,8 @@ export class Actor {
     this.fids.set(client.root, { place: model.root, access: undefined, isRemovedAtClunk: false });
   }
 
-  async step(): Promise<void> {
-    const operation = this.random.weighted(OPERATIONS);
+  async step(makesSymlinks: boolean): Promise<void> {
+    const operation = this.random.weighted(makesSymlinks ? OPERATIONS : { ...OPERATIONS, symlink: 0 });
     await this[this.model.size > SIZE_MAX && this.random.once(2) ? "remove" : operation]();
   }
 

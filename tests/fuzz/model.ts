@@ -39,6 +39,7 @@ export async function fuzzModel({ seed, count, start, log }: ModelOptions): Prom
   try {
     await world.begin();
     for (; step < count; step++) {
+      if (step === count >> 1) await world.allowSymlinks();
       await world.step();
       if (log && (step + 1) % LOG_EVERY === 0) {
         log(`${step + 1} steps, ${world.model.size} names in the tree`);
@@ -59,6 +60,7 @@ class World {
   readonly #identities = new Identities();
   readonly #actors: Actor[] = [];
   #last: Actor | undefined;
+  #hasSymlinks = false;
 
   constructor(readonly subject: Subject, readonly random: Random) {}
 
@@ -90,7 +92,19 @@ class World {
       await this.#quiet();
       return await this.#renew(at);
     }
-    await actor.step();
+    await actor.step(this.#hasSymlinks);
+  }
+
+  /** The client of 9P2000 leaves first, since the model does not know how that dialect follows or hides symlinks. */
+  async allowSymlinks(): Promise<void> {
+    await this.compare();
+    this.#hasSymlinks = true;
+    const at = this.#actors.findIndex(({ client }) => client.dialect === "9P2000");
+    if (at < 0) return;
+    this.#actors[at].client.wire.close();
+    this.#actors[at].ended();
+    await this.#quiet();
+    this.#actors.splice(at, 1);
   }
 
   async compare(): Promise<void> {
