@@ -30,6 +30,11 @@ Deno.test("a full disk: status says so, du shows why, purge frees it, and local 
     await command("put", doc, "/data/doc");
     await Deno.writeTextFile(doc, "new");
     assert.equal((await command("put", large, "/data/large")).code, 0);
+    // A file that is removed at once may leave no version.
+    await until(
+      "the file is in history",
+      async () => /21\.0 MB/.test((await command("history", "/data/large")).out),
+    );
     await command("rm", "/data/large");
     assert.match((await command("put", large, "/data/doc")).err, /No space left.*"\/data\/doc" is unchanged/);
 
