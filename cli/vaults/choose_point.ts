@@ -61,7 +61,10 @@ export function choosePoint(points: readonly Point[], at: string | undefined, no
   );
 }
 
-/** The untrusted point that the user may have meant instead of `chosen`: the one of that time, or else a node's last one. */
+/**
+ * Finds an untrusted restore point that the user may have meant instead of `chosen`, so that the command can name it.
+ * That is one which is closer to the time that they asked for, or else the last state of another node.
+ */
 export function passedOver(
   points: readonly Point[],
   chosen: Point,
