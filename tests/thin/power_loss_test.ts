@@ -1,9 +1,13 @@
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import * as fs from "node:fs";
 import { thinPowerLoss } from "../crash/power_loss.ts";
 import { cannotRecord } from "../crash/record_run.ts";
 import { ThinRun } from "../crash/thin_run.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { amount } from "../support/amount.ts";
+import { inFolder, ok } from "../support/lux9_command.ts";
+import { TestNode } from "../support/node.ts";
 
 interopTest("power loss: a thin folder and its volume lose no version", cannotRecord(), async () => {
   const seed = Number(Deno.env.get("LUX9_SEED") ?? 1);
@@ -19,3 +23,40 @@ interopTest("power loss: a duplicate is on disk before its original is removed",
   for (const seed of [1, 2]) assert.ok(await run.check(removal + 3, seed), "the folder is still thin");
   await Deno.remove(run.folder, { recursive: true });
 });
+
+Deno.test("power loss: a removal holds although the index lacks the file's last edit", () =>
+  inFolder(async (top) => {
+    const home = `${top}/home`;
+    const folder = `${top}/folder`;
+    const run = (...words: string[]) => ok(...words, "--home", home);
+    async function withNode(work: () => Promise<unknown>): Promise<void> {
+      await using node = await TestNode.start({ home, data: "volume" });
+      await work();
+      await node.stop();
+    }
+    const write = (name: string) => fs.writeFileSync(`${folder}/${name}`, randomBytes(1_100_000));
+    for (const one of [home, folder]) fs.mkdirSync(one, 0o700);
+    for (const name of ["removed", "renamed", "edited elsewhere", "kept"]) write(name);
+    await withNode(() => run("folder", "add", folder, "/data", "--thin"));
+    fs.cpSync(`${home}/folders`, `${top}/earlier`, { recursive: true });
+    await withNode(async () => {
+      for (const name of ["removed", "renamed", "edited elsewhere"]) write(name);
+      await run("folder", "scan", folder);
+      fs.writeFileSync(`${top}/edit`, randomBytes(1_100_000));
+      await run("folder", "pause", folder);
+      await run("put", `${top}/edit`, "/data/edited elsewhere");
+    });
+
+    fs.rmSync(`${home}/folders`, { recursive: true });
+    fs.renameSync(`${top}/earlier`, `${home}/folders`);
+    for (const name of ["removed", "edited elsewhere"]) fs.rmSync(`${folder}/${name}`);
+    fs.renameSync(`${folder}/renamed`, `${folder}/moved`);
+    await withNode(async () => {
+      await run("folder", "resume", folder);
+      await run("folder", "scan", folder);
+      const names = ["edited elsewhere", "kept", "moved"];
+      assert.deepEqual((await run("ls", "/data")).trim().split("\n"), names);
+      assert.deepEqual(fs.readdirSync(folder).sort(), names);
+      assert.ok(fs.readFileSync(`${folder}/edited elsewhere`).equals(fs.readFileSync(`${top}/edit`)));
+    });
+  }));

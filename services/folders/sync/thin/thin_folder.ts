@@ -205,13 +205,14 @@ export class ThinFolder {
     return this.isOn && (await this.#options.volume.filesAt(this.#root!, [path])).files.length > 0;
   }
 
-  /** Whether the tree's file came from this path, no later than the folder's file of this time. */
-  async hasSent(path: string, inTree: Entry, mtime: string): Promise<boolean> {
+  /** Whether the tree's file came from this path. With `mtime`, only if it is no later than the folder's file of that time. */
+  async hasSent(path: string, inTree: Entry, mtime?: string): Promise<boolean> {
     const { tree, volume } = this.#options;
     if (!this.isOn || inTree.size <= STORED_BYTES_MAX) return false;
     const content = (await tree.contentOf(inTree))?.toHex();
     return (await volume.filesAt(this.#root!, [path])).files.some((file) =>
-      file.content.toHex() === content && parseTime(file.stamp.split(" ")[1]).sec <= parseTime(mtime).sec
+      file.content.toHex() === content &&
+      (mtime === undefined || parseTime(file.stamp.split(" ")[1]).sec <= parseTime(mtime).sec)
     );
   }
 

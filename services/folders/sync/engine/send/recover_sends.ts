@@ -1,8 +1,9 @@
-import { Errno, NineError } from "../../../../../os/mod.ts";
+import { Errno, ignoreErrno, NineError } from "../../../../../os/mod.ts";
 import { split } from "../../entry.ts";
 import { findInTree } from "../find_in_tree.ts";
 import type { Pass } from "../pass.ts";
-import { seeTree, treeHashes } from "../seen.ts";
+import { type Name, recorded, seeTree, treeHashes } from "../seen.ts";
+import { UNREAD } from "../../bases/base_index.ts";
 import { readSendNotes, removeSendNotes, type SendNote } from "../../bases/send_notes.ts";
 
 /** Records the sends that reached the tree but not the index. They would otherwise look like another writer's changes. */
@@ -49,4 +50,27 @@ async function recover(pass: Pass, { path, base }: SendNote): Promise<void> {
   if (!isSent && await treeHashes(pass, name, seen) !== base.hashes) return;
   // The stamp stays empty, so that the walk finds attributes that others have changed since.
   index.set(path, { ...base, tree: { ...base.tree, id: seen.entry.id, version: seen.entry.version } });
+}
+
+/**
+ * Records a send that a power cut made the index forget, if the user has since removed the file from a thin folder. Otherwise
+ * the sent version would win over the removal, and all folders would wait for contents that nobody has. Returns whether it did.
+ */
+export async function recoverRemovedSend(pass: Pass, name: Name): Promise<boolean> {
+  const { thin, tree, index } = pass.options;
+  const { path, folder, base } = name;
+  if (folder || base?.kind !== "file" || !await thin.hasSent(path, name.tree!)) return false;
+  const seen = await seeTree(pass, name);
+  const { entry, xattrs } = seen;
+  // A version that can still be read comes back, because the power cut itself may have removed the file.
+  if (await ignoreErrno(["EIO"], treeHashes(pass, name, seen)) !== undefined) return false;
+  index.set(path, {
+    kind: "file",
+    size: entry.size,
+    hashes: UNREAD,
+    content: (await tree.contentOf(entry))?.toBase64(),
+    folder: { ...base.folder, stamp: UNREAD },
+    tree: recorded(entry, xattrs),
+  });
+  return true;
 }
