@@ -9,9 +9,12 @@ import { temporaryFolder } from "../machine_paths.ts";
 import { ARCHITECTURES } from "./architectures.ts";
 import { readAbout, USUAL_FOLDER } from "./image_folder.ts";
 import { canUseKvm, pressPowerButton, qemuArguments } from "./qemu.ts";
-import { note } from "../output.ts";
+import { note, warn } from "../output.ts";
 import { findTool } from "../system_tools.ts";
 import { progress } from "../terminal/mod.ts";
+
+/** With KVM, an image prints its first line within a few seconds. */
+const SILENT_SECONDS = 20;
 
 interface Options {
   readonly memory: number;
@@ -58,8 +61,10 @@ async function run(
   const qemu = new Deno.Command(program, {
     args: [...qemuArguments({ folder, arch, memoryMiB: memory, cpus, network, hasKvm, monitor }), ...more],
     stdin: "null",
+    stdout: hasKvm ? "piped" : "inherit",
     detached: true,
   }).spawn();
+  const shown = hasKvm ? showKvmConsole(qemu.stdout) : undefined;
   let signals = 0;
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     Deno.addSignalListener(signal, () => {
@@ -70,6 +75,7 @@ async function run(
     });
   }
   const { success, code } = await qemu.status;
+  await shown;
   Deno.removeSync(sockets, { recursive: true });
   if (signals > 1) throw new Exit("interrupted", "Cut the power");
   if (!success) {
@@ -78,6 +84,26 @@ async function run(
       `QEMU ended with code ${code}${hasKvm ? ": if KVM is the cause, add --emulate" : ""}`,
     );
   }
+}
+
+/** Prints the console, and warns if it stays empty. Inside a virtual machine, /dev/kvm can be there although its guests hang. */
+async function showKvmConsole(output: ReadableStream<Uint8Array>): Promise<void> {
+  const timer = setTimeout(() => {
+    warn(
+      `The machine has printed nothing for ${SILENT_SECONDS} seconds. KVM may not work here, as inside some virtual machines. ` +
+        "Press ^C twice, and run the command again with --emulate",
+    );
+  }, SILENT_SECONDS * 1000);
+  const watched = new TransformStream<Uint8Array, Uint8Array>({
+    transform(bytes, next) {
+      clearTimeout(timer);
+      next.enqueue(bytes);
+    },
+  });
+  // The machine must still shut down cleanly when the terminal has been closed.
+  await output.pipeThrough(watched).pipeTo(Deno.stdout.writable, { preventClose: true, preventAbort: true })
+    .catch(() => {});
+  clearTimeout(timer);
 }
 
 function mebibytesOf(text: string): number {

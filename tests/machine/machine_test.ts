@@ -1,5 +1,6 @@
 /** `lux9 image run`, and updates of the machine. */
 import assert from "node:assert/strict";
+import { isKvmWanted } from "../interop/guest/acceleration.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab } from "../mesh/lab.ts";
 import { VERSION } from "../../cli/version.ts";
@@ -18,8 +19,9 @@ interopTest("an image joins, survives a bad update, and attests a good one", mis
   await using stack = new AsyncDisposableStack();
   const box = new Box(stack.use(await Lab.start(["alpha"])).nodes[0], "x86_64");
   await box.build(CONFIG);
+  const emulate = isKvmWanted() ? [] : ["--emulate"];
   const machine = stack.use(
-    box.start(LAUNCHER, "image", "run", box.image, "--", ...await box.tpm(stack)),
+    box.start(LAUNCHER, "image", "run", box.image, ...emulate, "--", ...await box.tpm(stack)),
   );
 
   await t.step("it boots and joins", async () => {

@@ -7,14 +7,16 @@ export function guestsLeftOut(): string | undefined {
   return Deno.env.get("LUX9_TEST_NO_GUESTS") === "1" ? "--no-guests leaves out guests" : undefined;
 }
 
-/**
- * QEMU's arguments for KVM if `LUX9_TEST_KVM=1` asks for it, and otherwise for an emulated processor. Inside a virtual machine,
- * /dev/kvm can be there although its guests hang.
- */
+/** Whether `LUX9_TEST_KVM=1` asks for KVM. Inside a virtual machine, /dev/kvm can be there although its guests hang. */
+export function isKvmWanted(): boolean {
+  return Deno.env.get("LUX9_TEST_KVM") === "1";
+}
+
+/** QEMU's arguments for KVM if that is wanted, and otherwise for an emulated processor. */
 export function processorArguments(
   arch: Architecture,
   emulatedCpu: string = ARCHITECTURES[arch].qemu.emulatedCpu,
 ): string[] {
-  const isKvm = Deno.env.get("LUX9_TEST_KVM") === "1" && canUseKvm(arch);
+  const isKvm = isKvmWanted() && canUseKvm(arch);
   return isKvm ? ["-accel", "kvm", "-cpu", "host"] : ["-accel", "tcg", "-cpu", emulatedCpu];
 }
