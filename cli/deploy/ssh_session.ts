@@ -103,15 +103,18 @@ export class SshSession implements AsyncDisposable {
 
   /**
    * Hands the login over to `command`, which must run channels.ts. Later scripts run on one of its channels, so the others
-   * need no second login. `serve` gets the channels that the host opens.
+   * need no second login. They do not inherit `ownVariables`, which `command` sets for itself.
+   * `serve` gets the channels that the host opens.
    */
   async multiplex(
     command: string,
+    ownVariables: readonly string[],
     serve: (request: string, channel: Channel) => Promise<void>,
   ): Promise<Channels> {
     await this.#send([new Blob([`last ${command}\n`])]);
     const channels = this.#channels = new Channels(this.#output, this.#input, 1, serve);
-    const { readable, writable } = channels.open(JSON.stringify({ shell: this.#loop } satisfies HostRequest));
+    const shell = `unset ${ownVariables.join(" ")}; ${this.#loop}`;
+    const { readable, writable } = channels.open(JSON.stringify({ shell } satisfies HostRequest));
     this.#input = writable;
     this.#output = (readable as ReadableStream<Uint8Array<ArrayBuffer>>).pipeThrough(new TextDecoderStream());
     await this.#readPart();

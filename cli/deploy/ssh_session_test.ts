@@ -4,12 +4,13 @@ import { writeAll } from "../../lib/io/write_all.ts";
 import { SshSession } from "./ssh_session.ts";
 import { Tunnel } from "./tunnel.ts";
 
-/** Runs the remote command on this machine. */
+/** Runs the remote command on this machine, with few programs and without the variables of this Deno. */
 const LOCAL_SSH = `#!/bin/sh
 [ "$1" != -G ] || exit 0
 shift $(($# - 1))
-export LUX9_DENO="${Deno.execPath()}"
-exec sh -c "$1"
+tools=$(dirname "$0")
+for tool in sh cat env head mktemp rm; do ln -sf "$(command -v $tool)" "$tools"; done
+exec env -i LUX9_DENO="${Deno.execPath()}" HOME="$tools" PATH="$tools" sh -c "$1"
 `;
 
 async function localSession(stack: AsyncDisposableStack): Promise<SshSession> {
@@ -52,4 +53,15 @@ Deno.test("Tunnel carries connections both ways beside scripts, and ends them wi
     assert.equal(await connection.read(received), null);
     await assert.rejects(Deno.connect(target), Deno.errors.ConnectionRefused);
   }
+});
+
+Deno.test("Tunnel leaves the environment of later scripts as it was", async () => {
+  await using stack = new AsyncDisposableStack();
+  const session = await localSession(stack);
+  const variables = async () =>
+    (await session.run(["env"])).split("\n").filter((line) => !/^(_|SHLVL)=/.test(line)).sort();
+  const before = await variables();
+  await using forward = await new Tunnel(session).fromHost([]);
+  assert.ok(forward);
+  assert.deepEqual(await variables(), before);
 });

@@ -73,9 +73,17 @@ export class Tunnel {
       ),
     );
     const flags = "--quiet -A --no-config --no-lock --no-npm";
-    const variables = `DENO_DIR=${folder} DENO_NO_UPDATE_CHECK=1 DENO_NO_PACKAGE_JSON=1`;
+    // On a host without Node.js, Deno would put its temporary folder on PATH, and `lux9 init` copies PATH into the systemd unit.
+    const variables = {
+      DENO_DIR: folder,
+      DENO_DISABLE_NODE_SHIM: "1",
+      DENO_NO_PACKAGE_JSON: "1",
+      DENO_NO_UPDATE_CHECK: "1",
+    };
+    const settings = Object.entries(variables).map((pair) => pair.join("=")).join(" ");
     return this.#channels = await this.#ssh.multiplex(
-      `${variables} ${shellWord(deno)} run ${flags} ${folder}/channels.ts; rm -rf ${folder}`,
+      `${settings} ${shellWord(deno)} run ${flags} ${folder}/channels.ts; rm -rf ${folder}`,
+      Object.keys(variables),
       (_request: string, channel: Channel) => connectChannel(channel, tcpAddresses(this.#ownAddresses)),
     );
   }
