@@ -139,3 +139,23 @@ Deno.test("concurrent saves give what their writers meant, or a conflict", async
     assert.deepEqual([due, other], [new Date("2027-02-01"), "2027-02-02"]);
   });
 });
+
+Deno.test("nodes agree on the place of a conflict that two writers have overwritten at different indexes", async () => {
+  await using one = await MemoryNode.start();
+  await using other = await MemoryNode.start();
+  const id = newId();
+  const exchange = async () => [await one.takeFrom(other, id), await other.takeFrom(one, id)];
+  await one.sync(id, Automerge.from({ tags: ["first"] }));
+  await exchange();
+  await one.update(id, (f) => f.tags[0] = "x");
+  await other.update(id, (f) => f.tags[0] = "y");
+  await exchange();
+
+  await one.update(id, (f) => f.tags.unshift("new"));
+  await one.update(id, (f) => f.tags[1] = "same");
+  await other.update(id, (f) => f.tags[0] = "same");
+  await exchange();
+  const { $conflicts } = await one.read(id);
+  assert.equal($conflicts.length, 1);
+  assert.deepEqual((await other.read(id)).$conflicts, $conflicts);
+});

@@ -54,9 +54,10 @@ export function* contestsIn(
   }
 
   // An application that assigns the winning value again deletes just the losers.
+  // The last write decides the path of a conflict. Each node has the operations in another order, so they are sorted.
   const overwrites = operations.filter(({ action, pred }) =>
     pred.length > 1 || action === "del" && byId.has(pred[0])
-  );
+  ).sort((a, b) => a.id < b.id ? -1 : 1);
   for (const one of new Map(overwrites.map((one) => [`${one.pred} ${one.deps}`, one])).values()) {
     examine(one, one.pred, one.deps, new Set());
     yield;
