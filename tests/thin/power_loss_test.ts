@@ -6,8 +6,9 @@ import { cannotRecord } from "../crash/record_run.ts";
 import { ThinRun } from "../crash/thin_run.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { amount } from "../support/amount.ts";
-import { inFolder, ok } from "../support/lux9_command.ts";
+import { inFolder, lux9, ok } from "../support/lux9_command.ts";
 import { TestNode } from "../support/node.ts";
+import { LoopDisk, loopDisksMissing } from "./loop_disk.ts";
 
 interopTest("power loss: a thin folder and its volume lose no version", cannotRecord(), async () => {
   const seed = Number(Deno.env.get("LUX9_SEED") ?? 1);
@@ -60,3 +61,28 @@ Deno.test("power loss: a removal holds although the index lacks the file's last 
       assert.ok(fs.readFileSync(`${folder}/edited elsewhere`).equals(fs.readFileSync(`${top}/edit`)));
     });
   }));
+
+interopTest(
+  "power loss: a folder that was just added is not made again where its disk is missing",
+  await loopDisksMissing(),
+  () =>
+    inFolder(async (top) => {
+      await using card = await LoopDisk.make(`${top}/card`, 60);
+      await using disk = await LoopDisk.make(`${top}/disk`, 20);
+      const folder = `${disk.at}/photos`;
+      fs.mkdirSync(folder);
+      fs.writeFileSync(`${folder}/note`, "text");
+      {
+        await using node = await TestNode.start({ home: card.at, data: "volume" });
+        await ok("folder", "add", folder, "/data", "--home", card.at);
+        card.cutPower();
+        await node.stop("SIGKILL");
+      }
+      await card.powerOn();
+      await disk.unplug();
+      await using _node = await TestNode.start({ home: card.at, data: "volume" });
+      const { err } = await lux9("folder", "scan", folder, "--home", card.at);
+      assert.deepEqual(fs.readdirSync(disk.at), []);
+      assert.match(err, /is its disk mounted/);
+    }),
+);

@@ -289,6 +289,11 @@ export class BaseIndex implements Disposable {
     if (this.hasChanges) this.#db.exec("COMMIT");
   }
 
+  /** Makes all commits survive a power cut. SQLite syncs its log only at a checkpoint. */
+  syncToDisk(): void {
+    this.#db.exec("PRAGMA wal_checkpoint(PASSIVE)");
+  }
+
   /** Returns the number of changed rows. */
   #write(sql: string, ...values: (string | number)[]): number {
     if (!this.hasChanges) this.#db.exec("BEGIN");

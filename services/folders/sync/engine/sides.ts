@@ -106,6 +106,8 @@ export class Sides {
       needsScan = true;
     }
     index.commit();
+    // A folder without an index counts as new, and would be made on the bare mount point if its disk were missing.
+    if (isNew) index.syncToDisk();
     if (earlier && isRetired(earlier)) removeIndexFile(earlier);
     this.#watch = watch;
     this.#isStart = false;
