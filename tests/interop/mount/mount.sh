@@ -137,7 +137,7 @@ refusals() {
   refused 'Nothing is mounted on' "$LUX9" umount "$tree"
   refused 'the socket does not exist: start the server' "$LUX9" mount --home "$tree" "$tree"
   refused 'No such file' "$LUX9" mount --home "$NODE" --aname /none "$tree"
-  refused "would hide the node's home .*: choose another folder" "$LUX9" mount --home "$NODE" "$NODE"
+  refused "would hide the node's data directory .*: choose another folder" "$LUX9" mount --home "$NODE" "$NODE"
   refused 'would hide the program itself' "$LUX9" mount --home "$NODE" "${LUX9%/*}"
   if is_mounted "$tree"; then return 1; fi
 }
