@@ -100,7 +100,7 @@ async function showKvmConsole(output: ReadableStream<Uint8Array>): Promise<void>
       next.enqueue(bytes);
     },
   });
-  // The machine must still shut down cleanly when the terminal has been closed.
+  // A write fails once the terminal has been closed. That error is ignored, so that the machine still shuts down cleanly.
   await output.pipeThrough(watched).pipeTo(Deno.stdout.writable, { preventClose: true, preventAbort: true })
     .catch(() => {});
   clearTimeout(timer);

@@ -205,7 +205,10 @@ export class ThinFolder {
     return this.isOn && (await this.#options.volume.filesAt(this.#root!, [path])).files.length > 0;
   }
 
-  /** Whether the tree's file came from this path. With `mtime`, only if it is no later than the folder's file of that time. */
+  /**
+   * Whether the volume's current version of a file is one that this folder had at `path`. If `mtime` is given, a version
+   * with a later modification time does not count.
+   */
   async hasSent(path: string, inTree: Entry, mtime?: string): Promise<boolean> {
     const { tree, volume } = this.#options;
     if (!this.isOn || inTree.size <= STORED_BYTES_MAX) return false;
