@@ -15,12 +15,15 @@ export interface KnownFolder extends Pick<FolderSpec, "folder" | "path" | "direc
   readonly failure?: string;
 }
 
-export async function factsOf({ folder, direction, running, failure }: KnownFolder): Promise<FolderFacts> {
+export async function factsOf(
+  { folder, direction, running, failure }: KnownFolder,
+  awaitedMs?: number,
+): Promise<FolderFacts> {
   const about = { folder, direction };
   if (failure !== undefined) return { ...about, state: "failing", reason: failure };
   if (running === undefined) return { ...about, state: "paused", reason: "lux9 folder resume continues" };
   try {
-    const progress = await within(ANSWER_MS, running.progress());
+    const progress = await within(ANSWER_MS, running.progress(awaitedMs));
     return { ...about, ...progress ?? { state: "unknown", reason: "its disk is slow, or does not answer" } };
   } catch (thrown) {
     return { ...about, state: "failing", reason: reasonOf(thrown) };
@@ -36,9 +39,11 @@ export async function flushFolder(
   // If the Worker ends, the facts say so, or its successor scans.
   const settled = known.running?.scan({ withTree: false, isThorough }).catch(() => {});
   let facts!: FolderFacts;
+  let awaitedMs: number | undefined;
   const reaches = (mark: "lookedMs" | "copiedMs") =>
     awaitStage(async () => {
-      const { state, nowMs, steps, [mark]: passed } = facts = await factsOf(known);
+      const { state, nowMs, steps, [mark]: passed } = facts = await factsOf(known, awaitedMs);
+      if (mark === "copiedMs") awaitedMs ??= nowMs;
       if (state === "unknown") return undefined;
       return nowMs === undefined ? "gone" : { taken: nowMs, passed: passed!, steps };
     }, realClock(signal));

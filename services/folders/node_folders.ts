@@ -268,7 +268,7 @@ export class NodeFolders {
 
   /** The facts of a volume's folders and links. */
   async facts(volume: string): Promise<FolderFacts[]> {
-    return await Promise.all((await this.#foldersOf(volume)).map(factsOf));
+    return await Promise.all((await this.#foldersOf(volume)).map((one) => factsOf(one)));
   }
 
   async reports(volume: string, cursors: readonly RightsCursor[]): Promise<BackedUpFolder[]> {

@@ -32,8 +32,11 @@ export interface RunningFolder {
   /** Why it is not in sync, if that needs attention. */
   readonly trouble: string | undefined;
   status(): Promise<FolderStatus>;
-  /** Cheaper than `status`. It does not answer while the Worker waits for a disk. */
-  progress(): Promise<FolderProgress>;
+  /**
+   * Cheaper than `status`. It does not answer while the Worker waits for a disk. A caller that waits for `copiedMs` to reach
+   * `awaitedMs` passes that time, so that busy databases are copied without their usual pause.
+   */
+  progress(awaitedMs?: number): Promise<FolderProgress>;
   /** For a backup, which passes the cursors of its last reports. */
   report(cursors: readonly RightsCursor[]): Promise<FolderReport>;
   /** Waits for the changes that have been noticed. */
@@ -159,7 +162,7 @@ export class FolderRunner {
         ) ??
           idleStatus("failing", troubleOf() ?? "A folder's disk does not answer");
       },
-      progress: async () => (tell(), room.amendProgress(await sync().progress())),
+      progress: async (awaitedMs) => (tell(), room.amendProgress(await sync().progress(awaitedMs))),
       report: async (cursors) => await sync().report(cursors),
       settled: async () => (tell(), await unlessBlocked(sync().settled())),
       scan: async (options = {}) => (tell(), await unlessBlocked(sync().scan(options))),

@@ -56,9 +56,13 @@ export class LocalFile implements Disposable {
   }
 
   writeBlock(block: number, bytes: Uint8Array): void {
+    this.writeAt(block * BLOCK_BYTES, bytes);
+  }
+
+  writeAt(start: number, bytes: Uint8Array): void {
     for (let done = 0; done < bytes.length;) {
       const rest = (done === 0 ? bytes : bytes.subarray(done)) as Uint8Array<ArrayBuffer>;
-      const count = c.pwrite(this.fd, rest, rest.length, block * BLOCK_BYTES + done);
+      const count = c.pwrite(this.fd, rest, rest.length, start + done);
       if (count < 0) throw failure(errno(), "Write");
       done += count;
     }

@@ -10,7 +10,8 @@ import {
 } from "../../../../state/store/sqlite_files.ts";
 import { racyMs } from "../disk/local_file.ts";
 import { BLOCK_BYTES, changedMeanwhile, split } from "../entry.ts";
-import type { Side } from "../types.ts";
+import type { Entry, Side } from "../types.ts";
+import type { Base } from "../bases/base_index.ts";
 import { isStampProof } from "../bases/content_checks.ts";
 import type { Pass } from "./pass.ts";
 import { type Name, readLocal, type Seen, seeTree, treeHashes } from "./seen.ts";
@@ -97,16 +98,24 @@ export async function headOf({ options: { disk, tree } }: Pass, name: Name, side
     : (await tree.readBlock(name.path, entry, 0))[0];
 }
 
-/** Reads both sides. The folder's files fit together if its database keeps its stamp until the last of them is read. */
-export async function readDatabase(pass: Pass, names: readonly DatabaseName[]): Promise<DatabaseFile[]> {
+/**
+ * Reads both sides. The folder's files fit together if its database keeps its stamp until the last of them is read. With
+ * `readCopy`, they are read from a copy, in which all files hold data.
+ */
+export async function readDatabase(
+  pass: Pass,
+  names: readonly DatabaseName[],
+  readCopy?: (name: DatabaseName) => Promise<Seen>,
+): Promise<DatabaseFile[]> {
   const files: DatabaseFile[] = [];
   for (const name of names) {
-    const folder = name.folder && await readFolderFile(pass, name);
+    const folder = name.folder && await (readCopy?.(name) ?? readFolderFile(pass, name));
     const remote = name.tree && await seeTree(pass, name);
     if (remote?.entry.stamp !== name.tree?.stamp) throw changedMeanwhile(name.path);
     const seen = { folder, tree: remote && { ...remote, hashes: await treeHashes(pass, name, remote) } };
     const dataOf = async (side: Side) =>
-      name.suffix === "" || isHot(seen[side]?.bytes ?? await headOf(pass, name, side))
+      name.suffix === "" || readCopy && side === "folder" ||
+        isHot(seen[side]?.bytes ?? await headOf(pass, name, side))
         ? seen[side]?.hashes
         : undefined;
     files.push({ ...name, seen, data: { folder: await dataOf("folder"), tree: await dataOf("tree") } });
@@ -119,12 +128,17 @@ async function readFolderFile(pass: Pass, { path, base, suffix }: DatabaseName):
   using file = pass.options.disk.open(path);
   const { entry } = file;
   const isRacy = racyMs(entry) > 0 || suffix === "-shm" && file.isOpenForWriting();
-  const isKnown = entry.size > BLOCK_BYTES && entry.stamp === base?.folder.stamp &&
-    isStampProof(pass.options.disk, entry);
   return {
     entry,
     isRacy,
     ...file.syncedAttributes(),
-    ...isKnown ? { hashes: base.hashes } : await readLocal(pass, file, base),
+    ...isKnownFile(pass.options.disk, entry, base)
+      ? { hashes: base!.hashes }
+      : await readLocal(pass, file, base),
   };
+}
+
+/** Whether a large file has the hashes of its base, so that it need not be read. */
+export function isKnownFile(disk: Disk, entry: Entry, base: Base | undefined): boolean {
+  return entry.size > BLOCK_BYTES && entry.stamp === base?.folder.stamp && isStampProof(disk, entry);
 }

@@ -311,7 +311,10 @@ export class FolderSync implements Watcher {
     };
   }
 
-  progress(): FolderProgress {
+  progress(awaitedMs?: number): FolderProgress {
+    if (awaitedMs !== undefined) {
+      for (const one of this.#backlog.busyDatabases.values()) one.hurry(awaitedMs - performance.timeOrigin);
+    }
     this.#watches.read();
     if (this.#thin.hasSuspects) this.#mark("", 0, 0);
     const { failures, sinceMs } = this.#backlog.tally();

@@ -14,6 +14,8 @@ import {
   isWrittenWithoutJournal,
   readDatabase,
 } from "./database_files.ts";
+import { copyIfBusy, prepareCopiedSend } from "./database/copy_if_busy.ts";
+import type { QuickCopy } from "./database/quick_copy.ts";
 import { mayDelete } from "./deletion.ts";
 import { followRename } from "./follow_rename.ts";
 import { Look } from "../pending/marks.ts";
@@ -70,8 +72,7 @@ export async function reconcileDatabase(pass: Pass, path: string, ignores: Ignor
 }
 
 async function reconcileFiles(pass: Pass, names: readonly DatabaseName[], ignores: Ignores): Promise<void> {
-  const { index, backlog, direction } = pass.options;
-  const [{ path, folder, tree, base }] = names;
+  const [{ folder, base }] = names;
   if (
     names.every((one) =>
       one.folder?.stamp === one.base?.folder.stamp && one.tree?.stamp === one.base?.tree.stamp
@@ -79,23 +80,37 @@ async function reconcileFiles(pass: Pass, names: readonly DatabaseName[], ignore
   ) return;
   const isLoneAndNew = !base && names.flatMap((one) => [one.folder, one.tree]).filter(Boolean).length === 1;
   if (isLoneAndNew && await followRename(pass, names[0], folder ? "folder" : "tree")) return;
+  if (await copyIfBusy(pass, names, (files, copy) => reconcileRead(pass, files, ignores, "open", copy))) {
+    return;
+  }
   const use = useIn(pass, names);
-  const isOpen = use === "open";
-  if (await waitsForProgram(pass, names, isOpen)) return;
-  if (folder && tree) markOtherNames(pass, names[0]);
-  let files = await readDatabase(pass, names);
-  if (await partStaleJournal(pass, files, ignores) || keepsForJournal(pass, files)) return;
+  if (await waitsForProgram(pass, names, use === "open")) return;
+  await reconcileRead(pass, await readDatabase(pass, names), ignores, use);
+}
+
+/** True if both sides have the same data now. With `copy`, the folder's files were read from that. */
+async function reconcileRead(
+  pass: Pass,
+  files: Files,
+  ignores: Ignores,
+  use: Use,
+  copy?: QuickCopy,
+): Promise<boolean> {
+  const { index, backlog, direction } = pass.options;
+  const [{ path, folder, tree, base }] = files;
+  if (folder && tree) markOtherNames(pass, files[0]);
+  if (await partStaleJournal(pass, files, ignores) || keepsForJournal(pass, files)) return false;
   const source = sourceOf(files);
   const hasSameData = files.every(({ data }) => data.folder === data.tree);
   const isKeptBack = direction === (source === "folder" ? "receive-only" : "send-only");
   if (source === "both" || isKeptBack && !hasSameData && !base && folder && tree) {
     await conflict(pass, files);
-    return;
+    return false;
   }
   // A program that only reads makes a `-shm` and an empty log. Its close has an event.
   const mayTidy = use === "idle" || use === "unknown" && source === "folder";
   if (!hasSameData || mayTidy && !isKeptBack && files.some(differs)) {
-    if (!names[0][source] && !await mayDelete(pass, names[0], OTHER[source])) return;
+    if (!files[0][source] && !await mayDelete(pass, files[0], OTHER[source])) return false;
     if (source === "folder" && !folder) {
       files = files.map((file) => ({
         ...file,
@@ -103,7 +118,7 @@ async function reconcileFiles(pass: Pass, names: readonly DatabaseName[], ignore
         seen: { ...file.seen, folder: undefined },
       }));
     }
-    if (!await (source === "folder" ? send : receive)(pass, files)) return;
+    if (!await (source === "folder" ? send(pass, files, copy) : receive(pass, files))) return false;
   }
   for (const file of files) {
     const { folder, tree } = file.seen;
@@ -112,6 +127,7 @@ async function reconcileFiles(pass: Pass, names: readonly DatabaseName[], ignore
     if (folder) await syncAttributes(pass, file, folder, tree!);
     else if (file.base) index.forget(file.path);
   }
+  return true;
 }
 
 /** Postpones a database that is in a transaction without a write-ahead log, or whose stamps might not show a write. */
@@ -257,7 +273,7 @@ function stepsOf(files: Files, source: Side): { removed: Files; written: Files }
   };
 }
 
-async function send(pass: Pass, files: Files): Promise<boolean> {
+async function send(pass: Pass, files: Files, copy: QuickCopy | undefined): Promise<boolean> {
   const { disk, tree, index } = pass.options;
   const [{ path, folder }] = files;
   if (!pass.maySend(path)) return false;
@@ -268,11 +284,15 @@ async function send(pass: Pass, files: Files): Promise<boolean> {
   }));
   try {
     for (const file of written) {
+      const local = file.seen.folder!;
+      const remote = removed.includes(file) ? undefined : file.seen.tree;
       steps.push(
-        await prepareSend(pass, file, file.seen.folder!, removed.includes(file) ? undefined : file.seen.tree),
+        await (copy
+          ? prepareCopiedSend(pass, copy, file, local, remote)
+          : prepareSend(pass, file, local, remote)),
       );
     }
-    if (disk.stat(path)?.stamp !== folder?.stamp) throw changedMeanwhile(path);
+    if (!copy && disk.stat(path)?.stamp !== folder?.stamp) throw changedMeanwhile(path);
     const entries = await applyTogether(pass, files, steps.map(({ change }) => change));
     for (const [i, { done }] of steps.entries()) done(entries[i]);
     return true;

@@ -8,6 +8,7 @@ import {
   errorKindOf,
   NineError,
 } from "../../../../os/mod.ts";
+import type { BusyDatabase } from "./busy_databases.ts";
 import { BusyFiles } from "./busy_files.ts";
 import { split } from "../entry.ts";
 import type { Damage, Notes, Side } from "../types.ts";
@@ -123,6 +124,7 @@ export class Backlog {
   /** The directories into which a first copy is putting files. */
   readonly filling = new Set<string>();
   readonly busy = new BusyFiles();
+  readonly busyDatabases = new Map<string, BusyDatabase>();
   readonly leftovers = new Leftovers();
   readonly ignoredBelow = new IgnoredBelow();
   readonly #items = new Map<string, Item>();
@@ -148,6 +150,7 @@ export class Backlog {
     for (const path of this.databases) if (!this.#items.has(path)) this.databases.delete(path);
     for (const path of this.released) if (!this.#items.has(path)) this.released.delete(path);
     for (const path of this.repairing) if (!this.isRetried(path)) this.repairing.delete(path);
+    for (const path of this.busyDatabases.keys()) if (!this.isRetried(path)) this.busyDatabases.delete(path);
     this.busy.keepOnly((path) => this.isRetried(path));
     this.#reviewed.clear();
   }
