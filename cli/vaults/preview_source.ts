@@ -14,6 +14,7 @@ import {
   knownOf,
   type SourceOptions,
 } from "../../services/jobs/vaults/find_source.ts";
+import { linksOutsideTexts } from "../../services/jobs/vaults/report_source.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
@@ -29,6 +30,7 @@ export async function previewSource(
   const effects = [
     `back up ${folder} to ${vault}: ${amountOf(survey)}`,
     ...survey.leftOut.map(({ path, reason }) => `leave out ${path} (${reason})`),
+    ...linksOutsideTexts(survey).map((text) => `leave out ${text}`),
   ];
   if (options.json) printJson({ dryRun: true, would: effects, folder, ...survey });
   else would(effects);

@@ -128,7 +128,8 @@ async function beforeRemoval({ tree }: Files, past: Past, last: Moment): Promise
 /** An old ref or lock of git, or an old journal of SQLite, would undo later work if it came back. */
 export function isManagedFile(path: string): boolean {
   const git = splitGitPath(path);
-  return git ? STATE.test(git.rest) || SCRATCH.test(git.rest) : splitCompanion(path).suffix !== "";
+  if (git && (STATE.test(git.rest) || SCRATCH.test(git.rest))) return true;
+  return splitCompanion(path).suffix !== "";
 }
 
 /** The paths that were removed from a folder before the first of its moments, and so do not come back with that state. */

@@ -1,7 +1,8 @@
-import { splitGitPath } from "../../lib/git_layout.ts";
+import { HISTORY, splitGitPath } from "../../lib/git_layout.ts";
 import { isWithin, NineError, reasonOf } from "../../os/mod.ts";
 import { splitCompanion } from "../../state/store/sqlite_files.ts";
 import { Disk } from "./sync/disk/disk.ts";
+import { linkedDirectory } from "./sync/disk/linked_directory.ts";
 import { isTemporary } from "./sync/disk/replacer.ts";
 import { childOf } from "./sync/entry.ts";
 import { CACHE_TAG, Exclusions, rulesOfPatterns } from "./sync/ignore/exclusions.ts";
@@ -16,9 +17,16 @@ export interface Survey {
   bytes: number;
   /** Paths from the top of the folder. A directory stands for everything in it. */
   readonly leftOut: { readonly path: string; readonly reason: string }[];
+  /** The symlinks to directories outside the folder. Only the links are stored. `first` has at most 100 of them. */
+  readonly linksOutside: {
+    count: number;
+    readonly first: { readonly path: string; readonly target: string }[];
+  };
   /** The patterns of `backup.exclude` that match no name. Directories that are left out are not searched. */
   readonly unmatchedPatterns: readonly string[];
 }
+
+const LINKS_MAX = 100;
 
 interface SurveyOptions {
   /** The real path of the node's home. */
@@ -40,7 +48,12 @@ export function surveyFolder(folder: string, { home, backup, only = "", opensFil
   using disk = new Disk(folder);
   const exclusions = new Exclusions(backup);
   const privatePath = home?.replace(/(\.encrypted)\/open\/home$/, "$1");
-  const survey: Omit<Survey, "unmatchedPatterns"> = { files: 0, bytes: 0, leftOut: [] };
+  const survey: Omit<Survey, "unmatchedPatterns"> = {
+    files: 0,
+    bytes: 0,
+    leftOut: [],
+    linksOutside: { count: 0, first: [] },
+  };
   const unmatched = new Map(backup?.exclude?.map((pattern) => [pattern, rulesOfPatterns([pattern])]));
   const isWanted = (path: string) =>
     only === "" || isWithin(`/${path}`, `/${only}`) || isWithin(`/${only}`, `/${path}`);
@@ -49,7 +62,7 @@ export function surveyFolder(folder: string, { home, backup, only = "", opensFil
     const isDirectory = kind === "directory" || kind === "mount";
     if (!rules?.ignores(path, isDirectory)) return false;
     // Git's history and the journals of a database are sent despite a rule for their names.
-    if (splitGitPath(path, folder)?.rest) return rules.ignoresByPath(path, isDirectory);
+    if (HISTORY.test(splitGitPath(path, folder)?.rest ?? "")) return rules.ignoresByPath(path, isDirectory);
     const { database } = splitCompanion(path);
     return isDirectory || rules.ignores(database, false) || disk.find(database) === undefined;
   }
@@ -95,9 +108,16 @@ export function surveyFolder(folder: string, { home, backup, only = "", opensFil
     else if (entry.kind === "directory") visit(path, rules);
     else {
       if (opensFiles && entry.kind === "file") disk.open(path)[Symbol.dispose]();
+      if (entry.kind === "symlink") noteLink(path);
       survey.files++;
       survey.bytes += entry.size;
     }
+  }
+
+  function noteLink(path: string): void {
+    const target = linkedDirectory(disk, path);
+    if (target === undefined || isWithin(target, folder)) return;
+    if (survey.linksOutside.count++ < LINKS_MAX) survey.linksOutside.first.push({ path, target });
   }
 
   function noteMatches(path: string, { kind }: Entry): void {

@@ -1,5 +1,5 @@
 import { namesOf, S, type Tree } from "../../9p/mod.ts";
-import { splitGitPath } from "../../lib/git_layout.ts";
+import { HISTORY, splitGitPath } from "../../lib/git_layout.ts";
 import { ignoreErrno, isWithin, joinPath } from "../../os/mod.ts";
 import { decodeRules, IGNORE_FILE, IgnoreRules, splitCompanion } from "../folders/sync/mod.ts";
 import { attempt, Disk } from "../folders/sync/disk/disk.ts";
@@ -83,7 +83,7 @@ async function isIgnored(
 
 async function matches(tree: Tree, row: FolderRow, rules: IgnoreRules, inside: string): Promise<boolean> {
   // Git's history and the journals of a database are synced despite a rule for their names.
-  const isInGit = Boolean(splitGitPath(inside, row.folder)?.rest);
+  const isInGit = HISTORY.test(splitGitPath(inside, row.folder)?.rest ?? "");
   const [asFile, asDirectory] = isInGit
     ? [rules.ignoresByPath(inside, false), rules.ignoresByPath(inside, true)]
     : [rules.ignores(splitCompanion(inside).database, false), rules.ignores(inside, true)];

@@ -80,12 +80,14 @@ interopTest(
       const [f, g] = await pair();
       await sh(
         f,
-        "git clone -q --bare --no-local --template= . ../bare.git; touch .git/index.lock ../bare.git/refs/heads/main.lock yarn.lock",
+        "git worktree add -q .git/trees/feature; touch .git/trees/feature/Cargo.lock; " +
+          "git clone -q --bare --no-local --template= . ../bare.git; touch .git/index.lock ../bare.git/refs/heads/main.lock yarn.lock",
       );
       await f.put("repo/.git/HEAD.lock", "");
       await settle(f, g);
       await sh(g, "commit second; git push -q ../bare.git main");
       assert.ok(exists(g.at("repo/yarn.lock")));
+      assert.ok(exists(g.at("repo/.git/trees/feature/Cargo.lock")));
     });
 
     await t.step("branches and deletions wait for a pack that cannot be copied yet", async () => {

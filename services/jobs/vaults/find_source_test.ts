@@ -3,6 +3,7 @@ import { dirname } from "node:path";
 import { inFolder } from "../../../tests/support/lux9_command.ts";
 import type { FrontEnd } from "../front_end.ts";
 import { findSource, type Known } from "./find_source.ts";
+import { linksOutsideTexts } from "./report_source.ts";
 
 const NOTHING_KNOWN = { home: undefined, folders: [], volumes: [] };
 
@@ -74,4 +75,31 @@ Deno.test("findSource: --include-ignored takes a directory of the folder that ha
       assert.throws(() => including(path), /is no directory inside/);
     }
     assert.throws(() => including(`${top}/Photos`, `${top}/Photos/usb`), /would store itself/);
+  }));
+
+Deno.test("findSource: the symlinks to folders outside the backup are named, up to a bound", () =>
+  inFolder(async (scratch) => {
+    const top = await Deno.realPath(scratch);
+    await create(top, ["home/inside/file", "home2/file", "disk/file"]);
+    const links = {
+      beside: "../home2",
+      chain: "beside",
+      dangling: "../gone",
+      excluded: "../disk",
+      file: "../disk/file",
+      loop: "loop",
+      returning: `${top}/home/inside`,
+    };
+    for (const [name, target] of Object.entries(links)) await Deno.symlink(target, `${top}/home/${name}`);
+    const surveyed = () =>
+      findSource({} as FrontEnd, `${top}/home`, undefined, { exclude: ["excluded"] }, NOTHING_KNOWN).named!
+        .survey;
+    assert.deepEqual(surveyed().linksOutside, {
+      count: 2,
+      first: ["beside", "chain"].map((path) => ({ path, target: `${top}/home2` })),
+    });
+
+    for (let i = 0; i < 200; i++) await Deno.symlink("../disk", `${top}/home/more${i}`);
+    assert.equal(surveyed().linksOutside.first.length, 100);
+    assert.deepEqual(linksOutsideTexts(surveyed()).slice(10), ["the folders behind 192 more symlinks"]);
   }));

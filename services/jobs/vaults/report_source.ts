@@ -6,6 +6,7 @@ import { fullDiskAdvice } from "../folders/full_disk_watch.ts";
 import { amountOf, noteLines } from "../folders/sync_folder.ts";
 import { THIN_PRICE } from "../folders/thin.ts";
 import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
+import { counted } from "../../../lib/text/counted.ts";
 import { visible } from "../../../lib/text/escape.ts";
 import type { Source } from "./find_source.ts";
 import type { FrontEnd } from "../front_end.ts";
@@ -44,6 +45,16 @@ export async function reportSource(
   const { count, first } = row.problems;
   printLeftOut(ui, [...survey.leftOut, ...first.filter(({ path }) => !surveyed.has(path))]);
   if (count > first.length) ui.print(`Not covered: ${count - first.length} more names with problems`);
+  for (const text of linksOutsideTexts(survey)) ui.print(visible(`Not covered: ${text}`));
+}
+
+/** Names the first folders that a user may believe to be backed up, because the folder has symlinks to them. */
+export function linksOutsideTexts({ linksOutside: { count, first } }: Survey): string[] {
+  const texts = first.slice(0, SHOWN_MAX).map(({ path, target }) =>
+    `${target} (outside the backup, which stores only the symlink ${path})`
+  );
+  if (count > SHOWN_MAX) texts.push(`the folders behind ${counted(count - SHOWN_MAX, "more symlink")}`);
+  return texts;
 }
 
 /** One line for each reason, so that many excluded names cannot hide a mount. */

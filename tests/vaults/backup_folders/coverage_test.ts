@@ -54,6 +54,16 @@ Deno.test("a backup records its folder", (t) =>
       assert.match(await status(), /\(52 B\); leaves out 1 special file/);
     });
 
+    await t.step("a symlink to a folder outside is named, and fails nothing", async () => {
+      Deno.mkdirSync(`${top}/disk`);
+      Deno.symlinkSync("../disk", `${ada}/my\x1bphotos`);
+      for (const out of [await on(...add, "--dry-run"), await on(...add)]) {
+        assert.match(out, /\/disk \(outside the backup, which stores only the symlink my\S+photos\)/);
+        assert.ok(!out.includes("\x1b"));
+      }
+      Deno.removeSync(`${ada}/my\x1bphotos`);
+    });
+
     await t.step("later exclusions add up, and leave the backup but not the folder", async () => {
       const many = (length: number) =>
         Array.from({ length: 900 }, (_, i) => `--exclude=${i}${"'".repeat(length)}`);

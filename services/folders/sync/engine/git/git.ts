@@ -2,6 +2,7 @@
 import {
   ESSENTIAL,
   type GitPath,
+  HISTORY,
   PACKABLE,
   SCRATCH,
   splitGitPath,
@@ -12,9 +13,6 @@ import type { Entry, Side } from "../../types.ts";
 import { findInTree } from "../find_in_tree.ts";
 import type { IgnoreRules } from "../../ignore/ignore_rules.ts";
 import type { Pass } from "../pass.ts";
-
-/** Objects, refs and their logs. The log of `refs/stash` is the only list of the stashes. */
-const HISTORY = /^(worktrees\/[^/]+\/)?(objects|refs|reftable|logs)(\/|$)/;
 
 export function gitPathOf({ options: { disk } }: Pass, path: string): GitPath | undefined {
   return splitGitPath(path, disk.root);
