@@ -46,6 +46,9 @@ const EFFECTS: Readonly<Record<string, string>> = {
   revert: "repair any damaged files, or else undo any held deletion and changes against the direction",
 };
 
+const GROWING =
+  "It was still being written when it was last copied, so the copy may be incomplete. lux9 history lists its earlier versions";
+
 const COMMANDS: readonly SubcommandRow[] = [
   ["add", "keep a folder in sync with a path of a volume", defineAdd],
   ["ls", "list the folders, and what is not in sync", defineList],
@@ -218,8 +221,18 @@ function stateOf({ state, direction, thin, backup, scannedAt }: FolderRow): stri
 }
 
 function detailsOf(
-  { state, reason, notice, ignoreWarning, unconfirmed, problems, unsynced, scanSeconds, scannedAt }:
-    FolderRow,
+  {
+    state,
+    reason,
+    notice,
+    ignoreWarning,
+    unconfirmed,
+    problems,
+    unsynced,
+    growing = [],
+    scanSeconds,
+    scannedAt,
+  }: FolderRow,
   max: number,
 ): string[] {
   return [
@@ -228,6 +241,7 @@ function detailsOf(
     ...ignoreWarning === undefined ? [] : [visible(ignoreWarning)],
     ...noteLines(problems, max),
     ...noteLines(unsynced, max),
+    ...noteLines({ count: growing.length, first: growing.map((path) => ({ path, reason: GROWING })) }, max),
     ...scanSeconds === undefined ? [] : [
       `Scanned every ${scanSeconds} s: it is on a network file system, or fs.inotify.max_user_watches is too low`,
     ],

@@ -32,7 +32,12 @@ export async function completeVolume(
     const point = latestPoint(all);
     if (point === undefined) return;
     const entries = await points.entries(point, [""]);
-    const files = await incompleteFiles(points, all, point, entries);
+    const { growing = [], files = [] } = Object.groupBy(
+      await incompleteFiles(points, all, point, entries),
+      ({ kind }) => kind === "growing" ? kind : "files",
+    );
+    // A growing file stays as it is, since it may be a log with the latest lines.
+    incidents.push(...growing.map(unfinishedText));
     if (files.length === 0) return;
     // A change here would reach the other nodes, which may have the latest version.
     if (row.isShared) {

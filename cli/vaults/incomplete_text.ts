@@ -6,11 +6,14 @@ import { momentText } from "../text/field_text.ts";
 const NO_EARLIER = "No earlier restore point has a complete version under this name";
 
 /** For a file that a restore has given as it was read. */
-export function unfinishedText({ path, earlier }: IncompleteFile): string {
+export function unfinishedText({ path, kind, earlier }: IncompleteFile): string {
   const advice = earlier
     ? `Its last complete version is from ${timeOf(earlier.point)}: restore it with --at ${earlier.point.id}`
     : NO_EARLIER;
-  return `${path.slice(1)} is unfinished: a program was rewriting it while it was read. ${advice}`;
+  const cause = kind === "growing"
+    ? "it was still being written, so this may be only its beginning"
+    : "a program was rewriting it while it was read";
+  return `${path.slice(1)} is unfinished: ${cause}. ${advice}`;
 }
 
 /** For a file of which a restore has given the version of an earlier point. */

@@ -207,7 +207,7 @@ function report(
   const { files, bytes, failures, lost } = extracted;
   const volume = points.head.name;
   const failed = new Set(failures.map(({ path }) => path));
-  const { lost: withoutContents = [], unfinished = [] } = Object.groupBy(
+  const { lost: withoutContents = [], unfinished = [], growing = [] } = Object.groupBy(
     incomplete.filter(({ path }) => !failed.has(path)),
     ({ kind }) => kind,
   );
@@ -223,7 +223,7 @@ function report(
   const incidents = [
     points.vault.objects.damageText,
     ...point.gaps?.map(pointGapText) ?? [],
-    ...unfinished.map(unfinishedText),
+    ...[...unfinished, ...growing].map(unfinishedText),
     point.isRemnant &&
     "This restore point has expired, and only has the last complete versions of some files",
     ...warnings,

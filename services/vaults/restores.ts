@@ -42,7 +42,7 @@ export interface RestoreRow {
   readonly problems: readonly string[];
   /** After a check: all current files whose contents the vault lacks. */
   readonly lackingFiles?: readonly string[];
-  /** After a restore: the volume has unfinished copies of busy files, which are still under their hidden names. */
+  /** After a restore: the volume has unfinished copies of busy files, which are still under their hidden names, or growing files. */
   readonly hasUnfinished?: boolean;
   /** Damage that cost nothing, and warnings from adding the vault, which a restore with a bound does too. */
   readonly incidents?: readonly string[];

@@ -41,6 +41,11 @@ export function parseTime(time: string): { sec: number; nsec: number } {
   return { sec: Number(sec), nsec: Number(nsec) };
 }
 
+export function mtimeMsOf({ mtime }: Pick<Entry, "mtime">): number {
+  const { sec, nsec } = parseTime(mtime);
+  return sec * 1000 + nsec / 1e6;
+}
+
 export function childOf(dir: string, name: string): string {
   return dir === "" ? name : `${dir}/${name}`;
 }

@@ -34,7 +34,7 @@ export interface RunningFolder {
   status(): Promise<FolderStatus>;
   /**
    * Cheaper than `status`. It does not answer while the Worker waits for a disk. A caller that waits for `copiedMs` to reach
-   * `awaitedMs` passes that time, so that busy databases are copied without their usual pause.
+   * `awaitedMs` passes that time, so that busy files and databases are copied without their usual pause.
    */
   progress(awaitedMs?: number): Promise<FolderProgress>;
   /** For a backup, which passes the cursors of its last reports. */

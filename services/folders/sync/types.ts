@@ -87,6 +87,8 @@ export interface FolderStatus {
   readonly specialFiles?: number;
   /** The first files of a backup folder that are backed up as they were read while a program was rewriting them. */
   readonly unfinished?: readonly string[];
+  /** The first files that were sent, from here or from another folder, while a program was still writing them. They are no problem. */
+  readonly growing?: readonly string[];
   /** A backup folder has lately recorded a large deletion of at least so many files. */
   readonly massDeletion?: { readonly files: number; readonly time: string };
   /** The recent saves that have undone an incoming edit, newest first. */
@@ -211,7 +213,12 @@ export interface Entry {
   readonly nlink: number;
   /** In the tree: changes with the contents. */
   readonly version?: number;
+  /** In the tree, if it is marked as still being written. Only the entries of a load or a change have this. */
+  readonly growing?: GrowingAt;
 }
+
+/** Whether this folder has sent a growing file, or another one. */
+export type GrowingAt = "here" | "elsewhere";
 
 /** The `user.*` attributes, sorted by name. */
 export type Xattrs = readonly (readonly [name: string, value: Uint8Array])[];

@@ -2,6 +2,7 @@
 import type { Timestamp } from "../../../9p/mod.ts";
 import { S } from "../../../9p/qid.ts";
 import { FixedPacker, FixedUnpacker } from "../../../state/operation/mod.ts";
+import { GROWING_XATTR, growingWriterOf } from "../../../state/store/growing_mark.ts";
 import type { FileRights } from "../../../lib/rights/mod.ts";
 
 export interface Entry {
@@ -108,6 +109,11 @@ export function startOf(bytes: Uint8Array): Pick<Entry, "mode" | "size" | "conte
 
 function readStart(from: FixedUnpacker): Pick<Entry, "mode" | "size" | "content"> {
   return { mode: from.u32(), size: from.integer(), content: from.bytes() };
+}
+
+/** Whether a folder has sent the file while a program was still writing it. The mark is one of its attributes, whichever release stored it. */
+export function isGrowing(entry: Pick<Entry, "size" | "mtime" | "xattrs">): boolean {
+  return growingWriterOf(entry, entry.xattrs.get(GROWING_XATTR)) !== undefined;
 }
 
 export function isFolder({ mode }: Pick<Entry, "mode">): boolean {

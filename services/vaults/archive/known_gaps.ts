@@ -6,14 +6,17 @@ import type { Point } from "../head/mod.ts";
 import { startOf } from "./entry.ts";
 import type { ArchiveTable } from "./table.ts";
 
-/** The gaps of this node's folders at the start of an update. */
+/** The gaps of this node's folders at the start of an update, and the `growing` files, which any node's folder may have sent. */
 export class FolderGaps {
   readonly all: PointGap[];
   /** Undefined while a folder has not been scanned, and so may have further gaps. */
   readonly digest: string | undefined;
 
-  constructor(folders: readonly BackedUpFolder[]) {
-    this.all = mergePointGaps(folders.flatMap(({ gaps }) => gaps));
+  constructor(folders: readonly BackedUpFolder[], growing: readonly string[]) {
+    const gaps = folders.flatMap(({ gaps }) => gaps);
+    const paths = [...new Set(growing).difference(new Set(gaps.flatMap(({ paths }) => paths)))];
+    if (paths.length > 0) gaps.push({ kind: "unfinished", count: paths.length, paths });
+    this.all = mergePointGaps(gaps);
     if (folders.every(({ isScanned }) => isScanned)) this.digest = hash("sha256", JSON.stringify(this.all));
   }
 

@@ -1,10 +1,10 @@
 /**
- * Finds the last complete version of a file whose newer entries are unfinished copies, or lack their contents. Retention keeps
+ * Finds the last complete version of a file whose newer entries are unfinished copies, were still growing, or lack their contents. Retention keeps
  * that version, and a restore offers it.
  */
 import { S } from "../../../9p/qid.ts";
 import type { Point } from "../head/mod.ts";
-import { startOf, unpackEntry } from "./entry.ts";
+import { isGrowing, startOf, unpackEntry } from "./entry.ts";
 import type { Change } from "./parts.ts";
 
 /** Whether the vault has all chunks of the contents with this descriptor. */
@@ -39,8 +39,9 @@ export async function lastComplete(
   hasContents: HasContents,
 ): Promise<Version | undefined> {
   for (const version of versions) {
-    const { isUnfinished, content } = unpackEntry(version.entry);
-    if (!isUnfinished && (content === null || await hasContents(content))) return version;
+    const entry = unpackEntry(version.entry);
+    if (entry.isUnfinished || isGrowing(entry)) continue;
+    if (entry.content === null || await hasContents(entry.content)) return version;
   }
 }
 

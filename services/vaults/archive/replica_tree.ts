@@ -28,10 +28,11 @@ import {
   statementsOf,
   unpackKept,
 } from "../../../state/store/mod.ts";
+import { GROWING_XATTR } from "../../../state/store/growing_mark.ts";
 import { type NotedPurge, notedPurges } from "../../../state/store/noted_purges.ts";
 import { UNFINISHED_XATTR, unpackNote, versionTag } from "../../../state/store/unfinished_copies.ts";
 import { keyOf, type OpenVault, partsOf, type StoredChunks } from "../objects/mod.ts";
-import { type Entry, isFolder } from "./entry.ts";
+import { type Entry, isFolder, isGrowing } from "./entry.ts";
 
 const NO_XATTRS: ReadonlyMap<string, Uint8Array> = new Map();
 
@@ -133,6 +134,15 @@ export class ReplicaTree implements Disposable {
       }
     }
     return copies;
+  }
+
+  /** The paths of the present files that are marked as still being written. */
+  growingFiles(): string[] {
+    const folders = new Map<number, string[]>();
+    return (this.#sql.withXattr.all(GROWING_XATTR) as { ino: number }[]).flatMap(({ ino }) => {
+      const node = this.past.node(ino, this.seq);
+      return node && isGrowing(this.entryOf(node, this.seq)) ? this.pathsOf(ino, this.seq, folders) : [];
+    });
   }
 
   /** `folders` caches the paths of folders for one `seq`. */
@@ -283,6 +293,7 @@ export class ReplicaTree implements Disposable {
 const SQL = {
   anyXattr: "SELECT 1 FROM xattr UNION ALL SELECT 1 FROM xattr_past LIMIT 1",
   noted: "SELECT ino FROM xattr WHERE name = :name UNION SELECT ino FROM xattr_past WHERE name = :name",
+  withXattr: "SELECT ino FROM xattr WHERE name = ?",
   id: "SELECT id FROM node WHERE ino = ?",
   time: "SELECT time FROM moment WHERE seq <= ? ORDER BY seq DESC LIMIT 1",
   writers: "SELECT seq, name FROM journal JOIN author USING (author) JOIN copy ON copy.key = author.key",

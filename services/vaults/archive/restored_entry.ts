@@ -7,8 +7,9 @@ import {
   modeWithoutAcl,
   withoutPrivileges,
 } from "../../../lib/rights/mod.ts";
+import { GROWING_XATTR } from "../../../state/store/growing_mark.ts";
 import type { Head, Point } from "../head/mod.ts";
-import type { Entry } from "./entry.ts";
+import { type Entry, isGrowing } from "./entry.ts";
 
 export interface Trust {
   /** The point may come from a thief. */
@@ -33,7 +34,8 @@ export function hasUnknownRights({ rights }: Entry, { hasRights, hasOtherWriters
 }
 
 /** The entry with the owner, mode, time and attributes that its file gets outside a volume. */
-export function restoredEntry(entry: Entry, trust: Trust, onLost: (what: string) => void = () => {}): Entry {
+export function restoredEntry(stored: Entry, trust: Trust, onLost: (what: string) => void = () => {}): Entry {
+  const entry = withoutGrowingMark(stored);
   const { rights } = entry;
   let restored = entry;
   if (typeof rights === "object") {
@@ -53,6 +55,13 @@ export function restoredEntry(entry: Entry, trust: Trust, onLost: (what: string)
   const acl = xattrs.get(ACCESS_ACL);
   if (acl) onLost("its ACL, which another node may have set");
   return { ...restored, mode: acl ? modeWithoutAcl(mode, acl) : mode, xattrs: userAttributesOf(entry) };
+}
+
+/** The mark is no attribute of the user's. Outside a volume, a growing file counts as an unfinished one. */
+function withoutGrowingMark(entry: Entry): Entry {
+  if (!entry.xattrs.has(GROWING_XATTR)) return entry;
+  const xattrs = new Map(entry.xattrs.entries().filter(([name]) => name !== GROWING_XATTR));
+  return { ...entry, xattrs, isUnfinished: entry.isUnfinished || isGrowing(entry) };
 }
 
 export function userAttributesOf({ xattrs }: Entry): Entry["xattrs"] {

@@ -166,7 +166,7 @@ export class Archiver implements Disposable {
     const { folders = [], onlyAdds, node } = this.options;
     // A guest's folder says nothing about the owner's files.
     using rights = this.#hasRights ? new FolderRights(onlyAdds ? [] : folders, tree, table) : undefined;
-    const gaps = rights && new FolderGaps(folders);
+    const gaps = rights && new FolderGaps(folders, tree.growingFiles());
     const touched = rights ? this.#touchedIn(rights) : [];
     // Two replicas may show different trees for a while, as with an open file. They must not store them in turn for ever.
     if (

@@ -65,7 +65,7 @@ export interface Restored extends Described {
   readonly bytes: number;
   /** Current files whose contents the vault lacks. */
   readonly lacking: LackingFiles;
-  /** Whether the replica has unfinished copies of busy files. */
+  /** Whether the replica has unfinished copies of busy files, or files that were still growing. */
   readonly hasUnfinished: boolean;
   /** The objects that were found missing or changed. */
   readonly damaged: readonly string[];
@@ -149,7 +149,7 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
     fileBytes,
     bytes,
     lacking,
-    hasUnfinished: hasUnfinishedCopies(job.into),
+    hasUnfinished: hasUnfinishedFiles(job.into),
     damaged: [...vault.objects.damage.keys()],
     ...problem !== undefined && { time: opened.head.checkpoint!.time },
     warnings: [...warnings, ...omissions],
@@ -169,9 +169,9 @@ export async function restore(job: RestoreJob, store: LockedStore): Promise<Rest
   };
 }
 
-function hasUnfinishedCopies(folder: string): boolean {
+function hasUnfinishedFiles(folder: string): boolean {
   using tree = new ReplicaTree(folder);
-  return tree.unfinishedCopies(tree.seq).size > 0;
+  return tree.unfinishedCopies(tree.seq).size > 0 || tree.growingFiles().length > 0;
 }
 
 function isNearlyFull(folder: string): boolean {

@@ -1,5 +1,5 @@
 import { COMPANIONS, splitCompanion } from "../../../state/store/sqlite_files.ts";
-import { unpackEntry } from "../archive/entry.ts";
+import { isGrowing, unpackEntry } from "../archive/entry.ts";
 import { hasAllChunks } from "../archive/has_all_chunks.ts";
 import { lastComplete, type Version, versionsIn } from "../archive/last_complete.ts";
 import { readChanges } from "../archive/parts.ts";
@@ -9,8 +9,11 @@ import type { RestorePoints } from "./restore_points.ts";
 /** A file that a restore point does not have in a complete version. */
 export interface IncompleteFile {
   readonly path: string;
-  /** `unfinished`: it was stored as it was read while a program was rewriting it. `lost`: the vault lacks its contents. */
-  readonly kind: "unfinished" | "lost";
+  /**
+   * `unfinished`: it was stored as it was read while a program was rewriting it. `growing`: it was stored as far as a program had
+   * written it. `lost`: the vault lacks its contents.
+   */
+  readonly kind: "unfinished" | "growing" | "lost";
   /** Its last complete version before that point, if the vault has one. */
   readonly earlier: Version | undefined;
 }
@@ -28,13 +31,15 @@ export async function incompleteFiles(
   const mayLack = mayLackContents(point, head.lacking.length > 0);
   const kinds = new Map<string, IncompleteFile["kind"]>();
   for (const [path, packed] of entries) {
-    const { content, isUnfinished } = unpackEntry(packed);
+    const entry = unpackEntry(packed);
+    const { content, isUnfinished } = entry;
     if (content && mayLack(path) && !await hasContents(content)) {
       // SQLite would apply a journal to a database from another time.
       const isOfDatabase = splitCompanion(path).suffix !== "" ||
         COMPANIONS.some((end) => entries.has(path + end));
       if (!isOfDatabase) kinds.set(path, "lost");
     } else if (isUnfinished) kinds.set(path, "unfinished");
+    else if (isGrowing(entry)) kinds.set(path, "growing");
   }
   if (kinds.size === 0) return [];
 

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes, randomInt } from "node:crypto";
 import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from "node:fs";
+import { restorePointsOf } from "../../../faces/client/history/mod.ts";
 import { inFolder, lux9 } from "../../support/lux9_command.ts";
 import { startNode } from "../vault_node.ts";
 
@@ -48,3 +49,44 @@ Deno.test("a backup has a growing log, an unfinished copy, and its last complete
     assert.equal((await attempt("vault", "sync")).err, "");
     assert.equal(await on("ls", "-a", "/vol/busy").then((names) => names.includes(".lux9-part")), false);
   }));
+
+for (const flags of [[], ["--thin"]]) {
+  Deno.test(`a restore names a half-written file, and its last complete version ${flags}`, () =>
+    inFolder(async (top) => {
+      await using node = await startNode();
+      const { on, usb, key, home } = node;
+      const restore = (...words: string[]) => lux9("vault", "restore", "work", usb, ...key, ...words, "--home", home);
+      const film = `${top}/work/film.mp4`;
+      const complete = randomBytes(3_000_000);
+      Deno.mkdirSync(`${top}/work`);
+      writeFileSync(film, complete);
+      await on("vault", "add", `${top}/work`, usb, ...key, ...flags);
+      {
+        using stack = new DisposableStack();
+        const fd = stack.adopt(openSync(film, "w"), closeSync);
+        writeSync(fd, randomBytes(1_500_000));
+        stack.adopt(setInterval(() => writeSync(fd, randomBytes(10)), 20), clearInterval);
+        await on("vault", "sync");
+        assert.match(await on("folder", "ls"), /film.mp4: It was still being written/);
+
+        const { code, err } = await restore("--to", `${top}/latest`);
+        assert.equal(code, 0, err);
+        const beginning = readFileSync(`${top}/latest/film.mp4`);
+        assert.ok(beginning.length >= 1_500_000);
+        assert.ok(beginning.equals(readFileSync(film).subarray(0, beginning.length)));
+        const [, id] = err.match(/film.mp4 is unfinished: it was still being written.*--at (\w+)/)!;
+        await restore("--at", id, "--to", `${top}/earlier`);
+        assert.ok(readFileSync(`${top}/earlier/film.mp4`).equals(complete));
+
+        const whole = await restore("--as", "again");
+        assert.equal(whole.code, 0, whole.err);
+        assert.match(whole.err, new RegExp(`film.mp4 is unfinished.*--at ${id}`));
+        const { points } = await restorePointsOf(node.client, "/vol/work/film.mp4");
+        assert.equal(points.find(({ source }) => source.includes(id))!.isUnfinished, undefined);
+        assert.ok(points.some(({ isUnfinished }) => isUnfinished));
+      }
+      await on("vault", "sync");
+      assert.equal((await restore("--to", `${top}/finished`)).err, "");
+      assert.ok(readFileSync(`${top}/finished/film.mp4`).equals(readFileSync(film)));
+    }));
+}

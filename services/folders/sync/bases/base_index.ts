@@ -1,7 +1,7 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { killPoint } from "../../../../lib/supervisor/mod.ts";
 import { BLOCK_BYTES, childOf, split } from "../entry.ts";
-import type { Kind, Replaced, Side } from "../types.ts";
+import type { GrowingAt, Kind, Replaced, Side } from "../types.ts";
 
 /** A name as it was when both sides last agreed. A side that differs from it has changed. */
 export interface Base {
@@ -31,6 +31,7 @@ export interface Recorded {
   readonly mtime: string;
   /** Their hash, or empty for none. */
   readonly xattrs: string;
+  readonly growing?: GrowingAt;
 }
 
 /** Enough of a base to tell that nothing has changed. */
@@ -39,6 +40,8 @@ export type Stamps = readonly [name: string, folder: string, tree: string];
 /** Why a name that no rule ignores is not sent, or that the user has allowed it. */
 export type Hold = "was ignored" | "syncthing" | "released";
 
+/** Selects the bases of growing files. No hash or time has a quotation mark or a space. */
+const IS_GROWING = `instr(rest, '"growing ') > 0`;
 const SCHEMA = `
   PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
   PRAGMA journal_size_limit = 4194304;
@@ -50,6 +53,7 @@ const SCHEMA = `
   ) WITHOUT ROWID;
   CREATE TABLE IF NOT EXISTS holds (path TEXT PRIMARY KEY, hold TEXT NOT NULL) WITHOUT ROWID;
   CREATE INDEX IF NOT EXISTS by_folder_id ON bases (folder_id);
+  CREATE INDEX IF NOT EXISTS growing ON bases (dir, name) WHERE ${IS_GROWING};
   CREATE INDEX IF NOT EXISTS by_tree_id ON bases (tree_id)`;
 /** `0` follows `/`. */
 const BELOW = "(dir = ?1 OR dir >= ?1 || '/' AND dir < ?1 || '0')";
@@ -119,8 +123,16 @@ export class BaseIndex implements Disposable {
     const recorded = (
       id: string,
       stamp: string,
-      [mode, mtime, xattrs, version]: [number, string, string, number],
-    ) => ({ id, stamp, mode, mtime, xattrs, version: version ?? undefined }) satisfies Recorded;
+      [mode, mtime, xattrs, version, growing]: [number, string, string, number, string?],
+    ): Recorded => ({
+      id,
+      stamp,
+      mode,
+      mtime,
+      xattrs,
+      version: version ?? undefined,
+      ...growing && { growing: growing === "growing here" ? "here" : "elsewhere" },
+    });
     return {
       kind: row[0],
       size: row[1],
@@ -134,7 +146,8 @@ export class BaseIndex implements Disposable {
   }
 
   set(path: string, { kind, size, hashes, content, damaged, replaced, folder, tree }: Base): void {
-    const packed = ({ mode, mtime, xattrs, version }: Recorded) => [mode, mtime, xattrs, version];
+    const packed = ({ mode, mtime, xattrs, version, growing }: Recorded) =>
+      growing ? [mode, mtime, xattrs, version, `growing ${growing}`] : [mode, mtime, xattrs, version];
     const optional = replaced ? [damaged ?? "", replaced] : damaged ? [damaged] : [];
     const rest = JSON.stringify([hashes, content, packed(folder), packed(tree), ...optional]);
     const values = [folder.stamp, tree.stamp, folder.id, tree.id, kind, size, rest];
@@ -165,6 +178,13 @@ export class BaseIndex implements Disposable {
   /** Some of the paths that had this file. */
   pathsOf(side: Side, id: string): string[] {
     const rows = this.#prepared(`SELECT dir, name FROM bases WHERE ${side}_id = ? LIMIT 64`).all(id);
+    return (rows as unknown as [string, string][]).map(([dir, name]) => childOf(dir, name));
+  }
+
+  /** The files that the tree marks as still being written: all, or those of one writer. */
+  growingPaths(at: GrowingAt | "" = ""): string[] {
+    const sql = `SELECT dir, name FROM bases INDEXED BY growing WHERE ${IS_GROWING} AND instr(rest, ?) > 0`;
+    const rows = this.#prepared(sql).all(`"growing ${at}`);
     return (rows as unknown as [string, string][]).map(([dir, name]) => childOf(dir, name));
   }
 

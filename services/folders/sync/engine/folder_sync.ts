@@ -20,6 +20,7 @@ import { BaseIndex } from "../bases/base_index.ts";
 import { WaitingDeletions } from "./waiting_deletions.ts";
 import { Look, Marks } from "../pending/marks.ts";
 import { Pass, type PassOptions } from "./pass.ts";
+import { unmarkRestingFiles } from "./send/growing_files.ts";
 import { recoverSends } from "./send/recover_sends.ts";
 import { Missing, Sides } from "./sides.ts";
 import { noteJournalsSeen } from "./stale_journal.ts";
@@ -69,6 +70,7 @@ const AFTER_FAILURE = { firstMs: 500, lastMs: 5000 };
 /** A restore point from a longer round counts as unfinished. */
 const LONG_ROUND_MS = 2000;
 const ROUNDS_MAX = 100;
+const GROWING_SHOWN_MAX = 100;
 
 interface Waiter {
   done(): void;
@@ -269,8 +271,10 @@ export class FolderSync implements Watcher {
     let undone: FolderStatus["undoneEdits"];
     let silentEdits: string | undefined;
     let lacksChangeTimes: boolean | undefined;
+    let growing: string[] = [];
     try {
       totals = this.#index?.totals() ?? totals;
+      growing = this.#index?.growingPaths().slice(0, GROWING_SHOWN_MAX) ?? [];
       massDeletion = this.#index && recentMassDeletion(this.#index, Date.now());
       undone = this.#index && undoneEdits(this.#index, Date.now());
       silentEdits = this.#index && silentEditsNotice(this.#index, Date.now());
@@ -293,6 +297,7 @@ export class FolderSync implements Watcher {
       unsynced,
       specialFiles: this.#backlog.specialFiles() || undefined,
       unfinished: this.#backlog.unfinishedCopies(),
+      growing: growing.length > 0 ? growing : undefined,
       massDeletion,
       undoneEdits: undone,
       failures,
@@ -313,7 +318,9 @@ export class FolderSync implements Watcher {
 
   progress(awaitedMs?: number): FolderProgress {
     if (awaitedMs !== undefined) {
-      for (const one of this.#backlog.busyDatabases.values()) one.hurry(awaitedMs - performance.timeOrigin);
+      const { busy, busyDatabases } = this.#backlog;
+      busy.awaitedMs = Math.max(busy.awaitedMs, awaitedMs - performance.timeOrigin);
+      for (const one of busyDatabases.values()) one.hurry(awaitedMs - performance.timeOrigin);
     }
     this.#watches.read();
     if (this.#thin.hasSuspects) this.#mark("", 0, 0);
@@ -466,7 +473,7 @@ export class FolderSync implements Watcher {
     const retryMs = Math.min(this.#backlog.dueMs(true), Math.max(this.#backlog.dueMs(), this.#restedMs));
     this.#dueMs = this.#failure
       ? nowMs + Math.max(backOffMs(AFTER_FAILURE, this.#failure.count), this.#restedMs - nowMs)
-      : Math.min(this.#dueMs, retryMs, this.#deletions.dueMs, this.#scanDueMs);
+      : Math.min(this.#dueMs, retryMs, this.#deletions.dueMs, this.#scanDueMs, this.#backlog.busy.restDueMs);
     if (this.#thin.lastError) this.#dueMs = Math.min(this.#dueMs, this.#restedMs + AFTER_FAILURE.lastMs);
     if (this.#waiters.values().some(({ rounds }) => rounds === 0)) this.#dueMs = nowMs;
     this.#arm();
@@ -559,6 +566,7 @@ export class FolderSync implements Watcher {
     }
     this.#marks = new Marks();
     this.#deletions.dueMs = Infinity;
+    this.#backlog.busy.restDueMs = Infinity;
     if (!this.#continuationQuestion) this.#marks.add("", Look.ALL);
     return this.#continuationQuestion !== undefined;
   }
@@ -618,6 +626,7 @@ export class FolderSync implements Watcher {
         throw thrown;
       }
       await noteLeftBehind(pass);
+      await unmarkRestingFiles(pass);
       await pass.commit();
     } finally {
       this.#notDurable = pass.touched;

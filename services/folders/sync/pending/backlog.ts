@@ -194,10 +194,15 @@ export class Backlog {
     return this.#all().values().some((item) => item.kind === "retry" && item.errorKind === kind);
   }
 
+  /** The file has been read, but too soon after a write for its stamp to show the next one. Its wait begins anew. */
+  readAgain(path: string, ms: number): void {
+    this.awaitWriter(path, { ms, sinceMs: performance.now(), reason: undefined, isFailure: false });
+  }
+
   /** Looks at a busy file again after a time. The volume lacks its writes since `sinceMs`. */
   awaitWriter(
     path: string,
-    { ms, sinceMs, reason, isFailure }: { ms: number; sinceMs: number; reason: string; isFailure: boolean },
+    { ms, sinceMs, reason, isFailure }: { ms: number; sinceMs: number; reason?: string; isFailure: boolean },
   ): void {
     const dueMs = performance.now() + ms;
     this.#items.set(path, {

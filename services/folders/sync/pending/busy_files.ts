@@ -1,4 +1,5 @@
-import { PERIOD_MS } from "./busy_rules.ts";
+import { AppendRuns } from "./append_runs.ts";
+import { PERIOD_MS, REST_MS } from "./busy_rules.ts";
 
 /** The record of a file that has been put off. The times are those of `performance.now()`. */
 export interface BusyFile {
@@ -8,9 +9,11 @@ export interface BusyFile {
   changedMs?: number;
   /** The volume has the writes from before this time. */
   sinceMs: number;
-  /** When its next copy is due, and the earliest time for one that a command asks for. */
+  /** When its next copy is due, and the earliest time for one that a command asks for after a failure. */
   dueMs: number;
   earliestMs: number;
+  /** When its last copy began, with or without success. */
+  triedMs: number;
   spoiltCopies: number;
   /** The number of copies that were begun while it was busy, and how many of the last ones have failed. */
   attempts: number;
@@ -24,6 +27,11 @@ export interface BusyFile {
 export class BusyFiles {
   /** The paths of which the volume has unfinished copies. */
   readonly unfinished = new Set<string>();
+  readonly appends = new AppendRuns();
+  /** When the next file that is marked as growing may have come to rest. */
+  restDueMs = Infinity;
+  /** A command waits for the writes from before this time. */
+  awaitedMs = -Infinity;
   readonly #files = new Map<string, BusyFile>();
 
   /** Begins to follow a file, unless that is done already. */
@@ -34,6 +42,7 @@ export class BusyFiles {
       sinceMs,
       dueMs,
       earliestMs: dueMs,
+      triedMs: sinceMs,
       spoiltCopies: 0,
       attempts: 0,
       failures: 0,
@@ -44,6 +53,14 @@ export class BusyFiles {
   /** Shortens the pauses after costly copies, because a command waits for the files. */
   hurry(): void {
     for (const file of this.#files.values()) file.dueMs = file.earliestMs;
+  }
+
+  /**
+   * The time until a file that has been put off since `sinceMs` is copied for a command that waits, or Infinity if none does.
+   * Until then the program can finish an ordinary save.
+   */
+  awaitedInMs(sinceMs: number): number {
+    return sinceMs < this.awaitedMs ? sinceMs + REST_MS - performance.now() : Infinity;
   }
 
   forget(path: string): void {

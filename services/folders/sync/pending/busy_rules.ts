@@ -3,7 +3,10 @@ import { BLOCK_BYTES } from "../entry.ts";
 
 /** A file whose writes never pause is copied this often, unless that costs too much. */
 export const PERIOD_MS = 30_000;
-const QUIET_MS = 2000;
+/** A file that a program has open is read when it has not changed for this long. */
+export const REST_MS = 2000;
+/** An open file stays marked as growing until it has not changed for this long, since an encoder or a download may pause. */
+export const OPEN_REST_MS = 30_000;
 /** A small file is read in an instant, so another try usually succeeds. */
 const SMALL_FILE_TRIES = 3;
 /** The copies of one file take at most this share of the time, and write at most this much on average. */
@@ -35,7 +38,7 @@ export type BusyStep =
 export function busyStep({ size, unchangedMs, spoiltCopies, wasTried, dueInMs }: BusyFacts): BusyStep {
   if (!wasTried && size <= BLOCK_BYTES && spoiltCopies < SMALL_FILE_TRIES) return { kind: "ordinary" };
   // The doubling ends as soon as it exceeds the pauses between the program's writes.
-  const quietInMs = QUIET_MS * 2 ** Math.max(0, spoiltCopies - 1) - unchangedMs;
+  const quietInMs = REST_MS * 2 ** Math.max(0, spoiltCopies - 1) - unchangedMs;
   if (quietInMs <= 0) return { kind: "ordinary" };
   if (dueInMs <= 0) return { kind: "copy" };
   if (!wasTried && spoiltCopies === 0) return { kind: "ordinary" };

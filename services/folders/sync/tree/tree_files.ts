@@ -1,8 +1,10 @@
+import { hash } from "node:crypto";
 import { Errno, errnoOf, NineError, O, Qt, S, then } from "../../../../9p/interface/mod.ts";
 import type { Attr, FileServer, MaybePromise, RequestContext } from "../../../../9p/mod.ts";
+import { GROWING_XATTR, growingWriterOf } from "../../../../state/store/growing_mark.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
-import { BLOCK_BYTES, changedMeanwhile, copiedBits, kindOf, split } from "../entry.ts";
-import type { Entry, FolderSpec, Xattrs } from "../types.ts";
+import { BLOCK_BYTES, changedMeanwhile, copiedBits, kindOf, parseTime, split } from "../entry.ts";
+import type { Entry, FolderSpec, Loaded } from "../types.ts";
 import type { TreeAccess, VolumeAccess } from "./tree_access.ts";
 
 /** On a folder's directory in the tree. It tells other nodes that a large deletion was confirmed. */
@@ -34,6 +36,11 @@ export class TreeFiles {
 
   get volume(): VolumeAccess {
     return this.#opened().volume;
+  }
+
+  /** Stands for this folder on this node, in the names of its temporary files and in its marks. */
+  get writer(): string {
+    return hash("sha256", `${this.volume.author} ${this.spec.name}`, "hex").slice(0, 16);
   }
 
   #opened(): Held & { readonly volume: VolumeAccess } {
@@ -169,17 +176,27 @@ export class TreeFiles {
   }
 
   async xattrNames(node: object): Promise<string[]> {
-    const names = await this.server.listxattr!(node, this.call);
-    return names.filter((name) => name.startsWith("user.") && name !== CONFIRMED_XATTR).sort();
+    return (await this.server.listxattr!(node, this.call)).filter(isSynced);
   }
 
-  async xattrs(node: object): Promise<Xattrs> {
-    const all: [string, Uint8Array][] = [];
-    for (const name of await this.xattrNames(node)) {
-      all.push([name, (await this.server.getxattr!(node, name, this.call)).slice()]);
+  /** Adds the synced attributes to a file's entry, and whether it is marked as still being written. */
+  async withXattrs(node: object, entry: Entry): Promise<Loaded> {
+    const { server, call } = this;
+    const names = await server.listxattr!(node, call);
+    const xattrs: [string, Uint8Array][] = [];
+    for (const name of names.filter(isSynced).sort()) {
+      xattrs.push([name, (await server.getxattr!(node, name, call)).slice()]);
     }
-    return all;
+    if (entry.kind !== "file" || !names.includes(GROWING_XATTR)) return { entry, xattrs };
+    const version = { size: entry.size, mtime: parseTime(entry.mtime) };
+    const writer = growingWriterOf(version, await server.getxattr!(node, GROWING_XATTR, call));
+    if (writer === undefined) return { entry, xattrs };
+    return { entry: { ...entry, growing: writer === this.writer ? "here" : "elsewhere" }, xattrs };
   }
+}
+
+function isSynced(xattr: string): boolean {
+  return xattr.startsWith("user.") && xattr !== CONFIRMED_XATTR && xattr !== GROWING_XATTR;
 }
 
 export function entryOf(attr: Attr): Entry {

@@ -1,9 +1,9 @@
-import { hash } from "node:crypto";
 import { NineError, O, S, then } from "../../../../9p/interface/mod.ts";
 import type { MaybePromise } from "../../../../9p/mod.ts";
 import { BLOCK_BYTES, changedMeanwhile, parseTime, split } from "../entry.ts";
 import type { Attributes, Entry } from "../types.ts";
 import { entryOf, type Found, type Held, type TreeFiles } from "./tree_files.ts";
+import { GROWING_XATTR, packGrowingMark } from "../../../../state/store/growing_mark.ts";
 import { bytesOf, type Chunks } from "../../../../state/ingest/mod.ts";
 
 /** Where the contents of a `put` come from. */
@@ -16,20 +16,31 @@ export type Source =
   /** Another name of the same file. */
   | { readonly link: string; readonly stamp: string };
 
+/** The size and time of a version that is to be marked as still being written. */
+export type Growing = Pick<Entry, "size" | "mtime">;
+
 /** A change fails with ESTALE unless the path has the stamp `expected`. `put` and `mkdir` without one need a free name. */
 export type TreeChange =
   & { readonly path: string; readonly expected?: string }
   & (
     | { readonly op: "mkdir" | "attributes"; readonly attributes: Attributes }
-    | { readonly op: "put"; readonly source: Source; readonly attributes: Attributes }
+    | {
+      readonly op: "put";
+      readonly source: Source;
+      readonly attributes: Attributes;
+      readonly growing?: Growing;
+    }
     | {
       readonly op: "patch";
       readonly blocks: ReadonlyMap<number, Uint8Array>;
       readonly size: number;
       readonly attributes: Attributes;
+      readonly growing?: Growing;
     }
     | { readonly op: "rename"; readonly from: string }
     | { readonly op: "remove" }
+    /** Removes the mark of a growing file. */
+    | { readonly op: "unmark" }
   );
 
 type Change<Op> = TreeChange & { readonly op: Op };
@@ -48,15 +59,13 @@ interface Part extends Held {
 export class TreeWriter {
   /** True while the server is being called, so that the events of these changes can be told from others. */
   isActing = false;
-  readonly #name: string;
   readonly #files: TreeFiles;
   /** The number of running puts, each of which may have a temporary file. */
   #puts = 0;
   /** The parts that are being filled, or wait for their `put`, by name. */
   readonly #parts = new Map<string, Part | undefined>();
 
-  constructor(name: string, files: TreeFiles) {
-    this.#name = name;
+  constructor(files: TreeFiles) {
     this.#files = files;
   }
 
@@ -76,11 +85,14 @@ export class TreeWriter {
         );
         await this.#set(node, { xattrs: change.attributes.xattrs }, true);
         break;
-      case "attributes": {
+      case "attributes":
+      case "unmark": {
         using held = await this.#ifUnchanged(dir, name, change, ({ node }) => this.#files.hold(node));
         const { version } = server.qid(held.node);
-        await this.#set(held.node, change.attributes, false);
-        return await this.#result(dir, name, held.node, version);
+        if (change.op === "unmark") await this.#unmark(held.node);
+        else await this.#set(held.node, change.attributes, false);
+        const entry = await this.#result(dir, name, held.node, version);
+        return entry.kind === "file" ? (await this.#files.withXattrs(held.node, entry)).entry : entry;
       }
       case "rename":
         node = await this.#files.at(change.from, async (node) => {
@@ -116,6 +128,7 @@ export class TreeWriter {
       version = server.qid(part.node).version;
       const mode = "part" in source ? attributes.mode : undefined;
       const mtime = part.isWhole ? undefined : attributes.mtime;
+      if (change.growing) await this.#mark(part.node, change.growing);
       if (!("link" in source)) await this.#set(part.node, { mode, mtime, xattrs: attributes.xattrs }, true);
       await this.#closePart(part);
       const rename = (noReplace: boolean) => server.rename!(part.node, dir, name, noReplace, call);
@@ -125,7 +138,7 @@ export class TreeWriter {
       await this.#remove(part);
       throw thrown;
     }
-    return await this.#result(dir, name, part.node, version);
+    return { ...await this.#result(dir, name, part.node, version), growing: change.growing && "here" };
   }
 
   /** Makes the file of a `put` under this name, or takes its part. */
@@ -179,11 +192,24 @@ export class TreeWriter {
       for (const [block, bytes] of change.blocks) await this.#write(node, handle, block * BLOCK_BYTES, bytes);
       await this.#act(() => server.setattr!(node, { size: change.size }, handle, call));
       version = server.qid(node).version;
+      await (change.growing ? this.#mark(node, change.growing) : this.#unmark(node));
       await this.#set(node, change.attributes, false);
     } finally {
       await this.#act(() => server.close!(node, handle, call));
     }
-    return await this.#result(dir, name, node, version);
+    return { ...await this.#result(dir, name, node, version), growing: change.growing && "here" };
+  }
+
+  async #mark(node: object, { size, mtime }: Growing): Promise<void> {
+    const { server, call, writer } = this.#files;
+    const mark = packGrowingMark({ size, mtime: parseTime(mtime) }, writer);
+    await this.#act(() => server.setxattr!(node, GROWING_XATTR, mark, 0, call));
+  }
+
+  async #unmark(node: object): Promise<void> {
+    const { server, call } = this.#files;
+    if (!(await server.listxattr!(node, call)).includes(GROWING_XATTR)) return;
+    await this.#act(() => server.setxattr!(node, GROWING_XATTR, null, 0, call));
   }
 
   /** Checks the stamp and acts in one turn of the event loop, so that no merge of another copy's changes comes between. */
@@ -293,7 +319,7 @@ export class TreeWriter {
   }
 
   #partPrefix(): string {
-    return `.lux9-part-${hash("sha256", `${this.#files.volume.author} ${this.#name}`, "hex").slice(0, 16)}`;
+    return `.lux9-part-${this.#files.writer}`;
   }
 
   #partName(): string {

@@ -32,7 +32,7 @@ export async function readBusy(pass: Pass, path: string, wanted: BusyRead): Prom
   if (entry.kind !== "file") throw changedMeanwhile(path);
   const attributes = file.syncedAttributes();
   const copyOf = (hashes: string, contents: ReadContents, isComplete: boolean): BusyCopy => ({
-    local: { entry, ...attributes, hashes, isRacy: true },
+    local: { entry, ...attributes, hashes, isRacy: true, isBusy: true },
     contents,
     isComplete,
   });

@@ -3,16 +3,15 @@ import { Errno, NineError } from "../../../../../os/mod.ts";
 import { HEAD_BYTES, journalModeOf } from "../../../../../state/store/sqlite_files.ts";
 import { blocksOf } from "../../block_hashes.ts";
 import type { Pass } from "../pass.ts";
-import { type Name, REST_MS, seeTree } from "../seen.ts";
+import { type Name, seeTree, WRITING } from "../seen.ts";
 import { sendFile } from "../send/send.ts";
-import { BLOCK_BYTES } from "../../entry.ts";
+import { BLOCK_BYTES, mtimeMsOf } from "../../entry.ts";
 import { Unfinished } from "../../pending/backlog.ts";
 import type { BusyFile } from "../../pending/busy_files.ts";
-import { busyStep, pauseAfter, PERIOD_MS } from "../../pending/busy_rules.ts";
+import { busyStep, pauseAfter, PERIOD_MS, REST_MS } from "../../pending/busy_rules.ts";
 import { type BusyCopy, readBusy } from "./read_busy.ts";
 import { dropCopy, storeUnfinished } from "./unfinished_copies.ts";
 
-const WRITING = "A program is writing it";
 const UNFINISHED = "A program keeps rewriting it, so the backup has an unfinished copy";
 const REWRITTEN = "It keeps changing while it is copied, and is sent once the program pauses";
 const NOT_COMPARED = "It keeps changing, and is compared with the volume's version once the program pauses";
@@ -21,6 +20,7 @@ const NOT_COMPARED = "It keeps changing, and is compared with the volume's versi
 export async function sendIfBusy(pass: Pass, name: Name): Promise<boolean> {
   const { path, folder, base } = name;
   const { backlog, disk } = pass.options;
+  if (folder?.kind === "file") backlog.busy.appends.follow(path, mtimeMsOf(folder));
   const earlier = backlog.earlierTry(path);
   if (earlier === undefined) return false;
   if (folder?.kind !== "file" || folder.stamp === base?.folder.stamp) {
@@ -37,12 +37,14 @@ export async function sendIfBusy(pass: Pass, name: Name): Promise<boolean> {
   if (file.changedMs === undefined) return false;
 
   if (!file.isCopying) {
+    // A file that has failed is listed as a problem, so no command waits for it.
+    const awaitedInMs = file.error ? Infinity : backlog.busy.awaitedInMs(file.triedMs);
     const step = busyStep({
       size: folder.size,
       unchangedMs: nowMs - file.changedMs,
       spoiltCopies: file.spoiltCopies,
       wasTried: file.attempts > 0,
-      dueInMs: file.dueMs - nowMs,
+      dueInMs: Math.min(file.dueMs - nowMs, awaitedInMs),
     });
     // Only a database's own rule knows whether a transaction is under way.
     if (step.kind === "ordinary" || journalModeOf(disk.head(path, HEAD_BYTES))) return false;
@@ -99,6 +101,12 @@ async function copy(pass: Pass, name: Name, file: BusyFile): Promise<void> {
 
   const { beganMs, tookMs, copy, error } = attempt;
   file.isCopying = false;
+  file.triedMs = beganMs;
+  // A command has asked for this try ahead of its time. The program may yet finish before the regular one.
+  if (error === REWRITTEN && beganMs < file.earliestMs) {
+    file.dueMs = file.earliestMs;
+    return lookAgain(pass, path, file, REST_MS);
+  }
   file.failures = copy ? 0 : file.failures + 1;
   file.error = error;
   // The first copy of a log says nothing about the next, which writes only its tail.

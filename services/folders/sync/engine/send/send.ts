@@ -2,6 +2,7 @@ import type { ChunkSource, SpoolWriter } from "../../../../../state/ingest/mod.t
 import { BLOCK_BYTES, split } from "../../entry.ts";
 import type { Source, TreeChange } from "../../tree/tree_writer.ts";
 import type { Entry } from "../../types.ts";
+import { isGrowing } from "./growing_files.ts";
 import { attributesFor } from "../attributes.ts";
 import type { Base } from "../../bases/base_index.ts";
 import { Look } from "../../pending/marks.ts";
@@ -36,7 +37,10 @@ export async function sendFile(
   read?: ReadContents,
 ): Promise<void> {
   if (!pass.maySend(name.path)) return;
-  const { change, done, planned } = await prepareSend(pass, name, local, remote, read);
+  // Before `prepareSend`, after which the change must be queued without a pause.
+  const growing = await isGrowing(pass, name, local) ? local.entry : undefined;
+  const { change: unmarked, done, planned } = await prepareSend(pass, name, local, remote, read);
+  const change = growing ? { ...unmarked, growing } : unmarked;
   pass.noteSend({ path: name.path, base: planned });
   if (change.op === "put" && !("link" in change.source) && !("part" in change.source)) {
     return pass.send(change, done);
