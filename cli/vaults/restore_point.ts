@@ -6,7 +6,8 @@ import { order, volumesOf } from "../../faces/client/control/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { syncFileSystem } from "../../os/libc/mod.ts";
 import { isWithin, joinPath } from "../../os/mod.ts";
-import type { Point } from "../../services/vaults/head/mod.ts";
+import { volumeChoiceText } from "../../services/vaults/volume_choice_text.ts";
+import { machineOf, type Point } from "../../services/vaults/head/mod.ts";
 import {
   ContentsLost,
   type Extracted,
@@ -59,7 +60,9 @@ export function restorePoint(
       const names = volumes.map(({ points }) => points.head.name);
       const choices = new Set(names).size === names.length
         ? names
-        : volumes.map(({ folder }, i) => `${folder} (${names[i]})`);
+        : volumes.map(({ folder, points: { head } }) =>
+          volumeChoiceText(folder, { ...head, machine: machineOf(head) })
+        );
       throw new Exit(
         "usage",
         visible(`${vault} has several volumes: write one of ${choices.join(", ")} before it`),

@@ -20,6 +20,7 @@ import { connect, nameOf, type VaultLocation, vaultsThere } from "./locations.ts
 import type { VaultsHost } from "./vaults_host.ts";
 import { keepFormerExclusions, markFormerBackup } from "../folders/former_backup.ts";
 import { otherKeysText } from "./other_keys.ts";
+import { volumeChoiceText } from "./volume_choice_text.ts";
 
 /** The work of an interrupted restore is kept for this long. */
 const RESUMED_MS = 7 * 86_400_000;
@@ -142,9 +143,7 @@ export class Restores {
     }
     const names = new Set(chosen.map(([, { name }]) => request.as ?? name));
     if (!request.isCheck && names.size < chosen.length) {
-      const choices = chosen.map(([folder, { name, time }]) => `${folder} (${name}, ${dateOf(time)})`).join(
-        ", ",
-      );
+      const choices = chosen.map(([folder, described]) => volumeChoiceText(folder, described)).join(", ");
       throw new NineError("EINVAL", `Several volumes would get one name: name one of ${choices}`);
     }
     const unopened = volume === undefined ? folders.length - found.size - rows.length : 0;

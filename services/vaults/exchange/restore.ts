@@ -2,7 +2,7 @@ import { Errno, errnoOf, errorKindOf, NineError } from "../../../os/mod.ts";
 import { fileTotalsIn, lackingIn } from "../../../state/clone/mod.ts";
 import { type LackingFiles, verify } from "../../../state/worker/mod.ts";
 import { identityOf, type Opened } from "../format/mod.ts";
-import { copiesOf, type Head, metadataOf, regression } from "../head/mod.ts";
+import { copiesOf, type Head, machineOf, metadataOf, regression } from "../head/mod.ts";
 import { materialize, removeReplica } from "./materialize.ts";
 import { checkContents } from "./check_contents.ts";
 import { roomAt, RoomBudget } from "../../../state/disk/mod.ts";
@@ -57,6 +57,7 @@ export interface Described {
   readonly retention: Head["retention"];
   readonly isShared: Head["isShared"];
   readonly source: Head["source"];
+  readonly machine: string | undefined;
 }
 
 export interface Restored extends Described {
@@ -215,8 +216,7 @@ async function headFor(store: LockedStore, opener: Opener): Promise<FoundHead> {
   };
 }
 
-function describedBy(
-  { head: { volume, name, time, claims, retention, isShared, source }, by }: Opened,
-): Described {
-  return { volume, name, time, by, claims, retention, isShared, source };
+function describedBy({ head, by }: Opened): Described {
+  const { volume, name, time, claims, retention, isShared, source } = head;
+  return { volume, name, time, by, claims, retention, isShared, source, machine: machineOf(head) };
 }

@@ -110,6 +110,11 @@ export function paperName(recipient: string): string {
   return recipient.slice(-6);
 }
 
+/** Tells backups of one name apart for people: the machine that has the folder, or else the one that stored the last point. */
+export function machineOf({ source, archive }: Head): string | undefined {
+  return source?.node ?? archive?.recentPoints.toSorted((a, b) => a.number - b.number).at(-1)?.node;
+}
+
 /** A head lists this many lacking contents. If there are more, it takes a checkpoint to find them. */
 export const LACKING_MAX = 512;
 

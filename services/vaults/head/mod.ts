@@ -11,6 +11,7 @@ export {
   type Head,
   HEAD_SCHEMA,
   LACKING_MAX,
+  machineOf,
   metadataOf,
   type Numbers,
   paperName,

@@ -55,7 +55,8 @@ for (const flags of [[], ["--thin"]]) {
     inFolder(async (top) => {
       await using node = await startNode();
       const { on, usb, key, home } = node;
-      const restore = (...words: string[]) => lux9("vault", "restore", "work", usb, ...key, ...words, "--home", home);
+      const restore = (...words: string[]) =>
+        lux9("vault", "restore", "work", usb, ...key, ...words, "--home", home);
       const film = `${top}/work/film.mp4`;
       const complete = randomBytes(3_000_000);
       Deno.mkdirSync(`${top}/work`);

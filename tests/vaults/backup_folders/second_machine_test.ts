@@ -3,6 +3,30 @@ import { inFolder, lux9 } from "../../support/lux9_command.ts";
 import { startNode } from "../vault_node.ts";
 import { latest, shellIn, textsIn } from "./files.ts";
 
+Deno.test("a restore tells two backups of one name apart by machine and date", () =>
+  inFolder(async (top) => {
+    await using first = await startNode();
+    await using second = await startNode();
+    const { usb, key } = first;
+    shellIn(top)("mkdir -p a/docs b/docs; echo a >a/docs/text; echo b >b/docs/text");
+    await first.on("vault", "add", `${top}/a/docs`, usb, ...key);
+    await second.on("vault", "add", `${top}/b/docs`, usb, ...key);
+    for (const target of [["--to", `${top}/out`], ["--as", "again"]]) {
+      const { code, err } = await lux9(
+        "vault",
+        "restore",
+        "docs",
+        usb,
+        ...key,
+        ...target,
+        "--home",
+        first.home,
+      );
+      assert.notEqual(code, 0);
+      assert.equal(err.match(/\w+ \(docs from \S+, \d{4}-\d\d-\d\dT[^)]*\)/g)?.length, 2, err);
+    }
+  }));
+
 Deno.test("a second machine changes a backup folder only with consent", (t) =>
   inFolder(async (top) => {
     const sh = shellIn(top);
