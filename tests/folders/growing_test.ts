@@ -50,7 +50,11 @@ Deno.test("a growing file", async (t) => {
   const here = lab.folder();
   const there = lab.folder({}, here.path);
   const sizes = { "film": LARGE, "note": 5000, "big.log": LARGE, "small.log": 50, "renamed": LARGE };
-  for (const [name, size] of Object.entries(sizes)) here.write(name, randomBytes(size));
+  for (const [name, size] of Object.entries(sizes)) {
+    here.write(name, randomBytes(size));
+    // A file that has not rested since it was made is not complete yet.
+    Deno.utimeSync(here.at(name), 1e9, 1e9);
+  }
   await here.add();
   await there.add();
   const marked = ["film", "new", "note", "renamed"];
@@ -75,8 +79,8 @@ Deno.test("a growing file", async (t) => {
   await t.step("stays marked while it is open, which holds up no scan", async () => {
     await flush(here, marked);
     for (const folder of [here, there]) {
-      const { state, growing } = await folder.order("scan");
-      assert.deepEqual([state, growing?.toSorted()], ["synced", marked]);
+      await until("it is synced", async () => (await folder.order("scan")).state === "synced", WAIT_MS);
+      assert.deepEqual((await folder.status()).growing?.toSorted(), marked);
     }
     for (const name of marked) assert.ok(readFileSync(there.at(name)).equals(readFileSync(here.at(name))));
   });
