@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { assertBytes } from "../../../tests/support/assert_bytes.ts";
 import { MappedMemory } from "./mapped_memory.ts";
 import { MemoryImage } from "./memory_image.ts";
 
@@ -15,7 +16,7 @@ Deno.test("each memory begins as its image and grows by zeros, whatever the one 
     using memory = new MappedMemory(image);
     memory.open(4 * PAGE, PAGE);
     memory.growTo(3 * PAGE);
-    assert.deepEqual(bytesOf(memory).slice(), expected);
+    assertBytes(bytesOf(memory), expected, `The bytes of memory ${run}`);
     bytesOf(memory).fill(9);
   }
   image.close();
