@@ -71,6 +71,33 @@ export class RefusedTexts {
     return new NineError(errnoOf(thrown), `${sentence(reason)} ${outcome}`);
   }
 
+  /**
+   * `refuse` for a save that brought no text, such as an empty file. An empty text stands for it, and replaces the file's earlier one.
+   * Many programs empty a file before they write it, so call `forgetEmpty` when the file is saved or removed.
+   */
+  async refuseEmpty(save: RefusedSave, thrown: unknown): Promise<NineError> {
+    const earlier = this.#emptyTextsOf(save.file);
+    const error = await this.refuse(save, new Uint8Array(), thrown);
+    for (const { folder, name } of earlier) this.#delete(folder, name, true);
+    return new NineError(errnoOf(error), reasonOf(thrown));
+  }
+
+  /** Ends the report of `refuseEmpty`. The texts that are somebody's work stay. */
+  forgetEmpty(file: string): Promise<void> {
+    return this.#keeping.run(() => {
+      const empty = this.#emptyTextsOf(file);
+      for (const { folder, name } of empty) this.#delete(folder, name, true);
+      if (empty.length > 0) this.onChange();
+      return Promise.resolve();
+    });
+  }
+
+  #emptyTextsOf(file: string): KeptText[] {
+    return [...this.#kept.values()].filter((one) =>
+      one.file === file && sizeOf(`${one.folder}/${one.name}`) === 0
+    );
+  }
+
   /** Stores a text durably, and returns its path for messages. */
   keep(save: RefusedSave, text: Text, reason: string): Promise<string> {
     return this.#keeping.run(async () => {
@@ -135,7 +162,8 @@ export class RefusedTexts {
       const path = `${this.options.shownAt}/${last.name}`;
       const more = earlier.length > 0 ? ` (${earlier.length} earlier beside it)` : "";
       const reason = sentence(last.reason.split("\n", 1)[0]);
-      return { file, path, text: `was not saved. ${reason} ${placeText(path, last)}${more}` };
+      const place = sizeOf(`${last.folder}/${last.name}`) === 0 ? "" : ` ${placeText(path, last)}`;
+      return { file, path, text: `was not saved. ${reason}${place}${more}` };
     });
   }
 

@@ -12,6 +12,8 @@ import { configByHolders, nodesIn, presentNames, type RightHolders, ruleByHolder
 /** Policy files by name. */
 export type PolicyFiles = ReadonlyMap<string, PolicyFile>;
 
+type PolicyTexts = ReadonlyMap<string, string | Uint8Array>;
+
 /** The facts about the mesh that rules need. */
 export interface MeshFacts {
   readonly roles: Roles;
@@ -96,22 +98,21 @@ export class NodePolicies {
 
   /**
    * Puts all final texts of `/agreed/policies` in force, by name. EINVAL, with nothing changed, if one is not valid.
-   * An empty file is no policy yet: `mv` creates one before it writes the text.
+   * The deny rules of the files that are gone now, and of the `removedEarlier` ones, stay in force for a moment.
    */
-  setAgreed(texts: ReadonlyMap<string, string | Uint8Array>): Promise<void> {
-    const entries = [...texts].filter(([, text]) => text.length > 0);
+  setAgreed(texts: PolicyTexts, removedEarlier: PolicyTexts = new Map()): Promise<void> {
     return this.#agreeing.run(async () => {
-      if (entries.length === 0 && this.#agreed.size === 0) return;
+      if (texts.size === 0 && removedEarlier.size === 0 && this.#agreed.size === 0) return;
       const { isPolicyName, parsePolicy }: typeof import("../../policies/text/mod.ts") = await import(
         import.meta.resolve("../../policies/text/mod.ts")
       );
+      const parseAll = (all: PolicyTexts) =>
+        [...all].filter(([name]) => isPolicyName(name))
+          .map(([name, text]) => [name, parsePolicy(`/agreed/policies/${name}`, text, true)] as const);
       const before = this.#agreed;
-      this.#agreed = new Map(
-        entries.filter(([name]) => isPolicyName(name)).map((
-          [name, text],
-        ) => [name, parsePolicy(`/agreed/policies/${name}`, text, true)]),
-      );
-      const removed = new Map([...before].filter(([name]) => !this.#agreed.has(name)));
+      const earlier = [...before, ...parseAll(removedEarlier)];
+      this.#agreed = new Map(parseAll(texts));
+      const removed = new Map(earlier.filter(([name]) => !this.#agreed.has(name)));
       this.#lingering.update("/agreed/policies", this.#agreed, removed);
       this.renew();
       this.changed.emit();

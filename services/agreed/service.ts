@@ -1,8 +1,10 @@
+import { join } from "node:path";
 import { NineError, plainAttr, Qt, reasonOf, type RequestContext, S, type User } from "../../9p/mod.ts";
 import { namesOf } from "../../namespace/mod.ts";
 import type { Deed, NodeAgreed } from "../../mesh/consensus/agreed/mod.ts";
 import { agreedJournal, isJournalUsed } from "../../mesh/home/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
+import { PolicyReports } from "../../node/policies/policy_reports.ts";
 import type { RunningMesh } from "../../mesh/runtime/mod.ts";
 import { log } from "../log/service.ts";
 import { refused } from "../refused/service.ts";
@@ -62,13 +64,22 @@ export const agreed = declareService({
       const { NodeAgreed }: typeof import("../../mesh/consensus/agreed/mod.ts") = await import(
         import.meta.resolve("../../mesh/consensus/agreed/mod.ts")
       );
+      const { AgreedPolicies }: typeof import("../../node/policies/agreed_policies.ts") = await import(
+        import.meta.resolve("../../node/policies/agreed_policies.ts")
+      );
+      const warn = (path: string, reason: string) =>
+        log.error({ user: owned.uid, request: "policy", path, code: "warning", reason });
+      const reports = new PolicyReports(owned.uid, refused.texts, warn);
+      const inForce = new AgreedPolicies(join(home, "agreed.d", "policies"), policies, reports);
       return new NodeAgreed({
         home,
         owned,
         onDeed,
         refusedTexts: refused.texts,
         onError,
-        onPolicies: (texts) => node.policies.setAgreed(texts),
+        onPolicies: (files) => inForce.update(files),
+        lastPolicy: (name) => inForce.accepted.last(name),
+        policyReports: reports,
         onChanged: (events) => void namespace.changed(events, call).catch(onError),
       });
     }
@@ -135,7 +146,7 @@ function lazyServer(load: () => Promise<Server>, { owned, call }: ServiceContext
     return act;
   };
   const names = [
-    ...["walk", "setattr", "open", "create", "make", "close", "read", "write"] as const,
+    ...["walk", "setattr", "open", "create", "make", "link", "close", "read", "write"] as const,
     ...["list", "fsync", "remove", "rename"] as const,
   ];
   const getxattr = forward("getxattr") as NonNullable<Server["getxattr"]>;

@@ -11,42 +11,49 @@ import {
   type RequestContext,
   S,
 } from "../../9p/mod.ts";
-import { isPolicyName, isWithdrawn, POLICY_BYTES_MAX } from "../../policies/text/mod.ts";
+import {
+  blankRefusal,
+  isBlank,
+  isPolicyName,
+  isWithdrawn,
+  POLICY_BYTES_MAX,
+} from "../../policies/text/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
 import type { Auditor } from "../../namespace/mod.ts";
 import { Serial } from "../../lib/async/serial.ts";
-import { arrivedText, type RefusedTexts } from "../../lib/saves/mod.ts";
+import { arrivedText } from "../../lib/saves/mod.ts";
 import { Query } from "./query.ts";
 import type { StoredPolicies } from "./stored_policies.ts";
 
 /** All files together, with those of editors. */
 const FOLDER_BYTES_MAX = 32 * 1024 * 1024;
+const NO_TEXT = new Uint8Array();
 
 /** A handle that is open for writing. */
 interface Writer {
+  readonly node: object;
   /** The error that has spoilt its text. */
   failure?: unknown;
   /** The text up to the end of the write that failed. */
   arrived?: Uint8Array;
   /** An fsync has reported that error, and kept the text. */
   isRefused?: boolean;
-  /** Set if the file replaces a policy that was just removed. */
-  readonly replacement?: AsyncDisposable;
 }
 
 /**
  * `/policies`: a folder in memory, whose policy files take effect when they are closed, synced or renamed into place.
  *
- * 1. A text that is refused fails that request, and is kept. The file shows the old text again, even if it was just removed.
- * 2. An empty file changes nothing: many clients truncate first, and write by a second open.
+ * 1. Only a valid text or a removal changes the rules. Anything that comes to the name of a policy which was just removed first
+ *    undoes that removal, so it is judged like any other replacement.
+ * 2. Anything else is refused and reported, and the file shows the old text again. Only a file that was emptied in place stays empty,
+ *    and fails no request: many clients truncate first, and write by a second open.
  * 3. Files with other names, such as an editor's, mean nothing and are not stored. A policy cannot become one.
  */
 export function policyFolder(
   stored: StoredPolicies,
   { owned, call, audit }: { owned: { uid: string; gid: string }; call: RequestContext; audit: Auditor },
-  warn: (path: string, reason: string) => void,
-  refusedTexts: () => Promise<RefusedTexts>,
 ): FileServer<object> {
+  const { reports } = stored;
   // A tree in memory answers at once.
   const files = mem({ ...owned, mode: 0o700, bytesMax: FOLDER_BYTES_MAX }) as Required<FileServer<object>>;
   const root = files.attach("", call);
@@ -91,54 +98,56 @@ export function policyFolder(
       throw thrown;
     }
     audit.record({ ...entry, effect: "allow", rule: "the policy is valid" });
+    await reports.end(entry.path);
   }
 
   const isTaken = (name: string) =>
     (files.list(root, undefined, 0, Infinity, false, call) as Entry[]).some((one) => one.name === name);
 
-  /** Keeps a refused text, and returns the error for its writer. */
-  async function keep(
+  /** Keeps the old policy at a name, reports what came in its place, and returns the error for the writer. */
+  async function refuse(
     name: string,
     text: Uint8Array,
     by: RequestContext,
     thrown: unknown,
     isPartial = false,
   ): Promise<unknown> {
-    if (text.byteLength === 0 || isWithdrawn(text)) return thrown;
+    await stored.undoRemoval(name);
+    const old = stored.texts.get(name);
+    if (old && !isTaken(name)) add(name, old);
+    if (isWithdrawn(text)) return thrown;
     const save = { user: by.user.name, file: `/policies/${name}`, isPartial };
-    return (await refusedTexts()).refuse(save, text, thrown);
+    const refusedTexts = await reports.refusedTexts();
+    if (isBlank(text)) return refusedTexts.refuseEmpty(save, thrown);
+    await refusedTexts.forgetEmpty(save.file);
+    return refusedTexts.refuse(save, text, thrown);
   }
 
-  /** Brings back a policy that was removed for a replacement which is now refused. */
-  async function bringBack(name: string, { user }: RequestContext): Promise<void> {
-    await stored.bringBack(name, user.name).catch((thrown) =>
-      warn(`/policies/${name}`, `/policies/${name} is in force again, but not stored: ${reasonOf(thrown)}`)
-    );
+  /** Reports a file that stays empty. The request succeeds, so only the log can tell its writer that an old policy still applies. */
+  async function noteBlank(name: string, by: RequestContext): Promise<void> {
+    const refusal = blankRefusal(`/policies/${name}`, stored.hasPolicy(name));
+    await refuse(name, NO_TEXT, by, refusal);
+    if (stored.hasPolicy(name)) reports.warn(`/policies/${name}`, refusal.message);
   }
 
   function commit(node: object, by: RequestContext, spoilt?: unknown, text = textOf(node)): Promise<void> {
     return changing.run(async () => {
       const name = files.name(node);
-      const before = stored.texts.get(name);
       if (attrOf(node).nlink === 0 || name.startsWith(".")) return;
       if (!isPolicyName(name)) {
-        return warn(`/policies/${name}`, `/policies/${name} is no policy: its name must end in .yaml`);
+        return reports.warn(
+          `/policies/${name}`,
+          `/policies/${name} is no policy: its name must end in .yaml`,
+        );
       }
       try {
         if (spoilt) throw spoilt;
-        if (text.byteLength > 0) await enforce(name, text, by);
-        else if (before) {
-          warn(
-            `/policies/${name}`,
-            `/policies/${name} is empty: its last text stays in force until the file is removed`,
-          );
-        }
+        await (isBlank(text) ? noteBlank(name, by) : enforce(name, text, by));
       } catch (thrown) {
-        await bringBack(name, by);
         const old = stored.texts.get(name);
         if (old) show(node, old);
         else files.remove(node, call);
-        throw await keep(name, text, by, thrown, thrown === spoilt);
+        throw await refuse(name, text, by, thrown, thrown === spoilt);
       }
     });
   }
@@ -164,41 +173,48 @@ export function policyFolder(
     if (taken && (noReplace || name === "query")) {
       throw new NineError("EEXIST", `/policies/${name} already exists`);
     }
-    if (isPolicyName(name)) {
-      const text = stored.texts.get(from) ?? textOf(node);
-      await enforce(name, text, by, from).catch(async (thrown) => {
-        await bringBack(name, by);
-        const old = stored.texts.get(name);
-        if (old && !isTaken(name)) add(name, old);
+    const text = textOf(node);
+    // A file manager makes an empty file, and then gives it its name.
+    const isNewAndBlank = isBlank(text) && !stored.texts.has(from) && !stored.hasPolicy(name);
+    if (isPolicyName(name) && !isNewAndBlank) {
+      // A policy that is being written moves with the text that is in force.
+      const moved = isBlank(text) ? text : stored.texts.get(from) ?? text;
+      await enforce(name, moved, by, from).catch(async (thrown) => {
         // sed -i removes its temporary file next.
-        throw await keep(name, text, by, thrown);
+        throw await refuse(name, moved, by, thrown);
       });
     } else if (stored.texts.has(from)) {
       // An editor that renames a file to its backup would leave the node without the policy for a moment.
       throw new NineError("EPERM", `${name} is no policy's name: to end /policies/${from}, remove it`);
     }
     files.rename(node, root, name, noReplace, by);
+    await reports.end(`/policies/${from}`);
+    if (isPolicyName(name) && isNewAndBlank) await noteBlank(name, by);
   }
 
-  const onlyFiles = (): never => {
-    throw new NineError("EPERM", "/policies holds regular files only, each with one name");
-  };
+  function refuseOtherKind(name: string, by: RequestContext): Promise<never> {
+    return changing.run(async () => {
+      const refusal = new NineError("EPERM", "/policies holds regular files only, each with one name");
+      throw isPolicyName(name) ? await refuse(name, NO_TEXT, by, refusal) : refusal;
+    });
+  }
 
   return {
     ...files,
-    make: onlyFiles,
-    link: onlyFiles,
+    make: (_dir, name, _what, by) => refuseOtherKind(name, by),
+    link: (_node, _dir, name, by) => refuseOtherKind(name, by),
     lend: () => undefined,
     open(node, flags, by) {
       if (node === query) return new Query(stored.adviser);
       const handle = files.open(node, flags, by);
-      if (canWrite(flags)) writers.set(handle, {});
+      if (canWrite(flags)) writers.set(handle, { node });
       return handle;
     },
     create: (dir, name, what, flags, by) =>
       changing.run(async () => {
         const made = files.create(dir, name, what, flags, by) as Created<object, unknown>;
-        writers.set(made.handle, { replacement: await stored.beginReplacement(name, by.user.name) });
+        writers.set(made.handle, { node: made.node });
+        await stored.undoRemoval(name);
         return made;
       }),
     getxattr(node, name, by) {
@@ -210,7 +226,8 @@ export function policyFolder(
     setattr(node, change, handle, by) {
       checkSize(node, change.size ?? 0);
       files.setattr(node, change, handle, by);
-      if (change.size && writers.size === 0) return commit(node, by);
+      const isBeingWritten = writers.values().some((writer) => writer.node === node);
+      if (change.size !== undefined && !isBeingWritten) return commit(node, by);
     },
     read: (node, handle, offset, into, by) =>
       handle instanceof Query
@@ -247,19 +264,16 @@ export function policyFolder(
       const spoilt = by.dropped
         ? new NineError("EIO", "The client went away before it closed the policy")
         : writer.failure;
-      try {
-        if (writer.isRefused) throw writer.failure;
-        await commit(node, by, spoilt, writer.arrived);
-      } finally {
-        const { replacement } = writer;
-        if (replacement) await changing.run(async () => await replacement[Symbol.asyncDispose]());
-      }
+      if (writer.isRefused) throw writer.failure;
+      await commit(node, by, spoilt, writer.arrived);
     },
     remove: (node, by) =>
       changing.run(async () => {
         checkNamed(node);
-        await stored.remove(files.name(node), by.user.name);
+        const name = files.name(node);
+        await stored.remove(name);
         files.remove(node, by);
+        await reports.end(`/policies/${name}`);
       }),
     rename: (node, _dir, name, noReplace, by) => changing.run(() => rename(node, name, noReplace, by)),
   };

@@ -3,6 +3,7 @@ import { exported } from "../exported/service.ts";
 import { log } from "../log/service.ts";
 import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { mounts } from "../mounts/service.ts";
+import { PolicyReports } from "../../node/policies/policy_reports.ts";
 import { refused } from "../refused/service.ts";
 import { declareService, type Server } from "../../node/service/declaration.ts";
 import type { VaultsHook } from "./sync_losses.ts";
@@ -29,14 +30,12 @@ export const policyFiles = declareService({
     const vaults: VaultsHook = {};
     let loaded: Promise<Server> | undefined;
     const load = () =>
-      loaded ??= loadPolicies().then(({ Adviser, policyFolder, StoredPolicies }) =>
-        policyFolder(
-          new StoredPolicies(folder, policies, new Adviser(node, exports, vaults)),
-          node,
-          warn,
-          refused.texts,
-        )
-      );
+      loaded ??= loadPolicies().then(async ({ Adviser, policyFolder, StoredPolicies }) => {
+        const reports = new PolicyReports(owned.uid, refused.texts, warn);
+        const stored = new StoredPolicies(folder, policies, new Adviser(node, exports, vaults), reports);
+        await stored.load();
+        return policyFolder(stored, node);
+      });
 
     policies.refused.subscribe((user, path, reason) =>
       log.error({ user, request: "sync", path, code: "EACCES", reason })

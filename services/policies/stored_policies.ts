@@ -1,126 +1,143 @@
-import { mkdir, rename, rm, utimes } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { RightsReserve } from "../../lib/rights_reserve.ts";
-import { Removals, REPLACEMENT_MS } from "../../lib/saves/mod.ts";
-import { isPresent, syncFile } from "../../os/mod.ts";
-import { errnoOf, NineError, reasonOf } from "../../os/mod.ts";
-import { isPolicyName, isWithdrawn, parsePolicy, type PolicyFile } from "../../policies/text/mod.ts";
-import type { Adviser } from "./adviser.ts";
 import type { NodePolicies, PolicyFiles } from "../../node/policies/node_policies.ts";
-import { listDirectory } from "../../os/libc/mod.ts";
+import { errnoOf, isPresent, NineError, reasonOf, syncFile } from "../../os/mod.ts";
+import { blankRefusal, isBlank, parsePolicy, type PolicyFile } from "../../policies/text/mod.ts";
+import { AcceptedTexts, policiesIn } from "../../node/policies/accepted_texts.ts";
+import type { Adviser } from "./adviser.ts";
+import type { PolicyReports } from "../../node/policies/policy_reports.ts";
 
 const RULES_MAX = 10_000;
-const REMOVALS_MAX = 1000;
-/** A removed policy waits in this subfolder, so that a restart does not end its deny rules early. */
-const REMOVED = "removed";
-/** It moves to this one while its replacement is written. If the node stops meanwhile, the next start brings it back. */
+/** Release 0.5 moved a removed policy to this subfolder while its replacement was written, and may have stopped meanwhile. */
 const REPLACED = "replaced";
 
 /** The local policy files in the home. A change is checked, then stored, then put in force. One change at a time. */
 export class StoredPolicies {
+  /** The texts that are in force. */
   readonly texts = new Map<string, Uint8Array>();
-  readonly #removals = new Removals<Uint8Array>(REMOVALS_MAX);
+  readonly #accepted: AcceptedTexts;
 
-  /** Puts the folder's files in force. EINVAL if one was spoilt by hand: serving without it would open what it closes. */
-  constructor(readonly folder: string, readonly policies: NodePolicies, readonly adviser: Adviser) {
+  /** `load` has to follow. */
+  constructor(
+    readonly folder: string,
+    readonly policies: NodePolicies,
+    readonly adviser: Adviser,
+    readonly reports: PolicyReports,
+  ) {
+    this.#accepted = new AcceptedTexts(folder, (name, reason) => reports.warn(`/policies/${name}`, reason));
+  }
+
+  /**
+   * Puts the folder's files in force. A file that was spoilt by hand is reported and left alone, and its last valid text applies.
+   * Throws if that text is not known: serving without the policy would open what it closes.
+   */
+  async load(): Promise<void> {
+    const { folder } = this;
+    const files = new Map<string, PolicyFile>();
     try {
       for (const name of policiesIn(join(folder, REPLACED))) {
         if (isPresent(join(folder, name))) Deno.removeSync(join(folder, REPLACED, name));
         else Deno.renameSync(join(folder, REPLACED, name), join(folder, name));
       }
-      for (const name of policiesIn(folder)) {
-        this.texts.set(name, Deno.readFileSync(join(folder, name)));
+      const names = policiesIn(folder);
+      for (const name of this.#accepted.names.filter((name) => !names.includes(name))) {
+        this.#accepted.forget(name);
+        await this.reports.end(join(folder, name));
       }
-      policies.setLocal(
-        new Map([...this.texts].map(([name, text]) => [name, parsePolicy(`/policies/${name}`, text)])),
-        this.#recentlyRemoved(),
-      );
+      for (const name of names) files.set(name, await this.#loadFile(name));
     } catch (thrown) {
       throw new NineError(errnoOf(thrown), `${reasonOf(thrown)}\nCorrect or remove the file in ${folder}`);
     }
+    const removed = [...this.#accepted.removedBeforeStart];
+    this.policies.setLocal(files, new Map(removed.map(([name, text]) => [name, parsed(name, text)])));
   }
 
-  /** Writes a file, which was called `from` if it is renamed. EINVAL for a bad text or a broken expectation. */
+  async #loadFile(name: string): Promise<PolicyFile> {
+    const path = join(this.folder, name);
+    const last = this.#accepted.last(name);
+    let text: Uint8Array | undefined;
+    let file: PolicyFile;
+    try {
+      if (!Deno.statSync(path).isFile) throw new NineError("EINVAL", `${path} is not a regular file`);
+      text = Deno.readFileSync(path);
+      if (isBlank(text)) throw blankRefusal(path, last !== undefined);
+      file = parsed(name, text);
+    } catch (thrown) {
+      // Release 0.5 could store an empty policy, and started with it.
+      const inForce = last ?? (text && isBlank(text) ? text : undefined);
+      if (!inForce) throw thrown;
+      await this.reports.stand(path, thrown);
+      if (last) await this.#accepted.accept(name, last);
+      this.texts.set(name, inForce);
+      return parsed(name, inForce);
+    }
+    await this.#accept(name, text);
+    return file;
+  }
+
+  /** Whether a text at this name would replace a policy, which may have been removed a moment ago. */
+  hasPolicy(name: string): boolean {
+    return this.#accepted.last(name) !== undefined;
+  }
+
+  /** Writes a file, which was called `from` if it is renamed. EINVAL for a blank or bad text, or a broken expectation. */
   async write(name: string, text: Uint8Array, from?: string): Promise<void> {
-    const file = parsePolicy(`/policies/${name}`, text);
+    if (isBlank(text)) throw blankRefusal(`/policies/${name}`, this.hasPolicy(name));
+    const file = parsed(name, text);
     const files = new Map(this.policies.local);
     if (from !== undefined) files.delete(from);
     this.#check(files.set(name, file));
-    await new RightsReserve(dirname(this.folder)).replace(join(this.folder, name), text);
-    this.texts.set(name, text);
-    if (from !== undefined) await this.#delete(from);
+    await this.#store(name, text);
+    if (from !== undefined) {
+      await this.#delete(from);
+      this.#accepted.forget(from);
+    }
     this.policies.setLocal(files);
-    await this.#forgetRemoval(name);
     await this.policies.written.emitAndWait(file.rules);
   }
 
   /** The file's allow rules end at once, and its deny rules after `REPLACEMENT_MS`. */
-  async remove(name: string, user: string): Promise<void> {
+  async remove(name: string): Promise<void> {
     const files = new Map(this.policies.local);
     const file = files.get(name);
     if (!file) return;
     files.delete(name);
     this.#check(files);
-    const text = this.texts.get(name)!;
-    if (!isWithdrawn(text)) {
-      await this.#move(name, "", REMOVED);
-      this.#removals.note(name, user, text);
+    await this.#accepted.remove(name);
+    try {
+      await this.#delete(name);
+    } catch (thrown) {
+      await this.#accepted.accept(name, this.texts.get(name)!);
+      throw thrown;
     }
-    await this.#delete(name);
     this.policies.setLocal(files, new Map([[name, file]]));
   }
 
-  /** To be called when a file is created. If it replaces a removed policy, that can come back until the result is disposed of. */
-  async beginReplacement(name: string, user: string): Promise<AsyncDisposable | undefined> {
-    const hold = this.#removals.hold(name, user);
-    if (!hold) return undefined;
-    await this.#move(name, REMOVED, REPLACED);
-    return {
-      [Symbol.asyncDispose]: async () => {
-        hold[Symbol.dispose]();
-        if (isPresent(join(this.folder, REPLACED, name))) await this.#move(name, REPLACED, REMOVED);
-      },
-    };
-  }
-
-  /** Puts a policy in force again that this user has just removed, because its replacement was refused. */
-  async bringBack(name: string, user: string): Promise<void> {
-    const text = this.#removals.find(name, user);
-    if (!text) return;
+  /** Undoes the removal of a policy if that was a moment ago. To be called when anything new comes to its name. */
+  async undoRemoval(name: string): Promise<void> {
+    const text = this.#accepted.last(name);
+    if (!text || this.texts.has(name)) return;
     this.texts.set(name, text);
-    this.policies.setLocal(new Map(this.policies.local).set(name, parsePolicy(`/policies/${name}`, text)));
-    await new RightsReserve(dirname(this.folder)).replace(join(this.folder, name), text);
-    await this.#forgetRemoval(name);
-  }
-
-  /** The policies that were removed just before the node stopped. Older ones are deleted. */
-  #recentlyRemoved(): Map<string, PolicyFile> {
-    const files = new Map<string, PolicyFile>();
-    for (const name of policiesIn(join(this.folder, REMOVED))) {
-      const path = join(this.folder, REMOVED, name);
-      try {
-        const isRecent = Math.abs(Date.now() - +Deno.statSync(path).mtime!) < REPLACEMENT_MS;
-        if (!isRecent || this.texts.has(name)) Deno.removeSync(path);
-        else files.set(name, parsePolicy(`/policies/${name}`, Deno.readFileSync(path)));
-      } catch { /* A removed policy must not keep the node from starting. */ }
-    }
-    return files;
-  }
-
-  /** Moves a file between subfolders, and notes the time. It only serves a restart, so a full disk does not fail the request. */
-  async #move(name: string, from: string, to: string): Promise<void> {
-    const target = join(this.folder, to, name);
+    this.policies.setLocal(new Map(this.policies.local).set(name, parsed(name, text)));
     try {
-      await mkdir(dirname(target), { recursive: true, mode: 0o700 });
-      await rename(join(this.folder, from, name), target);
-      await utimes(target, new Date(), new Date());
-      await syncFile(dirname(target));
-    } catch { /* The text is in memory too. */ }
+      await this.#store(name, text);
+    } catch (thrown) {
+      const path = `/policies/${name}`;
+      this.reports.warn(path, `${path} is in force again, but not stored: ${reasonOf(thrown)}`);
+      await this.#accepted.accept(name, text);
+    }
   }
 
-  async #forgetRemoval(name: string): Promise<void> {
-    this.#removals.forget(name);
-    for (const place of [REMOVED, REPLACED]) await rm(join(this.folder, place, name), { force: true });
+  async #store(name: string, text: Uint8Array): Promise<void> {
+    await new RightsReserve(dirname(this.folder)).replace(join(this.folder, name), text);
+    await this.#accept(name, text);
+  }
+
+  async #accept(name: string, text: Uint8Array): Promise<void> {
+    this.texts.set(name, text);
+    await this.#accepted.accept(name, text);
+    await this.reports.end(join(this.folder, name));
   }
 
   #check(files: PolicyFiles): void {
@@ -137,9 +154,10 @@ export class StoredPolicies {
     await rm(join(this.folder, name), { force: true });
     await syncFile(this.folder);
     this.texts.delete(name);
+    await this.reports.end(join(this.folder, name));
   }
 }
 
-function policiesIn(folder: string): string[] {
-  return isPresent(folder) ? listDirectory(folder).filter(isPolicyName) : [];
+function parsed(name: string, text: Uint8Array): PolicyFile {
+  return parsePolicy(`/policies/${name}`, text);
 }

@@ -83,8 +83,11 @@ Deno.test("a restart keeps the denials of a removed policy and the report of a r
     await assert.rejects(node.owner.writeFile("/policies/bad.yaml", TYPO));
     await node.owner.writeFile(PATH, RULES);
     await node.owner.remove(PATH);
-    await using _half = await node.owner.create(PATH, 0o600, O.WRONLY);
-    await new Deno.Command("cp", { args: ["-a", `${home.path}/policies.d`, crashed.path] }).output();
+    {
+      await using _half = await node.owner.create(PATH, 0o600, O.WRONLY);
+      await new Deno.Command("cp", { args: ["-a", `${home.path}/policies.d`, crashed.path] }).output();
+    }
+    await node.owner.remove(PATH);
   }
   {
     await using node = await ruledNode(MEM, home.path);
@@ -112,3 +115,15 @@ for (const path of [PATH, "/agreed/policies/p.yaml"]) {
     assert.equal(await outcome(ninepfuse.remove(path)), "ok");
   });
 }
+
+Deno.test("a start takes over what release 0.5 may have left: half a replacement, and an empty policy", async () => {
+  using home = tempFolder();
+  Deno.mkdirSync(`${home.path}/policies.d/replaced`, { recursive: true });
+  Deno.writeTextFileSync(`${home.path}/policies.d/replaced/p.yaml`, RULES);
+  Deno.writeTextFileSync(`${home.path}/policies.d/empty.yaml`, "");
+  await using node = await ruledNode(MEM, home.path);
+  assert.equal(await node.text(PATH), RULES);
+  assert.match(await node.text("/status.json"), /empty\.yaml is empty, so it has no rules/);
+  await node.owner.remove("/policies/empty.yaml");
+  assert.doesNotMatch(await node.text("/status.json"), /refused/);
+});

@@ -4,6 +4,7 @@ import { parseConfig } from "../../node/config/mod.ts";
 import { Exports } from "../../mesh/remote_trees/exports/exports.ts";
 import { buildTree, SERVICE_KEYS } from "../../services/mod.ts";
 import type { NodePolicies } from "../../node/policies/node_policies.ts";
+import type { RunningServices } from "../../node/service/running_services.ts";
 import { testUsers } from "../../node/users/testing/test_users.ts";
 
 /** A node in this process, with the users ann and bob (staff), eve, none, and the peer node:beta. */
@@ -12,6 +13,7 @@ export interface RuledNode extends AsyncDisposable {
   readonly address: Address;
   readonly owner: Tree;
   readonly policies: NodePolicies;
+  readonly services: RunningServices;
   as(user: string, aname?: string): Promise<Tree>;
   /** Makes these the rules of `/policies/p.yaml`. */
   rule(...rules: object[]): Promise<void>;
@@ -55,6 +57,7 @@ export async function ruledNode(
     address,
     owner,
     policies: tree.policies,
+    services: tree.services,
     as: async (uname, aname) => kept.use(await Tree.dial(address, { uname, aname })),
     rule: (...rules) => owner.writeFile("/policies/p.yaml", JSON.stringify({ rules })),
     text: async (path) => new TextDecoder().decode(await owner.readFile(path)),

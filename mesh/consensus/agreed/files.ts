@@ -18,7 +18,6 @@ import {
   then,
 } from "../../../9p/mod.ts";
 import { isPolicy, provisionalVersion, sizeOf } from "../ledger/mod.ts";
-import { adoptRulesFor } from "./adopt_rules.ts";
 import type { Draft } from "./draft.ts";
 import type { Folder } from "./folder.ts";
 import { type Dentry, nameOf, pathIn } from "./dentries.ts";
@@ -138,6 +137,19 @@ export function agreedFiles(
     }
   }
 
+  /** For a directory, a link or a special file. */
+  async function refuseAtPolicyName(dir: Dentry, name: string, user: Principal): Promise<void> {
+    const path = pathIn(dir, name);
+    if (!isPolicy(path)) return;
+    folder.checkWritable(path);
+    checkFree(dir, name);
+    const refusal = new NineError(
+      "EPERM",
+      `A policy is a regular file with one name, and ${name} would not be`,
+    );
+    throw await folder.refuse(path, user, new Uint8Array(), refusal);
+  }
+
   function forget(dentry: Dentry): void {
     dentry.isRemoved = true;
     places.drop(dentry);
@@ -174,7 +186,7 @@ export function agreedFiles(
         if (call.user.standing !== "owner") {
           throw new NineError("EACCES", `Only the node's owner may use ${RPC}`);
         }
-        return { flags, rpc: new Rpc(folder.agreement, onDeed) };
+        return { flags, rpc: new Rpc(folder.agreement, onDeed, (...write) => folder.admit(...write)) };
       }
       if (dentry.isDirectory) return { flags };
       if (!canWrite(flags)) return { flags, bytes: folder.bytesOf(dentry) };
@@ -191,20 +203,19 @@ export function agreedFiles(
       if (what.flags) throw new NineError("EOPNOTSUPP", "Files of /agreed have no flags");
       await folder.agreement.room(signal);
       folder.checkWritable(path);
+      // A removed policy comes back before its replacement is written, so that no failure or crash can leave the mesh without it.
+      const isBack = isPolicy(path) && !childOf(dir, name) && folder.bringBack(path, user.name);
       const replacement = folder.removals.hold(path, user.name);
       try {
-        const isLocal = what.mayExist || path === RPC || childOf(dir, name)?.draft !== undefined;
+        const isLocal = !isBack && (what.mayExist || path === RPC || childOf(dir, name)?.draft !== undefined);
         if (isLocal) checkFree(dir, name);
-        else {await folder.agreement.decide({
-            kind: "write",
-            path,
-            data: "",
-            mode,
-            time: Date.now(),
-            ifVersion: 0,
-          }, signal);}
+        else if (isBack) await folder.shown(dir);
+        else {
+          const empty = { kind: "write", path, data: "", mode, time: Date.now(), ifVersion: 0 } as const;
+          await folder.agreement.decide(empty, signal);
+        }
         const node = isLocal ? places.add(path, false) : walk(dir, name);
-        const draft = folder.openDraft(node, isLocal, mode);
+        const draft = folder.openDraft(node, isLocal || isPolicy(path), mode);
         draft.isNew = true;
         draft.replacement?.[Symbol.dispose]();
         draft.replacement = replacement;
@@ -212,14 +223,20 @@ export function agreedFiles(
       } catch (thrown) {
         // Without a quorum, the removal that `mv` has made would stand, and its replacement would not.
         // `mv` creates a private file. A script that fails to take its lock file again must not get the old one back.
-        const isReplacement = (mode & 0o077) === 0 || isPolicy(path);
+        const isReplacement = (mode & 0o077) === 0;
         if (isReplacement && errnoOf(thrown) !== Errno.EEXIST) folder.bringBack(path, user.name);
         replacement?.[Symbol.dispose]();
         throw thrown;
       }
     },
 
-    async make(dir, name, { mode }, { signal }) {
+    async link(_dentry, dir, name, { user }) {
+      await refuseAtPolicyName(dir, name, user.name);
+      throw new NineError("EOPNOTSUPP", "A file of /agreed has only one name");
+    },
+
+    async make(dir, name, { mode }, { signal, user }) {
+      await refuseAtPolicyName(dir, name, user.name);
       if ((mode & S.IFMT) !== S.IFDIR) {
         throw new NineError("EPERM", "/agreed holds only files and directories");
       }
@@ -262,10 +279,10 @@ export function agreedFiles(
       ));
     },
 
-    remove(dentry, { signal, user }) {
-      const { parent } = dentry;
+    async remove(dentry, { signal, user }) {
+      const { parent, path } = dentry;
       if (!parent) throw new NineError("EBUSY", "It is a part of /agreed");
-      return folder.change(parent, signal, () => {
+      await folder.change(parent, signal, () => {
         if (dentry.isDirectory && folder.childrenOf(dentry).size > 0) {
           throw new NineError("ENOTEMPTY", "It is not empty");
         }
@@ -276,19 +293,17 @@ export function agreedFiles(
         }
         forget(dentry);
       });
+      await folder.endReport(path);
     },
 
     async rename(dentry, dir, name, noReplace, { signal, user }) {
       await folder.save(dentry, user.name);
       const { data } = folder.fileAt(dentry) ?? {};
       const target = pathIn(dir, name);
-      try {
-        if (data !== undefined) await adoptRulesFor(folder.agreement, target, data, signal);
-      } catch (thrown) {
-        folder.bringBack(target, user.name);
-        // sed -i removes its temporary file next.
-        throw await folder.keep(target, user.name, Buffer.from(data!, "base64"), thrown);
-      }
+      const source = dentry.path;
+      if (target === source) return;
+      if (data === undefined) await refuseAtPolicyName(dir, name, user.name);
+      else await folder.admit(target, user.name, data, signal);
       await folder.change(dir, signal, () => {
         const old = childOf(dir, name);
         if (old === dentry) return;
@@ -302,6 +317,7 @@ export function agreedFiles(
         if (old) forget(old);
         places.move(dentry, target);
       });
+      await folder.endReport(source);
     },
 
     // The state is in no list, so that cp -a and tar do not carry it along.

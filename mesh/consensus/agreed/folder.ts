@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { errnoOf, type MaybePromise, NineError, type Principal, reasonOf, then } from "../../../9p/mod.ts";
 import { type RefusedTexts, Removals } from "../../../lib/saves/mod.ts";
-import { isWithdrawn } from "../../../policies/text/mod.ts";
+import { blankRefusal, isBlank, isWithdrawn } from "../../../policies/text/mod.ts";
 import { type File, isPolicy, type Unnamed } from "../ledger/mod.ts";
 import { adoptRulesFor } from "./adopt_rules.ts";
 import { type Agreement, check } from "./agreement.ts";
@@ -19,7 +19,15 @@ export interface FolderOptions {
   isAlone(): boolean;
   /** A change that was shown did not become final. */
   onRefused(path: string, error: NineError): void;
+  readonly policyReports: {
+    /** Tells of a request that succeeds without its usual effect. */
+    warn(path: string, reason: string): void;
+    /** Ends the report that a policy is empty. */
+    end(path: string): Promise<void>;
+  };
   refusedTexts(): Promise<RefusedTexts>;
+  /** The last valid text that was final at this name in `policies`, unless its removal is more than a moment ago. */
+  lastPolicy(name: string): Uint8Array | undefined;
 }
 
 /** Turns clients' file operations into changes, and reports whether each file is final. */
@@ -125,7 +133,7 @@ export class Folder {
   /** Saves a draft that has changed. If it is refused, its text is kept and the file stays as it was. */
   async save(dentry: Dentry, user: Principal, draft = dentry.draft): Promise<void> {
     try {
-      await this.#submitDraft(dentry, draft);
+      await this.#submitDraft(dentry, draft, user);
     } catch (thrown) {
       // A draft that was submitted is in the ledger, or still on its way there.
       throw draft?.state === "changed" ? await this.#refuseDraft(dentry, draft, user, thrown) : thrown;
@@ -134,14 +142,14 @@ export class Folder {
 
   /** Remembers the file that is about to lose this name, in case a refused text is written there next. */
   noteRemoval(path: string, user: Principal, file: File): void {
-    if (!file.data) return;
+    if (!file.data || isPolicy(path) && isBlank(Buffer.from(file.data, "base64"))) return;
     if (isWithdrawn(Buffer.from(file.data, "base64"))) this.removals.forget(path);
     else this.removals.note(path, user, file);
   }
 
   /** Writes a file again that this user has just removed, because its replacement has failed. Returns whether it did. */
   bringBack(path: string, user: Principal): boolean {
-    const old = this.removals.find(path, user);
+    const old = this.removals.find(path, user) ?? this.#removedPolicy(path);
     const present = this.agreement.replica.provisional.get("files", path);
     if (!old || present && present.data !== "") return false;
     const { data = "", mode, time } = old;
@@ -152,20 +160,75 @@ export class Folder {
     return true;
   }
 
+  /** A policy whose removal is final. Another node may have removed it, or this one before a restart. */
+  #removedPolicy(path: string): Pick<File, "data" | "mode" | "time"> | undefined {
+    if (!isPolicy(path) || this.agreement.replica.final.ledger.get("files", path)) return undefined;
+    const text = this.#options.lastPolicy(path.split("/")[1]);
+    return text && { data: Buffer.from(text).toString("base64"), mode: 0o600, time: Date.now() };
+  }
+
+  /**
+   * To be called before a whole text is put at a path. Throws if that is a policy's name and the text is no policy, which the ledger
+   * does not check for a blank text. The old policy then stays, even if it was just removed.
+   */
+  async admit(path: string, user: Principal, data: string, signal: AbortSignal): Promise<void> {
+    if (!isPolicy(path)) return;
+    this.checkWritable(path);
+    const text = Buffer.from(data, "base64");
+    try {
+      if (isBlank(text)) {
+        this.bringBack(path, user);
+        if (this.#hasPolicy(path)) throw blankRefusal(`/agreed/${path}`, true);
+        await this.#noteBlank(path, user);
+      } else {
+        await adoptRulesFor(this.agreement, path, data, signal);
+        await this.endReport(path);
+      }
+    } catch (thrown) {
+      throw await this.refuse(path, user, text, thrown);
+    }
+  }
+
+  /** Keeps the old file at a path, reports what came in its place, and returns the error for the writer. */
+  async refuse(path: string, user: Principal, text: Uint8Array, thrown: unknown): Promise<unknown> {
+    this.bringBack(path, user);
+    const error = await this.#keep(path, user, text, thrown);
+    await this.shown(this.places.root);
+    return error;
+  }
+
+  #hasPolicy(path: string): boolean {
+    const data = this.agreement.replica.provisional.get("files", path)?.data ?? "";
+    return !isBlank(Buffer.from(data, "base64"));
+  }
+
+  /** Reports a blank text that fails no request, since many clients truncate first, and write by a second open. */
+  async #noteBlank(path: string, user: Principal): Promise<void> {
+    const hasPolicy = this.#hasPolicy(path);
+    const refusal = blankRefusal(`/agreed/${path}`, hasPolicy);
+    await this.#keep(path, user, new Uint8Array(), refusal);
+    if (hasPolicy) this.#options.policyReports.warn(`/agreed/${path}`, refusal.message);
+  }
+
+  /** Ends the report of a blank text, when its path has got a valid one or has lost its file. */
+  async endReport(path: string): Promise<void> {
+    if (isPolicy(path)) await this.#options.policyReports.end(`/agreed/${path}`);
+  }
+
   /** Keeps a refused text, and returns the error for its writer. */
-  async keep(
+  async #keep(
     path: string,
     user: Principal,
     text: Uint8Array,
     thrown: unknown,
     isPartial = false,
   ): Promise<unknown> {
-    if (text.length === 0 || isWithdrawn(text)) return thrown;
-    return (await this.#options.refusedTexts()).refuse(
-      { user, file: `/agreed/${path}`, isPartial },
-      text,
-      thrown,
-    );
+    if (text.length === 0 && !isPolicy(path) || isWithdrawn(text)) return thrown;
+    const refusedTexts = await this.#options.refusedTexts();
+    const save = { user, file: `/agreed/${path}`, isPartial };
+    if (isPolicy(path) && isBlank(text)) return refusedTexts.refuseEmpty(save, thrown);
+    await this.endReport(path);
+    return refusedTexts.refuse(save, text, thrown);
   }
 
   async #refuseDraft(dentry: Dentry, draft: Draft, user: Principal, thrown: unknown): Promise<unknown> {
@@ -177,7 +240,7 @@ export class Folder {
     if (!isBack && draft.isNew && file?.data === "" && isPolicy(path)) {
       this.#repair({ kind: "remove", path, base: file.stamp });
     }
-    return await this.keep(path, user, draft.arrived ?? draft.bytes, thrown, thrown === draft.failure);
+    return await this.#keep(path, user, draft.arrived ?? draft.bytes, thrown, thrown === draft.failure);
   }
 
   /** Submits a change that no client has asked for, so that a failure goes to the log. */
@@ -191,14 +254,20 @@ export class Folder {
     }
   }
 
-  #submitDraft(dentry: Dentry, draft: Draft | undefined, isRetry = false): MaybePromise<void> {
+  #submitDraft(
+    dentry: Dentry,
+    draft: Draft | undefined,
+    user: Principal,
+    isRetry = false,
+  ): MaybePromise<void> {
     if (draft?.state !== "changed" || dentry.isRemoved || draft.serial < dentry.submitted) return;
     const file = this.fileAt(dentry);
+    const isBlankPolicy = isPolicy(dentry.path) && isBlank(draft.bytes);
     // A command that fails after `>` must not lift a policy in the whole mesh.
-    if (file && draft.bytes.length === 0 && isPolicy(dentry.path)) return;
+    if (isBlankPolicy && file) return this.#noteBlank(dentry.path, user);
     const data = draft.bytes.toString("base64");
     const adopting = !isRetry && adoptRulesFor(this.agreement, dentry.path, data, NEVER);
-    if (adopting) return adopting.then(() => this.#submitDraft(dentry, draft, true));
+    if (adopting) return adopting.then(() => this.#submitDraft(dentry, draft, user, true));
     // Among the writers of one node the last one wins, as on any disk.
     const base = file?.by === this.agreement.host.identity.key ? file.stamp : draft.base;
     const { mode, time } = draft;
@@ -206,8 +275,15 @@ export class Folder {
     if (data !== "") this.removals.forget(dentry.path);
     draft.state = "clean";
     draft.base = dentry.pending!.change.id;
+    const isFirstSave = draft.isNew && dentry.submitted < draft.serial;
     dentry.submitted = draft.serial;
-    return this.shown(dentry);
+    if (!isPolicy(dentry.path)) return this.shown(dentry);
+    // A write keeps the mode of the file that it finds, which may be a removed policy that has come back.
+    if (isFirstSave && file && file.mode !== mode) this.#repair({ kind: "setattr", path: dentry.path, mode });
+    return then(
+      this.shown(dentry),
+      () => isBlankPolicy ? this.#noteBlank(dentry.path, user) : this.endReport(dentry.path),
+    );
   }
 
   /** The next fsync of `dentry` tells if the change is refused. */

@@ -10,7 +10,7 @@ import { Subscribers } from "../../../os/mod.ts";
 import { Agreement, type Final } from "./agreement.ts";
 import { type AgreedConflict, conflictsIn, isConflictPath } from "./conflicts.ts";
 import { agreedFiles } from "./files.ts";
-import { Folder } from "./folder.ts";
+import { Folder, type FolderOptions } from "./folder.ts";
 import { aloneHost, meshHost } from "./hosts.ts";
 import { Journal } from "./journal.ts";
 import { Links } from "./links.ts";
@@ -26,8 +26,10 @@ export interface FileEvent {
 export interface NodeAgreedOptions {
   readonly home: string;
   readonly owned: { readonly uid: Principal; readonly gid: Principal };
-  /** Gets all final policy files by name, at the start and whenever one changes. */
-  onPolicies(texts: ReadonlyMap<string, Uint8Array>): Promise<void>;
+  /** Gets all that is final at the names of policies, at the start and whenever one changes. A directory has no bytes. */
+  onPolicies(files: ReadonlyMap<string, Uint8Array>): Promise<void>;
+  lastPolicy: FolderOptions["lastPolicy"];
+  readonly policyReports: FolderOptions["policyReports"];
   /** Gets the changes of a mesh's files as they become final. */
   onChanged(events: readonly FileEvent[]): void;
   /** Gets what requests to `.rpc` do, as the tree sees only that file. */
@@ -56,6 +58,8 @@ export class NodeAgreed {
       agreement: () => this.#agreement!,
       isAlone: () => this.#links === undefined,
       refusedTexts: options.refusedTexts,
+      lastPolicy: options.lastPolicy,
+      policyReports: options.policyReports,
       onRefused: (path, error) => options.onError(error, `/agreed/${path}`),
     });
     this.server = agreedFiles(folder, options.owned, (deed, user) => {
@@ -219,10 +223,10 @@ export class NodeAgreed {
       return [{ event: !file ? "remove" : old ? "write" : "create", path: `/agreed/${path}`, user }];
     });
     if (events.length > 0 && this.#links && before !== Ledger.EMPTY) onChanged(events);
-    if (!paths.some(isPolicy)) return undefined;
+    if (before !== Ledger.EMPTY && !paths.some(isPolicy)) return undefined;
     const texts = new Map<string, Uint8Array>();
-    for (const [path, { data }] of ledger.all("files")) {
-      if (isPolicy(path) && data !== undefined) texts.set(path.split("/")[1], Buffer.from(data, "base64"));
+    for (const [path, { data = "" }] of ledger.all("files")) {
+      if (isPolicy(path)) texts.set(path.split("/")[1], Buffer.from(data, "base64"));
     }
     return onPolicies(texts).catch(onError);
   }

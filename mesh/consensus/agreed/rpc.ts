@@ -78,7 +78,12 @@ export class Rpc {
   #request = Buffer.alloc(0);
   #answer = Buffer.alloc(0);
 
-  constructor(readonly agreement: Agreement, readonly onDeed: (deed: Deed, user: User) => void) {}
+  /** `admit` throws if a text may not be written at a path. */
+  constructor(
+    readonly agreement: Agreement,
+    readonly onDeed: (deed: Deed, user: User) => void,
+    readonly admit: (path: string, user: string, data: string, signal: AbortSignal) => Promise<void>,
+  ) {}
 
   write(data: Uint8Array): number {
     if (this.#request.length + data.length > REQUEST_BYTES_MAX) {
@@ -106,7 +111,10 @@ export class Rpc {
   async #carryOut(line: string, { signal, user }: RequestContext): Promise<Answer> {
     const request = parse(line);
     const report = (deed: Deed | undefined) => deed && this.onDeed(deed, user);
-    const outcome = await answer(this.agreement, request, signal).catch((thrown) => {
+    const admitted = request.kind === "write"
+      ? this.admit(request.path, user.name, request.data, signal)
+      : Promise.resolve();
+    const outcome = await admitted.then(() => answer(this.agreement, request, signal)).catch((thrown) => {
       report(
         deedOf(
           request,
