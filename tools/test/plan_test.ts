@@ -66,6 +66,16 @@ Deno.test("plan: the short tier always runs the light tests, the README and the 
   assert.deepEqual(expected.filter((file) => !required.includes(file)), []);
 });
 
+Deno.test("plan: the short tier always checks the rules of 9P on stored files, and who has access", () => {
+  const required = filesOf(withPriority(planOf(SHORT).jobs, "required"));
+  const expected = [
+    "tests/conformance/host_test.ts",
+    "tests/conformance/volume_test.ts",
+    "tests/mesh/membership/access_test.ts",
+  ];
+  assert.deepEqual(expected.filter((file) => !required.includes(file)), []);
+});
+
 Deno.test("plan: the required jobs of the short tier come first, and fit its time on two slow cores", () => {
   const { jobs } = planOf(SHORT);
   const required = withPriority(jobs, "required");

@@ -108,6 +108,14 @@ const ALWAYS: readonly string[] = [
   "servers/documents/",
   "tests/crash/",
   "servers/host/operations/data_test.ts",
+  // The rules of 9P where users' files are.
+  "tests/conformance/host_test.ts",
+  "tests/conformance/volume_test.ts",
+  // Access: a policy stays until it is replaced, a guest gets only its volume, and a removed member gets nothing.
+  "tests/policies/stays_in_force_test.ts",
+  "tests/mesh/membership/access_test.ts",
+  "mesh/replication/shares/mesh_volume_test.ts",
+  "mesh/runtime/running_mesh_test.ts",
   // Homes, interfaces and nodes of the releases.
   "tests/released/",
   "servers/volume/released_home_test.ts",
@@ -123,7 +131,7 @@ const ALWAYS: readonly string[] = [
   "tests/names/confined_test.ts",
 ];
 
-/** These take about a minute of processor time or more, so they rotate. A new suite in their folders always runs. */
+/** These take too long to always run, so they rotate, or are in TIME_PERMITTING. A new suite in their folders always runs. */
 const LONG_DATA_SUITES: readonly string[] = [
   "tests/documents/model_test.ts",
   "tests/documents/three_nodes_test.ts",
@@ -133,6 +141,7 @@ const LONG_DATA_SUITES: readonly string[] = [
   "tests/folders/small_disks_test.ts",
   "tests/folders/three_nodes_test.ts",
   "tests/thin/disks_test.ts",
+  "tests/thin/folder_test.ts",
   "tests/thin/guards_test.ts",
   "tests/thin/model_test.ts",
   "tests/vaults/archive_random_test.ts",
@@ -150,6 +159,7 @@ const LONG_DATA_SUITES: readonly string[] = [
   "tests/vaults/guests_test.ts",
   "tests/vaults/identity_test.ts",
   "tests/vaults/points_test.ts",
+  "tests/vaults/providers_test.ts",
   "tests/vaults/released_bucket_test.ts",
   "tests/vaults/rights_test.ts",
   "tests/vaults/small_home_test.ts",
@@ -164,6 +174,8 @@ export interface Suite {
 /** The short tier plans these at every commit too. A slow machine names those that it has no time for as skipped. */
 export const TIME_PERMITTING: readonly Suite[] = [
   { file: "tests/nemesis/nemesis_test.ts" },
+  { file: "tests/thin/folder_test.ts" },
+  { file: "tests/vaults/providers_test.ts" },
   { file: "tests/mesh/faults_test.ts", only: "a partition in which" },
   { file: "tests/interop/kernel_mount_test.ts" },
   { file: "tests/interop/mount_test.ts", only: "lux9 mount by FUSE" },
