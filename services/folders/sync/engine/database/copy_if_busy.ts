@@ -32,6 +32,9 @@ export async function copyIfBusy(
   const beganMs = performance.now();
   const step = database.step(stamps, earlier.wasCopying, beganMs);
   if (step === "ordinary") return false;
+  // A receive-only folder would not send the copy.
+  const hasIncoming = names.some(({ tree, base }) => tree?.stamp !== base?.tree.stamp);
+  if (!hasIncoming && !pass.maySend(path)) return true;
   // Before the copy, so that `reconcile` can give another reason.
   lookAgain(pass, path, database);
   if (step === "wait") return true;
