@@ -13,7 +13,7 @@ export class MemoryS3 {
   ): S3 {
     const { objects } = this;
     const now = () => this.nowMs;
-    const client: Pick<S3, "get" | "put" | "delete" | "list" | "nowMs" | "settings"> = {
+    const client: Pick<S3, "get" | "put" | "delete" | "list" | "listSizes" | "nowMs" | "settings"> = {
       settings: { bucket: "s3://memory", endpoint: "", keys: { id: "", secret: "" }, writer },
       get nowMs() {
         return now();
@@ -28,6 +28,13 @@ export class MemoryS3 {
           return objects.set(key, { bytes: bytes.slice(), etag: String(++this.#writes) }).get(key)!.etag;
         }),
       delete: (key) => around(() => void objects.delete(key)),
+      listSizes: (start) =>
+        around(() =>
+          new Map(
+            [...objects].filter(([key]) => key.startsWith(start))
+              .map(([key, { bytes }]) => [key.slice(start.length), bytes.length]),
+          )
+        ),
       list: (start) =>
         around(() =>
           [...objects.keys()].filter((key) => key.startsWith(start)).map((key) => key.slice(start.length))

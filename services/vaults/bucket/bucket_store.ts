@@ -7,6 +7,7 @@ import {
   type LockMode,
   OBJECT,
   OBJECT_BYTES_MAX,
+  type ObjectSizes,
   packState,
   UNREADABLE_HEAD,
   type VaultStore,
@@ -24,6 +25,12 @@ const TRASH_MS = 86_400_000;
 const TRASH_KEYS_MAX = 200_000;
 const SWEPT = /^([0-9a-f]\/[0-9a-f]{32}|trash-[0-9a-f-]{36})$/;
 
+interface Listing {
+  readonly keys: readonly string[];
+  readonly sizes: ObjectSizes;
+  readonly trash: ReadonlySet<string>;
+}
+
 /** The leases that each client is giving back. Without conditional writes, a late release would undo the next writer's head. */
 const releases = new WeakMap<S3, Promise<void>>();
 
@@ -39,11 +46,15 @@ export class BucketStore implements VaultStore {
   readonly #uploads = new Map<string, Promise<unknown>>();
   /** The objects that were put since the last head. */
   readonly #unnamed = new Set<string>();
-  #listing: { readonly keys: readonly string[]; readonly trash: ReadonlySet<string> } | undefined;
+  #listing: Listing | undefined;
 
   /** `onClose` gets the release of the lease. */
   constructor(readonly s3: S3, signal: AbortSignal, readonly onClose: (released: Promise<void>) => void) {
     this.#signal = AbortSignal.any([signal, this.#closing.signal]);
+  }
+
+  get movedMs(): number {
+    return this.s3.movedMs;
   }
 
   async folders(): Promise<string[]> {
@@ -85,6 +96,11 @@ export class BucketStore implements VaultStore {
     if (group === HEADS) return headsOf(this.#found);
     const { keys, trash } = await this.#listed();
     return keys.filter((key) => key.startsWith(`${group}/`) && !trash.has(key)).map((key) => key.slice(2));
+  }
+
+  async listSizes(group: string): Promise<ObjectSizes> {
+    const { sizes } = await this.#listed();
+    return new Map((await this.list(group)).map((name) => [name, sizes.get(`${group}/${name}`)]));
   }
 
   async get(name: string): Promise<Uint8Array | undefined> {
@@ -198,13 +214,15 @@ export class BucketStore implements VaultStore {
     this.#listing = undefined;
   }
 
-  async #listed(): Promise<{ readonly keys: readonly string[]; readonly trash: ReadonlySet<string> }> {
+  async #listed(): Promise<Listing> {
     if (this.#listing) return this.#listing;
     await Promise.all(this.#uploads.values());
     const { key } = this.#lease?.state.trash ?? {};
     const trash = key === undefined ? undefined : await this.s3.get(this.#pathOf(key), this.#signal);
+    const sizes = await this.s3.listSizes(this.#pathOf(""), this.#signal);
     return this.#listing = {
-      keys: (await this.s3.list(this.#pathOf(""), this.#signal)).filter((key) => SWEPT.test(key)),
+      keys: sizes.keys().filter((key) => SWEPT.test(key)).toArray(),
+      sizes,
       trash: new Set(new TextDecoder().decode(trash?.bytes).split("\n", TRASH_KEYS_MAX)),
     };
   }

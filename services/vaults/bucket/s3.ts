@@ -5,7 +5,7 @@ import { concatenate } from "../../../lib/concatenate.ts";
 import { throughProxy, trustNoAuthority, webFetch } from "../../../lib/io/http_client.ts";
 import { certificateAdvice } from "../../../lib/io/certificate_advice.ts";
 import { backOffMs, NineError, reasonOf } from "../../../os/mod.ts";
-import { type BucketSettings, OBJECT_BYTES_MAX, Outage } from "../store/mod.ts";
+import { type BucketSettings, OBJECT_BYTES_MAX, type ObjectSizes, Outage } from "../store/mod.ts";
 import {
   failureOf,
   isTransient,
@@ -18,6 +18,7 @@ import {
   XML_BYTES_MAX,
 } from "./replies.ts";
 import { freeNow } from "../../../lib/free_now.ts";
+import { PIECE_BYTES, piecesOf, streamedBody } from "./streamed_body.ts";
 import type { UploadLimit } from "./upload_limit.ts";
 
 const TRIES = 6;
@@ -28,7 +29,7 @@ const SILENT_TRIES = 3;
 /** A client may be waiting for the object. */
 const SILENT_READS = 2;
 /**
- * `fetch` shows no progress of an upload, so it gets time by its size. Four uploads share the link, so the first rate suits
+ * Buffers on the way may hold a whole upload, so it gets time by its size. Four uploads share the link, so the first rate suits
  * an uplink of 0.5 Mbit/s. Each time-out halves it.
  */
 const UPLOAD_BYTES_PER_MS = { first: 15, least: 2 };
@@ -63,6 +64,8 @@ export class S3 {
   requests = 0;
   /** A reply has named a version, so the bucket may keep what is deleted or overwritten. */
   mayKeepVersions = false;
+  /** When an object's bytes last moved, or a listing or a deletion went on. The renewal of a lease does not count. */
+  movedMs = 0;
   readonly silentMs: number;
   readonly #limit: UploadLimit | undefined;
   readonly #base: string;
@@ -124,6 +127,7 @@ export class S3 {
   /** With `versionId`, it deletes that version for good. */
   async delete(key: string, signal: AbortSignal, versionId?: string): Promise<void> {
     const reply = await this.#send({ method: "DELETE", key, query: versionId ? { versionId } : {} }, signal);
+    this.movedMs = performance.now();
     if (isMissing(reply) || reply.field("Code") === "NoSuchVersion") return;
     if (versionId && reply.status >= 400) throw new NineError("EACCES", quoted(reply, this.settings));
     this.#checked(reply);
@@ -183,17 +187,25 @@ export class S3 {
 
   /** The keys that begin with `start`, without it; or the folders there. */
   async list(start: string, signal: AbortSignal, { folders = false } = {}): Promise<string[]> {
+    return [...(await this.listSizes(start, signal, { folders })).keys()];
+  }
+
+  /** Like `list`, with the size of each object. */
+  async listSizes(start: string, signal: AbortSignal, { folders = false } = {}): Promise<ObjectSizes> {
     const prefix = this.#prefix + start;
     const query: Record<string, string> = { "list-type": "2", prefix, ...folders && { delimiter: "/" } };
-    const names: string[] = [];
-    for (let page = 0; page < PAGES_MAX && names.length <= PAGES_MAX * 1000; page++) {
+    const found: ObjectSizes = new Map();
+    for (let page = 0; page < PAGES_MAX && found.size <= PAGES_MAX * 1000; page++) {
       const texts = textsOf(this.#checked(await this.#send({ method: "GET", query }, signal)).bytes);
       const all = (path: string) => texts?.get(`ListBucketResult/${path}`) ?? [];
-      for (const key of all(folders ? "CommonPrefixes/Prefix" : "Contents/Key")) {
-        names.push(key.slice(prefix.length));
+      const keys = all(folders ? "CommonPrefixes/Prefix" : "Contents/Key");
+      const sizes = all("Contents/Size");
+      for (const [i, key] of keys.entries()) {
+        // Sizes that some entries lack cannot be matched to their keys.
+        found.set(key.slice(prefix.length), sizes.length === keys.length ? Number(sizes[i]) : undefined);
       }
       // A page may be short, or empty, and not be the last.
-      if (all("IsTruncated")[0] === "false") return names;
+      if (all("IsTruncated")[0] === "false") return found;
       const [token] = all("NextContinuationToken");
       if (token === undefined || token === query["continuation-token"]) break;
       query["continuation-token"] = token;
@@ -252,11 +264,19 @@ export class S3 {
     }, this.silentMs + uploadMs);
     trustNoAuthority();
     const signal = AbortSignal.any([by, silent.signal]);
+    const isTransfer = (body?.length ?? 0) > PIECE_BYTES || request.method === "GET";
+    const onProgress = (): void => {
+      timer.refresh();
+      if (isTransfer) this.movedMs = performance.now();
+    };
+    let sent: BodyInit | undefined = body;
+    if (body && limit) sent = limit.paced(body, signal, onProgress);
+    else if (body && isTransfer) sent = streamedBody(body.length, () => piecesOf(body, onProgress));
     this.requests++;
     const response = await webFetch(url, {
       method,
       headers,
-      body: body && limit ? limit.paced(body, signal, () => timer.refresh()) : body,
+      body: sent,
       signal,
       redirect: "manual",
     });
@@ -267,7 +287,7 @@ export class S3 {
     let parts = [] as Uint8Array[];
     let length = 0;
     for await (const part of response.body ?? []) {
-      timer.refresh();
+      onProgress();
       parts.push(part);
       if ((length += part.length) <= bytesMax) continue;
       // Nothing that large was written, so it counts as damaged.

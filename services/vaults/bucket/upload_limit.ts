@@ -1,6 +1,7 @@
 import { lookup } from "node:dns/promises";
 import { pause } from "../../../lib/async/pause.ts";
 import { isOnLan } from "../../../lib/io/lan.ts";
+import { streamedBody } from "./streamed_body.ts";
 
 /** The keys of `mesh:` in lux9.yaml that concern buckets. */
 export interface BandwidthSettings {
@@ -28,15 +29,9 @@ export class UploadLimit {
     return !found?.every(({ address }) => isOnLan(address));
   }
 
-  /**
-   * A body for `fetch` that leaves at the limit's pace. It is a Blob because Deno sends a bare stream without
-   * Content-Length, which S3 requires (denoland/deno#20274).
-   */
+  /** A body for `fetch` that leaves at the limit's pace. */
   paced(bytes: Uint8Array, signal: AbortSignal, onProgress: () => void): Blob {
-    return Object.defineProperties(new Blob(), {
-      size: { value: bytes.length },
-      stream: { value: () => ReadableStream.from(this.#pieces(bytes, signal, onProgress)) },
-    });
+    return streamedBody(bytes.length, () => this.#pieces(bytes, signal, onProgress));
   }
 
   get #bytesPerSecond(): number | undefined {

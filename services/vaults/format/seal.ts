@@ -14,7 +14,7 @@ export function seal(bytes: Uint8Array): { readonly ref: Ref; readonly sealed: U
   const name = randomBytes(16);
   const key = randomBytes(32);
   const cipher = createCipheriv(CIPHER, key, NONCE, { authTagLength: TAG_BYTES });
-  const sealed = new Uint8Array(paddedLength(bytes.length + TAG_BYTES));
+  const sealed = new Uint8Array(sealedLength(bytes.length));
   transform(cipher, bytes, sealed);
   const padding = sealed.subarray(bytes.length, -TAG_BYTES);
   transform(cipher, padding, padding);
@@ -29,7 +29,7 @@ export function unseal(
   sealed: Uint8Array,
   into: Uint8Array = new Uint8Array(sealed.length),
 ): Uint8Array | undefined {
-  if (sealed.length !== paddedLength(bytes + TAG_BYTES)) return undefined;
+  if (sealed.length !== sealedLength(bytes)) return undefined;
   const decipher = createDecipheriv(CIPHER, Uint8Array.fromHex(key), NONCE, { authTagLength: TAG_BYTES });
   decipher.setAuthTag(sealed.subarray(-TAG_BYTES));
   transform(decipher, sealed.subarray(0, -TAG_BYTES), into);
@@ -39,6 +39,11 @@ export function unseal(
     return undefined;
   }
   return into.subarray(0, bytes);
+}
+
+/** The size of the object that seals so many bytes. */
+export function sealedLength(bytes: number): number {
+  return paddedLength(bytes + TAG_BYTES);
 }
 
 /** In small steps, as the cipher allocates each result. */

@@ -5,7 +5,7 @@ import type { ExchangePort, Frame } from "../../../state/volume/mod.ts";
 import type { LockedStore } from "../exchange/mod.ts";
 import type { Calls, Jobs } from "./messages.ts";
 import { bufferOf } from "./buffer_of.ts";
-import { OBJECT, sweep } from "../store/mod.ts";
+import { listSizes, OBJECT, sweep } from "../store/mod.ts";
 import type { SpareWorker } from "./spare_worker.ts";
 
 /** After an abort, a job has this long to close its files before its Worker is ended. */
@@ -36,6 +36,7 @@ export async function runJob<Kind extends keyof Jobs>(
   let isOver = false;
   const calls: Calls = {
     list: (group) => store.list(group),
+    listSizes: (group) => listSizes(store, group),
     async get(name) {
       const bytes = await store.get(name);
       onBytes?.(bytes?.length ?? 0);

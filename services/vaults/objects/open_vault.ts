@@ -1,7 +1,7 @@
 import { NineError } from "../../../os/mod.ts";
-import { checksumOf, type Opened, openHead, sealHead } from "../format/mod.ts";
+import { checksumOf, type Opened, openHead, sealedLength, sealHead } from "../format/mod.ts";
 import { formatOf, type Head, type Ref, refsOf } from "../head/mod.ts";
-import { GROUPS, HEAD, HEADS } from "../store/mod.ts";
+import { GROUPS, HEAD, HEADS, listSizes } from "../store/mod.ts";
 import type { LockedStore, Objects } from "./objects.ts";
 import { StoredChunks } from "./stored_chunks.ts";
 import { Catalog } from "./catalog.ts";
@@ -151,8 +151,8 @@ export class OpenVault implements AsyncDisposable {
   }
 
   /**
-   * Notes the objects that are missing, and reads the suspects and `count` random others. Returns the names of objects
-   * that the head does not use, as an interrupted change leaves them.
+   * Notes the objects that are missing. Reads those that are listed with a wrong size, the suspects, and `count` random
+   * others. Returns the names of objects that the head does not use, as an interrupted change leaves them.
    */
   async audit(count: number, suspects: ReadonlySet<string> = new Set()): Promise<string[]> {
     const { objects } = this;
@@ -164,7 +164,7 @@ export class OpenVault implements AsyncDisposable {
     const chosen = [] as { readonly ref: Ref }[];
     let unread = 0;
     for (const group of GROUPS) {
-      const found = new Set(await objects.store.list(group));
+      const found = await listSizes(objects.store, group);
       for (
         const each of [
           ...others.filter(({ name }) => name[0] === group),
@@ -172,15 +172,17 @@ export class OpenVault implements AsyncDisposable {
         ]
       ) {
         const { name } = each;
+        const bytes = found.get(name);
+        const hasWrongSize = bytes !== undefined && bytes !== sealedLength(each.ref.bytes);
         if (!found.delete(name)) objects.damage.set(name, "missing");
-        else if (suspects.has(name)) await objects.check(each.ref);
+        else if (hasWrongSize || suspects.has(name)) await objects.check(each.ref);
         else if (!objects.sound.has(name)) {
           // Reservoir sampling.
           const at = ++unread <= count ? chosen.length : Math.floor(Math.random() * unread);
           if (at < count) chosen[at] = each;
         }
       }
-      for (const name of found) unused.push(name);
+      for (const name of found.keys()) unused.push(name);
     }
     await mapConcurrently(chosen, READS_MAX, ({ ref }) => objects.check(ref));
     return unused;

@@ -12,7 +12,9 @@ const name = z.string().max(64);
 export const REQUEST = z.discriminatedUnion("do", [
   z.object({ do: z.enum(["folders", "drop"]) }),
   z.object({ do: z.literal("lock"), name, mode: z.enum(LOCK_MODES) }),
-  z.object({ do: z.enum(["heads", "list", "get", "put", "remove"]), name }),
+  z.object({ do: z.enum(["heads", "get", "put", "remove"]), name }),
+  // With `withSizes`, each name of the reply is NAME:BYTES. Nodes up to 0.5.0 ignore it.
+  z.object({ do: z.literal("list"), name, withSizes: z.boolean().optional() }),
 ]);
 export type Request = z.infer<typeof REQUEST>;
 
@@ -32,6 +34,8 @@ const SILENT_MAX = 4;
 
 /** Messages on a stream of the kind `vault`. */
 export class Channel {
+  /** When a part of a message was last sent or received. Keep-alives do not count, as they go on while a disk hangs. */
+  movedMs = 0;
   readonly #frames: FrameStream;
   readonly #timer: ReturnType<typeof setInterval>;
   #message = Promise.withResolvers<{ json: Uint8Array; data: Uint8Array }>();
@@ -63,6 +67,7 @@ export class Channel {
       const part = data.subarray(at, at + PART_BYTES);
       const rate = this.bytesPerSecond();
       await Promise.all([this.#frames.send(KIND.data, part), rate && pause(part.length / rate * 1000)]);
+      this.movedMs = performance.now();
     }
     await this.#frames.send(KIND.json, new TextEncoder().encode(JSON.stringify(json)));
   }
@@ -91,6 +96,7 @@ export class Channel {
     let bytes = 0;
     for await (const { kind, payload } of this.#frames) {
       if (kind === KIND.alive) continue;
+      this.movedMs = performance.now();
       if (this.#isAnswered) throw new NineError("EPROTO", "The other node sent a message out of turn");
       if (kind === KIND.json) {
         this.#isAnswered = true;

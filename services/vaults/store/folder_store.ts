@@ -8,14 +8,19 @@ import {
   type LockMode,
   OBJECT,
   OBJECT_BYTES_MAX,
+  type ObjectSizes,
   type VaultStore,
 } from "./vault_store.ts";
 import { freeNow } from "../../../lib/free_now.ts";
+import { mapConcurrently } from "../../../lib/async/slots.ts";
+import { DiskGate } from "./disk_gate.ts";
 import { type DownloadedHead, downloadedHeads, STATE_FILE } from "./downloaded_heads.ts";
 
 /** Objects leave this much of the disk free, or this part of a small one. So a head always fits, and so does the node's own work. */
 const RESERVE_BYTES = 64 * 1024 * 1024;
 const RESERVE_PART = 1 / 20;
+/** On a network share, each size may cost a round trip. */
+const SIZES_AT_ONCE = 3;
 
 /** A vault in a folder of this machine. Every call is asynchronous, as the disk may be slow or far away. */
 export class FolderStore implements VaultStore {
@@ -26,17 +31,29 @@ export class FolderStore implements VaultStore {
   /** The lock outlives `close` until the changes that are under way have ended. */
   #changing: Promise<unknown> = Promise.resolve();
 
-  constructor(readonly root: string) {}
+  readonly #gate: DiskGate;
+
+  constructor(readonly root: string) {
+    this.#gate = DiskGate.of(root);
+  }
+
+  get movedMs(): number {
+    return this.#gate.watchdog.movedMs;
+  }
 
   folders(): Promise<string[]> {
-    return namesIn(this.root, FOLDER);
+    return this.#gate.run(() => namesIn(this.root, FOLDER));
   }
 
-  async heads(folder: string): Promise<string[]> {
-    return await this.#headsIn(this.#pathOf(folder));
+  heads(folder: string): Promise<string[]> {
+    return this.#gate.run(async () => await this.#headsIn(this.#pathOf(folder)));
   }
 
-  async lock(folder: string, mode: LockMode): Promise<void> {
+  lock(folder: string, mode: LockMode): Promise<void> {
+    return this.#gate.run(() => this.#lock(folder, mode));
+  }
+
+  async #lock(folder: string, mode: LockMode): Promise<void> {
     if (this.#locked !== undefined) throw new NineError("EINVAL", "A folder of the vault is locked already");
     const path = this.#pathOf(folder);
     if (mode === "create") {
@@ -65,14 +82,29 @@ export class FolderStore implements VaultStore {
 
   async list(group: string): Promise<string[]> {
     const path = this.#folder("read");
-    if (group === HEADS) return await this.#headsIn(path);
+    if (group === HEADS) return await this.#gate.run(() => this.#headsIn(path));
     if (!GROUPS.includes(group)) {
       throw new NineError("EINVAL", `${JSON.stringify(group)} is no group of objects`);
     }
-    return await ignoreErrno(["ENOENT"], namesIn(`${path}/${group}`, OBJECT)) ?? [];
+    return await ignoreErrno(["ENOENT"], this.#gate.run(() => namesIn(`${path}/${group}`, OBJECT))) ?? [];
   }
 
-  async get(name: string): Promise<Uint8Array | undefined> {
+  async listSizes(group: string): Promise<ObjectSizes> {
+    const sizes: ObjectSizes = new Map();
+    await mapConcurrently(await this.list(group), SIZES_AT_ONCE, async (name) => {
+      const path = `${this.#parentOf(name, "read")}/${name}`;
+      const stat = await ignoreErrno(["ENOENT"], this.#gate.run(() => Deno.lstat(path)));
+      // The wrong size makes the audit read an object that has just gone, which tells a loss from an unplugged disk.
+      sizes.set(name, stat?.isFile ? stat.size : 0);
+    });
+    return sizes;
+  }
+
+  get(name: string): Promise<Uint8Array | undefined> {
+    return this.#gate.run(() => this.#get(name));
+  }
+
+  async #get(name: string): Promise<Uint8Array | undefined> {
     const path = `${this.#parentOf(name, "read")}/${name}`;
     const stat = await ignoreErrno(["ENOENT"], Deno.lstat(path));
     if (stat === undefined) {
@@ -141,7 +173,7 @@ export class FolderStore implements VaultStore {
   }
 
   #change(act: () => Promise<void>): Promise<void> {
-    const done = Promise.try(act);
+    const done = this.#gate.run(async () => await act());
     this.#changing = Promise.allSettled([this.#changing, done]).then(() => {});
     return done;
   }

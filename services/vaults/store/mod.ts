@@ -13,13 +13,17 @@ export {
   GROUPS,
   HEAD,
   HEADS,
+  listSizes,
   type LockMode,
   OBJECT,
   OBJECT_BYTES_MAX,
+  type ObjectSizes,
   sweep,
   UNREADABLE_HEAD,
   type VaultStore,
 } from "./vault_store.ts";
 export { Outage, outlastOutage, retryingReader } from "./outage.ts";
 export { packState, type State, unpackState } from "./state_object.ts";
+export { DiskGate } from "./disk_gate.ts";
+export { Watchdog, type WatchOptions } from "./watchdog.ts";
 export { lockWhenFree } from "./lock_when_free.ts";

@@ -1,6 +1,6 @@
 import { pause } from "../../../lib/async/pause.ts";
 import { backOffMs, NineError } from "../../../os/mod.ts";
-import type { VaultStore } from "./vault_store.ts";
+import { listSizes, type VaultStore } from "./vault_store.ts";
 
 const OUTAGE_MS_MAX = 3_600_000;
 const RETRY = { firstMs: 1000, lastMs: 30_000 };
@@ -40,13 +40,14 @@ export async function outlastOutage<T>(
 
 /** A store for a restore: its reads outlast outages, and it changes nothing. */
 export function retryingReader(
-  store: Pick<VaultStore, "list" | "get">,
+  store: Pick<VaultStore, "list" | "listSizes" | "get">,
   signal: AbortSignal,
   report: (reason: string | undefined) => void,
-): Pick<VaultStore, "list" | "get" | "put" | "remove"> {
+): Pick<VaultStore, "list" | "listSizes" | "get" | "put" | "remove"> {
   const refuse = () => Promise.reject(new NineError("EROFS", "A restore does not change the vault"));
   return {
     list: (group) => outlastOutage(() => store.list(group), signal, report),
+    listSizes: (group) => outlastOutage(() => listSizes(store, group), signal, report),
     get: (name) => outlastOutage(() => store.get(name), signal, report),
     put: refuse,
     remove: refuse,

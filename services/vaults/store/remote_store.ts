@@ -1,7 +1,15 @@
 import type { Duplex } from "../../../9p/mod.ts";
 import { NineError } from "../../../os/mod.ts";
 import { Channel, REPLY, type Request } from "./channel.ts";
-import { FOLDER, HEAD, HEADS, type LockMode, OBJECT, type VaultStore } from "./vault_store.ts";
+import {
+  FOLDER,
+  HEAD,
+  HEADS,
+  type LockMode,
+  OBJECT,
+  type ObjectSizes,
+  type VaultStore,
+} from "./vault_store.ts";
 import { Serial } from "../../../lib/async/serial.ts";
 
 /** A vault on another node. `serveStore` is the other end. */
@@ -11,6 +19,10 @@ export class RemoteStore implements VaultStore {
 
   constructor(duplex: Duplex, bytesPerSecond: () => number | undefined = () => undefined) {
     this.#channel = new Channel(duplex, bytesPerSecond);
+  }
+
+  get movedMs(): number {
+    return this.#channel.movedMs;
   }
 
   folders(): Promise<string[]> {
@@ -27,6 +39,19 @@ export class RemoteStore implements VaultStore {
 
   list(name: string): Promise<string[]> {
     return this.#names({ do: "list", name }, name === HEADS ? HEAD : OBJECT);
+  }
+
+  async listSizes(name: string): Promise<ObjectSizes> {
+    const sizes: ObjectSizes = new Map();
+    for (
+      const word of new TextDecoder().decode(await this.#ask({ do: "list", name, withSizes: true })).split(
+        " ",
+      )
+    ) {
+      const [object, bytes] = word.split(":");
+      if (OBJECT.test(object)) sizes.set(object, bytes ? Number(bytes) : undefined);
+    }
+    return sizes;
   }
 
   get(name: string): Promise<Uint8Array | undefined> {

@@ -1,7 +1,7 @@
 import type { Duplex } from "../../../9p/mod.ts";
 import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import { Channel, REQUEST, type Request } from "./channel.ts";
-import type { VaultStore } from "./vault_store.ts";
+import { listSizes, type VaultStore } from "./vault_store.ts";
 
 /** The client's present right to a folder. It is asked for each request, so a revocation holds at once. A guest only reads. */
 export type AccessTo = (folder: string) => "read" | "write" | "guest" | undefined;
@@ -50,7 +50,10 @@ export async function serveStore(
       }
       case "list":
         check(locked, "read");
-        return names(await store.list(request.name));
+        if (!request.withSizes) return names(await store.list(request.name));
+        return names(
+          Array.from(await listSizes(store, request.name), ([name, bytes]) => `${name}:${bytes ?? ""}`),
+        );
       case "get":
         check(locked, "read");
         return await store.get(request.name);

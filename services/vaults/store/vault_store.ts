@@ -3,6 +3,8 @@
  * only reads may overlap.
  */
 export interface VaultStore {
+  /** When a call last moved bytes or names, by `performance.now()`. It shows the progress within a long call. */
+  readonly movedMs?: number;
   folders(): Promise<string[]>;
   /** The names of a folder's heads, without waiting for its lock. Throws ENOENT if the folder is missing. */
   heads(folder: string): Promise<string[]>;
@@ -10,6 +12,8 @@ export interface VaultStore {
   lock(folder: string, mode: LockMode): Promise<void>;
   /** The heads, or the objects whose names begin with one of `GROUPS`. */
   list(group: string): Promise<string[]>;
+  /** The objects of a group, with their sizes. */
+  listSizes?(group: string): Promise<ObjectSizes>;
   /** Undefined if it is missing. */
   get(name: string): Promise<Uint8Array | undefined>;
   /** Atomic. Once a head is stored, it and all earlier objects are durable. It may take over an object's buffer. */
@@ -21,6 +25,9 @@ export interface VaultStore {
   drop(): Promise<void>;
   close(): void;
 }
+
+/** Objects by name. A size is undefined if the store does not tell it, as on a vault node up to 0.5.0. */
+export type ObjectSizes = Map<string, number | undefined>;
 
 /** `peek` reads without keeping writers out, so heads may change and objects may go. */
 export const LOCK_MODES = ["peek", "read", "write", "create"] as const;
@@ -40,6 +47,14 @@ export const OBJECT_BYTES_MAX = 16 * 1024 * 1024;
 /** The folder for a volume, from a hash that identifies it. */
 export function folderName(hex: string): string {
   return `lux9-${hex.slice(0, 32)}`;
+}
+
+export async function listSizes(
+  store: Pick<VaultStore, "list" | "listSizes">,
+  group: string,
+): Promise<ObjectSizes> {
+  if (store.listSizes) return await store.listSizes(group);
+  return new Map((await store.list(group)).map((name) => [name, undefined]));
 }
 
 export async function sweep(
