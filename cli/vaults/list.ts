@@ -4,9 +4,10 @@ import { withNode } from "../mesh/with_mesh.ts";
 import { print, printJson, printTable, shellWord, visible } from "../output.ts";
 import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { momentText } from "../text/field_text.ts";
-import { lostFolderText } from "../../services/folders/lost_folder_text.ts";
-import { askVaults, vaultsOf } from "../../services/jobs/vaults/client.ts";
-import { reportSynced, type Synced } from "../../services/jobs/vaults/report_synced.ts";
+import { vaultsOf } from "../../services/jobs/vaults/client.ts";
+import { reportSynced } from "../../services/jobs/vaults/report_synced.ts";
+import { syncVaults } from "../../services/jobs/vaults/sync_vaults.ts";
+import { judgeVault } from "../../services/vaults/vault_verdict.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 
 export function defineList(command: Command): void {
@@ -23,7 +24,8 @@ export function defineSync(command: Command): void {
     .option("--json", "as JSON")
     .details(`
 A running node does this by itself. The command waits until it is done, as before you unplug a disk, and also works while
-no node runs. It first waits for the volume's synced folders and connected replicas, and exits with 1 if one of them failed.
+no node runs. It first waits for the volume's synced folders and connected replicas, and exits with 1 if one of them failed,
+or if the backup lacks files that you have not excluded.
 
 Examples:
   lux9 vault sync && umount /media/usb
@@ -35,12 +37,12 @@ Examples:
       ) => {
         const rows = await withNode(
           options,
-          (tree) => askVaults<Synced[]>(TERMINAL, tree, { do: "sync", volume, heals: heal }),
+          (tree) => syncVaults(TERMINAL, tree, { volume, heals: heal }),
         );
         if (json) {
           printJson(rows);
         }
-        reportSynced(TERMINAL, rows, { isQuiet: json });
+        reportSynced(TERMINAL, rows, { isQuiet: json, promisesAll: true });
       },
     );
 }
@@ -67,7 +69,7 @@ async function list({ json, ...options }: ConnectAndJsonOptions): Promise<void> 
     if (requests !== undefined) print(visible(`${vault}: requests since the node's start: ${requests}`));
   }
   for (const row of vaults) {
-    const { volume, vault, reason, incident, upgrade, objectLock, gaps = [], claims = [], risks = [] } = row;
+    const { volume, vault, reason, incident, upgrade, objectLock, gaps = [], claims = [] } = row;
     for (const { id, node, time, isThis } of claims) {
       const text = isThis
         ? "it has the contents that leave this node, so it is no backup of them"
@@ -83,9 +85,8 @@ async function list({ json, ...options }: ConnectAndJsonOptions): Promise<void> 
     for (const text of new Set([reason, row.warning, row.sameDisk])) {
       if (text) print(visible(`${volume} in ${vault}: ${text}`));
     }
-    for (const { text } of risks) print(visible(`${volume} in ${vault}: ${text}`));
-    for (const lost of row.lostFolders ?? []) {
-      print(visible(`${volume} in ${vault}: ${lostFolderText(lost)}`));
+    for (const { kind, text } of judgeVault(row).problems) {
+      if (kind !== "incident") print(visible(`${volume} in ${vault}: ${text}`));
     }
     if (objectLock) print(visible(`${volume} in ${vault}: ${objectLock.text}`));
     if (upgrade) print(visible(`${volume} in ${vault}: ${upgrade}`));

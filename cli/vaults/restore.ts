@@ -1,6 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import { collect } from "../command_line/arguments.ts";
-import { gapText, vaultGap } from "../../lib/stages/mod.ts";
+import { gapText } from "../../lib/stages/mod.ts";
+import { vaultGap } from "../../services/vaults/vault_verdict.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { plural, print, printJson, shellWord, visible, warn } from "../output.ts";

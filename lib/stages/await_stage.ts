@@ -19,11 +19,14 @@ export interface Clock {
 /**
  * Waits until a stage has passed on the changes that it had at its first answer, so a stage that is fed all the time ends
  * the wait too. Returns false if it stalls or is gone. `look` gives undefined while the stage does not answer.
+ * `firstStallMs` is the limit until the stage is seen to move, for one that has stalled an earlier wait.
  */
 export async function awaitStage(
   look: () => Promise<Position | "gone" | undefined>,
   clock: Clock,
+  firstStallMs: number = STALL_MS,
 ): Promise<boolean> {
+  let stallMs = firstStallMs;
   let target: number | undefined;
   let last: Position | undefined;
   let movedMs = clock.nowMs();
@@ -32,10 +35,13 @@ export async function awaitStage(
     if (now === "gone") return false;
     if (now !== undefined) {
       if (now.passed >= (target ??= now.taken)) return true;
-      if (now.passed !== last?.passed || now.steps !== last.steps) movedMs = clock.nowMs();
+      if (now.passed !== last?.passed || now.steps !== last.steps) {
+        movedMs = clock.nowMs();
+        if (last !== undefined) stallMs = STALL_MS;
+      }
       last = now;
     }
-    if (clock.nowMs() - movedMs > STALL_MS) return false;
+    if (clock.nowMs() - movedMs > stallMs) return false;
     await clock.sleep(restMs);
   }
 }

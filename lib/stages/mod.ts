@@ -9,6 +9,6 @@ export { awaitStage, type Clock, type Position, STALL_MS } from "./await_stage.t
 export { type CopyFacts, copyGap } from "./copy_gap.ts";
 export { type FolderFacts, folderGap, type FolderSummary, summarize, summaryGaps } from "./folder_gap.ts";
 export { type Gap, GAP_STATES, gapText, needsAttention } from "./gap.ts";
-export { type VaultFacts, vaultGap } from "./vault_gap.ts";
+export type { StandingProblem, Verdict } from "./verdict.ts";
 export { needsVault } from "./needs_vault.ts";
 export { mergePointGaps, POINT_GAP_KINDS, type PointGap, pointGapText } from "./point_gaps.ts";

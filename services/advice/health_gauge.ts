@@ -5,14 +5,7 @@ import { isLive, Tokens } from "../../faces/access/mod.ts";
 import type { VersionDifference } from "../../faces/client/modules/mod.ts";
 import { within } from "../../lib/async/pause.ts";
 import type { RunningMesh } from "../../mesh/runtime/mod.ts";
-import {
-  type CopyFacts,
-  type FolderFacts,
-  folderGap,
-  needsAttention,
-  type VaultFacts,
-  vaultGap,
-} from "../../lib/stages/mod.ts";
+import { type CopyFacts, type FolderFacts, folderGap } from "../../lib/stages/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
 import { children } from "../../lib/supervisor/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
@@ -33,6 +26,8 @@ import type {
 import type { GaugedStore, VolumeGauge } from "./volume_gauge.ts";
 import type { VotersStatus } from "../../mesh/consensus/agreed/mod.ts";
 import type { NestedFolder } from "../folders/mod.ts";
+import type { VaultRow } from "../vaults/mod.ts";
+import { isSecondCopy, vaultGap } from "../vaults/vault_verdict.ts";
 import { metadataOf } from "./metadata_of.ts";
 import { tokensRestoredMs } from "./restored_tokens.ts";
 
@@ -43,18 +38,8 @@ export interface Gauged {
   diskSamples(): readonly DiskSample[];
   /** `store` opens the volume if it is not open. */
   volumes(): { name: string; at: string[]; isOpen: boolean; store(): Promise<GaugedStore> }[];
-  /** `time` is absent before a vault's first upload is complete. A quick list looks at no disk. */
-  vaults(
-    isQuick: boolean,
-  ): Promise<
-    (VaultFacts & {
-      volume: string;
-      time?: string;
-      takesEvicted?: boolean;
-      sameAs?: string;
-      claims?: readonly { node: string }[];
-    })[]
-  >;
+  /** A quick list looks at no disk. */
+  vaults(isQuick: boolean): Promise<VaultRow[]>;
   foldersOf(volume: string): Promise<FolderFacts[]>;
   nestedFoldersOf(volume: string): Promise<NestedFolder[]>;
   secondCopiesOf(volume: string, at: readonly string[]): Promise<VolumeHealth["secondCopies"]>;
@@ -89,10 +74,7 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
     const mesh = node.mesh();
     const allVaults = await node.vaults(effort !== "thorough");
     const goodVaultsOf = (name: string): number =>
-      allVaults.filter((row) => {
-        const gap = vaultGap(row);
-        return row.volume === name && row.time && !row.sameAs && !(gap && needsAttention(gap));
-      }).length;
+      allVaults.filter((row) => row.volume === name && isSecondCopy(row)).length;
     const volumes = await Promise.all(
       node.volumes().map(async ({ name, at, isOpen, store: open }) => {
         if (isQuick && !isOpen) return [];

@@ -15,6 +15,7 @@ import { shellWord } from "../../lib/text/shell_word.ts";
 import { splitWords } from "../../lib/text/words.ts";
 import { ignoreErrno, reasonOf } from "../../os/mod.ts";
 import { type FolderFacts, type Gap, gapText } from "../../lib/stages/mod.ts";
+import { FolderMonitor } from "./folder_monitor.ts";
 import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
 import { foldersInVolume, namespaceAccess, openingOf, volumeAt } from "./namespace_access.ts";
@@ -62,6 +63,7 @@ export class NodeFolders {
       readonly entry: FolderEntry;
       readonly real: string;
       readonly running?: RunningFolder;
+      readonly monitor?: FolderMonitor;
       readonly failure?: string;
     }
   >();
@@ -235,11 +237,8 @@ export class NodeFolders {
       return place && { volumeFolder: (await this.#options.volumes.store(volume!)).folder, top: place.path };
     };
     try {
-      return {
-        entry,
-        real,
-        running: paused ? undefined : this.start({ name, coverage, placeInVolume, ...spec }),
-      };
+      const running = paused ? undefined : this.start({ name, coverage, placeInVolume, ...spec });
+      return { entry, real, running, monitor: running && new FolderMonitor(running, real) };
     } catch (thrown) {
       this.#options.onError(entry.folder, entry.path, reasonOf(thrown));
       return { entry, real, failure: reasonOf(thrown) };
@@ -248,22 +247,27 @@ export class NodeFolders {
 
   rows(): Promise<FolderRow[]> {
     const synced = [...this.#declared.values(), ...this.#running.values()].map(({ real }) => real);
-    return Promise.all([...this.#declared.values()].map(async ({ entry, real, running, failure }) => {
-      const { folder, path, direction = "both", thin, backup } = entry;
-      const { ignoredBelow = [], ...status } = await running?.status() ??
-        idleStatus(failure === undefined ? "paused" : "failing", failure);
-      const missed = await missedExclusions(this.#options, entry);
-      return {
-        folder,
-        path,
-        direction,
-        ...thin && { thin },
-        ...backup && { backup },
-        ...status,
-        ...groupIgnored(real, ignoredBelow, backup ? synced : []),
-        ...missed.length > 0 && { missedExclusions: missed },
-      };
-    }));
+    return Promise.all(
+      [...this.#declared.values()].map(async ({ entry, real, running, monitor, failure }) => {
+        await monitor?.noticeMounts();
+        const { folder, path, direction = "both", thin, backup } = entry;
+        const { ignoredBelow = [], ...status } = await running?.status() ??
+          idleStatus(failure === undefined ? "paused" : "failing", failure);
+        const isStalled = status.state !== "failing" && await monitor?.isStalled();
+        const missed = await missedExclusions(this.#options, entry);
+        return {
+          folder,
+          path,
+          direction,
+          ...thin && { thin },
+          ...backup && { backup },
+          ...status,
+          ...groupIgnored(real, ignoredBelow, backup ? synced : []),
+          ...missed.length > 0 && { missedExclusions: missed },
+          ...isStalled && { isStalled },
+        };
+      }),
+    );
   }
 
   /** The facts of a volume's folders and links. */

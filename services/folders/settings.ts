@@ -51,6 +51,8 @@ export type FolderRow =
     readonly ignoredByInner?: readonly IgnoredNames[];
     /** Of a backup folder: the exclusions whose brackets keep them from matching the path that they spell out. */
     readonly missedExclusions?: readonly string[];
+    /** It has changes to pass on, and has made no progress for as long as a wait allows. */
+    readonly isStalled?: boolean;
   };
 
 /** The absolute path of an entry's `folder`. It is normalized because HOME may end with a slash. */

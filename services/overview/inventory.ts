@@ -2,24 +2,23 @@
  * The inventory of everything on a node that holds users' data, each with the evidence for its backup. An item starts without
  * any: the absence of complaints proves nothing. See docs/design/status.md.
  */
-import { folderGap } from "../../lib/stages/mod.ts";
 import type { VolumeHealth } from "../advice/mod.ts";
 import type { FolderRow } from "../folders/settings.ts";
 import type { VaultRow } from "../vaults/mod.ts";
 import type { Facts } from "./facts.ts";
 import type { Evidence, Item } from "./line.ts";
+import type { Verdicts } from "./verdicts.ts";
 
 type Backup = Pick<Item, "backup" | "evidence" | "except">;
 const NONE: Backup = { backup: "none" };
 const UNCONFIRMED: Backup = { backup: "unconfirmed" };
 
-/** `sound` are the vaults that are known to have all changes, as `hasAllChanges` says, and against which nothing speaks. */
-export function inventoryOf(facts: Facts, sound: readonly VaultRow[]): Item[] {
+export function inventoryOf(facts: Facts, verdicts: Verdicts): Item[] {
   const { folders = [], vaults = [], served = [], servers = [] } = facts;
   const synced = folders.map((row): Item => ({
     kind: "folder",
     name: row.folder,
-    ...folderBackup(row, facts, sound),
+    ...folderBackup(row, facts, verdicts),
   }));
   const lost = new Set(vaults.flatMap(({ lostFolders = [] }) => lostFolders).map(({ folder }) => folder));
   /** A path of the machine has the backup of the synced folder whose volume was found to have it. */
@@ -33,7 +32,7 @@ export function inventoryOf(facts: Facts, sound: readonly VaultRow[]): Item[] {
     ...volumesWithData(facts).map((name): Item => ({
       kind: "volume",
       name,
-      ...volumeBackup(name, facts, sound),
+      ...volumeBackup(name, facts, verdicts.evidence),
     })),
     ...synced.filter(({ backup }, i) => backup !== "none" || !isEmpty(folders[i])),
     ...Array.from(lost, (name): Item => ({ kind: "lost-folder", name, ...NONE })),
@@ -47,24 +46,13 @@ export function inventoryOf(facts: Facts, sound: readonly VaultRow[]): Item[] {
   ];
 }
 
-/** Whether the vault lacks changes of its volume, or of a stage before that. */
-export function lacksChanges({ hasChanges, time, gaps, lostFolders }: VaultRow): boolean {
-  return hasChanges || time === undefined || gaps !== undefined || lostFolders !== undefined;
-}
-
-/** Whether the vault had, at the last contact, all that its volume and the volume's folders have now. Age does not matter. */
-export function hasAllChanges(row: VaultRow): boolean {
-  const isKnownState = ["current", "working", "away", "paused"].includes(row.state);
-  return isKnownState && !row.sameAs && !row.isGone && !lacksChanges({ ...row, lostFolders: undefined });
-}
-
 /** The volume that has a synced folder's path. */
 export function volumeOfFolder({ health }: Facts, folder: string): VolumeHealth | undefined {
   return health?.volumes.find(({ folders }) => folders?.includes(folder));
 }
 
 /** The changes in a folder that it does not send to its volume. */
-function keptBackCount({ direction, unsynced, specialFiles = 0 }: FolderRow): number {
+export function keptBackCount({ direction, unsynced, specialFiles = 0 }: FolderRow): number {
   return direction === "send-only" ? 0 : unsynced.count - specialFiles;
 }
 
@@ -120,15 +108,13 @@ function outerBackup(
   return { backup, evidence: evidence && { ...evidence, backupFolder: outer.folder } };
 }
 
-function folderBackup(row: FolderRow, facts: Facts, sound: readonly VaultRow[]): Backup {
+function folderBackup(row: FolderRow, facts: Facts, { folders, evidence: sound }: Verdicts): Backup {
   const volume = volumeOfFolder(facts, row.folder);
   if (volume === undefined) return UNCONFIRMED;
   const nested = volume.outerBackups?.folders.find(({ folder }) => folder === row.folder);
   const stored = nested ? outerBackup(nested.outer, facts, sound) : ownBackup(volume.name, facts, sound);
   if (stored.backup !== "confirmed") return stored;
-  if (folderGap(row) || volume.gaps.some(({ stage, name }) => stage === "folder" && name === row.folder)) {
-    return UNCONFIRMED;
-  }
+  if (folders.get(row)?.state.kind !== "synced") return UNCONFIRMED;
   const except: NonNullable<Item["except"]>[number][] = [];
   if (nested?.leftOut.count) except.push("left-out-files");
   if (row.ignoredByInner?.length) except.push("ignored-files");

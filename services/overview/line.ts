@@ -1,5 +1,4 @@
-import { type Gap, needsAttention } from "../../lib/stages/mod.ts";
-import { shellWord } from "../../lib/text/shell_word.ts";
+import { type Gap, needsAttention, type StandingProblem } from "../../lib/stages/mod.ts";
 
 /** The worst comes first. `working` ends by itself. */
 const LEVELS = ["attention", "working", "unknown", "ok"] as const;
@@ -52,6 +51,8 @@ export interface Line {
   readonly name: string;
   readonly level: Level;
   readonly text: string;
+  /** Set if the line is one of the standing problems of its folder or vault, which may then have several lines. */
+  readonly problem?: StandingProblem["kind"];
   /** The next step. */
   readonly command?: string;
   /** When it was last confirmed to have all changes. */
@@ -60,6 +61,8 @@ export interface Line {
   readonly scannedAt?: string;
   /** Of a folder or vault: it lacks changes. */
   readonly isBehind?: boolean;
+  /** Of a folder or vault that is `working`: only new changes keep it busy, and not a start or a retry. */
+  readonly isKeepingUp?: boolean;
   /** Set on a `backup` line that is not about a whole volume or a served folder. */
   readonly data?:
     | "server-state"
@@ -81,6 +84,8 @@ export interface Line {
   readonly isSent?: boolean;
   /** A node lacks changes or an answer, and waiting may bring them. */
   readonly isPending?: boolean;
+  /** Of a node that is `working`: how far each volume has come. */
+  readonly deliveries?: readonly Delivery[];
   readonly progress?: { readonly bytes: number; readonly bytesAll?: number };
   /** Of a folder of lux9.yaml: its path in the tree, its state, and the number of files whose deletion is held. */
   readonly folder?: {
@@ -92,6 +97,15 @@ export interface Line {
     readonly isContinuing?: boolean;
     readonly canRefill?: boolean;
   };
+}
+
+/** Lets a wait end although programs keep writing, so that two replicas are never equal. */
+export interface Delivery {
+  readonly volume: string;
+  /** The node's replica has all that this node's volume has now. */
+  readonly hasArrived: boolean;
+  /** Set while its folders are busy: the time by its clock, and the time up to which they have copied all changes. */
+  readonly folders?: { readonly nowMs: number; readonly copiedMs: number };
 }
 
 export function worst(levels: readonly Level[]): Level {
@@ -107,8 +121,8 @@ export function levelBehind(gap: Gap): Level {
   return gap.stage === "folder" && gap.node === undefined && needsAttention(gap) ? "unknown" : levelOf(gap);
 }
 
-export function commandOf(...words: string[]): string {
-  return ["lux9", ...words].map(shellWord).join(" ");
+export function stateText({ state, reason }: Gap): string {
+  return reason ? `${state}: ${reason}` : state;
 }
 
 export function vaultLineName({ volume, vault }: { volume: string; vault: string }): string {

@@ -22,7 +22,12 @@ export async function nodeMetrics(facts: Facts, { lines }: Overview): Promise<st
   ].join("");
 }
 
-function problemMetrics(problems: readonly Problem[]): string[] {
+function problemMetrics(all: readonly Problem[]): string[] {
+  // One sample for each folder or vault, with its worst problem.
+  const problems = Array.from(
+    Map.groupBy(all, ({ id, subject }) => subject ?? id).values(),
+    (same) => same.find(({ isWarning }) => !isWarning) ?? same[0],
+  );
   const severityOf = ({ isWarning }: Problem) => isWarning ? "warning" : "critical";
   return [
     gauge(
@@ -35,7 +40,7 @@ function problemMetrics(problems: readonly Problem[]): string[] {
     gauge(
       "lux9_problem",
       "1 for each problem that lux9 status shows.",
-      problems.map((one) => [{ id: one.id, severity: severityOf(one) }, 1]),
+      problems.map((one) => [{ id: one.subject ?? one.id, severity: severityOf(one) }, 1]),
     ),
   ];
 }

@@ -1,47 +1,44 @@
 /**
- * The answers that commands take from an overview. They run in the command and read only released fields, so they also
+ * The exit codes that commands take from an overview. They run in the command, and need only released fields, so they also
  * work with an older node.
  */
 import type { Line, Overview } from "./line.ts";
 
-/** Whether `status --check` succeeds. After a wait, the changes that are on their way are newer than the command. */
-export function passesCheck({ lines }: Overview, { hasWaited }: { hasWaited: boolean }): boolean {
-  return lines.every(({ level }) => level === "ok" || hasWaited && level === "working");
+/** What a wait has proven about the changes from before it. Both sets have the keys of lines. */
+export interface WaitResult {
+  /** The stages that have had those changes. */
+  readonly done: ReadonlySet<string>;
+  /** The vaults that were asked and have failed, whatever their lines say later. */
+  readonly failed: ReadonlySet<string>;
 }
 
-export function lineKey({ kind, name }: Line): string {
-  return `${kind} ${name}`;
-}
-
-/** Nodes up to 0.2.0 send only `awaySince`. */
-export function isAway(line: Line): boolean {
-  return line.isAway ?? line.awaySince !== undefined;
-}
-
-/** The volumes and nodes that have all changes of this node now. */
-export function copiesDone(overview: Overview): Line[] {
-  return linesOf(overview, "volume", "node").filter(({ level, isSent }) => level === "ok" || isSent);
-}
-
-/** The volumes and nodes that are worth waiting for. `done` has the keys of the stages that have had the changes once. */
-export function copiesAwaited(overview: Overview, done: ReadonlySet<string>): Line[] {
-  const isVaultBehind = (node: string) =>
-    linesOf(overview, "vault").some(({ name, level }) => level !== "ok" && name.endsWith(` in ${node}`));
-  return linesOf(overview, "volume", "node").filter((line) =>
-    (line.level === "working" || line.isPending) && !done.has(lineKey(line)) ||
-    isAway(line) && isVaultBehind(line.name)
+/** Whether `status --check` succeeds. Changes on their way pass only at a stage that a wait has found done. */
+export function passesCheck({ lines }: Overview, waited?: WaitResult): boolean {
+  if (waited?.failed.size) return false;
+  return lines.every((line) =>
+    line.level === "ok" || line.level === "working" && waited?.done.has(lineKey(line))
   );
 }
 
-/** The stages that are not known to have the changes from before a wait, so that `status --wait` fails. */
-export function unsentLines(overview: Overview, done: ReadonlySet<string>): Line[] {
-  return linesOf(overview, "folder", "volume", "node", "vault", "check").filter((line) => {
+/** The keys of the stages that are not known to have the changes from before a wait, so that `status --wait` fails. */
+export function unsentStages(overview: Overview, { done, failed }: WaitResult): string[] {
+  const unsent = linesOf(overview, "folder", "volume", "node", "vault", "check").filter((line) => {
     // On a slow disk, a stage that has passed the changes on may be too busy to answer the next question in time.
     const isBusy = line.level === "unknown" && !line.isSent && (line.kind === "folder" || line.isPending);
     return line.level === "working" || isBusy
       ? !done.has(lineKey(line))
       : line.level !== "ok" && !line.isSent;
   });
+  return [...new Set([...unsent.map(lineKey), ...failed])];
+}
+
+export function lineKey({ kind, name }: Pick<Line, "kind" | "name">): string {
+  return `${kind} ${name}`;
+}
+
+/** Nodes up to 0.2.0 send only `awaySince`. */
+export function isAway(line: Line): boolean {
+  return line.isAway ?? line.awaySince !== undefined;
 }
 
 export function linesOf({ lines }: Overview, ...kinds: Line["kind"][]): Line[] {

@@ -184,12 +184,17 @@ Deno.test("overviewOf: without evidence nothing is backed up, although no part c
     [synced({ state: "incomplete", problems: one }), /no complete backup of \/home\/ada is confirmed$/],
     [synced({ direction: "receive-only", unsynced: one }), /no backup of changes in \/home\/ada$/],
     [{ served: ["/home/ada/excluded"] }, /no backup of \/home\/ada\/excluded$/],
-    [vault({ state: "a later state" as "away" }), /no complete backup of data, \/home\/ada is confirmed$/],
   ];
   for (const [facts, expected] of cases) {
     assert.match(judged(facts).verdict, expected);
     assert.equal(judged(facts).level, "ok");
   }
+  const unknown = judged(vault({ state: "a later state" as "away" }));
+  assert.deepEqual([unknown.level, ...unknown.items!.map(({ backup }) => backup)], [
+    "unknown",
+    "unconfirmed",
+    "unconfirmed",
+  ]);
 });
 
 Deno.test("overviewOf: a lost folder and known damage need attention, with a way to mend and to retire each", () => {

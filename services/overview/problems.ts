@@ -5,6 +5,8 @@ import { type Line, vaultLineName } from "./line.ts";
 export interface Problem {
   /** It stays the same while the problem lasts, although the text may change. */
   readonly id: string;
+  /** For a standing problem: the id that its folder or vault has when it fails. */
+  readonly subject?: string;
   readonly text: string;
   readonly command?: string;
   /** It does not fail `status --check`. */
@@ -19,22 +21,35 @@ export interface Problems {
 
 export function problemsOf(lines: readonly Line[], { advice, failures }: Facts): Problems {
   const shown = lines.filter((line) => (line.level === "attention" || line.isWarning) && !line.isConsequence);
-  const present = Array.from(Map.groupBy(shown, idOf), ([id, same]): Problem => {
+  const present = Array.from(Map.groupBy(shown, problemIdOf), ([id, same]): Problem => {
     const [{ kind, name, command }] = same;
     const text = same.map((line) => line.text).join("; ");
     return {
       id,
+      ...same[0].problem && { subject: idOf(same[0]) },
       text: kind === "advice" ? text : `${kind} ${name}: ${text}`,
       command,
       isWarning: same.every(({ isWarning }) => isWarning),
     };
   });
+  // A folder with a growing log is never at rest, and its failures must end all the same.
+  const unsettled = lines.filter(({ level, isWarning, isKeepingUp }) =>
+    level !== "ok" && !isKeepingUp || isWarning
+  );
   const open = new Set([
-    ...lines.filter(({ level, isWarning }) => level !== "ok" || isWarning).map(idOf),
+    ...unsettled.map(problemIdOf),
     ...advice?.findings.flatMap(({ id, explains = [] }) => [id, ...explains]) ?? [],
   ]);
+  // A folder that is paused or starting does not know its standing problems.
+  const isUnseen = (id: string) =>
+    unsettled.some((line) => !line.problem && id.startsWith(`${idOf(line)}\0`));
   const isComplete = failures.length === 0 && !advice?.unchecked.length;
-  return { present, hasEnded: (id) => isComplete && !open.has(id) };
+  return { present, hasEnded: (id) => isComplete && !open.has(id) && !isUnseen(id) };
+}
+
+/** Each standing problem is announced by itself, so that one that lasts does not silence the next. */
+function problemIdOf(line: Line): string {
+  return line.problem ? `${idOf(line)}\0${line.problem}` : idOf(line);
 }
 
 /** Leaves out the findings whose cause has a line that needs attention. Lines about backups and nodes stay, with a mark. */

@@ -5,6 +5,9 @@ import { connect, shareOf, vaultsThere } from "./locations.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 import type { Backups } from "./backups.ts";
 
+/** A vault node whose disk hangs must not hold up the commands for other vaults. */
+const ANSWER_MS = 15_000;
+
 /** Finds the node's shared volumes on the vault nodes of its mesh. */
 export class Discovery {
   #isDue = false;
@@ -44,7 +47,10 @@ export class Discovery {
       const store = files.length > 0 && await connect(this.host, place, signal).catch(() => undefined);
       if (!store) continue;
       for (const file of files) {
-        const heads = await orAborted(store.heads(file.folder), signal).catch(() => []);
+        const heads = await orAborted(
+          store.heads(file.folder),
+          AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS)]),
+        ).catch(() => []);
         if (heads.length > 0) this.backups.enter(file);
       }
       store.close();

@@ -5,12 +5,12 @@ import type { Key } from "../../mesh/membership/mod.ts";
 import { ignoreErrno, NineError } from "../../os/mod.ts";
 import { type FolderFacts, folderGap } from "../../lib/stages/mod.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
-import { lostFolderText } from "../folders/lost_folder_text.ts";
 import type { FolderEntry } from "../folders/settings.ts";
 import { shareOf, storedFolder } from "./locations.ts";
 import { Restores } from "./restores.ts";
 import { VaultServer } from "./serve_vault.ts";
 import { type VaultRow, withGaps } from "./vault_row.ts";
+import { judgeVault } from "./vault_verdict.ts";
 import type { VaultsHost } from "./vaults_host.ts";
 import { Caches } from "./cache/caches.ts";
 import { checkNotSynced } from "./check_not_synced.ts";
@@ -24,7 +24,7 @@ import type { VaultParts } from "./control/vault_parts.ts";
 
 /** How often the node asks the vaults of its mesh whether they have one of its volumes. */
 const DISCOVER_MS = 60_000;
-/** `/status` mentions an incident for this long, and a vault that has lacked changes for longer. */
+/** `/status` mentions a vault that is away and has lacked changes for this long. */
 const WEEK_MS = 7 * 86_400_000;
 /** How long a report waits for a vault's disk. */
 const LOOK_MS = 1000;
@@ -162,19 +162,15 @@ export class NodeVaults implements VaultParts {
 
   /** A line for `/status` if a vault needs attention. */
   get summary(): string | undefined {
-    const isRecent = (time: string) => Date.now() - Date.parse(time) < WEEK_MS;
-    const [first, ...others] = this.rows().flatMap(
-      ({ volume, vault, state, reason, hasChanges, time, incident, risks, isGone, lostFolders }) => {
-        const text = state === "failed" || isGone
-          ? reason
-          : incident && isRecent(incident.time)
-          ? incident.text
-          : state === "away" && hasChanges && time && !isRecent(time) &&
-            `its state is of ${time.slice(0, 10)}`;
-        const shown = text || risks?.[0].text || lostFolders && lostFolderText(lostFolders[0]);
-        return shown ? [`${volume} in ${vault}: ${shown}`] : [];
-      },
-    );
+    const [first, ...others] = this.rows().flatMap((row) => {
+      const { state, problems } = judgeVault(row);
+      let text = problems.find(({ kind }) => kind !== "evicted-away")?.text;
+      if (state.kind === "failed") text = state.reason;
+      else if (state.kind === "out-of-reach" && row.time && Date.now() - Date.parse(row.time) >= WEEK_MS) {
+        text ??= `its state is of ${row.time.slice(0, 10)}`;
+      }
+      return text ? [`${row.volume} in ${row.vault}: ${text}`] : [];
+    });
     return first && `${first}${others.length > 0 ? `, and ${others.length} more` : ""} (see lux9 vault ls)`;
   }
 

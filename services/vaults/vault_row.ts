@@ -13,6 +13,8 @@ export interface VaultRow {
   readonly reason?: string;
   /** Whether the volume has changes that the vault lacks. */
   readonly hasChanges: boolean;
+  /** The last update has ended well, so pending changes are no sign of an earlier failure. */
+  readonly isKeepingUp?: boolean;
   /** The stages that keep changes from the vault; absent if there are none. */
   readonly gaps?: readonly Gap[];
   /** The date of the vault's state; absent before its first upload is complete. */

@@ -395,6 +395,7 @@ function connectedStatus(
     ...holding?.hasAllInFolders && { hasAllInFolders: true },
     ...holding?.isReceiveOnly && { isReceiveOnly: true },
     ...holding && !holding.folders && { hasUnknownFolders: true },
+    ...holding?.folders?.sendingGaps.includes("behind") && { folderProgress: holding.folders.progress },
     ...isOutdated && { isOutdated },
   };
 }

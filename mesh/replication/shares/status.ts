@@ -28,6 +28,8 @@ export interface CopyStatus {
   readonly isOutdated?: boolean;
   /** Its version does not report its synced folders. */
   readonly hasUnknownFolders?: boolean;
+  /** Set while its folders are busy: the time by its clock, and the time up to which they have copied all changes. */
+  readonly folderProgress?: { readonly nowMs: number; readonly copiedMs: number };
   /** That node has paused the volume, so its state is `away`. */
   readonly isPaused?: boolean;
   /** That node evicts contents, and cannot send those. */

@@ -39,6 +39,8 @@ export interface RunningFolder {
   progress(awaitedMs?: number): Promise<FolderProgress>;
   /** For a backup, which passes the cursors of its last reports. */
   report(cursors: readonly RightsCursor[]): Promise<FolderReport>;
+  /** Reports a change of this directory that inotify does not show. */
+  noticed(path: string): Promise<void>;
   /** Waits for the changes that have been noticed. */
   settled(): Promise<void>;
   /** Compares the folder with the index. */
@@ -164,6 +166,7 @@ export class FolderRunner {
       },
       progress: async (awaitedMs) => (tell(), room.amendProgress(await sync().progress(awaitedMs))),
       report: async (cursors) => await sync().report(cursors),
+      noticed: async (path) => await sync().noticed(path, { isDeep: true, isOngoing: false }),
       settled: async () => (tell(), await unlessBlocked(sync().settled())),
       scan: async (options = {}) => (tell(), await unlessBlocked(sync().scan(options))),
       confirm: async () => await unlessBlocked(sync().confirm()),

@@ -99,6 +99,10 @@ export interface FolderStatus {
   readonly skippedMounts?: readonly string[];
   /** How many of `problems` the next confirmation would release. `reason` then says what it would do. */
   readonly unconfirmed?: number;
+  /** The kind of those changes. */
+  readonly question?: string;
+  /** Its first scan has not ended, so it may have problems that are not listed yet. */
+  readonly isStarting?: boolean;
   /** The folder continues a backup but does not look like it, and waits for a decision. `deletions` then counts replacements too. */
   readonly isContinuing?: boolean;
   /** Explains a surprise, such as a side that was found to be a copy or a replacement, or an edit that may be damage. */

@@ -1,37 +1,61 @@
-import { gapText } from "../../../lib/stages/mod.ts";
+import { gapText, type StandingProblem } from "../../../lib/stages/mod.ts";
 import { Exit } from "../../../os/mod.ts";
 import { visible } from "../../../lib/text/escape.ts";
-import { lostFolderText } from "../../folders/lost_folder_text.ts";
 import type { VaultRow } from "../../vaults/mod.ts";
+import { judgeVault, syncResult } from "../../vaults/vault_verdict.ts";
 import type { FrontEnd } from "../front_end.ts";
 
 /** A vault after an exchange, with the incidents that it met. */
-export type Synced = VaultRow & { readonly incidents: readonly string[] };
+export type Synced = VaultRow & {
+  readonly incidents: readonly string[];
+  /** The standing problems of the folders that send to the volume. `lux9 vault sync` adds them. */
+  readonly folderProblems?: readonly (StandingProblem & { readonly folder: string })[];
+};
+
+interface ReportOptions {
+  readonly isQuiet?: boolean;
+  /** The command promises a whole backup, and not only its own step. So a folder that the backup has lost fails it too. */
+  readonly promisesAll?: boolean;
+}
 
 /** Exits with 1 unless every exchange was completed, and each stage before it. */
 export function reportSynced(
   ui: FrontEnd,
   rows: readonly Synced[],
-  { isQuiet }: { isQuiet?: boolean },
+  { isQuiet, promisesAll }: ReportOptions,
 ): void {
   let hasFailed = false;
-  for (const { volume, vault, state, reason, incidents, gaps = [], risks = [], lostFolders = [] } of rows) {
+  for (const row of rows) {
+    const { volume, vault, state, reason, incidents, gaps = [], folderProblems = [] } = row;
     const about = visible(`${volume} in ${vault}`);
-    for (const text of incidents) ui.warn(`${about}: ${visible(text)}`);
-    for (const { text } of risks) ui.warn(`${about}: ${visible(text)}`);
-    for (const lost of lostFolders) ui.warn(`${about}: ${visible(lostFolderText(lost))}`);
-    // Changes that were made after the exchange began are no failure.
-    const isDone = ["current", "behind", "working"].includes(state);
-    if (!isDone || reason !== undefined) ui.warn(`${about}: ${visible(reason ?? state)}`);
-    for (const gap of gaps) ui.warn(`${about}: ${visible(gapText(gap))}`);
-    const isComplete = isDone && gaps.every(({ state }) => state === "unknown");
-    const result = !isComplete
-      ? "may lack changes, and has the rest"
-      : lostFolders.length > 0
-      ? `lacks the later changes of ${visible(lostFolders.map(({ folder }) => folder).join(", "))}`
-      : `is up to date${gaps.length > 0 ? " with this node" : ""}`;
-    if (isDone && !isQuiet) ui.print(`${about} ${result}`);
-    hasFailed ||= !isComplete || risks.some(({ kind }) => kind === "object-lock");
+    const result = syncResult(row);
+    const isReached = result === "confirmed" || result === "partial";
+    // `incidents` has the news of this exchange, and the status has earlier trouble.
+    const problems = judgeVault(row).problems.filter(({ kind }) => kind !== "incident");
+    const warnings = [
+      ...incidents,
+      ...problems.map(({ text }) => text),
+      ...folderProblems.map(({ folder, text }) => `folder ${folder}: ${text}`),
+      ...!isReached || reason !== undefined ? [reason ?? state] : [],
+      ...gaps.map(gapText),
+    ];
+    for (const text of warnings) ui.warn(`${about}: ${visible(text)}`);
+    if (isReached && !isQuiet) ui.print(`${about} ${visible(resultText(row, result))}`);
+    hasFailed ||= result !== "confirmed" ||
+      [...problems, ...folderProblems].some(({ kind, failsSync }) =>
+        failsSync && (promisesAll || kind !== "lost-folder")
+      );
   }
   if (hasFailed) throw new Exit("failed", "");
+}
+
+function resultText(row: Synced, result: "confirmed" | "partial"): string {
+  const { gaps = [], lostFolders = [], folderProblems = [] } = row;
+  if (result === "partial") return "may lack changes, and has the rest";
+  if (lostFolders.length > 0) {
+    return `lacks the later changes of ${lostFolders.map(({ folder }) => folder).join(", ")}`;
+  }
+  const incomplete = new Set(folderProblems.filter(({ failsSync }) => failsSync).map(({ folder }) => folder));
+  if (incomplete.size > 0) return `lacks files of ${[...incomplete].join(", ")}, and has the rest`;
+  return gaps.length > 0 ? "is up to date with this node" : "is up to date";
 }

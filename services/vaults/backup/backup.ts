@@ -6,7 +6,7 @@ import type { Gap } from "../../../lib/stages/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { claimOf, upgradeRefusal } from "../head/mod.ts";
 import { incarnationOf, runJob, type UpdateJob, volumeFacts } from "../job/mod.ts";
-import { lockWhenFree, type VaultStore } from "../store/mod.ts";
+import { lockWhenFree, type VaultStore, Watchdog } from "../store/mod.ts";
 import { type BackupFile, backupName, writeBackup } from "../backup_file.ts";
 import { connect, nameOf, shareOf } from "../locations.ts";
 import type { VaultRow } from "../vault_row.ts";
@@ -32,6 +32,7 @@ import { VaultAccess } from "./vault_access.ts";
 import { hasLongerRetention, hasUnstoredChanges, lackingDigest } from "./unstored.ts";
 import { type BackupFailure, backupFailureOf, backupRow, incompleteness } from "./backup_row.ts";
 import { sighting, VaultAbsent, withDisk } from "./vault_disk.ts";
+import { lockWatch, watchedStore } from "./watched_store.ts";
 
 /** An audit lists all objects, and reads this many. */
 const AUDIT_OBJECTS = 8;
@@ -68,6 +69,8 @@ export type Request =
 export class Backup {
   readonly access: VaultAccess;
   readonly locks: ObjectLocks;
+  /** Watches the calls of the running update on the vault. */
+  readonly watchdog: Watchdog = new Watchdog();
   readonly #updating = new Serial();
   readonly #evicting = new Serial();
   readonly #saving = new Serial();
@@ -98,7 +101,10 @@ export class Backup {
   /** The bytes that the running update has transferred. Undefined while none runs. */
   #transferredBytes: number | undefined;
   #lastError: BackupFailure | undefined;
+  /** An update has ended well since the node's start, and none has failed since. */
+  #isKeepingUp = false;
   #absence: VaultAbsent["absence"] | undefined;
+  #looking: Promise<void> | undefined;
 
   /** `work` is its folder in the home, and `homeSecret` opens vaults without a mesh. */
   constructor(
@@ -176,7 +182,7 @@ export class Backup {
   async sync(request: Request = {}): Promise<{ incidents: string[]; gaps: Gap[] }> {
     // The run reports a volume that does not open.
     const last = await this.#volume().then(({ log }) => log.last, () => 0);
-    const incidents = await this.#run({ audit: AUDIT_OBJECTS, checkpoints: "to free", ...request });
+    const incidents = await this.#runForCommand({ audit: AUDIT_OBJECTS, checkpoints: "to free", ...request });
     await this.locks.keepNow();
     if (this.access.isGuestOfNode) await this.#awaitUpload();
     if (!this.#hasChanges()) return { incidents, gaps: [] };
@@ -187,9 +193,9 @@ export class Backup {
       return { incidents, gaps: [{ stage: "vault", state: "behind", reason }] };
     }
     const store = this.#store?.store;
-    const isKeepingUp = this.#appliedAtStart >= last && !store?.isFull;
-    if (isKeepingUp && !store?.hasStuckWrites?.()) return { incidents, gaps: [] };
-    const reason = isKeepingUp
+    const hasRecordedAll = this.#appliedAtStart >= last && !store?.isFull;
+    if (hasRecordedAll && !store?.hasStuckWrites?.()) return { incidents, gaps: [] };
+    const reason = hasRecordedAll
       ? "it cannot record writes to damaged or missing contents: see lux9 cat /log/errors"
       : "it cannot record its latest writes, as on a full disk: see lux9 status";
     return { incidents, gaps: [{ stage: "volume", name: this.file.volume, state: "behind", reason }] };
@@ -197,7 +203,7 @@ export class Backup {
 
   /** Updates the vault now, without an audit. Without a request, only if either side has changed. */
   async send(request?: Request): Promise<void> {
-    await this.#run(request);
+    await this.#runForCommand(request);
   }
 
   /** Raises the vault's format, also if the versions of some nodes are unknown. */
@@ -230,7 +236,7 @@ export class Backup {
     if (this.isClaimed && this.#takesEvicted) return await act();
     try {
       const claim = { name: this.#nodeName, isForced: isRestored };
-      await this.#run({ claim, ...!isRestored && { audit: Infinity, checkpoints: "now" } });
+      await this.#runForCommand({ claim, ...!isRestored && { audit: Infinity, checkpoints: "now" } });
       await act();
     } finally {
       this.#isClaiming = false;
@@ -249,8 +255,12 @@ export class Backup {
     });
   }
 
-  /** Notices a disk that was unplugged, plugged in or exchanged since the last update. */
-  async look(): Promise<void> {
+  /** Notices a disk that was unplugged, plugged in or exchanged since the last update. Calls that overlap share one look. */
+  look(): Promise<void> {
+    return this.#looking ??= this.#look().finally(() => this.#looking = undefined);
+  }
+
+  async #look(): Promise<void> {
     const { place } = this.file;
     const lastState = this.#lastVaultState;
     const wasAway = this.#lastError?.state === "away";
@@ -304,6 +314,7 @@ export class Backup {
 
   row(): VaultRow {
     const store = this.#store?.store;
+    const { stall } = this.watchdog;
     const row = backupRow(this.host, this.file, {
       store,
       hasChanges: this.#hasChanges(),
@@ -312,7 +323,8 @@ export class Backup {
       isSettled: this.#lastVaultState !== undefined && !(this.#isFolderChanged && this.access.mayWrite()),
       takesEvicted: store !== undefined && !store.thin.isOn && this.hasContentsOf(store),
       bytes: this.#transferredBytes,
-      trouble: this.#lastError,
+      trouble: stall === undefined ? this.#lastError : { state: "failed", reason: stall },
+      isKeepingUp: this.#isKeepingUp,
     });
     return this.locks.addTo(withDisk(row, this.file, this.#absence));
   }
@@ -322,7 +334,7 @@ export class Backup {
     const endMs = performance.now() + MEMBER_UPLOAD_MS;
     while (this.#hasChanges() && this.access.isUploaderOnline() && performance.now() < endMs) {
       await pause(MEMBER_LOOK_MS, this.#stop.signal);
-      await this.#run();
+      await this.#runForCommand();
     }
   }
 
@@ -394,15 +406,27 @@ export class Backup {
     return action === "end" ? "none" : undefined;
   }
 
+  /** Fails when the vault stalls. An update that has not begun by then is dropped, so that those of cron do not pile up. */
+  async #runForCommand(request?: Request): Promise<string[]> {
+    const dropped = new AbortController();
+    try {
+      return await this.watchdog.orStalled(this.#run(request, dropped.signal));
+    } finally {
+      dropped.abort();
+    }
+  }
+
   /** Without a request, it runs a job only if something has changed. */
-  #run(request?: Request): Promise<string[]> {
+  #run(request?: Request, dropped?: AbortSignal): Promise<string[]> {
     return this.#updating.run(async () => {
       const incidents: string[] = [];
+      if (dropped?.aborted) return incidents;
       try {
         this.#stop.signal.throwIfAborted();
         const before = incompleteness(this.file, this.#hasOfferedAll);
         await this.#update(request, incidents);
         this.#lastError = undefined;
+        this.#isKeepingUp = true;
         if (request === undefined) void this.locks.keep();
         const incomplete = incompleteness(this.file, this.#hasOfferedAll, this.#store?.store.thin.isOn);
         if (incomplete && !before) this.#report(Errno.EIO, incomplete.reason);
@@ -430,7 +454,8 @@ export class Backup {
     if ("node" in place) this.access.checkShare(shareOf(this.host.mesh(), volume)?.id);
     const vault = await connect(this.host, place, signal);
     try {
-      const heads = () => orAborted(this.access.heads(vault), signal);
+      const watch = <T>(call: Promise<T>) => this.watchdog.watch(orAborted(call, signal));
+      const heads = () => watch(this.access.heads(vault));
       const isAudit = isAuditDue({
         sinceAuditMs: performance.now() - this.#lastAuditMs,
         isBounded: store.cache.isBounded,
@@ -438,13 +463,13 @@ export class Backup {
         hasDamage: this.file.memory.head?.damaged !== undefined,
       });
       const found = request?.creates
-        ? await ignoreErrno(["ENOENT"], orAborted(vault.heads(folder), signal)) ?? []
+        ? await ignoreErrno(["ENOENT"], watch(vault.heads(folder))) ?? []
         : await heads();
       const isVaultUnchanged = !request?.creates &&
         JSON.stringify([found, this.access.members()]) === this.#lastVaultState;
       if (!isVaultUnchanged) {
         this.foundHeads = found;
-        const changes = await orAborted(changedDisk(this.file, found, this.hasContentsOf(store)), signal);
+        const changes = await watch(changedDisk(this.file, found, this.hasContentsOf(store)));
         if (changes) await this.save(changes);
       }
       const hasNewsToWrite = await this.#reasonToWrite(store) !== undefined;
@@ -452,7 +477,10 @@ export class Backup {
       this.#lastVaultState = undefined;
       this.#transferredBytes = 0;
       const mode = lockModeFor({ mayWrite: this.access.mayWrite(), creates: request?.creates ?? false });
-      await orAborted(lockWhenFree(vault, folder, mode, signal), signal);
+      await this.watchdog.watch(
+        orAborted(lockWhenFree(vault, folder, mode, signal), signal),
+        lockWatch(place),
+      );
       const beganMs = performance.now();
       const job = await this.#prepareJob(store, { ...isAudit && { audit: AUDIT_OBJECTS }, ...request });
       this.#appliedAtStart = store.index.applied;
@@ -470,7 +498,7 @@ export class Backup {
       if (job.members && this.file.incident?.isOutsider) await this.save({ incident: undefined });
       if (job.audit !== undefined) this.#lastAuditMs = performance.now();
       await orAborted(this.noteFolders(), signal);
-      const seen = await sighting(this.host, this.file);
+      const seen = await watch(sighting(this.host, this.file));
       if (seen) await this.save(seen);
     } finally {
       vault.close();
@@ -495,7 +523,7 @@ export class Backup {
   #runJob(job: UpdateJob, store: VolumeStore, vault: VaultStore, incidents: string[]): Promise<void> {
     const { signal } = this.#stop;
     return runJob("update", job, {
-      store: vault,
+      store: watchedStore(vault, this.watchdog),
       signal,
       exchange: () => store.exchange(),
       spare: this.host.spare,
@@ -580,6 +608,7 @@ export class Backup {
 
   #failed(thrown: unknown): void {
     const failure = backupFailureOf(thrown);
+    this.#isKeepingUp = false;
     this.#absence = thrown instanceof VaultAbsent ? thrown.absence : undefined;
     const isNews = (failure.state === "failed" || this.#absence === "wiped") &&
       failure.reason !== this.#lastError?.reason;

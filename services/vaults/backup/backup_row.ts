@@ -30,6 +30,7 @@ interface BackupState {
   readonly isLackingJudged: boolean;
   /** The vault is as the last update left it. */
   readonly isSettled: boolean;
+  readonly isKeepingUp: boolean;
   readonly takesEvicted: boolean;
   /** Transferred by the update that runs. */
   readonly bytes: number | undefined;
@@ -74,6 +75,7 @@ export function backupRow(host: VaultsHost, file: BackupFile, state: BackupState
       {
         upgrade: upgradeAdvice(head, readinessOf(host, volume, store), volume, nameOf(host, place)),
       },
+    ...state.isKeepingUp && { isKeepingUp: true },
     ...takesEvicted && { takesEvicted: true },
     ...head?.claims &&
       {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { vaultGap } from "../../../lib/stages/mod.ts";
+import { vaultGap } from "../vault_verdict.ts";
 import type { BackupFile } from "../backup_file.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import { backupRow } from "./backup_row.ts";

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { dirname } from "node:path";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { ignoreErrno, NineError } from "../../../os/mod.ts";
-import { folderName } from "../store/mod.ts";
+import { DiskGate, folderName } from "../store/mod.ts";
 import type { Backup } from "../backup/backup.ts";
 import type { BackupFile } from "../backup_file.ts";
 import { connect, locationOf, shareOf } from "../locations.ts";
@@ -22,6 +22,7 @@ import { homePaper, isRetiredPaper, setHomePaper } from "../home_paper.ts";
 import { unfinishedWarnings } from "../unfinished_warnings.ts";
 import type { VaultParts } from "./vault_parts.ts";
 import { accessTo } from "../../../mesh/membership/mod.ts";
+import { realPath } from "../backup/file_system.ts";
 import { checkMounted } from "../backup/vault_disk.ts";
 
 const TEMPORARY_KEYS =
@@ -49,6 +50,9 @@ export async function planVault(
   { volume, vault, isNewKey }: Command<"plan">,
   signal: AbortSignal,
 ): Promise<VaultPlan> {
+  const location = locationOf(vaults.host, vault);
+  // The first call on the disk passes its gate, so that a share that hangs is noticed.
+  if ("path" in location) await DiskGate.of(location.path).run(() => realPath(location.path));
   const file = await fileFor(vaults, volume, vault);
   const { place, folder } = file;
   if ("path" in place) {

@@ -2,6 +2,7 @@ import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { NineError } from "../../../os/mod.ts";
 import { guestRefusal } from "../head/mod.ts";
 import { isSameLocation, locationOf } from "../locations.ts";
+import { DiskGate } from "../store/mod.ts";
 import { COMMAND, type Command } from "./commands.ts";
 import { afterCheck } from "./after_check.ts";
 import { readSealed } from "./read_sealed.ts";
@@ -13,12 +14,29 @@ import { restoreBounded } from "./restore_bounded.ts";
 import { changePoints, syncVaults } from "./sync_vaults.ts";
 import { prunedPoints } from "./pruned_points.ts";
 
+type AnyCommand = ReturnType<typeof COMMAND.parse>;
+
 /** Answers a line of `/vaults.ctl`. */
 export async function answer(vaults: VaultParts, line: string, by: AbortSignal): Promise<unknown> {
   const command = COMMAND.safeParse(await Promise.try(() => JSON.parse(line)).catch(() => undefined)).data;
   // The line is not quoted, as it may have a paper key.
   if (command === undefined) throw new NineError("EINVAL", "That is no command of lux9 vault");
-  const signal = AbortSignal.any([by, vaults.stopped]);
+  const stalled = new AbortController();
+  const answering = carryOut(vaults, command, AbortSignal.any([by, vaults.stopped, stalled.signal]));
+  const path = "vault" in command ? command.vault.path : undefined;
+  // A restore outlasts an outage, since it would lose hours of work.
+  if (path === undefined || command.do === "restore" || command.do === "restore-bounded") {
+    return await answering;
+  }
+  try {
+    return await DiskGate.of(path).watchdog.orStalled(answering);
+  } catch (thrown) {
+    stalled.abort(thrown);
+    throw thrown;
+  }
+}
+
+async function carryOut(vaults: VaultParts, command: AnyCommand, signal: AbortSignal): Promise<unknown> {
   if ("vault" in command && command.vault.settings) {
     const { name: bucket, settings } = command.vault;
     const use = command.do === "plan" || command.do === "restore-bounded"

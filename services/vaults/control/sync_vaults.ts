@@ -1,4 +1,4 @@
-import { errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
+import { errnoOf, ignoreErrno, NineError, reasonOf } from "../../../os/mod.ts";
 import type { Gap } from "../../../lib/stages/mod.ts";
 import { type VaultRow, withGaps } from "../vault_row.ts";
 import { backupFailureOf } from "../backup/backup_row.ts";
@@ -26,7 +26,7 @@ export async function syncVaults(
   const results = await Promise.all(backups.map(async (backup) => {
     const before = await flushes.getOrInsertComputed(
       backup.file.volume,
-      (name) => vaults.caches.retry(name).then(() => vaults.host.flush(name, signal)),
+      (name) => retryEviction(vaults, name).then(() => vaults.host.flush(name, signal)),
     );
     try {
       const store = await backup.replica();
@@ -56,6 +56,13 @@ export async function syncVaults(
     const hidesError = ["working", "behind", "current"].includes(row.state);
     return withGaps({ ...row, ...hidesError && trouble, incidents }, gaps);
   });
+}
+
+/** If the vault that takes evicted contents hangs, its own row says so, and the volume's other vaults go on. */
+async function retryEviction({ backups, caches }: VaultParts, volume: string): Promise<void> {
+  const claimed = backups.active.find(({ file, isClaimed }) => file.volume === volume && isClaimed);
+  const retry = caches.retry(volume);
+  await (claimed ? ignoreErrno(["ETIMEDOUT"], claimed.watchdog.orStalled(retry)) : retry);
 }
 
 /** Raises a vault's format, or deletes restore points. */

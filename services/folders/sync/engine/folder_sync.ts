@@ -303,6 +303,8 @@ export class FolderSync implements Watcher {
       failures,
       skippedMounts: mounts.length > 0 ? mounts : undefined,
       unconfirmed: this.#unconfirmed()?.paths.length,
+      question: this.#unconfirmed()?.question,
+      isStarting: !this.#isScanned && !this.#failure || undefined,
       notice: this.#thin.advice ?? this.#sides.notice ?? this.#restored.notice ?? this.#keptRights.notice ??
         silentEdits,
       ignoreWarning: this.#options.direction === "receive-only"

@@ -1,6 +1,7 @@
-import { bytesText } from "../../lib/text/bytes_text.ts";
-import type { Facts } from "./facts.ts";
-import { commandOf, type Line } from "./line.ts";
+import { bytesText } from "../../../lib/text/bytes_text.ts";
+import type { Facts } from "../facts.ts";
+import { commandOf } from "../../../lib/text/lux9_command.ts";
+import type { Line } from "../line.ts";
 
 /** A line for each volume whose cache has trouble, or makes writers wait. */
 export function cacheLines({ health, mesh }: Facts): Line[] {

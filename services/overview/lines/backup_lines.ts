@@ -1,11 +1,13 @@
-import type { Finding } from "../../faces/client/advice/mod.ts";
-import type { FileSample, VolumeHealth } from "../advice/mod.ts";
-import { ignoredByInnerText } from "../folders/ignored_by_inner_text.ts";
-import { lostFolderCommands } from "../folders/lost_folder_text.ts";
-import type { FolderRow } from "../folders/settings.ts";
-import type { Facts } from "./facts.ts";
-import { volumeOfFolder } from "./inventory.ts";
-import { commandOf, type Item, type Line } from "./line.ts";
+import type { Finding } from "../../../faces/client/advice/mod.ts";
+import type { FileSample, VolumeHealth } from "../../advice/mod.ts";
+import { ignoredByInnerText } from "../../folders/ignored_by_inner_text.ts";
+import { lostFolderCommands } from "../../folders/lost_folder_text.ts";
+import type { FolderRow } from "../../folders/settings.ts";
+import type { Facts } from "../facts.ts";
+import { keptBackCount, volumeOfFolder } from "../inventory.ts";
+import { commandOf } from "../../../lib/text/lux9_command.ts";
+import type { Item, Line } from "../line.ts";
+import type { Verdicts } from "../verdicts.ts";
 
 const NAMED_MAX = 10;
 
@@ -13,7 +15,7 @@ const NAMED_MAX = 10;
  * Names the data of the inventory that no vault of this node has. Only a lost folder and a volume's single copy are alarms,
  * the latter unless its finding is muted.
  */
-export function backupLines(facts: Facts, items: readonly Item[]): Line[] {
+export function backupLines(facts: Facts, items: readonly Item[], verdicts: Verdicts): Line[] {
   const { folders = [], unmounted = [] } = facts;
   const line = (name: string, text: string): Line => ({ kind: "backup", name, level: "ok", text });
   // The line of a volume stands for the paths that a synced folder sends to it.
@@ -29,7 +31,9 @@ export function backupLines(facts: Facts, items: readonly Item[]): Line[] {
     ...unmounted.filter((name) => volumes.includes(name))
       .map((name) => line(name, "is not mounted, and has no vault")),
     ...lostFolderLines(facts),
-    ...folders.flatMap((row) => [...ignoredLines(row, facts), ...exceptionLines(row, facts, items)]),
+    ...folders.flatMap((
+      row,
+    ) => [...ignoredLines(row, facts), ...exceptionLines(row, facts, items, verdicts)]),
     ...withoutBackup("served-folder")
       .map((name) => line(name, "not backed up: Lux9 only serves this folder, and keeps no copy")),
     ...withoutBackup("server-files").map((name): Line => ({
@@ -74,26 +78,30 @@ function volumeLine(volume: VolumeHealth, { advice, folders = [] }: Facts): Line
   };
 }
 
-/** The files of a synced folder that its confirmed backup lacks. */
-function exceptionLines(row: FolderRow, facts: Facts, items: readonly Item[]): Line[] {
+/** The files of a synced folder that its backup lacks, also while other changes are on their way. */
+function exceptionLines(row: FolderRow, facts: Facts, items: readonly Item[], verdicts: Verdicts): Line[] {
   const { folder, unsynced, direction } = row;
-  const except = items.find(({ kind, name }) => kind === "folder" && name === folder)?.except ?? [];
+  const { backup = "none" } = items.find(({ kind, name }) => kind === "folder" && name === folder) ?? {};
+  if (backup === "none") return [];
   const volume = volumeOfFolder(facts, folder);
   const nested = volume?.outerBackups?.folders.find((one) => one.folder === folder);
   const lines: Line[] = [];
-  if (volume && nested && except.includes("left-out-files")) {
+  if (volume && nested?.leftOut.count) {
+    const verb = backup === "confirmed" ? "leaves out" : "leaves out, or does not have yet,";
     lines.push({
       kind: "backup",
       name: `some files in ${folder}`,
       level: "ok",
       data: "left-out-files",
-      text: `not backed up: the backup of ${nested.outer.folder} has this folder, but leaves out ${
+      text: `not backed up: the backup of ${nested.outer.folder} has this folder, but ${verb} ${
         sampleText(nested.leftOut)
       }`,
       command: addVaultCommand(volume.name),
     });
   }
-  if (except.includes("unsent-changes")) {
+  // A folder that sends also lists the busy files, which are only waiting for their turn.
+  const isKeptBack = direction === "receive-only" || verdicts.folders.get(row)?.state.kind === "synced";
+  if (!nested && isKeptBack && keptBackCount(row) > 0) {
     const paths = unsynced.first.slice(0, NAMED_MAX).map(({ path }) => path);
     lines.push({
       kind: "backup",

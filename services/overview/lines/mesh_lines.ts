@@ -1,8 +1,9 @@
-import { gapText, needsVault } from "../../lib/stages/mod.ts";
-import { bytesText } from "../../lib/text/bytes_text.ts";
-import { counted } from "../../lib/text/counted.ts";
-import type { MeshStatus, VolumeStatus } from "../mesh/mod.ts";
-import { commandOf, type Level, levelBehind, type Line, worst } from "./line.ts";
+import { gapText, needsVault } from "../../../lib/stages/mod.ts";
+import { bytesText } from "../../../lib/text/bytes_text.ts";
+import { counted } from "../../../lib/text/counted.ts";
+import type { MeshStatus, VolumeStatus } from "../../mesh/mod.ts";
+import { commandOf } from "../../../lib/text/lux9_command.ts";
+import { type Delivery, type Level, levelBehind, type Line, worst } from "../line.ts";
 
 type Here = NonNullable<VolumeStatus["here"]>;
 type Copy = Here["copies"][number];
@@ -108,9 +109,11 @@ function nodeLine(
       { node: name, state: way === "away" ? "away" : "unchecked" };
     const isKept = backedUp.includes(here.name) || !!here.complete?.some((node) => node !== mesh.node);
     const judged = way === "away" ? judgeAway(copy, here, isKept) : judge(copy, here, isKept);
-    return [{ copy, here, ...judged, text: `${volume} ${judged.text}` }];
+    return [{ volume, copy, here, ...judged, text: `${volume} ${judged.text}` }];
   });
-  const level = worst(copies.map(({ level }) => level));
+  // A transfer of one volume must not hide the doubt about another.
+  const lasting = worst(copies.map(({ level }) => level).filter((level) => level !== "working"));
+  const level = lasting === "ok" ? worst(copies.map(({ level }) => level)) : lasting;
   const isSource = mesh.volumes.some(({ here, holders }) =>
     here?.state === "arriving" && holders.includes(name)
   );
@@ -135,11 +138,26 @@ function nodeLine(
       way !== "away" && trouble,
     ].filter(Boolean).join("; "),
     ...level !== "ok" && { command },
-    ...level === "working" && { progress: { bytes } },
+    ...copies.some(({ level }) => level === "working") && { progress: { bytes } },
+    ...level === "working" &&
+      {
+        deliveries: copies.map(({ volume, copy, here, level }) =>
+          level === "ok" ? { volume, hasArrived: true } : deliveryOf(volume, copy, here, mesh.node)
+        ),
+      },
     ...way === "away" && { isAway: true, awaySince: since },
     isSent: copies.every(({ level, isSent }) => level === "ok" || isSent),
     isPending: mesh.state === "running" && copies.some(({ here, isPending }) => isPending && !here.isPaused),
   };
+}
+
+/** The conditions of the state `equal`, except that folders on either side may be busy. */
+function deliveryOf(volume: string, copy: Copy, here: Here, ownName: string): Delivery {
+  const isBusyThere = here.gaps?.some(({ node }) => node === copy.node);
+  const hasArrived = copy.hasSameRecords === true && copy.contents !== undefined && !copy.lacksFiles &&
+    !here.unsent?.files && !awaitedContents(copy) && !!here.complete?.some((node) => node !== ownName) &&
+    (!isBusyThere || copy.folderProgress !== undefined);
+  return { volume, hasArrived, folders: copy.folderProgress };
 }
 
 /** `isKept`: a vault or a connected node has all contents. A node's last statement covers only its records. */
@@ -194,7 +212,8 @@ function judge(copy: Copy, here: Here, isKept: boolean): Judgement {
   }
   if (state !== "equal" || contents === "whole" && missing?.files) {
     const lacking = lackingText(copy);
-    return pending("working", lacking ? `lacks ${lacking}` : "is catching up");
+    const isTooOld = copy.isOutdated || copy.hasUnknownFolders;
+    return pending(isTooOld ? "unknown" : "working", lacking ? `lacks ${lacking}` : "is catching up");
   }
   if (copy.isOutdated || copy.hasUnknownFolders) {
     const text = "has arrived, but that node is too old to report its folders: upgrade Lux9 there";

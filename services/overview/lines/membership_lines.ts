@@ -1,8 +1,9 @@
-import type { MeshStatus } from "../mesh/mod.ts";
-import { commandOf, type Line } from "./line.ts";
-import { counted } from "../../lib/text/counted.ts";
-import { isWithin } from "../../os/mod.ts";
-import type { Facts } from "./facts.ts";
+import type { MeshStatus } from "../../mesh/mod.ts";
+import { commandOf } from "../../../lib/text/lux9_command.ts";
+import type { Line } from "../line.ts";
+import { counted } from "../../../lib/text/counted.ts";
+import { isWithin } from "../../../os/mod.ts";
+import type { Facts } from "../facts.ts";
 
 const WARNING = { kind: "check", level: "ok", isWarning: true } as const;
 

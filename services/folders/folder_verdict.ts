@@ -1,0 +1,81 @@
+/** Judges a synced folder. The status, notifications and `lux9 vault sync` all present this result. */
+import { folderGap, type Gap, STALL_MS, type StandingProblem, type Verdict } from "../../lib/stages/mod.ts";
+import { escapeGlob } from "../../lib/text/glob.ts";
+import { commandOf } from "../../lib/text/lux9_command.ts";
+import { shellWord } from "../../lib/text/shell_word.ts";
+import type { FolderRow } from "./settings.ts";
+
+export type FolderState =
+  | { readonly kind: "unknown"; readonly reason: string }
+  /** It has passed on every change that it has noticed. */
+  | { readonly kind: "synced" }
+  | { readonly kind: "syncing" }
+  /** Waiting will not bring it in sync. */
+  | { readonly kind: "stuck"; readonly gap: Gap };
+
+/** A later look at the folder's progress, which its row does not have. No gap means that it had caught up. */
+export interface Measurement {
+  readonly gap?: Gap;
+}
+
+const STALLED = `it has made no progress for more than ${STALL_MS / 1000} s. ` +
+  "Check its disk, and the nodes or vaults that have its contents";
+
+export function judgeFolder(row: FolderRow, measured?: Measurement): Verdict<FolderState> {
+  return { state: stateOf(row, measured), problems: folderProblems(row) };
+}
+
+function stateOf(row: FolderRow, measured: Measurement | undefined): FolderState {
+  const gap = folderGap(row) ?? measured?.gap;
+  if (gap && gap.state !== "behind" && gap.state !== "unknown") return { kind: "stuck", gap };
+  if (row.isStalled) {
+    return { kind: "stuck", gap: { stage: "folder", name: row.folder, state: "failing", reason: STALLED } };
+  }
+  if (gap?.state === "unknown") return { kind: "unknown", reason: gap.reason ?? "it does not answer" };
+  // Before the first scan has ended, the row may lack problems.
+  if (gap || row.isStarting) return { kind: "syncing" };
+  if (measured || row.state === "synced") return { kind: "synced" };
+  if (row.state === "syncing") return { kind: "syncing" };
+  return { kind: "unknown", reason: row.reason ?? "its progress could not be measured" };
+}
+
+export function folderProblems(row: FolderRow): StandingProblem[] {
+  const { folder, skippedMounts, missedExclusions } = row;
+  const problems: StandingProblem[] = [];
+  // Beside a failure, the question is the reason of the folder's state.
+  if (row.unconfirmed && row.reason && row.state === "incomplete" && row.failures === 0) {
+    problems.push({
+      kind: "unconfirmed",
+      text: row.reason,
+      command: commandOf("folder", "ls", folder),
+      // Until the user accepts another node's ignore rules, the backup only has more files.
+      failsSync: row.question !== "accept rules",
+    });
+  }
+  if (skippedMounts) {
+    const rules = skippedMounts.map((mount) => `/${escapeGlob(mount)}`).join(", ");
+    problems.push({
+      kind: "skipped-mount",
+      text:
+        `leaves out the files in ${
+          skippedMounts.join(", ")
+        }, where another file system or subvolume begins. ` +
+        `To accept that, add to ${folder}/.lux9ignore a line for each: ${rules}`,
+      failsSync: true,
+    });
+  }
+  if (missedExclusions) {
+    const paths = missedExclusions.map((pattern) => folder + pattern);
+    const options = paths.map((path) => `--exclude ${shellWord(path)}`).join(" ");
+    problems.push({
+      kind: "missed-exclusion",
+      text:
+        `backs up ${
+          paths.join(", ")
+        }, although you have excluded that: in a pattern, brackets are wildcards. ` +
+        `To leave it out, run ${commandOf("vault", "add", folder)} VAULT ${options}`,
+      failsSync: false,
+    });
+  }
+  return problems;
+}
