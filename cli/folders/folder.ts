@@ -235,13 +235,15 @@ function detailsOf(
   }: FolderRow,
   max: number,
 ): string[] {
+  // On the machine that writes such a file, its own note says so already.
+  const marked = growing.filter((path) => !unsynced.first.some((note) => note.path === path));
   return [
     ...reason !== undefined && (state !== "incomplete" || unconfirmed) ? [visible(reason)] : [],
     ...notice === undefined ? [] : [visible(notice)],
     ...ignoreWarning === undefined ? [] : [visible(ignoreWarning)],
     ...noteLines(problems, max),
     ...noteLines(unsynced, max),
-    ...noteLines({ count: growing.length, first: growing.map((path) => ({ path, reason: GROWING })) }, max),
+    ...noteLines({ count: marked.length, first: marked.map((path) => ({ path, reason: GROWING })) }, max),
     ...scanSeconds === undefined ? [] : [
       `Scanned every ${scanSeconds} s: it is on a network file system, or fs.inotify.max_user_watches is too low`,
     ],

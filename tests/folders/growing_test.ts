@@ -135,8 +135,9 @@ Deno.test("a scan ends without a problem while small files are rewritten all the
   for (let round = 0; round < 2; round++) {
     const before = count;
     await flush(folder, []);
-    for (const name of ["replaced", "open"]) {
+    for (const name of ["in place", "replaced", "open"]) {
       assert.ok(Number(await lab.node.read(`${folder.path}/${name}`)) >= before, name);
     }
+    assert.ok(!(await folder.status()).growing?.includes("replaced"));
   }
 });

@@ -68,7 +68,10 @@ for (const flags of [[], ["--thin"]]) {
         writeSync(fd, randomBytes(1_500_000));
         stack.adopt(setInterval(() => writeSync(fd, randomBytes(10)), 20), clearInterval);
         await on("vault", "sync");
-        assert.match(await on("folder", "ls"), /film.mp4: It was still being written/);
+        assert.match(
+          await on("folder", "ls"),
+          /film.mp4: (It was still being written|A program is writing it)/,
+        );
 
         const { code, err } = await restore("--to", `${top}/latest`);
         assert.equal(code, 0, err);

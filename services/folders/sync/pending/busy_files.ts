@@ -7,6 +7,8 @@ export interface BusyFile {
   stamp: string;
   /** When a look last found another stamp. Undefined until one has. */
   changedMs?: number;
+  /** Whether that change was another file under its name, as an atomic save leaves it. */
+  wasReplaced?: boolean;
   /** The volume has the writes from before this time. */
   sinceMs: number;
   /** When its next copy is due, and the earliest time for one that a command asks for after a failure. */

@@ -3,10 +3,11 @@
  * the same bytes, the file began with those bytes at one moment. That is so for a log, to which a program only appends.
  */
 import { blocksOf, hashLike } from "../../block_hashes.ts";
+import { attempt } from "../../disk/disk.ts";
 import type { LocalFile } from "../../disk/local_file.ts";
 import { fillPart } from "../send/ingest.ts";
 import type { Pass } from "../pass.ts";
-import { hashBlocks, type Seen } from "../seen.ts";
+import { hashBlocks, readBeginning, type Seen } from "../seen.ts";
 import type { ReadContents } from "../send/send.ts";
 import { BLOCK_BYTES, blockCount, changedMeanwhile } from "../../entry.ts";
 
@@ -31,11 +32,19 @@ export async function readBusy(pass: Pass, path: string, wanted: BusyRead): Prom
   const { entry } = file;
   if (entry.kind !== "file") throw changedMeanwhile(path);
   const attributes = file.syncedAttributes();
+  const isOpen = file.isOpenForWriting();
   const copyOf = (hashes: string, contents: ReadContents, isComplete: boolean): BusyCopy => ({
-    local: { entry, ...attributes, hashes, isRacy: true, isBusy: true },
+    local: { entry, ...attributes, hashes, isOpen, isRacy: true },
     contents,
     isComplete,
   });
+
+  // The next rewrite would often come while the volume takes the bytes, so both reads of a small file come first.
+  const small = entry.size <= BLOCK_BYTES ? attempt(() => readBeginning(file)) : undefined;
+  if (small) {
+    const { part, hashes } = await fillPart(pass, path, entry, undefined, ReadableStream.from([small]));
+    return copyOf(hashes, { part }, true);
+  }
 
   const source = thin.sourceOf(disk, path, entry);
   // Reading wears no disk, so nothing is written that would probably be thrown away.

@@ -30,6 +30,7 @@ export async function sendIfBusy(pass: Pass, name: Name): Promise<boolean> {
   const nowMs = performance.now();
   const file = backlog.busy.follow(path, folder.stamp, earlier.sinceMs);
   if (file.stamp !== folder.stamp) {
+    file.wasReplaced = !file.stamp.startsWith(`${folder.id} `);
     file.stamp = folder.stamp;
     file.changedMs = nowMs;
     if (earlier.wasCopying && !file.isCopying) file.spoiltCopies++;
@@ -115,7 +116,9 @@ async function copy(pass: Pass, name: Name, file: BusyFile): Promise<void> {
   file.dueMs = performance.now() + pauseAfter({ tookMs, writtenBytes, failures: file.failures });
   file.earliestMs = beganMs + PERIOD_MS;
   if (copy?.isComplete) {
-    await sendFile(pass, name, copy.local, tree && await seeTree(pass, name), copy.contents);
+    // A small file is read in an instant, so it counts as being written only if it was open then.
+    const local = { ...copy.local, isBusy: copy.local.entry.size > BLOCK_BYTES && !file.wasReplaced };
+    await sendFile(pass, name, local, tree && await seeTree(pass, name), copy.contents);
     if (backlog.busy.unfinished.has(path)) await dropCopy(pass, path);
   } else if (copy) await storeUnfinished(pass, name, copy);
   if (copy) file.sinceMs = beganMs;
