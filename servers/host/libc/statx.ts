@@ -19,8 +19,8 @@ export function statFd(fd: number): boolean {
 }
 
 /** Looks at a name in a directory, never through a symlink. `name` is a C string. */
-export function statAt(dirfd: number, name: Uint8Array<ArrayBuffer>): boolean {
-  return c.statx(SYS.statx, dirfd, name, AT.SYMLINK_NOFOLLOW, MASK, bytes) === 0;
+export function statAt(dirfd: number, name: Uint8Array<ArrayBuffer>, flags = 0): boolean {
+  return c.statx(SYS.statx, dirfd, name, AT.SYMLINK_NOFOLLOW | flags, MASK, bytes) === 0;
 }
 
 /** The raw statx words of an absolute path, following symlinks; undefined on failure. Valid until the next stat. */

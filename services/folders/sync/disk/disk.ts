@@ -197,7 +197,11 @@ export class Disk implements Disposable {
 
   stat(path: string): Entry | undefined {
     const [dir, name] = split(path);
-    if (!statAt(this.directory(dir), component(name))) {
+    // The name may be the mount point of a share that hangs, which would stop every folder. So its server is not asked.
+    const isCached = statAt(this.directory(dir), component(name), AT.STATX_DONT_SYNC);
+    // A local file system has nothing to sync, but the cache of any other may be out of date.
+    const isFinal = this.keepsNames || isCached && this.#isMount();
+    if (!(isFinal ? isCached : statAt(this.directory(dir), component(name)))) {
       if (errno() === Errno.ENOENT) return undefined;
       throw failure(errno(), `Look at ${path}`);
     }
