@@ -378,6 +378,39 @@ Deno.test("plain folders", async (t) => {
     }
   });
 
+  await t.step(
+    "hard links stay one file when all their names are renamed, one over another file",
+    async () => {
+      const f = lab.folder({ a: "linked", replaced: "other", "d/keep": "" });
+      Deno.linkSync(f.at("a"), f.at("d/b"));
+      await f.add();
+      await f.whilePaused(() => {
+        Deno.renameSync(f.at("a"), f.at("replaced"));
+        Deno.renameSync(f.at("d/b"), f.at("d/c"));
+      });
+      await f.has({ replaced: "linked", "d/c": "linked", "d/keep": "" });
+      const g = await lab.folder({}, f.path).add();
+      assert.equal(Deno.statSync(g.at("replaced")).ino, Deno.statSync(g.at("d/c")).ino);
+    },
+  );
+
+  await t.step("a new hard link arrives as one, although another name of its file is replaced", async () => {
+    const f = lab.folder({ a: "linked", "d/keep": "" });
+    Deno.linkSync(f.at("a"), f.at("b"));
+    await f.add();
+    const g = await lab.folder({}, f.path).add();
+    await g.whilePaused(() =>
+      f.whilePaused(() => {
+        Deno.removeSync(f.at("b"));
+        f.write("b", "other");
+        Deno.linkSync(f.at("a"), f.at("d/c"));
+        Deno.renameSync(f.at("a"), f.at("d/a"));
+      })
+    );
+    await g.has({ b: "other", "d/a": "linked", "d/c": "linked", "d/keep": "" });
+    assert.equal(Deno.statSync(g.at("d/a")).ino, Deno.statSync(g.at("d/c")).ino);
+  });
+
   await t.step("rules hold until their deletion is made", async () => {
     const files = { ...numbered(10), ".lux9ignore": "secret" };
     const f = await lab.folder({ ...files, secret: "s" }).add();

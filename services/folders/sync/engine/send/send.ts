@@ -162,7 +162,10 @@ async function otherName(pass: Pass, path: string, { entry, hashes }: Seen): Pro
   await pass.drainSends();
   for (const other of index.pathsOf("folder", entry.id)) {
     const base = other === path ? undefined : index.get(other);
-    if (base?.size !== entry.size || disk.find(other)?.id !== entry.id) continue;
+    if (base?.size !== entry.size) continue;
+    // A name that is gone counts too, since its rename may be followed only later in the pass.
+    const now = disk.find(other);
+    if (now !== undefined && now.id !== entry.id) continue;
     const mayBeEqual = base.folder.mtime === entry.mtime && (hasCuts(hashes) || hasCuts(base.hashes));
     if (
       base.hashes !== hashes &&
