@@ -90,6 +90,28 @@ interopTest("a quick copy has one state of a database", missing, async (t) => {
   }
 });
 
+interopTest(
+  "a database that is never between two commits fails, until its program stops",
+  missing,
+  async () => {
+    await using lab = await FolderNode.start();
+    const f = await lab.folder().add();
+    await using writer = new Connection(f.at("db"));
+    await f.order("pause");
+    await writer.run(`${create("delete", 1)} pragma cache_size=1; begin;`);
+    await f.order("resume");
+    await until("the failure is shown", async () => {
+      await writer.run("update t set body = randomblob(3900) where rowid < 50;");
+      return /too often for a sound copy/.test((await f.status()).reason ?? "");
+    }, 60_000);
+    assert.deepEqual(await f.inTree(), {});
+
+    await writer.run("commit;");
+    await until("the database is sent", async () => (await f.order("scan")).state === "synced");
+    assert.deepEqual(await lab.node.client.readFile(`${f.path}/db`), Deno.readFileSync(f.at("db")));
+  },
+);
+
 interopTest("a folder sends databases that commit ten times a second", missing, async () => {
   await using lab = await FolderNode.start();
   const f = await lab.folder().add();

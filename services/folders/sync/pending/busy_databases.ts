@@ -1,16 +1,20 @@
 /** Decides when an SQLite database that a program keeps committing to is copied. The times are those of `performance.now()`. */
-import { pauseAfter, PERIOD_MS } from "./busy_rules.ts";
+import { pauseAfter } from "./busy_rules.ts";
 
 /** A database that has not rested for this long is copied between two commits. A first failure is repeated as soon. */
 const SOON_MS = 5000;
 const QUIET_MS = 2000;
+/** After a failure, a command that waits halves the pause, and shortens it to at most this. */
+const HURRIED_PAUSE_MS_MAX = 300_000;
 
 export type DatabaseStep =
   /** The files are read where they are, and that is given up at the first write. */
   | "ordinary"
   /** The files are copied quickly between two commits, and that copy is read. */
   | "copy"
-  | "wait";
+  | "wait"
+  /** As `wait`, but nothing has changed since the last look, so the program may have stopped. */
+  | "may be resting";
 
 /** The record of one database that has been put off. */
 export class BusyDatabase {
@@ -22,6 +26,7 @@ export class BusyDatabase {
   /** When a look last found that the database had changed. Undefined until one has. */
   #changedMs: number | undefined;
   #spoiltReads = 0;
+  #lastStep: DatabaseStep = "ordinary";
   #wasCopied = false;
   #failures = 0;
   /** When the next copy is due, and the earliest time for one that a command waits for. */
@@ -36,16 +41,23 @@ export class BusyDatabase {
 
   /** `stamps` are those of its files now. `wasSpoilt`: a write has ended the ordinary read of the last look. */
   step(stamps: string, wasSpoilt: boolean, nowMs: number): DatabaseStep {
-    if (stamps !== this.#stamps) {
+    const hasChanged = stamps !== this.#stamps;
+    if (hasChanged) {
       this.#stamps = stamps;
       this.#changedMs = nowMs;
-      if (wasSpoilt) this.#spoiltReads++;
+      if (wasSpoilt && this.#lastStep === "ordinary") this.#spoiltReads++;
     }
+    this.#lastStep = this.#stepAt(nowMs, hasChanged);
+    return this.#lastStep;
+  }
+
+  #stepAt(nowMs: number, hasChanged: boolean): DatabaseStep {
     if (this.#changedMs === undefined) return "ordinary";
     // The doubling ends as soon as it exceeds the pauses between the program's commits.
     if (nowMs - this.#changedMs >= QUIET_MS * 2 ** this.#spoiltReads) return "ordinary";
     if (nowMs >= this.#dueMs) return "copy";
-    return this.#wasCopied || this.#spoiltReads > 0 ? "wait" : "ordinary";
+    if (!this.#wasCopied && this.#spoiltReads === 0) return "ordinary";
+    return hasChanged ? "wait" : "may be resting";
   }
 
   /** The volume has got a copy of `bytes` that was begun at `beganMs`. */
@@ -68,7 +80,7 @@ export class BusyDatabase {
     if (mayBeChance && this.#failures === 1) return this.putOff(nowMs);
     this.error = error;
     const pauseMs = pauseAfter({ tookMs: nowMs - beganMs, writtenBytes: 0, failures: this.#failures });
-    this.#schedule(nowMs + pauseMs, nowMs + PERIOD_MS);
+    this.#schedule(nowMs + pauseMs, nowMs + Math.min(pauseMs / 2, HURRIED_PAUSE_MS_MAX));
   }
 
   /** Shortens the pause, if the volume may lack commits from before `awaitedMs`. */

@@ -56,6 +56,6 @@ Deno.test("a database is read in place once it rests, and each spoilt read doubl
   assert.equal(database.step("b", false, 1000), "wait");
   assert.equal(database.step("b", false, 3000), "ordinary");
   assert.equal(database.step("c", true, 4000), "wait");
-  assert.equal(database.step("c", false, 7000), "wait");
+  assert.equal(database.step("c", false, 7000), "may be resting");
   assert.equal(database.step("c", false, 8000), "ordinary");
 });

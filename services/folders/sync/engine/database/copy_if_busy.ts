@@ -37,7 +37,9 @@ export async function copyIfBusy(
   if (!hasIncoming && !pass.maySend(path)) return true;
   // Before the copy, so that `reconcile` can give another reason.
   lookAgain(pass, path, database);
-  if (step === "wait") return true;
+  // A command that comes just after the program has stopped waits for the next look, instead of reporting the old failure.
+  if (step === "may be resting" && database.error !== undefined) backlog.unfinished(path);
+  if (step !== "copy") return true;
 
   try {
     using copy = new QuickCopy(pass, path);

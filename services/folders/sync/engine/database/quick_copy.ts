@@ -27,7 +27,7 @@ const HEADER_BYTES = 100;
 const WAL_HEADER_BYTES = 32;
 /** A piece of this size stays in the processor's cache between its read and its write. */
 const PIECE_BYTES = 256 << 10;
-/** No further try begins after this time, or once the tries have read this much more than the database's size. */
+/** No further try begins after this time, or once the tries have read this much, and at least the database's size. */
 const TRYING_MS = 3000;
 const WASTED_BYTES_MAX = 512 << 20;
 const POLL_MS = 2;
@@ -93,7 +93,7 @@ export class QuickCopy implements Disposable {
       } catch (thrown) {
         if (errnoOf(thrown) !== Errno.ESTALE) throw thrown;
       }
-      if (performance.now() > endMs || this.#readBytes > database.entry.size + WASTED_BYTES_MAX) {
+      if (performance.now() > endMs || this.#readBytes > Math.max(database.entry.size, WASTED_BYTES_MAX)) {
         throw new NoPause();
       }
       await sleep(POLL_MS);
