@@ -1,10 +1,11 @@
 import { HISTORY, splitGitPath } from "../../lib/git_layout.ts";
-import { isWithin, NineError, reasonOf } from "../../os/mod.ts";
+import { isWithin, joinPath, NineError, reasonOf } from "../../os/mod.ts";
 import { splitCompanion } from "../../state/store/sqlite_files.ts";
+import { readMounts } from "../../servers/host/mounts/mount_table.ts";
+import { linkedDirectory, otherShares } from "./sync/disk/linked_directory.ts";
 import { Disk } from "./sync/disk/disk.ts";
-import { linkedDirectory } from "./sync/disk/linked_directory.ts";
 import { isTemporary } from "./sync/disk/replacer.ts";
-import { childOf } from "./sync/entry.ts";
+import { childOf, split } from "./sync/entry.ts";
 import { CACHE_TAG, Exclusions, rulesOfPatterns } from "./sync/ignore/exclusions.ts";
 import { IGNORE_FILE, type IgnoreRules } from "./sync/ignore/ignore_rules.ts";
 import { rulesIn, syncthingRulesIn } from "./sync/ignore/rule_files.ts";
@@ -47,6 +48,7 @@ interface Rules {
 export function surveyFolder(folder: string, { home, backup, only = "", opensFiles }: SurveyOptions): Survey {
   using disk = new Disk(folder);
   const exclusions = new Exclusions(backup);
+  const shares = otherShares(readMounts(), folder);
   const privatePath = home?.replace(/(\.encrypted)\/open\/home$/, "$1");
   const survey: Omit<Survey, "unmatchedPatterns"> = {
     files: 0,
@@ -115,7 +117,7 @@ export function surveyFolder(folder: string, { home, backup, only = "", opensFil
   }
 
   function noteLink(path: string): void {
-    const target = linkedDirectory(disk, path);
+    const target = linkedDirectory(joinPath(folder, split(path)[0]), disk.readlink(path), shares);
     if (target === undefined || isWithin(target, folder)) return;
     if (survey.linksOutside.count++ < LINKS_MAX) survey.linksOutside.first.push({ path, target });
   }

@@ -1,17 +1,45 @@
-import { pathOfBytes } from "../../../../9p/name_bytes.ts";
-import { AT, c, OPEN, PATH_MAX } from "../../../../os/libc/mod.ts";
-import { component, procfd } from "../../../../servers/host/libc/mod.ts";
-import { split } from "../entry.ts";
-import type { Disk } from "./disk.ts";
+import { isWithin, joinPath } from "../../../../os/mod.ts";
+import type { Mounted } from "../../../../servers/host/mounts/mount_table.ts";
 
-/** The real path of the directory to which a symlink of the folder leads. Undefined if it leads to none that can be reached. */
-export function linkedDirectory(disk: Disk, path: string): string | undefined {
-  const [dir, name] = split(path);
-  // O_PATH needs no right to read the directory.
-  const fd = c.openat(disk.directory(dir), component(name), OPEN.PATH | OPEN.DIRECTORY | OPEN.CLOEXEC, 0);
-  if (fd < 0) return undefined;
-  const target = new Uint8Array(PATH_MAX);
-  const length = c.readlinkat(AT.FDCWD, procfd(fd), target, target.length);
-  c.close(fd);
-  return length < 0 ? undefined : pathOfBytes(target.subarray(0, length));
+/** The types of file systems whose server may never answer. */
+const SHARE_TYPE = /^(nfs|cifs|smb|9p$|ceph$|afs$|autofs$|fuse($|\.))/;
+/** As in path_resolution(7). */
+const LINKS_MAX = 40;
+
+/** The mount points of network shares, except for the one that has `folder`. */
+export function otherShares(mounts: readonly Mounted[], folder: string): Set<string> {
+  const shares = mounts.filter(({ type, path }) => SHARE_TYPE.test(type) && !isWithin(folder, path));
+  return new Set(shares.map(({ path }) => path));
+}
+
+/**
+ * The real path of the directory to which a symlink in the real directory `dir` leads, or undefined if it leads to none. A path on
+ * one of the `shares` is returned unchecked, because a share that hangs must not stop the backup of another folder.
+ */
+export function linkedDirectory(
+  dir: string,
+  target: string,
+  shares: ReadonlySet<string>,
+): string | undefined {
+  let at = dir;
+  const names: string[] = [];
+  function follow(text: string): void {
+    if (text.startsWith("/")) at = "/";
+    names.unshift(...text.split("/"));
+  }
+  follow(target);
+  try {
+    for (let links = 1; names.length > 0;) {
+      const next = joinPath(at, names.shift()!);
+      if (shares.has(next)) return joinPath(next, ...names);
+      const { isSymlink, isDirectory } = Deno.lstatSync(next);
+      if (isDirectory) at = next;
+      else if (isSymlink && ++links <= LINKS_MAX) follow(Deno.readLinkSync(next));
+      else return undefined;
+    }
+  } catch {
+    // A target that is missing or out of reach is no folder that could be added to a backup.
+    return undefined;
+  }
+  return at;
 }
