@@ -1,28 +1,51 @@
 /** What happens to the machine. Each event ends the trouble that it began, so the status must become green after it. */
 import { Buffer } from "node:buffer";
-import { closeSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { checkIfGreen, checkWhileBusy } from "./checks.ts";
+import { checkAllFail, checkRecovery, isBusy } from "./checks.ts";
 import { deleteFiles, nestRules, newName, save } from "./edits.ts";
 import type { Folder } from "./folder.ts";
-import { type Disk, Fault, type Machine } from "./machine.ts";
+import { Disk, Fault, type Machine } from "./machine.ts";
+import {
+  breakOffWrites,
+  hangVault,
+  loseObject,
+  refuseWrites,
+  shortenObject,
+  unplugVault,
+} from "./vault_troubles.ts";
 import type { World } from "./world.ts";
 
-const LOG_BYTES = 4_000_000;
-const APPEND_INTERVAL_MS = 5;
+type Event = (world: World) => Promise<void> | void;
 
-export const EVENTS: Readonly<Record<string, (world: World) => Promise<void> | void>> = {
-  append,
-  "replace-folder": replaceFolder,
-  "inner-ignore": innerIgnore,
-  restart,
-  reinstall: (world) => reinstall(world, { restoresVolume: false }),
-  "reinstall-restore": (world) => reinstall(world, { restoresVolume: true }),
-  apply,
+export const EVENTS: Readonly<Record<string, Event>> = {
+  "only-edits": passing((world) => world.edit()),
+  "replace-folder": passing(replaceFolder),
+  "inner-ignore": passing(innerIgnore),
+  restart: passing(restart),
+  reinstall: passing((world) => reinstall(world, { restoresVolume: false })),
+  "reinstall-restore": passing((world) => reinstall(world, { restoresVolume: true })),
+  apply: passing(apply),
   "apply-removal": applyRemoval,
-  "unplug-vault": (world) => unplug(world, world.machine.vaultDisk),
-  "unplug-folder": (world) => unplug(world, world.machine.folderDisk),
+  "unplug-folder": unplugFolder,
+  "mount-inside": mountInside,
+  "hold-files": holdFiles,
+  "unplug-vault": unplugVault,
+  "refuse-writes": refuseWrites,
+  "break-off-writes": breakOffWrites,
+  "hang-vault": hangVault,
+  "lose-object": loseObject,
+  "shorten-object": shortenObject,
 };
+
+/** For an event without a checkpoint of its own. The one that ends each round comes only after the log has stopped. */
+function passing(event: Event): Event {
+  return async (world) => {
+    await event(world);
+    if (isBusy(world)) await checkRecovery(world);
+  };
+}
 
 /** Sets up the first backup of each folder, and writes down the paper key. */
 export async function backUp({ machine, folders, log }: World): Promise<void> {
@@ -41,38 +64,6 @@ export async function backUp({ machine, folders, log }: World): Promise<void> {
 
 function thinFlag({ isThin }: Folder): string[] {
   return isThin ? ["--thin"] : [];
-}
-
-async function append(world: World): Promise<void> {
-  const stops = world.folders.map((folder) => startAppending(world, folder));
-  try {
-    await world.edit();
-    await checkWhileBusy(world);
-  } finally {
-    for (const stop of stops) stop();
-  }
-  world.log("stop appending");
-}
-
-/** Returns the function that stops the writer. */
-function startAppending({ random, log }: World, folder: Folder): () => void {
-  const path = newName("server", ".log");
-  log(`${folder.name}: append to ${path} without pause`);
-  const pieces = [random.bytes(LOG_BYTES)];
-  const descriptor = openSync(folder.locate(path), "a");
-  writeSync(descriptor, pieces[0]);
-  folder.growing.add(path);
-  const timer = setInterval(() => {
-    const line = Buffer.from(`line ${pieces.length}\n`);
-    writeSync(descriptor, line);
-    pieces.push(line);
-  }, APPEND_INTERVAL_MS);
-  return () => {
-    clearInterval(timer);
-    closeSync(descriptor);
-    folder.growing.delete(path);
-    folder.record(path, Buffer.concat(pieces));
-  };
 }
 
 function replaceFolder({ folders, random, log }: World): void {
@@ -156,7 +147,7 @@ async function applyRemoval(world: World): Promise<void> {
   log(`apply a configuration without ${folder.name}`);
   await applyConfiguration(machine, withoutFolder(before, folder.path));
   await world.edit();
-  await checkIfGreen(world);
+  await checkAllFail(world);
   log("apply the earlier configuration");
   await applyConfiguration(machine, before);
 }
@@ -183,12 +174,45 @@ function withoutFolder(configuration: string, path: string): string {
   return /^\w/m.test(rest) ? rest : "{}\n";
 }
 
-/** The files go on changing. For the folders' disk, that stands for work on another computer. */
-async function unplug(world: World, disk: Disk): Promise<void> {
-  world.log(`unplug ${disk.mountPoint}`);
-  disk.unplug();
+/** The files go on changing, which stands for work on another computer. */
+async function unplugFolder(world: World): Promise<void> {
+  const { folderDisk } = world.machine;
+  world.log(`unplug ${folderDisk.mountPoint}`);
+  folderDisk.unplug();
   await world.edit();
-  await checkIfGreen(world);
-  world.log(`plug in ${disk.mountPoint}`);
-  disk.plugIn();
+  await checkAllFail(world);
+  world.log(`plug in ${folderDisk.mountPoint}`);
+  folderDisk.plugIn();
+}
+
+/** Lux9 leaves out another file system. Only one folder gets one, so that no other folder's failure can stand in for it. */
+async function mountInside(world: World): Promise<void> {
+  const { folders, random, log } = world;
+  const folder = random.pick(folders);
+  const directory = newName("mounted");
+  const path = `${directory}/${newName("scan", ".pdf")}`;
+  log(`${folder.name}: mount a disk with ${path}`);
+  folder.makeDirectory(directory);
+  const disk = new Disk(folder.locate(directory));
+  folder.write(path, random.bytes(100));
+  await world.edit();
+  await checkAllFail(world);
+  log(`${folder.name}: unmount ${directory}`);
+  folder.removeFile(path);
+  execFileSync("umount", ["--lazy", disk.mountPoint]);
+}
+
+/** Lux9 holds back a new file that matches a rule of Syncthing, until the user decides. */
+async function holdFiles(world: World): Promise<void> {
+  const { folders, random, log } = world;
+  const folder = random.pick(folders);
+  const extension = newName(".held");
+  const path = newName("draft", extension);
+  log(`${folder.name}: write *${extension} to .stignore, and create ${path}`);
+  folder.write(".stignore", Buffer.from(`*${extension}\n`));
+  folder.write(path, random.bytes(100));
+  await world.edit();
+  await checkAllFail(world);
+  log(`${folder.name}: delete .stignore`);
+  folder.removeFile(".stignore");
 }

@@ -2,10 +2,12 @@
 import { execFileSync } from "node:child_process";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { checkRecovery, checkUnchanged } from "./checks.ts";
+import { checkRecovery, checkUnchanged, WAITING_COMMANDS } from "./checks.ts";
+import type { Round } from "./deal.ts";
 import { EDITS, fill } from "./edits.ts";
 import { backUp, EVENTS } from "./events.ts";
 import { Folder, type FolderKind } from "./folder.ts";
+import { growingLog } from "./growing_log.ts";
 import { Fault, Machine } from "./machine.ts";
 import { Random } from "./random.ts";
 import type { World } from "./world.ts";
@@ -13,10 +15,9 @@ import type { World } from "./world.ts";
 export interface Plan {
   readonly seed: number;
   /** Each round has some edits, an event with more edits, and a checkpoint. */
-  readonly rounds: number;
+  readonly rounds: readonly Round[];
   readonly folders: readonly FolderKind[];
   readonly edits: readonly string[];
-  readonly events: readonly string[];
   readonly launcher: string;
   /** An empty directory to mount the machine's disks on. */
   readonly top: string;
@@ -36,8 +37,8 @@ async function judgeSeed(plan: Plan): Promise<boolean> {
   const actions: string[] = [];
   const world = makeWorld(plan, actions);
   try {
-    const events = await play(world, plan);
-    console.log(`ok   seed ${plan.seed}: ${plan.folders.join(", ")}; ${events.join(", ") || "only edits"}`);
+    await play(world, plan);
+    console.log(`ok   seed ${plan.seed}: ${plan.folders.join(", ")}; ${plan.rounds.map(nameOf).join(", ")}`);
     return true;
   } catch (thrown) {
     console.log([
@@ -56,6 +57,8 @@ function makeWorld(plan: Plan, actions: string[]): World {
   const machine = new Machine(plan.top, plan.launcher, plan.isVerbose);
   const folders = plan.folders.map((kind) => new Folder(kind, machine.folderDisk));
   const nextEdit = random.deck(plan.edits);
+  // The number of checkpoints depends on timing, so their draws must not shift those of the edits.
+  const nextCommand = new Random(plan.seed).deck(WAITING_COMMANDS);
   function log(action: string): void {
     actions.push(action);
     if (plan.isVerbose) console.log(`# ${action}`);
@@ -67,27 +70,31 @@ function makeWorld(plan: Plan, actions: string[]): World {
       await sleep(random.pick(PAUSES_MS));
     }
   }
-  return { machine, folders, random, log, edit };
+  return { machine, folders, vaults: [machine.vaultDisk], random, log, nextCommand, edit };
 }
 
-/** Returns the names of the events that took place. */
-async function play(world: World, plan: Plan): Promise<string[]> {
-  const nextEvent = world.random.deck(plan.events);
-  const events = plan.events.length === 0 ? [] : Array.from({ length: plan.rounds }, nextEvent);
+async function play(world: World, plan: Plan): Promise<void> {
   for (const folder of world.folders) fill(folder, world.random);
   await world.machine.startNode();
   await backUp(world);
-  for (let round = 0; round < plan.rounds; round++) {
-    await sleep(REST_MS);
-    await world.edit();
-    if (round < events.length) {
-      world.log(`[${events[round]}]`);
-      await EVENTS[events[round]](world);
-    }
+  for (const round of plan.rounds) {
+    await playRound(world, round);
     await checkRecovery(world);
   }
-  checkUnchanged(world);
-  return events;
+}
+
+async function playRound(world: World, round: Round): Promise<void> {
+  using logs = new DisposableStack();
+  world.log(`[${nameOf(round)}]`);
+  if (round.activity === "log") { for (const folder of world.folders) logs.use(growingLog(world, folder)); }
+  await sleep(REST_MS);
+  await world.edit();
+  await EVENTS[round.event](world);
+  if (round.activity === "log") world.log("stop appending");
+}
+
+function nameOf({ event, activity }: Round): string {
+  return activity === "log" ? `${event} beside a log` : event;
 }
 
 /** A change in a backup folder may be the cause of another failure, so every report includes it. */

@@ -1,5 +1,5 @@
 /** The machine of one run: its disks, its node, and the commands that its user types. It needs its own mount namespace. */
-import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -22,6 +22,8 @@ export interface Result {
 
 /** A tmpfs. Unplugging moves it away from its mount point, and leaves an empty directory there. */
 export class Disk {
+  /** This is only a limit. It is large so that no warning of a full disk interferes. */
+  static readonly SIZE = "16g";
   readonly mountPoint: string;
   /** Where the files are now. */
   location: string;
@@ -30,8 +32,7 @@ export class Disk {
     this.mountPoint = mountPoint;
     this.location = mountPoint;
     mkdirSync(mountPoint, { recursive: true });
-    // The size is only a limit. It is large so that no warning of a full disk interferes.
-    execFileSync("mount", ["-t", "tmpfs", "-o", "size=16g,mode=755", "none", mountPoint]);
+    execFileSync("mount", ["-t", "tmpfs", "-o", `size=${Disk.SIZE},mode=755`, "none", mountPoint]);
   }
 
   unplug(): void {
@@ -40,6 +41,14 @@ export class Disk {
 
   plugIn(): void {
     this.#moveTo(this.mountPoint);
+  }
+
+  /** Linux refuses some options while a file is being written, so this tries until the node pauses. */
+  async remount(options: () => string): Promise<void> {
+    await waitUntil(
+      `${this.location} is remounted`,
+      () => spawnSync("mount", ["-o", `remount,${options()}`, this.location]).status === 0,
+    );
   }
 
   #moveTo(target: string): void {
@@ -100,14 +109,17 @@ export class Machine {
   }
 
   /** Runs a command of Lux9. With another `home`, the command knows nothing of this node. */
-  async run(words: readonly string[], home: string = this.home): Promise<Result> {
+  async run(
+    words: readonly string[],
+    { home = this.home, msMax }: { home?: string; msMax?: number } = {},
+  ): Promise<Result> {
     const command = `lux9 ${words.join(" ")}`;
     const child = spawn(this.#launcher, ["--home", home, ...words], {
       env: environment(home),
       stdio: ["ignore", "pipe", "pipe"],
     });
     const streams = [child.stdout, child.stderr].map((stream) => stream.setEncoding("utf8").toArray());
-    await waitForEnd(child, command);
+    await waitForEnd(child, command, msMax);
     const output = (await Promise.all(streams)).flat().join("");
     const transcript = `$ ${command} # exit code ${child.exitCode}\n${output}`.trimEnd();
     if (this.#isVerbose) console.log(transcript);
@@ -119,6 +131,15 @@ export class Machine {
     const { isSuccess, output, transcript } = await this.run(words);
     if (!isSuccess) throw new Fault(`A command failed:\n${transcript}`);
     return output;
+  }
+}
+
+/** Waits for a step of the judge's own set-up. */
+export async function waitUntil(goal: string, isReached: () => boolean): Promise<void> {
+  const deadline = Date.now() + COMMAND_MS_MAX;
+  while (!isReached()) {
+    if (Date.now() > deadline) throw new Error(`Gave up waiting until ${goal}`);
+    await sleep(100);
   }
 }
 
@@ -134,13 +155,13 @@ function hasEnded(child: ChildProcess): boolean {
   return child.exitCode !== null || child.signalCode !== null;
 }
 
-async function waitForEnd(child: ChildProcess, name: string): Promise<void> {
-  const signal = AbortSignal.timeout(COMMAND_MS_MAX);
+async function waitForEnd(child: ChildProcess, name: string, msMax = COMMAND_MS_MAX): Promise<void> {
+  const signal = AbortSignal.timeout(msMax);
   try {
     await once(child, "exit", { signal });
   } catch (thrown) {
     if (!signal.aborted) throw thrown;
     child.kill("SIGKILL");
-    throw new Fault(`${name} did not end within ${COMMAND_MS_MAX / 1000} s`);
+    throw new Fault(`${name} did not end within ${msMax / 1000} s`);
   }
 }

@@ -1,11 +1,11 @@
 /**
- * The judge of backups: `./lux9 task judge-backups`. It treats folders as real programs and users do. Whenever Lux9 reports
- * success, it restores them with only the paper key, and compares the result with the disk.
+ * The judge of backups: `./lux9 task judge-backups`. It treats folders as real programs and users do. Whenever a command
+ * reports success, it restores them with only the paper key, and compares the result with the disk.
  *
  * It imports nothing of Lux9, and sees only the output of commands and the disk. So it cannot share a mistake with
  * the code that it judges, and it can judge another checkout.
  */
-import { spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, rmdirSync } from "node:fs";
@@ -13,6 +13,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
+import { ACTIVITIES, deal } from "./deal.ts";
 import { EDITS } from "./edits.ts";
 import { EVENTS } from "./events.ts";
 import { FOLDER_KINDS, type FolderKind } from "./folder.ts";
@@ -25,15 +26,17 @@ const NAMESPACES = ["--mount", "--net", "--pid", "--fork", "--kill-child", "--mo
 
 const USAGE = `Usage: ./lux9 task judge-backups [OPTION…]
   --seed N         the first seed (default: a random one)
-  --count N        how many seeds (default: 1)
+  --count N        how many seeds (default: 1). Any 20 in a row have every event with each activity
+  --jobs N         how many seeds run side by side (default: 5, or 1 with --verbose)
   --rounds N       how many events each seed has, each with edits and a checkpoint (default: 3)
   --actions A,B    only these edits and events. If no edit is among them, files are still saved
   --folders A,B    only these kinds of folder (default: ordinary, backup, and the thin kinds in turn)
-  --without A,B    leave out these edits, events or kinds of folder
+  --without A,B    leave out these edits, events, activities or kinds of folder
   --launcher FILE  the lux9 to judge (default: $LUX9, or that of this checkout)
   --verbose        print every action, command and output
 Edits: ${Object.keys(EDITS).join(", ")}
 Events: ${Object.keys(EVENTS).join(", ")}
+Activities: ${ACTIVITIES.join(", ")}
 Folders: ${FOLDER_KINDS.join(", ")}`;
 
 const options = readOptions();
@@ -44,12 +47,16 @@ if (options.help) {
 const firstSeed = wholeNumber("seed", options.seed ?? String(randomInt(1_000_000)), 0);
 const count = wholeNumber("count", options.count, 1);
 const rounds = wholeNumber("rounds", options.rounds, 1);
-const without = namesIn("without", options.without, [...ACTIONS, ...FOLDER_KINDS]) ?? [];
+// A seed spends most of its time waiting.
+const jobs = wholeNumber("jobs", options.jobs ?? (options.verbose ? "1" : "5"), 1);
+const without = namesIn("without", options.without, [...ACTIONS, ...ACTIVITIES, ...FOLDER_KINDS]) ?? [];
 const isWanted = (name: string): boolean => !without.includes(name);
 const actions = (namesIn("actions", options.actions, ACTIONS) ?? ACTIONS).filter(isWanted);
 const folders = (namesIn("folders", options.folders, FOLDER_KINDS) ?? FOLDER_KINDS).filter(isWanted);
+const activities = ACTIVITIES.filter(isWanted);
 const launcher = resolve(options.launcher ?? process.env.LUX9 ?? join(HERE, "../../lux9"));
 if (folders.length === 0) refuse("No kind of folder is left: name fewer in --without");
+if (activities.length === 0) refuse("No activity is left: name fewer in --without");
 if (!existsSync(launcher)) refuse(`There is no ${launcher}: give --launcher the file lux9 of a checkout`);
 if (spawnSync("unshare", [...NAMESPACES, "ip", "link", "set", "lo", "up"]).status !== 0) {
   refuse("The judge needs root, unshare and ip, to unplug disks in mount and network namespaces of its own");
@@ -59,8 +66,31 @@ if (spawnSync(launcher, ["--version"], { stdio: ["ignore", "ignore", "inherit"] 
   refuse(`${launcher} --version failed`);
 }
 
+const canHang = existsSync("/dev/fuse") && spawnSync("bindfs", ["--version"]).status === 0;
+if (!canHang && actions.includes("hang-vault")) console.log("SKIP hang-vault: needs bindfs and /dev/fuse");
+const edits = actions.filter((name) => name in EDITS);
+const events = actions.filter((name) => name in EVENTS && (canHang || name !== "hang-vault"));
+
+const running = new Set<ChildProcess>();
+let isInterrupted = false;
+// Both unshare and the first process of a namespace ignore these signals.
+for (const signal of ["SIGINT", "SIGTERM"] as const) {
+  process.on(signal, () => {
+    isInterrupted = true;
+    for (const child of running) child.kill("SIGKILL");
+  });
+}
+
 const failed: number[] = [];
-for (let seed = firstSeed; seed < firstSeed + count; seed++) if (!await passes(seed)) failed.push(seed);
+let nextSeed = firstSeed;
+await Promise.all(Array.from({ length: Math.min(jobs, count) }, async () => {
+  while (nextSeed < firstSeed + count && !isInterrupted) {
+    const seed = nextSeed++;
+    if (!await passes(seed)) failed.push(seed);
+  }
+}));
+if (isInterrupted) refuse("Interrupted");
+failed.sort((a, b) => a - b);
 const repeat = failed.length > 0
   ? `. To repeat one, keep the other options and pass --count 1 --seed N: `
   : "";
@@ -68,27 +98,21 @@ console.log(`${count - failed.length} passed, ${failed.length} failed${repeat}${
 process.exit(failed.length > 0 ? 1 : 0);
 
 async function passes(seed: number): Promise<boolean> {
-  const edits = actions.filter((name) => name in EDITS);
   const plan: Plan = {
     seed,
-    rounds,
+    rounds: deal(seed, rounds, events.length > 0 ? events : ["only-edits"], activities),
     folders: foldersOf(seed),
     edits: edits.length > 0 ? edits : ["save"],
-    events: actions.filter((name) => name in EVENTS),
     launcher,
     top: mkdtempSync(join(tmpdir(), "lux9-judge-")),
     isVerbose: options.verbose,
   };
   const program = [process.execPath, "run", "-A", join(HERE, "judge_seed.ts"), JSON.stringify(plan)];
   const child = spawn("unshare", [...NAMESPACES, ...program], { stdio: ["ignore", "inherit", "inherit"] });
-  // Both unshare and the first process of a namespace ignore these signals.
-  const signals = ["SIGINT", "SIGTERM"] as const;
-  const interrupt = (): boolean => child.kill("SIGKILL");
-  for (const signal of signals) process.on(signal, interrupt);
+  running.add(child);
   const [code] = await once(child, "exit");
-  for (const signal of signals) process.off(signal, interrupt);
+  running.delete(child);
   rmdirSync(plan.top);
-  if (child.killed) refuse(`Interrupted in seed ${seed}`);
   return code === 0;
 }
 
@@ -104,6 +128,7 @@ function readOptions() {
       options: {
         seed: { type: "string" },
         count: { type: "string", default: "1" },
+        jobs: { type: "string" },
         rounds: { type: "string", default: "3" },
         actions: { type: "string" },
         folders: { type: "string" },
