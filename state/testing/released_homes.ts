@@ -90,6 +90,18 @@ export function withUsedHome(
   });
 }
 
+/**
+ * A small folder as 8100a91e4 left it at /srv/used. `home` backed up the folder `work` without `*.iso` to the vault `usb`, which
+ * `paper-key` opens. Then `other/home` took that backup over with the folder `other/work`, and `home` has seen that. The file
+ * `report` says "draft" in the first restore point, "final" in `other/work`, and "stale" in `work`.
+ *
+ * `home` also keeps a refused text for /data/config.yaml, and has the script `frame`, which prepares the further input `layout`
+ * for the recipe /data/pages.fn. The compiled translators and the fillers `ballast` and `rights.reserve` are left out.
+ */
+export function withTakenOverHome(act: (folder: string) => Promise<void>): Promise<void> {
+  return withUnpacked("taken_over_home_of_8100a91e4", act);
+}
+
 /** The large files in the used home of f96febb5: 1.2 MB that compress well, with no two equal chunks. */
 export function largeText(word: string): string {
   return Array.from({ length: 300 }, (_, i) => `${"".padEnd(3999, `${word} ${i} `)}\n`).join("");

@@ -13,6 +13,7 @@ import {
   BUCKET_RELEASE,
   GUEST_RELEASE,
   launchCommandOf,
+  PREPARE_RELEASE,
   releaseMissing,
   THIN_RELEASE,
   unpackRelease,
@@ -46,7 +47,8 @@ Deno.test("the rule set of membership and the format of vaults can be read as te
 });
 
 // The later releases ask for the same paths, so they are checked only with `--all`.
-for (const release of [VAULT_RELEASE, BUCKET_RELEASE, GUEST_RELEASE, THIN_RELEASE].slice(0, amount(1, 4))) {
+const RELEASES = [VAULT_RELEASE, BUCKET_RELEASE, GUEST_RELEASE, THIN_RELEASE, PREPARE_RELEASE];
+for (const release of RELEASES.slice(0, amount(1, RELEASES.length))) {
   Deno.test(`${release} can use this tree`, (t) => checkContract(t, release));
 }
 

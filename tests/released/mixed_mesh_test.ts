@@ -14,6 +14,7 @@ import {
   BUCKET_RELEASE,
   GUEST_RELEASE,
   MESH_RELEASE,
+  PREPARE_RELEASE,
   releaseMissing,
   THIN_RELEASE,
   unpackRelease,
@@ -34,6 +35,7 @@ interface Mix {
 
 /** The first always runs, and the others only with `--all`. */
 const MIXES: readonly Mix[] = [
+  { oldRelease: THIN_RELEASE, lastRelease: PREPARE_RELEASE, format: 8, knowsThin: true },
   { oldRelease: GUEST_RELEASE, lastRelease: THIN_RELEASE, format: 8, knowsThin: true },
   { oldRelease: BUCKET_RELEASE, lastRelease: GUEST_RELEASE, format: 8 },
   { oldRelease: VAULT_RELEASE, lastRelease: BUCKET_RELEASE, format: 8 },

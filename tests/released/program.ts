@@ -16,6 +16,8 @@ export const BUCKET_RELEASE = "7e362c35";
 export const GUEST_RELEASE = "48337fb4";
 /** Version 0.4.0, the first release with thin folders, backup folders, documents and vaults of format 4. */
 export const THIN_RELEASE = "f96febb5";
+/** Version 0.5.0, the first release with prepared scripts, and with backups that record their exclusions. */
+export const PREPARE_RELEASE = "8100a91e4";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 

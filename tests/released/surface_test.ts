@@ -4,7 +4,7 @@ import { parseSurface, surfaceOf } from "./surface.ts";
 
 const today = await surfaceOf(new URL("../../", import.meta.url));
 
-for (const release of ["3c6f921", "c273337", "16372cea", "7e362c35", "48337fb4", "f96febb5"]) {
+for (const release of ["3c6f921", "c273337", "16372cea", "7e362c35", "48337fb4", "f96febb5", "8100a91e4"]) {
   Deno.test(`every export, command, flag, exit code, route and MCP tool of ${release} is still there`, () => {
     const released = parseSurface(Deno.readTextFileSync(new URL(`testdata/${release}.txt`, import.meta.url)));
     const gone = [...released].flatMap(([owner, names]) => {

@@ -2,31 +2,21 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { Tree } from "../../9p/mod.ts";
-import { LAUNCHER } from "../../os/mod.ts";
 import { largeText, withUsedHome } from "../../state/testing/released_homes.ts";
-import { mustRun, run, which } from "../interop/command.ts";
+import { mustRun } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { TestNode } from "../support/node.ts";
 import { eventually } from "../support/slowness.ts";
+import { atPlace, besideNode, PLACE, placeMissing } from "./original_place.ts";
 import { THIN_RELEASE } from "./program.ts";
 import { checkRestored, POINTS } from "./used_backup.ts";
 
-const PLACE = "/srv/used";
 /** The names that the folders have, and their indexes lack. */
 const LEFT_OUT = ["plans/main.o", "work/disk.iso"];
-const UNSHARE = ["--mount", "--net", "sh", "-ec"];
-const MOUNT = `mount -t tmpfs none /srv; mkdir ${PLACE}; mount --bind "$0" ${PLACE}; exec "$@"`;
-
-async function whyNot(): Promise<string | undefined> {
-  if (LAUNCHER.startsWith("/srv/")) return "needs a checkout outside /srv";
-  const isAllowed = Deno.uid() === 0 && which("unshare") && which("nsenter") &&
-    (await run("unshare", [...UNSHARE, MOUNT, "/usr", "true"])).code === 0;
-  return isAllowed ? undefined : `needs root and namespaces, to mount ${PLACE}`;
-}
 
 interopTest(
   `the folders of ${THIN_RELEASE} go on`,
-  await whyNot(),
+  await placeMissing(),
   (t) => withUsedHome(THIN_RELEASE, "http://127.0.0.1:1", (folder) => checkFolders(t, folder)),
 );
 
@@ -40,11 +30,10 @@ async function checkFolders(t: Deno.TestContext, folder: string): Promise<void> 
     home: `${folder}/home`,
     data: "volume",
     env: { HOME: `${PLACE}/user` },
-    before: [which("unshare")!, ...UNSHARE, MOUNT, folder],
+    before: atPlace(folder),
   });
   await using tree = await Tree.dial(node.socket);
-  const lux9 = (...words: string[]) =>
-    mustRun("nsenter", [`--target=${node.pid}`, "--mount", "--net", LAUNCHER, "--home", node.home, ...words]);
+  const lux9 = (...words: string[]) => mustRun("nsenter", besideNode(node, words));
   const onDisk = (path: string) => Deno.readTextFileSync(`${folder}/${path}`);
   const isLarge = async (path: string, word: string) => await tree.readText(path) === largeText(word);
   for (const name of ["plans", "work"]) await lux9("folder", "scan", `${PLACE}/${name}`);

@@ -9,6 +9,7 @@ import {
   BUCKET_RELEASE,
   GUEST_RELEASE,
   launchCommandOf,
+  PREPARE_RELEASE,
   releaseMissing,
   THIN_RELEASE,
   unpackRelease,
@@ -33,6 +34,7 @@ const VERSIONS = [
   [BUCKET_RELEASE, "0.2.0"],
   [GUEST_RELEASE, "0.3.0"],
   [THIN_RELEASE, "0.4.0"],
+  [PREPARE_RELEASE, "0.5.0"],
 ];
 
 for (const [release, version] of VERSIONS) {
