@@ -184,6 +184,7 @@ async function restoreProblems(
   { sizes, output, namesIgnored }: Claim,
 ): Promise<string[]> {
   function isAdmitted(folder: Folder, { path }: Difference): boolean {
+    if (output.includes(`! backup ${folder.path}: not backed up`)) return true;
     // Calling a log unfinished does not excuse the loss of lines that it had before the command.
     if (folder.growing.has(path)) return false;
     return !namesIgnored && folder.ignoredBy.has(basename(path)) || isNamed(path, output, folder);

@@ -134,7 +134,14 @@ async function damageObject(world: World, damage: (path: string) => void): Promi
   await checkClaims(world, { hasOldDamage: true });
   // After a repair, the status asks the user to check the whole vault.
   log(`vault check ${folder.name}`);
-  await machine.must("vault", "check", folder.name, machine.vaultDisk.mountPoint);
+  await machine.must(
+    "vault",
+    "check",
+    folder.name,
+    machine.vaultDisk.mountPoint,
+    "--key",
+    machine.paperKeyFile,
+  );
 }
 
 /** The size of each object, by its path. The objects of a backup are in the folders `0` to `f`. */

@@ -23,7 +23,6 @@ interopTest(
 );
 
 async function checkBackup(node: LabNode, commands: string): Promise<void> {
-  const isNodeOld = node.launcher !== LAUNCHER;
   node.launcher = commands;
   const folder = `${node.home}-work`;
   const vault = `${node.home}-usb`;
@@ -41,10 +40,10 @@ async function checkBackup(node: LabNode, commands: string): Promise<void> {
   Deno.writeTextFileSync(`${folder}/report`, "final");
   await expect(0, /backed up|up to date/);
 
-  // A rule of Syncthing holds a new file out of the backup. The released node does not tell that to `vault sync`.
+  // A rule of Syncthing holds a new file out of the backup. The released `vault sync` does not ask about that.
   Deno.writeTextFileSync(`${folder}/.stignore`, "*.raw\n");
   Deno.writeTextFileSync(`${folder}/photo.raw`, "light");
-  await expect(1, /photo\.raw/, CHECKS.filter((check) => !isNodeOld || check !== "vault sync"));
+  await expect(1, /photo\.raw/, CHECKS.filter((check) => commands === LAUNCHER || check !== "vault sync"));
   await node.run("folder", "confirm", folder);
   await expect(0, /backed up|up to date/);
 
