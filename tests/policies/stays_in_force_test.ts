@@ -130,6 +130,7 @@ class World {
     ];
     await random.pick(steps)();
     await this.#check();
+    if (this.#isAgreed) await this.#checkLedger();
   }
 
   async #put(name: string, isValid: boolean): Promise<void> {
@@ -306,6 +307,14 @@ class World {
     const isDenied = this.#inForce.size + this.#removed.size > 0;
     await using beta = await Tree.dial(this.node.address, { uname: "node:beta" });
     assert.equal(await outcome(beta.readFile("/data/secret")), isDenied ? "EACCES" : "ok");
+  }
+
+  /** Older nodes and new members know only the ledger, so it must have the policies too. */
+  async #checkLedger(): Promise<void> {
+    const { ledger } = await this.node.services.get(agreed).load();
+    for (const [name, id] of this.#inForce) {
+      assert.equal(atob(ledger.get("files", `policies/${name}`)?.data ?? ""), validText(id));
+    }
   }
 
   async #checkReport(name: string, isExpected: boolean): Promise<void> {

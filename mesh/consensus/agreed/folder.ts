@@ -177,7 +177,7 @@ export class Folder {
     const text = Buffer.from(data, "base64");
     try {
       if (isBlank(text)) {
-        this.bringBack(path, user);
+        if (this.bringBack(path, user)) await this.shown(this.places.root);
         if (this.#hasPolicy(path)) throw blankRefusal(`/agreed/${path}`, true);
         await this.#noteBlank(path, user);
       } else {
@@ -191,9 +191,9 @@ export class Folder {
 
   /** Keeps the old file at a path, reports what came in its place, and returns the error for the writer. */
   async refuse(path: string, user: Principal, text: Uint8Array, thrown: unknown): Promise<unknown> {
-    this.bringBack(path, user);
-    const error = await this.#keep(path, user, text, thrown);
-    await this.shown(this.places.root);
+    // Asked at once: later, the change could look final before it is on disk and in force.
+    const restored = this.bringBack(path, user) && this.shown(this.places.root);
+    const [error] = await Promise.all([this.#keep(path, user, text, thrown), restored]);
     return error;
   }
 
