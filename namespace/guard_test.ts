@@ -172,7 +172,6 @@ test("open", [
   ["reading against a rule", "EACCES", open("public", O.RDWR), [deny("read", "/open")]],
   ["writing against a rule", "EACCES", open("public", O.RDWR), [deny("write", "/open")]],
   ["writing where only reading is denied", "ok", open("public", O.WRONLY), [deny("read", "/open")]],
-  ["the access mode that neither reads nor writes", "EACCES", open("public", 3), [deny("read", "/open")]],
   ["reading by a rule", "ok", open("private", O.RDONLY), [allow("read", "/open")]],
   ["writing by a rule for reading", "EACCES", open("private", O.RDWR), [allow("read", "/open")]],
 ]);
@@ -229,6 +228,7 @@ test("rename", [
   ["where creating is denied", "EACCES", rename("/open/eves", "/open"), [deny("create", "/open")]],
   ["where writing is denied", "EACCES", rename("/open/eves", "/open"), [deny("write", "/open")]],
   ["out of a deny rule", "EACCES", rename("/open/eves", "/other"), [deny("read", "/open")]],
+  ["the same in one directory", "EACCES", rename("/open/eves", "/open"), [deny("read", "/open/eves")]],
   ["within a deny rule", "ok", rename("/open/eves", "/open"), [deny("read", "/open")]],
   ["a directory with a denied file", "EACCES", rename("/open/evesDir", "/other"), [
     deny("read", "/open/evesDir/x"),

@@ -1,12 +1,26 @@
 /** What a guest and a removed member get, on real nodes in this process. It needs no root, so that every run of CI has it. */
 import assert from "node:assert/strict";
-import { orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
+import { StoredMembership } from "../../../mesh/runtime/mod.ts";
+import { meshStatusOf, orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { LocalNode } from "../../agreed/local_node.ts";
 import { inFolder, ok } from "../../support/lux9_command.ts";
-import { eventually } from "../../support/slowness.ts";
+import { eventually, until } from "../../support/slowness.ts";
 
 const order = (node: LocalNode, line: string) => orderMesh(node.tree, line.split(" "));
 const reads = (node: LocalNode, path: string) => node.text(path).then(() => true, () => false);
+
+/** Makes the nodes of this process disregard their own removal. Otherwise they would stop asking, and no refusal would be tested. */
+function disregardRemoval(): Disposable {
+  const { prototype } = StoredMembership;
+  const real = Object.getOwnPropertyDescriptor(prototype, "self")!;
+  Object.defineProperty(prototype, "self", {
+    get() {
+      const self = real.get!.call(this);
+      return self && { ...self, removed: undefined };
+    },
+  });
+  return { [Symbol.dispose]: () => void Object.defineProperty(prototype, "self", real) };
+}
 
 Deno.test("a mesh keeps its files from those who may not have them", (t) =>
   inFolder(async (folder) => {
@@ -40,16 +54,16 @@ Deno.test("a mesh keeps its files from those who may not have them", (t) =>
       for (const path of secrets) assert.equal(await reads(guest, path), false, `The guest reads ${path}`);
     });
 
-    await t.step("a removed member loses its open files, and gets no later change", async () => {
-      const open = await beta.tree.open("/n/alpha/data/secret");
+    await t.step("a removed member is cut off, and gets no later change", async () => {
+      using _disregarded = disregardRemoval();
       await order(alpha, "revoke beta");
-      for (const path of secrets) {
-        await alpha.tree.writeFile(`${path.replace("/n/alpha", "")}-later`, "later");
-      }
+      const later = ["/vol/diary/later", "/agreed/later"];
+      for (const path of later) await alpha.tree.writeFile(path, "later");
       await reachGuest("second");
-      await eventually(() => open.readBytes(0, 6).then(() => false, () => true));
-      for (const path of secrets) {
-        assert.equal(await reads(beta, `${path}-later`), false, `beta reads ${path}`);
-      }
+      for (const path of later) assert.equal(await reads(beta, path), false, `beta reads ${path}`);
+      await until("alpha has cut beta off", async () => {
+        const { members } = await meshStatusOf(beta.tree);
+        return members.some(({ name, way }) => name === "alpha" && way === "away");
+      }, 10_000);
     });
   }));

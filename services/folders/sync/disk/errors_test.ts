@@ -5,6 +5,7 @@ import { failingCall } from "../../../../os/libc/testing/failing_call.ts";
 import { type Errno, NineError } from "../../../../os/mod.ts";
 import { authorOf } from "../../../../state/tree/mod.ts";
 import { attempt, Disk } from "./disk.ts";
+import { linkedDirectory } from "./linked_directory.ts";
 import { hasLocalWriter } from "./local_writers.ts";
 import { MountFinder } from "./mount_finder.ts";
 import { prefetch } from "./prefetch.ts";
@@ -210,6 +211,14 @@ test("MountFinder.isMountPoint: only a name that is gone is known to be no mount
   fails("openat", "EMFILE", () => finder.isMountPoint(fd, "proc"));
 });
 
+test("linkedDirectory: a link that cannot be followed leads to no directory", (disk) => {
+  disk.symlink("link", "d");
+  const follow = () => linkedDirectory(disk, "link");
+  assert.equal(follow(), Deno.realPathSync(`${disk.root}/d`));
+  assert.equal(during("openat", "EACCES", follow), undefined);
+  assert.equal(during("readlinkat", "ENOENT", follow), undefined);
+});
+
 test("a failed prefetch, watch or search for a serial number is no error", async (disk) => {
   const names = Array.from({ length: 4 }, () => ({ path: "missing", folder: disk.stat("f") }));
   assert.doesNotThrow(() => prefetch(disk, names));
@@ -301,5 +310,39 @@ test(
     }
     fails("openat", "EMFILE", remove("f"));
     assert.deepEqual(Object.values(filesOf(disk)), ["old"]);
+  },
+);
+
+test("Replacer: a temporary file that cannot be removed is left for later", (disk, replacer) => {
+  const temporaries = [replacer.stage("f"), replacer.partialPath("f")];
+  for (const path of temporaries) Deno.writeTextFileSync(`${disk.root}/${path}`, "part");
+  replacer.partials.add(temporaries[1]);
+  during("unlinkat", "EIO", () => {
+    replacer.discard(disk, temporaries[0]);
+    replacer.dropPartials(disk, () => []);
+  });
+  assert.deepEqual(Object.keys(filesOf(disk)).sort(), [...temporaries, "f"].sort());
+});
+
+test(
+  "Replacer: a write to a removed file is rescued after a failed try, also if its directory is gone",
+  (disk, replacer) => {
+    {
+      using file = disk.open("d/f");
+      replacer.remove(disk, "d/f", file.entry);
+      Deno.writeTextFileSync(`/proc/self/fd/${file.fd}`, "late edit");
+    }
+    disk.remove("d", true);
+    let tries = 0;
+    // So many removals make the replacer look at the oldest one without waiting.
+    during("pwrite", "ENOSPC", () => {
+      for (let count = 0; count < 300; count++) {
+        Deno.writeTextFileSync(`${disk.root}/g`, "other");
+        replacer.remove(disk, "g", disk.stat("g")!);
+      }
+    }, () => ++tries > 0);
+    assert.ok(tries > 0);
+    replacer.close();
+    assert.deepEqual(Object.values(filesOf(disk)).sort(), ["late edit", "old"]);
   },
 );
