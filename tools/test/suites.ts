@@ -140,6 +140,7 @@ const LONG_DATA_SUITES: readonly string[] = [
   "tests/folders/large_files_test.ts",
   "tests/folders/small_disks_test.ts",
   "tests/folders/three_nodes_test.ts",
+  "tests/folders/undone_edit_test.ts",
   "tests/thin/disks_test.ts",
   "tests/thin/folder_test.ts",
   "tests/thin/guards_test.ts",
@@ -151,6 +152,7 @@ const LONG_DATA_SUITES: readonly string[] = [
   "tests/vaults/backup_folders/sharing_test.ts",
   "tests/vaults/backup_folders/take_over_test.ts",
   "tests/vaults/bounded_folder_test.ts",
+  "tests/vaults/bounds_random_test.ts",
   "tests/vaults/bucket_test.ts",
   "tests/vaults/cache_test.ts",
   "tests/vaults/claims_test.ts",
@@ -174,7 +176,9 @@ export interface Suite {
 /** The short tier plans these at every commit too. A slow machine names those that it has no time for as skipped. */
 export const TIME_PERMITTING: readonly Suite[] = [
   { file: "tests/nemesis/nemesis_test.ts" },
+  { file: "tests/folders/undone_edit_test.ts" },
   { file: "tests/thin/folder_test.ts" },
+  { file: "tests/vaults/bounds_random_test.ts" },
   { file: "tests/vaults/providers_test.ts" },
   { file: "tests/mesh/faults_test.ts", only: "a partition in which" },
   { file: "tests/interop/kernel_mount_test.ts" },
