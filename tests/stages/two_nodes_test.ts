@@ -42,6 +42,7 @@ interopTest("from a folder to another node and its vault", await networkMissing(
 
   await alpha.run("folder", "rm", a);
   await beta.run("folder", "rm", b);
+  await beta.run("folder", "retire", b);
   await beta.run("subscribe", "data", "--contents", "on-demand");
 
   await t.step("a vault that a copy on demand feeds lacks contents", async () => {

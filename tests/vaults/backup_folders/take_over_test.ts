@@ -106,7 +106,7 @@ Deno.test("a backup is continued from its folder as it is", (t) =>
       "a folder that is removed and added again is recorded, and the old machine stays out",
       async () => {
         await heir.on("folder", "rm", docs, "--force");
-        await heir.on("vault", "sync");
+        await heir.fails(/no longer gets the changes/, "vault", "sync");
         await old.fails(/has taken over/, "vault", "sync");
         sh("cd new/docs; echo later >thesis; rm many/3; mv many moved");
         await isRecordedAfter(() => heir.on("folder", "add", docs, "/vol/docs", "--thin"));

@@ -54,7 +54,7 @@ Deno.test("the verdict on a backup folder", (t) =>
         1,
         /ada is not backed up\n.*lux9 folder retire \S+ada,.*lux9 folder add \S+ada \/vol\/ada /s,
       );
-      assert.match(await on("vault", "sync"), /lacks the later changes of \S+ada$/m);
+      await node.fails(/no longer gets the changes of \S+ada\./, "vault", "sync");
       // Only a backup folder may contain another synced folder.
       await on("folder", "add", `${ada}/notes`, "/data/notes");
       await node.fails(/overlaps/, "folder", "add", ada, "/data/ada");
