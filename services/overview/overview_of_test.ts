@@ -145,6 +145,13 @@ Deno.test("overviewOf: the rule that it suggests for a skipped mount matches tha
   assert.ok(lines[0].text.endsWith(String.raw`: /#disk \[2\]`), lines[0].text);
 });
 
+Deno.test("overviewOf: a folder with a standing problem still names the files that its rules leave out", () => {
+  const ignored = { paths: ["disk.iso"], hasMore: false };
+  const { lines } = overviewOf({ failures: [], ...vault(), ...synced({ skippedMounts: ["disk"], ignored }) });
+  assert.equal(lines[0].problem, "skipped-mount");
+  assert.match(lines[1].text, /^otherwise in sync .* leaves out disk\.iso$/);
+});
+
 Deno.test("overviewOf: servers' state is named without an alarm, and the verdict does not say all", () => {
   const judged = (server: Partial<ServerState>) =>
     overviewOf({

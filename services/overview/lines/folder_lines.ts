@@ -21,11 +21,13 @@ export function folderLines(
   now: Date,
 ): Line[] {
   const wording = wordingOf(row, state);
-  return subjectLines({
+  const more = state.kind === "stuck" ? retirementText(row, facts) : leftOutText(row, facts);
+  const otherwise = state.kind === "synced" && problems.length > 0 ? "otherwise " : "";
+  const line: Line = {
     kind: "folder",
     name: row.folder,
     ...wording,
-    text: wording.text + (state.kind === "stuck" ? retirementText(row, facts) : leftOutText(row, facts)),
+    text: otherwise + wording.text + more,
     ...state.kind !== "synced" && { isBehind: true },
     ...state.kind === "synced" && problems.length === 0 && { succeeded: row.scannedAt ?? now.toISOString() },
     ...row.scannedAt && { scannedAt: row.scannedAt },
@@ -37,7 +39,8 @@ export function folderLines(
       ...row.isContinuing && { isContinuing: true },
       ...row.canRefill && { canRefill: true },
     },
-  }, problems);
+  };
+  return subjectLines(line, problems, { namesMore: more !== "" });
 }
 
 function wordingOf(row: FolderRow, state: FolderState): Wording {

@@ -3,16 +3,21 @@ import type { Line } from "../line.ts";
 
 /**
  * The lines of one folder or vault: one for its state, and one for each problem. The first is the worst and has the subject's
- * fields, since scripts and older commands may read only that one. A state that is fine is left out beside a problem.
+ * fields, since scripts and older commands may read only that one. Beside a problem, a state that is fine is left out,
+ * unless its line `namesMore`.
  */
-export function subjectLines(state: Line, problems: readonly StandingProblem[]): Line[] {
+export function subjectLines(
+  state: Line,
+  problems: readonly StandingProblem[],
+  { namesMore = false } = {},
+): Line[] {
   if (problems.length === 0) return [state];
   const { kind, name, folder, isBehind, scannedAt, ...own } = state;
   const failing = problems.map((problem) => problemLine(state, problem));
   const stateLine = { kind, name, ...own };
   let lines = failing;
   if (state.level === "attention") lines = [stateLine, ...failing];
-  else if (state.level !== "ok") lines = [...failing, stateLine];
+  else if (state.level !== "ok" || namesMore) lines = [...failing, stateLine];
   return [{ ...lines[0], folder, isBehind, scannedAt }, ...lines.slice(1)];
 }
 
