@@ -28,7 +28,7 @@ import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { runAttached } from "../command_line/attached.ts";
 import { momentText } from "../text/field_text.ts";
 import { THIN_HELP, thinOption } from "./thin.ts";
-import { massDeletionText } from "../../services/folders/mass_deletion_text.ts";
+import { massDeletionText } from "../../services/folders/texts/mass_deletion_text.ts";
 import { setUpFolder } from "../../services/jobs/folders/set_up_folder.ts";
 import { TERMINAL } from "../terminal_front_end.ts";
 import type { LinkStatus } from "../../services/links/mod.ts";

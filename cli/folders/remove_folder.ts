@@ -14,7 +14,7 @@ import {
   orderFolder,
 } from "../../services/jobs/folders/folder_files.ts";
 import { vaultsOf } from "../../services/jobs/vaults/client.ts";
-import { lostFolderText } from "../../services/folders/lost_folder_text.ts";
+import { lostFolderText } from "../../services/folders/texts/lost_folder_text.ts";
 import { addFlags } from "../../services/folders/sync/add_flags.ts";
 
 interface Options extends ConnectOptions {

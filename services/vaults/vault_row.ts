@@ -1,5 +1,5 @@
 import type { Gap } from "../../lib/stages/mod.ts";
-import type { LostFolder } from "../folders/lost_folder_text.ts";
+import type { LostFolder } from "../folders/texts/lost_folder_text.ts";
 import type { FolderEntry } from "../folders/settings.ts";
 import type { RetentionDays } from "./head/mod.ts";
 

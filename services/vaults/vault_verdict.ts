@@ -2,7 +2,7 @@
 import type { Gap, StandingProblem, Verdict } from "../../lib/stages/mod.ts";
 import { counted } from "../../lib/text/counted.ts";
 import { commandOf } from "../../lib/text/lux9_command.ts";
-import { lostFolderText } from "../folders/lost_folder_text.ts";
+import { lostFolderText } from "../folders/texts/lost_folder_text.ts";
 import type { VaultRow } from "./vault_row.ts";
 
 const INCIDENT_MS = 7 * 86_400_000;

@@ -1,5 +1,5 @@
 import type { Tree } from "../../../9p/mod.ts";
-import { ignoredByInnerText } from "../../folders/ignored_by_inner_text.ts";
+import { ignoredByInnerText } from "../../folders/texts/ignored_by_inner_text.ts";
 import type { Survey } from "../../folders/survey_folder.ts";
 import { foldersOf } from "../folders/folder_files.ts";
 import { fullDiskAdvice } from "../folders/full_disk_watch.ts";

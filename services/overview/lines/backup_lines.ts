@@ -1,7 +1,7 @@
 import type { Finding } from "../../../faces/client/advice/mod.ts";
 import type { FileSample, VolumeHealth } from "../../advice/mod.ts";
-import { ignoredByInnerText } from "../../folders/ignored_by_inner_text.ts";
-import { lostFolderCommands } from "../../folders/lost_folder_text.ts";
+import { ignoredByInnerText } from "../../folders/texts/ignored_by_inner_text.ts";
+import { lostFolderCommands } from "../../folders/texts/lost_folder_text.ts";
 import type { FolderRow } from "../../folders/settings.ts";
 import type { Facts } from "../facts.ts";
 import { keptBackCount, volumeOfFolder } from "../inventory.ts";

@@ -1,8 +1,8 @@
 /** The lines that do not fail `status --check`. */
 import { counted } from "../../../lib/text/counted.ts";
 import { commandOf } from "../../../lib/text/lux9_command.ts";
-import { massDeletionText } from "../../folders/mass_deletion_text.ts";
-import { undoneEditReports } from "../../folders/undone_edit_text.ts";
+import { massDeletionText } from "../../folders/texts/mass_deletion_text.ts";
+import { undoneEditReports } from "../../folders/texts/undone_edit_text.ts";
 import { shortenedText } from "../../volumes/shortened_text.ts";
 import type { Facts } from "../facts.ts";
 import type { Line } from "../line.ts";

@@ -1,5 +1,5 @@
-import { shellWord } from "../../lib/text/shell_word.ts";
-import type { FolderRow } from "./settings.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import type { FolderRow } from "../settings.ts";
 
 /** A report for each recent save in a folder that has undone an incoming edit. */
 export function undoneEditReports(

@@ -1,6 +1,6 @@
-import { counted } from "../../lib/text/counted.ts";
-import { shellWord } from "../../lib/text/shell_word.ts";
-import type { FolderRow } from "./settings.ts";
+import { counted } from "../../../lib/text/counted.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import type { FolderRow } from "../settings.ts";
 
 /** The report of a large deletion that a backup folder has recorded, if there was one. */
 export function massDeletionText({ folder, massDeletion }: FolderRow): string | undefined {

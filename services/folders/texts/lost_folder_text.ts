@@ -1,6 +1,6 @@
-import { shellWord } from "../../lib/text/shell_word.ts";
-import type { FolderEntry } from "./settings.ts";
-import { addFlags } from "./sync/add_flags.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import type { FolderEntry } from "../settings.ts";
+import { addFlags } from "../sync/add_flags.ts";
 
 /** A folder that a vault has stored, and that no longer sends to the vault's volume. */
 export type LostFolder = Pick<FolderEntry, "folder" | "path" | "direction" | "thin">;

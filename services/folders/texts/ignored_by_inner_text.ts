@@ -1,5 +1,5 @@
-import { shellWord } from "../../lib/text/shell_word.ts";
-import type { IgnoredNames } from "./sync/mod.ts";
+import { shellWord } from "../../../lib/text/shell_word.ts";
+import type { IgnoredNames } from "../sync/mod.ts";
 
 /** Says which names a synced folder keeps out of the backup folder `top`, and gives the command that includes them. */
 export function ignoredByInnerText(
