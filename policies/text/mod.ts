@@ -4,7 +4,7 @@
  * @module
  */
 export { agreedFailures, agreedPolicyProblem } from "./agreed_policy.ts";
-export { blankRefusal, isBlank } from "./blank.ts";
+export { blankRefusal, headerRefusal, isBlank } from "./blank.ts";
 export { type Difference, differences } from "./differences.ts";
 export { failedExpectations } from "./expectations.ts";
 export { isPolicyName, parsePolicy, parseRequest, POLICY_BYTES_MAX, type PolicyFile } from "./policy_file.ts";

@@ -46,7 +46,8 @@ interface Writer {
  * 1. Only a valid text or a removal changes the rules. Anything that comes to the name of a policy which was just removed first
  *    undoes that removal, so it is judged like any other replacement.
  * 2. Anything else is refused and reported, and the file shows the old text again. Only a file that was emptied in place stays empty,
- *    and fails no request: many clients truncate first, and write by a second open.
+ *    and fails no request: many clients truncate first, and write by a second open. A file with only a header stays too, so that a
+ *    script can append the rules, but that save fails.
  * 3. Files with other names, such as an editor's, mean nothing and are not stored. A policy cannot become one.
  */
 export function policyFolder(
@@ -140,6 +141,8 @@ export function policyFolder(
           `/policies/${name} is no policy: its name must end in .yaml`,
         );
       }
+      const onlyHeader = spoilt ? undefined : stored.headerRefusal(name, text);
+      if (onlyHeader) throw await refuse(name, NO_TEXT, by, onlyHeader);
       try {
         if (spoilt) throw spoilt;
         await (isBlank(text) ? noteBlank(name, by) : enforce(name, text, by));

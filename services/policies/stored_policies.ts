@@ -3,7 +3,13 @@ import { dirname, join } from "node:path";
 import { RightsReserve } from "../../lib/rights_reserve.ts";
 import type { NodePolicies, PolicyFiles } from "../../node/policies/node_policies.ts";
 import { errnoOf, isPresent, NineError, reasonOf, syncFile } from "../../os/mod.ts";
-import { blankRefusal, isBlank, parsePolicy, type PolicyFile } from "../../policies/text/mod.ts";
+import {
+  blankRefusal,
+  headerRefusal,
+  isBlank,
+  parsePolicy,
+  type PolicyFile,
+} from "../../policies/text/mod.ts";
 import { AcceptedTexts, policiesIn } from "../../node/policies/accepted_texts.ts";
 import type { Adviser } from "./adviser.ts";
 import type { PolicyReports } from "../../node/policies/policy_reports.ts";
@@ -81,9 +87,16 @@ export class StoredPolicies {
     return this.#accepted.last(name) !== undefined;
   }
 
+  /** The refusal of a text that is only a header, if it would replace a policy. */
+  headerRefusal(name: string, text: Uint8Array): NineError | undefined {
+    return headerRefusal(`/policies/${name}`, text, this.#accepted.last(name));
+  }
+
   /** Writes a file, which was called `from` if it is renamed. EINVAL for a blank or bad text, or a broken expectation. */
   async write(name: string, text: Uint8Array, from?: string): Promise<void> {
     if (isBlank(text)) throw blankRefusal(`/policies/${name}`, this.hasPolicy(name));
+    const refusal = this.headerRefusal(name, text);
+    if (refusal) throw refusal;
     const file = parsed(name, text);
     const files = new Map(this.policies.local);
     if (from !== undefined) files.delete(from);

@@ -16,7 +16,7 @@ import { fill, outcome, type RuledNode, ruledNode, tempFolder } from "./ruled_no
 
 const STEPS = 40;
 const NAMES = ["a.yaml", "b.yaml"];
-const NO_POLICIES = ["", "", "\n", "rules: [{deny: wrte}]"];
+const NO_POLICIES = ["", "", "\n", "rules: [{deny: wrte}]", "# Generated\n", "---\nrules: # all\n"];
 const NEVER = new AbortController().signal;
 
 /** Each valid text has a number, which its rule gives as its reason. */
@@ -351,6 +351,27 @@ function beforeEachRename(act: () => void): Disposable {
   };
   return { [Symbol.dispose]: () => void Object.assign(Deno, { renameSync }) };
 }
+
+Deno.test("a policy can be written as a header and then its rules, and the old rules hold in between", async () => {
+  await using node = await ruledNode();
+  const path = "/policies/a.yaml";
+  const reasons = () => node.policies.local.get("a.yaml")!.rules.map(({ reason }) => reason);
+  await node.owner.writeFile(path, "# Nothing yet\n");
+  await node.owner.writeFile(path, "# Still nothing\n");
+  await node.owner.writeFile(path, validText(1));
+  assert.equal(await outcome(node.owner.writeFile(path, "# Generated\n")), "EINVAL");
+  assert.match(await node.text("/status.json"), /has only comments/);
+  assert.deepEqual(reasons(), ["1"]);
+  assert.equal(await node.text(path), "# Generated\n");
+  {
+    await using file = await node.owner.open(path, O.WRONLY);
+    await file.write("# Generated\n".length, bytesOf(validText(2)));
+  }
+  assert.deepEqual(reasons(), ["2"]);
+  assert.deepEqual(JSON.parse(await node.text("/status.json")).refusedSaves ?? [], []);
+  await node.owner.writeFile(path, "# Generated\nrules: []\n");
+  assert.deepEqual(reasons(), []);
+});
 
 for (const folder of ["/policies", "/agreed/policies"]) {
   Deno.test(`${folder}: only a valid text or a removal changes the rules, and all else is reported`, async () => {

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { errnoOf, type MaybePromise, NineError, type Principal, reasonOf, then } from "../../../9p/mod.ts";
 import { type RefusedTexts, Removals } from "../../../lib/saves/mod.ts";
-import { blankRefusal, isBlank, isWithdrawn } from "../../../policies/text/mod.ts";
+import { blankRefusal, headerRefusal, isBlank, isWithdrawn } from "../../../policies/text/mod.ts";
 import { type File, isPolicy, type Unnamed } from "../ledger/mod.ts";
 import { adoptRulesFor } from "./adopt_rules.ts";
 import { type Agreement, check } from "./agreement.ts";
@@ -181,6 +181,7 @@ export class Folder {
         if (this.#hasPolicy(path)) throw blankRefusal(`/agreed/${path}`, true);
         await this.#noteBlank(path, user);
       } else {
+        this.#refuseHeader(path, text);
         await adoptRulesFor(this.agreement, path, data, signal);
         await this.endReport(path);
       }
@@ -195,6 +196,12 @@ export class Folder {
     const restored = this.bringBack(path, user) && this.shown(this.places.root);
     const [error] = await Promise.all([this.#keep(path, user, text, thrown), restored]);
     return error;
+  }
+
+  #refuseHeader(path: string, text: Uint8Array): void {
+    if (!isPolicy(path)) return;
+    const refusal = headerRefusal(`/agreed/${path}`, text, this.#options.lastPolicy(path.split("/")[1]));
+    if (refusal) throw refusal;
   }
 
   #hasPolicy(path: string): boolean {
@@ -265,6 +272,7 @@ export class Folder {
     const isBlankPolicy = isPolicy(dentry.path) && isBlank(draft.bytes);
     // A command that fails after `>` must not lift a policy in the whole mesh.
     if (isBlankPolicy && file) return this.#noteBlank(dentry.path, user);
+    this.#refuseHeader(dentry.path, draft.bytes);
     const data = draft.bytes.toString("base64");
     const adopting = !isRetry && adoptRulesFor(this.agreement, dentry.path, data, NEVER);
     if (adopting) return adopting.then(() => this.#submitDraft(dentry, draft, user, true));
