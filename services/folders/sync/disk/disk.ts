@@ -136,6 +136,7 @@ export class Disk implements Disposable {
     for (let last = open.at(-1)!; !isAtOrBelow(path, last.path); last = open.at(-1)!) closeFd(open.pop()!.fd);
     for (let last = open.at(-1)!; last.path !== path; last = open.at(-1)!) {
       const [name] = path.slice(last.path && last.path.length + 1 || 0).split("/", 1);
+      if (this.isMountAt(last.fd, name)) throw changedMeanwhile(path);
       const fd = c.openat(last.fd, component(name), DIRECTORY | OPEN.NOFOLLOW, 0);
       if (fd < 0 && [Errno.ENOENT, Errno.ENOTDIR, Errno.ELOOP].some((one) => one === errno())) {
         throw changedMeanwhile(path);
@@ -217,6 +218,11 @@ export class Disk implements Disposable {
     } catch (thrown) {
       if (errnoOf(thrown) !== Errno.ESTALE) throw thrown;
     }
+  }
+
+  /** Call this before opening a name that may have become a mount point. The open would wait for a share that hangs. */
+  isMountAt(directory: number, name: string): boolean {
+    return statAt(directory, component(name), AT.STATX_DONT_SYNC) && this.#isMount();
   }
 
   /** Of the last stat. On overlayfs, regular files have the device of their layer. */

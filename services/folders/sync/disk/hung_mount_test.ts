@@ -4,9 +4,11 @@ import { once } from "node:events";
 import { mountedAt } from "../../../../servers/host/mounts/mount_table.ts";
 import { skipUnless } from "../../../../tests/support/skip.ts";
 import { eventually } from "../../../../tests/support/slowness.ts";
+import { Errno } from "../../../../os/mod.ts";
+import { readRights } from "../rights/read_rights.ts";
 import { Disk } from "./disk.ts";
 
-const NAME = "a scan does not ask the server of a share that is mounted inside the folder";
+const NAME = "neither a scan nor a backup asks the server of a share that is mounted inside the folder";
 const BINDFS = {
   reason: "it needs root and bindfs",
   isThere: () => Deno.uid() === 0 && spawnSync("bindfs", ["--version"]).status === 0,
@@ -26,13 +28,17 @@ Deno.test(NAME, async () => {
   try {
     await eventually(() => mountedAt(share) !== undefined);
     Deno.statSync(share);
-    Deno.kill(server.pid, "SIGSTOP");
+    Deno.kill(server.pid!, "SIGSTOP");
     await eventually(isStopped);
     using disk = new Disk(`${root}/home`);
-    assert.equal(disk.stat("share").kind, "mount");
+    assert.equal(disk.stat("share")?.kind, "mount");
+    // The volume may still have the directory that the share now covers, and the names in it.
+    assert.throws(() => readRights(disk, "share"), { errno: Errno.ESTALE });
+    assert.throws(() => readRights(disk, "share/below"), { errno: Errno.ESTALE });
+    assert.equal(disk.find("share/below"), undefined);
     assert.ok(isStopped());
   } finally {
-    Deno.kill(server.pid, "SIGCONT");
+    Deno.kill(server.pid!, "SIGCONT");
     rescuer.kill();
     spawnSync("umount", [share]);
     await Promise.all([ended, rescuerEnded]);

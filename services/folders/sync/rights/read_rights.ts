@@ -5,7 +5,7 @@ import { attribute, component, path as cPath, procfd, stat } from "../../../../s
 import type { Timestamp } from "../../../../9p/mod.ts";
 import type { Disk } from "../disk/disk.ts";
 import { LocalFile, opened } from "../disk/local_file.ts";
-import { split } from "../entry.ts";
+import { changedMeanwhile, split } from "../entry.ts";
 import type { Entry } from "../types.ts";
 
 export interface LocalRights extends FileRights {
@@ -38,9 +38,10 @@ export function readRights(disk: Disk, path: string): LocalRights {
   return { entry: file.entry, mode, uid, gid, xattrs, mtime, ctimeMs };
 }
 
-/** Opens a name of any type with O_PATH, which follows no symlink and needs no right to read. */
+/** Opens a name of any type with O_PATH, which follows no symlink and needs no right to read. Throws ESTALE for a mount. */
 export function openPath(disk: Disk, path: string): LocalFile {
   const [dir, name] = split(path);
+  if (path !== "" && disk.isMountAt(disk.directory(dir), name)) throw changedMeanwhile(path);
   const flags = OPEN.PATH | OPEN.NOFOLLOW | OPEN.CLOEXEC;
   const fd = c.openat(disk.directory(dir), path === "" ? cPath(".") : component(name), flags, 0);
   return new LocalFile(opened(fd, `Open ${path}`), path);
