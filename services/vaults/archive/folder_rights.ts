@@ -1,5 +1,6 @@
 import { crc32 } from "node:zlib";
 import { S } from "../../../9p/qid.ts";
+import { type CallCounter, countedCall } from "../../../lib/async/blocking_calls.ts";
 import { isPrivileged, modeAfterChange, withoutPrivileges } from "../../../lib/rights/mod.ts";
 import { isWithin, NineError } from "../../../os/mod.ts";
 import { sameBytes } from "../../../state/store/mod.ts";
@@ -28,11 +29,17 @@ export class FolderRights implements Disposable {
   #trustedPoint: number | undefined;
   #untilMs = Infinity;
 
-  constructor(folders: readonly BackedUpFolder[], readonly tree: ReplicaTree, readonly table: ArchiveTable) {
+  /** `diskCalls` counts the calls on the folders' disks, any of which may block. */
+  constructor(
+    folders: readonly BackedUpFolder[],
+    readonly tree: ReplicaTree,
+    readonly table: ArchiveTable,
+    readonly diskCalls?: CallCounter,
+  ) {
     this.#recorder = crc32(tree.incarnation);
     this.#sources = folders.toSorted((a, b) => b.top.length - a.top.length).map((folder) => ({
       folder,
-      disk: openDisk(folder),
+      disk: this.#onDisk(() => openDisk(folder)),
       changedLocally: new Set(folder.rights?.changedLocally),
     }));
   }
@@ -62,7 +69,7 @@ export class FolderRights implements Disposable {
     }
     const { disk, folder: { top, only }, changedLocally } = source;
     const inFolder = only === undefined ? path.slice(top.length + 1) : only + path.slice(top.length);
-    const local = disk && unlessUnreadable(() => readRights(disk, inFolder));
+    const local = disk && unlessUnreadable(() => this.#onDisk(() => readRights(disk, inFolder)));
     if (!local || !isSameType(local, entry)) return kept ?? "unknown";
     const rights = this.#recorded(local, inFolder === "" ? disk.modeToSend(local.entry) : entry.mode);
     if (typeof kept === "object") {
@@ -73,12 +80,22 @@ export class FolderRights implements Disposable {
     if (!isPrivileged(rights)) return rights;
     // Another node may have put its own program into the volume, with the same size and time.
     const isSameProgram = local.entry.size === entry.size && unlessUnreadable(() => {
-      using file = disk.open(inFolder);
-      return this.tree.equals(entry.content, (start, size) => file.readAt(start, new Uint8Array(size))) &&
-        file.stat().stamp === local.entry.stamp;
+      const file = this.#onDisk(() => disk.open(inFolder));
+      try {
+        const read = (start: number, size: number) =>
+          this.#onDisk(() => file.readAt(start, new Uint8Array(size)));
+        return this.tree.equals(entry.content, read) &&
+          this.#onDisk(() => file.stat()).stamp === local.entry.stamp;
+      } finally {
+        this.#onDisk(() => file[Symbol.dispose]());
+      }
     });
     if (isSameProgram) return rights;
     return typeof kept === "object" && isPrivileged(kept) ? kept : withoutPrivileges(rights);
+  }
+
+  #onDisk<T>(call: () => T): T {
+    return countedCall(this.diskCalls, call);
   }
 
   /** While a chmod has reached only the folder or the volume, the point gets the bits that both have. */
@@ -96,7 +113,7 @@ export class FolderRights implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    for (const { disk } of this.#sources) disk?.[Symbol.dispose]();
+    for (const { disk } of this.#sources) this.#onDisk(() => disk?.[Symbol.dispose]());
   }
 }
 

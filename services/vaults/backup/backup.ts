@@ -32,6 +32,7 @@ import { VaultAccess } from "./vault_access.ts";
 import { hasLongerRetention, hasUnstoredChanges, lackingDigest } from "./unstored.ts";
 import { type BackupFailure, backupFailureOf, backupRow, incompleteness } from "./backup_row.ts";
 import { sighting, VaultAbsent, withDisk } from "./vault_disk.ts";
+import { watchFolderCalls } from "./folder_calls.ts";
 import { lockWatch, watchedStore } from "./watched_store.ts";
 
 /** An audit lists all objects, and reads this many. */
@@ -520,9 +521,10 @@ export class Backup {
   }
 
   /** Runs an update in a Worker, and adds the incidents that it reports to `incidents`. */
-  #runJob(job: UpdateJob, store: VolumeStore, vault: VaultStore, incidents: string[]): Promise<void> {
-    const { signal } = this.#stop;
-    return runJob("update", job, {
+  async #runJob(job: UpdateJob, store: VolumeStore, vault: VaultStore, incidents: string[]): Promise<void> {
+    using folderCalls = watchFolderCalls();
+    const signal = AbortSignal.any([this.#stop.signal, folderCalls.blocked]);
+    await runJob("update", { ...job, folderCalls: folderCalls.counter }, {
       store: watchedStore(vault, this.watchdog),
       signal,
       exchange: () => store.exchange(),

@@ -1,4 +1,5 @@
 import { statSync } from "node:fs";
+import type { CallCounter } from "../../../lib/async/blocking_calls.ts";
 import { Errno, errnoOf } from "../../../os/mod.ts";
 import { chunkIds } from "../../../state/chunks/mod.ts";
 import { roomAt } from "../../../state/disk/mod.ts";
@@ -51,6 +52,7 @@ export interface ArchiverOptions {
   /** Given if the replica is thin, and so has no large contents in its packs. */
   readonly pass?: Pass;
   readonly folders?: readonly BackedUpFolder[];
+  readonly folderCalls?: CallCounter;
   nowMs(): number;
   remember(changes: Partial<Memory>): Promise<void>;
   notice(text: string): Promise<void>;
@@ -163,9 +165,11 @@ export class Archiver implements Disposable {
     const last = this.#lastRecorded(tree);
     this.#firstPoint ??= first;
     this.#lacksContents ||= table.lastPoint?.gaps?.some(({ kind }) => kind === "contents") === true;
-    const { folders = [], onlyAdds, node } = this.options;
+    const { folders = [], folderCalls, onlyAdds, node } = this.options;
     // A guest's folder says nothing about the owner's files.
-    using rights = this.#hasRights ? new FolderRights(onlyAdds ? [] : folders, tree, table) : undefined;
+    using rights = this.#hasRights
+      ? new FolderRights(onlyAdds ? [] : folders, tree, table, folderCalls)
+      : undefined;
     const gaps = rights && new FolderGaps(folders, tree.growingFiles());
     const touched = rights ? this.#touchedIn(rights) : [];
     // Two replicas may show different trees for a while, as with an open file. They must not store them in turn for ever.

@@ -29,6 +29,7 @@ export async function openArchive(state: UpdateState, vault: OpenVault): Promise
     key: state.keys[0],
     memory: state.memory,
     folders: job.folders,
+    folderCalls: job.folderCalls,
     onlyAdds: state.isGuest,
     nowMs: host.nowMs,
     remember: (changes) => state.remember(changes),

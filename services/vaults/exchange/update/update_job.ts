@@ -1,4 +1,5 @@
 /** What an update of a vault is told, and what it can call. */
+import type { CallCounter } from "../../../../lib/async/blocking_calls.ts";
 import type { BackupExclusions } from "../../../../lib/backup_exclusions.ts";
 import type { StorageMode } from "../../../../lib/contents/mod.ts";
 import type { KnownPapers, Memory, Numbers, Readiness, RetentionDays } from "../../head/mod.ts";
@@ -31,6 +32,8 @@ export interface UpdateJob {
   };
   /** This node's folders that send to the volume. */
   readonly folders?: readonly BackedUpFolder[];
+  /** Counts the calls on the disks of those folders. */
+  readonly folderCalls?: CallCounter;
   /** This node's Ed25519 secrets. All open heads, and the first signs them. */
   readonly secrets: readonly Uint8Array[];
   /** For a shared volume: the members that may read it, and those that may change it. Otherwise the head lists its readers. */
