@@ -9,14 +9,19 @@ import type { JobHost } from "./job/mod.ts";
 /** Few enough to cross a slow link before a fetch times out. */
 const PASSED_AT_ONCE = 32;
 const SLOW_FAILURE_MS = 2000;
+const BRIEF_WAIT_MS = 2 * SLOW_FAILURE_MS;
 const FILES_AT_ONCE = 500;
 
 export function hasAllContents({ index, thin, mode }: VolumeStore): boolean {
   return fetchesByItself(mode) && index.lacking() === 0 && thin.away().length === 0;
 }
 
-/** For one update. It waits only once for a source that is away, and then stores the rest. */
+/**
+ * For one update. It waits only once for a source that is away. After that it takes only contents that come quickly, as from a
+ * thin folder, and at the next delay it stores the rest without them.
+ */
 export function passFrom(store: VolumeStore, signal: AbortSignal): JobHost["pass"] {
+  let hasWaited = false;
   let isGivenUp = false;
   return async (ids) => {
     const found: (Uint8Array | undefined)[] = [];
@@ -24,9 +29,12 @@ export function passFrom(store: VolumeStore, signal: AbortSignal): JobHost["pass
       const some = ids.slice(found.length, found.length + PASSED_AT_ONCE);
       await store.thin.awaitFetched(some, signal);
       const beganMs = performance.now();
-      const { chunks, failure } = await store.pass(some, signal);
+      const limit = hasWaited ? AbortSignal.any([signal, AbortSignal.timeout(BRIEF_WAIT_MS)]) : signal;
+      const { chunks, failure } = await store.pass(some, limit);
       found.push(...chunks);
-      isGivenUp = failure !== undefined && performance.now() - beganMs > SLOW_FAILURE_MS;
+      if (failure === undefined || performance.now() - beganMs <= SLOW_FAILURE_MS) continue;
+      isGivenUp = hasWaited;
+      hasWaited = true;
     }
     return found;
   };

@@ -2,15 +2,19 @@ import { Serial } from "../../../lib/async/serial.ts";
 import { errorKindOf, NineError } from "../../../os/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { type Known, type ReadJob, runJob, type SpareWorker } from "../job/mod.ts";
-import type { VaultStore } from "../store/mod.ts";
+import { type VaultStore, Watchdog } from "../store/mod.ts";
 
 const IDLE_MS = 30_000;
 
 /** Reads fail at once for this long after a failure, instead of each waiting for the vault's retries. */
 const FAILED_MS = 2000;
+/** Most reads have ended by then, without a look at the watchdog. */
+const FIRST_LOOK_MS = 500;
 
 export interface VaultReaderOptions {
   readonly signal: AbortSignal;
+  /** Replaces the usual limit for a call that makes no progress. */
+  readonly stallMs?: number;
   /** The vault, ready to be read. */
   open(
     signal: AbortSignal,
@@ -31,6 +35,7 @@ interface Run {
 /** Keeps a job running that answers a replica's reads from one vault, for as long as there are any. */
 export class VaultReader {
   readonly #turn = new Serial();
+  readonly #watchdog = new Watchdog();
   #run: Run | undefined;
   #failure: { readonly thrown: unknown; readonly untilMs: number } | undefined;
   /** Resolves when no job runs. */
@@ -38,8 +43,17 @@ export class VaultReader {
 
   constructor(readonly options: VaultReaderOptions) {}
 
-  /** Calls `attempt` while the vault is one of the replica's peers. Throws if the vault cannot be read. */
+  /**
+   * Calls `attempt` while the vault is one of the replica's peers. Throws if the vault cannot be read. That includes one that
+   * has stalled, since a folder or the update of another vault may be waiting for the contents.
+   */
   async fetch(attempt: () => Promise<boolean>): Promise<boolean> {
+    const { stall } = this.#watchdog;
+    if (stall !== undefined) throw new NineError("ETIMEDOUT", stall);
+    return await this.#watchdog.orStalled(this.#fetchWithRetry(attempt), FIRST_LOOK_MS);
+  }
+
+  async #fetchWithRetry(attempt: () => Promise<boolean>): Promise<boolean> {
     try {
       return await this.#fetch(attempt);
     } catch (thrown) {
@@ -117,8 +131,10 @@ export class VaultReader {
   }
 
   async #serve(run: Run): Promise<void> {
-    const { signal, open, known } = this.options;
-    const { vault, store, job, spare } = await open(signal);
+    const { signal, stallMs, open, known } = this.options;
+    const { vault, store, job, spare } = await this.#watchdog.watch(open(signal), { stallMs });
+    const watch = <T>(call: Promise<T>) =>
+      this.#watchdog.watch(call, { stallMs, movedMs: () => vault.movedMs });
     const refuse = () => Promise.reject(new NineError("EROFS", "The vault is open for reading"));
     try {
       await runJob("read", job, {
@@ -127,10 +143,10 @@ export class VaultReader {
         exchange: () => store.exchange(),
         known: () => Promise.resolve(known(store)),
         store: {
-          list: (group) => vault.list(group),
+          list: (group) => watch(vault.list(group)),
           put: refuse,
           remove: refuse,
-          get: (name) => (run.reads++, run.idle.refresh(), vault.get(name).finally(() => run.reads--)),
+          get: (name) => (run.reads++, run.idle.refresh(), watch(vault.get(name)).finally(() => run.reads--)),
         },
         nextQuestion: (answer = []) =>
           new Promise((resolve) => {

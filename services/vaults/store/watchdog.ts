@@ -52,9 +52,9 @@ export class Watchdog {
   }
 
   /** Waits for work that needs the vault. Throws ETIMEDOUT once the vault has stalled, while the work goes on. */
-  async orStalled<T>(work: Promise<T>): Promise<T> {
+  async orStalled<T>(work: Promise<T>, graceMs: number = GRACE_MS): Promise<T> {
     const ended = Promise.allSettled([work]);
-    for (let waitMs = GRACE_MS; !await within(waitMs, ended); waitMs = LOOK_MS) {
+    for (let waitMs = graceMs; !await within(waitMs, ended); waitMs = LOOK_MS) {
       const { stall } = this;
       if (stall !== undefined) throw new NineError("ETIMEDOUT", stall);
     }
