@@ -15,6 +15,8 @@ import { shellWord } from "../../lib/text/shell_word.ts";
 import { splitWords } from "../../lib/text/words.ts";
 import { ignoreErrno, reasonOf } from "../../os/mod.ts";
 import { type FolderFacts, type Gap, gapText } from "../../lib/stages/mod.ts";
+import { readMounts } from "../../servers/host/mounts/mount_table.ts";
+import { shareOf } from "./sync/disk/linked_directory.ts";
 import { FolderMonitor } from "./folder_monitor.ts";
 import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
@@ -52,7 +54,10 @@ export class NodeFolders {
   readonly #options: NodeFoldersOptions;
   readonly #home: string;
   readonly #access: TreeAccess;
+  /** Runs the folders on local disks, and looks after the index files of all. */
   readonly #engine: FolderRunner;
+  /** By the share's mount point. */
+  readonly #shareRunners = new Map<string, FolderRunner>();
   readonly #serial = new Serial();
   /** All that run, by the path of the folder. */
   readonly #running = new Map<string, RunningFolder & { readonly spec: FolderSpec; readonly real: string }>();
@@ -74,12 +79,25 @@ export class NodeFolders {
     this.#home = Deno.realPathSync(options.home).replace(/(\.encrypted)\/open\/home$/, "$1");
     this.#access = namespaceAccess(options);
     this.#backups = new BackupFolders(options);
-    this.#engine = new FolderRunner(`${options.home}/folders`, [this.#home]);
-    this.#engine.troubled.subscribe(({ folder, path }, error) => options.onError(folder, path, error));
-    this.#engine.reportChanged.subscribe(async ({ path }) => {
+    this.#engine = this.#newRunner();
+  }
+
+  #newRunner(): FolderRunner {
+    const options = this.#options;
+    const runner = new FolderRunner(`${options.home}/folders`, [this.#home]);
+    runner.troubled.subscribe(({ folder, path }, error) => options.onError(folder, path, error));
+    runner.reportChanged.subscribe(async ({ path }) => {
       const volume = await volumeAt(options, path);
       if (volume !== undefined) options.vaults.reportChanged?.(volume);
     });
+    return runner;
+  }
+
+  /** A call on a share that hangs blocks its whole Worker, so the folders of each share have their own. */
+  #runnerFor(real: string): FolderRunner {
+    const share = shareOf(readMounts(), real);
+    if (share === undefined) return this.#engine;
+    return this.#shareRunners.getOrInsertComputed(share, () => this.#newRunner());
   }
 
   /** Throws if the folder overlaps the home or another one that is synced. */
@@ -87,7 +105,7 @@ export class NodeFolders {
     const { folder } = spec;
     this.checkPlace(spec);
     const real = realPath(folder, spec.isSingle ?? false);
-    const running = Object.assign(this.#engine.start(spec, this.#access), { spec, real });
+    const running = Object.assign(this.#runnerFor(real).start(spec, this.#access), { spec, real });
     this.#running.set(folder, running);
     const ending = (end: () => Promise<void>) => async () => {
       await end();
@@ -525,7 +543,7 @@ export class NodeFolders {
   async stop(): Promise<void> {
     await this.#serial.idle;
     await Promise.all([...this.#running.values()].map((running) => running.stop()));
-    await this.#engine.close();
+    await Promise.all([this.#engine, ...this.#shareRunners.values()].map((runner) => runner.close()));
   }
 }
 

@@ -86,7 +86,7 @@ export function idleStatus(state: FolderStatus["state"], reason?: string): Folde
   };
 }
 
-/** Runs a node's folders in one supervised Worker, which exists only while there are any. */
+/** Runs folders in one supervised Worker, which exists only while there are any. */
 export class FolderRunner {
   readonly troubled = new Subscribers<[spec: SyncOptions, trouble: string]>();
   readonly reportChanged = new Subscribers<[spec: SyncOptions]>();

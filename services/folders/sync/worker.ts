@@ -1,4 +1,4 @@
-/** The Worker that syncs all folders of a node. It does their disk work, and reaches the tree through the main isolate. */
+/** The Worker that syncs a node's local folders, or those on one share. It does their disk work, and reaches the tree through the main isolate. */
 import { type CallChannel, type CallMessage, supervised } from "../../../lib/supervisor/mod.ts";
 import type { WorkerScope } from "../../../os/mod.ts";
 import { folderChannel, THIN_TARGET } from "./folder_channel.ts";

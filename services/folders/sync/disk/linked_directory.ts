@@ -12,6 +12,12 @@ export function otherShares(mounts: readonly Mounted[], folder: string): Set<str
   return new Set(shares.map(({ path }) => path));
 }
 
+/** The mount point of the network share that has the real path `folder`, or undefined if that is on a local disk. */
+export function shareOf(mounts: readonly Mounted[], folder: string): string | undefined {
+  const mount = mounts.findLast(({ path }) => isWithin(folder, path));
+  return mount && SHARE_TYPE.test(mount.type) ? mount.path : undefined;
+}
+
 /**
  * The real path of the directory to which a symlink in the real directory `dir` leads, or undefined if it leads to none. A path on
  * one of the `shares` is returned unchecked, because a share that hangs must not stop the backup of another folder.

@@ -17,7 +17,7 @@ interface Watched {
   readonly below: Map<string, Watched>;
 }
 
-/** One inotify instance for all folders, since a user may have only 128. */
+/** One inotify instance for all folders of a Worker, since a user may have only 128. */
 export class Watches {
   readonly #inotify = Inotify.open();
   /** By watch descriptor, the directory's path for each folder that has it. */
