@@ -21,7 +21,7 @@ export { pathOfBytes } from "./name_bytes.ts";
 export { NONUNAME, Principals } from "./principal.ts";
 export { phraseOf } from "./phrases.ts";
 export { O, Qt, S } from "./qid.ts";
-export { NEW_DIRECTORY_MS, VIEW_CTIME_NSEC } from "./invalidation.ts";
+export { NEW_DIRECTORY_MS, SERIAL_FILE_NAME, SERIAL_XATTR, VIEW_CTIME_NSEC } from "./invalidation.ts";
 export { Reader } from "./wire/reader.ts";
 export { Writer } from "./wire/writer.ts";
 export {

@@ -17,7 +17,16 @@ export const WATCHED_XATTR = "user.lux9.watched";
  */
 export const DURABLE_XATTR = "user.lux9.durable";
 
-/** For this long after it has made a directory, a mount may itself answer that a name in it is missing. */
+/**
+ * Lets a mount on the node's machine prove that it has heard of every change, without a round trip. For a session that reads
+ * `INVALIDATIONS_PATH`, this attribute of that file is `PID FD ID`. `/proc/PID/fd/FD` is then a memfd with two float64: ID, and the
+ * serial. That is the number of the session's invalidations so far, dropped ones included, and grows before a change is answered.
+ * It is NaN while changes have happened that are not reported yet.
+ */
+export const SERIAL_XATTR = "user.lux9.serial";
+export const SERIAL_FILE_NAME = "lux9-serial";
+
+/** For this long after it has made a directory, even a mount without the serial may itself answer that a name in it is missing. */
 export const NEW_DIRECTORY_MS = 100;
 
 /** The nanoseconds of ctime in a computed file that can be written. Other computed files have 0, and no write bits. */
@@ -69,6 +78,16 @@ export interface CachingContext extends RequestContext {
   readonly seen?: Map<object, Attr>;
   /** The buffer of a read or write is left alone until that has ended, and needs no copy. */
   readonly keepsData?: boolean;
+  /** For an open: asks for the start of the file right behind it, where that costs no round trip. */
+  readonly firstRead?: FirstRead;
+}
+
+export interface FirstRead {
+  readonly into: Uint8Array;
+  /** Set by the server if it has sent the read. Its value is undefined if that has failed. */
+  bytes?: Promise<Uint8Array | undefined>;
+  /** Set once they are there. */
+  arrived?: Uint8Array;
 }
 
 /** A remote tree, as a mount uses it. */

@@ -1,4 +1,5 @@
 import type { Invalidation, MaybePromise, Principal, User, Watcher } from "../9p/mod.ts";
+import { Subscribers } from "../os/mod.ts";
 
 /** A change that was made through the node. */
 export interface ChangeEvent {
@@ -33,6 +34,10 @@ export class Events {
   readonly #caches = new Map<CacheListener, object | undefined>();
   #watching: { readonly watcher: Watcher; readonly ending: AbortController } | undefined;
 
+  #lateReports = 0;
+  /** `isLate` may have changed. */
+  readonly lateChanged: Subscribers<[]> = new Subscribers();
+
   /** Whether any file is borrowed. */
   isBorrowed = false;
 
@@ -42,6 +47,26 @@ export class Events {
 
   get isCached(): boolean {
     return this.#caches.size > 0;
+  }
+
+  /** Whether files have changed for which the invalidations are still to come. */
+  get isLate(): boolean {
+    return this.#lateReports > 0;
+  }
+
+  /** For changes that have happened already, and are reported by `reporting`. If that fails, everything counts as changed. */
+  async reportLate(reporting: Promise<void>): Promise<void> {
+    this.#lateReports++;
+    this.lateChanged.emit();
+    try {
+      await reporting;
+    } catch (thrown) {
+      this.invalidate({});
+      throw thrown;
+    } finally {
+      this.#lateReports--;
+      this.lateChanged.emit();
+    }
   }
 
   /** Whether the session belongs to a mount. */

@@ -368,6 +368,8 @@ export class Namespace {
   #invalidate(dir: Node | undefined, path: string, how: Invalidation): void {
     const name = path.slice(path.lastIndexOf("/") + 1);
     if (dir) this.events.invalidate({ dir: this.server.qid(dir).path, name, ...how });
+    // The directory was moved meanwhile, and a mount would go on believing that it lacks the name.
+    else if (how.isNew) this.events.invalidate({});
   }
 
   #letGo(gone: readonly Mount[]): void {

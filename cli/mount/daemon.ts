@@ -53,7 +53,14 @@ export async function serveMount(
     }
   };
   const { session, stop } = await startMount(
-    { server: tree.server as FileServer<object>, root: root ?? [], isNode: isOurs, owners, poller },
+    {
+      server: tree.server as FileServer<object>,
+      root: root ?? [],
+      isNode: isOurs,
+      isLocal: address.net === "unix",
+      owners,
+      poller,
+    },
     { folder, source, allowOther, serverChecksAccess, readOnly: options.readOnly ?? false },
     catchSignals,
   );

@@ -40,6 +40,7 @@ async function serve(
     server: direct.server,
     root: [],
     isNode: true,
+    isLocal: true,
     isDirect: true,
     owners: new Owners(node.principals, own, machinePrincipals()),
     poller: new Poller({ isShared: true }),

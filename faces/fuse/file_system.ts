@@ -9,6 +9,7 @@ import {
   type RequestContext,
   S,
 } from "../../9p/mod.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 import { isMadeUp, KernelCache } from "./kernel_cache.ts";
 import { type Dentry, type Inode, type Inodes, isSameFile } from "./inodes.ts";
 import { abi, Opcode } from "./kernel/abi.ts";
@@ -106,7 +107,12 @@ export class FileSystem {
       this.#retrying.delete(call.header.pid);
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
       this.inodes.unlink(dir, name);
-      if (call.header.opcode === Opcode.LOOKUP) this.moves.outdatedPaths.check(call.header.pid, dir);
+      if (call.header.opcode !== Opcode.LOOKUP) throw thrown;
+      this.moves.outdatedPaths.check(call.header.pid, dir);
+      // The kernel may have come by a name that another directory has by now, and that one may have the file.
+      const behind = this.cache.isReportedAtOnce(dir) && this.cache.serial?.catchUp();
+      if (behind) await orAborted(behind, call.signal);
+      this.moves.replacedPaths.check(call.header.pid, dir);
       throw thrown;
     }
   }

@@ -2,7 +2,6 @@ import { type Attr, canWrite, type FileServer, NineError, S, type U64 } from "..
 import { Fuse } from "./kernel/abi.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
 import type { OpenFile } from "./open_file.ts";
-import type { NewDirectory } from "./new_directory.ts";
 
 /** Files that keep their fid. Others are walked to again when they are needed. */
 const HELD_FILES_MAX = 16_384;
@@ -17,8 +16,6 @@ export interface Dentry {
 
 /** A file or directory that the kernel knows. */
 export class Inode {
-  /** Set for a directory that this mount has made. */
-  made: NewDirectory | undefined;
   /** References of the kernel, which FORGET gives back. */
   lookups = 0;
   /** The one that was looked up last is the last. */
@@ -31,6 +28,8 @@ export class Inode {
   cachedUntilMs = 0;
   /** The attributes that the cached pages or the cached listing belong to. */
   pagesOf: Attr | undefined;
+  /** Whether it was ever opened for reading, so that the kernel may have pages of it. */
+  mayHavePages = false;
   /** When the server gave `attr`, ms by `performance.now()`, and the cache's stamp at that time. */
   askedAtMs = 0;
   stamp = -1;
@@ -57,6 +56,8 @@ export class Inode {
   hasCachingHandle = false;
   /** Of a directory: until when the kernel may keep its listing, ms by `performance.now()`. */
   listedUntilMs = 0;
+  /** Of a directory: the cache's `surprises` when the node last confirmed its listing. */
+  confirmedAt = -1;
   /** Of a directory: whether close(2) syncs its files. With "opener", only the process that opened a file syncs it. Undefined until the node was asked. */
   isDurable: boolean | "opener" | undefined;
 
@@ -144,7 +145,6 @@ export class Inodes {
 
   /** Gives the inode a name, which it takes from whichever had it. */
   link(inode: Inode, dentry: Dentry): void {
-    dentry.dir.made?.add(dentry.name);
     if (this.holdsAll) this.server.hold?.(dentry.node);
     this.unlink(dentry.dir, dentry.name);
     (dentry.dir.children ??= new Map()).set(dentry.name, inode);

@@ -10,6 +10,8 @@ import {
 } from "../../9p/mod.ts";
 import { type Dentry, type Inode, type Inodes, isSameFile } from "./inodes.ts";
 import { Slots } from "../../lib/async/slots.ts";
+import { KnownNames } from "./current/known_names.ts";
+import type { Serial } from "./current/serial.ts";
 import type { Device } from "./kernel/device.ts";
 import type { Lengths } from "./lengths.ts";
 import { UNINTERRUPTED } from "./kernel/request.ts";
@@ -29,7 +31,13 @@ export class KernelCache {
   epoch = 0;
   /** Counts this mount's own changes. */
   changes = 0;
-  #failures = 0;
+  /** Counts the changes that may have touched any listing without a report. */
+  surprises = 0;
+  readonly names: KnownNames = new KnownNames();
+  /** Set while a node on this machine publishes it. */
+  serial: Serial | undefined;
+  /** The invalidations that the kernel has not been given yet. */
+  #undelivered = 0;
   /** The seconds of a directory's lease, 0 where it is not watched; undefined while the node's reports are not read. */
   #watched: WeakMap<Inode, number> | undefined;
   readonly #slots = new Slots(INVALIDATING_MAX);
@@ -68,9 +76,33 @@ export class KernelCache {
     return this.watchedSec(dir) === WATCHED_SEC;
   }
 
-  /** Grows whenever a name may have appeared that this mount does not know. */
-  get surprises(): number {
-    return this.epoch + this.#failures;
+  /**
+   * Whether the node could tell nothing about the directory's names that the mount has not heard. Until the kernel has all
+   * invalidations, a path may lead to a directory that was replaced.
+   */
+  isCurrent(dir: Inode): boolean {
+    return this.#undelivered === 0 && this.isReportedAtOnce(dir) && this.#isAtOnePlace(dir) &&
+      this.serial?.isCurrent === true;
+  }
+
+  /** The node does not report this mount's own changes, also not for the directory's other places. */
+  #isAtOnePlace(dir: Inode): boolean {
+    return this.inodes.withQid(dir.attr.qid.path).length === 1;
+  }
+
+  /** Call it before this mount asks for a change of the directory. `name` is one that the change may add. */
+  changing(dir: Inode, name?: string): void {
+    for (const place of this.inodes.withQid(dir.attr.qid.path)) {
+      if (name !== undefined) this.names.add(place, name);
+      // The kernel drops only the listing of the place where the change is made.
+      if (place !== dir) place.pagesOf = undefined;
+    }
+  }
+
+  /** This mount has written to a control file or a view, which may make files anywhere. */
+  surprised(): void {
+    this.surprises++;
+    this.names.clear();
   }
 
   /** Changes whenever attributes may have changed. */
@@ -93,7 +125,7 @@ export class KernelCache {
 
   /** A change through this mount has failed, and may be done in part. */
   failed(): void {
-    this.#failures++;
+    this.surprises++;
     this.changes++;
   }
 
@@ -143,6 +175,7 @@ export class KernelCache {
   /** Invalidates everything, as changes may have been missed. `isFollowing`: none is missed from now on. */
   reset(isFollowing: boolean): void {
     this.epoch++;
+    this.names.clear();
     this.#watched = isFollowing ? new WeakMap() : undefined;
     for (const inode of this.inodes.all()) {
       if (inode.isDirectory) inode.pagesOf = inode.isDurable = undefined;
@@ -164,6 +197,7 @@ export class KernelCache {
     for (const inode of this.inodes.withQid(path)) {
       if (isUnconfirmed) this.#expire(inode);
       else this.#dropContents(inode);
+      if (file === undefined && name !== undefined) this.names.add(inode, name);
       const child = file !== undefined || name === undefined ? undefined : inode.children?.get(name);
       if (!child) continue;
       this.#dropContents(child);
@@ -220,9 +254,15 @@ export class KernelCache {
   async #queue(what: Inode | Dentry, invalidate: () => Promise<void>, slots = this.#slots): Promise<void> {
     if (this.#queued.has(what)) return;
     this.#queued.add(what);
+    this.#undelivered++;
     const release = await slots.take();
     this.#queued.delete(what);
-    await invalidate().finally(release);
+    try {
+      await invalidate();
+    } finally {
+      this.#undelivered--;
+      release();
+    }
   }
 }
 
@@ -239,7 +279,7 @@ export function isMadeUp(attr: Attr): boolean {
   return isStream(attr) || isComputed && qid.path < STORED_PATH_MIN;
 }
 
-function isUnchanged(a: Attr, b: Attr): boolean {
+export function isUnchanged(a: Attr, b: Attr): boolean {
   return a.qid.version === b.qid.version && a.size === b.size && a.mtimeSec === b.mtimeSec &&
     a.mtimeNsec === b.mtimeNsec && a.ctimeSec === b.ctimeSec && a.ctimeNsec === b.ctimeNsec;
 }

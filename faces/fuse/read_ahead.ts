@@ -43,10 +43,10 @@ export class ReadAhead {
     readonly now: () => number = () => performance.now(),
   ) {}
 
-  /** Asks for a file of one block, which is likely to be read next. */
-  start(): void {
+  /** Asks for a file of one block, which is likely to be read next. `asked` is such a read that is under way. */
+  start(asked?: Block["bytes"]): void {
     this.#check(0);
-    if (this.inode.attr.size <= BLOCK_BYTES) this.#ask(0);
+    if (this.inode.attr.size <= BLOCK_BYTES) this.#ask(0, asked);
   }
 
   /** Some of these bytes from their beginning on; undefined where they have to be asked for. */
@@ -98,11 +98,14 @@ export class ReadAhead {
     this.#bytesInARow = 0;
   }
 
-  #ask(index: number): void {
+  #ask(index: number, asked?: Block["bytes"]): void {
     const count = Math.min(BLOCK_BYTES, this.inode.attr.size - index * BLOCK_BYTES);
     if (count <= 0 || this.#blocks.has(index)) return;
     if (kept.size >= BLOCKS_MAX) kept.values().next().value!();
-    const block = { bytes: this.read(index * BLOCK_BYTES, count).catch(() => undefined), cameAtMs: Infinity };
+    const block = {
+      bytes: asked ?? this.read(index * BLOCK_BYTES, count).catch(() => undefined),
+      cameAtMs: Infinity,
+    };
     const askedMs = this.now();
     block.bytes.then(() => {
       block.cameAtMs = this.now();

@@ -15,6 +15,7 @@ import { directoryOperations } from "./operations/directories.ts";
 import { fileOperations } from "./operations/files.ts";
 import { lockOperations } from "./operations/locks.ts";
 import { nameOperations } from "./operations/names.ts";
+import { isMadeUp } from "./kernel_cache.ts";
 import type { Owners } from "./owners.ts";
 import { featuresOf } from "./kernel/features.ts";
 
@@ -40,6 +41,8 @@ export interface SessionOptions {
   readonly mayBeFile?: boolean;
   /** Whether the server is a node, which may report what others change. */
   readonly isNode: boolean;
+  /** Whether the node is reached without a network, so that its serial may be readable. */
+  readonly isLocal?: boolean;
   /** Whether it is a direct session, which cannot find a node again that nobody holds. */
   readonly isDirect?: boolean;
   /** Whether changes by others may take a second to show also at an open, and for a name that was missing. */
@@ -169,7 +172,7 @@ export class FuseSession implements Receiver {
     fs.connections++;
     if (this.#options.isNode) {
       this.#following = this.#following.then(() =>
-        followInvalidations(fs.server, fs.cache, (change) => {
+        followInvalidations(this.#options, fs.cache, (change) => {
           fs.moves.changed(change);
           this.#replay?.changed(change);
         }, () => void this.#borrowers.announced())
@@ -242,6 +245,7 @@ export class FuseSession implements Receiver {
       const later = operation(request, inode);
       const reply = later instanceof Promise ? await later : later;
       if (this.#fs.isBorrowed && WITH_ATTRIBUTES.has(opcode)) this.#outdateWritten();
+      if ((opcode === Opcode.WRITE || opcode === Opcode.FSYNC) && isMadeUp(inode.attr)) cache.surprised();
       device.reply(unique, 0, reply ?? undefined);
       if (!READING.has(opcode)) cache.changed(inode, request.seen?.get(inode.node), stamp);
     } catch (thrown) {

@@ -218,19 +218,26 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
         return files.locked?.changing(dentry, file, setting) ?? setting;
       }),
 
-    async open(dentry, flags, call) {
+    async open(dentry, flags, call: CachingContext) {
+      const { firstRead, signal } = call;
+      function open(clone: RemoteFile): Promise<unknown> {
+        const opening = clone.open(flags, signal);
+        if (firstRead && reportsIdentities && clone.client.isReady) {
+          // The reader asks again after a failure, and then gets the error.
+          firstRead.bytes = clone.read(0, firstRead.into, signal).then(
+            (count) => firstRead.arrived = firstRead.into.subarray(0, count),
+            () => undefined,
+          );
+        }
+        return opening;
+      }
       const waitMs = dentry === known!.root ? ROOT_WAIT_MS : undefined;
       const opened = await requester.by(
         dentry,
         call,
         async ({ life, file }) => ({
           life,
-          file: await cloneFor(
-            file,
-            (clone) => clone.open(flags, call.signal),
-            reportsIdentities === true,
-            call.signal,
-          ),
+          file: await cloneFor(file, open, reportsIdentities === true, signal),
         }),
         waitMs,
       );

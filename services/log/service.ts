@@ -5,6 +5,7 @@ import { type Log, log as logServer } from "../../servers/log/mod.ts";
 import { AUDIT_FILES } from "../../node/audit/mod.ts";
 import { KEYS } from "../../node/config/mod.ts";
 import { ErrorReasons } from "./error_reasons.ts";
+import { Serials } from "./serials.ts";
 import { valueChanges } from "../../node/service/changes.ts";
 import { declareService, type Server, type Service } from "../../node/service/declaration.ts";
 
@@ -29,6 +30,7 @@ export const log = declareService({
     const changed: LogService["changed"] = new Subscribers();
     const watched: LogService["watched"] = new Subscribers();
     const mounted: LogService["mounted"] = new Subscribers();
+    const serials = new Serials(namespace.events);
     let mounts = 0;
     let unlisten: (() => void) | undefined;
 
@@ -46,7 +48,7 @@ export const log = declareService({
       audit: () => audit.open(),
       inScopes: eventInScopes,
       invalidations(listener, session) {
-        const stop = namespace.events.listenForCache(listener, session);
+        const stop = serials.listen(listener, session);
         if (++mounts === 1) mounted.emit(true);
         return () => {
           stop();
@@ -65,7 +67,8 @@ export const log = declareService({
     const server: Server = {
       ...files,
       getxattr(node, name, call) {
-        const value = reasons.attribute(name, call) ?? files.getxattr?.(node, name, call);
+        const value = reasons.attribute(name, call) ?? serials.attribute(name, call) ??
+          files.getxattr?.(node, name, call);
         if (value) return value;
         throw new NineError("EOPNOTSUPP", "The files of /log have no extended attributes");
       },

@@ -88,12 +88,13 @@ export const volumes = declareService({
           );
         }
         if (!namespace.events.isWatched) return;
-        telling = telling.then(async () => {
+        const reporting = telling.then(async () => {
           const changes = await receivedChanges(store, span);
           for (const place of mounts.placesOf(name)) {
             await namespace.changed(changes.map((change) => changeAt(place, change, owned.uid)), call);
           }
-        }).catch((thrown) =>
+        });
+        telling = namespace.events.reportLate(reporting).catch((thrown) =>
           reportVolumeError(name, "EIO", `Changes of another replica cannot be told: ${reasonOf(thrown)}`)
         );
       },
@@ -148,6 +149,8 @@ export const volumes = declareService({
         running = config;
         const differing = volumes.opened().filter((name) => !haveSameSettings(before, config, name));
         await runAll(differing.map((name) => () => volumes.renew(name)));
+        // A change of the local folders shows and hides names.
+        if (differing.length > 0) namespace.events.invalidate({});
       },
       async stop() {
         await keeping;

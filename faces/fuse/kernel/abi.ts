@@ -73,7 +73,7 @@ export const abi = {
   rename_in: new Struct({ newdir: "u64" }),
   rename2_in: new Struct({ newdir: "u64", flags: "u32" }, 4),
   link_in: new Struct({ oldnodeid: "u64" }),
-  open_in: new Struct({ flags: "u32" }, 4),
+  open_in: new Struct({ flags: "u32", open_flags: "u32" }),
   create_in: new Struct({ flags: "u32", mode: "u32" }, 8),
   open_out: new Struct({ fh: "u64", open_flags: "u32" }, 4),
   release_in: new Struct({ fh: "u64" }, 16),
@@ -186,6 +186,7 @@ export const Capability = {
   READDIRPLUS_AUTO: 1 << 14,
   PARALLEL_DIROPS: 1 << 18,
   MAX_PAGES: 1 << 22,
+  HANDLE_KILLPRIV_V2: 1 << 28,
   INIT_EXT: 1 << 30,
 } as const;
 
@@ -199,6 +200,7 @@ export const Fuse = {
   READ_LOCKOWNER: 2,
   WRITE_CACHE: 1,
   WRITE_KILL_SUIDGID: 4,
+  OPEN_KILL_SUIDGID: 1,
   NOTIFY_POLL: 1,
   NOTIFY_INVAL_INODE: 2,
   NOTIFY_INVAL_ENTRY: 3,
@@ -218,6 +220,7 @@ export const Fattr = {
   FH: 64,
   ATIME_NOW: 128,
   MTIME_NOW: 256,
+  KILL_SUIDGID: 2048,
 } as const;
 
 /** `FOPEN_…` */

@@ -89,6 +89,14 @@ export class Device implements Polled {
     await this.#lend(packet, c.writevInThread(this.fd, vectors, 2));
   }
 
+  /** Puts the start of a file into the page cache. That locks its pages, so no program may have the file open. */
+  store(nodeid: number, bytes: Uint8Array): void {
+    this.#notifyNow(
+      Fuse.NOTIFY_STORE,
+      (out) => out.put(abi.notify_store_out, { nodeid, size: bytes.length }).data(bytes),
+    );
+  }
+
   wakePoll(kh: number): void {
     this.#notifyNow(Fuse.NOTIFY_POLL, (out) => out.put(abi.notify_poll_wakeup_out, { kh }));
   }

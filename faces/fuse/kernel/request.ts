@@ -23,6 +23,7 @@ export class Request implements CachingContext {
   readonly user = USER;
   readonly keepsData = true;
   seen: Map<object, Attr> | undefined;
+  firstRead: CachingContext["firstRead"];
   /** Whether it has an effect that a program must not ask for a second time. */
   hasEffect = false;
   readonly header: ReturnType<typeof abi.in_header.read>;

@@ -41,6 +41,8 @@ export class Moves {
   /** The path of the mount, once it is there. */
   mountPoint: string | undefined;
   readonly outdatedPaths = new OutdatedPaths();
+  /** The same for the directories of a local node. They only keep a name from being called missing in the wrong directory. */
+  readonly replacedPaths = new OutdatedPaths();
   readonly #lost = new Set<Inode>();
   readonly #searches = new WeakMap<Inode, Promise<boolean>>();
   #hints: Inode[] = [];
@@ -68,12 +70,14 @@ export class Moves {
   }
 
   /** Call it before the cache hears of the change. */
-  changed({ dir, name, isNew, isMoved }: Invalidation): void {
+  changed({ file, dir, name, isNew, isMoved }: Invalidation): void {
     if (dir === undefined || name === undefined) return;
     for (const above of this.fs.inodes.withQid(dir)) {
       if (isNew) this.#hints = [above, ...this.#hints.filter((one) => one !== above)].slice(0, HINTS_MAX);
-      const inode = isMoved ? above.children?.get(name) : undefined;
-      if (inode?.isDirectory) this.#searches.set(inode, this.#search(inode));
+      const inode = above.children?.get(name);
+      if (!inode?.isDirectory) continue;
+      if (file === undefined && this.fs.cache.isReportedAtOnce(above)) this.replacedPaths.movedAgain(inode);
+      if (isMoved) this.#searches.set(inode, this.#search(inode));
     }
   }
 

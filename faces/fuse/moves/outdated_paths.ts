@@ -14,9 +14,14 @@ export class OutdatedPaths {
   readonly #refused = new Map<Inode, Set<number>>();
 
   moved(dir: Inode): void {
-    if (this.#refused.has(dir)) return;
-    this.#refused.set(dir, new Set());
-    setTimeout(() => this.#refused.delete(dir), OUTDATED_MS).unref();
+    if (!this.#refused.has(dir)) this.movedAgain(dir);
+  }
+
+  /** Also refuses the threads that have been refused for an earlier change of this directory's name. */
+  movedAgain(dir: Inode): void {
+    const threads = new Set<number>();
+    this.#refused.set(dir, threads);
+    setTimeout(() => this.#refused.get(dir) === threads && this.#refused.delete(dir), OUTDATED_MS).unref();
   }
 
   /** The kernel repeats a system call that takes a path after ESTALE. Any other fails with that error. */
@@ -27,6 +32,6 @@ export class OutdatedPaths {
       .filter((threads) => !threads.has(pid));
     if (due.length === 0) return;
     for (const threads of due) threads.add(pid);
-    throw new NineError("ESTALE", "A directory of the path has just been moved on the other node");
+    throw new NineError("ESTALE", "Another client has just moved or replaced a directory of the path");
   }
 }

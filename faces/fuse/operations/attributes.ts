@@ -13,12 +13,13 @@ import { abi, Fattr, Fuse, Opcode } from "../kernel/abi.ts";
 import type { Reply, Request } from "../kernel/request.ts";
 import { isStream } from "../kernel_cache.ts";
 import { attrForCaller } from "./made_up.ts";
+import { dropSetid, modeWithoutSetid } from "./setid.ts";
 import type { OpenFile } from "../open_file.ts";
 import { TREE_PATH_XATTR } from "../tree_path.ts";
 import { ACCESS_XATTR } from "../../../9p/interface/mod.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
 
-/** The kernel asks for it before each write. The mount is nosuid, so it would have no effect. */
+/** The kernel asks for it before a write. The mount is nosuid, so it would have no effect. */
 const CAPABILITY_XATTR = "security.capability";
 const NO_CAPABILITY = new NineError("ENODATA", "A mount shows no file capabilities");
 const XATTR_REPLACE = 2;
@@ -111,6 +112,13 @@ export function attributeOperations(fs: FileSystem): Operations {
       const wanted = request.take(abi.setattr_in);
       const file = fileOf(inode, wanted.valid & Fattr.FH, wanted.fh);
       const change = changeOf(wanted, fs.owners.principals);
+      if (wanted.valid & Fattr.KILL_SUIDGID) {
+        if (change.size !== undefined) await dropSetid(fs, inode, file, request);
+        else if (change.mode === undefined) {
+          const mode = await modeWithoutSetid(fs, inode, file, request);
+          if (mode !== undefined) change.mode = mode;
+        }
+      }
       await fs.lengths.settled(inode);
       using _cutting = change.size === undefined ? undefined : fs.lengths.cutting(inode);
       if (change.size !== undefined) {

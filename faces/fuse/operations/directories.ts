@@ -60,11 +60,15 @@ export function directoryOperations(fs: FileSystem): Operations {
 
   function list(dir: Inode, call: RequestContext, retries = RETRIES_MAX): Promise<Listed[]> {
     return whileOpen(dir, call, async (node, handle) => {
+      const record = fs.cache.serial && fs.cache.names.listing(dir);
       const above = dir.dentries[0]?.dir ?? dir;
       const entries = [listed({ ...dir.attr, name: "." }), listed({ ...above.attr, name: ".." })];
       for (let cookie: Entry["cookie"] = 0; entries.length <= ENTRIES_MAX;) {
         const page: Entry[] = await server.list(node, handle, cookie, PAGE_ENTRIES, false, call);
-        if (page.length === 0) return sortByOffset(entries);
+        if (page.length === 0) {
+          record?.(fs.cache.isReportedAtOnce(dir) ? entries : undefined);
+          return sortByOffset(entries);
+        }
         // Outputs come and go without a change of their directory.
         if (page.some(({ name }) => name.endsWith(RECIPE_SUFFIX))) dir.pagesOf = undefined;
         entries.push(...page.map(listed));
@@ -84,7 +88,11 @@ export function directoryOperations(fs: FileSystem): Operations {
   async function cacheFlags(dir: Inode, call: RequestContext): Promise<number> {
     const seconds = fs.cache.watchedSec(dir);
     if (seconds === 0) return 0;
-    const attr = await fs.getattr(dir, undefined, call);
+    const { surprises } = fs.cache;
+    // After a change through this mount, the kernel drops its listing by itself.
+    const isConfirmed = dir.pagesOf !== undefined && dir.confirmedAt === surprises && fs.cache.isCurrent(dir);
+    const attr = isConfirmed ? dir.attr : await fs.getattr(dir, undefined, call);
+    dir.confirmedAt = surprises;
     // A new listing renews the leases of all its names at once.
     if (performance.now() > dir.listedUntilMs) dir.pagesOf = undefined;
     const isRight = fs.cache.revalidate(dir, attr);

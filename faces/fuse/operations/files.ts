@@ -9,7 +9,6 @@ import {
   NineError,
   O,
   reasonOf,
-  S,
   seekXattr,
   VIEW_CTIME_NSEC,
   type Whence,
@@ -25,6 +24,8 @@ import { type Reply, type Request, UNINTERRUPTED } from "../kernel/request.ts";
 import { OpenFile } from "../open_file.ts";
 import { ReadAhead } from "../read_ahead.ts";
 import { RecentOpens } from "../lag/recent_opens.ts";
+import { SmallFile } from "./small_files.ts";
+import { dropSetid } from "./setid.ts";
 import { creationOf, handOver, isGuest } from "./creation.ts";
 import { checkSameResult, fixSnapshot, isSnapshot, needsPageCache, prepareMadeUp } from "./made_up.ts";
 import { joinPiece, mayBePiece, sendPieces } from "./split_messages.ts";
@@ -58,7 +59,9 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
     return fs.isBorrowed && flags === O.RDONLY && inode.opens.some((one) => canWrite(one.flags));
   }
 
-  function opened(file: OpenFile, attr: Attr, isStored: boolean): Reply {
+  function opened(file: OpenFile, attr: Attr, isStored: boolean, small?: SmallFile): Reply {
+    const hadPages = file.inode.mayHavePages;
+    file.inode.mayHavePages ||= canRead(file.flags);
     file.isStream = !isStored && isStream(attr) && !file.fixed;
     // The server decides where an append lands, and the page cache would split it. A write-only file needs no
     // cached pages.
@@ -74,7 +77,8 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
     if (isStored && file.flags === O.RDONLY && fs.kernel.mapsDirectFiles) {
       file.isDirect = file.isVolatile = keepsChanging(file.inode, isUnchanged);
     }
-    const keepsPages = isUnchanged && !isStream(attr) && !(isStored && mayLackChangeTime(attr));
+    const isPushed = isStored && !file.isDirect && !hadPages && small?.push(fs, file, attr);
+    const keepsPages = isPushed || isUnchanged && !isStream(attr) && !(isStored && mayLackChangeTime(attr));
     const open_flags = (keepsPages ? Fopen.KEEP_CACHE : 0) |
       (file.isDirect ? Fopen.DIRECT_IO : 0) | (file.stream ? STREAM_FLAGS : 0);
     if (!file.isDirect && (file.flags & O.ACCMODE) === O.RDONLY) {
@@ -82,7 +86,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
         file.inode,
         (offset, count) => file.read(offset, new Uint8Array(count), AHEAD),
       );
-      if (!(open_flags & Fopen.KEEP_CACHE)) file.ahead.start();
+      if (!(open_flags & Fopen.KEEP_CACHE)) file.ahead.start(small?.validRead(file, attr));
       recent?.add(file);
     }
     return (out) => out.put(abi.open_out, { fh: files.add(file), open_flags });
@@ -96,16 +100,6 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       log(`Closing ${server.name(file.node)}: ${reasonOf(thrown)}`)
     );
     fs.locks.closed(file);
-  }
-
-  /** write(2) by anybody but root ends setuid. The kernel sees to that itself only for cached files. */
-  async function dropSetid(file: OpenFile, request: Request): Promise<void> {
-    const { mode } = file.inode.attr;
-    const bits = mode & (S.ISUID | (mode & 0o010 ? S.ISGID : 0));
-    if (bits === 0) return;
-    await server.setattr(file.node, { mode: mode & 0o7777 & ~bits }, file.handle, request);
-    file.inode.attr = await fs.getattr(file.inode, file, request);
-    fs.device.invalidateAttributes(file.inode.id);
   }
 
   /** Asked at the first write, not at close(2): a program that exits cannot be interrupted. */
@@ -138,7 +132,8 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
 
   return {
     async OPEN(request, inode) {
-      const flags = request.take(abi.open_in).flags & OPEN_FLAGS;
+      const wanted = request.take(abi.open_in);
+      const flags = wanted.flags & OPEN_FLAGS;
       const parked = flags === O.RDONLY && !fs.isBorrowed ? recent?.take(inode) : undefined;
       if (parked) {
         return (out) => out.put(abi.open_out, { fh: files.add(parked), open_flags: Fopen.KEEP_CACHE });
@@ -156,6 +151,8 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
         request.hasEffect = true;
         inode.cuts++;
       }
+      const small = SmallFile.at(fs, inode, flags);
+      request.firstRead = small?.read;
       const [handle, early, named] = await Promise.allSettled([
         server.open(node, flags, request),
         isPlain && !request.seen ? fs.getattr(inode, undefined, request) : undefined,
@@ -167,6 +164,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       file.opener = request.header.pid;
       try {
         if (named.status === "rejected") throw named.reason;
+        if (wanted.open_flags & Fuse.OPEN_KILL_SUIDGID) await dropSetid(fs, inode, file, request);
         const known = (early.status === "fulfilled" && early.value) || request.seen?.get(node);
         const attr = known && isSameFile(inode.attr, known) ? known : await fs.getattr(inode, file, request);
         const mayBeSpecial = flags === O.RDONLY ? isMadeUp(attr) : canRead(flags) && isStream(attr);
@@ -179,7 +177,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
         const isOwn = !isMadeUp(attr) && await isSnapshot(fs, file, attr, request);
         if (isOwn && flags === O.RDONLY) await fixSnapshot(fs, file, request);
         if (isQuiet) file.end = { offset: (file.fixed?.attr ?? attr).size, writes };
-        return opened(file, attr, !isMadeUp(attr) && !isOwn);
+        return opened(file, attr, !isMadeUp(attr) && !isOwn, small);
       } catch (thrown) {
         close(file);
         throw thrown;
@@ -193,6 +191,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       const kept = flags & OPEN_FLAGS;
       // In /agreed an exclusive create waits for a quorum.
       const mayExist = !(flags & O.EXCL) && !isGuest(fs, request);
+      cache.changing(dir, name);
       const { node, handle } = await Promise.resolve(
         server.create(dir.node, name, { ...creationOf(fs, request, mode), mayExist }, kept, request),
       ).catch((thrown) => {
@@ -281,7 +280,7 @@ export function fileOperations(fs: FileSystem, log: (message: string) => void, m
       const dropsSetid = fs.kernel.marksSetidWrites
         ? (write_flags & Fuse.WRITE_KILL_SUIDGID) !== 0
         : file.isDirect && !isMapped && request.header.uid !== 0;
-      if (dropsSetid) await dropSetid(file, request);
+      if (dropsSetid) await dropSetid(fs, inode, file, request);
       if (dir?.isDurable) file.syncsAtClose = dir.isDurable;
       inode.writes++;
       inode.pagesOf = undefined;

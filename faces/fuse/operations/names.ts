@@ -15,9 +15,8 @@ import { abi } from "../kernel/abi.ts";
 import type { Reply, Request } from "../kernel/request.ts";
 import { LAG_SEC } from "../lag/recent_opens.ts";
 import { creationOf, handOver } from "./creation.ts";
-import { NewDirectory } from "../new_directory.ts";
 
-const MISSING = new NineError("ENOENT", "Nobody has made that name in the new directory");
+const MISSING = new NineError("ENOENT", "The directory has no such name");
 
 /** Finding, making, moving and removing names. */
 export function nameOperations(fs: FileSystem, mayLag = false): Operations {
@@ -31,18 +30,21 @@ export function nameOperations(fs: FileSystem, mayLag = false): Operations {
     more?: Partial<Creation>,
   ): Promise<Reply> {
     const { epoch } = fs.cache;
-    const made = new NewDirectory(fs.cache, request.header.pid);
+    const making = { pid: request.header.pid, epoch, startMs: performance.now() };
+    fs.cache.changing(dir, name);
     const node = await server.make(dir.node, name, { ...creationOf(fs, request, mode), ...more }, request);
     await handOver(fs, request, node, mode);
     const inode = await fs.enter({ dir, name, node }, undefined, request);
-    if (inode.isDirectory) inode.made = made;
+    if (inode.isDirectory && epoch === fs.cache.epoch) fs.cache.names.made(inode, making);
     return fs.entry(inode, epoch);
   }
 
   function isKnownMissing(dir: Inode, name: string, { header }: Request): boolean {
-    if (!dir.made?.lacks(name, header.pid) || !fs.cache.isReportedAtOnce(dir)) return false;
+    const { cache } = fs;
+    if (!cache.names.lacks(dir, name) || !cache.isReportedAtOnce(dir)) return false;
+    if (cache.serial) return cache.isCurrent(dir);
     // If the node's socket was ready together with this request, it may have an invalidation that is not applied yet.
-    return fs.device.poller.readyCount === 1;
+    return cache.names.isGuarded(dir, header.pid, cache.epoch) && fs.device.poller.readyCount === 1;
   }
 
   /** Walks to the name anew: a cached fid follows its file, which somebody else may have moved away. */
@@ -72,8 +74,20 @@ export function nameOperations(fs: FileSystem, mayLag = false): Operations {
     }
   }
 
+  /** Makes a change that takes a name away. After an invalidation, the name may be another client's new one. */
+  async function takingAway(dir: Inode, name: string, change: () => Promise<void>): Promise<void> {
+    const { epoch } = fs.cache;
+    fs.cache.changing(dir);
+    await change();
+    if (epoch === fs.cache.epoch) fs.cache.names.delete(dir, name);
+  }
+
   function remove(request: Request, dir: Inode, isDirectory: boolean): Promise<void> {
     const name = request.name();
+    return takingAway(dir, name, () => removeName(request, dir, name, isDirectory));
+  }
+
+  function removeName(request: Request, dir: Inode, name: string, isDirectory: boolean): Promise<void> {
     const cached = dir.children?.get(name)?.dentries.find((one) => one.dir === dir && one.name === name);
     if (cached && request.seen && server.unlink) return unlink(request, cached);
     return change(request, dir, name, async (node) => {
@@ -94,8 +108,8 @@ export function nameOperations(fs: FileSystem, mayLag = false): Operations {
     const oldName = request.name();
     const name = request.name();
     const dir = inodes.get(newdir);
-    dir.changing++;
-    await change(request, source, oldName, async (node) => {
+    fs.cache.changing(dir, name);
+    async function move(node: object): Promise<void> {
       // The kernel moves the inode that it has cached.
       const moved = source.children?.get(oldName);
       if (moved?.attr.qid.path !== server.qid(node).path) throw stale();
@@ -104,13 +118,20 @@ export function nameOperations(fs: FileSystem, mayLag = false): Operations {
       inodes.unlink(source, oldName);
       removed(dir, name);
       inodes.link(moved, { dir, name, node });
-    }).finally(() => dir.changing--);
+    }
+    dir.changing++;
+    await takingAway(source, oldName, () => change(request, source, oldName, move)).finally(() =>
+      dir.changing--
+    );
   }
 
   return {
     LOOKUP(request, dir) {
       const name = request.name();
-      if (isKnownMissing(dir, name, request)) throw MISSING;
+      if (isKnownMissing(dir, name, request)) {
+        fs.moves.replacedPaths.check(request.header.pid, dir);
+        throw MISSING;
+      }
       const found = fs.lookup(dir, name, request);
       return mayLag ? found.catch(cachedAsMissing) : found;
     },
@@ -135,6 +156,7 @@ export function nameOperations(fs: FileSystem, mayLag = false): Operations {
     async LINK(request, dir) {
       const inode = inodes.get(request.take(abi.link_in).oldnodeid);
       const name = request.name();
+      fs.cache.changing(dir, name);
       await server.link(inode.node, dir.node, name, request);
       return await fs.lookup(dir, name, request);
     },

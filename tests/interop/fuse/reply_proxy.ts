@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { connect, createServer, type Server } from "node:net";
 
-/** A way to a node that shows each reply to `onReply`, which may change it. */
+/** A way to a node that shows each reply to `onReply`, which may change it. If that returns a promise, the reply waits for it. */
 export function replyProxy(socket: string, onReply: (frame: Buffer) => unknown): Server {
   return createServer((client) => {
     const node = client.pipe(connect(socket));
@@ -14,8 +14,9 @@ export function replyProxy(socket: string, onReply: (frame: Buffer) => unknown):
       while (rest.length >= 4 && rest.length >= rest.readUInt32LE(0)) {
         const frame = rest.subarray(0, rest.readUInt32LE(0));
         rest = rest.subarray(frame.length);
-        onReply(frame);
-        client.write(frame);
+        const held = onReply(frame);
+        if (held instanceof Promise) held.then(() => client.write(frame));
+        else client.write(frame);
       }
     });
   });

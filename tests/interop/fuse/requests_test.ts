@@ -104,7 +104,7 @@ interopTest("fuse: requests to the node", rigMissing(), async (t) => {
   });
 
   await t.step("requests behind a failed walk leave no errors of their own", async () => {
-    await inMount("test ! -e volume/absent");
+    await inMount("test ! -e host/absent");
     const errors = await rig.lux9("cat", "/log/errors");
     assert.match(errors, /absent/);
     assert.doesNotMatch(errors, /EBADF/);
