@@ -5,10 +5,11 @@ import { Rig, sh } from "../../interop/fuse/rig.ts";
 import { mountFuse, ninepfuseMissing } from "../../interop/ninepfuse.ts";
 import { type Cost, measureCost } from "../cost.ts";
 import { untilIdle } from "../idle.ts";
+import { benchFresh } from "./fresh.ts";
 import { ninepfuseSubjects, type Subject } from "./ninepfuse.ts";
 import { mountSshfs, SSH_COMMANDS, sshfsMissing, sshfsPids } from "./sshfs.ts";
 
-const { values: { files, mib, rounds, large, short, "9pfuse": only9pfuse } } = parseArgs({
+const { values: { files, mib, rounds, large, short, fresh, against, "9pfuse": only9pfuse } } = parseArgs({
   options: {
     files: { type: "string", default: "2000" },
     mib: { type: "string", default: "1024" },
@@ -17,9 +18,17 @@ const { values: { files, mib, rounds, large, short, "9pfuse": only9pfuse } } = p
     short: { type: "boolean", default: false },
     /** Only `tar -x` and `rm -r` through 9pfuse, next to a plain 9P2000 server in memory. Needs Go. */
     "9pfuse": { type: "boolean", default: false },
+    /** Only the rows of `fresh.ts`. `--against LAUNCHER` adds a column for another version. */
+    fresh: { type: "boolean", default: false },
+    against: { type: "string", multiple: true, default: [] },
     rounds: { type: "string", default: "3" },
   },
 });
+
+if (fresh) {
+  await benchFresh(Number(files), Number(rounds), against);
+  Deno.exit();
+}
 
 /** In this order, in one folder; $2 is the archive. `before` is not timed. */
 interface Case {
