@@ -63,3 +63,9 @@ function unixAddress(path: string, text: string): Address {
  * Older nodes take it for the same path.
  */
 export const MAX_READ_SUFFIX = "/././.";
+
+/**
+ * `lux9 mount --allow-stale` adds this to its aname, before `MAX_READ_SUFFIX`. Older nodes take it for the same path, and go on
+ * asking the other node.
+ */
+export const ALLOW_STALE_SUFFIX = "/.//.//.";

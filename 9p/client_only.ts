@@ -1,5 +1,5 @@
 /** The part of mod.ts that a short command needs: the client, without the server, copying, or any `node:` module. */
-export { formatAddress, MAX_READ_SUFFIX, parseAddress } from "./address.ts";
+export { ALLOW_STALE_SUFFIX, formatAddress, MAX_READ_SUFFIX, parseAddress } from "./address.ts";
 export {
   BORROW_KEYS_MAX,
   BORROW_VARIABLE,

@@ -14,7 +14,7 @@ export type { Fid } from "../server/fid.ts";
 export type { LeaseServer } from "../server/listener.ts";
 export { getattrOf } from "../server/modes.ts";
 export { pathOf, type Request } from "../server/request.ts";
-export type { Session } from "../server/session.ts";
+export { Session } from "../server/session.ts";
 export { NOFID, NOTAG } from "../wire/codec.ts";
 export * from "../wire/leases.ts";
 export type { Body } from "../wire/messages.ts";

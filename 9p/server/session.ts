@@ -96,6 +96,8 @@ export class Session {
   is9pfuse = false;
   /** Whether the client is a 9pfuse that `lux9 mount` has started, with the mount option max_read. */
   hasMaxRead = false;
+  /** Whether the client is `lux9 mount --allow-stale`, which takes answers about other nodes' files that are a second old. */
+  allowsStale = false;
   /** Whether the client says that it runs as root. That grants nothing: see dialects/read_only_files.ts. */
   isRoot = false;
   codec: Codec = codecOf("9P2000");

@@ -10,6 +10,7 @@ export function fuseCommand(address: Address, folder: string, options: MountOpti
   if (options.aname !== undefined) words.push("--aname", options.aname);
   if (options.wait !== undefined) words.push("--wait", options.wait);
   if (options.allowOther) words.push("--allow-other");
+  if (options.allowStale) words.push("--allow-stale");
   if (options.readOnly) words.push("--read-only");
   if (options.foreground) words.push("--foreground");
   return [...words, folder];

@@ -4,7 +4,7 @@ import { dialPolled, IO_BYTES_MAX, Owners, Poller } from "../../faces/fuse/mod.t
 import { machinePrincipals, processClaim } from "../../node/users/mod.ts";
 import { remote } from "../../servers/remote/mod.ts";
 import { type ConnectOptions, connectToNode } from "../connect.ts";
-import { type MountOptions, waitMsOf } from "./options.ts";
+import { attachName, type MountOptions, waitMsOf } from "./options.ts";
 import { log } from "./log.ts";
 import { startMount } from "./running.ts";
 import { ACCESS_XATTR } from "../../9p/interface/mod.ts";
@@ -34,7 +34,7 @@ export async function serveMount(
   await using tree = remote((signal) => dialPolled(address, poller, signal), {
     name: formatAddress(address),
     ...processClaim(),
-    aname: root ? "" : options.aname,
+    aname: attachName(root ? { ...options, aname: "" } : options),
     principals,
     sendsBytes: !isOurs,
     asksForFarewell: isOurs,

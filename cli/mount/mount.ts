@@ -12,8 +12,15 @@ export function define(command: Command): void {
     .option("--wait <seconds>", "how long programs wait for an offline node (default: 60)")
     .option("--allow-other", "let other users in, as far as permission bits allow")
     .option("--read-only", "refuse all changes")
+    .option(
+      "--allow-stale",
+      "faster below /n: what you see is at most a second old, and you always see your own changes",
+    )
     .option("-f, --foreground", "stay until it is unmounted, and print the reasons for I/O errors")
-    .option("-o, --options <list>", "for /etc/fstab: addr=, home=, aname=, wait=, allow_other, ro")
+    .option(
+      "-o, --options <list>",
+      "for /etc/fstab: addr=, home=, aname=, wait=, allow_other, allow_stale, ro",
+    )
     .option("--dry-run", "print the command instead of running it")
     .details(`
 fuse is Lux9's own client: it needs no root, and outlasts restarts of the node. 9pfuse is plan9port's,

@@ -1,3 +1,4 @@
+import { ALLOW_STALE_SUFFIX } from "../../9p/client_only.ts";
 import { parseDurationIn } from "../../lib/amounts.ts";
 import { Exit } from "../exit.ts";
 import { warn } from "../output.ts";
@@ -10,6 +11,7 @@ export interface MountOptions extends ConnectOptions {
   /** As typed. */
   readonly wait?: string;
   readonly allowOther?: boolean;
+  readonly allowStale?: boolean;
   readonly readOnly?: boolean;
   /** The same as mount(8) writes them. */
   readonly options?: string;
@@ -30,6 +32,13 @@ export function waitMsOf({ wait = `${WAIT_SEC}` }: MountOptions): number {
   );
 }
 
+/** The aname to attach with. Its suffix tells a node of `--allow-stale`, since 9pfuse and v9fs can pass nothing else. */
+export function attachName(
+  { aname, allowStale }: Pick<MountOptions, "aname" | "allowStale">,
+): string | undefined {
+  return allowStale ? `${aname ?? ""}${ALLOW_STALE_SUFFIX}` : aname;
+}
+
 /** The options with those of `-o` among them. */
 export function withListedOptions(options: MountOptions): MountOptions {
   return (options.options ?? "").split(",").reduce((all, word) => {
@@ -41,8 +50,12 @@ export function withListedOptions(options: MountOptions): MountOptions {
       return { ...all, [name]: value };
     }
     if (word === "allow_other") return { ...all, allowOther: true };
+    if (word === "allow_stale") return { ...all, allowStale: true };
     if (word === "ro") return { ...all, readOnly: true };
     if (IGNORED.test(word)) return all;
-    throw new Exit("usage", `-o ${word}: known are addr=, home=, aname=, wait=, allow_other and ro`);
+    throw new Exit(
+      "usage",
+      `-o ${word}: known are addr=, home=, aname=, wait=, allow_other, allow_stale and ro`,
+    );
   }, options);
 }

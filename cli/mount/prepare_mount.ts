@@ -18,11 +18,13 @@ import { findTool } from "../system_tools.ts";
 import { addressOf, connectToNode } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 
+const ANSWER_MS_MAX = 10_000;
+
 /** Makes the checks that need no node, and returns the function that mounts. `folder` is a `realFolder`. */
 export async function prepareMount(folder: string, options: MountOptions): Promise<() => Promise<void>> {
   // Scripts mount again after a restart of the node, although the mount has returned by itself.
   const isMounted = options.with === "9pfuse" && !options.foreground &&
-    isSameMount(folder, absolute(addressOf(options)), options.aname);
+    isSameMount(folder, absolute(addressOf(options)), options);
   if (!isMounted) checkFolder(folder, options);
   const address = absolute(addressOf(options));
   const way = wayOf(options);
@@ -43,6 +45,7 @@ export async function prepareMount(folder: string, options: MountOptions): Promi
       const words = v9fs ? [v9fs.program, ...v9fs.args] : fuseCommand(address, folder, options);
       return print(words.map(shellWord).join(" "));
     }
+    if (options.allowStale) await checkIsNode(address, options);
     if (options.foreground && way === "9pfuse") {
       const { keepMounted } = await import("./ninepfuse/keep_mounted.ts");
       return await keepMounted(address, folder, options, announce);
@@ -56,6 +59,19 @@ export async function prepareMount(folder: string, options: MountOptions): Promi
     if (!isMounted) await (v9fs ? mountBy(v9fs, folder) : mountInBackground(address, folder, options));
     announce();
   };
+}
+
+/** Another server would take the suffix that stands for `--allow-stale` as a part of the tree's name. */
+async function checkIsNode(address: Address, options: MountOptions): Promise<void> {
+  await using tree = await connectToNode(options);
+  // Only a node says which file its root is. Other servers refuse the question with various errors.
+  if (await tree.root.identity(AbortSignal.timeout(ANSWER_MS_MAX)).catch(() => undefined)) return;
+  throw new Exit(
+    "usage",
+    `--allow-stale works only with a Lux9 node, and ${
+      formatAddress(address)
+    } does not answer as one: leave it out`,
+  );
 }
 
 /** Throws if the options do not fit the client, or a prerequisite of FUSE is missing. */

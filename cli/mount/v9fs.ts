@@ -9,7 +9,7 @@ import { waitForMount } from "./mounts.ts";
 import { shellWord } from "../output.ts";
 import { findTool, runDaemon } from "../system_tools.ts";
 import { fuseMissing } from "./fuse_missing.ts";
-import type { MountOptions } from "./options.ts";
+import { attachName, type MountOptions } from "./options.ts";
 
 /** A way to mount: a program and its arguments. */
 export interface Way {
@@ -61,7 +61,8 @@ export async function v9fsCommand(address: Address, folder: string, options: Mou
 }
 
 /** The options of mount(8) for v9fs. `access=any`: the session's user does everything, as with 9pfuse. */
-async function v9fsArgs(address: Address, folder: string, { aname }: MountOptions): Promise<string[]> {
+async function v9fsArgs(address: Address, folder: string, options: MountOptions): Promise<string[]> {
+  const { aname } = options;
   const [source, transport] = address.net === "unix"
     ? [resolve(address.path), ["trans=unix"]]
     : [await numeric(address.host), ["trans=tcp", `port=${address.port}`]];
@@ -69,7 +70,8 @@ async function v9fsArgs(address: Address, folder: string, { aname }: MountOption
   if (aname?.includes(",")) {
     throw new Exit("usage", `--aname ${aname}: v9fs does not accept a name with a comma`);
   }
-  const tree = aname === undefined ? [] : [`aname=${aname}`];
+  const name = attachName(options);
+  const tree = name === undefined ? [] : [`aname=${name}`];
   const all = [
     ...transport,
     "version=9p2000.L",

@@ -43,7 +43,7 @@ export class FileServers {
   }
 
   /** The tree behind the connection, which is closed when nothing mounts the tree any more. */
-  own({ server, address, close }: Remote): Server {
+  own({ server, address, close }: Pick<Remote, "address" | "close"> & { readonly server: Server }): Server {
     this.#closing.set(server as Server, close);
     this.remotes.set(server as Server, address);
     this.remotesChanged.emit();

@@ -111,6 +111,8 @@ export class Link implements AsyncDisposable {
   readonly #closing = new AbortController();
   /** Keeps a link with `onDemand` from resting. */
   hasOpenFiles = () => false;
+  /** Keeps a connection with `onDemand` open for the sake of its cache. A lost one is not made again for that. */
+  isKept = () => false;
   /** The fids whose requests wait for a server that is absent from a resumable stream. */
   waitingFids = (_connection: LinkConnection): Set<number> => new Set();
   #waitingFids: Set<number> | undefined;
@@ -308,7 +310,8 @@ export class Link implements AsyncDisposable {
     if (!onDemand || this.#closing.signal.aborted) return;
     this.#idleChecks ??= setInterval(() => {
       const client = this.current?.client;
-      const isBusy = this.#wasUsed || this.#dialling || client?.inFlight || this.hasOpenFiles();
+      const isKept = this.isKept() && client !== undefined;
+      const isBusy = isKept || this.#wasUsed || this.#dialling || client?.inFlight || this.hasOpenFiles();
       this.#wasUsed = false;
       if (isBusy) return;
       clearInterval(this.#idleChecks);

@@ -4,7 +4,7 @@
  * A typical handler looks up the request's fid, calls the `FileServer`, and replies. Handlers use `then`
  * instead of `await`, so that a server that answers at once costs no promise.
  */
-import { MAX_READ_SUFFIX } from "../../address.ts";
+import { ALLOW_STALE_SUFFIX, MAX_READ_SUFFIX } from "../../address.ts";
 import { is9pfuse, isPlan9Kernel } from "../../error_text.ts";
 import { canWrite, O, type Qid, Qt } from "../../qid.ts";
 import { Errno, NineError } from "../../../os/mod.ts";
@@ -96,6 +96,7 @@ export const common: Handlers<
     session.is9pfuse = session.dialect === "9P2000" && is9pfuse(session.msize, uname);
     session.hasMaxRead = session.dialect === "9P2000" && aname.endsWith(MAX_READ_SUFFIX);
     session.is9pfuse ||= session.hasMaxRead;
+    session.allowsStale = aname.endsWith(ALLOW_STALE_SUFFIX + (session.hasMaxRead ? MAX_READ_SUFFIX : ""));
     session.isRoot = uname === "root";
     session.isPlan9 ??= isPlan9Kernel(session.msize, fid);
     session.checkFree(fid);

@@ -6,7 +6,7 @@ import { pause, within } from "../../../lib/async/pause.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
 import { type ConnectOptions, connectToNode } from "../../connect.ts";
-import type { MountOptions } from "../options.ts";
+import { attachName, type MountOptions } from "../options.ts";
 import { log } from "../log.ts";
 import { unmount } from "../unmount.ts";
 import { BareFolder } from "./bare_folder.ts";
@@ -56,7 +56,7 @@ export async function keepMounted(
 async function anameOf(options: MountOptions): Promise<string | undefined> {
   await using tree = await connectToNode(options);
   const isNode = await tree.root.identity(AbortSignal.timeout(ANSWER_MS_MAX)).catch(() => undefined);
-  return isNode ? `${options.aname ?? ""}${MAX_READ_SUFFIX}` : options.aname;
+  return isNode ? `${attachName(options) ?? ""}${MAX_READ_SUFFIX}` : options.aname;
 }
 
 /**

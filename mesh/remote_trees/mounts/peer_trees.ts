@@ -10,14 +10,14 @@ import {
   type User,
 } from "../../../9p/mod.ts";
 import type { Namespace } from "../../../namespace/mod.ts";
-import type { Connect, Remote } from "../../../servers/remote/mod.ts";
-import type { Clock } from "../../../servers/remote/cache/mod.ts";
+import type { Connect } from "../../../servers/remote/mod.ts";
+import type { CachedRemote, Clock } from "../../../servers/remote/cache/mod.ts";
 
 /** The parts of this node that mount other nodes' trees. */
 export interface PeerHost {
   readonly namespace: Namespace;
   /** Closes a connection once nothing mounts its tree. */
-  readonly servers: { own(remote: Remote): FileServer<object> };
+  readonly servers: { own(remote: CachedRemote): FileServer<object> };
   readonly users: { readonly owner: User };
   readonly owned: { readonly uid: Principal; readonly gid: Principal };
   /** A request of the node's owner. */
@@ -56,7 +56,7 @@ export interface PeerTrees {
 
 interface Shown {
   readonly name: string;
-  readonly remote: Remote;
+  readonly remote: CachedRemote;
   /** Aborts the current attempt to connect. */
   attempt?: AbortController;
 }

@@ -18,13 +18,19 @@ import type { Connect } from "../link.ts";
 import type { OpenFiles } from "../open_files.ts";
 import type { Dentry } from "../dentry.ts";
 import { openFilesOf, type Remote, remote, type RemoteOptions } from "../remote.ts";
+import { type CachedServer, withStaleAnswers } from "./allow_stale.ts";
 import { type Clock, WALL_CLOCK } from "./leases.ts";
 import { ListingPage } from "./listing_page.ts";
 import { isDirectory, Lookups } from "./lookups.ts";
 import { type Allowance, ReadAhead } from "./read_ahead.ts";
+import { allowsStale } from "./stale_sessions.ts";
 import { LockedFiles } from "../locked_files.ts";
 
 type Server = Remote["server"];
+
+export interface CachedRemote extends Omit<Remote, "server"> {
+  readonly server: CachedServer;
+}
 
 export interface CachedRemoteOptions extends RemoteOptions {
   readonly clock?: Clock | undefined;
@@ -39,7 +45,7 @@ const PAGE_BYTES = 4096;
 const NO_SUCH_XATTR = new NineError("ENODATA", "Another node shows only the attributes in user.*");
 
 /** Like `remote`, for the tree of another node. With a node that grants no leases, every request is passed on as it is. */
-export function cachedRemote(connect: Connect, options: CachedRemoteOptions): Remote {
+export function cachedRemote(connect: Connect, options: CachedRemoteOptions): CachedRemote {
   const tree: Remote = remote(connect, {
     ...options,
     asksForLeases: true,
@@ -50,7 +56,7 @@ export function cachedRemote(connect: Connect, options: CachedRemoteOptions): Re
   files.locked = new LockedFiles(files.handles, tree.address);
   const lookups = new Lookups(plain, files.requester, options.clock ?? WALL_CLOCK, options.onDoubt);
   const server: Server = { ...plain, ...metadata(lookups), ...contents(lookups, files), ...changes(lookups) };
-  return Object.assign(tree, { server });
+  return Object.assign(tree, { server: withStaleAnswers(server, lookups, files) });
 }
 
 function metadata(lookups: Lookups): Partial<Server> {
@@ -102,6 +108,7 @@ function contents(lookups: Lookups, files: OpenFiles): Partial<Server> {
     if (!looked) return await plain.open!(node, flags, call);
     const { life, file, place, leases, reply } = looked;
     const handle = files.opened({ life, file, place, flags, user: call.user });
+    if (allowsStale(call) && !canWrite(flags)) leases.answers.addOpened(reply);
     if (reply.found & Found.LISTED) keep(handle, new ListingPage(leases, reply, 0));
     else if (reply.found & Found.READS_AHEAD && canRead(flags)) {
       readAheads.set(handle, new ReadAhead(handle, files, allowance, leases, reply));

@@ -24,8 +24,11 @@ export class LeasedFiles {
     return this.#pathByLease.has(lease);
   }
 
-  /** Returns the files that have changed or lost their lease, for the caches of mounts. */
-  apply({ revokesAll, revoked, granted }: News): U64[] {
+  /**
+   * Returns the files that have changed or lost their lease, for the caches of mounts. A directory that still has its path is
+   * among them only if it is in `shown`.
+   */
+  apply({ revokesAll, revoked, granted }: News, shown: ReadonlyMap<U64, unknown>): U64[] {
     const paths = revokesAll
       ? [...this.#byPath.keys()]
       : revoked.flatMap((lease) => this.#pathByLease.get(lease) ?? []);
@@ -35,7 +38,9 @@ export class LeasedFiles {
     for (const grant of granted) this.add(grant);
     // A directory changes with each of its names, and the paths through it stay valid.
     return before
-      .filter(({ path, qid }) => !(qid.type & Qt.DIR) || this.#byPath.get(path)?.file.qid.path !== qid.path)
+      .filter(({ path, qid }) =>
+        !(qid.type & Qt.DIR) || shown.has(qid.path) || this.#byPath.get(path)?.file.qid.path !== qid.path
+      )
       .map(({ qid }) => qid.path);
   }
 

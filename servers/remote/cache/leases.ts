@@ -9,6 +9,8 @@ import {
   NOFID,
   NOTAG,
 } from "../../../9p/leases/mod.ts";
+import { evictOldest } from "../../../lib/evict_oldest.ts";
+import { KeptAnswers } from "./kept_answers.ts";
 import { LeasedFiles } from "./leased_files.ts";
 
 export interface Clock {
@@ -68,6 +70,7 @@ export function isRecent(clock: Clock, atMs: number | undefined, ms: number): bo
  */
 export class Leases {
   readonly files = new LeasedFiles();
+  readonly answers = new KeptAnswers();
   /** Grows with each revocation, and with each change by this node. */
   revision = 0;
   #confirmedMs: number | undefined;
@@ -79,6 +82,8 @@ export class Leases {
   #expiryTimer: Disposable | undefined;
   /** Files whose attributes the cache has given out since the last news. */
   readonly #givenOut = new Set<U64>();
+  /** When a mount with `--allow-stale` got each file's attributes, the oldest first, until news have confirmed that moment. */
+  readonly #shownMs = new Map<U64, number>();
   /** For each call in `follow`: the request for news that went out behind its last change. */
   readonly #followed = new Map<AbortSignal | undefined, Promise<boolean> | undefined>();
 
@@ -91,7 +96,13 @@ export class Leases {
       this.#stopTimers();
       this.#doubt();
       this.files.clear();
+      this.answers.clear();
     });
+  }
+
+  /** The cache reflects all that happened on the other node before this time. */
+  get confirmedMs(): number | undefined {
+    return this.#confirmedMs;
   }
 
   /** Whether the cache may answer now. */
@@ -116,6 +127,7 @@ export class Leases {
   /** Forgets everything. The other node is told, so that it offers the files again. */
   reset(): void {
     this.files.clear();
+    this.answers.clear();
     this.revision++;
     this.#askForNews(NewsMode.RESET);
   }
@@ -160,6 +172,13 @@ export class Leases {
     return copy;
   }
 
+  /** A kernel is about to keep the file's attributes for a second. It is told to forget them if they turn out to be older. */
+  noteShown(file: U64): void {
+    this.#shownMs.delete(file);
+    this.#shownMs.set(file, this.clock.nowMs());
+    evictOldest(this.#shownMs, LEASES_MAX, (oldest) => this.#doubtFile(oldest));
+  }
+
   #sent(name: MessageName, tag: number, signal: AbortSignal | undefined): void {
     if (this.#followed.has(signal) && CHANGES.has(name.slice(1)) && this.client.isReady) {
       this.#followed.set(signal, this.#askForNews(NewsMode.NOW, signal, tag));
@@ -172,7 +191,7 @@ export class Leases {
       return;
     }
     if (reply.news.revokesAll || reply.news.revoked.length > 0) this.revision++;
-    for (const file of this.files.apply(reply.news)) this.events.onDoubt(file);
+    for (const file of this.files.apply(reply.news, this.#shownMs)) this.#doubtFile(file);
     if (reply.kind === "Rlook" && reply.file.length > 0) {
       this.files.add({ path: reply.path, dir: reply.file[0].qid.path, files: reply.entries });
     }
@@ -197,6 +216,10 @@ export class Leases {
     const hasLater = isRecent(this.clock, this.#confirmedMs, TRUST_MS) && this.#confirmedMs! > sentMs;
     if (!hasLater) this.#confirmedMs = sentMs;
     if (isRecent(this.clock, sentMs, TRUST_MS - POLL_MS)) this.#expiryTimer?.[Symbol.dispose]();
+    for (const [file, shownMs] of this.#shownMs) {
+      if (shownMs > sentMs) break;
+      this.#shownMs.delete(file);
+    }
     this.events.onNews(sentMs);
   }
 
@@ -237,8 +260,14 @@ export class Leases {
 
   /** A mount keeps attributes for a second of its own, which must not be added to ours when the link stalls. */
   #doubt(): void {
-    for (const file of this.#givenOut) this.events.onDoubt(file);
+    for (const file of this.#givenOut) this.#doubtFile(file);
     this.#givenOut.clear();
+    for (const file of this.#shownMs.keys()) this.#doubtFile(file);
+  }
+
+  #doubtFile(file: U64): void {
+    this.#shownMs.delete(file);
+    this.events.onDoubt(file);
   }
 
   #stopTimers(): void {

@@ -19,8 +19,10 @@ import {
   LOOK_NAMES_MAX,
   looksStored,
   RemoteFile,
+  Step,
 } from "../../../9p/leases/mod.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { evictOldest } from "../../../lib/evict_oldest.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
 import type { LinkConnection } from "../link.ts";
 import type { Dentry } from "../dentry.ts";
@@ -28,7 +30,9 @@ import type { Requester } from "../requester.ts";
 import type { Remote } from "../remote.ts";
 import { type Clock, isRecent, Leases } from "./leases.ts";
 import { CachedWalks } from "./cached_walks.ts";
+import type { Answers } from "./kept_answers.ts";
 import { RememberedNames } from "./remembered_names.ts";
+import { allowsStale } from "./stale_sessions.ts";
 
 /** The result of a Tlook with a new fid. `file` is undefined if a name was missing. */
 export interface Looked {
@@ -46,6 +50,8 @@ interface Route {
 
 /** How long a directory goes without the cache after an open has found one of its cached names outdated. */
 const UNSTEADY_MS = 3000;
+/** A rename follows the walk to its new name at once, but may wait for a stalled link on its way here. */
+const SAID_MISSING = { max: 4096, ms: 60_000 };
 
 /** Answers walks and stats from the leases, or else with one Tlook. */
 export class Lookups {
@@ -57,6 +63,8 @@ export class Lookups {
   readonly #opening = new Map<Dentry | undefined, number>();
   /** The recipe that was reported missing together with a name. It is good for the next walk of the same request only. */
   readonly #missingRecipe = new WeakMap<RequestContext, { readonly dir: Dentry; readonly name: string }>();
+  /** When each name was last answered as missing without asking, by "QID/NAME". */
+  readonly #saidMissingMs = new Map<string, number>();
 
   constructor(
     readonly plain: Remote["server"],
@@ -87,13 +95,32 @@ export class Lookups {
   /** The description of a dentry, if the cache may answer for it. */
   cached(dentry: Dentry, call: RequestContext): Description | undefined {
     const file = dentry.parent && !dentry.isDetached
-      ? this.#cachedChild(dentry.parent, dentry.name, call)
+      ? this.cachedChild(dentry.parent, dentry.name, call)
       : undefined;
     return file?.qid.path === dentry.qid.path ? file : undefined;
   }
 
+  /** The earlier answers about a dentry, if they may be given again for this request. */
+  keptAnswers(dentry: Dentry, call: RequestContext): Answers | undefined {
+    const file = allowsStale(call) ? this.cached(dentry, call) : undefined;
+    return file && this.leasesOf()!.answers.get(file.lease);
+  }
+
+  forgetAnswers(dentry: Dentry): void {
+    const file = this.#leased(dentry);
+    if (file) this.leasesOf()!.answers.forget(file.lease);
+  }
+
+  /** Whether a client may believe that the name is missing only because the cache said so. It is true once. */
+  takeSaidMissing(dir: Dentry, name: string): boolean {
+    const key = keyOf(dir, name);
+    const saidMs = this.#saidMissingMs.get(key);
+    this.#saidMissingMs.delete(key);
+    return isRecent(this.clock, saidMs, SAID_MISSING.ms);
+  }
+
   /** Other users' rights depend on permission bits, which the guard reads through this server. So they always get fresh ones. */
-  #cachedChild(dir: Dentry, name: string, { user }: RequestContext): Description | undefined {
+  cachedChild(dir: Dentry, name: string, { user }: RequestContext): Description | undefined {
     if (user.standing !== "owner" || !this.leasesOf()?.isTrusted()) return undefined;
     if (this.#isUnsteady(dir) || this.#opening.has(dir.children.get(name))) return undefined;
     this.requester.link.watch();
@@ -108,15 +135,25 @@ export class Lookups {
     return this.leasesOf(connection)?.files.get(["", ...names, name].join("/"), path);
   }
 
-  #isLeased({ parent, name, qid }: Dentry): boolean {
-    return parent !== undefined && this.#leasedChild(parent, name)?.qid.path === qid.path;
+  #leased({ parent, name, qid }: Dentry): Description | undefined {
+    const file = parent && this.#leasedChild(parent, name);
+    return file?.qid.path === qid.path ? file : undefined;
+  }
+
+  #isLeased(dentry: Dentry): boolean {
+    return this.#leased(dentry) !== undefined;
   }
 
   walk(dir: Dentry, name: string, call: RequestContext): MaybePromise<Dentry> {
     const recipe = this.#missingRecipe.get(call);
     this.#missingRecipe.delete(call);
     if (recipe?.dir === dir && recipe.name === name) throw missing();
-    const file = this.#cachedChild(dir, name, call);
+    const file = this.cachedChild(dir, name, call);
+    if (!file && this.#isKeptAsMissing(dir, name, call)) {
+      evictOldest(this.#saidMissingMs.set(keyOf(dir, name), this.clock.nowMs()), SAID_MISSING.max);
+      this.#missingRecipe.set(call, { dir, name: `${name}.fn` });
+      throw missing();
+    }
     if (!file) return this.#walkVerified(dir, name, call);
     const dentry = this.requester.dentries().named(dir, name, { ...file.qid });
     this.#walks.add(dentry);
@@ -124,6 +161,11 @@ export class Lookups {
     // With a fid, a working directory survives a rename on the other node.
     if (dentry.qid.type & Qt.DIR) this.bind(dentry, call);
     return dentry;
+  }
+
+  /** A name that has a dentry was found since, by a request that asked. */
+  #isKeptAsMissing(dir: Dentry, name: string, call: RequestContext): boolean {
+    return this.keptAnswers(dir, call)?.missing?.has(name) === true && !dir.children.has(name);
   }
 
   /** A name that is missing in a moved directory may exist under the path that the client means, so that gives ESTALE. */
@@ -163,6 +205,8 @@ export class Lookups {
     const before = dir.children.get(name);
     const mayLook = !dir.parent || looksStored(dir.qid);
     const { from, wname } = this.#freshRouteTo(dir, call);
+    const leasedDir = allowsStale(call) && !dir.isDetached ? this.#leased(dir) : undefined;
+    const leases = this.leasesOf();
     const looked = mayLook ? await this.#look({ from, wname: [...wname, name] }, {}, call) : undefined;
     if (!looked) return await this.plain.walk(dir, name, call);
     const { file, life, reply } = looked;
@@ -172,6 +216,10 @@ export class Lookups {
       return await this.plain.walk(dir, name, call);
     }
     if (before && dir.children.get(name) === before) dentries.detach(before);
+    // The numbers of leases mean nothing on another connection.
+    if (leasedDir && reply.found & Found.NO_RECIPE && looked.leases === leases) {
+      leases.answers.addMissing(leasedDir.lease, name);
+    }
     // Only the request of a client has a tag. The node's own calls last for ever.
     if (reply.found & Found.NO_RECIPE && call.tag !== undefined) {
       this.#missingRecipe.set(call, { dir, name: `${name}.fn` });
@@ -233,6 +281,19 @@ export class Lookups {
       if (others > 0) this.#opening.set(dentry, others);
       else this.#opening.delete(dentry);
     }
+  }
+
+  /** Opens the dentry's own file, without its contents. Throws ESTALE if that file is gone. */
+  async openSame(
+    dentry: Dentry,
+    flags: number,
+    call: RequestContext,
+  ): Promise<Looked & { file: RemoteFile }> {
+    const looking = this.#look(this.#routeTo(dentry), { steps: Step.OPEN, flags }, call);
+    const looked = await ignoreErrno(["ENOENT", "ENOTDIR"], looking);
+    if (looked?.file?.qid.path === dentry.qid.path) return { ...looked, file: looked.file };
+    looked?.file?.letGo();
+    throw moved(dentry);
   }
 
   /**
@@ -351,6 +412,10 @@ export class Lookups {
 
 export function isDirectory({ qid }: Dentry): boolean {
   return (qid.type & Qt.DIR) !== 0;
+}
+
+function keyOf(dir: Dentry, name: string): string {
+  return `${dir.qid.path}/${name}`;
 }
 
 function missing(): NineError {

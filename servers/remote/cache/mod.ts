@@ -3,5 +3,5 @@
  *
  * @module
  */
-export { cachedRemote } from "./cached_remote.ts";
+export { type CachedRemote, cachedRemote } from "./cached_remote.ts";
 export type { Clock } from "./leases.ts";

@@ -27,8 +27,11 @@ interface Lease {
 const DIRECTORIES_MAX = 4096;
 /** Each lease that relies on inotify costs a stat at this interval while the peer uses its cache. */
 const RECHECK_MS = 500;
-/** To bound that work, there are at most `max` such leases, and only the newest `lasting` outlive `ageMsMax`. */
-const RECHECKED = { max: 4096, lasting: 512, ageMsMax: 20_000 };
+/**
+ * To bound that work, there are at most `max` such leases, and only the newest `lasting` outlive `roundsMax` rechecks. That is
+ * 20 s of use. A pause costs no work, so it does not count.
+ */
+const RECHECKED = { max: 4096, lasting: 512, roundsMax: 40 };
 
 /** The names and attributes that one peer may cache, by path, and the revocations that it has not been sent yet. */
 export class LeaseTable {
@@ -36,8 +39,9 @@ export class LeaseTable {
   readonly #leases = new Map<string, Lease>();
   readonly #directoryPaths = new PathsByQid();
   readonly #leasePaths = new PathsByQid();
-  /** When each lease that relies on inotify was granted, the oldest first. */
+  /** In which round of rechecks each lease that relies on inotify was granted, the oldest first. */
   readonly #rechecked = new Map<string, number>();
+  #round = 0;
   #recheckedAtMs = -Infinity;
   #rechecking: Promise<void> | undefined;
   #lastId = 0;
@@ -88,7 +92,7 @@ export class LeaseTable {
     this.#leases.delete(path);
     this.#leases.set(path, lease);
     this.#rechecked.delete(path);
-    if (needsRecheck) this.#rechecked.set(path, performance.now());
+    if (needsRecheck) this.#rechecked.set(path, this.#round);
     evictOldest(this.#leases, LEASES_MAX, (oldest) => this.revoke(oldest));
     evictOldest(this.#rechecked, RECHECKED.max, (oldest) => this.revoke(oldest));
     return lease.id;
@@ -149,10 +153,10 @@ export class LeaseTable {
 
   async #recheckAll(owner: RequestContext): Promise<void> {
     const slice = new Slice();
-    const oldestMs = performance.now() - RECHECKED.ageMsMax;
-    for (const [path, grantedMs] of [...this.#rechecked]) {
+    const oldestRound = ++this.#round - RECHECKED.roundsMax;
+    for (const [path, round] of [...this.#rechecked]) {
       const lease = this.#leases.get(path);
-      const isTooOld = grantedMs < oldestMs && this.#rechecked.size > RECHECKED.lasting;
+      const isTooOld = round < oldestRound && this.#rechecked.size > RECHECKED.lasting;
       if (lease && (isTooOld || !await this.#isUnchanged(lease, owner))) this.revoke(path);
       const turn = slice.yieldIfDue();
       if (turn) await turn;
