@@ -1,4 +1,5 @@
 /** Nodes in one process, joined by a link on which time passes only when the test lets it. */
+import assert from "node:assert/strict";
 import { setImmediate } from "node:timers";
 import {
   Client,
@@ -10,10 +11,11 @@ import {
   type U64,
   type User,
 } from "../../9p/mod.ts";
+import { ALLOW_STALE_SUFFIX, MAX_READ_SUFFIX } from "../../9p/client_only.ts";
 import { duplexPair } from "../../lib/io/duplex_pair.ts";
 import { call, owned, presence, users } from "../../mesh/remote_trees/mounts/testing/nodes.ts";
 import { PeerLeases } from "../../mesh/remote_trees/mounts/leases/peer_leases.ts";
-import { peerTrees } from "../../mesh/remote_trees/mounts/peer_trees.ts";
+import { type PeerTrees, peerTrees } from "../../mesh/remote_trees/mounts/peer_trees.ts";
 import { parseConfig } from "../../node/config/mod.ts";
 import { FileServers } from "../../node/mounts/file_servers.ts";
 import type { Clock } from "../../servers/remote/cache/mod.ts";
@@ -24,10 +26,21 @@ import { ignoreErrno } from "../../os/mod.ts";
 
 export const ROUND_TRIP_MS = 50;
 
+/** The code that the far node runs. A test may take it from a release. */
+export const TODAY = { buildTree, call, Connection, exported, listeners, parseConfig, PeerLeases, users };
+
+export interface WorldOptions {
+  readonly grantsLeases?: boolean;
+  readonly farCode?: typeof TODAY;
+  /** After how much real time an unused connection rests. */
+  readonly idleMs?: number;
+}
+
 /** The node `far` serves /mem and the host folder /host. The node `near` shows them at /n/far. */
 export class World implements Clock, AsyncDisposable {
   far!: NodeTree;
   near!: NodeTree;
+  peers!: PeerTrees;
   folder!: string;
   /** While it is set, the link delivers nothing. */
   isStalled = false;
@@ -44,8 +57,12 @@ export class World implements Clock, AsyncDisposable {
   readonly #stack = new AsyncDisposableStack();
   readonly #connections = new Map<Connection, NodeTree>();
 
-  static async start({ grantsLeases = true } = {}): Promise<World> {
-    const world = new World();
+  constructor(readonly options: Required<WorldOptions>) {}
+
+  static async start(
+    { grantsLeases = true, farCode = TODAY, idleMs = 3_600_000 }: WorldOptions = {},
+  ): Promise<World> {
+    const world = new World({ grantsLeases, farCode, idleMs });
     world.grantsLeases = grantsLeases;
     await world.#start();
     return world;
@@ -63,8 +80,17 @@ export class World implements Clock, AsyncDisposable {
     this.#stack.defer(() => servers.closeAll());
     const { namespace } = this.near.policies;
     namespace.events.listenForCache(({ file }, origin) => origin || this.doubted.push(file));
-    await peerTrees({ namespace, servers, users, owned, call, clock: this }, () => {}, 3_600_000)
-      .add({ key: "k", name: "far", presence, connect: () => Promise.resolve(this.#connect()) });
+    this.peers = peerTrees(
+      { namespace, servers, users, owned, call, clock: this },
+      () => {},
+      this.options.idleMs,
+    );
+    await this.peers.add({
+      key: "k",
+      name: "far",
+      presence,
+      connect: () => Promise.resolve(this.#connect()),
+    });
     // Long work would otherwise take pauses that depend on the load of the machine.
     const { now } = performance;
     performance.now = () => this.#nowMs;
@@ -72,7 +98,10 @@ export class World implements Clock, AsyncDisposable {
   }
 
   async #startFar() {
-    const config = parseConfig(`mounts: [{at: /mem, mem: {}}, {at: /host, host: ${this.folder}/host}]`);
+    const { buildTree, parseConfig, users } = this.options.farCode;
+    const config = parseConfig(
+      `mounts: [{at: /mem, mem: {}}, {at: /host, host: ${this.folder}/host}]`,
+    );
     this.far = await buildTree({ home: `${this.folder}/far`, config, users });
     this.allow("/mem", "/host");
   }
@@ -91,7 +120,7 @@ export class World implements Clock, AsyncDisposable {
   }
 
   allow(...paths: string[]): void {
-    this.far.services.get(exported).exports.set(
+    this.far.services.get(this.options.farCode.exported).exports.set(
       paths.map((path) => ({ path, to: ["near"], write: true, compute: false })),
     );
   }
@@ -102,15 +131,32 @@ export class World implements Clock, AsyncDisposable {
     this.#link?.close();
   }
 
-  async client(node: NodeTree, dialect: Dialect = "9P2000.L", user: User = users.owner): Promise<Tree> {
+  async client(
+    node: NodeTree,
+    dialect: Dialect = "9P2000.L",
+    user: User = this.#codeOf(node).users.owner,
+    aname = "",
+  ): Promise<Tree> {
     const [here, there] = duplexPair();
     this.#serve(node, there, { identify: () => user });
     return await Tree.attach(
       await Client.start(here, { dialects: [dialect], msize: dialect === "9P2000" ? 8192 : undefined }),
+      { aname },
     );
   }
 
+  /** A session as `lux9 mount --allow-stale` has. In 9P2000, it is that of 9pfuse. */
+  staleMount(dialect: Dialect = "9P2000.L"): Promise<Tree> {
+    const aname = ALLOW_STALE_SUFFIX + (dialect === "9P2000" ? MAX_READ_SUFFIX : "");
+    return this.client(this.near, dialect, users.owner, aname);
+  }
+
+  #codeOf(node: NodeTree): typeof TODAY {
+    return node === this.far ? this.options.farCode : TODAY;
+  }
+
   #serve(node: NodeTree, duplex: Duplex, who: Pick<Listener, "identify" | "serveLeases">) {
+    const { Connection, listeners } = this.#codeOf(node);
     const connection = new Connection(node.services.get(listeners).engine, {
       address: "test",
       strict: false,
@@ -122,6 +168,7 @@ export class World implements Clock, AsyncDisposable {
 
   #connect(): Duplex {
     const [here, there] = duplexPair().map((end) => this.#delayed(end));
+    const { call, exported, PeerLeases } = this.options.farCode;
     const { exports } = this.far.services.get(exported);
     const host = { namespace: this.far.policies.namespace, call };
     this.#serve(this.far, there, {
@@ -163,6 +210,12 @@ export class World implements Clock, AsyncDisposable {
       }
       await settle();
     }
+  }
+
+  /** Lets a long time pass at once, in which nothing is due. */
+  skip(ms: number): void {
+    assert.equal(this.#inFlight.length + this.#timers.size, 0, "something is under way");
+    this.#nowMs += ms;
   }
 
   /** Lets time pass until the work is done. A stall ends when the work has waited for 300 ms. */

@@ -1,0 +1,31 @@
+/** `lux9 mount --allow-stale` needs nothing new of the other node. Here that node runs the code of a release, in this process. */
+import { dirname } from "node:path";
+import { interopTest } from "../interop/interop_test_case.ts";
+import { playSeed } from "../remote_cache/model.ts";
+import type { TODAY } from "../remote_cache/world.ts";
+import { seeds } from "../support/seeds.ts";
+import { PREPARE_RELEASE, releaseMissing, unpackRelease } from "./program.ts";
+
+const MODULES = [
+  "9p/mod.ts",
+  "mesh/remote_trees/mounts/leases/peer_leases.ts",
+  "mesh/remote_trees/mounts/testing/nodes.ts",
+  "node/config/mod.ts",
+  "services/exported/service.ts",
+  "services/listeners/service.ts",
+  "services/tree.ts",
+];
+
+interopTest(
+  `--allow-stale keeps its rule with the files of a node of ${PREPARE_RELEASE}`,
+  await releaseMissing(PREPARE_RELEASE),
+  async () => {
+    await using stack = new AsyncDisposableStack();
+    const folder = await Deno.makeTempDir({ prefix: "lux9-released-" });
+    stack.defer(() => Deno.remove(folder, { recursive: true }));
+    const root = dirname(await unpackRelease(PREPARE_RELEASE, folder));
+    const modules = await Promise.all(MODULES.map((path) => import(`${root}/${path}`)));
+    const farCode: typeof TODAY = Object.assign({}, ...modules);
+    for (const seed of seeds(2, 100)) await playSeed(seed, { allowsStale: true, farCode });
+  },
+);

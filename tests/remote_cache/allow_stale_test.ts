@@ -1,0 +1,194 @@
+/** The hazards of `lux9 mount --allow-stale`, one by one. model_test.ts mixes them at random. */
+import assert from "node:assert/strict";
+import { O, type Tree } from "../../9p/mod.ts";
+import { pause } from "../../lib/async/pause.ts";
+import { PENDING_MAX } from "../../servers/remote/cache/early_opens.ts";
+import { KEPT_MS } from "../../servers/remote/cache/stale_sessions.ts";
+import { until } from "../support/slowness.ts";
+import { World, type WorldOptions } from "./world.ts";
+
+const DIR = "/n/far/mem/d";
+const FILE = `${DIR}/f`;
+const LOCK = { type: "write", start: 0, length: 0, procId: 1, clientId: "c" } as const;
+
+const namesIn = async (tree: Tree) => (await Array.fromAsync(tree.list(DIR))).map(({ name }) => name);
+const textOf = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
+
+/** An open, a listing and a missing name. */
+async function lookAround(tree: Tree): Promise<void> {
+  assert.equal(await tree.readText(FILE), "old");
+  assert.deepEqual(await namesIn(tree), ["f"]);
+  await assert.rejects(tree.stat(`${DIR}/new`), { code: "ENOENT" });
+}
+
+/** A mount that has looked around once. */
+async function start(options?: WorldOptions) {
+  const world = await World.start(options);
+  const far = await world.client(world.far);
+  await far.mkdir("/mem/d");
+  await far.writeFile("/mem/d/f", "old");
+  const mount = await world.staleMount();
+  await world.run(lookAround(mount));
+  return { world, far, mount, [Symbol.asyncDispose]: () => world[Symbol.asyncDispose]() };
+}
+
+Deno.test("only a mount with --allow-stale is answered without a round trip, and each of its opens is audited", async () => {
+  await using test = await start();
+  const { world, far, mount } = test;
+  await far.writeFile("/policies/audit.yaml", "rules: [{audit: read, who: everyone, path: /mem/d/f}]");
+  await world.pass(100);
+  await world.run(lookAround(mount));
+  const audited = async () =>
+    (await far.readText("/log/audit")).match(/"action":"read","path":"\/mem\/d\/f"/g)?.length;
+  assert.equal(await audited(), 1);
+  assert.equal(await world.roundTrips(() => lookAround(mount)), 0);
+  await world.pass(100);
+  assert.equal(await audited(), 2);
+
+  const ninePFuse = await world.staleMount("9P2000");
+  assert.equal(await world.roundTrips(() => lookAround(ninePFuse)), 0);
+  const command = await world.client(world.near);
+  assert(await world.roundTrips(() => lookAround(command)) >= 3);
+});
+
+Deno.test("after a second of a stalled link, a mount waits, also with a file that is open already", async () => {
+  await using test = await start();
+  const { world, mount } = test;
+  world.isStalled = true;
+  const file = await mount.open(FILE);
+  await world.pass(1000);
+  world.allow();
+  const requests = [
+    file.readBytes(0, 10),
+    file.getattr(),
+    mount.open(FILE),
+    namesIn(mount),
+    mount.stat(`${DIR}/new`),
+  ];
+  let answers = 0;
+  for (const request of requests) Promise.allSettled([request]).then(() => answers++);
+  await world.pass(1000);
+  assert.equal(answers, 0);
+  // The right was withdrawn meanwhile, which the open that nobody awaited has found.
+  const results = await world.run(Promise.allSettled(requests));
+  assert.deepEqual(results.map(({ status }) => status), requests.map(() => "rejected"));
+});
+
+Deno.test("only so many opens go unawaited", async () => {
+  await using test = await start();
+  const { world, mount } = test;
+  const walked = await mount.walk(FILE);
+  const files = await Promise.all(Array.from({ length: PENDING_MAX + 1 }, () => walked.clone()));
+  assert.equal(
+    await world.roundTrips(() => Promise.all(files.slice(1).map((file) => file.open(O.RDONLY)))),
+    0,
+  );
+  assert.equal(await world.roundTrips(() => files[0].open(O.RDONLY)), 1);
+});
+
+Deno.test("a reader keeps the file that it opened, whoever replaces it in that moment", async () => {
+  await using test = await start();
+  const { world, far, mount } = test;
+  await far.writeFile("/mem/d/g", "newer");
+  await far.rename("/mem/d/g", "/mem/d/f");
+  const file = await mount.open(FILE);
+  await world.pass(100);
+  assert.equal(textOf(await world.run(file.readBytes(0, 10))), "old");
+  assert.equal((await world.run(file.getattr())).size, 3);
+  assert.equal(await world.run(mount.readText(FILE)), "newer");
+});
+
+Deno.test("a name that the cache has hidden is neither created twice nor replaced unseen", async () => {
+  await using test = await start();
+  const { world, far, mount } = test;
+  await far.writeFile("/mem/d/new", "theirs");
+  // This is how the FUSE daemon makes a rename with RENAME_NOREPLACE.
+  await assert.rejects(mount.walk(`${DIR}/new`), { code: "ENOENT" });
+  await assert.rejects(world.run(mount.rename(FILE, `${DIR}/new`)), { code: "ESTALE" });
+  assert.equal(await far.readText("/mem/d/new"), "theirs");
+  assert.equal((await world.run(mount.stat(`${DIR}/new`))).size, 6);
+
+  await assert.rejects(world.run(mount.stat(`${DIR}/lock`)), { code: "ENOENT" });
+  await far.writeFile("/mem/d/lock", "theirs");
+  await assert.rejects(world.run(mount.create(`${DIR}/lock`, 0o644, O.WRONLY | O.EXCL)), { code: "EEXIST" });
+  assert.equal(await world.run(mount.readText(`${DIR}/lock`)), "theirs");
+});
+
+Deno.test("a lock on a file that was opened early asks, shows the last holder's writes, and ends with the close", async () => {
+  await using test = await start();
+  const { world, far, mount } = test;
+  const there = await far.open("/mem/d/f", O.RDWR);
+  await there.write(0, new TextEncoder().encode("new"));
+  const file = await mount.open(FILE);
+  assert(await world.run(file.lock({ ...LOCK, type: "read" })));
+  assert.equal(textOf(await world.run(file.readBytes(0, 10))), "new");
+  assert.equal(await there.lock(LOCK), false);
+  await world.run(file.close());
+  assert(await there.lock(LOCK));
+});
+
+Deno.test("a kernel's second is not added to that of the cache", async () => {
+  await using test = await start();
+  const { world, far, mount } = test;
+  const { qid: dir } = await mount.stat(DIR);
+  await far.mkdir("/mem/d/sub");
+  world.doubted.length = 0;
+  await world.pass(25);
+  assert(
+    world.doubted.includes(dir.path),
+    "the times of the directory were outdated when they were given out",
+  );
+
+  // News that are on their way say nothing about the moment of a later stat.
+  const walked = await world.run(mount.walk(FILE));
+  await world.pass(500);
+  await far.mkdir("/mem/d/other");
+  await world.pass(0);
+  const { qid: file } = await world.run(walked.getattr());
+  await world.pass(25);
+  world.isStalled = true;
+  world.doubted.length = 0;
+  await world.pass(975);
+  assert(world.doubted.includes(file.path), "the attributes were never confirmed");
+
+  // 9pfuse cannot be told to forget a name.
+  const ninePFuse = await world.staleMount("9P2000");
+  await world.run(ninePFuse.readText(FILE));
+  await world.pass(500);
+  await far.rename("/mem/d/f", "/mem/d/moved");
+  const remembered = await world.run(ninePFuse.walk(FILE));
+  await world.pass(975);
+  await assert.rejects(world.run(remembered.getattr()));
+});
+
+Deno.test("the connection and its leases outlast a pause in silence, until the mount has ended or rested for long", async () => {
+  const idleMs = 20;
+  await using world = await World.start({ idleMs });
+  // More than the leases of a host folder that outlast 20 s of use.
+  const names = Array.from({ length: 600 }, (_, i) => `${i % 2}/${i}`);
+  for (const folder of ["0", "1"]) Deno.mkdirSync(`${world.folder}/host/${folder}`);
+  for (const name of names) Deno.writeTextFileSync(`${world.folder}/host/${name}`, "");
+  const mount = await world.staleMount();
+  for (const folder of ["0", "1"]) await world.run(Array.fromAsync(mount.list(`/n/far/host/${folder}`)));
+  await world.pass(3000);
+  const { bytes } = world;
+  world.skip(KEPT_MS / 2);
+  await pause(5 * idleMs);
+  assert(world.peers.isConnected("k"));
+  assert.equal(world.bytes, bytes);
+  const statAll = async () => {
+    for (const name of names) await mount.stat(`/n/far/host/${name}`);
+  };
+  assert.equal(await world.roundTrips(statAll), 1);
+
+  const rests = async () => {
+    await world.pass(3000);
+    await until("the connection rests", () => !world.peers.isConnected("k"));
+  };
+  await world.pass(3000);
+  world.skip(KEPT_MS);
+  await rests();
+  await world.run(mount.stat("/n/far/host/0"));
+  await mount[Symbol.asyncDispose]();
+  await rests();
+});
