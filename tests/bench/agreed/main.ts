@@ -2,6 +2,9 @@
  * Writes of 100 bytes to three voters and to three members of etcd, on the same hosts and disk. Both sync before they answer.
  * Each client has its own file or key, and asks the members in turn over their unix sockets, so neither gains by its leader.
  *
+ * The last two rows have one client, and messages that take 5 ms from voter to voter. `--delay` instead delays all that each host
+ * sends and gets, in all rows.
+ *
  *     deno task bench-agreed [--seconds 3] [--delay MS]      needs root, and Debian's etcd-server
  */
 import { parseArgs } from "node:util";
@@ -16,6 +19,8 @@ import { EtcdClient, startEtcd } from "./etcd.ts";
 const HOSTS = ["alpha", "beta", "gamma"];
 const VALUE = new Uint8Array(100).fill(0x61);
 const CLIENTS_MAX = 64;
+/** The one-way time between two voters in the last rows. */
+const APART_MS = 5;
 const { values } = parseArgs({
   args: Deno.args,
   options: { seconds: { type: "string", default: "3" }, delay: { type: "string" } },
@@ -57,24 +62,55 @@ function report(name: string, clients: number, times: number[], ms: number): voi
   console.log(`| ${name} | ${clients} | ${Math.round(times.length / ms * 1000)} | ${p50} | ${p99} |`);
 }
 
-async function measureLux9(trees: readonly Tree[]): Promise<void> {
+async function measureFinal(trees: readonly Tree[], counts: readonly number[], note: string): Promise<void> {
   const create = (tree: Tree, host: number) =>
     Promise.all(
       Array.from({ length: CLIENTS_MAX }, (_, client) =>
         tree.create(`/agreed/${client}-${host}`, 0o644, O.WRONLY)),
     );
   const files = await Promise.all(trees.map(create));
-  for (const clients of [CLIENTS_MAX, 1]) {
-    await measure("Lux9, final (write, fsync)", clients, async (client, host) => {
+  for (const clients of counts) {
+    await measure(`Lux9, final (write, fsync)${note}`, clients, async (client, host) => {
       await files[host][client].write(0, VALUE);
       await files[host][client].fsync();
     });
   }
+}
+
+async function measureProvisional(lab: Lab, trees: readonly Tree[]): Promise<void> {
   await measure(
     "Lux9, provisional (walk, open, write, close)",
     1,
     (_, host) => trees[host].writeFile(`/agreed/0-${host}`, VALUE),
   );
+  for (const node of lab.nodes.slice(1)) await node.stop();
+  await measureAlone(trees[0]);
+}
+
+/** Measures both systems on new hosts. `isApart` gives only the rows of one client that waits for its writes. */
+async function compare(hostDelayMs: number, isApart: boolean): Promise<void> {
+  const counts = isApart ? [1] : [CLIENTS_MAX, 1];
+  const note = isApart ? `, ${APART_MS} ms between the voters` : "";
+  await using lab = await Lab.start(HOSTS);
+  if (hostDelayMs > 0) { for (const host of HOSTS) await lab.network.delay(host, hostDelayMs); }
+  await formVoters(lab);
+  {
+    await using stack = new AsyncDisposableStack();
+    const trees = await Promise.all(lab.nodes.map(async ({ home }) => stack.use(await treeOf(home))));
+    await measureFinal(trees, counts, note);
+    if (!isApart) await measureProvisional(lab, trees);
+  }
+  for (const node of lab.nodes) await node.stop();
+  if (which("etcd") === undefined) return console.log("etcd is left out: install Debian's etcd-server");
+  using stack = new DisposableStack();
+  const members = (await startEtcd(lab.network, HOSTS)).map((socket) => stack.use(new EtcdClient(socket)));
+  for (const clients of counts) {
+    await measure(
+      `etcd, put${note}`,
+      clients,
+      (client, host) => members[host].put(`${client}-${host}`, VALUE),
+    );
+  }
 }
 
 const missing = await networkMissing({ delay: values.delay !== undefined });
@@ -82,27 +118,15 @@ if (missing !== undefined) {
   console.error(missing);
   Deno.exit(2);
 }
-await using lab = await Lab.start(HOSTS);
-if (values.delay) { for (const host of HOSTS) await lab.network.delay(host, Number(values.delay)); }
-await formVoters(lab);
 console.log(
   `load average ${
     Deno.loadavg()[0].toFixed(1)
   }\n\n| | clients | writes/s | p50 ms | p99 ms |\n|---|---|---|---|---|`,
 );
-{
-  await using stack = new AsyncDisposableStack();
-  const trees = await Promise.all(lab.nodes.map(async ({ home }) => stack.use(await treeOf(home))));
-  await measureLux9(trees);
-  for (const node of lab.nodes.slice(1)) await node.stop();
-  await measureAlone(trees[0]);
-}
-for (const node of lab.nodes) await node.stop();
-if (which("etcd") === undefined) console.log("etcd is left out: install Debian's etcd-server");
-else {
-  using stack = new DisposableStack();
-  const members = (await startEtcd(lab.network, HOSTS)).map((socket) => stack.use(new EtcdClient(socket)));
-  for (const clients of [CLIENTS_MAX, 1]) {
-    await measure("etcd, put", clients, (client, host) => members[host].put(`${client}-${host}`, VALUE));
-  }
+await compare(Number(values.delay ?? 0), false);
+if (values.delay === undefined) {
+  const delayMissing = await networkMissing({ delay: true });
+  // A message passes the links of both hosts.
+  if (delayMissing === undefined) await compare(APART_MS / 2, true);
+  else console.log(`The rows with a delay are left out: ${delayMissing}`);
 }
