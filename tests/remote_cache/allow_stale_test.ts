@@ -1,6 +1,6 @@
 /** The hazards of `lux9 mount --allow-stale`, one by one. model_test.ts mixes them at random. */
 import assert from "node:assert/strict";
-import { O, type Tree } from "../../9p/mod.ts";
+import { O, S, type Tree } from "../../9p/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { PENDING_MAX } from "../../servers/remote/cache/early_opens.ts";
 import { KEPT_MS } from "../../servers/remote/cache/stale_sessions.ts";
@@ -89,6 +89,13 @@ Deno.test("only so many opens go unawaited", async () => {
 Deno.test("a reader keeps the file that it opened, whoever replaces it in that moment", async () => {
   await using test = await start();
   const { world, far, mount } = test;
+  // The node keeps the fids of some hundred recent files, and such a fid would still open the old file.
+  await far.mkdir("/mem/many");
+  for (let i = 0; i < 300; i++) await far.writeFile(`/mem/many/${i}`, "");
+  const pushOutFids = async () => {
+    for await (const { name } of mount.list("/n/far/mem/many")) await mount.stat(`/n/far/mem/many/${name}`);
+  };
+  await world.run(pushOutFids());
   await far.writeFile("/mem/d/g", "newer");
   await far.rename("/mem/d/g", "/mem/d/f");
   const file = await mount.open(FILE);
@@ -96,6 +103,16 @@ Deno.test("a reader keeps the file that it opened, whoever replaces it in that m
   assert.equal(textOf(await world.run(file.readBytes(0, 10))), "old");
   assert.equal((await world.run(file.getattr())).size, 3);
   assert.equal(await world.run(mount.readText(FILE)), "newer");
+  // The other node has never checked that open, so its bytes last only for their second.
+  await world.pass(1000);
+  await assert.rejects(world.run(file.readBytes(0, 10)), { code: "ESTALE" });
+
+  await world.run(mount.readText(FILE));
+  await world.run(pushOutFids());
+  const removed = await mount.open(FILE);
+  await world.run(mount.remove(FILE));
+  await world.pass(1500);
+  assert.equal(textOf(await world.run(removed.readBytes(0, 10))), "newer");
 });
 
 Deno.test("a name that the cache has hidden is neither created twice nor replaced unseen", async () => {
@@ -130,13 +147,15 @@ Deno.test("a lock on a file that was opened early asks, shows the last holder's 
 Deno.test("a kernel's second is not added to that of the cache", async () => {
   await using test = await start();
   const { world, far, mount } = test;
-  const { qid: dir } = await mount.stat(DIR);
-  await far.mkdir("/mem/d/sub");
+  const folder = await mount.walk(DIR);
+  await world.pass(500);
+  const { qid: dir } = await folder.getattr();
   world.doubted.length = 0;
-  await world.pass(25);
+  // The reply ends the directory's lease and grants a new one at once.
+  await world.run(folder.make("sub", { mode: S.IFDIR | 0o755 }));
   assert(
     world.doubted.includes(dir.path),
-    "the times of the directory were outdated when they were given out",
+    "the times of the directory may have been outdated when they were given out",
   );
 
   // News that are on their way say nothing about the moment of a later stat.

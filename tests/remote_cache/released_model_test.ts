@@ -1,10 +1,10 @@
 /** `lux9 mount --allow-stale` needs nothing new of the other node. Here that node runs the code of a release, in this process. */
 import { dirname } from "node:path";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { playSeed } from "../remote_cache/model.ts";
-import type { TODAY } from "../remote_cache/world.ts";
+import { playSeed } from "./model.ts";
+import type { TODAY } from "./world.ts";
 import { seeds } from "../support/seeds.ts";
-import { PREPARE_RELEASE, releaseMissing, unpackRelease } from "./program.ts";
+import { PREPARE_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
 
 const MODULES = [
   "9p/mod.ts",
