@@ -131,6 +131,19 @@ Deno.test("a name that the cache has hidden is neither created twice nor replace
   assert.equal(await world.run(mount.readText(`${DIR}/lock`)), "theirs");
 });
 
+Deno.test("a new file does not go into a folder that has just lost its name", async () => {
+  await using test = await start();
+  const { world, far, mount } = test;
+  // A kernel remembers this name, and sends no walk to it again.
+  const folder = await mount.walk(DIR);
+  await world.pass(600);
+  await far.rename("/mem/d", "/mem/archive");
+  await far.mkdir("/mem/d");
+  await assert.rejects(folder.walk(["new"]), { code: "ENOENT" });
+  await assert.rejects(world.run(folder.create("new", { mode: 0o644 }, O.WRONLY)), { code: "ESTALE" });
+  await assert.rejects(far.stat("/mem/archive/new"), { code: "ENOENT" });
+});
+
 Deno.test("a lock on a file that was opened early asks, shows the last holder's writes, and ends with the close", async () => {
   await using test = await start();
   const { world, far, mount } = test;

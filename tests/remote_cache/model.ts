@@ -79,6 +79,10 @@ async function play(seed: number, log: string[], options: PlayOptions) {
   const opened = (tree: Tree, path: string, atMs: number) =>
     mounts.includes(tree) ? model.visible(path, atMs) : [model.size(path)];
 
+  /** The kernel above a mount tries once more after ESTALE, which 9P2000 has no number for. */
+  const change = (tree: Tree, act: () => Promise<void>) =>
+    world.run(mounts.includes(tree) ? act().catch(act) : act());
+
   type Action = (tree: Tree, path: string, folder: string) => unknown;
   const reads: Record<string, Action> = {
     async stat(tree, path) {
@@ -123,7 +127,8 @@ async function play(seed: number, log: string[], options: PlayOptions) {
   };
   const changes: Record<string, Action> = {
     async writeHere(tree, path) {
-      await world.run(tree.writeFile(`/n/far${path}`, textOf(++lastSize)));
+      const text = textOf(++lastSize);
+      await change(tree, () => tree.writeFile(`/n/far${path}`, text));
       changedHere(path, lastSize);
       assert.equal(await far.readText(path), textOf(lastSize));
     },
@@ -137,9 +142,9 @@ async function play(seed: number, log: string[], options: PlayOptions) {
       assert.equal(await ifThere(far.stat(path)), undefined);
     },
     async replaceHere(tree, path) {
-      await world.run(tree.writeFile(`/n/far${path}~`, textOf(++lastSize)));
-      const rename = () => tree.rename(`/n/far${path}~`, `/n/far${path}`);
-      await world.run(mounts.includes(tree) ? rename().catch(rename) : rename());
+      const text = textOf(++lastSize);
+      await change(tree, () => tree.writeFile(`/n/far${path}~`, text));
+      await change(tree, () => tree.rename(`/n/far${path}~`, `/n/far${path}`));
       changedHere(path, lastSize);
       assert.equal(await far.readText(path), textOf(lastSize));
     },

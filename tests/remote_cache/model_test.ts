@@ -2,7 +2,7 @@ import { seeds } from "../support/seeds.ts";
 import { playSeed } from "./model.ts";
 
 Deno.test("the cache keeps its promises through outside writers, withdrawn rights, stalls, cuts and restarts", async () => {
-  for (const seed of seeds(2, 300)) await playSeed(seed);
+  for (const seed of seeds(3, 300)) await playSeed(seed);
 });
 
 Deno.test("with --allow-stale, mounts see their own changes and nothing older than a second, while others still ask", async () => {

@@ -51,9 +51,8 @@ export function withStaleAnswers(
   }
 
   /** The name may exist although it is kept as missing, and after EEXIST the client looks it up again. */
-  function addName<T>(dir: Dentry, name: string, add: () => MaybePromise<T>): MaybePromise<T> {
+  function addName<T>(dir: Dentry, add: () => MaybePromise<T>): MaybePromise<T> {
     lookups.forgetAnswers(dir);
-    lookups.takeSaidMissing(dir, name);
     return add();
   }
 
@@ -153,9 +152,9 @@ export function withStaleAnswers(
         : afterOpens(change.mode === undefined ? [] : [dentry], call, () =>
           server.setattr!(dentry, change, undefined, call)),
     create: (dir, name, what, flags, call) =>
-      addName(dir, name, () => server.create!(dir, name, what, flags, call)),
-    make: (dir, name, what, call) => addName(dir, name, () => server.make!(dir, name, what, call)),
-    link: (dentry, dir, name, call) => addName(dir, name, () => server.link!(dentry, dir, name, call)),
+      addName(dir, () => server.create!(dir, name, what, flags, call)),
+    make: (dir, name, what, call) => addName(dir, () => server.make!(dir, name, what, call)),
+    link: (dentry, dir, name, call) => addName(dir, () => server.link!(dentry, dir, name, call)),
     remove: (dentry, call) => afterOpens([dentry], call, () => server.remove!(dentry, call)),
     unlink: async (dentry, call) => await afterOpens([dentry], call, () => server.unlink(dentry, call)),
     async rename(dentry, dir, name, noReplace, call) {

@@ -212,12 +212,17 @@ function changes(lookups: Lookups): Partial<Server> {
     return leases.follow(call.signal, () => act({ user: call.user, signal: call.signal, seen: new Map() }));
   }
 
-  /** A change that destroys data is worth a round trip for "asking". A new name follows a walk, which has brought the news. */
+  /** A change that destroys data is worth a round trip for "asking". */
   function verify(dentry: Dentry, by: "asking" | "leases", call: RequestContext): Promise<unknown> {
     return Promise.all([
       lookups.verify(dentry, call),
       lookups.verifyNames(lookups.uncheckedNames(dentry, call), by, call),
     ]);
+  }
+
+  /** A new name follows a walk, which has brought the news unless the cache has answered it. */
+  function verifyForNew(dir: Dentry, name: string, call: RequestContext): Promise<unknown> {
+    return verify(dir, allowsStale(call) && lookups.takeSaidMissing(dir, name) ? "asking" : "leases", call);
   }
 
   return {
@@ -232,7 +237,7 @@ function changes(lookups: Lookups): Partial<Server> {
       await change(dentry, call, () => plain.setattr!(dentry, wanted, handle, call));
     },
     async create(dir, name, what, flags, call) {
-      await verify(dir, "leases", call);
+      await verifyForNew(dir, name, call);
       // The guard must get to check a file that exists already.
       return await change(
         dir,
@@ -241,7 +246,7 @@ function changes(lookups: Lookups): Partial<Server> {
       );
     },
     async make(dir, name, what, call) {
-      await verify(dir, "leases", call);
+      await verifyForNew(dir, name, call);
       return await change(dir, call, (chained) => plain.make!(dir, name, what, chained));
     },
     async link(dentry, dir, name, call) {
