@@ -224,3 +224,57 @@ Deno.test("the connection and its leases outlast a pause in silence, until the m
   await mount[Symbol.asyncDispose]();
   await rests();
 });
+
+const FAR_CHANGES: Record<string, (far: Tree) => Promise<unknown>> = {
+  rewritten: (far) => far.writeFile("/mem/d/f", "a newer text"),
+  async replaced(far) {
+    await far.writeFile("/mem/g", "a newer text");
+    await far.rename("/mem/g", "/mem/d/f");
+  },
+};
+
+for (const [how, change] of Object.entries(FAR_CHANGES)) {
+  Deno.test(`mv and sed -i cannot destroy a file that was ${how} just before they read its old text`, async () => {
+    await using test = await start();
+    const { world, far, mount } = test;
+    await change(far);
+    assert.equal(await world.run(mount.readText(FILE)), "old");
+    await world.run(mount.writeFile(`${DIR}/edited`, "Old"));
+    await assert.rejects(world.run(mount.rename(`${DIR}/edited`, FILE)), { code: "ESTALE" });
+    // A kernel repeats a call that failed with ESTALE.
+    await assert.rejects(world.run(mount.remove(FILE)), { code: "ESTALE" });
+    await assert.rejects(world.run(mount.remove(FILE)), { code: "ESTALE" });
+    assert.equal(await world.run(mount.readText(FILE)), "a newer text");
+    await world.run(mount.remove(FILE));
+  });
+
+  Deno.test(`9pfuse reads one version of a file that was ${how} just before its open`, async () => {
+    await using test = await start();
+    const { world, far } = test;
+    const ninePFuse = await world.staleMount("9P2000");
+    await change(far);
+    const file = await ninePFuse.open(FILE);
+    assert.equal(textOf(await file.readBytes(0, 2)), "ol");
+    await world.pass(100);
+    assert.equal(textOf(await world.run(file.readBytes(2, 10))), "d");
+    assert.equal(textOf(await world.run(file.readBytes(3, 10))), "");
+  });
+}
+
+Deno.test("mv of a directory cannot remove the files that its listing lacked, and a later rm can", async () => {
+  await using test = await start();
+  const { world, far, mount } = test;
+  await far.writeFile("/mem/d/new", "");
+  await far.mkdir("/mem/d/sub");
+  await far.writeFile("/mem/d/sub/deep", "");
+  assert.deepEqual(await namesIn(mount), ["f"]);
+  await world.run(mount.writeFile(`${DIR}/own`, ""));
+  await world.pass(100);
+  assert.deepEqual((await world.run(namesIn(mount))).sort(), ["f", "new", "own", "sub"]);
+  for (const name of ["f", "own"]) await world.run(mount.remove(`${DIR}/${name}`));
+  for (const name of ["new", "sub/deep"]) {
+    await assert.rejects(world.run(mount.remove(`${DIR}/${name}`)), { code: "ESTALE" });
+  }
+  await world.pass(1000);
+  for (const name of ["new", "sub/deep"]) await world.run(mount.remove(`${DIR}/${name}`));
+});

@@ -83,6 +83,17 @@ async function play(seed: number, log: string[], options: PlayOptions) {
   const change = (tree: Tree, act: () => Promise<void>) =>
     world.run(mounts.includes(tree) ? act().catch(act) : act());
 
+  /** A mount that has missed the file's last change refuses to destroy it. Its user repeats the command after a second. */
+  async function destroy(tree: Tree, act: () => Promise<unknown>) {
+    try {
+      await world.run(act().catch(act));
+    } catch (thrown) {
+      if (!mounts.includes(tree)) throw thrown;
+      await world.pass(1000);
+      await world.run(act().catch(act));
+    }
+  }
+
   type Action = (tree: Tree, path: string, folder: string) => unknown;
   const reads: Record<string, Action> = {
     async stat(tree, path) {
@@ -136,7 +147,7 @@ async function play(seed: number, log: string[], options: PlayOptions) {
       const remove = () => tree.remove(`/n/far${path}`);
       // The kernel too tries once more after ESTALE, which 9P2000 shows as ENOENT.
       const mayBeMissed = opened(tree, path, world.nowMs()).includes(undefined);
-      await world.run(ifThere(remove().catch(remove)));
+      await ifThere(destroy(tree, remove));
       if (mayBeMissed && model.size(path) && await ifThere(far.stat(path))) return;
       if (model.size(path)) changedHere(path, undefined);
       assert.equal(await ifThere(far.stat(path)), undefined);
@@ -144,7 +155,8 @@ async function play(seed: number, log: string[], options: PlayOptions) {
     async replaceHere(tree, path) {
       const text = textOf(++lastSize);
       await change(tree, () => tree.writeFile(`/n/far${path}~`, text));
-      await change(tree, () => tree.rename(`/n/far${path}~`, `/n/far${path}`));
+      const rename = () => tree.rename(`/n/far${path}~`, `/n/far${path}`);
+      await (mounts.includes(tree) ? destroy(tree, rename) : world.run(rename()));
       changedHere(path, lastSize);
       assert.equal(await far.readText(path), textOf(lastSize));
     },

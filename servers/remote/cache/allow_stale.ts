@@ -4,6 +4,7 @@ import {
   type MaybePromise,
   type MountedServer,
   NineError,
+  O,
   type RequestContext,
   then,
 } from "../../../9p/mod.ts";
@@ -13,8 +14,10 @@ import type { Dentry } from "../dentry.ts";
 import type { Handle } from "../handle.ts";
 import type { OpenFiles } from "../open_files.ts";
 import { EarlyOpen, EarlyOpens } from "./early_opens.ts";
-import type { Lookups } from "./lookups.ts";
+import { isDirectory, type Lookups } from "./lookups.ts";
+import { pathsMissedBy } from "./missed_paths.ts";
 import { allowsStale, StaleSessions } from "./stale_sessions.ts";
+import { UnseenChanges } from "./unseen_changes.ts";
 
 export type CachedServer = MountedServer<Dentry, Handle | EarlyOpen>;
 
@@ -27,9 +30,33 @@ export function withStaleAnswers(
   lookups: Lookups,
   files: OpenFiles,
 ): CachedServer {
-  const opens = new EarlyOpens(lookups, files);
+  const unseen = new UnseenChanges(lookups.clock);
+  const opens = new EarlyOpens(lookups, files, async (early, call) => {
+    for (const path of await pathsMissedBy(early, server, lookups, call)) unseen.note(path);
+  });
   const sessions = new StaleSessions(lookups.clock);
   files.link.isKept = () => sessions.hasAny();
+
+  /** The mount has the current file, or has made it. An open that is still being checked must not note it afterwards. */
+  function noteSeen(dir: Dentry | undefined, name: string, call: RequestContext): void {
+    if (!dir || !allowsStale(call)) return;
+    const pending = opens.pendingAround(dir);
+    const above = pending.length > 0 || !unseen.isEmpty ? dir.path() : undefined;
+    if (above) Promise.allSettled(pending).then(() => unseen.forget([...above, name]));
+  }
+
+  /** Before a change that destroys the file at this name. */
+  function refuseUnseen(dir: Dentry | undefined, name: string, call: RequestContext): void {
+    const above = allowsStale(call) && !unseen.isEmpty ? dir?.path() : undefined;
+    if (above) unseen.refuse([...above, name]);
+  }
+
+  function removing<T>(dentry: Dentry, call: RequestContext, remove: () => MaybePromise<T>): MaybePromise<T> {
+    return afterOpens([dentry], call, () => {
+      refuseUnseen(dentry.parent, dentry.name, call);
+      return remove();
+    });
+  }
 
   /** Acts on the handle that the other node knows. */
   function withReal<T>(
@@ -46,14 +73,19 @@ export function withStaleAnswers(
     call: RequestContext,
     change: () => MaybePromise<T>,
   ): MaybePromise<T> {
-    const pending = opens.pendingBelow(...dentries);
+    const pending = opens.pendingAround(...dentries);
     return pending.length === 0 ? change() : orAborted(Promise.allSettled(pending), call.signal).then(change);
   }
 
   /** The name may exist although it is kept as missing, and after EEXIST the client looks it up again. */
-  function addName<T>(dir: Dentry, add: () => MaybePromise<T>): MaybePromise<T> {
+  function addName<T>(
+    dir: Dentry,
+    name: string,
+    call: RequestContext,
+    add: () => MaybePromise<T>,
+  ): MaybePromise<T> {
     lookups.forgetAnswers(dir);
-    return add();
+    return then(add(), (added) => (noteSeen(dir, name, call), added));
   }
 
   async function getattrEarly(dentry: Dentry, early: EarlyOpen, call: RequestContext): Promise<Attr> {
@@ -88,9 +120,13 @@ export function withStaleAnswers(
     count: number,
     call: RequestContext,
   ): Promise<Uint8Array> {
-    const real = opens.isCurrent(early, call) ? undefined : await opens.handleOf(early, call);
+    const isKept = opens.isCurrent(early, call) || opens.continuesKept(early, offset, call);
+    const real = isKept ? undefined : await opens.handleOf(early, call);
+    early.readUpTo = undefined;
     if (real) return await files.read(real, offset, new Uint8Array(count), call);
-    return early.answers.bytes!.slice(offset, offset + count);
+    const bytes = early.answers.bytes!.slice(offset, offset + count);
+    early.readUpTo = offset + bytes.length;
+    return bytes;
   }
 
   return {
@@ -108,7 +144,13 @@ export function withStaleAnswers(
         return attr;
       });
     },
-    open: (dentry, flags, call) => opens.open(dentry, flags, call) ?? server.open!(dentry, flags, call),
+    open: (dentry, flags, call) =>
+      opens.open(dentry, flags, call) ?? then(server.open!(dentry, flags, call), (handle) => {
+        if (flags & O.TRUNC) opens.noteChange(dentry);
+        // mv lists a directory once more in order to empty it.
+        if (!isDirectory(dentry)) noteSeen(dentry.parent, dentry.name, call);
+        return handle;
+      }),
     read: (dentry, handle, offset, into, call) =>
       handle instanceof EarlyOpen
         ? readEarly(handle, offset, into.length, call)
@@ -127,8 +169,10 @@ export function withStaleAnswers(
       if (canWrite(handle.flags)) lookups.forgetAnswers(handle.place);
       return server.close!(dentry, handle, call);
     },
-    write: (dentry, handle, offset, data, call) =>
-      withReal(handle, call, (real) => server.write!(dentry, real, offset, data, call)),
+    write(dentry, handle, offset, data, call) {
+      opens.noteChange(dentry);
+      return withReal(handle, call, (real) => server.write!(dentry, real, offset, data, call));
+    },
     fsync: (dentry, handle, dataOnly, call) =>
       handle
         ? withReal(handle, call, (real) => server.fsync!(dentry, real, dataOnly, call))
@@ -146,17 +190,18 @@ export function withStaleAnswers(
       };
     },
     signalOf: (tag, handle) => handle instanceof EarlyOpen ? undefined : server.signalOf!(tag, handle),
-    setattr: (dentry, change, handle, call) =>
-      handle
-        ? withReal(handle, call, (real) => server.setattr!(dentry, change, real, call))
-        : afterOpens(change.mode === undefined ? [] : [dentry], call, () =>
-          server.setattr!(dentry, change, undefined, call)),
+    setattr(dentry, change, handle, call) {
+      if (change.size !== undefined) opens.noteChange(dentry);
+      if (handle) return withReal(handle, call, (real) => server.setattr!(dentry, change, real, call));
+      const affected = change.mode === undefined ? [] : [dentry];
+      return afterOpens(affected, call, () => server.setattr!(dentry, change, undefined, call));
+    },
     create: (dir, name, what, flags, call) =>
-      addName(dir, () => server.create!(dir, name, what, flags, call)),
-    make: (dir, name, what, call) => addName(dir, () => server.make!(dir, name, what, call)),
-    link: (dentry, dir, name, call) => addName(dir, () => server.link!(dentry, dir, name, call)),
-    remove: (dentry, call) => afterOpens([dentry], call, () => server.remove!(dentry, call)),
-    unlink: async (dentry, call) => await afterOpens([dentry], call, () => server.unlink(dentry, call)),
+      addName(dir, name, call, () => server.create!(dir, name, what, flags, call)),
+    make: (dir, name, what, call) => addName(dir, name, call, () => server.make!(dir, name, what, call)),
+    link: (dentry, dir, name, call) => addName(dir, name, call, () => server.link!(dentry, dir, name, call)),
+    remove: (dentry, call) => removing(dentry, call, () => server.remove!(dentry, call)),
+    unlink: async (dentry, call) => await removing(dentry, call, () => server.unlink(dentry, call)),
     async rename(dentry, dir, name, noReplace, call) {
       // 9P cannot say RENAME_NOREPLACE, so `mv -n` relies on a walk. It must not replace a file that the cache has hidden from it.
       const wasHidden = allowsStale(call) && !noReplace && lookups.takeSaidMissing(dir, name);
@@ -168,7 +213,11 @@ export function withStaleAnswers(
         );
       }
       const replaced = dir.children.get(name);
-      await afterOpens([dentry, replaced], call, () => server.rename!(dentry, dir, name, noReplace, call));
+      await afterOpens([dentry, replaced ?? dir], call, () => {
+        if (!noReplace) refuseUnseen(dir, name, call);
+        return server.rename!(dentry, dir, name, noReplace, call);
+      });
+      noteSeen(dir, name, call);
     },
   };
 }

@@ -16,6 +16,10 @@ export class EarlyOpen {
   /** The entries of the listing that is under way, unless the real handle lists. */
   listing: readonly Entry[] | undefined;
   mayHaveLocks = false;
+  /** The path at which it was opened. */
+  readonly path: readonly string[];
+  /** Where the last read of the kept bytes ended. Undefined once this mount has written to the file. */
+  readUpTo: number | undefined;
 
   /** The answers and attributes were right at `confirmedMs`. */
   constructor(
@@ -24,7 +28,9 @@ export class EarlyOpen {
     readonly answers: Answers,
     readonly attr: Attr,
     readonly confirmedMs: number | undefined,
-  ) {}
+  ) {
+    this.path = dentry.path() ?? [];
+  }
 }
 
 /**
@@ -33,9 +39,15 @@ export class EarlyOpen {
  */
 export class EarlyOpens {
   readonly #open = new Set<EarlyOpen>();
-  readonly #pending = new Set<EarlyOpen>();
+  /** Each promise resolves when the real open is answered, and `onDoubt` has finished. */
+  readonly #pending = new Map<EarlyOpen, Promise<unknown>>();
 
-  constructor(readonly lookups: Lookups, readonly files: OpenFiles) {}
+  /** `onDoubt` is called if the answer to the real open does not confirm the kept answers. */
+  constructor(
+    readonly lookups: Lookups,
+    readonly files: OpenFiles,
+    readonly onDoubt: (early: EarlyOpen, call: RequestContext) => Promise<void>,
+  ) {}
 
   /** Undefined if the client has to wait for the other node. */
   open(dentry: Dentry, flags: number, call: RequestContext): EarlyOpen | undefined {
@@ -48,14 +60,19 @@ export class EarlyOpens {
     const leases = lookups.leasesOf()!;
     const { user } = call;
     // The client's signal ends with its request.
-    const real = lookups.openSame(dentry, flags, { user, signal: files.link.closing })
+    const lasting = { user, signal: files.link.closing };
+    const real = lookups.openSame(dentry, flags, lasting)
       .then(({ life, file }) => files.opened({ life, file, place: dentry, flags, user }));
     const early = new EarlyOpen(dentry, real, answers, leases.attrOf(file)!, leases.confirmedMs);
     dentry.qid = { ...file.qid };
     this.#open.add(early);
-    this.#pending.add(early);
-    // After a refusal, the next read waits for the real handle, and reports the reason.
-    real.catch(() => leases.answers.forget(file.lease)).then(() => this.#pending.delete(early));
+    const isConfirmed = real.then(
+      (handle) => handle.file.qid.version === file.qid.version && leases.files.has(file.lease),
+      // After a refusal, the next read waits for the real handle, and reports the reason.
+      () => void leases.answers.forget(file.lease),
+    );
+    const checked = isConfirmed.then((is) => is ? undefined : this.onDoubt(early, lasting));
+    this.#pending.set(early, checked.finally(() => this.#pending.delete(early)));
     return early;
   }
 
@@ -63,11 +80,28 @@ export class EarlyOpens {
     return this.#open.values().some((early) => early.dentry === dentry);
   }
 
-  /** The real opens at or below these dentries, which a change of their names or modes must not overtake. */
-  pendingBelow(...dentries: (Dentry | undefined)[]): Promise<Handle>[] {
-    const isBelow = (at: Dentry | undefined): boolean =>
-      at !== undefined && (dentries.includes(at) || isBelow(at.parent));
-    return [...this.#pending].filter(({ dentry }) => isBelow(dentry)).map(({ real }) => real);
+  /** The unanswered opens at, below and above these dentries, which a change of their names or modes must not overtake. */
+  pendingAround(...dentries: (Dentry | undefined)[]): Promise<unknown>[] {
+    const isWithin = (top: Dentry | undefined, at: Dentry | undefined): boolean =>
+      at !== undefined && (at === top || isWithin(top, at.parent));
+    return [...this.#pending]
+      .filter(([{ dentry }]) => dentries.some((one) => isWithin(one, dentry) || isWithin(dentry, one)))
+      .map(([, checked]) => checked);
+  }
+
+  /** The mount is changing the file, so its readers must not finish with the kept bytes. */
+  noteChange(dentry: Dentry): void {
+    for (const early of this.#open) if (early.dentry === dentry) early.readUpTo = undefined;
+  }
+
+  /**
+   * Whether a read should go on with the kept bytes although their lease has ended. 9pfuse reads a page at a time, and would
+   * otherwise join the start of the old version to the rest of the new one.
+   */
+  continuesKept({ readUpTo, confirmedMs }: EarlyOpen, offset: number, call: RequestContext): boolean {
+    const is9pfuse = allowsStale(call) && call.session.is9pfuse;
+    return is9pfuse && offset > 0 && offset === readUpTo &&
+      isRecent(this.lookups.clock, confirmedMs, TRUST_MS);
   }
 
   /** Whether the file is known to be as it was opened. */

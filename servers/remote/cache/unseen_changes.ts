@@ -1,0 +1,55 @@
+import { NineError } from "../../../9p/mod.ts";
+import { evictOldest } from "../../../lib/evict_oldest.ts";
+import { type Clock, isRecent, TRUST_MS } from "./leases.ts";
+import { KEPT_MS } from "./stale_sessions.ts";
+
+const PATHS_MAX = 4096;
+
+/**
+ * The paths whose newest contents a mount with `--allow-stale` has missed, because it was given kept answers just after a change.
+ * `mv` to another disk, `gzip` and `sed -i` destroy a file once they have read it, so removing or replacing such a path fails.
+ * The refusal ends when the mount has opened the file again, or a second after its last attempt, so that a user can repeat the command.
+ */
+export class UnseenChanges {
+  readonly #paths = new Map<string, { readonly notedMs: number; refusedMs?: number }>();
+
+  constructor(readonly clock: Clock) {}
+
+  get isEmpty(): boolean {
+    return this.#paths.size === 0;
+  }
+
+  note(names: readonly string[]): void {
+    evictOldest(this.#paths.set(names.join("/"), { notedMs: this.clock.nowMs() }), PATHS_MAX);
+  }
+
+  /** The mount has the current file, and so it knows of the directories above it too. */
+  forget(names: readonly string[]): void {
+    for (const path of pathsTo(names)) this.#paths.delete(path);
+  }
+
+  /** Throws ESTALE if the mount has missed this file, or a directory above it. */
+  refuse(names: readonly string[]): void {
+    const { clock } = this;
+    for (const path of pathsTo(names)) {
+      const missed = this.#paths.get(path);
+      if (!missed) continue;
+      const isOver = missed.refusedMs === undefined
+        ? !isRecent(clock, missed.notedMs, KEPT_MS)
+        : !isRecent(clock, missed.refusedMs, TRUST_MS);
+      if (isOver) {
+        this.#paths.delete(path);
+        continue;
+      }
+      missed.refusedMs = clock.nowMs();
+      throw new NineError(
+        "ESTALE",
+        `/${path} changed on the other node just before this mount read it: read it again, and then repeat the command`,
+      );
+    }
+  }
+}
+
+function pathsTo(names: readonly string[]): string[] {
+  return names.map((_, at) => names.slice(0, at + 1).join("/"));
+}
