@@ -4,6 +4,7 @@ import {
   type Change,
   NineError,
   type Principals,
+  S,
   type StatFs,
 } from "../../../9p/mod.ts";
 import type { FileSystem, Operations } from "../file_system.ts";
@@ -112,7 +113,9 @@ export function attributeOperations(fs: FileSystem): Operations {
       const wanted = request.take(abi.setattr_in);
       const file = fileOf(inode, wanted.valid & Fattr.FH, wanted.fh);
       const change = changeOf(wanted, fs.owners.principals);
-      if (wanted.valid & Fattr.KILL_SUIDGID) {
+      // chown(path, -1, -1) arrives as a request that changes nothing.
+      const isEmptyChown = wanted.valid === 0 && (inode.attr.mode & S.IFMT) === S.IFREG;
+      if (wanted.valid & Fattr.KILL_SUIDGID || isEmptyChown) {
         if (change.size !== undefined) await dropSetid(fs, inode, file, request);
         else if (change.mode === undefined) {
           const mode = await modeWithoutSetid(fs, inode, file, request);

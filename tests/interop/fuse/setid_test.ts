@@ -10,6 +10,7 @@ const CHANGES = [
   "truncate -s 1 f",
   "chown 0 f",
   "chgrp 0 f",
+  "chown : f",
   "touch f",
   "cat f",
 ];
@@ -34,7 +35,7 @@ interopTest("fuse: setuid and setgid end as on a disk", missing, async () => {
     assert.equal(await sh(`cd "$1"; ${script}`, `${mount.directory}/${kind}`), expected, kind);
   }
   // The first mount has the old mode cached, and must neither bring it back nor keep the new bits.
-  const afterOthersChmod = (before, after) =>
+  const afterOthersChmod = (before: string, after: string) =>
     sh(
       `cd "$1"; touch g; chmod ${before} g; stat g >/dev/null; chmod ${after} "$2"; chown 0 g; stat -c %a "$2"`,
       `${mount.directory}/host`,
