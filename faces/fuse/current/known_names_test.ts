@@ -1,3 +1,4 @@
+// @ts-nocheck Empty objects stand in for inodes.
 import assert from "node:assert/strict";
 import { KnownNames } from "./known_names.ts";
 

@@ -14,6 +14,7 @@ Deno.test("backupRow: an unplugged vault is complete only if it is known to lack
       store: undefined,
       hasChanges: false,
       isSettled: false,
+      isKeepingUp: false,
       takesEvicted: false,
       bytes: undefined,
       trouble: { state: "away", reason: "It is unplugged" },

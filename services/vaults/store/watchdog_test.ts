@@ -7,7 +7,7 @@ import { Watchdog } from "./watchdog.ts";
 
 Deno.test("Watchdog: a call stalls only while it moves no bytes, and the stall ends with the call", async () => {
   const watchdog = new Watchdog();
-  const call = Promise.withResolvers();
+  const call = Promise.withResolvers<void>();
   let isMoving = true;
   const movedMs = () => isMoving ? performance.now() : undefined;
   const watched = watchdog.watch(call.promise, { stallMs: 20, reason: "stalled", movedMs });
@@ -31,9 +31,9 @@ Deno.test("a vault whose calls block takes no threads from another vault", async
   const blocked = Promise.allSettled(stores.map((store) => store.lock(folder, "read")));
   try {
     await pause(100);
-    let folders;
+    let folders: string[] | undefined;
     new FolderStore(`${root}/sound`).folders().then((names) => folders = names);
-    await until("the other vault", () => folders, 20_000);
+    await until("the other vault", () => folders !== undefined, 20_000);
     assert.deepEqual(folders, [folder]);
   } finally {
     using _otherEnd = Deno.openSync(fifo, { read: true, write: true });

@@ -212,11 +212,11 @@ test("MountFinder.isMountPoint: only a name that is gone is known to be no mount
 });
 
 test("linkedDirectory: a link that cannot be followed leads to no directory", (disk) => {
-  disk.symlink("link", "d");
-  const follow = () => linkedDirectory(disk, "link");
-  assert.equal(follow(), Deno.realPathSync(`${disk.root}/d`));
-  assert.equal(during("openat", "EACCES", follow), undefined);
-  assert.equal(during("readlinkat", "ENOENT", follow), undefined);
+  const root = Deno.realPathSync(disk.root);
+  disk.symlink("loop", "loop");
+  const follow = (target: string) => linkedDirectory(root, target, new Set([`${root}/share`]));
+  assert.deepEqual(["d", "share/x"].map(follow), [`${root}/d`, `${root}/share/x`]);
+  assert.deepEqual(["missing", "f", "loop"].map(follow), [undefined, undefined, undefined]);
 });
 
 test("a failed prefetch, watch or search for a serial number is no error", async (disk) => {

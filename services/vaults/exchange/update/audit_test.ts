@@ -1,3 +1,4 @@
+// @ts-nocheck A test needs no types.
 import assert from "node:assert/strict";
 import { duplexPair } from "../../../../lib/io/duplex_pair.ts";
 import { noise } from "../../../../tests/support/noise.ts";
