@@ -278,3 +278,31 @@ Deno.test("mv of a directory cannot remove the files that its listing lacked, an
   await world.pass(1000);
   for (const name of ["new", "sub/deep"]) await world.run(mount.remove(`${DIR}/${name}`));
 });
+
+Deno.test("a name that was missing can be replaced once the mount has seen its file", async () => {
+  const waysToSee: [number, (mount: Tree, path: string) => Promise<unknown>][] = [
+    [100, (mount, path) => mount.readText(path)],
+    [1100, (mount, path) => mount.stat(path)],
+  ];
+  for (const [afterMs, see] of waysToSee) {
+    await using test = await start();
+    const { world, far, mount } = test;
+    await assert.rejects(mount.stat(`${DIR}/new`), { code: "ENOENT" });
+    await far.writeFile("/mem/d/new", "theirs");
+    await world.pass(afterMs);
+    await world.run(see(mount, `${DIR}/new`));
+    await world.run(mount.rename(FILE, `${DIR}/new`));
+  }
+});
+
+Deno.test("a lock file that had been replaced before its open cannot be locked beside the new one", async () => {
+  await using test = await start();
+  const { world, far, mount } = test;
+  await far.remove("/mem/d/f");
+  const theirs = await far.create("/mem/d/f", 0o644, O.RDWR);
+  assert(await theirs.lock(LOCK));
+  const ours = await mount.open(FILE);
+  await assert.rejects(world.run(ours.lock({ ...LOCK, type: "read" })), { code: "ESTALE" });
+  const again = await world.run(mount.open(FILE));
+  assert.equal(await world.run(again.lock({ ...LOCK, type: "read" })), false);
+});

@@ -15,7 +15,7 @@ import type { Handle } from "../handle.ts";
 import type { OpenFiles } from "../open_files.ts";
 import { EarlyOpen, EarlyOpens } from "./early_opens.ts";
 import { isDirectory, type Lookups } from "./lookups.ts";
-import { pathsMissedBy } from "./missed_paths.ts";
+import { missedBy } from "./missed_changes.ts";
 import { allowsStale, StaleSessions } from "./stale_sessions.ts";
 import { UnseenChanges } from "./unseen_changes.ts";
 
@@ -32,7 +32,9 @@ export function withStaleAnswers(
 ): CachedServer {
   const unseen = new UnseenChanges(lookups.clock);
   const opens = new EarlyOpens(lookups, files, async (early, call) => {
-    for (const path of await pathsMissedBy(early, server, lookups, call)) unseen.note(path);
+    const { paths, hadLostName } = await missedBy(early, server, lookups, call);
+    for (const path of paths) unseen.note(path);
+    early.hadLostName = hadLostName;
   });
   const sessions = new StaleSessions(lookups.clock);
   files.link.isKept = () => sessions.hasAny();
@@ -40,6 +42,7 @@ export function withStaleAnswers(
   /** The mount has the current file, or has made it. An open that is still being checked must not note it afterwards. */
   function noteSeen(dir: Dentry | undefined, name: string, call: RequestContext): void {
     if (!dir || !allowsStale(call)) return;
+    lookups.takeSaidMissing(dir, name);
     const pending = opens.pendingAround(dir);
     const above = pending.length > 0 || !unseen.isEmpty ? dir.path() : undefined;
     if (above) Promise.allSettled(pending).then(() => unseen.forget([...above, name]));
@@ -132,8 +135,9 @@ export function withStaleAnswers(
   return {
     ...server,
     walk(dir, name, call) {
+      if (!allowsStale(call)) return server.walk(dir, name, call);
       sessions.note(call);
-      return server.walk(dir, name, call);
+      return then(server.walk(dir, name, call), (found) => (lookups.noteFound(dir, name), found));
     },
     getattr(dentry, handle, call) {
       if (!allowsStale(call)) return getattr(dentry, handle, call);
@@ -180,11 +184,15 @@ export function withStaleAnswers(
     locks(dentry, handle) {
       if (!(handle instanceof EarlyOpen)) return server.locks!(dentry, handle);
       return {
-        lock: async (lock, call) =>
-          await withReal(handle, call, (real) => {
-            handle.mayHaveLocks ||= lock.type !== "unlock";
-            return server.locks!(dentry, real)!.lock(lock, call);
-          }),
+        async lock(lock, call) {
+          if (lock.type !== "unlock") {
+            await orAborted(Promise.allSettled(opens.pendingAround(handle.dentry)), call.signal);
+            // Another program may hold the lock on the file that has the name now.
+            if (handle.hadLostName) throw new NineError("ESTALE", "The file was replaced: open it again");
+            handle.mayHaveLocks = true;
+          }
+          return await withReal(handle, call, (real) => server.locks!(dentry, real)!.lock(lock, call));
+        },
         getlock: async (lock, call) =>
           await withReal(handle, call, (real) => server.locks!(dentry, real)!.getlock(lock, call)),
       };

@@ -16,6 +16,8 @@ export class EarlyOpen {
   /** The entries of the listing that is under way, unless the real handle lists. */
   listing: readonly Entry[] | undefined;
   mayHaveLocks = false;
+  /** The file turned out to have been removed or replaced before it was opened. */
+  hadLostName = false;
   /** The path at which it was opened. */
   readonly path: readonly string[];
   /** Where the last read of the kept bytes ended. Undefined once this mount has written to the file. */

@@ -28,7 +28,7 @@ import type { LinkConnection } from "../link.ts";
 import type { Dentry } from "../dentry.ts";
 import type { Requester } from "../requester.ts";
 import type { Remote } from "../remote.ts";
-import { type Clock, isRecent, Leases } from "./leases.ts";
+import { type Clock, isRecent, Leases, TRUST_MS } from "./leases.ts";
 import { CachedWalks } from "./cached_walks.ts";
 import type { Answers } from "./kept_answers.ts";
 import { RememberedNames } from "./remembered_names.ts";
@@ -117,6 +117,12 @@ export class Lookups {
     const saidMs = this.#saidMissingMs.get(key);
     this.#saidMissingMs.delete(key);
     return isRecent(this.clock, saidMs, SAID_MISSING.ms);
+  }
+
+  /** A client has found the name. If it was told otherwise over a second ago, that was for another command. */
+  noteFound(dir: Dentry, name: string): void {
+    const key = keyOf(dir, name);
+    if (!isRecent(this.clock, this.#saidMissingMs.get(key), TRUST_MS)) this.#saidMissingMs.delete(key);
   }
 
   /** Other users' rights depend on permission bits, which the guard reads through this server. So they always get fresh ones. */

@@ -15,26 +15,34 @@ import type { Lookups } from "./lookups.ts";
 
 type Server = MountedServer<Dentry, Handle>;
 
+export interface Missed {
+  /** The files whose present contents the mount has not been given. */
+  readonly paths: readonly (readonly string[])[];
+  /** The path may lead to another file than the opened one, or to none. */
+  readonly hadLostName: boolean;
+}
+
 /**
  * Asks the other node what the kept answers of an open have hidden: a newer version of the file, or new names in the directory.
  * If that cannot be found out, the opened path counts as missed.
  */
-export async function pathsMissedBy(
+export async function missedBy(
   { dentry, path, answers, attr }: EarlyOpen,
   server: Server,
   lookups: Lookups,
   call: RequestContext,
-): Promise<(readonly string[])[]> {
+): Promise<Missed> {
   try {
     const now = dentry.parent ? await lookups.plain.walk(dentry.parent, dentry.name, call) : dentry;
-    if (now.qid.path !== attr.qid.path) return [path];
-    if (!answers.entries) return now.qid.version === attr.qid.version ? [] : [path];
+    if (now.qid.path !== attr.qid.path) return { paths: [path], hadLostName: true };
+    if (!answers.entries) {
+      return { paths: now.qid.version === attr.qid.version ? [] : [path], hadLostName: false };
+    }
     const shown = new Set(answers.entries.map(({ name }) => name));
-    return (await namesIn(now, server, call)).filter((name) => !shown.has(name)).map((
-      name,
-    ) => [...path, name]);
+    const hidden = (await namesIn(now, server, call)).filter((name) => !shown.has(name));
+    return { paths: hidden.map((name) => [...path, name]), hadLostName: false };
   } catch (thrown) {
-    return errnoOf(thrown) === Errno.ENOENT ? [] : [path];
+    return { paths: errnoOf(thrown) === Errno.ENOENT ? [] : [path], hadLostName: true };
   }
 }
 
