@@ -1,4 +1,5 @@
 import { NineError } from "../../os/mod.ts";
+import { countRules } from "./policy_file.ts";
 
 /**
  * Whether a text has nothing but white space. YAML reads that as a policy without rules, but it is what a failed command leaves
@@ -16,23 +17,16 @@ export function blankRefusal(file: string, hasPolicy: boolean): NineError {
   return new NineError("EINVAL", `The new ${file} is empty, so ${outcome}`);
 }
 
-/** What is left of a line that says nothing, once its comment is gone. */
-const SILENT_LINES = new Set(["", "---", "...", "rules:", "expect:"]);
-
-function saysNothing(text: Uint8Array): boolean {
-  const lines = new TextDecoder().decode(text).split("\n");
-  return lines.every((line) => SILENT_LINES.has(line.split("#", 1)[0].trim()));
-}
-
 /**
- * The refusal of a text that has only comments or keys without values, if it would replace a policy that says more. A generator
- * that fails after its header leaves such a text. Someone may also have commented out every rule, so the writer has to be told.
+ * The refusal of a valid text without a list under `rules`, if it would replace a policy that has rules. A generator that fails after
+ * its header leaves such a text. Someone may also have commented out every rule, so the writer has to be told.
  */
 export function headerRefusal(file: string, text: Uint8Array, last?: Uint8Array): NineError | undefined {
-  if (!last || isBlank(text) || !saysNothing(text) || saysNothing(last)) return undefined;
+  if (!last || isBlank(text) || countRules(text) !== "no list") return undefined;
+  const before = countRules(last);
+  if (typeof before !== "number" || before === 0) return undefined;
   return new NineError(
     "EINVAL",
-    `The new ${file} has only comments or keys without values, so its last valid text stays in force. ` +
-      "To end its rules, write rules: [] or remove it with lux9 rm",
+    `The new ${file} has no list of rules, so it did not replace the policy. To end its rules, write rules: [] or remove it with lux9 rm`,
   );
 }

@@ -82,7 +82,7 @@ function schemasOf(known: readonly Action[], who: z.ZodString) {
   );
   const request = z.strictObject({ who, may: z.enum(known), path });
   const file = z.strictObject({
-    rules: z.array(rule).max(2000).default([]),
+    rules: z.array(rule).max(2000).optional(),
     expect: z.array(request.extend({ is: z.enum(["allow", "deny"]) })).max(2000).default([]),
   });
   return { request, file };
@@ -107,8 +107,9 @@ export function parsePolicy(
 ): PolicyFile {
   const schemas = !isAgreed ? LOCAL : knowsBorrow ? AGREED : FIRST_AGREED;
   const { value, place } = checkedYaml(schemas.file, text, file, POLICY_BYTES_MAX);
+  const { rules = [] } = value;
   return {
-    rules: value.rules.map(({ allow, deny, audit, who, except = [], path, reason }, i) => ({
+    rules: rules.map(({ allow, deny, audit, who, except = [], path, reason }, i) => ({
       effect: allow ? "allow" : deny ? "deny" : "audit",
       actions: ACTIONS.filter((action) =>
         (allow ?? deny ?? audit)!.some((one) => one === action || one === "all")
@@ -120,10 +121,20 @@ export function parsePolicy(
       isAgreed,
       place: place(["rules", i]),
     })),
-    namesBorrow: value.rules.some(({ allow, deny }) => (allow ?? deny)?.includes("borrow")) ||
+    namesBorrow: rules.some(({ allow, deny }) => (allow ?? deny)?.includes("borrow")) ||
       value.expect.some(({ may }) => may === "borrow"),
     expectations: value.expect.map((one, i) => ({ ...one, place: place(["expect", i]) })),
   };
+}
+
+/** The length of a policy's list of rules. `parsePolicy` says what is wrong with an invalid text. */
+export function countRules(text: Uint8Array): number | "no list" | "invalid" {
+  try {
+    return checkedYaml(LOCAL.file, text, "policy", POLICY_BYTES_MAX).value.rules?.length ?? "no list";
+  } catch (thrown) {
+    if (thrown instanceof NineError) return "invalid";
+    throw thrown;
+  }
 }
 
 /** Checks a request that was typed. EINVAL. */

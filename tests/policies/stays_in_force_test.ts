@@ -16,7 +16,7 @@ import { fill, outcome, type RuledNode, ruledNode, tempFolder } from "./ruled_no
 
 const STEPS = 40;
 const NAMES = ["a.yaml", "b.yaml"];
-const NO_POLICIES = ["", "", "\n", "rules: [{deny: wrte}]", "# Generated\n", "---\nrules: # all\n"];
+const NO_POLICIES = ["", "", "\n", "rules: [{deny: wrte}]", "# Generated\n", "expect: []\nrules:\n", "{}"];
 const NEVER = new AbortController().signal;
 
 /** Each valid text has a number, which its rule gives as its reason. */
@@ -360,7 +360,7 @@ Deno.test("a policy can be written as a header and then its rules, and the old r
   await node.owner.writeFile(path, "# Still nothing\n");
   await node.owner.writeFile(path, validText(1));
   assert.equal(await outcome(node.owner.writeFile(path, "# Generated\n")), "EINVAL");
-  assert.match(await node.text("/status.json"), /has only comments/);
+  assert.match(await node.text("/status.json"), /has no list of rules/);
   assert.deepEqual(reasons(), ["1"]);
   assert.equal(await node.text(path), "# Generated\n");
   {
