@@ -241,6 +241,8 @@ for (const [how, change] of Object.entries(FAR_CHANGES)) {
     assert.equal(await world.run(mount.readText(FILE)), "old");
     await world.run(mount.writeFile(`${DIR}/edited`, "Old"));
     await assert.rejects(world.run(mount.rename(`${DIR}/edited`, FILE)), { code: "ESTALE" });
+    await assert.rejects(world.run(mount.open(FILE, O.WRONLY | O.TRUNC)), { code: "ESTALE" });
+    await assert.rejects(world.run(mount.setattr(FILE, { size: 0 })), { code: "ESTALE" });
     // A kernel repeats a call that failed with ESTALE.
     await assert.rejects(world.run(mount.remove(FILE)), { code: "ESTALE" });
     await assert.rejects(world.run(mount.remove(FILE)), { code: "ESTALE" });

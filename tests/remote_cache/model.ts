@@ -139,7 +139,8 @@ async function play(seed: number, log: string[], options: PlayOptions) {
   const changes: Record<string, Action> = {
     async writeHere(tree, path) {
       const text = textOf(++lastSize);
-      await change(tree, () => tree.writeFile(`/n/far${path}`, text));
+      const write = () => tree.writeFile(`/n/far${path}`, text);
+      await (mounts.includes(tree) ? destroy(tree, write) : world.run(write()));
       changedHere(path, lastSize);
       assert.equal(await far.readText(path), textOf(lastSize));
     },

@@ -1,5 +1,6 @@
 import {
   type Attr,
+  canRead,
   canWrite,
   type MaybePromise,
   type MountedServer,
@@ -54,10 +55,14 @@ export function withStaleAnswers(
     if (above) unseen.refuse([...above, name]);
   }
 
-  function removing<T>(dentry: Dentry, call: RequestContext, remove: () => MaybePromise<T>): MaybePromise<T> {
+  function destroying<T>(
+    dentry: Dentry,
+    call: RequestContext,
+    destroy: () => MaybePromise<T>,
+  ): MaybePromise<T> {
     return afterOpens([dentry], call, () => {
       refuseUnseen(dentry.parent, dentry.name, call);
-      return remove();
+      return destroy();
     });
   }
 
@@ -148,13 +153,18 @@ export function withStaleAnswers(
         return attr;
       });
     },
-    open: (dentry, flags, call) =>
-      opens.open(dentry, flags, call) ?? then(server.open!(dentry, flags, call), (handle) => {
-        if (flags & O.TRUNC) opens.noteChange(dentry);
+    open(dentry, flags, call) {
+      const open = () => server.open!(dentry, flags, call);
+      if (flags & O.TRUNC) {
+        opens.noteChange(dentry);
+        return destroying(dentry, call, open);
+      }
+      return opens.open(dentry, flags, call) ?? then(open(), (handle) => {
         // mv lists a directory once more in order to empty it.
-        if (!isDirectory(dentry)) noteSeen(dentry.parent, dentry.name, call);
+        if (canRead(flags) && !isDirectory(dentry)) noteSeen(dentry.parent, dentry.name, call);
         return handle;
-      }),
+      });
+    },
     read: (dentry, handle, offset, into, call) =>
       handle instanceof EarlyOpen
         ? readEarly(handle, offset, into.length, call)
@@ -199,17 +209,22 @@ export function withStaleAnswers(
     },
     signalOf: (tag, handle) => handle instanceof EarlyOpen ? undefined : server.signalOf!(tag, handle),
     setattr(dentry, change, handle, call) {
-      if (change.size !== undefined) opens.noteChange(dentry);
-      if (handle) return withReal(handle, call, (real) => server.setattr!(dentry, change, real, call));
-      const affected = change.mode === undefined ? [] : [dentry];
-      return afterOpens(affected, call, () => server.setattr!(dentry, change, undefined, call));
+      const set = () =>
+        handle
+          ? withReal(handle, call, (real) => server.setattr!(dentry, change, real, call))
+          : server.setattr!(dentry, change, undefined, call);
+      if (change.size === undefined) {
+        return afterOpens(handle || change.mode === undefined ? [] : [dentry], call, set);
+      }
+      opens.noteChange(dentry);
+      return destroying(dentry, call, set);
     },
     create: (dir, name, what, flags, call) =>
       addName(dir, name, call, () => server.create!(dir, name, what, flags, call)),
     make: (dir, name, what, call) => addName(dir, name, call, () => server.make!(dir, name, what, call)),
     link: (dentry, dir, name, call) => addName(dir, name, call, () => server.link!(dentry, dir, name, call)),
-    remove: (dentry, call) => removing(dentry, call, () => server.remove!(dentry, call)),
-    unlink: async (dentry, call) => await removing(dentry, call, () => server.unlink(dentry, call)),
+    remove: (dentry, call) => destroying(dentry, call, () => server.remove!(dentry, call)),
+    unlink: async (dentry, call) => await destroying(dentry, call, () => server.unlink(dentry, call)),
     async rename(dentry, dir, name, noReplace, call) {
       // 9P cannot say RENAME_NOREPLACE, so `mv -n` relies on a walk. It must not replace a file that the cache has hidden from it.
       const wasHidden = allowsStale(call) && !noReplace && lookups.takeSaidMissing(dir, name);

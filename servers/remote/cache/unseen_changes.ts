@@ -7,7 +7,7 @@ const PATHS_MAX = 4096;
 
 /**
  * The paths whose newest contents a mount with `--allow-stale` has missed, because it was given kept answers just after a change.
- * `mv` to another disk, `gzip` and `sed -i` destroy a file once they have read it, so removing or replacing such a path fails.
+ * `mv` to another disk, `gzip` and `sed -i` destroy a file once they have read it, so removing, replacing or emptying such a path fails.
  * The refusal ends when the mount has opened the file again, or a second after its last attempt, so that a user can repeat the command.
  */
 export class UnseenChanges {
