@@ -106,6 +106,8 @@ Deno.test("a reader keeps the file that it opened, whoever replaces it in that m
   // The other node has never checked that open, so its bytes last only for their second.
   await world.pass(1000);
   await assert.rejects(world.run(file.readBytes(0, 10)), { code: "ESTALE" });
+  await assert.rejects(world.run(mount.remove(FILE)), { code: "ESTALE" });
+  await world.pass(1000);
 
   await world.run(mount.readText(FILE));
   await world.run(pushOutFids());
@@ -246,7 +248,11 @@ for (const [how, change] of Object.entries(FAR_CHANGES)) {
     // A kernel repeats a call that failed with ESTALE.
     await assert.rejects(world.run(mount.remove(FILE)), { code: "ESTALE" });
     await assert.rejects(world.run(mount.remove(FILE)), { code: "ESTALE" });
+    // An editor that has read the file again may save it. But that reader may be another program than a running mv.
     assert.equal(await world.run(mount.readText(FILE)), "a newer text");
+    await world.run((await world.run(mount.open(FILE, O.WRONLY | O.TRUNC))).close());
+    await assert.rejects(world.run(mount.remove(FILE)), { code: "ESTALE" });
+    await world.pass(1000);
     await world.run(mount.remove(FILE));
   });
 

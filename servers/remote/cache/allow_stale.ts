@@ -18,7 +18,7 @@ import { EarlyOpen, EarlyOpens } from "./early_opens.ts";
 import { isDirectory, type Lookups } from "./lookups.ts";
 import { missedBy } from "./missed_changes.ts";
 import { allowsStale, StaleSessions } from "./stale_sessions.ts";
-import { UnseenChanges } from "./unseen_changes.ts";
+import { type Destruction, UnseenChanges } from "./unseen_changes.ts";
 
 export type CachedServer = MountedServer<Dentry, Handle | EarlyOpen>;
 
@@ -40,28 +40,31 @@ export function withStaleAnswers(
   const sessions = new StaleSessions(lookups.clock);
   files.link.isKept = () => sessions.hasAny();
 
-  /** The mount has the current file, or has made it. An open that is still being checked must not note it afterwards. */
-  function noteSeen(dir: Dentry | undefined, name: string, call: RequestContext): void {
+  /** The mount has read the current file, or has made it. An open that is still being checked must not undo that. */
+  function noteSeen(dir: Dentry | undefined, name: string, how: "read" | "made", call: RequestContext): void {
     if (!dir || !allowsStale(call)) return;
     lookups.takeSaidMissing(dir, name);
     const pending = opens.pendingAround(dir);
     const above = pending.length > 0 || !unseen.isEmpty ? dir.path() : undefined;
-    if (above) Promise.allSettled(pending).then(() => unseen.forget([...above, name]));
+    if (!above) return;
+    const path = [...above, name];
+    Promise.allSettled(pending).then(() => how === "read" ? unseen.noteRead(path) : unseen.forget(path));
   }
 
   /** Before a change that destroys the file at this name. */
-  function refuseUnseen(dir: Dentry | undefined, name: string, call: RequestContext): void {
+  function refuseUnseen(dir: Dentry | undefined, name: string, how: Destruction, call: RequestContext): void {
     const above = allowsStale(call) && !unseen.isEmpty ? dir?.path() : undefined;
-    if (above) unseen.refuse([...above, name]);
+    if (above) unseen.refuse([...above, name], how);
   }
 
   function destroying<T>(
     dentry: Dentry,
+    how: Destruction,
     call: RequestContext,
     destroy: () => MaybePromise<T>,
   ): MaybePromise<T> {
     return afterOpens([dentry], call, () => {
-      refuseUnseen(dentry.parent, dentry.name, call);
+      refuseUnseen(dentry.parent, dentry.name, how, call);
       return destroy();
     });
   }
@@ -93,7 +96,7 @@ export function withStaleAnswers(
     add: () => MaybePromise<T>,
   ): MaybePromise<T> {
     lookups.forgetAnswers(dir);
-    return then(add(), (added) => (noteSeen(dir, name, call), added));
+    return then(add(), (added) => (noteSeen(dir, name, "made", call), added));
   }
 
   async function getattrEarly(dentry: Dentry, early: EarlyOpen, call: RequestContext): Promise<Attr> {
@@ -157,11 +160,10 @@ export function withStaleAnswers(
       const open = () => server.open!(dentry, flags, call);
       if (flags & O.TRUNC) {
         opens.noteChange(dentry);
-        return destroying(dentry, call, open);
+        return destroying(dentry, "overwrite", call, open);
       }
       return opens.open(dentry, flags, call) ?? then(open(), (handle) => {
-        // mv lists a directory once more in order to empty it.
-        if (canRead(flags) && !isDirectory(dentry)) noteSeen(dentry.parent, dentry.name, call);
+        if (canRead(flags) && !isDirectory(dentry)) noteSeen(dentry.parent, dentry.name, "read", call);
         return handle;
       });
     },
@@ -217,14 +219,15 @@ export function withStaleAnswers(
         return afterOpens(handle || change.mode === undefined ? [] : [dentry], call, set);
       }
       opens.noteChange(dentry);
-      return destroying(dentry, call, set);
+      return destroying(dentry, "overwrite", call, set);
     },
     create: (dir, name, what, flags, call) =>
       addName(dir, name, call, () => server.create!(dir, name, what, flags, call)),
     make: (dir, name, what, call) => addName(dir, name, call, () => server.make!(dir, name, what, call)),
     link: (dentry, dir, name, call) => addName(dir, name, call, () => server.link!(dentry, dir, name, call)),
-    remove: (dentry, call) => destroying(dentry, call, () => server.remove!(dentry, call)),
-    unlink: async (dentry, call) => await destroying(dentry, call, () => server.unlink(dentry, call)),
+    remove: (dentry, call) => destroying(dentry, "remove", call, () => server.remove!(dentry, call)),
+    unlink: async (dentry, call) =>
+      await destroying(dentry, "remove", call, () => server.unlink(dentry, call)),
     async rename(dentry, dir, name, noReplace, call) {
       // 9P cannot say RENAME_NOREPLACE, so `mv -n` relies on a walk. It must not replace a file that the cache has hidden from it.
       const wasHidden = allowsStale(call) && !noReplace && lookups.takeSaidMissing(dir, name);
@@ -237,10 +240,10 @@ export function withStaleAnswers(
       }
       const replaced = dir.children.get(name);
       await afterOpens([dentry, replaced ?? dir], call, () => {
-        if (!noReplace) refuseUnseen(dir, name, call);
+        if (!noReplace) refuseUnseen(dir, name, "overwrite", call);
         return server.rename!(dentry, dir, name, noReplace, call);
       });
-      noteSeen(dir, name, call);
+      noteSeen(dir, name, "made", call);
     },
   };
 }

@@ -5,13 +5,15 @@ import { KEPT_MS } from "./stale_sessions.ts";
 
 const PATHS_MAX = 4096;
 
+export type Destruction = "remove" | "overwrite";
+
 /**
  * The paths whose newest contents a mount with `--allow-stale` has missed, because it was given kept answers just after a change.
  * `mv` to another disk, `gzip` and `sed -i` destroy a file once they have read it, so removing, replacing or emptying such a path fails.
- * The refusal ends when the mount has opened the file again, or a second after its last attempt, so that a user can repeat the command.
+ * The refusal ends a second after the last attempt, so that a user can repeat the command.
  */
 export class UnseenChanges {
-  readonly #paths = new Map<string, { readonly notedMs: number; refusedMs?: number }>();
+  readonly #paths = new Map<string, { readonly notedMs: number; refusedMs?: number; isRead?: true }>();
 
   constructor(readonly clock: Clock) {}
 
@@ -23,17 +25,25 @@ export class UnseenChanges {
     evictOldest(this.#paths.set(names.join("/"), { notedMs: this.clock.nowMs() }), PATHS_MAX);
   }
 
-  /** The mount has the current file, and so it knows of the directories above it too. */
+  /** An editor may save a file that it has read. A removal is still refused, since the reader need not be the program that removes it. */
+  noteRead(names: readonly string[]): void {
+    for (const path of pathsTo(names)) {
+      const missed = this.#paths.get(path);
+      if (missed) missed.isRead = true;
+    }
+  }
+
+  /** The mount has made this file, and so it knows of the directories above it too. */
   forget(names: readonly string[]): void {
     for (const path of pathsTo(names)) this.#paths.delete(path);
   }
 
   /** Throws ESTALE if the mount has missed this file, or a directory above it. */
-  refuse(names: readonly string[]): void {
+  refuse(names: readonly string[], change: Destruction): void {
     const { clock } = this;
     for (const path of pathsTo(names)) {
       const missed = this.#paths.get(path);
-      if (!missed) continue;
+      if (!missed || missed.isRead && change === "overwrite") continue;
       const isOver = missed.refusedMs === undefined
         ? !isRecent(clock, missed.notedMs, KEPT_MS)
         : !isRecent(clock, missed.refusedMs, TRUST_MS);
@@ -44,7 +54,7 @@ export class UnseenChanges {
       missed.refusedMs = clock.nowMs();
       throw new NineError(
         "ESTALE",
-        `/${path} changed on the other node just before this mount read it: read it again, and then repeat the command`,
+        `/${path} changed on the other node just before this mount read it: repeat the command after a second`,
       );
     }
   }
