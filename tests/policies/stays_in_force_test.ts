@@ -374,6 +374,25 @@ Deno.test("a policy can be written as a header and then its rules, and the old r
 });
 
 for (const folder of ["/policies", "/agreed/policies"]) {
+  Deno.test(`${folder}: lines that a script appends to an emptied policy or a header do not join the old rules`, async () => {
+    await using node = await ruledNode();
+    const path = `${folder}/a.yaml`;
+    const rule = (id: number) => `  - {deny: read, who: 'node:beta', path: /data, reason: "${id}"}\n`;
+    for (const start of ["", "# Generated\n"]) {
+      await node.owner.writeFile(path, `rules:\n${rule(1)}`);
+      // A shell does not notice that a close fails.
+      await outcome(node.owner.writeFile(path, start));
+      for (const line of ["rules:\n", rule(2)]) {
+        const file = await node.owner.open(path, O.WRONLY | O.APPEND);
+        await file.write(0, bytesOf(line));
+        await outcome(file.close());
+      }
+      assert.equal(await node.text(path), `${start}rules:\n${rule(2)}`);
+      const inForce = folder === "/policies" ? node.policies.local : node.policies.agreed;
+      assert.deepEqual(inForce.get("a.yaml")!.rules.map(({ reason }) => reason), ["2"]);
+    }
+  });
+
   Deno.test(`${folder}: only a valid text or a removal changes the rules, and all else is reported`, async () => {
     for (const seed of seeds(2, 100)) {
       using scratch = tempFolder();

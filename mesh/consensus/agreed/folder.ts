@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { errnoOf, type MaybePromise, NineError, type Principal, reasonOf, then } from "../../../9p/mod.ts";
-import { type RefusedTexts, Removals } from "../../../lib/saves/mod.ts";
+import { type RefusedTexts, Removals, REPLACEMENT_MS } from "../../../lib/saves/mod.ts";
 import { blankRefusal, headerRefusal, isBlank, isWithdrawn } from "../../../policies/text/mod.ts";
 import { type File, isPolicy, type Unnamed } from "../ledger/mod.ts";
 import { adoptRulesFor } from "./adopt_rules.ts";
@@ -35,6 +35,8 @@ export class Folder {
   readonly places = new Dentries();
   readonly removals = new Removals<File>(REMOVALS_MAX);
   readonly #options: FolderOptions;
+  /** The empty text or header that was last written over a policy, and did not replace the version `base`. */
+  readonly #beginnings = new WeakMap<Dentry, { bytes: Buffer; base: string; untilMs: number }>();
   #serial = 0;
   #drafts = 0;
 
@@ -102,9 +104,22 @@ export class Folder {
     if (isEmptied) {
       draft.resize(0);
       dentry.refusal = undefined;
-    }
+    } else if (draft.state === "clean") this.#continueBeginning(dentry, draft);
     if (draft.writers++ === 0) this.#drafts++;
     return draft;
+  }
+
+  /** A script may write a policy with several opens. Its next lines belong behind its first ones, and not behind the old rules. */
+  #continueBeginning(dentry: Dentry, draft: Draft): void {
+    const beginning = this.#beginnings.get(dentry);
+    if (beginning?.base !== draft.base || performance.now() > beginning.untilMs) return;
+    draft.resize(0);
+    draft.write(0, beginning.bytes);
+  }
+
+  #noteBeginning(dentry: Dentry, { bytes }: Draft, file: File): void {
+    const untilMs = performance.now() + REPLACEMENT_MS;
+    this.#beginnings.set(dentry, { bytes: Buffer.from(bytes), base: file.stamp, untilMs });
   }
 
   /** `dropped`: the writer went away without closing the file. */
@@ -181,7 +196,8 @@ export class Folder {
         if (this.#hasPolicy(path)) throw blankRefusal(`/agreed/${path}`, true);
         await this.#noteBlank(path, user);
       } else {
-        this.#refuseHeader(path, text);
+        const refusal = this.#headerRefusal(path, text);
+        if (refusal) throw refusal;
         await adoptRulesFor(this.agreement, path, data, signal);
         await this.endReport(path);
       }
@@ -198,10 +214,9 @@ export class Folder {
     return error;
   }
 
-  #refuseHeader(path: string, text: Uint8Array): void {
-    if (!isPolicy(path)) return;
-    const refusal = headerRefusal(`/agreed/${path}`, text, this.#options.lastPolicy(path.split("/")[1]));
-    if (refusal) throw refusal;
+  #headerRefusal(path: string, text: Uint8Array): NineError | undefined {
+    if (!isPolicy(path)) return undefined;
+    return headerRefusal(`/agreed/${path}`, text, this.#options.lastPolicy(path.split("/")[1]));
   }
 
   #hasPolicy(path: string): boolean {
@@ -270,9 +285,11 @@ export class Folder {
     if (draft?.state !== "changed" || dentry.isRemoved || draft.serial < dentry.submitted) return;
     const file = this.fileAt(dentry);
     const isBlankPolicy = isPolicy(dentry.path) && isBlank(draft.bytes);
+    const onlyHeader = this.#headerRefusal(dentry.path, draft.bytes);
+    if (file && (isBlankPolicy || onlyHeader)) this.#noteBeginning(dentry, draft, file);
+    if (onlyHeader) throw onlyHeader;
     // A command that fails after `>` must not lift a policy in the whole mesh.
     if (isBlankPolicy && file) return this.#noteBlank(dentry.path, user);
-    this.#refuseHeader(dentry.path, draft.bytes);
     const data = draft.bytes.toString("base64");
     const adopting = !isRetry && adoptRulesFor(this.agreement, dentry.path, data, NEVER);
     if (adopting) return adopting.then(() => this.#submitDraft(dentry, draft, user, true));
