@@ -7,6 +7,6 @@ Deno.test("the cache keeps its promises through outside writers, withdrawn right
 
 Deno.test("with --allow-stale, mounts see their own changes and nothing older than a second, while others still ask", async () => {
   let staleAnswers = 0;
-  for (const seed of seeds(2, 300)) staleAnswers += await playSeed(seed, { allowsStale: true });
+  for (const seed of seeds(3, 300)) staleAnswers += await playSeed(seed, { allowsStale: true });
   console.log(`${staleAnswers} answers were outdated, within the rule`);
 });

@@ -7,6 +7,7 @@ import {
   type Message,
   NineError,
   phraseOf,
+  type Qid,
   Qt,
   type RequestContext,
   type U64,
@@ -344,6 +345,19 @@ export class Lookups {
     );
     found?.letGo();
     if (!found || !this.requester.dentries().identify(deepest, { ...found.qid })) throw moved(deepest);
+  }
+
+  /**
+   * The file that has the dentry's name now. Unlike a walk, this detaches no dentry: another client may just have got the old one
+   * from the cache, and its open can only check a name that is still attached.
+   */
+  async qidAtName(dentry: Dentry, call: RequestContext): Promise<Qid> {
+    if (!dentry.parent) return dentry.qid;
+    const { from, wname } = this.#routeTo(dentry.parent);
+    const file = await this.#fileAt({ from, wname: [...wname, dentry.name] }, call);
+    if (!file) throw missing();
+    file.letGo();
+    return file.qid;
   }
 
   async #fileAt(route: Route, call: RequestContext): Promise<RemoteFile | undefined> {

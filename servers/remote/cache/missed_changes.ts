@@ -33,13 +33,13 @@ export async function missedBy(
   call: RequestContext,
 ): Promise<Missed> {
   try {
-    const now = dentry.parent ? await lookups.plain.walk(dentry.parent, dentry.name, call) : dentry;
-    if (now.qid.path !== attr.qid.path) return { paths: [path], hadLostName: true };
+    const now = await lookups.qidAtName(dentry, call);
+    if (now.path !== attr.qid.path) return { paths: [path], hadLostName: true };
     if (!answers.entries) {
-      return { paths: now.qid.version === attr.qid.version ? [] : [path], hadLostName: false };
+      return { paths: now.version === attr.qid.version ? [] : [path], hadLostName: false };
     }
     const shown = new Set(answers.entries.map(({ name }) => name));
-    const hidden = (await namesIn(now, server, call)).filter((name) => !shown.has(name));
+    const hidden = (await namesIn(dentry, server, call)).filter((name) => !shown.has(name));
     return { paths: hidden.map((name) => [...path, name]), hadLostName: false };
   } catch (thrown) {
     return { paths: errnoOf(thrown) === Errno.ENOENT ? [] : [path], hadLostName: true };

@@ -41,6 +41,7 @@ export class UnseenChanges {
   /** Throws ESTALE if the mount has missed this file, or a directory above it. */
   refuse(names: readonly string[], change: Destruction): void {
     const { clock } = this;
+    let refused: string | undefined;
     for (const path of pathsTo(names)) {
       const missed = this.#paths.get(path);
       if (!missed || missed.isRead && change === "overwrite") continue;
@@ -52,11 +53,13 @@ export class UnseenChanges {
         continue;
       }
       missed.refusedMs = clock.nowMs();
-      throw new NineError(
-        "ESTALE",
-        `/${path} changed on the other node just before this mount read it: repeat the command after a second`,
-      );
+      refused = path;
     }
+    if (refused === undefined) return;
+    throw new NineError(
+      "ESTALE",
+      `/${refused} changed on the other node just before this mount read it: repeat the command after a second`,
+    );
   }
 }
 
