@@ -44,6 +44,8 @@ Deno.test("the verdict on a backup folder", (t) =>
         await check(0, /^All is in sync and backed up\n/);
         sh("rm -r 'ada/Tax [2025]'");
         await on("apply", `${top}/before.yaml`);
+        // A backup learns a folder's new settings only when the folder has started with them.
+        await check(0, /^All is in sync and backed up\n/);
       },
     );
 
