@@ -4,7 +4,7 @@
  */
 import type { Line, Overview } from "./line.ts";
 
-/** What a wait has proven about the changes from before it. Both sets have the keys of lines. */
+/** Which stages received the changes that were made before a wait began. Each stage is named by its `lineKey`. */
 export interface WaitResult {
   /** The stages that have had those changes. */
   readonly done: ReadonlySet<string>;

@@ -172,7 +172,7 @@ interface Claim {
   /** A restore must have at least this much of each log. */
   readonly sizes: Sizes;
   readonly output: string;
-  /** Whether the output has to name even the files that the user's own rules ignore, as that of `status` does. */
+  /** Whether the output must also name the files that the user's ignore rules exclude. This is true for `status`. */
   readonly namesIgnored: boolean;
 }
 

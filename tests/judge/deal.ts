@@ -1,6 +1,6 @@
 import { Random } from "./random.ts";
 
-/** What else goes on in the folders during an event. */
+/** The background activity during an event: none, or a log that grows in each folder. */
 export const ACTIVITIES = ["quiet", "log"] as const;
 export type Activity = typeof ACTIVITIES[number];
 

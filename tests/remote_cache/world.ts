@@ -145,7 +145,7 @@ export class World implements Clock, AsyncDisposable {
     );
   }
 
-  /** A session as `lux9 mount --allow-stale` has. In 9P2000, it is that of 9pfuse. */
+  /** Attaches the way `lux9 mount --allow-stale` does. With the dialect 9P2000, it imitates a mount through 9pfuse. */
   staleMount(dialect: Dialect = "9P2000.L"): Promise<Tree> {
     const aname = ALLOW_STALE_SUFFIX + (dialect === "9P2000" ? MAX_READ_SUFFIX : "");
     return this.client(this.near, dialect, users.owner, aname);

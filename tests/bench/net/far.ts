@@ -83,7 +83,7 @@ export async function measure(
     !options.includes("9pfuse") || !ninepfuseMissing()
   );
   const served = `${folder}/far`;
-  // The first is that of sshfs.
+  // The first mount point is for sshfs, and the others are for the clients.
   const mounts = Array.from({ length: 1 + clients.length }, (_, i) => `${folder}/far-mount-${i}`);
   const count = Math.min(rounds, ROUNDS_MAX);
   const model = `${folder}/far-model`;
