@@ -73,6 +73,11 @@ export async function loggedReason(tree: Tree, path: string, thrown: unknown): P
   return reason === reasonOf(thrown) ? undefined : reason;
 }
 
+/** The node's reason in a text of `failureOn`, if it gave one. */
+export function nodeReasonIn(failure: string): string | undefined {
+  return failure.split(REASON_LINE)[1];
+}
+
 /** The message with the errno's name behind its phrase. */
 export function withErrnoName(thrown: unknown): string {
   const [phrase, ...reason] = reasonOf(thrown).split(REASON_LINE);

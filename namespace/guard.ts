@@ -90,13 +90,19 @@ export class Guard {
     if (decision?.effect === "deny") throw this.#refusal(user, action, this.files.path(node, name), decision);
   }
 
-  #refusal({ name }: User, action: string, path: string, { rule, isWritten }: Decision): NineError {
+  #refusal(
+    { name }: User,
+    action: string,
+    path: string,
+    { rule, isWritten, isForPeer }: Decision,
+  ): NineError {
     const error = new NineError("EACCES", `${name} may not ${action} ${path}: ${rule}`);
     if (isWritten) {
       this.auditor?.record({ user: name, action, path, effect: "deny", rule });
       this.#reported.add(error);
     }
-    return error;
+    // Only an error with an `ownerMessage` has its text sent along with the errno.
+    return isForPeer ? Object.assign(error, { ownerMessage: error.message }) : error;
   }
 
   /** Whether this error is a refusal that was already passed to the auditor. */

@@ -1,4 +1,5 @@
 import { isWithin } from "../os/mod.ts";
+import { shellWord } from "../lib/text/shell_word.ts";
 import type { Action, Decision } from "./rule.ts";
 
 /** A subtree that another node may read, and its further rights there. */
@@ -7,6 +8,10 @@ export interface Export {
   readonly path: string;
   readonly write: boolean;
   readonly compute: boolean;
+  /** The level of attestation that the node has met for it. */
+  readonly require?: string;
+  /** Set for a resource of the machine, such as a device, which `allow` in lux9.yaml opens. */
+  readonly isGrant?: boolean;
 }
 
 /** Each reader gets the events of the directories that it may list. */
@@ -27,9 +32,9 @@ const FOLLOWS: Decision = {
 };
 const LEADS_THERE: Decision = { effect: "allow", rule: "the directory leads to what is exported" };
 const NOT_EXPORTED: Decision = { effect: "deny", rule: "no export in lux9.yaml has this path" };
-const READ_ONLY: Decision = {
+const READ_ONLY_GRANT: Decision = {
   effect: "deny",
-  rule: 'the path is exported for reading only: "write: true" in lux9.yaml allows changes',
+  rule: "it is allowed for reading only: lux9 mesh allow with --write allows changes",
 };
 const NO_COMPUTING: Decision = {
   effect: "deny",
@@ -51,7 +56,12 @@ const BIND: Decision = { effect: "deny", rule: "only the owner may change the na
  * 5. read `/log/events`, and nothing else of the log,
  * 6. read its own refused saves and send jobs, if it may compute anywhere.
  */
-export function mayExported(exports: readonly Export[], action: Action, path: string): Decision {
+export function mayExported(
+  exports: readonly Export[],
+  action: Action,
+  path: string,
+  who = "NODE",
+): Decision {
   if (action === "bind") return BIND;
   const computed = COMPUTE_PATH.exec(path);
   if (
@@ -60,7 +70,7 @@ export function mayExported(exports: readonly Export[], action: Action, path: st
   ) {
     return exports.some(({ compute }) => compute) ? ALLOW : NO_COMPUTING;
   }
-  if (computed) return mayCompute(exports, action, computed[1] ?? "/");
+  if (computed) return mayCompute(exports, action, computed[1] ?? "/", who);
   if (isLog(path)) return mayFollow(action, path);
   if (isWithin(path, OTHERS)) return NOT_EXPORTED;
   const holding = exports.filter((one) => isWithin(path, one.path));
@@ -70,12 +80,27 @@ export function mayExported(exports: readonly Export[], action: Action, path: st
   if (action === "walk" || action === "read") return ALLOW;
   if (action === "compute") return holding.some(({ compute }) => compute) ? ALLOW : NO_COMPUTING;
   const writable = holding.filter(({ write }) => write);
-  if (writable.length === 0) return READ_ONLY;
+  if (writable.length === 0) return readOnly(holding, who);
   if (action === "remove" && writable.every((one) => one.path === path)) return EXPORT_STAYS;
   return ALLOW;
 }
 
-function mayCompute(exports: readonly Export[], action: Action, target: string): Decision {
+/** Names the innermost export with all its terms, since `lux9 mesh allow` replaces them. */
+function readOnly(holding: readonly Export[], who: string): Decision {
+  const { path, compute, require, isGrant } = holding.reduce((a, b) => b.path.length > a.path.length ? b : a);
+  if (isGrant) return READ_ONLY_GRANT;
+  const words = [who.replace(/^node:/, ""), path, "--write"];
+  if (compute) words.push("--compute");
+  if (require) words.push("--require", require);
+  const command = `lux9 mesh allow ${words.map(shellWord).join(" ")}`;
+  return {
+    effect: "deny",
+    rule: `it is exported for reading only. To allow changes, run on the node that exports it: ${command}`,
+    isForPeer: true,
+  };
+}
+
+function mayCompute(exports: readonly Export[], action: Action, target: string, who: string): Decision {
   const computing = exports.filter(({ compute }) => compute);
   if (computing.length === 0) return NO_COMPUTING;
   if (action === "walk" || action === "read" || action === "compute") {
@@ -84,7 +109,7 @@ function mayCompute(exports: readonly Export[], action: Action, target: string):
   if (action !== "write") return COMPUTED_STAYS;
   // Saving a view runs a module, and writes the source.
   const computes = mayExported(computing, "compute", target);
-  return computes.effect === "deny" ? computes : mayExported(exports, "write", target);
+  return computes.effect === "deny" ? computes : mayExported(exports, "write", target, who);
 }
 
 function mayFollow(action: Action, path: string): Decision {

@@ -35,7 +35,7 @@ export function may(subject: Subject, action: Action, path: () => string, positi
   const { exports } = subject;
   if (action === "sync") return exports ? SHARED : SYNC;
   if (action === "borrow" && subject.standing === "claimed") return exports ? BORROWS_HERE : BORROWS_OWN;
-  if (exports) return mayExported(exports, action === "attach" ? "walk" : action, path());
+  if (exports) return mayExported(exports, action === "attach" ? "walk" : action, path(), subject.name);
   if (subject.standing === "claimed") return action === "bind" ? BIND : CLAIMED;
   return isChange(action) ? NONE_ONLY_READS : NONE_READS;
 }

@@ -34,6 +34,8 @@ export interface Decision {
   readonly rule: string;
   /** The rule comes from a policy file. */
   readonly isWritten?: true;
+  /** Another node may read `rule`, since it tells only of that node's own rights. */
+  readonly isForPeer?: true;
 }
 
 /** One rule of a policy file. */

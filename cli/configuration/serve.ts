@@ -1,37 +1,82 @@
-import { resolve } from "node:path";
+import { posix, resolve } from "node:path";
 import type { Command } from "../command_line/command.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { printAnswer, summaryOf } from "./print_answer.ts";
 import { request } from "./request.ts";
 import { Exit } from "../exit.ts";
-import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
+import {
+  type ConnectAndJsonOptions,
+  type ConnectOptions,
+  connectToNode,
+  withConnectOptions,
+} from "../connect.ts";
+import { whereWords } from "../../services/jobs/where_words.ts";
+import type { Answer } from "../../services/configuration/requests.ts";
+
+interface Options extends ConnectAndJsonOptions {
+  readonly allow?: string[];
+  readonly write?: boolean;
+}
 
 export function define(command: Command): void {
   withConnectOptions(command)
     .argument("<folder>", "a folder of the node's machine")
     .argument("<path>", "where it appears in the tree")
+    .option(
+      "--allow <node>",
+      "this node of the mesh may read it; can be given several times",
+      (node: string, earlier: string[] = []) => [...earlier, node],
+    )
+    .option("--write", "with --allow: it may change files too")
     .option("--json", "as JSON")
     .details(`
 Mounts the folder now, and adds it to "mounts" in lux9.yaml. lux9 rollback
 undoes that; later, remove its line from lux9.yaml and run lux9 apply.
+--allow also does what lux9 mesh allow does, and lux9 mesh deny takes that back.
 
 Examples:
   lux9 serve ~/photos /photos
-  lux9 serve . /project`)
+  lux9 serve . /project
+  lux9 serve ~/project /project --allow beta --write
+  lux9 mount alpha:/project ~/project                   on beta`)
     .action(serve);
 }
 
-async function serve(
-  folder: string,
-  path: string,
-  { json, ...options }: ConnectAndJsonOptions,
-): Promise<void> {
+async function serve(folder: string, path: string, { json, allow, write, ...where }: Options): Promise<void> {
   if (folder === "" || !path.startsWith("/")) {
     throw new Exit(
       "usage",
       "Give a folder, and then an absolute path in the tree: lux9 serve ~/photos /photos",
     );
   }
-  const answer = await request(options, ["serve", resolve(withUserFolder(folder)), path]);
+  if (write && !allow) throw new Exit("usage", "--write needs --allow NODE: your own node may always write");
+  const mount = () => mountFolder(resolve(withUserFolder(folder)), path, where);
+  if (allow) {
+    const { serveToNodes } = await import("./serve_to_nodes.ts");
+    return await serveToNodes(mount, { path: posix.resolve(path), nodes: allow, write, json }, where);
+  }
+  const answer = await mount();
   printAnswer(answer, json, summaryOf(answer));
+}
+
+async function mountFolder(folder: string, path: string, where: ConnectOptions): Promise<Answer> {
+  const wasTaken = await isInTree(path, where);
+  const answer = await request(where, ["serve", folder, path]);
+  if (!wasTaken || answer.changes.length === 0) return answer;
+  const warning =
+    `The folder hides what the tree had at ${path}. To undo that, remove its line from lux9.yaml, and run lux9 apply${
+      whereWords(where)
+    }`;
+  return { ...answer, warnings: [...answer.warnings, warning] };
+}
+
+async function isInTree(path: string, where: ConnectOptions): Promise<boolean> {
+  try {
+    await using tree = await connectToNode(where);
+    await tree.stat(path);
+    return true;
+  } catch {
+    // The command also works without a node, and the request reports any other problem.
+    return false;
+  }
 }

@@ -9,7 +9,6 @@ export const TOPICS: readonly string[] = [...new Set(COMMANDS.map(({ group }) =>
 
 export const SHORT_HELP: string = fitted(`Usage: lux9 COMMAND [options]
 One tree of files across your machines, in which a file can be a function.
-
   demo              see three nodes at work, in a minute
   init, up, down    set up, start and stop this node
   status --short    is all in sync and backed up? If not, what to do
@@ -22,6 +21,7 @@ ${styled("bold", "Mount the tree")}
 ${styled("bold", "Run nodes in a mesh")}
   mesh init         create a mesh
   invite, join      add a machine to it
+  deploy            install Lux9 on other machines over ssh, and add them
   share, subscribe  keep a folder (--sync) or a volume on several machines
 ${styled("bold", "Write translators")}
   translator, run   write files that are computed, and try them
@@ -36,6 +36,7 @@ const WAYS = `Serve, sync, mount or link?
   lux9 vault add DIR DISK  backs a folder up
   lux9 serve DIR PATH      shows a folder in the tree, without copy or history
   lux9 mount DIR           shows the whole tree as a folder, while the node runs
+  lux9 mount NODE:PATH DIR shows another node's folder, as sshfs does
   lux9 share-link PATH     makes a link that you can send to somebody
   lux9 link FILE           keeps single dotfiles the same on your machines`;
 
@@ -65,7 +66,10 @@ export const GUESSES: readonly (readonly [words: readonly string[], commands: re
   [["versions"], ["history"]],
   [["check", "health"], ["status", "doctor"]],
   [["upgrade"], ["update"]],
-  [["ssh"], ["cpu"]],
+  [["ssh"], ["cpu", "deploy"]],
+  [["sshfs", "export"], ["serve FOLDER PATH --allow NODE", "mount NODE:PATH FOLDER"]],
+  [["ping"], ["mesh ping NODE", "mesh peers"]],
+  [["allow", "deny"], ["mesh allow", "mesh deny"]],
   [["gui", "web"], ["open"]],
 ];
 

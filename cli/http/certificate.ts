@@ -29,7 +29,7 @@ async function certificate(
   if (!authority) {
     throw new NineError(
       "ENOENT",
-      "This node has no authority: lux9 up --http 0.0.0.0:8443,mesh-ca makes one",
+      'This node has no authority: to make one, add http: ["0.0.0.0:8443,mesh-ca"] to lux9.yaml, and run lux9 apply',
     );
   }
   if (names.length === 0) {

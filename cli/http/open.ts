@@ -1,4 +1,5 @@
 import type { Command } from "../command_line/command.ts";
+import type { Tree } from "../../9p/mod.ts";
 import { SETUP_MINUTES, Tokens } from "../../faces/access/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { NineError } from "../../os/mod.ts";
@@ -7,6 +8,7 @@ import { note, print } from "../output.ts";
 import { connectToNode } from "../connect.ts";
 import type { ProcStatus } from "../../services/proc/mod.ts";
 import { requestGrant } from "../../services/setup/grant_socket.ts";
+import { listenersOf, startLoopbackListener } from "./listeners.ts";
 
 interface Options {
   readonly home?: string;
@@ -22,6 +24,7 @@ export function define(command: Command): void {
     .details(`
 The link signs you in as the node's owner. It works once, within two minutes.
 For ${SETUP_MINUTES} minutes, that browser may also set up folders, backups and a mesh.
+If the node serves no HTTP, it starts to do so on 127.0.0.1, until it stops.
 
 Examples:
   lux9 open
@@ -32,13 +35,8 @@ Examples:
 
 async function open(options: Options): Promise<void> {
   await using tree = await connectToNode(options);
-  const { http = [] }: { http?: string[] } = JSON.parse(
-    await tree.readText("/status.json"),
-  );
-  const url = http.find((url) => url.startsWith("http:")) ?? http[0];
-  if (url === undefined) {
-    throw new NineError("ENOENT", "The node serves no HTTP: start it with lux9 up --http 127.0.0.1:8090");
-  }
+  const home = homeOf(options.home);
+  const url = await webAddress(tree, home);
   // Another program may have the port now, and would get the ticket. Older nodes have no such file.
   const row = await tree.readFile("/proc/http/status.json")
     .then((bytes): ProcStatus => JSON.parse(new TextDecoder().decode(bytes))).catch(() => undefined);
@@ -46,7 +44,6 @@ async function open(options: Options): Promise<void> {
     throw new NineError("ECONNREFUSED", `The Worker for HTTP ${row.trouble}: see lux9 ps`);
   }
   const expires = new Date(Date.now() + TICKET_MS).toISOString();
-  const home = homeOf(options.home);
   const tokens = new Tokens(httpFolder(home));
   async function link(uid?: number): Promise<string> {
     const { token, text } = await tokens.create({ kind: "ticket", name: "lux9 open", expires, uid });
@@ -64,6 +61,18 @@ async function open(options: Options): Promise<void> {
   if (browser && launch(browser, await link(Deno.uid()!))) {
     note("If no browser opens, use this link within two minutes");
   } else note("Open this link in a browser within two minutes");
+}
+
+async function webAddress(tree: Tree, home: string): Promise<string> {
+  const { http = [] } = await listenersOf(tree);
+  if (http.length > 0) return http.find((url) => url.startsWith("http:")) ?? http[0];
+  await startLoopbackListener(tree, home);
+  const { httpUntilStop } = await listenersOf(tree);
+  if (httpUntilStop === undefined) {
+    throw new NineError("ECONNREFUSED", "The node's HTTP listener did not start: see lux9 status");
+  }
+  note(`The node now serves the web UI at ${httpUntilStop}, for this machine only, until it stops`);
+  return httpUntilStop;
 }
 
 function launch(browser: string, link: string): boolean {

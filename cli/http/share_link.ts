@@ -11,6 +11,7 @@ import { secondsOf } from "../command_line/option_values.ts";
 import { note, print, printJson, printLines, table, visible } from "../output.ts";
 import { connectToNode } from "../connect.ts";
 import { cleanPath } from "../tree_paths.ts";
+import { lastingListenerStep, listenersOf } from "./listeners.ts";
 import { ofPresentUsers } from "./present_users.ts";
 import { treePath } from "../paths/locate.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
@@ -57,12 +58,19 @@ Examples:
 async function create(given: string, options: Options): Promise<void> {
   const path = await treePath(given, options, { changes: true, mustExist: true });
   await using tree = await connectToNode(options);
-  const { http = [] }: { http?: string[] } = JSON.parse(await tree.readText("/status.json"));
+  const { http = [], httpUntilStop } = await listenersOf(tree);
   // Older nodes have no such file.
   const reachable = reachableSite(await tree.readText("/http.outer").then(JSON.parse).catch(() => http));
   const site = reachable ?? http.find((url) => url.startsWith("https:")) ?? http[0];
   if (site === undefined) {
-    throw new NineError("ENOENT", "The node serves no HTTP: start it with lux9 up --http 127.0.0.1:8090");
+    throw new NineError("ENOENT", `The node serves no HTTP: ${lastingListenerStep(homeOf(options.home))}`);
+  }
+  if (site === httpUntilStop) {
+    note(
+      `The port of this link changes when the node restarts. For a lasting one, ${
+        lastingListenerStep(homeOf(options.home))
+      }`,
+    );
   }
   const expires = options.expires === undefined ? undefined : new Date(Date.now() + options.expires * 1000);
   const documents = options.automerge &&

@@ -5,6 +5,8 @@ import { warn } from "../output.ts";
 import type { ConnectOptions } from "../connect.ts";
 
 export interface MountOptions extends ConnectOptions {
+  /** `NODE:PATH` as typed. `aname` is the same folder in this node's tree. */
+  readonly source?: string;
   readonly with?: string;
   readonly dryRun?: boolean;
   readonly foreground?: boolean;

@@ -34,7 +34,7 @@ export async function prepareMount(folder: string, options: MountOptions): Promi
   const announce = () => {
     progress.end();
     const how = `with ${way}. To unmount it: lux9 umount ${shellWord(folder)}`;
-    print(`${formatAddress(address)} is mounted on ${folder} ${how}`);
+    print(`${options.source ?? formatAddress(address)} is mounted on ${folder} ${how}`);
     // A daemon in the background has lost its standard error by now.
     if (way === "9pfuse") {
       HAZARDS_OF_9PFUSE.forEach((hazard) => options.foreground ? log(hazard) : warn(hazard));

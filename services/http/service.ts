@@ -7,11 +7,17 @@ import { listeners } from "../listeners/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { outbound } from "../outbound/service.ts";
 import { users } from "../users/service.ts";
+import { Serial } from "../../lib/async/serial.ts";
+import { splitWords } from "../../servers/ctl/mod.ts";
 import { hasAddress, missingAddressText, waitingText } from "../../lib/io/own_address.ts";
+
+/** Any free port, so that it cannot take one that another node or a later setting needs. */
+const LOOPBACK = "127.0.0.1:0";
+const USAGE = "http loopback";
 
 /**
  * Serves the faces where `http` in lux9.yaml and `--http` say. Their Worker is a client of the home's own socket. A change of
- * its listeners or of the users replaces the Worker.
+ * its listeners or of the users replaces the Worker. The line `http loopback` of `/ctl` adds a listener until the node stops.
  */
 export const http = declareService({
   name: "http",
@@ -22,12 +28,18 @@ export const http = declareService({
   async start({ home, config, launch, onRested }, needs) {
     let running: RunningHttp | undefined;
     let served = { texts: [] as string[], users: needs.users.running() };
+    let applied: Config = config;
+    let hasLoopback = false;
+    const serial = new Serial();
     const wanted = ({ http = [] }: Config) =>
-      launch && launch.onlySocket === undefined ? withFlags(http, launch.http ?? []) : [];
+      launch && launch.onlySocket === undefined
+        ? [...withFlags(http, launch.http ?? []), ...hasLoopback ? [LOOPBACK] : []]
+        : [];
     const changes = (next: Config) =>
       listChanges("http", served.texts, wanted(next), ["serve", "stop serving"]);
 
     async function apply(config: Config): Promise<void> {
+      applied = config;
       const known = needs.users.running();
       const web = needs.outbound.webSettings();
       running?.configureWeb(web);
@@ -58,12 +70,31 @@ export const http = declareService({
       served.texts = wanted(config);
     }
 
+    async function addLoopback(): Promise<void> {
+      if (hasLoopback) return;
+      hasLoopback = true;
+      try {
+        await apply(applied);
+      } catch (thrown) {
+        hasLoopback = false;
+        await apply(applied);
+        throw thrown;
+      }
+    }
+
     await apply(config);
     const waiting = () => running?.listening().waiting ?? [];
     const urls = () => without(running?.listening().urls ?? [], waiting().map(({ address }) => address));
     return {
       urls,
       waiting,
+      usage: USAGE,
+      commands: {
+        http(line) {
+          if (splitWords(line).join(" ") === USAGE) return serial.run(addLoopback);
+          throw new NineError("EINVAL", `${JSON.stringify(line)}: write ${USAGE}`);
+        },
+      },
       files: {
         "http.outer": {
           isListed: false,
@@ -72,6 +103,7 @@ export const http = declareService({
       },
       status: () => ({
         ...running && { http: urls() },
+        ...running && hasLoopback && { httpUntilStop: running.listening().urls.at(-1) },
         ...waiting().length > 0 && { httpWaiting: waitingText(waiting()) },
         ...running?.troubles().length && { httpTrouble: running.troubles().join("; ") },
       }),
@@ -90,8 +122,8 @@ export const http = declareService({
         }
         return planned;
       },
-      apply,
-      stop: () => running?.stop(),
+      apply: (config) => serial.run(() => apply(config)),
+      stop: () => serial.run(() => running?.stop()),
     };
   },
 });

@@ -9,7 +9,7 @@ import { Exit } from "../../exit.ts";
 import { requireOption, unattestedText } from "../attestation_lines.ts";
 import { meshStatusOf, orderMesh, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
-import { note, print, printJson, printLines, visible } from "../../output.ts";
+import { note, print, printJson, printLines, shellWord, visible } from "../../output.ts";
 import { askIn } from "../../policies/ask.ts";
 import { type ConnectAndJsonOptions, type ConnectOptions, withConnectOptions } from "../../connect.ts";
 import type { AllowedNode } from "../../../services/mesh/mod.ts";
@@ -55,6 +55,7 @@ export function defineAllow(command: Command): void {
 The other node finds the path at /n/NODE/PATH. It reads there whatever the
 owner of this node reads. No path includes the network, the processor or a
 device. What is allowed stands in lux9.yaml, under export and allow.
+For a folder that is not in the tree yet, use lux9 serve --allow.
 
 A host is a name, an address, a range like 10.0.0.0/24, or *. A port may be a
 range like 8000-8099, or *. The host * leaves out loopback and link-local.
@@ -63,13 +64,20 @@ Examples:
   lux9 mesh allow beta /data
   lux9 mesh allow beta /photos --write
   lux9 ls /n/alpha/data                 on beta
+  lux9 mount alpha:/photos ~/photos     on beta
   lux9 mesh allow beta --net 127.0.0.1:5432 --net '10.0.0.0/24:*'
   lux9 mesh allow beta --cpu
   lux9 mesh allow beta --dev meter`)
-    .action(allow);
+    .action((node: string, path: string | undefined, options: Options) => allow(node, path, options));
 }
 
-async function allow(node: string, typed: string | undefined, options: Options): Promise<void> {
+/** Gives a node the rights of the options, and tells the user of them by `say`. */
+export async function allow(
+  node: string,
+  typed: string | undefined,
+  options: Options,
+  say = print,
+): Promise<void> {
   if (options.inherit) {
     if (typed !== undefined) {
       throw new Exit("usage", "--inherit passes on all rights of that name, and takes no path");
@@ -111,9 +119,9 @@ async function allow(node: string, typed: string | undefined, options: Options):
   const paths = path === undefined
     ? []
     : [{ path, write: write === true, compute: compute === true, require }];
-  printLines(sentences({ node, paths, net, listen, cpu, dev: devices }));
+  for (const line of sentences({ node, paths, net, listen, cpu, dev: devices })) say(line);
   for (const line of exposed) note(visible(line));
-  if (isMissing) note(visible(`The tree of this node has no ${path} yet: see lux9 ls /`));
+  if (isMissing) note(visible(missingText(node, path!, options)));
   if (unattested) note(unattestedText(unattested));
   else if (!require && reading?.effect === "deny") {
     note(visible(`The entry has no effect on reading ${path} yet: ${reading.rule}`));
@@ -124,6 +132,24 @@ async function allow(node: string, typed: string | undefined, options: Options):
         whereWords(options)
       } ends its jobs and takes this back`,
     );
+  }
+}
+
+/** People who know sshfs give a folder of the machine. An export never serves one by itself. */
+function missingText(node: string, path: string, options: Options): string {
+  const missing = `The tree of this node has no ${path} yet`;
+  if (!isFolderOfMachine(path) || options.addr !== undefined) return `${missing}: see lux9 ls /`;
+  // The path stays the same, so that the entry that was just saved applies.
+  const serve = `lux9 serve ${shellWord(path)} ${shellWord(path)}${whereWords(options)}`;
+  return `${missing}, so ${node} sees nothing. To serve this machine's folder there: ${serve}`;
+}
+
+function isFolderOfMachine(path: string): boolean {
+  try {
+    return Deno.statSync(path).isDirectory;
+  } catch {
+    // A folder that this user cannot see is none to serve.
+    return false;
   }
 }
 

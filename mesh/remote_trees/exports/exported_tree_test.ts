@@ -85,7 +85,10 @@ Deno.test("another node sees its exports and the directories above them, whateve
   const { user, path, reason } = both.reports.at(-1)!;
   assert.equal(user.name, "node:beta");
   assert.equal(path, "/data/pub/a.csv");
-  assert.match(reason, /node:beta may not setattr \/data\/pub\/a.csv: .*"write: true" in lux9.yaml/);
+  assert.match(
+    reason,
+    /node:beta may not setattr \/data\/pub\/a.csv: .*: lux9 mesh allow beta \/data\/pub --write/,
+  );
 });
 
 Deno.test("an export of / leaves out control files and the trees of other nodes", async () => {
