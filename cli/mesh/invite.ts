@@ -2,7 +2,6 @@ import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
 import { createInvitation, USES_MAX } from "../../faces/client/invitation/mod.ts";
 import { numberWithin, secondsOf } from "../command_line/option_values.ts";
-import { forwardAdvice } from "./forward_advice.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "./with_mesh.ts";
 import { withVaultWarnings } from "./with_vault_warnings.ts";
@@ -97,11 +96,8 @@ async function invite(
     );
     if (replace !== undefined) await warnAfterRevocation(tree, replace, { isReplaced: true });
     if (forward !== undefined) {
-      note(
-        `No node has a public address. To join from another network, ${forwardAdvice(forward)}${
-          inviter.yggdrasil === undefined ? "" : ", or run Yggdrasil on the new one too"
-        }`,
-      );
+      const networks = `this local network${inviter.yggdrasil === undefined ? "" : " and over Yggdrasil"}`;
+      note(`The invitation works in ${networks}. For other networks, see lux9 mesh netcheck`);
     }
     return line;
   });

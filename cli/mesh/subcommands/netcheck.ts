@@ -1,5 +1,4 @@
 import type { Command } from "../../command_line/command.ts";
-import { forwardAdvice } from "../forward_advice.ts";
 import { meshStatusOf, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { whyUnconnected } from "../why_unconnected.ts";
 import { withMesh } from "../with_mesh.ts";
@@ -62,4 +61,10 @@ async function netcheck({ json, ...options }: ConnectAndJsonOptions): Promise<vo
       print(`For nodes in other networks, ${forwardAdvice(forward)}`);
     }
   });
+}
+
+/** The steps after which a node in another network can join. A node does not know its router's address, so forwarding is not enough. */
+function forwardAdvice(port: number): string {
+  return `forward TCP port ${port} to this machine on your router, add mesh: {announce: ["tcp!HOST!${port}"]} to lux9.yaml ` +
+    "with the router's public address or name as HOST, run lux9 apply, and then lux9 invite for a new invitation";
 }

@@ -46,8 +46,9 @@ interopTest(
       until("guest answers", async () => (await laptop.try("mesh", "ping", "guest")).code === 0, WAIT_MS);
 
     await server.run("mesh", "init", "lab", "--name", "server");
+    assert.match((await server.try("invite")).err, /see lux9 mesh netcheck/);
     const [, port, yaml] = /forward TCP port (\d+) .* add (.*) to lux9.yaml/.exec(
-      (await server.try("invite")).err,
+      await server.run("mesh", "netcheck"),
     )!;
     await shellOn(network, "rserver", FORWARD, port);
     await apply(yaml.replace("HOST", "typo.example.org"));

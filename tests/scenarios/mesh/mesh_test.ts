@@ -111,7 +111,7 @@ Deno.test("the commands of a mesh work on a home without a node", async () => {
     await here("mesh", "allow", "alpha", "/data");
     const { out, err } = await lux9("invite", "--home", home);
     assert.match(out, /^lux9a\w+\n$/);
-    assert.match(err, /forward TCP port \d+[^]*ran only for this command/);
+    assert.match(err, /see lux9 mesh netcheck[^]*ran only for this command/);
     await using _beta = await TestNode.start({ home, data: "volume" });
     const read = () => lux9("cat", "/n/beta/data/note", "--home", alpha.home);
     await until("alpha reads at beta", async () => (await read()).out === ON_LOOPBACK, 20_000);
