@@ -3,7 +3,6 @@ import { NineError } from "../../os/mod.ts";
 import type { Account } from "./accounts.ts";
 import type { RequestContext, User } from "./file_server.ts";
 import type { Request } from "./request.ts";
-import type { KernelInode } from "./kernel_inode.ts";
 import type { LateRead } from "./late_read.ts";
 
 /** A fid's use beyond naming a file. */
@@ -43,24 +42,6 @@ export interface Listing {
 
 export type OpenUse = Extract<Use, { kind: "open" }>;
 
-/** An open file of 9pfuse that may have O_APPEND: see dialects/appends.ts. */
-export interface Appender {
-  /** Where its client believes that its last write ended. */
-  end: number | undefined;
-  /** One of its writes went to the real end instead, so its client's offsets no longer hold. */
-  isMoved: boolean;
-  /** The length that the kernel believed at the open. Undefined for the file's creator. */
-  readonly sizeAtOpen: number | undefined;
-  /** Its first write was at the end of a file that it has not created, so the file is probably a log. */
-  continuesFile: boolean;
-  /** All its writes were short and ended a line, unlike those of a copy. */
-  writesLines: boolean;
-  /** Its server does not know the file's length at once. */
-  isFar: boolean;
-  /** Until then, its next write is not checked. */
-  burstEndsMs: number;
-}
-
 /** A client's name for a node, with what it has done to it. */
 export class Fid {
   use: Use = { kind: "idle" };
@@ -73,9 +54,6 @@ export class Fid {
   isDiscarded = false;
   /** Whether its file takes writes that the client may have split, from the first such write on. */
   wholeCheck: Promise<void> | "passed" | undefined;
-  /** Only for the files of 9pfuse. */
-  inode: KernelInode | undefined;
-  appender: Appender | undefined;
   /** In 9P2000: the symbolic link by which `node` was reached. */
   link: unknown;
 

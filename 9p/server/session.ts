@@ -1,7 +1,8 @@
 import { type Codec, codecOf, typeName } from "../wire/codec.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Pages } from "../../lib/pages/page.ts";
-import { errorText, ninePFuseErrorText, plan9ErrorText } from "../error_text.ts";
+import { ALLOW_STALE_SUFFIX, MAX_READ_SUFFIX } from "../address.ts";
+import { errorText, isPlan9Kernel, plan9ErrorText } from "../error_text.ts";
 import { phraseOf } from "../phrases.ts";
 import type { Dialect } from "../wire/field.ts";
 import { type Body, type Message, MESSAGES, type RName } from "../wire/messages.ts";
@@ -13,6 +14,7 @@ import type { FileServer, MaybePromise, User } from "./file_server.ts";
 import { handlersOf } from "./dialects/handlers.ts";
 import { fidOf, GatedRequest } from "./gated_request.ts";
 import type { LeaseServer, Listener } from "./listener.ts";
+import { NinePFuse } from "./dialects/ninepfuse/mod.ts";
 import type { Replies } from "./replies.ts";
 import { replyLerror } from "./reply_lerror.ts";
 import { Request } from "./request.ts";
@@ -93,13 +95,10 @@ export class Session {
   msize: number;
   /** Whether the client is Plan 9's kernel. Undefined until its first Tattach. */
   isPlan9: boolean | undefined;
-  is9pfuse = false;
-  /** Whether the client is a 9pfuse that `lux9 mount` has started, with the mount option max_read. */
-  hasMaxRead = false;
+  /** Set if the client is 9pfuse, which needs rules of its own. */
+  ninePFuse: NinePFuse | undefined;
   /** Whether the client is `lux9 mount --allow-stale`, which takes answers about other nodes' files that are a second old. */
   allowsStale = false;
-  /** Whether the client says that it runs as root. That grants nothing: see dialects/read_only_files.ts. */
-  isRoot = false;
   codec: Codec = codecOf("9P2000");
   readonly fids = new Map<number, Fid>();
   /** The bytes held by fids that read or write extended attributes. */
@@ -128,6 +127,19 @@ export class Session {
   constructor(readonly engine: Engine, readonly listener: Listener, readonly outlet: Outlet) {
     this.server = engine.server;
     this.msize = engine.msizeFirst;
+  }
+
+  /** Tells from a Tattach which client has sent it. */
+  recognizeClient(fid: number, uname: string, aname: string): void {
+    this.ninePFuse = NinePFuse.recognize(this, uname, aname);
+    this.allowsStale = aname.endsWith(
+      ALLOW_STALE_SUFFIX + (this.ninePFuse?.hasMaxRead ? MAX_READ_SUFFIX : ""),
+    );
+    this.isPlan9 ??= isPlan9Kernel(this.msize, fid);
+  }
+
+  get is9pfuse(): boolean {
+    return this.ninePFuse !== undefined;
   }
 
   /** Handles one message, whose body is the rest of `from`. A failure becomes an error reply. */
@@ -313,7 +325,7 @@ export class Session {
 
   #errorText(errno: number, request: Request): string {
     if (this.dialect !== "9P2000") return phraseOf(errno);
-    if (this.is9pfuse) return ninePFuseErrorText(errno, this.hasMaxRead);
+    if (this.ninePFuse) return this.ninePFuse.errorText(errno);
     return this.isPlan9 ? plan9ErrorText(errno, request.name) : errorText(errno);
   }
 

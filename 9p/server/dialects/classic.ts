@@ -1,11 +1,11 @@
 /** The requests that 9P2000 and 9P2000.u have and 9P2000.L does not. */
 import { NONUNAME } from "../../principal.ts";
-import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
+import { NineError } from "../../../os/mod.ts";
 import { canWrite, O, Qt, S } from "../../qid.ts";
 import { IOHDRSZ } from "../../wire/codec.ts";
 import type { Message } from "../../wire/messages.ts";
 import { Dm, DONT_TOUCH_LENGTH, type Stat } from "../../wire/stat.ts";
-import { becomeFile, openedAsMade, openFid, openNode } from "./common.ts";
+import { becomeFile, openedAsMade, openFid } from "./common.ts";
 import { type Fid, isDirectory } from "../fid.ts";
 import {
   type Attr,
@@ -24,13 +24,8 @@ import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { attempt, recover } from "../../../lib/async/maybe_promise.ts";
 import { flagsOf } from "../../flags_in_mode.ts";
-import { createOrRetry, noteCreated, openToRead, openToWrite, statInode } from "./changed_files.ts";
-import { noteTruncated } from "./appends.ts";
-import { noteSaving, watchSave } from "./failed_saves.ts";
-import { checkLink, orStale } from "./links.ts";
+import { orStale } from "./links.ts";
 import { noteNewFile, noteOpening } from "./copied_files.ts";
-import { checkFolderWritable, checkTruncatable, checkWritable } from "./read_only_files.ts";
-import { checkOpenable } from "./special_files.ts";
 
 export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
   Topen(session, { fid: number, mode }, request) {
@@ -40,38 +35,12 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
     if (isDirectory(session.server.qid(fid.node)) && ((flags & ~O.EXEC) !== O.RDONLY || removeOnClose)) {
       throw new NineError("EISDIR", `Open mode 0x${mode.toString(16)} for a directory: it can only be read`);
     }
-    checkOpenable(session, fid);
     noteOpening(session, number, fid, flags);
-    if (flags & O.TRUNC) noteTruncated(session, fid);
     if (canWrite(flags)) noteWriter(session, fid.node, number);
     // The parent's write permission is needed now, not at the clunk (rule R22).
     const allowed = removeOnClose ? session.server.removable?.(fid.named, request) : undefined;
     const open = () => openFid(session, fid, flags, removeOnClose, request);
-    const openIfWritable = () =>
-      then((flags & O.TRUNC ? checkTruncatable : checkWritable)(fid, request), open);
-    const openOther = async (node: unknown) => {
-      // The new file is reached by the target's name, so the fid would no longer stand for its link.
-      if (fid.link !== undefined) throw new NineError("ESTALE", "The link's target has just been replaced");
-      await becomeFile(
-        session,
-        number,
-        fid,
-        await openNode(session.engine, node, flags, request),
-        false,
-        request,
-      );
-      return { qid: session.server.qid(node), iounit: session.msize - IOHDRSZ };
-    };
-    const checked = fid.inode && fid.link !== undefined
-      ? then(allowed, () => checkLink(fid, request))
-      : allowed;
-    const opened = then(
-      checked,
-      () =>
-        mode === Open.READ || mode === Open.EXEC
-          ? openToRead(number, fid, request, open, openOther)
-          : openToWrite(number, fid, flags, request, openIfWritable),
-    );
+    const opened = then(allowed, () => session.ninePFuse?.open(number, fid, mode, request, open) ?? open());
     return session.during(fid, request, then(opened, (opened) => request.reply("Ropen", opened)));
   },
 
@@ -94,7 +63,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
     }
     const holder = session.server.holderOfNew?.(fid.node) ?? fid.node;
     const holderAttr = then(
-      checkFolderWritable(holder, request),
+      session.ninePFuse?.checkFolder(holder, request),
       () => session.server.getattr(holder, undefined, request),
     );
     const created = then(holderAttr, (dir) => {
@@ -109,7 +78,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       if (type === S.IFREG) {
         if (!session.server.create) return readOnly();
         const create = () => session.server.create!(fid.node, message.name, what, kept, request);
-        return then(createOrRetry(session, fid.node, message.name, create), became);
+        return then(session.ninePFuse?.create(fid.node, message.name, create) ?? create(), became);
       }
       if (!session.server.make) return readOnly();
       return then(session.server.make(fid.node, message.name, what, request), (node) => {
@@ -138,8 +107,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
       request,
       then(created, (node) => {
         if (canWrite(flags)) noteWriter(session, node, message.fid);
-        noteCreated(session, message.fid);
-        watchSave(session, session.fids.get(message.fid));
+        session.ninePFuse?.created(message.fid);
         if (type === S.IFREG) noteNewFile(session);
         request.reply("Rcreate", { qid: session.server.qid(node), iounit: session.msize - IOHDRSZ });
       }),
@@ -149,7 +117,8 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
   Tstat(session, { fid: number }, request) {
     request.needsLength = true;
     const fid = session.fid(number, request).asFile();
-    const describe = () => statInode(fid, request, () => statAsWritten(session, fid, request));
+    const stat = () => statAsWritten(session, fid, request);
+    const describe = () => session.ninePFuse?.stat(fid, request, stat) ?? stat();
     return session.during(
       fid,
       request,
@@ -175,8 +144,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
         const change = changeOf(session, stat, attr);
         const name = stat.name === "" || stat.name === server.name(fid.named) ? undefined : stat.name;
         if (name !== undefined) checkNewName(name);
-        if (change.size === 0) noteTruncated(session, fid);
-        const allowed = change.size === undefined ? undefined : checkTruncatable(fid, request);
+        const allowed = session.ninePFuse?.checkChange(fid, change, request);
         const applied = then(allowed, () => apply(session, fid, change, name, request));
         return then(applied, () => request.reply("Rwstat", {}));
       }),
@@ -215,8 +183,8 @@ function creation(
   }
   if (perm & Dm.LINK) throw new NineError("EOPNOTSUPP", "9P2000 has no hard links: 9P2000.u and .L have");
   const permissions = permissionsOfDm(perm, session.dialect!);
-  // Programs behind 9pfuse expect only their umask to apply: tar fills a directory while that is still private.
-  const mask = session.hasMaxRead ? 0 : type === S.IFDIR ? 0o777 : 0o666;
+  const folderMask = type === S.IFDIR ? 0o777 : 0o666;
+  const mask = session.ninePFuse?.creationMask ?? folderMask;
   const what: Creation = {
     mode: type | (permissions & (~mask | (dir.mode & mask))),
     uid: fid.user.name,
@@ -296,7 +264,8 @@ function apply(
   const { server } = session;
   const changes = Object.keys(change).length > 0;
   if (!changes && name === undefined) {
-    return noteSaving(session, fid, "fsync", () => server.fsync?.(fid.node, fid.handle, false, request));
+    const sync = () => server.fsync?.(fid.node, fid.handle, false, request);
+    return session.ninePFuse ? session.ninePFuse.sync(fid, sync) : sync();
   }
   const set = () => {
     if (!changes) return;
@@ -310,11 +279,8 @@ function apply(
   const oldName = server.name(fid.named);
   // A replaced file could not be restored, so a rename combined with other changes must not replace one.
   const noReplace = session.listener.strict || changes;
-  const renamed = recover(() => server.rename!(fid.named, dir, name, noReplace, request), (thrown) => {
-    // 9pfuse reads both as EINVAL, for which mv would speak of moving a folder into itself.
-    const isRefusedText = errnoOf(thrown) === Errno.EINVAL || errnoOf(thrown) === Errno.EILSEQ;
-    throw session.is9pfuse && isRefusedText ? new NineError("EPERM", reasonOf(thrown)) : thrown;
-  });
+  const rename = () => server.rename!(fid.named, dir, name, noReplace, request);
+  const renamed = session.ninePFuse ? session.ninePFuse.rename(rename) : rename();
   return then(renamed, () =>
     recover(set, (thrown) => {
       return then(server.rename!(fid.named, dir, oldName, true, request), () => {

@@ -10,21 +10,11 @@ import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { recover } from "../../../lib/async/maybe_promise.ts";
 import { NOBODY } from "../../principal.ts";
-import { bytesOfName } from "../../name_bytes.ts";
 import { follow, type Name } from "./links.ts";
 import { isInTheWay, isSpecial } from "./special_files.ts";
 
 /** About what an entry takes; a list asks for as many as may fit, and the rest is asked for again. */
 const ENTRY_BYTES = 80;
-
-/**
- * 9pfuse drops the entries that a program's buffer has no room for, and musl's has 2,048 bytes. An empty read makes 9pfuse
- * pass on the entries so far, and it reads on when the program asks for more. So it gets one after each such buffer, which
- * also has to hold the entry "." of 24 bytes.
- */
-const DIRENT_BYTES_MAX = 2048 - 24;
-/** The open directories whose next read is that empty one. */
-const pausing = new WeakSet<Fid>();
 
 /** The requested range of a listing, and the `room` in bytes that the reply has for it. */
 interface Part {
@@ -50,7 +40,9 @@ export function readDirectory(
       `A directory read at ${offset}; allowed: 0 and ${list.offset}, where the last ended`,
     );
   }
-  if (pausing.delete(fid) && offset !== 0) return request.reply("Rread", { data: new Uint8Array() });
+  if (session.ninePFuse?.pausesListing(fid, offset)) {
+    return request.reply("Rread", { data: new Uint8Array() });
+  }
   // Linux fills its buffer: after a short reply it asks for the rest of the same count, however little that
   // is, and takes an error there for one of the whole listing. A client whose buffer is really too small asks
   // for a different range.
@@ -73,7 +65,7 @@ export function readDirectory(
       list.offset = offset + page.bytes;
       list.cookie = page.cookie;
       list.end = end;
-      if (session.hasMaxRead && !page.isEmpty) pausing.add(fid);
+      if (!page.isEmpty) session.ninePFuse?.listed(fid);
       request.moved(page.data.byteLength);
       request.reply("Rread", { data: page.data });
     });
@@ -83,8 +75,8 @@ export function readDirectory(
 /** One reply's worth of whole entries. */
 class Page {
   readonly #out = new Writer();
-  /** The room that the entries take in the buffer of getdents64(2). */
-  #direntBytes = 0;
+  /** Says whether the client has room for one more entry, if it has a limit of its own. */
+  readonly #fits: ((name: string) => boolean) | undefined;
   cookie: U64;
 
   constructor(
@@ -94,6 +86,7 @@ class Page {
     readonly request: Request,
   ) {
     this.cookie = fid.opened("read").list.cookie;
+    this.#fits = session.ninePFuse?.listingRoom();
   }
 
   get bytes(): number {
@@ -169,12 +162,8 @@ class Page {
   }
 
   #put(entry: Entry, attr: Attr, target: string): boolean {
-    const { engine, dialect, hasMaxRead } = this.session;
-    if (hasMaxRead) {
-      // A header of 19 bytes, the name and its NUL, in multiples of 8.
-      this.#direntBytes += (19 + bytesOfName(entry.name).length + 8) & ~7;
-      if (this.#direntBytes > DIRENT_BYTES_MAX) return false;
-    }
+    const { engine, dialect } = this.session;
+    if (this.#fits?.(entry.name) === false) return false;
     const before = this.#out.length;
     writeStat(this.#out, statOf(entry.name, attr, target, engine.principals, dialect!), dialect!);
     if (this.#out.length > this.room) {

@@ -4,8 +4,6 @@
  * A typical handler looks up the request's fid, calls the `FileServer`, and replies. Handlers use `then`
  * instead of `await`, so that a server that answers at once costs no promise.
  */
-import { ALLOW_STALE_SUFFIX, MAX_READ_SUFFIX } from "../../address.ts";
-import { is9pfuse, isPlan9Kernel } from "../../error_text.ts";
 import { canWrite, O, type Qid, Qt } from "../../qid.ts";
 import { Errno, NineError } from "../../../os/mod.ts";
 import {
@@ -31,14 +29,9 @@ import { checkWhole } from "./split_writes.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { attempt } from "../../../lib/async/maybe_promise.ts";
-import { noteWalked } from "./changed_files.ts";
-import { writeAppending } from "./appends.ts";
 import { checkNotCopied } from "./copied_files.ts";
-import { checkNoFailedSave, noteSaving } from "./failed_saves.ts";
-import { checkFolderWritable } from "./read_only_files.ts";
 import { follow, isLink, noteLink } from "./links.ts";
 import { noteFailedRemoval, noteRemoval } from "./special_files.ts";
-import { mayBeContinued, readPiece } from "./split_reads.ts";
 import { readAfterLate } from "../late_read.ts";
 
 /** Limits one reply of a listing, since building millions of entries would delay all clients. */
@@ -93,12 +86,7 @@ export const common: Handlers<
   },
 
   Tattach(session, { fid, afid, uname, aname, nUname }, request) {
-    session.is9pfuse = session.dialect === "9P2000" && is9pfuse(session.msize, uname);
-    session.hasMaxRead = session.dialect === "9P2000" && aname.endsWith(MAX_READ_SUFFIX);
-    session.is9pfuse ||= session.hasMaxRead;
-    session.allowsStale = aname.endsWith(ALLOW_STALE_SUFFIX + (session.hasMaxRead ? MAX_READ_SUFFIX : ""));
-    session.isRoot = uname === "root";
-    session.isPlan9 ??= isPlan9Kernel(session.msize, fid);
+    session.recognizeClient(fid, uname, aname);
     session.checkFree(fid);
     if (afid !== NOFID) {
       throw new NineError(
@@ -144,7 +132,7 @@ export const common: Handlers<
       const read = fid.use.stream.read(wanted).then((data) => request.reply("Rread", { data }));
       return session.during(fid, request, read);
     }
-    const { handle } = fid.asFile().opened("read");
+    fid.asFile().opened("read");
     const qid = session.server.qid(fid.node);
     if (isDirectory(qid)) {
       if (session.dialect === "9P2000.L") {
@@ -158,8 +146,6 @@ export const common: Handlers<
       );
     }
     if (!session.server.read) throw new NineError("EOPNOTSUPP", "The file server cannot read files");
-    fid.inode?.read();
-    if (fid.appender?.isMoved === false) fid.appender = undefined;
     const { outlet, engine: { turn } } = session;
     const room = isStream(qid)
       ? Math.min(wanted, fid.lastReadBytes < STREAM_BYTES_MAX ? STREAM_BYTES_MAX : FLOWING_BYTES_MAX)
@@ -168,7 +154,7 @@ export const common: Handlers<
     const start = out.begin(MESSAGES.Rread.type, request.tag);
     try {
       if (room >= LENT_BYTES_MIN && room <= LENT_BYTES_MAX && outlet.canLend && !isStream(qid)) {
-        const lent = session.server.lend?.(fid.node, handle, offset, room, request);
+        const lent = lendFile(session, fid, offset, room, request);
         if (lent) {
           out.u32(lent.bytes);
           out.endLent(start, lent);
@@ -214,11 +200,8 @@ export const common: Handlers<
     }
     request.moved(data.byteLength);
     if (fid.use.kind === "xattr-write") return writeXattr(fid.use, offset, data, request);
-    const writing = noteSaving(session, fid, "write", () => writeFile(session, fid, offset, data, request));
-    const answered = then(writing, (count) => {
-      fid.inode?.wrote(offset + count);
-      request.reply("Rwrite", { count });
-    });
+    const written = writeFile(session, fid, offset, data, request);
+    const answered = then(written, (count) => request.reply("Rwrite", { count }));
     return session.during(fid, request, answered);
   },
 
@@ -234,11 +217,8 @@ export const common: Handlers<
       if (fid.node === fid.root) throw new NineError("EBUSY", "The root of the tree cannot be removed");
       if (!session.server.remove) throw new NineError("EROFS", "The file server cannot remove files");
       checkNotCopied(session, fid);
-      checkNoFailedSave(session, fid);
+      const allowed = session.ninePFuse?.checkRemoval(fid, request);
       if (session.dialect === "9P2000") noteRemoval(session, fid.named);
-      const allowed = session.hasMaxRead
-        ? checkFolderWritable(session.server.parent(fid.named), request)
-        : undefined;
       return then(allowed, () => session.server.remove!(fid.named, request));
     };
     const removed = attempt(remove, () => undefined, (thrown) => {
@@ -289,7 +269,7 @@ function walk(
     if (newfid !== number) {
       const walked = session.bind(newfid, node, fid.root, fid.user, request);
       noteLink(session, walked, link);
-      noteWalked(session, walked, wname.length === 0 ? fid : undefined);
+      session.ninePFuse?.walked(walked, wname.length === 0 ? fid : undefined);
     } else if (node !== fid.node) noteLink(session, session.rebind(number, fid, node, request), link);
     request.reply("Rwalk", { wqid });
   };
@@ -381,33 +361,32 @@ function isStream(qid: Qid): boolean {
 
 /** Reads from the fid's open file. The caller sends the reply. */
 export function readFile(
-  { server, hasMaxRead }: Session,
+  { server, ninePFuse }: Session,
   fid: Fid,
   offset: number,
   into: Uint8Array,
   request: Request,
 ): number | Promise<Uint8Array> {
-  const data = hasMaxRead && isStream(server.qid(fid.node)) && mayBeContinued(fid, into.length)
-    ? readSplit(server, fid, offset, into.length, request)
-    : fid.lateRead
-    ? readLate(server, fid, offset, into.length, request)
-    : server.read!(fid.node, fid.handle, offset, into, request);
+  const data = ninePFuse?.read(fid, offset, into.length, request) ?? (
+    fid.lateRead
+      ? readLate(server, fid, offset, into.length, request)
+      : server.read!(fid.node, fid.handle, offset, into, request)
+  );
   if (typeof data !== "number" && isStream(server.qid(fid.node))) request.consuming = { fid, offset, data };
   return data;
 }
 
-function readSplit(
-  server: FileServer,
-  fid: Fid,
-  offset: number,
-  count: number,
-  request: Request,
-): Promise<Uint8Array> {
-  return readPiece(fid, count, request, (bytes) => readLate(server, fid, offset, bytes, request));
+/** Like `readFile`, if the server can lend the bytes instead of copying them. */
+function lendFile({ server, ninePFuse }: Session, fid: Fid, offset: number, count: number, request: Request) {
+  ninePFuse?.noteRead(fid);
+  return server.lend?.(fid.node, fid.handle, offset, count, request);
 }
 
-/** Apart from `readFile`, which would otherwise allocate a closure's context for every read. */
-function readLate(
+/**
+ * Reads after the late result of a flushed read, if there is one.
+ * Apart from `readFile`, which would otherwise allocate a closure's context for every read.
+ */
+export function readLate(
   server: FileServer,
   fid: Fid,
   offset: number,
@@ -448,14 +427,13 @@ export function writeFile(
   const checking = checkWhole(session, fid, bytes, request);
   if (checking) {
     const copy = data.slice();
-    return writeLater(
-      session,
-      checking.then(() => session.server.write!(fid.node, handle, offset, copy, request)),
-      bytes,
-    );
+    const write = () =>
+      session.ninePFuse?.writeInPlace(fid, offset, copy, request) ??
+        session.server.write!(fid.node, handle, offset, copy, request);
+    return writeLater(session, checking.then(write), bytes);
   }
-  const result = fid.appender
-    ? writeAppending(fid, offset, data, request)
+  const result = session.ninePFuse
+    ? session.ninePFuse.write(fid, offset, data, request)
     : session.server.write(fid.node, handle, offset, data, request);
   return result instanceof Promise ? writeLater(session, result, bytes) : result;
 }

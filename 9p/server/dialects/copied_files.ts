@@ -57,8 +57,8 @@ export function checkNotCopied(session: Session, fid: Fid): void {
   }
 }
 
-function isBeingWritten({ engine, is9pfuse, server }: Session, { node }: Fid): boolean {
-  return is9pfuse && engine.hasWriter(server.qid(node).path);
+function isBeingWritten({ ninePFuse }: Session, fid: Fid): boolean {
+  return ninePFuse?.isBeingWritten(fid) ?? false;
 }
 
 function keyOf({ server }: Session, { named }: Fid): string {

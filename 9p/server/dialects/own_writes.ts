@@ -1,5 +1,6 @@
 /**
- * 9pfuse asks for the length of an open file by another fid, and the kernel puts the next append there. A server that keeps
+ * Mounts of 9P2000 and 9P2000.u ask for the length of an open file by another fid, and the kernel
+ * puts the next append there. A server that keeps
  * writes in a draft would give the old length, and the append would leave a gap. So such a Tstat goes by the writer's handle.
  */
 import { evictOldest } from "../../../lib/evict_oldest.ts";

@@ -6,9 +6,8 @@
  * where they stand in the way of a removal. `rm -r` then takes them, whereas `mv` fails to open them and keeps its source.
  */
 import { evictOldest } from "../../../lib/evict_oldest.ts";
-import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
-import { Qt, S, type U64 } from "../../qid.ts";
-import type { Fid } from "../fid.ts";
+import { Errno, errnoOf } from "../../../os/mod.ts";
+import { S, type U64 } from "../../qid.ts";
 import type { Session } from "../session.ts";
 import type { Name } from "./links.ts";
 
@@ -47,18 +46,4 @@ function note(session: Session, { dir, name }: Name): void {
 
 function isRecent(session: Session, { dir, name }: Name): boolean {
   return performance.now() - (removals.get(session)?.get(`${dir}/${name}`) ?? -Infinity) < REMEMBERED_MS;
-}
-
-/**
- * Refuses to open a special file for 9pfuse, which has shown it as a regular one. A program that waits for a pipe there
- * could not even be killed. The errno is one that 9pfuse knows.
- */
-export function checkOpenable({ server }: Session, { inode, node }: Fid): void {
-  if (!inode || !isSpecial(inode.mode ?? 0)) return;
-  throw new NineError(
-    "EACCES",
-    server.qid(node).type & Qt.SYMLINK
-      ? "9pfuse can open only a relative link to a regular file in the same folder or volume: mount without --with"
-      : "9pfuse cannot open a pipe, socket or device: use lux9 cat, or mount without --with",
-  );
 }

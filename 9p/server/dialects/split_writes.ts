@@ -6,9 +6,6 @@ import type { Fid } from "../fid.ts";
 import type { RequestContext } from "../file_server.ts";
 import type { Session } from "../session.ts";
 
-/** With this msize, 9pfuse has the kernel cut writes into pages. */
-const NINEPFUSE = { msize: 8192, writeBytes: 4096 };
-
 /** Undefined if the write may go on at once. Later writes of the fid wait for the same answer, so they stay in order. */
 export function checkWhole(
   session: Session,
@@ -18,8 +15,7 @@ export function checkWhole(
 ): Promise<void> | undefined {
   const { msize, server } = session;
   if (fid.wholeCheck) return fid.wholeCheck === "passed" ? undefined : fid.wholeCheck;
-  const isFull = bytes >= msize - IOHDRSZ ||
-    bytes === NINEPFUSE.writeBytes && msize === NINEPFUSE.msize && session.is9pfuse;
+  const isFull = bytes >= msize - IOHDRSZ || session.ninePFuse?.isFullWrite(bytes);
   if (!isFull || bytes > MESSAGE_BYTES_MAX || !mayTakeMessages(server.qid(fid.node))) return undefined;
   const passed = () => void (fid.wholeCheck = "passed");
   // The refusal stays, since stdio sends the rest of a text after an error.

@@ -1,4 +1,8 @@
-import type { Attr } from "./file_server.ts";
+import type { Fid } from "../../fid.ts";
+import type { Attr } from "../../file_server.ts";
+
+/** The inode of each fid that stands for a file. Directories have none. */
+export const inodes = new WeakMap<Fid, KernelInode>();
 
 /** 9pfuse lets the kernel keep attributes for a second. The rest allows for their way there. */
 const CACHED_MS = 1100;

@@ -7,18 +7,18 @@
  * gets ESTALE, upon which the kernel looks the name up again and repeats the open. It does so only once, which would not be
  * enough for the readers of a file that keeps changing.
  */
-import { recover } from "../../../lib/async/maybe_promise.ts";
-import { pause } from "../../../lib/async/pause.ts";
-import { evictOldest } from "../../../lib/evict_oldest.ts";
-import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
-import { looksStored } from "../../looks_computed.ts";
-import { canWrite, O, Qt, type U64 } from "../../qid.ts";
-import { type Fid, isDirectory } from "../fid.ts";
-import { type Attr, type MaybePromise, then } from "../file_server.ts";
-import { KernelInode } from "../kernel_inode.ts";
-import type { Request } from "../request.ts";
-import type { Session } from "../session.ts";
+import { recover } from "../../../../lib/async/maybe_promise.ts";
+import { pause } from "../../../../lib/async/pause.ts";
+import { evictOldest } from "../../../../lib/evict_oldest.ts";
+import { Errno, errnoOf, NineError } from "../../../../os/mod.ts";
+import { looksStored } from "../../../looks_computed.ts";
+import { canWrite, O, Qt, type U64 } from "../../../qid.ts";
+import { type Fid, isDirectory } from "../../fid.ts";
+import { type Attr, type MaybePromise, then } from "../../file_server.ts";
+import type { Request } from "../../request.ts";
+import type { Session } from "../../session.ts";
 import { watchAppends } from "./appends.ts";
+import { inodes, KernelInode } from "./kernel_inode.ts";
 
 /** The new file may be replaced too. */
 const ATTEMPTS_MAX = 5;
@@ -32,7 +32,7 @@ const created = new WeakMap<Session, Map<U64, KernelInode>>();
 const refused = new WeakMap<Session, Map<string, number>>();
 
 function isCached(session: Session, fid: Fid): boolean {
-  return session.is9pfuse && !isDirectory(session.server.qid(fid.node));
+  return !isDirectory(session.server.qid(fid.node));
 }
 
 function keyOf({ server }: Session, dir: unknown, name: string): string {
@@ -66,7 +66,7 @@ export function createOrRetry<T>(
   name: string,
   create: () => MaybePromise<T>,
 ): MaybePromise<T> {
-  if (!session.hasMaxRead || !looksStored(session.server.qid(dir))) return create();
+  if (!looksStored(session.server.qid(dir))) return create();
   return recover(create, (thrown) => {
     throw errnoOf(thrown) === Errno.EEXIST
       ? retry(session, dir, name, "Another program has just created the file: open it again")
@@ -77,8 +77,9 @@ export function createOrRetry<T>(
 /** Gives a walk's new fid its inode. `original` is the fid that it is a clone of. */
 export function noteWalked(session: Session, fid: Fid, original: Fid | undefined): void {
   if (!isCached(session, fid)) return;
-  fid.inode = original?.inode ?? inodeOf(session, fid);
-  fid.inode.name ??= session.server.name(fid.node);
+  const inode = (original && inodes.get(original)) ?? inodeOf(session, fid);
+  inodes.set(fid, inode);
+  inode.name ??= session.server.name(fid.node);
 }
 
 export function noteCreated(session: Session, number: number): void {
@@ -93,7 +94,7 @@ export function noteCreated(session: Session, number: number): void {
 function noteOpened(session: Session, number: number, inode: KernelInode): Fid | undefined {
   const fid = session.fids.get(number);
   if (fid) {
-    fid.inode = inode;
+    inodes.set(fid, inode);
     watchAppends(fid);
   }
   inode.opens = [...inode.opens.filter((one) => one !== number && isOpenOn(session, one, inode)), number]
@@ -103,7 +104,7 @@ function noteOpened(session: Session, number: number, inode: KernelInode): Fid |
 
 function isOpenOn(session: Session, number: number, inode: KernelInode): boolean {
   const fid = session.fids.get(number);
-  return fid?.inode === inode && fid.isOpen;
+  return fid !== undefined && inodes.get(fid) === inode && fid.isOpen;
 }
 
 /** Opens the file that has the fid's path now: by `open` if that is still the fid's file, and otherwise by `openOther`. */
@@ -114,7 +115,7 @@ export function openToRead<T>(
   open: () => MaybePromise<T>,
   openOther: (node: unknown) => MaybePromise<T>,
 ): MaybePromise<T> {
-  const { inode } = fid;
+  const inode = inodes.get(fid);
   if (!inode) return open();
   request.needsSameFile = true;
   const openIfCurrent = () => then(checkNotReplaced(fid, request), open);
@@ -152,7 +153,7 @@ export function openToWrite<T>(
   request: Request,
   open: () => MaybePromise<T>,
 ): MaybePromise<T> {
-  const { inode } = fid;
+  const inode = inodes.get(fid);
   if (!inode) return open();
   const checkCurrent = () =>
     recover(() => checkNotReplaced(fid, request), (thrown) => {
@@ -186,7 +187,7 @@ function checkLength(inode: KernelInode, { node }: Fid, request: Request): Maybe
 
 /** The attributes of the file that is open on the fid's inode, or else of the file that an open would give. */
 export function statInode(fid: Fid, request: Request, stat: () => MaybePromise<Attr>): MaybePromise<Attr> {
-  const { inode } = fid;
+  const inode = inodes.get(fid);
   if (!inode) return stat();
   return then(fid.isOpen ? stat() : statByName(inode, fid, request, stat), (attr) => {
     inode.sent(attr);

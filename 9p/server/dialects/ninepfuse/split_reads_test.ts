@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { NineError } from "../../../os/mod.ts";
-import { MAX_READ_SUFFIX } from "../../address.ts";
-import { served } from "../../client/testing/served.ts";
-import { Tree } from "../../client/mod.ts";
-import { O, Qt, S } from "../../qid.ts";
-import { MESSAGES_XATTR, READS_XATTR } from "../../xattrs.ts";
-import { type FileServer, plainAttr } from "../file_server.ts";
+import { NineError } from "../../../../os/mod.ts";
+import { MAX_READ_SUFFIX } from "../../../address.ts";
+import { served } from "../../../client/testing/served.ts";
+import { Tree } from "../../../client/mod.ts";
+import { O, Qt, S } from "../../../qid.ts";
+import { MESSAGES_XATTR, READS_XATTR } from "../../../xattrs.ts";
+import { type FileServer, plainAttr } from "../../file_server.ts";
 
 const PIECE_BYTES = 4096;
 /** The reads that found no bytes ready. */

@@ -5,15 +5,16 @@
  * A program that chooses its offsets can look the same. So where the real length differs, only lines of text are moved to the
  * real end. A write into a hole stays where it is, as the parts of a parallel download must, and any other write is refused.
  */
-import { recover } from "../../../lib/async/maybe_promise.ts";
-import { NineError } from "../../../os/mod.ts";
-import { looksStored } from "../../looks_computed.ts";
-import { canWrite, O, type U64 } from "../../qid.ts";
-import type { Engine } from "../engine.ts";
-import type { Appender, Fid } from "../fid.ts";
-import { type MaybePromise, then } from "../file_server.ts";
-import type { Request } from "../request.ts";
-import type { Session } from "../session.ts";
+import { recover } from "../../../../lib/async/maybe_promise.ts";
+import { NineError } from "../../../../os/mod.ts";
+import { looksStored } from "../../../looks_computed.ts";
+import { canWrite, O, type U64 } from "../../../qid.ts";
+import type { Engine } from "../../engine.ts";
+import type { Fid } from "../../fid.ts";
+import { type MaybePromise, then } from "../../file_server.ts";
+import type { Request } from "../../request.ts";
+import type { Session } from "../../session.ts";
+import { inodes } from "./kernel_inode.ts";
 
 const NEWLINE = 0x0a;
 /** The size of the pieces into which 9pfuse cuts a long write. */
@@ -21,6 +22,25 @@ const PIECE_BYTES = 4096;
 /** A write that follows a full piece within this time continues a bulk copy. */
 const BURST_MS = 20;
 
+/** An open file of 9pfuse that may have O_APPEND. */
+interface Appender {
+  /** Where its client believes that its last write ended. */
+  end: number | undefined;
+  /** One of its writes went to the real end instead, so its client's offsets no longer hold. */
+  isMoved: boolean;
+  /** The length that the kernel believed at the open. Undefined for the file's creator. */
+  readonly sizeAtOpen: number | undefined;
+  /** Its first write was at the end of a file that it has not created, so the file is probably a log. */
+  continuesFile: boolean;
+  /** All its writes were short and ended a line, unlike those of a copy. */
+  writesLines: boolean;
+  /** Its server does not know the file's length at once. */
+  isFar: boolean;
+  /** Until then, its next write is not checked. */
+  burstEndsMs: number;
+}
+
+const appenders = new WeakMap<Fid, Appender>();
 /** By qid.path: the end of the last append that had to wait. The next one must not measure the file before it. */
 const turns = new WeakMap<Engine, Map<U64, Promise<unknown>>>();
 
@@ -29,24 +49,32 @@ export function watchAppends(fid: Fid): void {
   if (fid.use.kind !== "open") return;
   const { flags } = fid.use;
   if (!canWrite(flags) || flags & (O.TRUNC | O.APPEND)) return;
-  fid.appender = {
+  appenders.set(fid, {
     end: undefined,
     isMoved: false,
-    sizeAtOpen: fid.inode?.size,
+    sizeAtOpen: inodes.get(fid)?.size,
     continuesFile: false,
     writesLines: true,
     isFar: false,
     burstEndsMs: 0,
-  };
+  });
 }
 
 /** For O_TRUNC, the kernel opens a file and then truncates it by another fid. Its writer is `>`, and behaves as on a disk. */
-export function noteTruncated(session: Session, { inode }: Fid): void {
+export function noteTruncated(session: Session, fid: Fid): void {
+  const inode = inodes.get(fid);
   const opened = session.fids.get(inode?.opens.at(-1) ?? -1);
-  if (opened && opened.inode === inode && opened.appender?.end === undefined) opened.appender = undefined;
+  if (opened && inodes.get(opened) === inode && appenders.get(opened)?.end === undefined) {
+    appenders.delete(opened);
+  }
 }
 
-/** Writes for a fid that has an `appender`. */
+/** A program that reads its file chooses its offsets. */
+export function noteRead(fid: Fid): void {
+  if (appenders.get(fid)?.isMoved === false) appenders.delete(fid);
+}
+
+/** Writes at the offset, or at the real end of the file if the write is an append. */
 export function writeAppending(
   fid: Fid,
   offset: number,
@@ -54,14 +82,16 @@ export function writeAppending(
   request: Request,
 ): MaybePromise<number> {
   const { engine, server } = request.session;
-  const appender = fid.appender!;
-  const believed = fid.inode!.size;
   const { node, handle } = fid;
+  const appender = appenders.get(fid);
+  if (!appender) return server.write!(node, handle, offset, data, request);
+  const inode = inodes.get(fid)!;
+  const believed = inode.size;
   const isStored = looksStored(server.qid(node));
   const isFirst = appender.end === undefined;
   // Programs that write in place mostly do so at 0, so that counts only if the file was empty at the open.
   const mayAppend = offset === believed ||
-    (offset > 0 || !appender.sizeAtOpen) && fid.inode!.mayAppendAt(offset) && isText(data);
+    (offset > 0 || !appender.sizeAtOpen) && inode.mayAppendAt(offset) && isText(data);
   const isLine = data.length < PIECE_BYTES && data.at(-1) === NEWLINE;
   if (isFirst) appender.continuesFile = mayAppend && (offset > 0 || appender.sizeAtOpen === 0);
   appender.writesLines &&= isLine;
@@ -86,7 +116,7 @@ export function writeAppending(
     if (size === 0 && !isStored) {
       // This may be an empty value. A control file or a stream still has no length at its second write.
       appender.isMoved = appender.end === undefined && offset === believed;
-      if (!appender.isMoved) fid.appender = undefined;
+      if (!appender.isMoved) appenders.delete(fid);
       return write(appender.isMoved ? 0 : offset, bytes);
     }
     const copy = bytes.slice();
@@ -135,7 +165,7 @@ async function placeOf(
     throw refusal(offset, size);
   }
   const inPlace = () => {
-    fid.appender = undefined;
+    appenders.delete(fid);
     return offset;
   };
   if (!mayAppend) return inPlace();

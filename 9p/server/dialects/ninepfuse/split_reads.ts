@@ -7,10 +7,11 @@
  * whole, so after one that fills its last piece, the next request gets EINTR. The kernel drops the error and returns the
  * message. A program whose buffer ends exactly there sees an interrupted read instead, and loses nothing by repeating it.
  */
-import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
-import { MESSAGES_XATTR, READS_XATTR } from "../../xattrs.ts";
-import type { Fid } from "../fid.ts";
-import type { Request } from "../request.ts";
+import { Errno, errnoOf, NineError } from "../../../../os/mod.ts";
+import { MESSAGES_XATTR, READS_XATTR } from "../../../xattrs.ts";
+import type { Fid } from "../../fid.ts";
+import type { Request } from "../../request.ts";
+import { inodes } from "./kernel_inode.ts";
 
 /** The kernel accepts no smaller max_read, so a shorter request ends its read(2). */
 const PIECE_BYTES_MIN = 4096;
@@ -51,17 +52,17 @@ export async function readPiece(
   return bytes.subarray(0, count);
 }
 
-async function kindOf({ node, inode }: Fid, request: Request): Promise<Kind> {
+async function kindOf(fid: Fid, request: Request): Promise<Kind> {
   const attribute = async (name: string) => {
     try {
-      const value = await request.session.server.getxattr?.(node, name, request);
+      const value = await request.session.server.getxattr?.(fid.node, name, request);
       return value && new TextDecoder().decode(value);
     } catch (thrown) {
       if (request.signal.aborted || errnoOf(thrown) === Errno.ENOTCONN) throw thrown;
     }
   };
   const reads = await attribute(READS_XATTR);
-  if (reads === "finite" || reads === undefined && inode?.size) return "finite";
+  if (reads === "finite" || reads === undefined && inodes.get(fid)?.size) return "finite";
   if (reads === "queue" || reads === "endless-queue") return "queue";
   return reads === "stream" && await attribute(MESSAGES_XATTR) !== undefined ? "datagrams" : "bytes";
 }

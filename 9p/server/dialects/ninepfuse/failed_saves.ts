@@ -3,10 +3,10 @@
  * removes the file again and copies the backup back. 9pfuse rejects that last open itself, because it has O_NOFOLLOW. So the
  * second removal would end the old file, which a server such as /policies has just brought back. It is refused, once.
  */
-import { evictOldest } from "../../../lib/evict_oldest.ts";
-import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
-import type { Fid } from "../fid.ts";
-import type { Session } from "../session.ts";
+import { evictOldest } from "../../../../lib/evict_oldest.ts";
+import { Errno, errnoOf, NineError } from "../../../../os/mod.ts";
+import type { Fid } from "../../fid.ts";
+import type { Session } from "../../session.ts";
 
 /** Each step of a save follows the previous one within this time. */
 const STEP_MS = 10_000;
@@ -40,7 +40,6 @@ function take(session: Session, place: string): Step["kind"] | undefined {
 
 /** To be called before each removal. Throws EBUSY for the first one after a failed save. */
 export function checkNoFailedSave(session: Session, fid: Fid): void {
-  if (!session.is9pfuse) return;
   const place = placeOf(session, fid);
   if (take(session, place) !== "failed") return note(session, place, "removed");
   throw new NineError("EBUSY", "A save of this file has just failed: to remove the file, try again");
@@ -48,7 +47,7 @@ export function checkNoFailedSave(session: Session, fid: Fid): void {
 
 /** To be called when a file was created. */
 export function watchSave(session: Session, fid: Fid | undefined): void {
-  if (fid && session.is9pfuse && take(session, placeOf(session, fid)) === "removed") replacements.add(fid);
+  if (fid && take(session, placeOf(session, fid)) === "removed") replacements.add(fid);
 }
 
 /** Runs an fsync or a write, and notes its failure. A write that fails on a full disk leaves a part, which must stay removable. */

@@ -1,0 +1,213 @@
+/**
+ * The rules for 9pfuse, the FUSE client of plan9port. It drops much of what a program has told the kernel, such as O_APPEND,
+ * and these rules make up for that. The handlers reach them only through `Session.ninePFuse`, which is
+ * undefined for every other client.
+ *
+ * Some of the rules guess what a program means. Add no further guess: refuse a new case, or list it as a known limitation.
+ */
+import { recover } from "../../../../lib/async/maybe_promise.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../../../../os/mod.ts";
+import { MAX_READ_SUFFIX } from "../../../address.ts";
+import { is9pfuse, ninePFuseErrorText } from "../../../error_text.ts";
+import { O } from "../../../qid.ts";
+import { IOHDRSZ } from "../../../wire/codec.ts";
+import type { Body } from "../../../wire/messages.ts";
+import { becomeFile, openNode, readLate } from "../common.ts";
+import { checkLink } from "../links.ts";
+import type { Fid } from "../../fid.ts";
+import { type Attr, type Change, type MaybePromise, then } from "../../file_server.ts";
+import { Open, openFlags } from "../../modes.ts";
+import type { Request } from "../../request.ts";
+import type { Session } from "../../session.ts";
+import { noteRead, noteTruncated, writeAppending } from "./appends.ts";
+import {
+  createOrRetry,
+  noteCreated,
+  noteWalked,
+  openToRead,
+  openToWrite,
+  statInode,
+} from "./changed_files.ts";
+import { checkNoFailedSave, noteSaving, watchSave } from "./failed_saves.ts";
+import { inodes } from "./kernel_inode.ts";
+import { direntRoom, notePage, takePause } from "./listings.ts";
+import { checkFolderWritable, checkTruncatable, checkWritable } from "./read_only_files.ts";
+import { checkOpenable } from "./special_files.ts";
+import { mayBeContinued, readPiece } from "./split_reads.ts";
+
+/** With this msize, 9pfuse has the kernel cut writes into pages. */
+const UNCHANGED_BUILD = { msize: 8192, writeBytes: 4096 };
+
+/** What the handlers ask or tell in a session of 9pfuse. A method that takes a function runs it in the handler's place. */
+export class NinePFuse {
+  readonly #session: Session;
+  /** Whether `lux9 mount` has started this 9pfuse, with the mount option max_read. Some rules would mislead any other. */
+  readonly hasMaxRead: boolean;
+  /** Whether the node checks the permission bits: see read_only_files.ts. */
+  readonly #checksModes: boolean;
+
+  /** The rules for the sender of a Tattach, if that is 9pfuse. */
+  static recognize(session: Session, uname: string, aname: string): NinePFuse | undefined {
+    if (session.dialect !== "9P2000") return undefined;
+    const hasMaxRead = aname.endsWith(MAX_READ_SUFFIX);
+    return hasMaxRead || is9pfuse(session.msize, uname)
+      ? new NinePFuse(session, hasMaxRead, uname)
+      : undefined;
+  }
+
+  private constructor(session: Session, hasMaxRead: boolean, uname: string) {
+    this.#session = session;
+    this.hasMaxRead = hasMaxRead;
+    this.#checksModes = hasMaxRead && uname !== "root";
+  }
+
+  /** A text from which 9pfuse derives the errno, or the nearest one that it knows. */
+  errorText(errno: number): string {
+    return ninePFuseErrorText(errno, this.hasMaxRead);
+  }
+
+  /** A walk has made a new fid. `original` is the fid that it is a clone of. */
+  walked(fid: Fid, original: Fid | undefined): void {
+    noteWalked(this.#session, fid, original);
+  }
+
+  stat(fid: Fid, request: Request, stat: () => MaybePromise<Attr>): MaybePromise<Attr> {
+    return statInode(fid, request, stat);
+  }
+
+  /** `mode` is that of the Topen. */
+  open(
+    number: number,
+    fid: Fid,
+    mode: number,
+    request: Request,
+    open: () => MaybePromise<Body<"Ropen">>,
+  ): MaybePromise<Body<"Ropen">> {
+    const session = this.#session;
+    const flags = openFlags(mode, "9P2000");
+    checkOpenable(session, fid);
+    if (flags & O.TRUNC) noteTruncated(session, fid);
+    const check = flags & O.TRUNC ? checkTruncatable : checkWritable;
+    const openIfWritable = () => then(this.#checksModes ? check(fid, request) : undefined, open);
+    const openOther = async (node: unknown) => {
+      // The new file is reached by the target's name, so the fid would no longer stand for its link.
+      if (fid.link !== undefined) throw new NineError("ESTALE", "The link's target has just been replaced");
+      const opened = await openNode(session.engine, node, flags, request);
+      await becomeFile(session, number, fid, opened, false, request);
+      return { qid: session.server.qid(node), iounit: session.msize - IOHDRSZ };
+    };
+    return then(
+      inodes.has(fid) && fid.link !== undefined ? checkLink(fid, request) : undefined,
+      () =>
+        mode === Open.READ || mode === Open.EXEC
+          ? openToRead(number, fid, request, open, openOther)
+          : openToWrite(number, fid, flags, request, openIfWritable),
+    );
+  }
+
+  /** Throws unless names may be made and removed in the directory. */
+  checkFolder(dir: unknown, request: Request): MaybePromise<void> {
+    if (this.#checksModes) return checkFolderWritable(dir, request);
+  }
+
+  /**
+   * The permissions that a new file gets only if its directory has them, where that differs from open(5). Programs expect
+   * only their umask to apply: tar fills a directory while that is still private.
+   */
+  get creationMask(): number | undefined {
+    return this.hasMaxRead ? 0 : undefined;
+  }
+
+  /** Creates a regular file. */
+  create<T>(dir: unknown, name: string, create: () => MaybePromise<T>): MaybePromise<T> {
+    return this.hasMaxRead ? createOrRetry(this.#session, dir, name, create) : create();
+  }
+
+  /** The fid of that number now stands for a new file or directory. */
+  created(number: number): void {
+    noteCreated(this.#session, number);
+    watchSave(this.#session, this.#session.fids.get(number));
+  }
+
+  /** The fid's file is being read. */
+  noteRead(fid: Fid): void {
+    inodes.get(fid)?.read();
+    noteRead(fid);
+  }
+
+  /** The bytes for a read that the kernel may have split. Undefined if the file can be read as for any client. */
+  read(fid: Fid, offset: number, count: number, request: Request): Promise<Uint8Array> | undefined {
+    const { server } = this.#session;
+    this.noteRead(fid);
+    if (!this.hasMaxRead || server.qid(fid.node).version !== 0 || !mayBeContinued(fid, count)) {
+      return undefined;
+    }
+    return readPiece(fid, count, request, (bytes) => readLate(server, fid, offset, bytes, request));
+  }
+
+  /** Whether a write of this length may be a piece of a longer one, although its message has room for more. */
+  isFullWrite(bytes: number): boolean {
+    return bytes === UNCHANGED_BUILD.writeBytes && this.#session.msize === UNCHANGED_BUILD.msize;
+  }
+
+  /** Writes at the offset, or at the real end of the file if the write is an append. */
+  write(fid: Fid, offset: number, data: Uint8Array, request: Request): MaybePromise<number> {
+    return this.#watchWrite(fid, offset, () => writeAppending(fid, offset, data, request));
+  }
+
+  writeInPlace(fid: Fid, offset: number, data: Uint8Array, request: Request): MaybePromise<number> {
+    const { server } = this.#session;
+    return this.#watchWrite(fid, offset, () => server.write!(fid.node, fid.handle, offset, data, request));
+  }
+
+  #watchWrite(fid: Fid, offset: number, write: () => MaybePromise<number>): MaybePromise<number> {
+    return then(noteSaving(this.#session, fid, "write", write), (count) => {
+      inodes.get(fid)?.wrote(offset + count);
+      return count;
+    });
+  }
+
+  sync<T>(fid: Fid, sync: () => T): T {
+    return noteSaving(this.#session, fid, "fsync", sync);
+  }
+
+  /** Whether a program has the fid's file open for writing, so that a copy cannot take its place. */
+  isBeingWritten({ node }: Fid): boolean {
+    return this.#session.engine.hasWriter(this.#session.server.qid(node).path);
+  }
+
+  /** Throws unless a Twstat may make this change. */
+  checkChange(fid: Fid, { size }: Change, request: Request): MaybePromise<void> {
+    if (size === 0) noteTruncated(this.#session, fid);
+    if (size !== undefined && this.#checksModes) return checkTruncatable(fid, request);
+  }
+
+  rename(rename: () => MaybePromise<void>): MaybePromise<void> {
+    return recover(rename, (thrown) => {
+      // 9pfuse reads both as EINVAL, for which mv would speak of moving a folder into itself.
+      const isRefusedText = errnoOf(thrown) === Errno.EINVAL || errnoOf(thrown) === Errno.EILSEQ;
+      throw isRefusedText ? new NineError("EPERM", reasonOf(thrown)) : thrown;
+    });
+  }
+
+  /** Throws unless the fid's name may be removed. */
+  checkRemoval(fid: Fid, request: Request): MaybePromise<void> {
+    checkNoFailedSave(this.#session, fid);
+    return this.checkFolder(this.#session.server.parent(fid.named), request);
+  }
+
+  /** For one reply of a listing: a function that says whether one more name fits. Undefined if only the reply limits it. */
+  listingRoom(): ((name: string) => boolean) | undefined {
+    return this.hasMaxRead ? direntRoom() : undefined;
+  }
+
+  /** A read of the directory has returned entries. */
+  listed(fid: Fid): void {
+    if (this.hasMaxRead) notePage(fid);
+  }
+
+  /** Whether this read of the directory must return nothing, although the listing goes on. */
+  pausesListing(fid: Fid, offset: number): boolean {
+    return takePause(fid, offset);
+  }
+}
