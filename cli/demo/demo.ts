@@ -11,8 +11,8 @@ export function define(command: Command): void {
     .details(`
 Starts three nodes in a temporary folder. They listen only on this machine's
 loopback address, and your own node is not touched. The demo mounts the tree,
-runs a translator, merges a document and holds a lock, and prints each command
-with its output.
+runs a translator, merges a document and holds a lock. It prints and explains
+each command, and shows the results.
 
 On a terminal, the mesh then keeps running until you press Ctrl-C. When the demo
 ends, it stops the nodes and removes their folder.
@@ -42,8 +42,8 @@ async function demo(): Promise<void> {
 
 async function offerMesh(stage: Stage): Promise<void> {
   stage.heading("All steps worked. The mesh keeps running until you press Ctrl-C");
-  await stage.run("gamma", "lux9 up --detach > /dev/null");
-  await stage.run("alpha", "lux9 open --print");
+  await stage.run("gamma", "lux9 up --detach");
+  await stage.runAndShow("alpha", "lux9 open --print");
   const home = shellWord(stage.homeOf("alpha"));
   print(`
 That link opens alpha's web UI. It works once, within two minutes.

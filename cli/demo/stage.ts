@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { landlockAbi } from "../../lib/supervisor/confine/mod.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { temporaryFolder } from "../machine_paths.ts";
@@ -13,6 +14,8 @@ const STEP_MS_MAX = 120_000;
 const RETRY_MS = 200;
 
 const SETTINGS = 'mesh: { listen: ["tcp!127.0.0.1!0"], discover: false }\n';
+/** The demo's one server is a part of Lux9, and gets only the demo's own files. */
+const WITHOUT_LANDLOCK = "withoutLandlock: [documents]\n";
 
 /** Waits until its input closes, and then removes the demo. It is a process of its own, so that it also works after kill -9. */
 const CLEANER = `
@@ -31,6 +34,7 @@ interface Outcome {
 /** A temporary folder with the homes of three nodes, in which the demo's shell commands run. */
 export class Stage implements AsyncDisposable {
   readonly folder: string = Deno.makeTempDirSync({ dir: temporaryFolder(), prefix: "lux9-demo-" });
+  readonly hasLandlock: boolean = landlockAbi() > 0;
   readonly #path = `${this.folder}/bin:${Deno.env.get("PATH") || "/usr/bin:/bin"}`;
   readonly #signal: AbortSignal;
   readonly #cleaner: Deno.ChildProcess;
@@ -51,7 +55,10 @@ export class Stage implements AsyncDisposable {
     Deno.symlinkSync(LAUNCHER, `${this.folder}/bin/lux9`);
     for (const node of NODES) {
       Deno.mkdirSync(this.homeOf(node), { recursive: true, mode: 0o700 });
-      Deno.writeTextFileSync(`${this.homeOf(node)}/lux9.yaml`, SETTINGS);
+      Deno.writeTextFileSync(
+        `${this.homeOf(node)}/lux9.yaml`,
+        SETTINGS + (this.hasLandlock ? "" : WITHOUT_LANDLOCK),
+      );
     }
   }
 
@@ -63,26 +70,36 @@ export class Stage implements AsyncDisposable {
     print(`\n${styled("bold", `# ${text}`)}`);
   }
 
-  /** Runs a command that must succeed, and returns its output. */
-  async run(node: NodeName, command: string): Promise<string> {
-    const { code, output } = await this.attempt(node, command);
-    if (code !== 0) throw failure(node, `ended with exit code ${code}`);
-    return output;
+  /** Explains the next commands, or a word in them. */
+  explain(text: string): void {
+    print(`# ${text}`);
+  }
+
+  /** Runs a command that must succeed. Its output is advice for a real node, so it is shown only after a failure. */
+  run(node: NodeName, command: string): Promise<void> {
+    return this.runOn([node], () => command);
+  }
+
+  /** Runs a command that must succeed, and shows its output. */
+  async runAndShow(node: NodeName, command: string): Promise<void> {
+    const outcome = await this.#execute(node, command);
+    show(node, command, outcome.output);
+    if (outcome.code !== 0) throw failure(node, `ended with exit code ${outcome.code}`);
   }
 
   /** Runs one command on several nodes at the same time. */
   async runOn(nodes: readonly NodeName[], command: (node: NodeName) => string): Promise<void> {
     const outcomes = await Promise.all(nodes.map((node) => this.#execute(node, command(node))));
     for (const [i, node] of nodes.entries()) {
-      show(node, command(node), outcomes[i]);
+      show(node, command(node), errorsOf(outcomes[i]));
       if (outcomes[i].code !== 0) throw failure(node, `ended with exit code ${outcomes[i].code}`);
     }
   }
 
-  /** Runs a command that may fail. */
+  /** Runs a command that may fail, and shows its output if it does. */
   async attempt(node: NodeName, command: string): Promise<Outcome> {
     const outcome = await this.#execute(node, command);
-    show(node, command, outcome);
+    show(node, command, errorsOf(outcome));
     return outcome;
   }
 
@@ -92,7 +109,7 @@ export class Stage implements AsyncDisposable {
       const outcome = await this.#execute(node, command);
       const isRight = (outcome.code !== 0) === fails && wanted.test(outcome.output);
       if (!isRight && Date.now() < endMs) continue;
-      show(node, command, outcome);
+      show(node, command, outcome.output);
       if (isRight) return;
       throw failure(node, `should have ${fails ? "failed" : "succeeded"} with output like ${wanted}`);
     }
@@ -130,7 +147,11 @@ export class Stage implements AsyncDisposable {
   }
 }
 
-function show(node: NodeName, command: string, { output }: Outcome): void {
+function errorsOf({ code, output }: Outcome): string {
+  return code === 0 ? "" : output;
+}
+
+function show(node: NodeName, command: string, output: string): void {
   print(`${styled("bold", `${node}$`)} ${command.replaceAll("\n", "\n> ")}`);
   if (output !== "") print(output.trimEnd());
 }

@@ -11,7 +11,7 @@ import { runTool } from "../machine/tools.ts";
 import { absolute, temporaryFolder } from "../machine_paths.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
-import { plural, print, printJson, visible } from "../output.ts";
+import { note, plural, print, printJson, visible } from "../output.ts";
 import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import { findTool } from "../system_tools.ts";
 import { progress } from "../terminal/mod.ts";
@@ -38,7 +38,8 @@ export function define(command: Command): void {
     .details(`
 Installs Lux9 in ~/.local of the host, starts it at boot, joins it to this
 mesh through ssh, and waits until it answers. This machine needs no open port.
-A second run takes only the missing steps.
+A second run takes only the missing steps. Each step is reported on the standard
+error as it begins. Afterwards, ssh HOST .local/bin/lux9 runs commands there.
 A file of hosts looks like this:
 
   hosts:
@@ -72,7 +73,18 @@ async function deploy(target: string, { name, role, config, json, ...options }: 
     // ssh may ask at the terminal.
     progress.end();
     const queue = hosts.entries();
-    const deployment: Deployment = { tree, dryRun, fleet, archiveFor, starts: [], reached: new Map() };
+    const onStep: Deployment["onStep"] = ({ name }, step) => {
+      if (!json && !dryRun) note(visible(`[${name}] ${step}`));
+    };
+    const deployment: Deployment = {
+      tree,
+      dryRun,
+      fleet,
+      archiveFor,
+      onStep,
+      starts: [],
+      reached: new Map(),
+    };
     let printed = 0;
     await Promise.all(Array.from({ length: HOSTS_AT_ONCE }, async () => {
       for (const [i, host] of queue) {

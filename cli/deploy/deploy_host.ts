@@ -5,11 +5,14 @@ import type { Architecture } from "../machine/architectures.ts";
 import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 import { isDeclared, recordDeclared, repeatedConfig } from "../init/repeated_config.ts";
+import { bytesText } from "../../lib/text/bytes_text.ts";
 import { shellWord } from "../output.ts";
 import { connectHost } from "./connect_host.ts";
 import { type Host, isNodeOf } from "./fleet.ts";
 import type { FleetRecord } from "./fleet_record.ts";
 import {
+  checkMayExecute,
+  commandOn,
   errorLines,
   homeFilesOn,
   init,
@@ -29,6 +32,8 @@ export interface Deployment {
   /** Absent for a host on the command line, whose options are always the user's latest decision. */
   readonly fleet?: FleetRecord;
   archiveFor(arch: Architecture): Promise<string>;
+  /** Called when a step begins. The outcome comes only at the end, which can be minutes later. */
+  onStep(host: Host, step: string): void;
   /** One promise for each host that is being deployed. It resolves when that host's node runs, or the host has failed. */
   readonly starts: Promise<void>[];
   /** For each host that answers, the other members that it reaches directly. */
@@ -47,6 +52,9 @@ export interface Outcome {
 const INVITATION_SEC = 3600;
 /** An invitation names five addresses of the inviter. The last is the tunnel's, so that a direct path is tried first. */
 const OWN_ADDRESSES_MAX = 4;
+const SHARED_HOME =
+  "Another machine uses its data directory, so the hosts share a home folder. Each node needs its own: " +
+  "deploy as a user whose home is on the host's own disk, or set XDG_DATA_HOME to a folder there for commands run by ssh";
 /** From the fewest rights to the most. */
 const RANKS = ["relay", "vault", "guest", "reader", "member", "admin"];
 
@@ -55,6 +63,7 @@ export async function deployHost(host: Host, deployment: Deployment): Promise<Ou
   const outcome: Outcome = { host: host.host, name: host.name, steps: [], notes: [] };
   const start = Promise.withResolvers<void>();
   deployment.starts.push(start.promise);
+  deployment.onStep(host, `Logging in to ${host.host}`);
   await takeSteps(host, deployment, outcome, start.resolve).catch((thrown) =>
     outcome.error = reasonOf(thrown)
   );
@@ -64,7 +73,7 @@ export async function deployHost(host: Host, deployment: Deployment): Promise<Ou
 
 async function takeSteps(
   host: Host,
-  { tree, dryRun, fleet, archiveFor, starts, reached }: Deployment,
+  { tree, dryRun, fleet, archiveFor, onStep, starts, reached }: Deployment,
   { steps, notes }: Outcome,
   onStarted: () => void,
 ): Promise<void> {
@@ -85,9 +94,16 @@ async function takeSteps(
   }
 
   await using ssh = await SshSession.open(host.host);
-  const { arch, isInstalled } = await probe(ssh);
+  const { arch, isInstalled, isHomeLockedElsewhere, isHomeOnNetwork } = await probe(ssh);
+  if (isHomeLockedElsewhere) throw new Error(SHARED_HOME);
   if (!isInstalled) {
-    if (!dryRun) await install(ssh, await archiveFor(arch));
+    if (!dryRun) {
+      await checkMayExecute(ssh);
+      onStep(host, `Packing Lux9 for ${arch}`);
+      const archive = await archiveFor(arch);
+      onStep(host, `Uploading ${bytesText((await Deno.stat(archive)).size)}`);
+      await install(ssh, archive);
+    }
     steps.push(`Install Lux9 for ${arch}`);
     if (dryRun) {
       // Only the program can tell whether the host still has that node's home.
@@ -101,7 +117,10 @@ async function takeSteps(
       return;
     }
   }
+  onStep(host, "Checking its node");
   let report = await init(ssh, { name, yaml: host.yaml }, false);
+  // A clone gets new keys. Here those would replace the keys of the machine that shares the folder.
+  if (isHomeOnNetwork && report.isCopy && report.node !== name) throw new Error(SHARED_HOME);
   checkIdentity(name, report, status);
   // Given the same settings again, an older version would undo the changes that were made on the host.
   const repeated = host.yaml !== undefined && report.kept === undefined
@@ -123,6 +142,7 @@ async function takeSteps(
   if (member) await fleet?.save(host);
   const tunnel = new Tunnel(ssh);
   if (!member || report.pending.length > 0) {
+    onStep(host, member ? "Setting up its node" : "Starting its node, and joining the mesh");
     const terms = {
       role: role ?? "member",
       until: Math.floor(Date.now() / 1000) + INVITATION_SEC,
@@ -150,11 +170,15 @@ async function takeSteps(
     notes.push("The user has no systemd, so nothing starts the node at boot");
   }
   if (member?.way !== "self") {
+    onStep(host, "Waiting until it answers without ssh");
     const othersStarted = () => Promise.all(starts);
     reached.set(name, await connectHost({ tree, ssh, tunnel, name, othersStarted }));
   }
   notes.push(...await versionLines(ssh));
   if (host.yaml) notes.push(...await waitingLines(ssh), ...await errorLines(ssh));
+  if (steps.length > 0) {
+    notes.push(`To run lux9 there: ssh ${shellWord(host.host)} ${await commandOn(ssh)} status`);
+  }
 }
 
 /** Throws unless the host is the member of that name, or may join under it. */
@@ -173,7 +197,8 @@ function checkIdentity(name: string, report: InitReport, { id, members }: MeshSt
   if (member || isClone || report.key === undefined) return;
   if (members.some(({ key }) => key === report.key)) {
     throw new Error(
-      `It is in this mesh as ${report.node}: give it that name, or run lux9 mesh rename ${report.node} ${name}`,
+      `It is in this mesh as ${report.node}: give it that name, or run lux9 mesh rename ${report.node} ${name}. ` +
+        "If another host has that name, the two share a home folder: each node needs its own",
     );
   }
   // A routine run must not undo a removal.

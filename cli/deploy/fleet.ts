@@ -52,7 +52,7 @@ export async function hostsOf(target: string, flags: Omit<Entry, "host">): Promi
 }
 
 export function isFleetFile(target: string): boolean {
-  return /\.ya?ml$/.test(target);
+  return /\.ya?ml$/i.test(target);
 }
 
 /** A fleet file may list a node under a name that it had before `lux9 mesh rename`. */

@@ -38,19 +38,68 @@ const STATUS = z.looseObject({ version: z.string() });
 const SERVERS = z.array(
   z.object({ name: z.string(), state: z.string(), restarts: z.number(), trouble: z.string().optional() }),
 );
+/** As `stat -f` names them. */
+const NETWORK_FILE_SYSTEMS = ["nfs", "cifs", "smb2", "ceph", "afs", "lustre", "gpfs"];
 const SERVER_START_MS = 30_000;
 const FOLDER_START_MS = 10_000;
 const LISTEN_MS = 10_000;
 const BUSY_MS = 120_000;
 const LOOK_MS = 1000;
 
-export async function probe(host: SshSession): Promise<{ arch: Architecture; isInstalled: boolean }> {
-  const [system, installed] = (await host.run(["uname -sm", `[ ! -x ${PROGRAM}/lux9 ] || echo yes`])).split(
-    "\n",
-  );
+export interface Probed {
+  readonly arch: Architecture;
+  readonly isInstalled: boolean;
+  /** The data directory is locked, and not by a process of this host. */
+  readonly isHomeLockedElsewhere: boolean;
+  /** The data directory is on a network file system. */
+  readonly isHomeOnNetwork: boolean;
+}
+
+export async function probe(host: SshSession): Promise<Probed> {
+  const [system, ...facts] = (await host.run([
+    "uname -sm",
+    `[ ! -x ${PROGRAM}/lux9 ] || echo installed`,
+    `lock=${HOME}/lock`,
+    'runs() { kill -0 "$(cat "$lock")" 2>/dev/null; }',
+    // The holder is looked for again, since a node may have started meanwhile. A host without flock says nothing.
+    '[ ! -s "$lock" ] || runs || flock -n -s -E 75 "$lock" true 2>/dev/null || [ $? != 75 ] || runs || echo locked',
+    `stat -f -c %T ${HOME} 2>/dev/null || :`,
+  ])).split("\n");
   const arch = /^Linux (x86_64|aarch64)$/.exec(system)?.[1] as Architecture | undefined;
   if (arch === undefined) throw new Error(`Lux9 runs on Linux x86_64 and aarch64, and this is ${system}`);
-  return { arch, isInstalled: installed === "yes" };
+  return {
+    arch,
+    isInstalled: facts.includes("installed"),
+    isHomeLockedElsewhere: facts.includes("locked"),
+    isHomeOnNetwork: facts.some((fact) => NETWORK_FILE_SYSTEMS.includes(fact)),
+  };
+}
+
+/** Throws if no program can run from where Lux9 would be installed. This spares the upload. */
+export async function checkMayExecute(host: SshSession): Promise<void> {
+  const answer = await host.run([
+    'mkdir -p "$HOME/.local/lib"',
+    `trial=${PROGRAM}.trial.$$`,
+    `trap 'rm -f "$trial"' EXIT`,
+    'echo "#!/bin/sh" >"$trial"',
+    'chmod u+x "$trial"',
+    '"$trial" 2>/dev/null || echo refused',
+  ]);
+  if (answer === "") return;
+  throw new Error(
+    "Programs cannot run from ~/.local/lib, because that disk is mounted noexec. Mount it with the option exec, " +
+      "or make ~/.local/lib a link to a folder on another disk",
+  );
+}
+
+/** What to type after `ssh HOST`, whose PATH usually lacks `~/.local/bin`. */
+export async function commandOn(host: SshSession): Promise<string> {
+  const answer = await host.run([
+    `same() { [ "$1" -ef ${PROGRAM}/lux9 ]; }`,
+    'if same "$(command -v lux9 || :)"; then echo path; elif same "$HOME/.local/bin/lux9"; then echo link; fi',
+  ]);
+  if (answer === "path\n") return "lux9";
+  return answer === "link\n" ? ".local/bin/lux9" : ".local/lib/lux9/lux9";
 }
 
 /** The path of the Deno that the host's Lux9 runs with, looked up in the places of the launcher. */

@@ -33,6 +33,12 @@ export function holderText(home: string): string {
   return isHeldBy(home, Number(pid)) ? ` (process ${pid})` : " (in another container)";
 }
 
+/** For a home that is locked: whether its holder is no process that this one can see. */
+export function isHeldElsewhere(home: string): boolean {
+  const pid = Deno.readTextFileSync(pathOf(home)).trim();
+  return pid !== "" && !isHeldBy(home, Number(pid));
+}
+
 /** The process that the lock file names, if it has that file open. */
 export function holderOf(home: string): number | undefined {
   const pid = Number(Deno.readTextFileSync(pathOf(home)));

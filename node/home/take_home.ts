@@ -1,6 +1,7 @@
 import { socketOf } from "./folder.ts";
+import { shellWord } from "../../lib/text/shell_word.ts";
 import { NineError } from "../../os/mod.ts";
-import { holderText, type HomeLock, lockHome } from "./lock.ts";
+import { holderText, type HomeLock, isHeldElsewhere, lockHome } from "./lock.ts";
 
 /** The home's holder: nobody, so the caller now has the lock; a node; or another command, such as a sync without a node. */
 export type Taken =
@@ -18,10 +19,16 @@ export async function takeHome(
   const holder = holderText(home);
   if (await answers(home)) {
     const text =
-      `Another node${holder} uses the data directory ${home}: stop it, or choose another data directory with --home DIR`;
+      `Another node${holder} uses the data directory ${home}: stop it with lux9 down --home ${
+        shellWord(home)
+      }, ` +
+      "or choose another data directory with --home DIR";
     return { by: "node", busy: new NineError("EBUSY", text) };
   }
-  const text = `Another lux9 command${holder} uses ${home}: try again when it has finished`;
+  const text = isHeldElsewhere(home)
+    ? `Lux9 on another machine or in another container uses ${home}, as happens with a shared home folder. ` +
+      "Each node needs a data directory of its own: choose one with --home DIR"
+    : `Another lux9 command${holder} uses ${home}: try again when it has finished`;
   return { by: "command", busy: new NineError("EBUSY", text) };
 }
 

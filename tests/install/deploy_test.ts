@@ -19,7 +19,9 @@ interopTest("a fleet", missing, (t) =>
     await using hosts = scriptShell("hosts.sh", folder);
     async function shows(script: string, expected: string, code = 0): Promise<void> {
       const { exit, printed } = await hosts.run(script);
-      assert.ok(exit === code && matches(expected, printed), `${script}\nexits with ${exit}:\n${printed}`);
+      // The steps of several hosts interleave, so only a test that names one looks at them.
+      const compared = expected.includes("[pi]") ? printed : printed.replace(/^\[\w+\] .*\n/gm, "");
+      assert.ok(exit === code && matches(expected, compared), `${script}\nexits with ${exit}:\n${printed}`);
     }
 
     await t.step("the guide deploys three hosts twice, from behind a NAT", async () => {
@@ -124,6 +126,19 @@ interopTest("a fleet", missing, (t) =>
       ));
     await t.step("a dry run on an empty host sees that its name is taken", () =>
       shows("lux9 deploy dan@box --name gate --dry-run", "…The name gate is taken…"));
+    await t.step("a noexec home and a shared home are named, before any upload", () =>
+      shows(
+        `on_box() { nsenter -t "$(ip netns pids box | head -1)" -m "$@"; }
+        on_box mount --bind "$PWD/dan" "$PWD/dan"; on_box mount -o remount,bind,noexec "$PWD/dan"
+        echo 'hosts: [{host: dan@box}]' > BOX.YAML
+        ! lux9 deploy BOX.YAML
+        on_box umount -l "$PWD/dan"
+        # The laptop plays the other machine, whose process the host's user cannot see as its own.
+        ssh dan@box 'mkdir -p .local/share/lux9; echo 1 > .local/share/lux9/lock'
+        ! flock dan/.local/share/lux9/lock lux9 deploy dan@box
+        rm -r dan/.local`,
+        "box: failed: …mounted noexec…box: failed: …share a home folder…",
+      ));
     await t.step("a removed vault does not come back as a member", () =>
       shows(
         `lux9 mesh role gate vault; lux9 mesh revoke gate; ssh cat@vps .local/bin/lux9 mesh leave --yes

@@ -80,7 +80,7 @@ export function failureOf(reply: Reply, settings: BucketSettings): NineError {
   const { status, headers, field } = reply;
   const { endpoint } = settings;
   const said = quoted(reply, settings) + (reply.route ?? "");
-  if (isFull(reply) && TRAFFIC.test(said)) {
+  if (isFull(reply) && TRAFFIC.test(quoted(reply, settings))) {
     return new NineError(
       "EACCES",
       `The account at ${endpoint} has reached its cap on downloads or requests (${said}): ` +

@@ -15,18 +15,27 @@ const SCRIPT = `
 echo 1 > /proc/sys/net/ipv6/conf/default/disable_ipv6
 ip link set lo up && ip link add out type veth peer name far && ip link set out up && ip link set far up
 ip address add 10.77.0.1/24 dev out && ip route add default via 10.77.0.2
-"$1" demo
+"$@" demo
 echo "exit $?"
 awk '$1 == "out:" { print "packets sent: " $11 }' /proc/net/dev
 echo "mounts left: $(grep -c "$TMPDIR" /proc/self/mountinfo)"
 echo "processes left: $(grep -ls "XDG_DATA_HOME=$TMPDIR/lux9-dem[o]" /proc/[0-9]*/environ | wc -l)"`;
 
 /** Runs the demo with `folder/bin` first on its PATH, and checks that it leaves nothing behind. */
-async function demo(folder: string): Promise<string> {
+async function demo(folder: string, before: readonly string[] = []): Promise<string> {
   const tmp = `${folder}/tmp`;
   const data = `${folder}/data`;
   for (const path of [tmp, data]) Deno.mkdirSync(path);
-  const { stdout, stderr } = await run("unshare", ["--net", "--mount", "sh", "-c", SCRIPT, "sh", LAUNCHER], {
+  const { stdout, stderr } = await run("unshare", [
+    "--net",
+    "--mount",
+    "sh",
+    "-c",
+    SCRIPT,
+    "sh",
+    ...before,
+    LAUNCHER,
+  ], {
     env: { TMPDIR: tmp, XDG_DATA_HOME: data, PATH: `${folder}/bin:${Deno.env.get("PATH")}` },
     timeoutMs: 240_000,
   });
@@ -40,11 +49,22 @@ Deno.test("lux9 demo plays its steps on loopback, apart from the user's node", a
   await inFolder(async (folder) => {
     const said = await demo(folder);
     assert.match(said, /All steps worked\nexit 0/, said);
+    assert.doesNotMatch(said, /paper|router|netcheck/);
     assert.match(said, /The demo uses (9pfuse|Lux9's own mount|commands)/);
     assert.match(
       said,
       /FUNCTION![^]*"tea",\s*"milk",\s*"bread"[^]*written under the lock[^]*Permission denied/,
     );
+  });
+});
+
+Deno.test("lux9 demo works without Landlock, and says what is weaker there", async () => {
+  const name = "lux9 demo without Landlock";
+  if (!skipUnless(name, NAMESPACES) || !skipUnless(name, WASMTIME)) return;
+  await inFolder(async (folder) => {
+    const restrict = new URL("../../conditions/restrict.ts", import.meta.url).pathname;
+    const said = await demo(folder, [Deno.execPath(), "run", "-A", "--no-config", restrict, "no-landlock"]);
+    assert.match(said, /Without Landlock, the kernel cannot[^]*All steps worked\nexit 0/, said);
   });
 });
 
