@@ -25,7 +25,7 @@ export { exists, isPresent, statIfThere } from "./exists.ts";
 export { isWithin, joinPath, resolvePath } from "./path.ts";
 export { removeQuietly } from "./remove_quietly.ts";
 export { replaceFile, replaceFileSync, syncFile } from "./replace_file.ts";
-export { leaveRemovedDirectory, startWorker, type WorkerScope } from "./start_worker.ts";
+export { leaveRemovedDirectory, type StartedWorker, startWorker, type WorkerScope } from "./start_worker.ts";
 export { Subscribers } from "./subscribers.ts";
 
 /** Flags for `deno run`, so that SIGUSR1 does not open the inspector. The launcher has the same. */

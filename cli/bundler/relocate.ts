@@ -12,6 +12,8 @@ export interface Relocated {
   readonly workers: readonly string[];
 }
 
+/** It imports the module of a Worker, whose URL was relocated where that Worker is started. */
+const WORKER_LOADER = "os/nested_worker.ts";
 /** The word `import` wherever the patterns below could match it. */
 const KEYWORD = /\bimport(?=\.meta\b|\((?!\s*"[^"]*"\s*[,)]))/g;
 const HIDDEN_KEYWORD = "\0hidden\0";
@@ -58,7 +60,9 @@ export async function relocate(path: string, source: string, isEntry: boolean): 
     const rows = [...new Set(names)].map((name) => `[${name}, () => import(${name})]`);
     return `new Map([${rows.join(", ")}]).get(${match[1]})()`;
   });
-  replace(UNKNOWN_IMPORT, (match) => refuse(match, 'write import(import.meta.resolve("./…"))'));
+  if (path !== WORKER_LOADER) {
+    replace(UNKNOWN_IMPORT, (match) => refuse(match, 'write import(import.meta.resolve("./…"))'));
+  }
 
   // Any other module that is named by its URL is the program of a process, and runs from source.
   replace(MODULE_URL, (match) => {

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { c } from "../../os/libc/mod.ts";
-import { startWorker } from "../../os/mod.ts";
+import { type StartedWorker, startWorker } from "../../os/mod.ts";
 import type { Instance } from "./child.ts";
 import { DESCRIPTORS, HEAP_KIB, IS_KILLED, SHARED_BYTES, type Supervision, THREAD_ID } from "./shared.ts";
 
@@ -19,7 +19,7 @@ const MEASURE_MS = 250;
 
 /** A Worker as an instance. Its module must call `supervised`. An uncaught error ends it. */
 export class WorkerThread<To, From> implements Instance {
-  readonly worker: Worker;
+  readonly worker: StartedWorker;
   readonly #shared = new Int32Array(new SharedArrayBuffer(SHARED_BYTES));
   readonly #onExit: WorkerThreadOptions<From>["onExit"];
   #isEnding = false;

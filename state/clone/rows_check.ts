@@ -1,5 +1,5 @@
 import type { Reached } from "./contents_check.ts";
-import { NineError, startWorker } from "../../os/mod.ts";
+import { NineError, type StartedWorker, startWorker } from "../../os/mod.ts";
 import type { FoundWrong, FromCheck, ToCheck } from "./rows_check_worker.ts";
 import { wrongRows } from "../verify/mod.ts";
 
@@ -9,8 +9,8 @@ import { wrongRows } from "../verify/mod.ts";
  * time.
  */
 export class RowsCheck implements Disposable {
-  readonly #worker: Worker | undefined;
-  readonly #port: Worker | MessagePort;
+  readonly #worker: StartedWorker | undefined;
+  readonly #port: StartedWorker | MessagePort;
   readonly #begun = Promise.withResolvers<void>();
   readonly #found = Promise.withResolvers<FoundWrong>();
   #hasContents = false;
@@ -64,7 +64,7 @@ export class RowsCheck implements Disposable {
   }
 
   #say(message: ToCheck): void {
-    this.#port.postMessage(message);
+    this.#port.postMessage(message, []);
   }
 
   [Symbol.dispose](): void {

@@ -1,7 +1,7 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { within } from "../../../lib/async/pause.ts";
 import { CallChannel, invoke, type Remote } from "../../../lib/supervisor/mod.ts";
-import { NineError, startWorker } from "../../../os/mod.ts";
+import { NineError, type StartedWorker, startWorker } from "../../../os/mod.ts";
 import { bufferOf } from "../job/buffer_of.ts";
 import type { Item, Location, PointCalls, PointsHost } from "./messages.ts";
 import type { PointReader } from "./point_reader.ts";
@@ -12,7 +12,7 @@ const IDLE_MS = 5 * 60_000;
 const UNWIND_MS = 3000;
 
 interface Running {
-  readonly worker: Worker;
+  readonly worker: StartedWorker;
   readonly channel: CallChannel;
   readonly reader: Remote<PointReader>;
   readonly idle: ReturnType<typeof setTimeout>;

@@ -1,18 +1,20 @@
+import type { StartedWorker } from "../../../os/mod.ts";
+
 const KEPT_MS = 10_000;
 
 /** Keeps a job's Worker for a job that follows soon. A new one takes over half a second. */
 export class SpareWorker {
-  #worker: Worker | undefined;
+  #worker: StartedWorker | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  take(): Worker | undefined {
+  take(): StartedWorker | undefined {
     const worker = this.#worker;
     clearTimeout(this.#timer);
     this.#worker = undefined;
     return worker;
   }
 
-  keep(worker: Worker): void {
+  keep(worker: StartedWorker): void {
     this.end();
     worker.onmessage = null;
     worker.onerror = (event) => (event.preventDefault(), this.end());

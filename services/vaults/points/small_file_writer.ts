@@ -1,7 +1,7 @@
 import type { Timestamp } from "../../../9p/mod.ts";
 import { S } from "../../../9p/qid.ts";
 import { CallChannel } from "../../../lib/supervisor/mod.ts";
-import { NineError, startWorker } from "../../../os/mod.ts";
+import { NineError, type StartedWorker, startWorker } from "../../../os/mod.ts";
 import type { Entry } from "../archive/entry.ts";
 import { readWhole } from "./file_contents.ts";
 import type { RestorePoints } from "./restore_points.ts";
@@ -42,7 +42,7 @@ export interface SmallFileHost {
 
 /** A fast path for restoring many ordinary files: a Worker creates one batch of them while this isolate reads the next. */
 export class SmallFileWriter implements Disposable {
-  #worker: Worker | undefined;
+  #worker: StartedWorker | undefined;
   readonly #channel = new CallChannel({
     post: (message, transfer) => (this.#worker ??= this.#start()).postMessage(message, transfer),
     argumentTransfers: ({ args }) => [(args[1] as Uint8Array<ArrayBuffer>).buffer],
@@ -104,7 +104,7 @@ export class SmallFileWriter implements Disposable {
     for (const { path, entry } of batch.slice(count)) await this.host.retry(path, entry);
   }
 
-  #start(): Worker {
+  #start(): StartedWorker {
     const worker = startWorker(new URL("./small_file_worker.ts", import.meta.url), "restore");
     worker.onmessage = ({ data }) => this.#channel.receive(data);
     worker.onerror = (event) => {

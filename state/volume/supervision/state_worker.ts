@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import { Child, type Instance, type Run, WorkerThread } from "../../../lib/supervisor/mod.ts";
-import { errnoOf, NineError, reasonOf, Subscribers } from "../../../os/mod.ts";
+import { errnoOf, NineError, reasonOf, type StartedWorker, Subscribers } from "../../../os/mod.ts";
 import type { FromWorker, Rights, ToWorker, VolumeWriterOptions } from "../messages.ts";
 import { type Limited, WorkerLimit } from "./worker_limit.ts";
 
@@ -71,7 +71,7 @@ export class StateWorker implements Limited {
     });
   }
 
-  get worker(): Worker | undefined {
+  get worker(): StartedWorker | undefined {
     return this.#thread?.worker;
   }
 

@@ -51,7 +51,7 @@ export async function firstCopy(
   const { stallMs = STALL_MS, unconfirmedFrom } = options;
   using workers = new DisposableStack();
   const worker = startWorker(new URL("./first_copy_worker.ts", import.meta.url), "first copy");
-  // In a Worker, Deno 2.9 takes a second to start another one.
+  // It is started here, so that it too loads during the dial.
   const check = startWorker(
     new URL("../../../../state/clone/rows_check_worker.ts", import.meta.url),
     "check",
