@@ -1,7 +1,7 @@
 import { bytesOfPath } from "../name_bytes.ts";
 import { NineError } from "../../os/mod.ts";
 import type { Qid, U64 } from "../qid.ts";
-import { release } from "./release.ts";
+import { freeNow } from "../../lib/free_now.ts";
 
 const TWO_32 = 2 ** 32;
 const TWO_64 = 2 ** 64;
@@ -58,7 +58,7 @@ export class Writer {
   }
 
   #replace(bytes: Uint8Array<ArrayBuffer>): void {
-    release(this.#bytes);
+    freeNow(this.#bytes.buffer);
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset);
   }

@@ -1,3 +1,4 @@
+import { freeNow } from "../free_now.ts";
 import { give, type Page, PAGE_BYTES, Slot } from "./page.ts";
 
 /** A shorter copy is cheap in an array of its own. */
@@ -49,5 +50,5 @@ function dropFree(): void {
   timer = undefined;
   count -= free.length;
   // An idle process may not collect garbage for long.
-  for (const slot of free.splice(0)) slot.view().buffer.transfer(0);
+  for (const slot of free.splice(0)) freeNow(slot.view());
 }

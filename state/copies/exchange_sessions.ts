@@ -1,4 +1,5 @@
 import type { SignedRecord } from "../record/mod.ts";
+import { freeNow } from "../../lib/free_now.ts";
 import { errorKindOf, NineError, reasonOf } from "../../os/mod.ts";
 import {
   Demands,
@@ -69,11 +70,12 @@ export interface ExchangeSessionsOptions {
 const UNREAD_BYTES_MAX = 4 * 1024 * 1024;
 /** Sending a clone yields to the event loop after this long. */
 const PAUSE_MS = 10;
-const FREED_BYTES_MIN = 64 * 1024;
 /** Conflicts in one frame. Few, since paths may be long. */
 const TOLD_AT_ONCE = 100;
 /** The interval between progress reports. */
 const PROGRESS_MS = 200;
+/** During a transfer on demand, the longest wait for the next round of `Demands`. */
+const ROUND_MS = 20;
 
 /** The position before all packs. */
 const BEFORE_ALL_PACKS: PackPosition = { pack: 0, offset: 0 };
@@ -110,6 +112,7 @@ export class ExchangeSessions {
     this.demands = new Demands(
       options.demandStore,
       (id, unmet, passed) => options.post({ kind: "demanded", id, unmet, passed }),
+      (round) => setTimeout(round, ROUND_MS),
     );
   }
 
@@ -122,10 +125,8 @@ export class ExchangeSessions {
       // End a dry run here, since it may have no further message to send.
       this.#endDryRun(exchange);
       this.#options.post({ kind: "exchangeTook", id, bytes: payload.byteLength });
-      // A session keeps no part of a message. Left to the garbage collector, a transfer would cause many full collections.
-      if ((exchange.session || exchange.isFetching) && payload.byteLength > FREED_BYTES_MIN) {
-        (payload.buffer as ArrayBuffer).transfer(0);
-      }
+      // A session keeps no part of a message. The main isolate has handed over its whole buffer.
+      if (exchange.session || exchange.isFetching) freeNow(payload.buffer);
     }).catch(this.#failing(exchange));
   }
 

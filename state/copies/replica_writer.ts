@@ -128,7 +128,7 @@ export class ReplicaWriter {
       },
       matches: (id, bytes) => isSameId(contents.store.idOf(bytes), id),
       putChunk: (id, bytes) => fetched.put(id, bytes, undefined),
-      chunk: (id) => contents.chunk(id) ?? folderChunks.chunk(id),
+      chunk: (id, room) => contents.chunk(id, room) ?? folderChunks.chunk(id),
     };
   }
 

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { FREED_BYTES_MIN, POISON_VARIABLE } from "../../lib/free_now.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Case, casesOf } from "./junit.ts";
 import type { Job } from "./plan.ts";
@@ -72,6 +73,7 @@ export async function runJob(
       ...placesWithoutHome(root),
       LC_ALL: "C",
       NO_COLOR: "1",
+      [POISON_VARIABLE]: Deno.env.get(POISON_VARIABLE) ?? String(FREED_BYTES_MIN),
       TMPDIR: temporary,
       [mark.name]: mark.value,
       ...(job.seed === undefined ? {} : { LUX9_SEED: Deno.env.get("LUX9_SEED") ?? String(job.seed) }),

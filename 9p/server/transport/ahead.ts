@@ -1,4 +1,4 @@
-import { release } from "../../wire/release.ts";
+import { freeNow } from "../../../lib/free_now.ts";
 import type { Duplex } from "./connection.ts";
 
 /**
@@ -68,7 +68,7 @@ export class Ahead {
   }
 
   #release(): void {
-    if (this.#bytes) release(this.#bytes);
+    if (this.#bytes) freeNow(this.#bytes.buffer);
     this.#bytes = undefined;
     this.#start = this.#end = 0;
   }

@@ -4,7 +4,7 @@ import { MESSAGES } from "../../wire/messages.ts";
 import { ioBuffer } from "../../../lib/io/io_buffer.ts";
 import type { Pages } from "../../../lib/pages/page.ts";
 import { Reader } from "../../wire/reader.ts";
-import { release } from "../../wire/release.ts";
+import { freeNow } from "../../../lib/free_now.ts";
 import { Ahead } from "./ahead.ts";
 import type { Engine } from "../engine.ts";
 import type { Gathered } from "../lent.ts";
@@ -136,7 +136,7 @@ export class Connection implements Outlet {
 
   /** Frees all buffers and returns their budget, after the connection has ended. */
   #freeBuffers(): void {
-    for (const bytes of [this.#in, this.#small, this.#parked]) if (bytes) release(bytes);
+    for (const bytes of [this.#in, this.#small, this.#parked]) if (bytes) freeNow(bytes.buffer);
     this.#small = this.#parked = undefined;
     this.#ahead.letGo();
     for (const writer of [this.out, this.#spare]) writer.clear(0);
@@ -400,7 +400,7 @@ export class Connection implements Outlet {
     const before = this.#in;
     this.#useIn(ioBuffer(wanted), kept);
     if (wanted > free && !this.#small) this.#small = before;
-    else release(before);
+    else freeNow(before.buffer);
   }
 
   /** Waits for `wanted` bytes of the budget; false where the client goes or is closed meanwhile. */
@@ -449,7 +449,7 @@ export class Connection implements Outlet {
   readonly #unpark = (): void => {
     const { budget } = this.engine;
     budget.idle.delete(this.#unpark);
-    if (this.#parked) release(this.#parked);
+    if (this.#parked) freeNow(this.#parked.buffer);
     this.#parked = undefined;
     const taken = this.#inTaken;
     this.#inTaken = 0;

@@ -213,7 +213,7 @@ export class Catalog implements Disposable {
     const bytes = await this.objects.readCached(part);
     if (bytes === undefined) return undefined;
     const packs = unpackCatalog(bytes);
-    freeNow(new Uint8Array(bytes.buffer));
+    freeNow(bytes.buffer);
     return packs;
   }
 

@@ -53,7 +53,7 @@ export class Objects {
   /** Reads an object only to note whether it is sound. */
   async check(ref: Ref): Promise<void> {
     const bytes = await this.read(ref);
-    if (bytes) freeNow(new Uint8Array(bytes.buffer));
+    if (bytes) freeNow(bytes.buffer);
   }
 
   /** Throws Damaged, which names the object by `what`. */

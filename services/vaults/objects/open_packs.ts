@@ -57,7 +57,7 @@ export class OpenPacks {
     if (this.#open.size > (this.isRandomAccess ? RANDOM_OPEN_MAX : OPEN_MAX)) {
       const [[oldest, unused]] = this.#open;
       this.#open.delete(oldest);
-      unused.then((bytes) => bytes && freeNow(new Uint8Array(bytes.buffer)), () => {});
+      unused.then((bytes) => bytes && freeNow(bytes.buffer), () => {});
     }
     return bytes;
   }

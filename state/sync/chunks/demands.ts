@@ -40,7 +40,10 @@ export type Unmet = "nobody" | "nowhere";
 
 /**
  * Fetches contents on demand from the connected peers. Each chunk is requested from one peer at a time, until
- * one has it. A demand is answered as soon as it is complete or cannot be met. Timeouts are up to the caller.
+ * one has it. A demand is answered when it is complete or cannot be met. Timeouts are up to the caller.
+ *
+ * A round walks all demands, and indexes the chunks that have arrived, which costs three syncs. So while several demands
+ * keep the link busy, one round serves many replies. A lone demand never waits for a round.
  */
 export class Demands {
   readonly #store: DemandStore;
@@ -49,15 +52,21 @@ export class Demands {
   readonly #last = new WeakSet<Peer>();
   readonly #waiting = new Map<number, Demand>();
   readonly #peers = new Set<Peer>();
+  readonly #later: ((round: () => void) => void) | undefined;
+  /** Whether something has happened since the last round. */
+  #isRoundDue = false;
+  #isRoundScheduled = false;
 
-  constructor(store: DemandStore, answer: Answer) {
+  /** `later` runs a round after a short time. Without it, no round is put off. */
+  constructor(store: DemandStore, answer: Answer, later?: (round: () => void) => void) {
     this.#store = store;
     this.#answer = answer;
+    this.#later = later;
   }
 
   add(id: number, demand: Demand): void {
     this.#waiting.set(id, demand);
-    this.#advance();
+    this.#advanceUnless(this.#areAllBusy);
   }
 
   /** Gets chunks without storing them. The answer has those that are here or on a peer. */
@@ -70,7 +79,7 @@ export class Demands {
       else passing.wanted.set(chunkName(chunk), chunk);
     }
     this.#passing.set(id, passing);
-    this.#advance();
+    this.#advanceUnless(passing.wanted.size > 0 && this.#areAllBusy);
   }
 
   /** Cancels a demand. Chunks that were already requested are still stored when they arrive. */
@@ -84,12 +93,12 @@ export class Demands {
    * One that `isLast` is asked only for chunks that the others lack.
    */
   meet(onNews: () => void, { isLast = false }: { isLast?: boolean } = {}): Peer {
-    const peer = new Peer({
+    const peer: Peer = new Peer({
       chunk: (id, room) => this.#store.chunk(id, room),
       putChunk: (id, bytes) => this.#put(id, bytes),
     }, {
       onNews,
-      onReply: () => this.#advance(),
+      onReply: () => this.#advanceUnless(peer.isBusy),
       onLeave: () => {
         this.#peers.delete(peer);
         this.#advance();
@@ -112,7 +121,24 @@ export class Demands {
     return true;
   }
 
+  get #areAllBusy(): boolean {
+    return this.#peers.size > 0 && this.#peers.values().every((peer) => peer.isBusy);
+  }
+
+  /** Runs a round now, or later if the link has enough to do until then. */
+  #advanceUnless(isBusy: boolean): void {
+    if (!isBusy || !this.#later || this.#waiting.size + this.#passing.size <= 1) return this.#advance();
+    this.#isRoundDue = true;
+    if (this.#isRoundScheduled) return;
+    this.#isRoundScheduled = true;
+    this.#later(() => {
+      this.#isRoundScheduled = false;
+      if (this.#isRoundDue) this.#advance();
+    });
+  }
+
   #advance(): void {
+    this.#isRoundDue = false;
     for (const [id, demand] of [...this.#waiting]) {
       const unmet = this.#peers.size === 0 ? "nobody" : this.#askFor(demand);
       if (unmet === "waits") continue;
@@ -194,6 +220,11 @@ export class Peer {
 
   get hasRoom(): boolean {
     return this.#asked.size < WANT_MAX;
+  }
+
+  /** Whether enough requests are under way to keep the link busy. */
+  get isBusy(): boolean {
+    return this.#asked.size > WANT_MAX / 4;
   }
 
   /** Whether the peer has answered all requests. */

@@ -153,3 +153,48 @@ Deno.test("unrequested chunks, wrong bytes and other messages end an on-demand c
   for (let i = 0; i < 2; i++) here.receive(want);
   throws(() => here.receive(want), /were requested/);
 });
+
+Deno.test("demands that keep the link busy share their rounds, and a lone demand waits for none", () => {
+  const here = new Set<number>();
+  const answered: number[] = [];
+  const rounds: (() => void)[] = [];
+  let walks = 0;
+  const idOf = (number: number) => new Uint8Array(32).fill(number);
+  const demands = new Demands(
+    {
+      chunk: () => undefined,
+      putChunk: (id) => Boolean(here.add(id[0])),
+      *lackingOf({ start, end }) {
+        walks++;
+        for (let i = start; i < end; i++) if (!here.has(i)) yield { id: idOf(i) } as Piece;
+      },
+    },
+    (id) => answered.push(id),
+    (round) => rounds.push(round),
+  );
+  const peer = demands.meet(() => {});
+  const add = (id: number, start: number, end: number) =>
+    demands.add(id, { descriptor: new Uint8Array(), start, end, withLists: false });
+  function arrive(start: number, end: number): void {
+    for (let i = start; i < end; i++) {
+      peer.receive(packMessage({ kind: "chunks", chunks: [{ id: idOf(i), bytes: Uint8Array.of(i) }] }));
+    }
+  }
+
+  add(1, 0, 150);
+  arrive(0, 150);
+  assertEquals([answered.splice(0), rounds], [[1], []]);
+
+  add(2, 150, 160);
+  add(3, 160, 250);
+  walks = 0;
+  arrive(150, 200);
+  assertEquals([answered, walks, rounds.length], [[], 0, 1]);
+  rounds.pop()!();
+  assertEquals(answered.splice(0), [2]);
+
+  // A link that is about to run dry does not wait for the round either.
+  add(4, 250, 251);
+  arrive(200, 251);
+  assertEquals(answered, [3, 4]);
+});
