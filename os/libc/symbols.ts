@@ -301,4 +301,5 @@ export const SYMBOLS = {
   mallopt: { parameters: ["i32", "i32"], result: "i32" },
   /** `int malloc_trim(size_t pad);` */
   malloc_trim: { parameters: ["usize"], result: "i32" },
+  mallocTrimInThread: { name: "malloc_trim", parameters: ["usize"], result: "i32", nonblocking: true },
 } as const;

@@ -313,7 +313,7 @@ function handleOf(flags: number, changed: boolean): Handle {
   return { append: (flags & O.APPEND) !== 0, writes: canWrite(flags), syncs, changed };
 }
 
-/** Reads at once if the bytes are stored here, and otherwise waits for a thin folder or a fetch. */
+/** Reads at once if the bytes are stored here, and otherwise waits for a thin folder or a fetch. The array is then new, and the caller owns it. */
 function read(
   store: VolumeStore,
   dentry: Dentry,

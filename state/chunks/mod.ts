@@ -12,7 +12,7 @@ export { CHUNK_AVERAGE, CHUNK_MAX, CHUNK_MIN, cutPoint, type GearTable, gearTabl
 export { Cutter, HOLE_MIN, type Pieces } from "./cutter.ts";
 export { decodeDescriptor, type Descriptor, EMPTY, encodeDescriptor, isDescriptorOf } from "./descriptor.ts";
 export { List } from "./list.ts";
-export { PACK_BYTES, type PackMark, packName, Packs, PackWriter } from "./packs.ts";
+export { PACK_BYTES, type PackMark, packName, Packs, PackWriter, writeBackAppended } from "./packs.ts";
 export { ChunkReader, type ChunkReaderOptions, Content } from "./chunk_reader.ts";
 export { type Change, type ChangedContent, recut } from "./recut.ts";
 export { type ChunkSink, ChunkStore, ContentBuilder } from "./chunk_store.ts";

@@ -9,6 +9,13 @@ const OPEN_MAX = 64;
 /** The disk gets each stretch of this size at once, so that the sync has little left to do. */
 const WRITEBACK_BYTES = 4 << 20;
 
+/** Call it after appending `length` bytes at `offset`. It has the disk begin to write the stretch that they completed, if any. */
+export function writeBackAppended(file: DiskFile, offset: number, length: number): void {
+  const end = offset + length;
+  const whole = end - end % WRITEBACK_BYTES;
+  if (whole > offset) file.startWriteback?.(whole - WRITEBACK_BYTES, WRITEBACK_BYTES);
+}
+
 /** A pack's file name, such as `000001`. */
 export function packName(pack: number): string {
   return String(pack).padStart(6, "0");
@@ -155,8 +162,7 @@ export class PackWriter extends Packs {
     // The next append overwrites any bytes that a failed write leaves past the end.
     file.pwrite(bytes, offset);
     this.#end = offset + bytes.length;
-    const whole = this.#end - this.#end % WRITEBACK_BYTES;
-    if (whole > offset) file.startWriteback?.(whole - WRITEBACK_BYTES, WRITEBACK_BYTES);
+    writeBackAppended(file, offset, bytes.length);
     this.#dirty.set(this.#pack, { file, change: ++this.#changes });
     return { pack: this.#pack, offset };
   }

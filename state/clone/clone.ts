@@ -3,6 +3,7 @@ import { existsSync, readFileSync, renameSync, rmdirSync, rmSync, writeFileSync 
 import { dirname, join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { CHUNK_MAX, chunkIds, ID_BYTES, type IdOf, PACK_BYTES } from "../chunks/mod.ts";
+import { freeNow } from "../../lib/free_now.ts";
 import { NineError } from "../../os/mod.ts";
 import { type Disk, realDisk } from "../disk/mod.ts";
 import { DATABASE, DatabaseGuard, fileIdentity, PACKS } from "../guard/mod.ts";
@@ -37,7 +38,7 @@ import { setThin } from "../store/thin_rows.ts";
 
 /** The connection to the source replica, on which an exchange is open. */
 export interface Source {
-  /** The next frames; empty once the connection has ended. */
+  /** The next frames; empty once the connection has ended. Their payloads now belong to the caller. */
   read(signal: AbortSignal): Promise<readonly Frame[]>;
   write(frame: Frame): Promise<void>;
 }
@@ -146,6 +147,8 @@ export async function receiveClone(
     for (const { kind, payload } of frames) {
       if (kind === FRAME.word) event = JSON.parse(new TextDecoder().decode(payload)) as ExchangeEvent;
       else clone.take(payload);
+      // A piece of a pack is written by now. A piece of rows may end within a row, and is then read again.
+      if (kind === FRAME.message && payload[0] === STATE.pack) freeNow(payload);
     }
     onProgress(clone.progress(false));
     if (!clone.isAsking) continue;

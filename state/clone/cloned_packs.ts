@@ -1,4 +1,4 @@
-import { type IdOf, isSameId, packName, Packs, type PlacedChunk } from "../chunks/mod.ts";
+import { type IdOf, isSameId, packName, Packs, type PlacedChunk, writeBackAppended } from "../chunks/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { type Disk, type DiskFile, diskFull, RoomBudget } from "../disk/mod.ts";
 import { PACKS } from "../guard/mod.ts";
@@ -91,6 +91,7 @@ export class ClonedPacks implements Disposable {
     }
     if (!this.#room.takeSpare(bytes.byteLength)) throw diskFull("the new copy");
     this.#last.file.pwrite(bytes, offset);
+    writeBackAppended(this.#last.file, offset, bytes.byteLength);
     this.#ends.set(pack, offset + bytes.byteLength);
     this.#bytes += offset + bytes.byteLength - end;
   }

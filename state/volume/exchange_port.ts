@@ -1,3 +1,4 @@
+import { onAbort } from "../../lib/async/or_aborted.ts";
 import { FrameReader as AnyFrameReader } from "../../lib/io/frame_reader.ts";
 import { NineError } from "../../os/mod.ts";
 
@@ -161,7 +162,7 @@ export class ExchangePort {
   async #news(signal: AbortSignal): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#wake = resolve;
-    signal.addEventListener("abort", () => resolve(), { once: true });
+    using _listener = onAbort(signal, resolve);
     await promise;
     this.#wake = undefined;
     signal.throwIfAborted();

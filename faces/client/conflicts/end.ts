@@ -39,7 +39,10 @@ export async function nodeEnd(tree: Tree, volume: string): Promise<End> {
 export async function storeEnd(store: VolumeStore): Promise<End> {
   const exchange = await store.exchange();
   return {
-    read: framesOf((signal) => exchange.read(READ_BYTES, signal)),
+    async read(signal) {
+      const frame = await exchange.next(signal);
+      return frame ? [frame] : [];
+    },
     async write(frame) {
       await exchange.write(packFrame(frame));
     },

@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
 import { AwsV4Signer } from "aws4fetch";
 import { pause } from "../../../lib/async/pause.ts";
-import { concatenate } from "../../../lib/concatenate.ts";
 import { throughProxy, trustNoAuthority, webFetch } from "../../../lib/io/http_client.ts";
 import { certificateAdvice } from "../../../lib/io/certificate_advice.ts";
 import { backOffMs, NineError, reasonOf } from "../../../os/mod.ts";
 import { type BucketSettings, OBJECT_BYTES_MAX, type ObjectSizes, Outage } from "../store/mod.ts";
+import { readBody } from "./read_body.ts";
 import {
   failureOf,
   isTransient,
@@ -17,8 +17,7 @@ import {
   wantsChecksum,
   XML_BYTES_MAX,
 } from "./replies.ts";
-import { freeNow } from "../../../lib/free_now.ts";
-import { PIECE_BYTES, piecesOf, streamedBody } from "./streamed_body.ts";
+import { PIECE_BYTES, piecesOf, sha256Of, streamedBody } from "./streamed_body.ts";
 import type { UploadLimit } from "./upload_limit.ts";
 
 const TRIES = 6;
@@ -284,20 +283,11 @@ export class S3 {
     const dateMs = Date.parse(response.headers.get("date") ?? "");
     if (dateMs > 0) this.#skewMs = dateMs - Date.now();
     const bytesMax = response.ok && request.key !== undefined ? OBJECT_BYTES_MAX : XML_BYTES_MAX;
-    let parts = [] as Uint8Array[];
-    let length = 0;
-    for await (const part of response.body ?? []) {
-      onProgress();
-      parts.push(part);
-      if ((length += part.length) <= bytesMax) continue;
-      // Nothing that large was written, so it counts as damaged.
-      parts = [];
-      break;
-    }
+    // Nothing larger was written, so it counts as damaged.
+    const bytes = await readBody(response, bytesMax, onProgress) ?? new Uint8Array();
     // A missing object is an everyday answer, so its route is not looked up.
     const route = response.ok || response.status === 404 ? "" : await throughProxy(url);
-    const reply = replyOf(response, concatenate(parts), route);
-    parts.forEach(freeNow);
+    const reply = replyOf(response, bytes, route);
     const region = response.ok
       ? undefined
       : response.headers.get("x-amz-bucket-region") ?? reply.field("Region");
@@ -315,8 +305,7 @@ export class S3 {
     url.search = Object.entries(query ?? {}).map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
       .join("&");
     // The provider then refuses a body that was damaged on its way.
-    const hash = new Uint8Array(await crypto.subtle.digest("SHA-256", body as Uint8Array<ArrayBuffer>))
-      .toHex();
+    const hash = await sha256Of(body);
     const signed = await new AwsV4Signer({
       method,
       url: url.href,

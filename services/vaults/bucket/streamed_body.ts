@@ -1,3 +1,6 @@
+import { createHash } from "node:crypto";
+import { Slice } from "../../../lib/async/turns.ts";
+
 /** A body up to this size is sent whole. */
 export const PIECE_BYTES = 256 * 1024;
 
@@ -16,9 +19,20 @@ export function streamedBody(
 }
 
 /** Views of the bytes. `onProgress` is called whenever the reader has taken one. */
-export function* piecesOf(bytes: Uint8Array, onProgress: () => void): Generator<Uint8Array> {
+export function* piecesOf(bytes: Uint8Array, onProgress?: () => void): Generator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
     yield bytes.subarray(at, at + PIECE_BYTES);
-    onProgress();
+    onProgress?.();
   }
+}
+
+/** In hex. WebCrypto would copy the whole pack, and leave the copy to the garbage collector. */
+export async function sha256Of(bytes: Uint8Array): Promise<string> {
+  const sum = createHash("sha256");
+  const slice = new Slice();
+  for (const piece of piecesOf(bytes)) {
+    await slice.yieldIfDue();
+    sum.update(piece);
+  }
+  return sum.digest("hex");
 }

@@ -1,5 +1,6 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { pause } from "../../../lib/async/pause.ts";
+import { freeNow } from "../../../lib/free_now.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
 import { isExternal } from "../../chunks/chunk_index.ts";
 import { type ChunkLocation, type ChunkReader, decodeDescriptor } from "../../chunks/mod.ts";
@@ -23,9 +24,9 @@ export interface ThinReadsOptions {
   readonly reader: ChunkReader;
   readonly signal: AbortSignal;
   find(id: Uint8Array): ChunkLocation | undefined;
-  /** Has the state Worker read chunks, since the folder's disk may be asleep. */
+  /** Has the state Worker read chunks, since the folder's disk may be asleep. They belong to the caller. */
   readHere(ids: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]>;
-  /** Gets chunks from peers and vaults. */
+  /** Gets chunks from peers and vaults. They belong to the caller. */
   readElsewhere(
     ids: readonly Uint8Array[],
   ): Promise<{ chunks: (Uint8Array | undefined)[]; failure?: string }>;
@@ -35,6 +36,7 @@ export interface ThinReadsOptions {
   areFoldersPresent(): boolean;
 }
 
+/** `ThinReads` owns the chunk until it drops the entry. A read only copies from it, in a callback of `loaded`. */
 interface Buffered {
   readonly length: number;
   readonly loaded: Promise<Uint8Array | NineError>;
@@ -98,9 +100,8 @@ export class ThinReads {
   clear(): void {
     clearTimeout(this.#idle);
     this.#idle = undefined;
-    this.#buffer.clear();
+    for (const name of this.#buffer.keys()) this.#drop(name);
     this.#positions.clear();
-    this.#bufferBytes = 0;
   }
 
   async #read(content: Uint8Array, start: number, count: number): Promise<Uint8Array> {
@@ -108,7 +109,6 @@ export class ThinReads {
     const end = Math.max(start, Math.min(start + count, decodeDescriptor(content).size));
     if (!this.#positions.has(content.toHex())) await fetchLists(content);
     const leaves = this.#leaves(content, start, end).toArray();
-    const outside = this.#request(leaves);
     const bytes = new Uint8Array(end - start);
     const put = (leaf: Leaf, chunk: Uint8Array) => {
       if (chunk.length !== leaf.length) {
@@ -120,15 +120,14 @@ export class ThinReads {
       const part = chunk.subarray(Math.max(0, start - leaf.offset), end - leaf.offset);
       bytes.set(part, Math.max(0, leaf.offset - start));
     };
+    const outside = this.#request(leaves, put);
+    const copied = Promise.all(outside.values());
     // Before any wait, after which these may have left their packs.
     for (const leaf of leaves) if (!outside.has(leaf)) put(leaf, reader.chunk(leaf.id));
     // If reading ahead fails, the later read gets the error.
     this.#readAhead(content, start, end).catch(() => {});
-    for (const [leaf, { loaded }] of outside) {
-      const chunk = await loaded;
-      if (chunk instanceof NineError) throw chunk;
-      put(leaf, chunk);
-    }
+    const failure = (await copied).find(Boolean);
+    if (failure) throw failure;
     return bytes;
   }
 
@@ -169,9 +168,12 @@ export class ThinReads {
     return this.#positions.getOrInsert(content.toHex(), { start: 0, end: 0, requested: 0 });
   }
 
-  /** Begins to load those of the chunks that are not in packs. */
-  #request(leaves: readonly Leaf[]): Map<Leaf, Buffered> {
-    const outside = new Map<Leaf, Buffered>();
+  /** Begins to load those of the chunks that are not in packs, and lends each to `copy`. The promises never reject. */
+  #request(
+    leaves: readonly Leaf[],
+    copy?: (leaf: Leaf, chunk: Uint8Array) => void,
+  ): Map<Leaf, Promise<NineError | undefined>> {
+    const outside = new Map<Leaf, Promise<NineError | undefined>>();
     const ids: Uint8Array[] = [];
     const batch = Promise.withResolvers<(Uint8Array | NineError)[]>();
     for (const leaf of leaves) {
@@ -187,7 +189,12 @@ export class ThinReads {
         this.#buffer.set(name, { length, loaded });
         this.#bufferBytes += length;
       }
-      outside.set(leaf, this.#buffer.get(name)!);
+      if (copy === undefined) continue;
+      const copied = this.#buffer.get(name)!.loaded.then((chunk) => {
+        if (chunk instanceof NineError) throw chunk;
+        copy(leaf, chunk);
+      });
+      outside.set(leaf, copied.then(() => undefined, (thrown: NineError) => thrown));
     }
     if (ids.length > 0) {
       batch.resolve(this.#load(ids).catch((thrown) => ids.map(() => new NineError("EIO", reasonOf(thrown)))));
@@ -197,8 +204,12 @@ export class ThinReads {
   }
 
   #drop(name: string): void {
-    this.#bufferBytes -= this.#buffer.get(name)?.length ?? 0;
+    const buffered = this.#buffer.get(name);
+    if (buffered === undefined) return;
+    this.#bufferBytes -= buffered.length;
     this.#buffer.delete(name);
+    // No read can find the chunk any more, and the callbacks of earlier reads run before this one.
+    void buffered.loaded.then((chunk) => chunk instanceof Uint8Array && freeNow(chunk));
   }
 
   async #load(ids: readonly Uint8Array[]): Promise<(Uint8Array | NineError)[]> {

@@ -8,13 +8,11 @@ import {
   type Holders,
   receiveClone,
   type Source,
-  STATE,
 } from "../../../../state/worker/mod.ts";
 import { within } from "../../../../lib/async/pause.ts";
 import type { WorkerScope } from "../../../../os/mod.ts";
 import type { FromCopyWorker, ToCopyWorker } from "./first_copy_messages.ts";
 import { writeUnconfirmed } from "../unconfirmed.ts";
-import { freeNow } from "../../../../lib/free_now.ts";
 
 /** Deno's types here are those of a window. */
 const scope = self as unknown as WorkerScope<ToCopyWorker, FromCopyWorker>;
@@ -26,18 +24,14 @@ const SILENT_MS = 60_000;
 
 const fromHolders: Extract<ToCopyWorker, { kind: "fromHolder" }>[] = [];
 const came: Uint8Array[] = [];
-/** The frames of the last read. */
-let frames: Frame[] = [];
 let isEnded = false;
 let wake: (() => void) | undefined;
 let toldMs = 0;
 
 const source: Source = {
   async read() {
-    // Pieces of packs are written by now. A piece of rows may end within a row, and is then read again.
-    for (const { payload } of frames) if (payload[0] === STATE.pack) freeNow(payload);
     while (came.length === 0 && !isEnded) await new Promise<void>((next) => wake = next);
-    frames = came.splice(0).map((payload): Frame => ({ kind: FRAME.message, payload }));
+    const frames = came.splice(0).map((payload): Frame => ({ kind: FRAME.message, payload }));
     // The caller consumes them before its next read.
     const bytes = frames.reduce((sum, { payload }) => sum + payload.byteLength, 0);
     if (bytes > 0) scope.postMessage({ kind: "took", bytes });

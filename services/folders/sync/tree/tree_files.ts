@@ -1,6 +1,7 @@
 import { hash } from "node:crypto";
 import { Errno, errnoOf, NineError, O, Qt, S, then } from "../../../../9p/interface/mod.ts";
 import type { Attr, FileServer, MaybePromise, RequestContext } from "../../../../9p/mod.ts";
+import { freeNow } from "../../../../lib/free_now.ts";
 import { GROWING_XATTR, growingWriterOf } from "../../../../state/store/growing_mark.ts";
 import { splitCompanion } from "../../../../state/store/sqlite_files.ts";
 import { BLOCK_BYTES, changedMeanwhile, copiedBits, kindOf, parseTime, split } from "../entry.ts";
@@ -166,6 +167,8 @@ export class TreeFiles {
         if (typeof got !== "number") bytes.set(got, done);
         const count = typeof got === "number" ? got : got.length;
         if (count === 0) throw changedMeanwhile(path);
+        // A volume hands over the array that it returns. The server of a mount may keep it.
+        if (typeof got !== "number" && got.buffer !== bytes.buffer && this.volume.holds(node)) freeNow(got);
         done += count;
       }
     } finally {
