@@ -4,6 +4,7 @@ import { ignoreErrno } from "../../../os/mod.ts";
 import { run } from "../../interop/command.ts";
 import { Lab, type LabNode } from "../../mesh/lab.ts";
 import { cpuMsOf } from "../../../tools/test/surroundings.ts";
+import { bundledLauncher } from "../bundled_launcher.ts";
 import { untilIdle } from "../idle.ts";
 import {
   type FolderSubject,
@@ -53,7 +54,7 @@ export async function foldersInStep(options: FolderOptions): Promise<FolderRow[]
   const parts = Object.entries(PARTS).filter(([name]) => name.startsWith(options.only));
   const rows = new Map<string, FolderRow>();
   for (let round = 0; round < options.rounds && parts.length > 0; round++) {
-    await using lab = await Lab.meshed(HOSTS);
+    await using lab = await Lab.meshed(HOSTS, { launcher: await bundledLauncher() });
     const started = await Syncthing.start(lab.network, options.syncthingSyncs);
     if (typeof started === "string") console.error(`skipped: ${started}`);
     await using syncthing = typeof started === "string" ? undefined : started;

@@ -13,6 +13,7 @@ import { parseArgs } from "node:util";
 import { fileURLToPath } from "node:url";
 import { Lab } from "../../mesh/lab.ts";
 import { networkMissing } from "../../mesh/network.ts";
+import { bundledLauncher } from "../bundled_launcher.ts";
 import { cpuName, median, publish, table } from "../report.ts";
 import { AutomergeRepo } from "./automerge_repo.ts";
 import { foldersInStep } from "./folders.ts";
@@ -101,7 +102,7 @@ let isMet = true;
 for (const isDelayed of [true, false]) {
   const wanted = ROWS.filter((row) => row.name.startsWith(values.only) && row.isDelayed === isDelayed);
   if (wanted.length === 0) continue;
-  await using lab = await Lab.meshed(HOSTS);
+  await using lab = await Lab.meshed(HOSTS, { launcher: await bundledLauncher() });
   await using stack = new AsyncDisposableStack();
   const subjects: Subject[] = [stack.use(await Lux9.of(lab))];
   for (
@@ -153,7 +154,7 @@ for (const { what, ratioMax, msMax, ms, costs } of folderRows) {
 }
 const alone: string[] = [];
 if ("reads".startsWith(values.only)) {
-  await using lab = await Lab.meshed(HOSTS);
+  await using lab = await Lab.meshed(HOSTS, { launcher: await bundledLauncher() });
   console.error("measuring reads");
   alone.push(await readsOfOthers(lab));
 }

@@ -1,6 +1,7 @@
 /** What a mesh costs each of its nodes as it grows. All nodes are real, and have a copy of one volume. */
 import { Files } from "../../mesh/files.ts";
 import { Lab, type LabNode } from "../../mesh/lab.ts";
+import { bundledLauncher } from "../bundled_launcher.ts";
 import { median, table } from "../report.ts";
 import { pause, waitUntil } from "./subject.ts";
 import { catchUpInTurn, connectionsOf, cpuMsOf, powerCut } from "./power_cut.ts";
@@ -81,7 +82,7 @@ export async function costOfSizes(
   Deno.env.set("LUX9_REST_MS", `${WORKER_REST_MS}`);
   const costs: Cost[] = [];
   for (const size of sizes) {
-    await using lab = await Lab.meshed(["node0", "node1"]);
+    await using lab = await Lab.meshed(["node0", "node1"], { launcher: await bundledLauncher() });
     console.error(`Setting up ${size} nodes, at some 10 s each`);
     await grow(lab, size);
     costs.push(await costOf(lab.nodes, size === sizes.at(-1) ? bulkMebibytes : 0));
@@ -104,7 +105,7 @@ async function grow(lab: Lab, size: number): Promise<void> {
   const names = Array.from({ length: size - 2 }, (_, i) => `node${i + 2}`);
   for (const name of names) await lab.network.add(name);
   for (const name of names) {
-    const node = await lab.add(name);
+    const node = await lab.add(name, { launcher: await bundledLauncher() });
     await node.run("join", invitation, "--name", name);
     await lab.subscribe(node);
     await node.stop();

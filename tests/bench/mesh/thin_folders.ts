@@ -6,13 +6,12 @@
 import { randomFillSync } from "node:crypto";
 import { parseArgs } from "node:util";
 import { orderFolder } from "../../../services/jobs/folders/folder_files.ts";
-import { PROGRAM_ROOT } from "../../../os/mod.ts";
 import { roomAt } from "../../../state/disk/mod.ts";
-import { bundledCheckout } from "../../../tools/test/bundled_checkout.ts";
 import { cpuMsOf } from "../../../tools/test/surroundings.ts";
 import { mustRun, run } from "../../interop/command.ts";
 import { Lab, type LabNode } from "../../mesh/lab.ts";
 import { addOnCard, type LoopDisk } from "../../thin/loop_disk.ts";
+import { bundledLauncher } from "../bundled_launcher.ts";
 import { limitRate } from "../far_link.ts";
 import { untilIdle } from "../idle.ts";
 import { median } from "../report.ts";
@@ -31,8 +30,7 @@ const { values } = parseArgs({
     rounds: { type: "string", default: "3" },
   },
 });
-// Users run the bundled program, which needs less memory than a checkout.
-const options = { ...values, launcher: `${await bundledCheckout(PROGRAM_ROOT)}/lux9` };
+const options = { ...values, launcher: await bundledLauncher() };
 
 /** Syncs and backs up photos on disks that they fill to 85 %. */
 async function space(): Promise<void> {

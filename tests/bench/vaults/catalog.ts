@@ -5,6 +5,7 @@ import { findHead, OpenVault } from "../../../services/vaults/objects/open_vault
 import { identityOf, packCatalog, seal } from "../../../services/vaults/format/mod.ts";
 import { FolderStore, GROUPS } from "../../../services/vaults/store/mod.ts";
 import { TestNode } from "../../support/node.ts";
+import { bundledLauncher } from "../bundled_launcher.ts";
 import { peakMegabytesOf } from "../cost.ts";
 import { timed } from "./shell.ts";
 
@@ -16,7 +17,7 @@ export async function measureCatalog(root: string, scale: number): Promise<void>
   const home = `${root}/home`;
   await Deno.mkdir(home, { mode: 0o700 });
   async function inNode(title: string, first: string): Promise<void> {
-    await using node = await TestNode.start({ home, data: "volume" });
+    await using node = await TestNode.start({ home, data: "volume", launcher: await bundledLauncher() });
     for (
       const script of [
         first,

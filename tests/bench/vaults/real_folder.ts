@@ -5,12 +5,11 @@
  */
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { PROGRAM_ROOT } from "../../../os/mod.ts";
 import { newPaperKey } from "../../../services/vaults/format/mod.ts";
-import { bundledCheckout } from "../../../tools/test/bundled_checkout.ts";
 import { cpuMsOf } from "../../../tools/test/surroundings.ts";
 import { run } from "../../interop/command.ts";
 import { Lab } from "../../mesh/lab.ts";
+import { bundledLauncher } from "../bundled_launcher.ts";
 import { untilIdle } from "../idle.ts";
 import { lux9Folders, megabytesOf } from "../mesh/folders.ts";
 import { HOSTS } from "../mesh/subject.ts";
@@ -42,8 +41,7 @@ if (positionals.length !== 1 || only !== undefined && !(only in PARTS) || !(Numb
   console.error("usage: bench-folder DIR [--only backup|sync] [--rounds N]");
   Deno.exit(2);
 }
-// Users run the bundled program, which needs less memory than a checkout.
-const launcher = `${await bundledCheckout(PROGRAM_ROOT)}/lux9`;
+const launcher = await bundledLauncher();
 const root = await Deno.makeTempDir({ prefix: "lux9-bench-" });
 /** A copy of the folder, since a sync may write to it. */
 const source = `${root}/tree`;

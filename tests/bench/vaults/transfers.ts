@@ -4,6 +4,7 @@ import { connect, createServer } from "node:net";
 import { freePort } from "../../../tools/test/free_port.ts";
 import { TestNode } from "../../support/node.ts";
 import { KEYS, S3Server } from "../../vaults/s3_server.ts";
+import { bundledLauncher } from "../bundled_launcher.ts";
 import { median, table } from "../report.ts";
 import { timed } from "./shell.ts";
 
@@ -67,7 +68,7 @@ async function oneRound(
   const bucket = `s3://tests/lux9-${round} --endpoint ${endpoint} --key key`;
   const sh = (script: string) => timed(root, script, env);
   async function inNewHome(...scripts: string[]): Promise<number[]> {
-    await using node = await TestNode.start({ data: "volume" });
+    await using node = await TestNode.start({ data: "volume", launcher: await bundledLauncher() });
     const times = [];
     for (const script of scripts) times.push(await timed(root, script, { ...env, home: node.home }));
     return times;
