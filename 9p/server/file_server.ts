@@ -75,6 +75,8 @@ export interface RequestContext {
    * file's length.
    */
   readonly needsSameFile?: boolean;
+  /** In `getattr` of an open file: a write depends on the length, so a cache that may be a moment behind must not answer. */
+  readonly needsCurrentLength?: boolean;
   /**
    * In `write`: the offset is the file's end, as `getattr` has just given it. A server whose files can grow without its
    * knowledge writes as with O_APPEND.

@@ -20,6 +20,7 @@ export class Request implements ForwardingContext {
   flushed = false;
   needsLength = false;
   needsSameFile = false;
+  needsCurrentLength = false;
   appends = false;
   forwarding: Forwarding | undefined;
   /** Set for a read of a stream or generated file that the server did not answer at once. */

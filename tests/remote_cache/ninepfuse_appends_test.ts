@@ -17,9 +17,9 @@ Deno.test("appends through 9pfuse keep the lines of other programs", async (t) =
     await world.run(inode.getattr());
     return { inode, here: await openClone(inode), there: await far.open(path, O.WRONLY | O.APPEND) };
   };
-  const openClone = async (inode: RemoteFile) => {
+  const openClone = async (inode: RemoteFile, flags: number = O.WRONLY) => {
     const clone = await world.run(inode.clone());
-    await world.run(clone.open(O.WRONLY));
+    await world.run(clone.open(flags));
     return clone;
   };
   const create = async (folder: string, name: string) => {
@@ -52,6 +52,22 @@ Deno.test("appends through 9pfuse keep the lines of other programs", async (t) =
       assert.equal(await far.readText(`/mem/stat${i}`), `${first}there\n${added}`);
     });
   }
+
+  await t.step("the write of a descriptor that can also read fails instead of moving", async () => {
+    for (const [i, first] of ["job0\n", ""].entries()) {
+      // The node's cache has learnt of the other line, or has not yet.
+      for (const ms of [100, 0]) {
+        const path = `/mem/both${i}.${ms}`;
+        const { inode, there } = await openLog(path, first);
+        const both = await openClone(inode, O.RDWR);
+        await world.run(inode.getattr());
+        await there.write(0, bytes("todo\n"));
+        if (ms > 0) await world.pass(ms);
+        await assert.rejects(world.run(both.write(first.length, bytes("done\n"))), { code: "ESTALE" });
+        assert.equal(await far.readText(path), `${first}todo\n`);
+      }
+    }
+  });
 
   await t.step("later lines of the file's creator", async () => {
     const here = await create("/mem", "new");

@@ -24,7 +24,7 @@ import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { attempt, recover } from "../../../lib/async/maybe_promise.ts";
 import { flagsOf } from "../../flags_in_mode.ts";
-import { orStale } from "./links.ts";
+import { checkChangeOfTarget, orStale } from "./links.ts";
 import { noteNewFile, noteOpening } from "./copied_files.ts";
 
 export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
@@ -144,6 +144,7 @@ export const classic: Handlers<"Topen" | "Tcreate" | "Tstat" | "Twstat"> = {
         const change = changeOf(session, stat, attr);
         const name = stat.name === "" || stat.name === server.name(fid.named) ? undefined : stat.name;
         if (name !== undefined) checkNewName(name);
+        if (fid.link !== undefined) checkChangeOfTarget(change);
         const allowed = session.ninePFuse?.checkChange(fid, change, request);
         const applied = then(allowed, () => apply(session, fid, change, name, request));
         return then(applied, () => request.reply("Rwstat", {}));
@@ -280,7 +281,7 @@ function apply(
   // A replaced file could not be restored, so a rename combined with other changes must not replace one.
   const noReplace = session.listener.strict || changes;
   const rename = () => server.rename!(fid.named, dir, name, noReplace, request);
-  const renamed = session.ninePFuse ? session.ninePFuse.rename(rename) : rename();
+  const renamed = session.ninePFuse ? session.ninePFuse.rename(fid, name, request, rename) : rename();
   return then(renamed, () =>
     recover(set, (thrown) => {
       return then(server.rename!(fid.named, dir, oldName, true, request), () => {

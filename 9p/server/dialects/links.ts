@@ -7,7 +7,7 @@ import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { Qt, S, type U64 } from "../../qid.ts";
 import { MOUNT_XATTR } from "../../xattrs.ts";
 import { type Fid, isDirectory } from "../fid.ts";
-import type { Attr, MaybePromise } from "../file_server.ts";
+import type { Attr, Change, MaybePromise } from "../file_server.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 import { checkName } from "./names.ts";
@@ -15,7 +15,7 @@ import { checkName } from "./names.ts";
 /** The most names that are looked up for one link, with those of further links. It also ends a loop. */
 const STEPS_MAX = 128;
 /** These errors mean that a link cannot be followed. Any other error may be temporary, as with an offline node, and fails the request. */
-const FINAL: ReadonlySet<number> = new Set([
+export const FINAL: ReadonlySet<number> = new Set([
   Errno.EACCES,
   Errno.EPERM,
   Errno.EINVAL,
@@ -106,6 +106,19 @@ export async function checkLink({ link, node, root }: Fid, request: Request): Pr
   const named = await orStale(() => server.walk(server.parent(link), server.name(link), request));
   const { attr } = await follow(named, root, request);
   if (attr?.qid.path !== server.qid(node).path) throw changed();
+}
+
+/**
+ * Throws EPERM for a change other than a truncation. `chmod -R` and `tar` take a link for a file, and would change a target that
+ * they leave alone on a disk. Linux sends a time along with a new length.
+ */
+export function checkChangeOfTarget(change: Change): void {
+  const allowed = change.size === undefined ? [] : ["size", "mtime"];
+  if (Object.keys(change).every((field) => allowed.includes(field))) return;
+  throw new NineError(
+    "EPERM",
+    "This is a symbolic link, and 9P2000 cannot change a mode, owner or time through it: use the path of its target",
+  );
 }
 
 /** Runs a request about a link's target. If the target has gone, the link has not, and `rm -f` must not skip it. */

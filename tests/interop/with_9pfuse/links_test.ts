@@ -77,6 +77,37 @@ Deno.test("links in 9P2000", async (t) => {
     await assert.rejects((await known.clone()).open(O.RDONLY), { code: "ESTALE" });
   });
 
+  await t.step("a new mode or time does not reach the target, but a new length does", async () => {
+    await mustRun("sh", ["-ec", "echo long >a/private; chmod 600 a/private; ln -s private a/public"], {
+      cwd: top,
+    });
+    await using link = await tree.walk("/a/public");
+    for (const change of [{ mode: 0o644 }, { mtime: { sec: 1, nsec: 0 } }, { size: 0, mode: 0o644 }]) {
+      await assert.rejects(link.setattr(change), { code: "EPERM" });
+    }
+    await link.setattr({ size: 2 });
+    const { mode, mtime, size } = await Deno.stat(`${top}/a/private`);
+    assert.deepEqual([mode! & 0o777, mtime!.getTime() > 1000, size], [0o600, true, 2]);
+  });
+
+  await t.step("in a git working tree, 9pfuse cannot open, replace or remove a link", async () => {
+    const repository = `mkdir -p a/repo/.git a/repo/deep; cd a/repo; echo secret >file; echo new >deep/new
+      ln -s ../file deep/link; ln -s .. deep/folder; ln -s ../file .git/hook`;
+    await mustRun("sh", ["-ec", repository], { cwd: top });
+    const listed = await Array.fromAsync(tree.list("/a/repo/deep"), ({ name }) => name);
+    assert.deepEqual(listed.sort(), ["link", "new"]);
+    for (const flags of [O.RDONLY, O.WRONLY | O.TRUNC]) {
+      await assert.rejects(open(tree, "/a/repo/deep/link", flags), { code: "EACCES" });
+    }
+    for (const name of ["link", "folder"]) {
+      await assert.rejects(tree.rename("/a/repo/deep/new", `/a/repo/deep/${name}`), { code: "EPERM" });
+      await assert.rejects(tree.remove(`/a/repo/deep/${name}`), { code: "EPERM" });
+      assert.ok((await Deno.lstat(`${top}/a/repo/deep/${name}`)).isSymlink);
+    }
+    assert.equal(await tree.readText("/a/repo/.git/hook"), "secret\n");
+    assert.equal(await (await dial({ msize: 16_384 })).readText("/a/repo/deep/link"), "secret\n");
+  });
+
   await t.step("a write reaches the target, and a rename or removal only the link", async () => {
     await (await tree.open("/a/beside", O.WRONLY)).write(0, new TextEncoder().encode("n"));
     await tree.rename("/a/beside", "/a/renamed");

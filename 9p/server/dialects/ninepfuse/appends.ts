@@ -4,11 +4,12 @@
  *
  * A program that chooses its offsets can look the same. So where the real length differs, only lines of text are moved to the
  * real end. A write into a hole stays where it is, as the parts of a parallel download must, and any other write is refused.
+ * A descriptor that can also read is as likely to update a record in place, so its writes are refused instead of being moved.
  */
 import { recover } from "../../../../lib/async/maybe_promise.ts";
 import { NineError } from "../../../../os/mod.ts";
 import { looksStored } from "../../../looks_computed.ts";
-import { canWrite, O, type U64 } from "../../../qid.ts";
+import { canRead, canWrite, O, type U64 } from "../../../qid.ts";
 import type { Engine } from "../../engine.ts";
 import type { Fid } from "../../fid.ts";
 import { type MaybePromise, then } from "../../file_server.ts";
@@ -24,6 +25,8 @@ const BURST_MS = 20;
 
 /** An open file of 9pfuse that may have O_APPEND. */
 interface Appender {
+  /** It is open only for writing. */
+  readonly isMovable: boolean;
   /** Where its client believes that its last write ended. */
   end: number | undefined;
   /** One of its writes went to the real end instead, so its client's offsets no longer hold. */
@@ -50,6 +53,7 @@ export function watchAppends(fid: Fid): void {
   const { flags } = fid.use;
   if (!canWrite(flags) || flags & (O.TRUNC | O.APPEND)) return;
   appenders.set(fid, {
+    isMovable: !canRead(flags),
     end: undefined,
     isMoved: false,
     sizeAtOpen: inodes.get(fid)?.size,
@@ -99,7 +103,7 @@ export function writeAppending(
   const isLog = isStored && (appender.continuesFile || appender.writesLines && !isFirst) && isText(data);
   const write = (at: number, bytes: Uint8Array, isAtEnd = false) => {
     // The length may come from a cache, and another program may append before the write arrives.
-    request.appends = isAtEnd && (isLog || isStored && appender.isMoved);
+    request.appends = appender.isMovable && isAtEnd && (isLog || isStored && appender.isMoved);
     return then(server.write!(node, handle, at, bytes, request), (count) => {
       appender.end = offset + count;
       appender.burstEndsMs = appender.isFar && count >= PIECE_BYTES ? performance.now() + BURST_MS : 0;
@@ -115,9 +119,11 @@ export function writeAppending(
     if (size === offset) return write(offset, bytes, true);
     if (size === 0 && !isStored) {
       // This may be an empty value. A control file or a stream still has no length at its second write.
-      appender.isMoved = appender.end === undefined && offset === believed;
-      if (!appender.isMoved) appenders.delete(fid);
-      return write(appender.isMoved ? 0 : offset, bytes);
+      if (appender.end === undefined && offset === believed) {
+        return write(moveToEnd(appender, offset, 0), bytes);
+      }
+      appenders.delete(fid);
+      return write(offset, bytes);
     }
     const copy = bytes.slice();
     return placeOf(fid, appender, { offset, data: copy, size, mayAppend }, request).then((at) =>
@@ -125,6 +131,8 @@ export function writeAppending(
     );
   };
   const measure = (bytes: Uint8Array): MaybePromise<number> => {
+    // Without the hint `appends`, nothing else would notice that the cached length is out of date.
+    request.needsCurrentLength = isLog && !appender.isMovable;
     const attr = server.getattr(node, handle, request);
     appender.isFar = attr instanceof Promise;
     const kept = appender.isFar ? bytes.slice() : bytes;
@@ -174,6 +182,12 @@ async function placeOf(
   // Two copies of one file write the same pieces, whereas two logs may well have the same line.
   if (data.at(-1) !== NEWLINE && there?.every((byte, i) => byte === data[i])) return inPlace();
   if (!isText(data)) throw refusal(offset, size);
+  return moveToEnd(appender, offset, size);
+}
+
+/** Returns the offset to write at, or throws for a descriptor whose writes must stay where they are. */
+function moveToEnd(appender: Appender, offset: number, size: number): number {
+  if (!appender.isMovable) throw refusal(offset, size);
   appender.isMoved = true;
   return size;
 }

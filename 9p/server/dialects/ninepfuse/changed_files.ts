@@ -18,6 +18,7 @@ import { type Attr, type MaybePromise, then } from "../../file_server.ts";
 import type { Request } from "../../request.ts";
 import type { Session } from "../../session.ts";
 import { watchAppends } from "./appends.ts";
+import { measuredLength } from "./generated_files.ts";
 import { inodes, KernelInode } from "./kernel_inode.ts";
 
 /** The new file may be replaced too. */
@@ -134,7 +135,7 @@ function waitIfOutdated(inode: KernelInode, { node, handle }: Fid, request: Requ
   const qid = server.qid(node);
   const isStored = looksStored(qid);
   // Programs read a file without a length to its end.
-  if (inode.leftMs <= 0 || !isStored && inode.size === 0) return;
+  if (inode.leftMs <= 0 || !isStored && (inode.size === 0 || inode.lacksLength)) return;
   request.needsLength = true;
   // The file is open already, so its first read reports any error.
   return then(
@@ -155,18 +156,22 @@ export function openToWrite<T>(
 ): MaybePromise<T> {
   const inode = inodes.get(fid);
   if (!inode) return open();
-  const checkCurrent = () =>
-    recover(() => checkNotReplaced(fid, request), (thrown) => {
+  const openIfCurrent = () => {
+    const checked = then(
+      checkNotReplaced(fid, request),
+      () => flags & O.TRUNC ? undefined : checkLength(inode, fid, request),
+    );
+    return then(checked, open);
+  };
+  // Below /n, a cache may answer the checks, so that only the open finds out.
+  const openOrLookUp = () =>
+    recover(openIfCurrent, (thrown) => {
       // After a new lookup, `>` and `>>` create the file.
-      throw errnoOf(thrown) === Errno.ENOENT
+      throw errnoOf(thrown) === Errno.ENOENT && looksStored(request.session.server.qid(fid.node))
         ? new NineError("ESTALE", "Another client has just removed the file")
         : thrown;
     });
-  const checked = then(
-    then(checkNotMovedAway(inode, fid, request), checkCurrent),
-    () => flags & O.TRUNC ? undefined : checkLength(inode, fid, request),
-  );
-  return then(then(checked, open), (reply) => {
+  return then(then(checkNotMovedAway(inode, fid, request), openOrLookUp), (reply) => {
     noteOpened(request.session, number, inode);
     return reply;
   });
@@ -190,6 +195,8 @@ export function statInode(fid: Fid, request: Request, stat: () => MaybePromise<A
   const inode = inodes.get(fid);
   if (!inode) return stat();
   return then(fid.isOpen ? stat() : statByName(inode, fid, request, stat), (attr) => {
+    inode.lacksLength = attr.size === 0 && attr.qid.version === 0;
+    if (inode.lacksLength) attr.size = measuredLength(request.session, inode);
     inode.sent(attr);
     return attr;
   });

@@ -21,6 +21,8 @@ export class KernelInode {
   name: string | undefined;
   /** It was looked up just after an open of its name was refused, so its first open may be the kernel's last attempt. */
   followsRefusal = false;
+  /** Its server gave no length for it, as for a status file or a stream. */
+  lacksLength = false;
   /** Lengths that a Tstat has replaced. The kernel may have chosen an offset before the reply, or dropped the reply. */
   #earlierSizes: number[] = [];
   #attr: Pick<Attr, "mode" | "mtimeSec"> | undefined;

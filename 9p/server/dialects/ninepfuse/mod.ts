@@ -29,6 +29,8 @@ import {
   statInode,
 } from "./changed_files.ts";
 import { checkNoFailedSave, noteSaving, watchSave } from "./failed_saves.ts";
+import { measure } from "./generated_files.ts";
+import { checkNotGitLink, checkReplacesNoGitLink } from "./git_links.ts";
 import { inodes } from "./kernel_inode.ts";
 import { direntRoom, notePage, takePause } from "./listings.ts";
 import { checkFolderWritable, checkTruncatable, checkWritable } from "./read_only_files.ts";
@@ -96,13 +98,16 @@ export class NinePFuse {
       await becomeFile(session, number, fid, opened, false, request);
       return { qid: session.server.qid(node), iounit: session.msize - IOHDRSZ };
     };
-    return then(
-      inodes.has(fid) && fid.link !== undefined ? checkLink(fid, request) : undefined,
-      () =>
-        mode === Open.READ || mode === Open.EXEC
-          ? openToRead(number, fid, request, open, openOther)
-          : openToWrite(number, fid, flags, request, openIfWritable),
-    );
+    const checked = inodes.has(fid) && fid.link !== undefined
+      ? then(checkNotGitLink(fid, "open", request), () => checkLink(fid, request))
+      : undefined;
+    if (mode !== Open.READ && mode !== Open.EXEC) {
+      return then(checked, () => openToWrite(number, fid, flags, request, openIfWritable));
+    }
+    const opened = then(checked, () => openToRead(number, fid, request, open, openOther));
+    // Otherwise the kernel may cache attributes, and would not ask for the new length.
+    if (!this.hasMaxRead) return opened;
+    return then(opened, (reply) => then(measure(session.fids.get(number), request), () => reply));
   }
 
   /** Throws unless names may be made and removed in the directory. */
@@ -182,8 +187,9 @@ export class NinePFuse {
     if (size !== undefined && this.#checksModes) return checkTruncatable(fid, request);
   }
 
-  rename(rename: () => MaybePromise<void>): MaybePromise<void> {
-    return recover(rename, (thrown) => {
+  /** Gives the fid's file another name in its directory. */
+  rename(fid: Fid, name: string, request: Request, rename: () => MaybePromise<void>): MaybePromise<void> {
+    return recover(() => then(checkReplacesNoGitLink(fid, name, request), rename), (thrown) => {
       // 9pfuse reads both as EINVAL, for which mv would speak of moving a folder into itself.
       const isRefusedText = errnoOf(thrown) === Errno.EINVAL || errnoOf(thrown) === Errno.EILSEQ;
       throw isRefusedText ? new NineError("EPERM", reasonOf(thrown)) : thrown;
@@ -193,7 +199,10 @@ export class NinePFuse {
   /** Throws unless the fid's name may be removed. */
   checkRemoval(fid: Fid, request: Request): MaybePromise<void> {
     checkNoFailedSave(this.#session, fid);
-    return this.checkFolder(this.#session.server.parent(fid.named), request);
+    return then(
+      checkNotGitLink(fid, "remove", request),
+      () => this.checkFolder(this.#session.server.parent(fid.named), request),
+    );
   }
 
   /** For one reply of a listing: a function that says whether one more name fits. Undefined if only the reply limits it. */

@@ -38,8 +38,7 @@ export async function readPiece(
   request: Request,
   read: (count: number) => Promise<Uint8Array>,
 ): Promise<Uint8Array> {
-  const stream = streams.get(fid) ?? { kind: await kindOf(fid, request), isAfterFullMessage: false };
-  streams.set(fid, stream);
+  const stream = streams.get(fid) ?? await learnStream(fid, request);
   if (stream.isAfterFullMessage) {
     stream.isAfterFullMessage = false;
     throw new NineError("EINTR", "The message has ended with a full piece: read again for the next one");
@@ -50,6 +49,17 @@ export async function readPiece(
   const bytes = await read(stream.kind === "queue" ? count + 1 : count);
   stream.isAfterFullMessage = bytes.length === count;
   return bytes.subarray(0, count);
+}
+
+/** Whether an open file without a version has fixed contents, so that a read neither consumes nor waits for an event. */
+export async function hasFixedContents(fid: Fid, request: Request): Promise<boolean> {
+  return (streams.get(fid) ?? await learnStream(fid, request)).kind === "finite";
+}
+
+async function learnStream(fid: Fid, request: Request): Promise<Stream> {
+  const stream = { kind: await kindOf(fid, request), isAfterFullMessage: false };
+  streams.set(fid, stream);
+  return stream;
 }
 
 async function kindOf(fid: Fid, request: Request): Promise<Kind> {
