@@ -6,7 +6,7 @@ import { Exit } from "../exit.ts";
 import { fuseCommand, mountInBackground } from "./background.ts";
 import { fuseMissing } from "./fuse_missing.ts";
 import { type MountOptions, waitMsOf } from "./options.ts";
-import { find9pfuse, HAZARDS_OF_9PFUSE } from "./ninepfuse/program.ts";
+import { find9pfuse, WARNING_OF_9PFUSE } from "./ninepfuse/program.ts";
 import { isSameMount } from "./ninepfuse/mount_entry.ts";
 import { mountBy, v9fsCommand } from "./v9fs.ts";
 import { entriesIn, hiddenBy, neededWith, suggestedMountPoint } from "./mount_point.ts";
@@ -36,9 +36,7 @@ export async function prepareMount(folder: string, options: MountOptions): Promi
     const how = `with ${way}. To unmount it: lux9 umount ${shellWord(folder)}`;
     print(`${options.source ?? formatAddress(address)} is mounted on ${folder} ${how}`);
     // A daemon in the background has lost its standard error by now.
-    if (way === "9pfuse") {
-      HAZARDS_OF_9PFUSE.forEach((hazard) => options.foreground ? log(hazard) : warn(hazard));
-    }
+    if (way === "9pfuse") (options.foreground ? log : warn)(WARNING_OF_9PFUSE);
   };
   return async () => {
     if (options.dryRun) {

@@ -3,6 +3,7 @@ import { type Address, formatAddress } from "../../../9p/mod.ts";
 import { MAX_READ_SUFFIX } from "../../../9p/client_only.ts";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { pause, within } from "../../../lib/async/pause.ts";
+import { c } from "../../../os/libc/mod.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
 import { type ConnectOptions, connectToNode } from "../../connect.ts";
@@ -35,7 +36,8 @@ export async function keepMounted(
   await using launcher = new Launcher();
   Deno.chdir("/");
   using bare = new BareFolder(folder);
-  const launch = { address: node.addr, aname, folder, readBytesMax: await measureReadBytes(launcher) };
+  const readBytesMax = await measureReadBytes(launcher, c.getpagesize());
+  const launch = { address: node.addr, aname, folder, readBytesMax };
   let mount = await launcher.start(launch);
   onMounted();
   try {

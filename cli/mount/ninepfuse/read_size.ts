@@ -8,10 +8,12 @@ import {
   S,
   Service,
 } from "../../../9p/mod.ts";
+import { PROGRAM_ROOT } from "../../../os/mod.ts";
+import { Exit } from "../../exit.ts";
 import { unmount } from "../unmount.ts";
 import type { Launcher } from "./launcher.ts";
 
-/** The limit of an unchanged 9pfuse, and the smallest max_read that the kernel accepts. No build has a lower one. */
+/** The limit of an unchanged 9pfuse with pages of this size, and the smallest max_read that the kernel accepts. */
 const READ_BYTES_MIN = 4096;
 const PROBE_BYTES = 1024 * 1024;
 
@@ -31,8 +33,25 @@ const ZEROS: FileServer<typeof ROOT | typeof FILE> = {
 /**
  * The most bytes that this build of 9pfuse returns for one read. That depends on two constants, of which only one shows in
  * its messages. So it is measured, in a private mount of one endless file.
+ *
+ * Throws if that is less than a page of memory. For sendfile(2), splice(2) and mmap(2), the kernel asks for whole pages, and
+ * takes a shorter reply for the end of the file.
  */
-export async function measureReadBytes(launcher: Launcher): Promise<number> {
+export async function measureReadBytes(launcher: Launcher, pageBytes: number): Promise<number> {
+  const bytes = await probe(launcher).catch((thrown) => {
+    // Every build fills a small page. If 9pfuse cannot mount at all, the real mount says why.
+    if (pageBytes > READ_BYTES_MIN) throw thrown;
+    return READ_BYTES_MIN;
+  });
+  if (bytes >= pageBytes) return bytes;
+  throw new Exit(
+    "failed",
+    `This 9pfuse reads at most ${bytes} bytes at a time, and a page of memory has ${pageBytes} here, so copies would be cut ` +
+      `short without an error. Mount without --with, or see ${PROGRAM_ROOT}/docs/reference/mounting.md#building-a-better-9pfuse`,
+  );
+}
+
+async function probe(launcher: Launcher): Promise<number> {
   const folder = `${launcher.folder}/mount`;
   const service = new Service(new Engine(ZEROS as FileServer, { principals: new Principals() }), {
     poll: false,
@@ -46,15 +65,11 @@ export async function measureReadBytes(launcher: Launcher): Promise<number> {
     await launcher.start({ address: formatAddress(address), folder });
     try {
       using file = await Deno.open(`${folder}/${FILE.name}`);
-      const bytes = await file.read(new Uint8Array(PROBE_BYTES)) ?? 0;
       // A build that fills the kernel's largest request returns the whole buffer, and so gets a limit that never applies.
-      return Math.max(READ_BYTES_MIN, bytes);
+      return await file.read(new Uint8Array(PROBE_BYTES)) ?? 0;
     } finally {
       await unmount(folder, true);
     }
-  } catch {
-    // The lowest limit is right for every build. If 9pfuse cannot mount at all, the real mount says why.
-    return READ_BYTES_MIN;
   } finally {
     await service.stop();
     await Deno.remove(folder).catch(() => {});

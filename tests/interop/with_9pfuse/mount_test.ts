@@ -7,6 +7,8 @@ import { mustRun, run, which } from "../command.ts";
 import { interopTest } from "../interop_test_case.ts";
 import { mountFuse, ninepfuseMissing } from "../ninepfuse.ts";
 import { startNode } from "../server.ts";
+import { Launcher } from "../../../cli/mount/ninepfuse/launcher.ts";
+import { measureReadBytes } from "../../../cli/mount/ninepfuse/read_size.ts";
 import { mountWith9pfuse } from "./rig.ts";
 
 /** Scripts that must print the same on a disk. The program knows the file as $F, and another client knows it as $FAR. */
@@ -90,8 +92,6 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
       ),
       "copy/file:text\ncopy/sub/link:text\ntree/data/p/file:text\ntree/data/p/sub/link:text\nfile\nsub\n",
     );
-    assert.match(warnings, /miss other links and special files/);
-    assert.match(warnings, /seem to succeed when the node refuses a policy/);
     await fails("cat tree/data/p/pipe", /Permission denied/);
     await fails("mv tree/data/p/dangling tree/data/q", /Permission denied/);
     await fails("mv tree/data/p/sub/link tree/data/p/file", /same file/);
@@ -117,6 +117,21 @@ interopTest("lux9 mount --with 9pfuse", missing, async (t) => {
     assert.match(await sh(script), /cannot remove.*busy\none\ntwo\nthree\n$/);
     await sh("cd tree/data; mv x.log old; exec 3>>y.log; cat y.log; touch other; rm y.log");
     assert.equal(await sh("cat $HOST/old/x.log; test ! -e $HOST/x.log"), "one\ntwo\nthree\n");
+  });
+
+  await t.step("one warning names git and the manual", () => {
+    assert.match(warnings, /^lux9: .*\bgit\b.*reference\/mounting\.md#9pfuse\n$/);
+  });
+
+  await t.step("a 9pfuse that cannot fill a page of memory is refused", async () => {
+    await using launcher = new Launcher();
+    await assert.rejects(measureReadBytes(launcher, 2 ** 21), /a page of memory has 2097152 here.*cut short/);
+  });
+
+  await t.step("a program that goes by the length gets the whole of a status file", async () => {
+    await sh(
+      `python3 -c 'import shutil; shutil.copyfile("tree/ns", "ns")'; test -s ns; cat tree/ns | cmp - ns`,
+    );
   });
 
   await t.step("a failure of the disk is an I/O error", async () => {
