@@ -1,7 +1,7 @@
 /** Members of a union whose server cannot be reached, such as the folder of a node that is off. */
-import { Errno, errnoOf, type MaybePromise, NineError, reasonOf, type RequestContext } from "../9p/mod.ts";
+import { Errno, errnoOf, NineError, reasonOf } from "../9p/mod.ts";
+import { shellWord } from "../lib/text/shell_word.ts";
 import type { Mount } from "./mount.ts";
-import type { Node } from "./node.ts";
 
 /** Whether a union goes on without this member after its error. */
 export function isSkipped(member: Mount | undefined, thrown: unknown): boolean {
@@ -16,32 +16,16 @@ export function memberError(member: Mount | undefined, thrown: unknown): unknown
   return new NineError(
     "ENOTCONN",
     `A member of the union ${path} is away (${member.label}): ${reasonOf(thrown)}. ` +
-      "To use the other members meanwhile, add it with --skip-away, or with skipAway: true in lux9.yaml",
+      `To use the other members meanwhile, ${adviceFor(member)}`,
   );
 }
 
-/**
- * Refuses to make or remove a name in a union while one of `others` is away. That member may have a file of the same name, which
- * would hide the new one, or take the removed one's place. And `mv` must not remove a file that it cannot then replace.
- */
-export function checkNoneAway(
-  others: readonly Node[],
-  name: string,
-  call: RequestContext,
-): MaybePromise<void> {
-  if (others.length === 0) return;
-  return Promise.all(others.map(async ({ mount, inner }) => {
-    try {
-      await mount?.server.walk(inner!, name, call);
-    } catch (thrown) {
-      if (errnoOf(thrown) !== Errno.ENOTCONN) return;
-      throw new NineError(
-        "EROFS",
-        `The names in the union ${mount!.point.path} cannot change while ${
-          mount!.label
-        } is away, which may have the same name: ` +
-          "use a subfolder, or the member's own path",
-      );
-    }
-  })).then(() => {});
+/** Only a bind or an import can be repeated by a command. The label of an import is its address. */
+function adviceFor({ bound, label, point }: Mount): string {
+  const inFile = "give it skipAway: true in lux9.yaml, and run lux9 apply";
+  if (!bound && !/^\w+!/.test(label)) return inFile;
+  const command = `lux9 ${bound ? "bind" : "import"} -a --skip-away ${shellWord(label)} ${
+    shellWord(point.path)
+  }`;
+  return `add it with --skip-away: ${command}`;
 }

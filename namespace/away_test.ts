@@ -36,14 +36,14 @@ async function union(order: "before" | "after", skipAway: boolean) {
     }
     return found.map(({ name }) => name).sort();
   }
-  return { ns, dir, failing, names };
+  return { ns, dir, failing, names, near, far };
 }
 
 Deno.test("a union fails while a member is away, and names the member and the option", async () => {
   for (const calls of [EVERY_CALL, ["walk", "list"]]) {
     const { ns, failing, names } = await union("before", false);
     failing.push(...calls);
-    const error = { code: "ENOTCONN", message: /\/far.*--skip-away/ };
+    const error = { code: "ENOTCONN", message: /\/far.*skipAway/ };
     for (const by of [OWNER, ALICE]) await assert.rejects(names(by), error);
     await assert.rejects(ns.walkPath("/u/near", OWNER), error);
   }
@@ -74,6 +74,69 @@ Deno.test("a union works without a member that it may skip, and shows it again w
       await make("new");
       assert.deepEqual(await names(OWNER), ["far", "near", "new"]);
     }
+  }
+});
+
+/** The calls that would change `near`, by name. Its file /u/near/file is open for writing. */
+async function changesOfNear({ ns, dir }: Awaited<ReturnType<typeof union>>) {
+  const { server } = ns;
+  const what = { mode: S.IFREG | 0o644, uid: "owner" };
+  const near = await server.walk(dir, "near", OWNER);
+  const { node: file, handle } = await server.create!(near, "file", what, O.WRONLY, OWNER);
+  const byte = new Uint8Array(1);
+  const changes: Record<string, () => unknown> = {
+    open: () => server.open!(file, O.RDWR, OWNER),
+    truncate: () => server.open!(file, O.RDONLY | O.TRUNC, OWNER),
+    write: () => server.write!(file, handle, 0, byte, OWNER),
+    setattr: () => server.setattr!(file, { size: 1 }, undefined, OWNER),
+    setxattr: () => server.setxattr!(file, "user.a", byte, 0, OWNER),
+    create: () => server.create!(near, "new", what, O.WRONLY, OWNER),
+    make: () => server.make!(near, "folder", { ...what, mode: S.IFDIR | 0o755 }, OWNER),
+    link: () => server.link!(file, near, "link", OWNER),
+    rename: () => server.rename!(file, near, "renamed", false, OWNER),
+    remove: () => server.remove!(file, OWNER),
+  };
+  return { file, changes };
+}
+
+Deno.test("while a member is away, the members after it cannot change at any depth", async () => {
+  const made = await union("before", true);
+  const { ns, failing, near } = made;
+  await ns.mount(near, "/own", OWNER, { label: "own" });
+  const { file, changes } = await changesOfNear(made);
+  failing.push(...EVERY_CALL);
+  for (const [name, change] of Object.entries(changes)) {
+    await assert.rejects(async () => await change(), {
+      code: "EROFS",
+      message: /\/far is away.* \/own\/near/,
+    }, name);
+  }
+  await ns.server.open!(file, O.RDONLY, OWNER);
+  await ns.server.open!(await ns.walkPath("/own/near/file", OWNER), O.WRONLY, OWNER);
+  ns.unmount("/own", OWNER);
+  await assert.rejects(async () => await changes.open(), { message: /lux9 unmount \/far \/u$/ });
+  failing.length = 0;
+  for (const change of Object.values(changes)) await change();
+});
+
+Deno.test("while a member is away, the subfolders of the members before it can change", async () => {
+  const made = await union("after", true);
+  const { changes } = await changesOfNear(made);
+  made.failing.push(...EVERY_CALL);
+  for (const change of Object.values(changes)) await change();
+});
+
+Deno.test("a file that was found while a member was away cannot be saved once that member hides it", async () => {
+  const made = await union("before", true);
+  const { changes } = await changesOfNear(made);
+  await made.far.make!(
+    await made.far.attach("", OWNER),
+    "near",
+    { mode: S.IFDIR | 0o755, uid: "owner" },
+    OWNER,
+  );
+  for (const name of ["open", "create", "rename"]) {
+    await assert.rejects(async () => await changes[name](), { code: "ESTALE" }, name);
   }
 });
 

@@ -68,10 +68,10 @@ export class Mount {
     readonly root: object,
     readonly point: Point,
     readonly label: string,
-    readonly create: boolean | undefined,
+    public create: boolean | undefined,
     readonly isExportable: boolean | "by grant",
     readonly bound?: Mount,
-    readonly skipsAway = false,
+    public skipsAway = false,
   ) {}
 
   get server(): FileServer<object> {

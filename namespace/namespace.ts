@@ -53,6 +53,8 @@ export interface MountOptions {
   readonly aclIds?: Principals | undefined;
   /** The result of an earlier attach that is still mounted. The server is then not asked again. */
   readonly root?: object;
+  /** The new member takes the place of the one that shows this server, instead of the place that `order` says. */
+  readonly replaces?: FileServer<object>;
 }
 
 /**
@@ -152,6 +154,22 @@ export class Namespace {
     if (!first) throw new NineError("EINVAL", `Nothing is mounted at ${old}: there is nothing to bind`);
     await this.#add(first.mount.source, first.inner, at, options, call, first.mount);
     return first;
+  }
+
+  /**
+   * Makes the union skip its member with that label while it is away, and returns whether it has one. The member keeps its place,
+   * and its server is not asked.
+   */
+  skipWhileAway(at: string, { label, create }: MountOptions, call: RequestContext): boolean {
+    const point = this.#tree.pointAt(at);
+    const members = point?.members.filter((member) => member.label === label) ?? [];
+    if (!point || members.length === 0) return false;
+    for (const member of members) {
+      member.skipsAway = true;
+      member.create = create ?? member.create;
+    }
+    this.#tell("mount", point, at, call);
+    return true;
   }
 
   /** Unmounts everything at a path, or only the member with that label. */
@@ -408,7 +426,13 @@ export class Namespace {
       options.skipAway,
     );
     source.server.hold?.(root);
-    if (order === "replace") {
+    if (options.replaces) {
+      const old = point.members.find(({ server }) => server === options.replaces);
+      point.members = point.members.map((member) => member === old ? mount : member);
+      // The old member may have been unmounted meanwhile.
+      point.prune();
+      this.#letGo([old ?? mount]);
+    } else if (order === "replace") {
       const before = point.members;
       point.members = [mount];
       this.#letGo(before);

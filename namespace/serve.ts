@@ -6,6 +6,7 @@ import { passing } from "./members.ts";
 import type { Node } from "./node.ts";
 import type { Sight } from "./sight.ts";
 import { type MountTree, namesOf } from "./tree.ts";
+import { UnionWrites } from "./union_writes.ts";
 import { ChangeReports } from "./change_reports.ts";
 import type { Handle } from "./handle.ts";
 import { openCloseOperations } from "./operations/open_close.ts";
@@ -26,6 +27,7 @@ export function serve(
   events: Events,
 ): FileServer<Node, Handle> {
   const reports = new ChangeReports(tree, sight, events);
+  const unions = new UnionWrites(tree, guard);
 
   /** Resolves `aname` as a path. Each step needs the same permission as in a walk (rule R11). */
   async function attach(aname: string, call: RequestContext): Promise<Node> {
@@ -58,9 +60,9 @@ export function serve(
     walk,
     hold: (node) => node.point ? undefined : node.mount!.server.hold?.(node.inner!),
     drop: (node) => node.point ? undefined : node.mount!.server.drop?.(node.inner!),
-    ...openCloseOperations(tree, guard, gate, events, reports),
-    ...contentOperations(tree, guard, gate, events, reports),
-    ...attributeOperations(tree, guard, gate, reports),
-    ...entryOperations(tree, guard, gate, events, reports),
+    ...openCloseOperations(tree, guard, gate, events, reports, unions),
+    ...contentOperations(tree, guard, gate, events, reports, unions),
+    ...attributeOperations(tree, guard, gate, reports, unions),
+    ...entryOperations(tree, guard, gate, events, reports, unions),
   };
 }

@@ -16,6 +16,7 @@ import type { Guard } from "../guard.ts";
 import type { Backing, Node } from "../node.ts";
 import { Want } from "../permission.ts";
 import type { MountTree } from "../tree.ts";
+import type { UnionWrites } from "../union_writes.ts";
 import type { ChangeReports } from "../change_reports.ts";
 import { type Handle, innerHandle } from "../handle.ts";
 import { ACCESS_XATTR, MOUNT_XATTR } from "../../9p/interface/mod.ts";
@@ -26,6 +27,7 @@ export function attributeOperations(
   guard: Guard,
   gate: BorrowGate,
   reports: ChangeReports,
+  unions: UnionWrites,
 ): Pick<FileServer<Node, Handle>, "getattr" | "setattr" | "statfs" | "getxattr" | "listxattr" | "setxattr"> {
   /** Changes the contents or attributes of a file, when no borrow is in the way. */
   function changeFile<T>(
@@ -34,7 +36,10 @@ export function attributeOperations(
     call: RequestContext,
     act: () => MaybePromise<T>,
   ): MaybePromise<T> {
-    return gate.change({ kind: "write", file, handle }, call, act);
+    return then(
+      handle ? unions.checkOpen(file, handle, call) : unions.check(file, call),
+      () => gate.change({ kind: "write", file, handle }, call, act),
+    );
   }
 
   /** The node whose permissions apply to operations on this handle. */

@@ -13,6 +13,7 @@ import type { Guard } from "../guard.ts";
 import { storeDraft } from "./held_drafts.ts";
 import type { Backing, Node } from "../node.ts";
 import type { MountTree } from "../tree.ts";
+import type { UnionWrites } from "../union_writes.ts";
 import type { ChangeReports } from "../change_reports.ts";
 import { type Handle, innerHandle } from "../handle.ts";
 
@@ -26,6 +27,7 @@ export function contentOperations(
   gate: BorrowGate,
   events: Events,
   reports: ChangeReports,
+  unions: UnionWrites,
 ): Pick<FileServer<Node, Handle>, "read" | "lend" | "write" | "list" | "readlink" | "locks" | "fsync"> {
   /** Passes a checked write to the mounted server, and tells watchers and caches about it. */
   function write(
@@ -40,6 +42,21 @@ export function contentOperations(
     if (written instanceof Promise) gate.begun({ kind: "write", file }, written);
     if (events.isWatched) reports.wrote(node, handle, call);
     return events.isCached ? afterwards(written, () => reports.invalidate(node, undefined, call)) : written;
+  }
+
+  /** Writes when no borrow is in the way. */
+  function writeUnborrowed(
+    node: Node,
+    file: Backing,
+    handle: Handle,
+    offset: number,
+    data: Uint8Array,
+    call: RequestContext,
+  ): MaybePromise<number> {
+    const wait = gate.borrows?.wait({ kind: "write", file, handle }, call);
+    if (!wait) return write(node, file, handle, offset, data, call);
+    const copy = data.slice();
+    return wait(() => write(node, file, handle, offset, copy, call));
   }
 
   /** Lists a directory, and maps the server's qids to ones that are unique in the whole tree. */
@@ -93,10 +110,10 @@ export function contentOperations(
       guard.checkRules(node, "write", call);
       const file = tree.file(node, handle);
       if (!file.mount.server.write) throw new NineError("EROFS", "The file server cannot write files");
-      const wait = gate.borrows?.wait({ kind: "write", file, handle }, call);
-      if (!wait) return write(node, file, handle, offset, data, call);
+      const checking = unions.checkOpen(file, handle, call);
+      if (!checking) return writeUnborrowed(node, file, handle, offset, data, call);
       const copy = data.slice();
-      return wait(() => write(node, file, handle, offset, copy, call));
+      return checking.then(() => writeUnborrowed(node, file, handle, offset, copy, call));
     },
 
     list: (dir, handle, cookie, max, withAttr, call) => {

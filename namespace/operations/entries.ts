@@ -7,12 +7,13 @@ import {
   type RequestContext,
   then,
 } from "../../9p/mod.ts";
-import { checkNoneAway } from "../away.ts";
 import type { BorrowGate } from "../borrow_gate.ts";
 import { afterwards, type Events } from "../events.ts";
 import type { Guard } from "../guard.ts";
+import type { Mount } from "../mount.ts";
 import type { Backing, Node } from "../node.ts";
 import type { MountTree } from "../tree.ts";
+import type { UnionWrites } from "../union_writes.ts";
 import type { ChangeReports } from "../change_reports.ts";
 import type { Handle } from "../handle.ts";
 import { newHandle } from "./open_close.ts";
@@ -27,6 +28,7 @@ export function entryOperations(
   gate: BorrowGate,
   events: Events,
   reports: ChangeReports,
+  unions: UnionWrites,
 ): Pick<
   FileServer<Node, Handle>,
   "holderOfNew" | "create" | "make" | "removable" | "remove" | "rename" | "link"
@@ -63,7 +65,10 @@ export function entryOperations(
     call: RequestContext,
     act: () => MaybePromise<T>,
   ): MaybePromise<T> {
-    return gate.change({ kind: "write", places: [{ mount, inner, name }] }, call, act);
+    return then(
+      unions.check({ mount, inner }, call),
+      () => gate.change({ kind: "write", places: [{ mount, inner, name }] }, call, act),
+    );
   }
 
   function renamed(
@@ -86,13 +91,19 @@ export function entryOperations(
     }
     if (!mount.server.rename) throw new NineError("EROFS", "The file server cannot rename files");
     const places = [{ mount, inner }, { mount: target.mount!, inner: target.inner!, name }];
-    return gate.change({ kind: "move", places }, call, () => {
+    const move = () => {
       const from = events.isWatched ? { dir: tree.holder(node), path: tree.path(node) } : undefined;
       return afterwards(
         mount.server.rename!(inner, target.inner!, name, noReplace, call),
         () => from && reports.tellRename(from, target, name, call),
       );
-    });
+    };
+    return then(checkBoth(node, target, call), () => gate.change({ kind: "move", places }, call, move));
+  }
+
+  /** Checks a rename or link of `node` into `target` against the members of a union that are away. */
+  function checkBoth(node: Node, target: Node, call: RequestContext): MaybePromise<void> {
+    return then(unions.check(node as Backing, call), () => unions.check(target as Backing, call));
   }
 
   /** A rename must replace the file that a union shows, or the new one would lie hidden behind it. */
@@ -119,16 +130,16 @@ export function entryOperations(
     call: RequestContext,
   ): MaybePromise<Node | undefined> {
     if (!dir.point || !member) return undefined;
-    const skippable = othersIn(dir, member).filter(({ mount }) => mount?.skipsAway);
+    const skippable = othersIn(dir, member).filter(({ skipsAway }) => skipsAway);
     return then(
-      checkNoneAway(skippable, name, call),
+      unions.checkName(member as Backing, skippable, name, call),
       () => tree.memberHiding(dir, member, name, call, (one) => guard.walk(one, call)),
     );
   }
 
   /** The members of the union `dir`, without the one in which `node` lies. */
-  function othersIn(dir: Node, node: Node): Node[] {
-    return tree.members(dir).filter(({ mount }) => mount !== node.mount);
+  function othersIn({ point }: Node, node: Node): Mount[] {
+    return point!.members.filter((mount) => mount !== node.mount);
   }
 
   function checkRemoval(node: Node, call: RequestContext): MaybePromise<void> {
@@ -136,9 +147,10 @@ export function entryOperations(
       const { mount, inner } = notPoint(node, "remove");
       if (mount.point.members.length < 2) return;
       const dir = tree.parent(node);
-      if (dir.point === mount.point) {
-        return checkNoneAway(othersIn(dir, node), mount.server.name(inner), call);
-      }
+      const checked = dir.point === mount.point
+        ? unions.checkName({ mount, inner }, othersIn(dir, node), mount.server.name(inner), call)
+        : undefined;
+      return then(checked, () => unions.check({ mount, inner }, call));
     });
   }
 
@@ -259,12 +271,14 @@ export function entryOperations(
           throw new NineError("EOPNOTSUPP", "The file server cannot make hard links");
         }
         const places = [{ mount: target.mount!, inner: target.inner!, name }];
-        return afterwards(
+        const link = () =>
           gate.change(
             { kind: "write", file: { mount, inner }, places },
             call,
             () => mount.server.link!(inner, target.inner!, name, call),
-          ),
+          );
+        return afterwards(
+          then(checkBoth(node, target, call), link),
           () => {
             reports.invalidate(node, undefined, call);
             reports.tell("create", target, name, call);

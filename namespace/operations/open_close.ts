@@ -9,6 +9,7 @@ import { passing } from "../members.ts";
 import type { Backing, Node } from "../node.ts";
 import type { Point } from "../point.ts";
 import type { MountTree } from "../tree.ts";
+import type { UnionWrites } from "../union_writes.ts";
 import type { ChangeReports } from "../change_reports.ts";
 import { attempt } from "../../lib/async/maybe_promise.ts";
 import type { Handle } from "../handle.ts";
@@ -20,6 +21,7 @@ export function openCloseOperations(
   gate: BorrowGate,
   events: Events,
   reports: ChangeReports,
+  unions: UnionWrites,
 ): Pick<FileServer<Node, Handle>, "open" | "close"> {
   /** Opens members of a point, one after the other: all of them or none, except for skipped ones. Open members survive an unmount. */
   function openAll(
@@ -59,6 +61,13 @@ export function openCloseOperations(
   }
 
   function open(file: Backing, flags: number, call: RequestContext): MaybePromise<unknown> {
+    const checking = canWrite(flags) || flags & O.TRUNC ? unions.check(file, call) : undefined;
+    return checking
+      ? checking.then(() => openUnborrowed(file, flags, call))
+      : openUnborrowed(file, flags, call);
+  }
+
+  function openUnborrowed(file: Backing, flags: number, call: RequestContext): MaybePromise<unknown> {
     const { mount, inner } = file;
     if (!gate.borrows && !(flags & O.TRUNC)) return mount.server.open?.(inner, flags, call);
     const kind = canWrite(flags) || flags & O.TRUNC ? "write" : "read";

@@ -1,9 +1,19 @@
-import { type FileServer, NineError, plainAttr, type Qid, Qt, S } from "../../9p/mod.ts";
+import { type FileServer, NineError, parseAddress, plainAttr, type Qid, Qt, S } from "../../9p/mod.ts";
 import { namesOf } from "../../namespace/mod.ts";
-import { Errno, errnoOf } from "../../os/mod.ts";
+import { Errno, errnoOf, exists } from "../../os/mod.ts";
 import type { MountConfig } from "../config/mod.ts";
 import { entriesOf, type Entry } from "./entries.ts";
 import { PeerAbsent } from "./peer_binds.ts";
+
+/** How often an absent source is tried. */
+export const RETRY_MS = 3000;
+const UNREACHABLE: readonly number[] = [
+  Errno.ENOTCONN,
+  Errno.ECONNREFUSED,
+  Errno.ECONNRESET,
+  Errno.EHOSTUNREACH,
+  Errno.ETIMEDOUT,
+];
 
 interface Absence {
   readonly entry: Entry;
@@ -15,7 +25,7 @@ interface Absence {
 /**
  * The mounts whose folder or server was missing when the node started, such as an unplugged disk, or a NAS while the laptop is
  * away from home. They must not keep the rest of the node from running. Only an entry that was in force when the node last ran
- * may be absent: a new entry that fails is more likely a mistake, and is refused.
+ * may be absent: a new entry that fails is more likely a mistake, and is refused unless it has `skipAway`.
  */
 export class AbsentSources {
   /** The ids of the earlier entries that have not been mounted since the start. */
@@ -48,8 +58,12 @@ export class AbsentSources {
     if (!("host" in entry.mount || "import" in entry.mount || thrown instanceof PeerAbsent)) {
       return "bind" in entry.mount && this.#absent.size > 0 && errnoOf(thrown) === Errno.ENOTCONN;
     }
-    this.#absent.set(entry.id, { entry, reason, isBack: false });
+    this.add(entry, reason);
     return true;
+  }
+
+  add(entry: Entry, reason: string): void {
+    this.#absent.set(entry.id, { entry, reason, isBack: false });
   }
 
   /** Call when an entry is mounted, or has left the configuration. */
@@ -59,15 +73,25 @@ export class AbsentSources {
   }
 }
 
+/** Whether a failed import means that the server at that address is away, and not that the address or its tree is wrong. */
+export function isServerAway(dial: string, thrown: unknown): boolean {
+  if (errnoOf(thrown) !== Errno.ENOENT) return UNREACHABLE.includes(errnoOf(thrown));
+  const address = parseAddress(dial);
+  return address.net === "unix" && !exists(address.path);
+}
+
 /**
  * A directory that takes the place of an absent source and refuses everything. Without it, programs would take the path for empty,
  * or would write into the directory that the mount covers.
  */
-export function standIn(reason: string, { uid, gid }: { uid: string; gid: string }): FileServer<object> {
+export function standIn(
+  reason: () => string,
+  { uid, gid }: { uid: string; gid: string },
+): FileServer<object> {
   const root = {};
   const qid = (): Qid => ({ type: Qt.DIR, version: 0, path: 1 });
   const refuse = (): never => {
-    throw new NineError("ENOTCONN", reason);
+    throw new NineError("ENOTCONN", reason());
   };
   return {
     attach: () => root,

@@ -3,6 +3,8 @@
  *
  * @module
  */
+export { isServerAway, RETRY_MS } from "./absent_sources.ts";
+export { addOrAwait } from "./awaited_member.ts";
 export { isBelow } from "./entries.ts";
 export { FileServers } from "./file_servers.ts";
 export { type DataSource, mountDefault, MountPlan, type VolumeMounts } from "./mount_plan.ts";

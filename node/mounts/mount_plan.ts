@@ -18,8 +18,8 @@ import { entriesOf, type Entry, entryChanges, isBelow } from "./entries.ts";
 import type { FileServers } from "./file_servers.ts";
 import { ServerMounts } from "./server_mounts.ts";
 import type { TopPaths } from "./top_paths.ts";
-import { AbsentSources, standIn } from "./absent_sources.ts";
-import { type Backing, isOfPeer, PeerAbsent, peerBacking } from "./peer_binds.ts";
+import { AbsentSources, isServerAway, standIn } from "./absent_sources.ts";
+import { type Backing, isOfPeer, isPeerAway, PeerAbsent, peerBacking } from "./peer_binds.ts";
 import { checkDiskIsMounted, noteServedDisk } from "./served_disks.ts";
 
 /** The source of `/data` unless `lux9.yaml` says so: a volume, or the folder `data` of an older home. */
@@ -116,7 +116,12 @@ export class MountPlan {
     // A source that fails stays absent, which `absences` reports.
     await Promise.allSettled(this.#absent.all.map(async (absence) => {
       const { mount } = absence.entry;
-      if ("bind" in mount) absence.isBack = await peerBacking(namespace, mount.bind, call) !== undefined;
+      if ("bind" in mount) {
+        const found = isBelow({ at: mount.bind }, "n")
+          ? await peerBacking(namespace, mount.bind, call)
+          : await namespace.backingAt(mount.bind, call);
+        absence.isBack = found !== undefined;
+      }
       if (!("host" in mount || "import" in mount)) return;
       // Another thread looks first, since a network file system may hang.
       const folder = this.#folderOf(mount);
@@ -305,18 +310,40 @@ export class MountPlan {
         return;
       } catch (thrown) {
         reason = `${at} will be mounted when its source is back: ${reasonOf(thrown)}`;
-        if (!this.#absent.accepts(entry, thrown, reason)) throw thrown;
+        if (!this.#absent.accepts(entry, thrown, reason)) {
+          if (!await this.#isSkippedAndAway(entry.mount, thrown)) throw thrown;
+          if (!isTrial) this.#absent.add(entry, reason);
+        }
       }
     }
     const { owned, call } = this.#node;
     const isExportable = "host" in entry.mount;
-    await draft.mount(standIn(reason, owned), at, call, {
+    await draft.mount(standIn(() => reason, owned), at, call, {
       order,
       create,
       skipAway,
-      label: "absent",
+      // The errors of a union name its members.
+      label: order !== "replace" || skipAway ? this.#sourceOf(entry.mount) : "absent",
       isExportable,
     });
+  }
+
+  /** Whether an entry has `skipAway`, and has failed only because its source is away. */
+  async #isSkippedAndAway(mount: MountConfig, thrown: unknown): Promise<boolean> {
+    // A stand-in at / would hide the whole tree.
+    if (!mount.skipAway || pathOf(mount) === "/") return false;
+    if ("import" in mount) return isServerAway(withUserFolder(mount.import), thrown);
+    if ("host" in mount) return errnoOf(thrown) === Errno.ENOENT || errnoOf(thrown) === Errno.ENOTCONN;
+    if (!("bind" in mount)) return false;
+    return thrown instanceof PeerAbsent
+      ? await isPeerAway(this.#node, mount.bind)
+      : errnoOf(thrown) === Errno.ENOTCONN;
+  }
+
+  /** The label that an entry which can be absent has once it is mounted. */
+  #sourceOf(mount: MountConfig): string {
+    if ("bind" in mount) return mount.bind;
+    return "import" in mount ? mount.import : this.#folderOf(mount)!;
   }
 
   #folderOf(mount: MountConfig): string | undefined {

@@ -1,7 +1,7 @@
 import { type Configuration, KEYS, type MountConfig, refusal } from "../../node/config/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
-import { isBelow, MountPlan, SERVED_DISKS } from "../../node/mounts/mod.ts";
+import { isBelow, MountPlan, RETRY_MS, SERVED_DISKS } from "../../node/mounts/mod.ts";
 import { agreed } from "../agreed/service.ts";
 import { servers } from "../hosting/service.ts";
 import { declareService, type TopPath } from "../../node/service/declaration.ts";
@@ -11,7 +11,6 @@ import { volumes } from "../volumes/service.ts";
 import { pause } from "../../lib/async/pause.ts";
 
 const FILES: TopPath = { kind: "stored", openTo: ["peers", "translators"] };
-const RETRY_MS = 3000;
 
 /** `/data`, `/vol`, `/snap`, and what `lux9.yaml` lists under `mounts`. */
 export const mounts = declareService({
@@ -29,7 +28,13 @@ export const mounts = declareService({
     });
     await plan.apply(node.config);
     const stopping = new AbortController();
-    void mountWhenBack(plan, node.configuration, stopping.signal);
+    let retrying: Promise<void> | undefined;
+    const retryAbsent = () => {
+      retrying ??= mountWhenBack(plan, node.configuration, stopping.signal).finally(() =>
+        retrying = undefined
+      );
+    };
+    retryAbsent();
     return {
       data: plan.dataPlace(node.config),
       absences: () => plan.absences,
@@ -57,7 +62,11 @@ export const mounts = declareService({
       },
       async apply(config, isEdit) {
         // A name may have become a user's, or a service's again.
-        if (!plan.isCurrent(config, isEdit)) await plan.apply(config).finally(() => node.policies.renew());
+        if (plan.isCurrent(config, isEdit)) return;
+        await plan.apply(config).finally(() => {
+          node.policies.renew();
+          retryAbsent();
+        });
       },
     };
   },
@@ -75,7 +84,7 @@ function earlierMounts(configuration: Configuration): readonly MountConfig[] {
   }
 }
 
-/** Mounts the folders and imports that were absent at the start. Ends when none is left. */
+/** Mounts the absent sources when they are back. Ends when none is left. */
 async function mountWhenBack(
   plan: MountPlan,
   configuration: Configuration,

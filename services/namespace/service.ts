@@ -1,7 +1,8 @@
-import { NineError, type RequestContext } from "../../9p/mod.ts";
+import { Errno, errnoOf, NineError, type RequestContext } from "../../9p/mod.ts";
 import type { Namespace, Order } from "../../namespace/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { quoteWord, splitWords } from "../../servers/ctl/mod.ts";
+import { addOrAwait, isServerAway } from "../../node/mounts/mod.ts";
 import { declareService, DESCRIPTION } from "../../node/service/declaration.ts";
 import { jsonText } from "../../node/service/status_text.ts";
 
@@ -11,7 +12,10 @@ const USAGE = "bind [-abcs] OLD NEW, import [-abcs] ADDRESS NEW [ANAME] or unmou
 export const namespaceControl = declareService({
   name: "namespace",
   paths: { ctl: { kind: "control", isReserved: true }, ns: DESCRIPTION, "ns.json": DESCRIPTION },
-  start({ namespace, servers, paths }) {
+  start({ namespace, servers, paths, owned }) {
+    const stopping = new AbortController();
+    const node = { namespace, owned, stopping: stopping.signal };
+
     function declared(path: string) {
       const { kind, openTo = [] } = paths.of(path.slice(1)) ?? {};
       return kind && { kind, openTo };
@@ -28,12 +32,31 @@ export const namespaceControl = declareService({
         skipAway: flags.includes("s"),
         ...(flags.includes("c") ? { create: true } : {}),
       };
-      if (command === "bind" && names.length === 2) {
-        await namespace.bind(names[0], names[1], by, options);
-        return;
+      const [source, at, aname = ""] = names;
+      const isBind = command === "bind" && names.length === 2;
+      const isImport = command === "import" && (names.length === 2 || names.length === 3);
+      // A second member of the same source would leave the union failing on the first.
+      const mayBeMember = (isBind || isImport && aname === "") && options.skipAway && order !== "replace";
+      if (mayBeMember && namespace.skipWhileAway(at, options, by)) return;
+      if (isBind) {
+        return await addOrAwait(node, {
+          at,
+          options,
+          add: (options, call) => namespace.bind(source, at, call, options),
+          isAway: (thrown) => errnoOf(thrown) === Errno.ENOTCONN,
+        }, by);
       }
-      if (command === "import" && (names.length === 2 || names.length === 3)) {
-        return await namespace.mount(await servers.remote(names[0], names[2] ?? ""), names[1], by, options);
+      if (isImport) {
+        const server = await servers.remote(source, aname);
+        return await addOrAwait(node, {
+          at,
+          options,
+          add: (options, call) => namespace.mount(server, at, call, options),
+          isAway: (thrown) => isServerAway(source, thrown),
+          async ended() {
+            if (!namespace.uses(server)) await servers.close(server);
+          },
+        }, by);
       }
       if (command === "unmount" && names.length === 1) return namespace.unmount(names[0], by);
       if (command === "unmount" && names.length === 2) return namespace.unmount(names[1], by, names[0]);
@@ -49,6 +72,7 @@ export const namespaceControl = declareService({
       },
       commands: { bind: change, import: change, unmount: change },
       usage: USAGE,
+      stop: () => stopping.abort(),
     };
   },
 });

@@ -9,6 +9,7 @@ const MOUNTS = `mounts:
   - {at: /photos, mem: {}, create: true}
   - {at: /photos, bind: /n/beta/data, order: after, skipAway: true}
 `;
+const newMember = (at: string) => `  - {at: ${at}, bind: /n/beta/data, order: after, skipAway: true}\n`;
 
 interopTest(
   "a union with another node's folder, while that node is off",
@@ -35,8 +36,21 @@ interopTest(
 
     await beta.stop();
     await until("the plain union fails", async () => (await alpha.try("ls", "/data")).code !== 0, WAIT_MS);
-    assert.match((await alpha.try("ls", "/data")).err, /\/n\/beta\/data.*--skip-away/);
-    await Deno.writeTextFile(`${alpha.home}/lux9.yaml`, `${MOUNTS}  - {at: /other, mem: {}}\n`);
+    const advice = /lux9 (bind -a --skip-away \/n\/beta\/data \/data)/.exec(
+      (await alpha.try("ls", "/data")).err,
+    );
+    await alpha.run(...advice![1].split(" "));
+    await alpha.run("mkdir", "/photos/here/below");
+    assert.equal(await alpha.run("ls", "/data"), "");
+
+    // A new member may be away only with the option, and only if its node is known.
+    assert.notEqual((await alpha.try("bind", "-a", "/n/beta/data", "/new")).code, 0);
+    assert.notEqual((await alpha.try("bind", "-a", "-s", "/n/gamma/data", "/new")).code, 0);
+    for (const entry of ["bind: /n/beta/data", "bind: /n/gamma/data, skipAway: true"]) {
+      await Deno.writeTextFile(`${alpha.home}/lux9.yaml`, `${MOUNTS}  - {at: /new, ${entry}}\n`);
+      assert.notEqual((await alpha.try("apply")).code, 0, entry);
+    }
+    await Deno.writeTextFile(`${alpha.home}/lux9.yaml`, MOUNTS + newMember("/applied"));
     await alpha.run("apply");
     assert.match(
       (await alpha.try("mkdir", "/photos/there")).err,
@@ -45,9 +59,21 @@ interopTest(
     assert.equal(await alpha.run("ls", "/photos"), "here/\n");
 
     await alpha.stop();
+    await Deno.writeTextFile(`${alpha.home}/lux9.yaml`, MOUNTS + newMember("/started"));
     await alpha.start();
+    await alpha.run("mkdir", "/data/own");
+    await alpha.run("bind", "/data", "/bound");
+    await alpha.run("bind", "-b", "-s", "/n/beta/data", "/bound");
+    assert.match((await alpha.try("mkdir", "/bound/own/new")).err, /is away.*outside the union, \/data\/own/);
+    await Deno.writeTextFile(
+      `${alpha.home}/lux9.yaml`,
+      MOUNTS + newMember("/started") + newMember("/applied"),
+    );
+    await alpha.run("apply");
     assert.equal(await alpha.run("ls", "/photos"), "");
     await beta.start();
-    await lists("/photos", "there/\n");
+    for (const path of ["/photos", "/started", "/applied"]) await lists(path, "there/\n");
+    await lists("/bound", "own/\nthere/\n");
+    await alpha.run("mkdir", "/bound/own/new");
   },
 );
