@@ -58,6 +58,7 @@ export async function serveMount(
       root: root ?? [],
       isNode: isOurs,
       isLocal: address.net === "unix",
+      isAway: () => !tree.isConnected,
       owners,
       poller,
     },

@@ -6,7 +6,9 @@ import { commandNamed } from "../command_line/arguments.ts";
 import { Exit } from "../exit.ts";
 import { homePath, USUAL_HOME } from "../home.ts";
 import { managedUnit, systemctl } from "../init/unit.ts";
-import { note, print } from "../output.ts";
+import { mountsOfSocket } from "../mount/mounts_of_socket.ts";
+import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
+import { note, print, shellWord, visible } from "../output.ts";
 import { connectToNode } from "../connect.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 
@@ -18,7 +20,8 @@ export function define(command: Command): void {
   command
     .option("--home <dir>", `the node's data directory ${USUAL_HOME}`)
     .details(
-      "\nIt returns when all data is on disk and the process has ended. If no node runs, it says so and succeeds.\n\n" +
+      "\nIt returns when all data is on disk and the process has ended. If no node runs, it says so and succeeds.\n" +
+        "Mounts of the node stay, and it names them.\n\n" +
         "Examples:\n  lux9 down\n  lux9 down && lux9 up --detach",
     )
     .action(down);
@@ -26,12 +29,24 @@ export function define(command: Command): void {
 
 async function down(options: { home?: string }): Promise<void> {
   const home = homePath(options.home);
+  // First: a 9pfuse tells its server only while it runs.
+  const mounts = mountsOfSocket(socketOf(home));
   try {
     await stopNode(home);
   } finally {
     // systemd would start a node again that has failed.
     const unit = await managedUnit(home);
     if (unit) await systemctl(unit, "stop", unit.name);
+  }
+  for (const { path, type } of mounts.filter(({ id, path }) => mountedAt(path)?.id === id)) {
+    const effect = type === "fuse.lux9" ? "wait for the node" : "fail";
+    note(
+      visible(
+        `${path} is still mounted, and programs that use it ${effect}. To unmount it: lux9 umount ${
+          shellWord(path)
+        }`,
+      ),
+    );
   }
 }
 

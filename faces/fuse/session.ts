@@ -47,6 +47,8 @@ export interface SessionOptions {
   readonly isDirect?: boolean;
   /** Whether changes by others may take a second to show also at an open, and for a name that was missing. */
   readonly mayLag?: boolean;
+  /** Whether a request would have to wait for the server now. Absent for a server that is always there. */
+  readonly isAway?: () => boolean;
   readonly owners: Owners;
   /** The one that serves the socket of a remote tree; a shared one for a direct session. */
   readonly poller: Poller;
@@ -148,7 +150,7 @@ export class FuseSession implements Receiver {
     );
     const operations: Operations = {
       ...nameOperations(fs, options.mayLag),
-      ...attributeOperations(fs),
+      ...attributeOperations(fs, options.isAway),
       ...fileOperations(fs, options.log, options.mayLag),
       ...directoryOperations(fs),
       ...lockOperations(fs),

@@ -27,10 +27,15 @@ const XATTR_REPLACE = 2;
 /** The attributes that `ls -l` looks for. */
 const PROBED = /^(security\.selinux|system\.posix_acl_(access|default))$/;
 const NO_SUCH = new NineError("ENODATA", "The file has no such attribute");
+/** `ls` passes over this errno in silence, and it does not claim that there are no attributes. */
+const NOT_NOW = new NineError("EOPNOTSUPP", "The server is away, so the extended attributes are unknown");
 
 /** Attributes, extended attributes, and statfs. */
-export function attributeOperations(fs: FileSystem): Operations {
+export function attributeOperations(fs: FileSystem, isAway: () => boolean = () => false): Operations {
   const { server } = fs;
+
+  /** The top of the mount is also an entry of the folder above, and `ls -l` of that folder must not wait for the server. */
+  const isTopWhileAway = (inode: Inode) => inode === fs.inodes.root && isAway();
 
   async function getattr(request: Request, inode: Inode, file: OpenFile | undefined): Promise<Reply> {
     const { epoch } = fs.cache;
@@ -95,8 +100,8 @@ export function attributeOperations(fs: FileSystem): Operations {
   return {
     GETATTR(request, inode) {
       const { getattr_flags, fh } = request.take(abi.getattr_in);
-      const { fixed } = inode;
-      if (fixed) return (out) => fs.putAttr(out.put(abi.attr_out, {}), fixed);
+      const known = isTopWhileAway(inode) ? inode.attr : inode.fixed;
+      if (known) return (out) => fs.putAttr(out.put(abi.attr_out, {}), known);
       if (fs.cache.isRecent(inode) && fs.lengths.isSafe(inode, inode.attr.size)) {
         return attrReply(inode, inode.attr, fs.cache.epoch);
       }
@@ -162,6 +167,7 @@ export function attributeOperations(fs: FileSystem): Operations {
       const { size } = request.take(abi.getxattr_in);
       const name = request.name();
       if (name === CAPABILITY_XATTR) throw NO_CAPABILITY;
+      if (PROBED.test(name) && isTopWhileAway(inode)) throw NOT_NOW;
       if (PROBED.test(name) && (await fs.attributeNames.of(inode.node))?.includes(name) === false) {
         throw NO_SUCH;
       }
@@ -171,6 +177,7 @@ export function attributeOperations(fs: FileSystem): Operations {
     },
     async LISTXATTR(request, inode) {
       const { size } = request.take(abi.getxattr_in);
+      if (isTopWhileAway(inode)) throw NOT_NOW;
       const names = await fs.attributeNames.of(inode.node) ??
         await fs.through(inode, undefined, (node) => server.listxattr(node, request));
       const shown = names.filter((name) => name !== CAPABILITY_XATTR);

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { basename } from "node:path";
+import { LAUNCHER } from "../../../os/mod.ts";
 import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
 import { run } from "../command.ts";
 import { interopTest } from "../interop_test_case.ts";
@@ -66,6 +67,19 @@ interopTest("fuse: never stuck", missing, async (t) => {
     assert.equal((await run("flock", ["-n", "-E", "42", `${hasty.directory}/file`, "true"])).code, 42);
     await file.write(Uint8Array.of(0x78));
     assert.equal(await rig.lux9("cat", "/volume/file"), "x");
+  });
+
+  await t.step("down names the mounts that remain, and the folder above one can be listed", async () => {
+    const { stderr } = await run(LAUNCHER, ["down", "--home", rig.home]);
+    await rig.node.end("SIGTERM");
+    for (const { directory } of [patient, hasty]) {
+      assert.ok(stderr.includes(`lux9 umount ${directory}\n`), stderr);
+      const listed = await run("timeout", ["60", "ls", "-ld", directory]);
+      assert.deepEqual([listed.code, listed.stderr, listed.stdout[0]], [0, "", "d"]);
+    }
+    await interrupted(`${patient.directory}/none`);
+    await rig.up();
+    await eventually(isBack, "the mount is back");
   });
 
   await t.step("a working directory follows a move that was made while the node was away", async () => {
