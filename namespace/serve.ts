@@ -6,7 +6,7 @@ import { passing } from "./members.ts";
 import type { Node } from "./node.ts";
 import type { Sight } from "./sight.ts";
 import { type MountTree, namesOf } from "./tree.ts";
-import { UnionWrites } from "./union_writes.ts";
+import { UnionWrites } from "./operations/union_writes.ts";
 import { ChangeReports } from "./change_reports.ts";
 import type { Handle } from "./handle.ts";
 import { openCloseOperations } from "./operations/open_close.ts";

@@ -16,7 +16,7 @@ import type { Guard } from "../guard.ts";
 import type { Backing, Node } from "../node.ts";
 import { Want } from "../permission.ts";
 import type { MountTree } from "../tree.ts";
-import type { UnionWrites } from "../union_writes.ts";
+import type { UnionWrites } from "./union_writes.ts";
 import type { ChangeReports } from "../change_reports.ts";
 import { type Handle, innerHandle } from "../handle.ts";
 import { ACCESS_XATTR, MOUNT_XATTR } from "../../9p/interface/mod.ts";

@@ -13,7 +13,7 @@ import type { Guard } from "../guard.ts";
 import { storeDraft } from "./held_drafts.ts";
 import type { Backing, Node } from "../node.ts";
 import type { MountTree } from "../tree.ts";
-import type { UnionWrites } from "../union_writes.ts";
+import type { UnionWrites } from "./union_writes.ts";
 import type { ChangeReports } from "../change_reports.ts";
 import { type Handle, innerHandle } from "../handle.ts";
 

@@ -13,7 +13,7 @@ import type { Guard } from "../guard.ts";
 import type { Mount } from "../mount.ts";
 import type { Backing, Node } from "../node.ts";
 import type { MountTree } from "../tree.ts";
-import type { UnionWrites } from "../union_writes.ts";
+import type { UnionWrites } from "./union_writes.ts";
 import type { ChangeReports } from "../change_reports.ts";
 import type { Handle } from "../handle.ts";
 import { newHandle } from "./open_close.ts";

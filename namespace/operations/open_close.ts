@@ -9,7 +9,7 @@ import { passing } from "../members.ts";
 import type { Backing, Node } from "../node.ts";
 import type { Point } from "../point.ts";
 import type { MountTree } from "../tree.ts";
-import type { UnionWrites } from "../union_writes.ts";
+import type { UnionWrites } from "./union_writes.ts";
 import type { ChangeReports } from "../change_reports.ts";
 import { attempt } from "../../lib/async/maybe_promise.ts";
 import type { Handle } from "../handle.ts";

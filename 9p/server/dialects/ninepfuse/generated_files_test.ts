@@ -3,11 +3,11 @@ import { NineError } from "../../../../os/mod.ts";
 import { MAX_READ_SUFFIX } from "../../../address.ts";
 import { Tree } from "../../../client/mod.ts";
 import { served } from "../../../client/testing/served.ts";
-import { O, Qt, S } from "../../../qid.ts";
+import { O, type Qid, Qt, S } from "../../../qid.ts";
 import { type FileServer, plainAttr } from "../../file_server.ts";
 
-const ROOT = { type: Qt.DIR, version: 1, path: 1 };
-const FILE = { type: Qt.FILE, version: 0, path: 2 };
+const ROOT: Qid = { type: Qt.DIR, version: 1, path: 1 };
+const FILE: Qid = { type: Qt.FILE, version: 0, path: 2 };
 
 /** The lengths that 9pfuse is told before, during and after an open, of a file that has `bytes` but claims none. */
 async function lengthsOf(
@@ -16,7 +16,7 @@ async function lengthsOf(
   flags: number = O.RDONLY,
 ): Promise<number[]> {
   let readCount = 0;
-  const server: FileServer<typeof ROOT> = {
+  const server: FileServer<Qid> = {
     attach: () => ROOT,
     qid: (node) => node,
     name: () => "file",

@@ -12,14 +12,14 @@ import {
   reasonOf,
   type RequestContext,
   then,
-} from "../9p/mod.ts";
-import { attempt } from "../lib/async/maybe_promise.ts";
-import { shellWord } from "../lib/text/shell_word.ts";
-import type { Guard } from "./guard.ts";
-import type { Handle } from "./handle.ts";
-import type { Mount } from "./mount.ts";
-import type { Backing } from "./node.ts";
-import type { MountTree } from "./tree.ts";
+} from "../../9p/mod.ts";
+import { attempt } from "../../lib/async/maybe_promise.ts";
+import { shellWord } from "../../lib/text/shell_word.ts";
+import type { Guard } from "../guard.ts";
+import type { Handle } from "../handle.ts";
+import type { Mount } from "../mount.ts";
+import type { Backing } from "../node.ts";
+import type { MountTree } from "../tree.ts";
 
 /** A question may be a round trip, so the writes of one open file share its answer for this long. */
 const ANSWER_MS = 1000;
