@@ -68,15 +68,17 @@ async function scanFolders(tree: Tree, overview: Overview): Promise<string[]> {
 /** Returns the keys of the volumes and nodes that have got the changes. */
 async function awaitCopies(tree: Tree): Promise<ReadonlySet<string>> {
   const tracker = new CopyTracker();
-  // A node that fails again and again repeats its states, which is no progress.
+  // A node that fails again and again repeats its states, which is no progress. Neither is the news that it has stalled.
   const states = new Set<string>();
   const announced = new Set<string>();
   await awaitStage(async () => {
     const awaited = tracker.awaited(await readOverview(tree));
     for (const line of awaited) {
-      const { name, text, progress } = line;
-      if (!isAway(line)) states.add(JSON.stringify([name, text, progress]));
-      else if (!announced.has(name)) {
+      const { name, level, text, progress } = line;
+      if (!isAway(line)) {
+        if (progress) states.add(JSON.stringify([name, progress]));
+        if (level !== "attention") states.add(JSON.stringify([name, text]));
+      } else if (!announced.has(name)) {
         announced.add(name);
         note(`Waiting up to ${STALL_MS / 1000} s for ${visible(name)}, which is away`);
       }

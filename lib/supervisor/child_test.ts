@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { skipTime } from "../../tests/support/skip_time.ts";
 import { until } from "../../tests/support/slowness.ts";
 import { startProcess } from "./testing/process.ts";
 import { Child, children, WorkerThread } from "./mod.ts";
@@ -67,4 +68,40 @@ Deno.test("WorkerThread: a kill ends synchronous work, and closes the Worker's d
   thread.kill("enough");
   assert.equal(await exited.promise, "enough");
   assert.throws(() => Deno.readLinkSync(`/proc/self/fd/${said[1]}`), Deno.errors.NotFound);
+});
+
+Deno.test("WorkerThread: only a Worker that stands still counts as blocked, not an idle or a busy one", async () => {
+  const source = `
+    import { killPoint, supervised } from "${import.meta.resolve("./mod.ts")}";
+    supervised();
+    self.onmessage = ({ data: phase }) => {
+      postMessage("blocks");
+      Atomics.wait(phase, 0, 0);
+      postMessage("works");
+      while (Atomics.load(phase, 0) === 1) killPoint();
+      postMessage("rests");
+    };`;
+  const said: string[] = [];
+  const exited = Promise.withResolvers();
+  const thread = new WorkerThread<Int32Array, string>(
+    new URL(`data:text/javascript,${encodeURIComponent(source)}`),
+    { name: "blocked", onMessage: (text) => said.push(text), onExit: exited.resolve },
+  );
+  const phase = new Int32Array(new SharedArrayBuffer(4));
+  const HOUR_MS = 3_600_000;
+  thread.post(phase);
+  await until("it blocks", () => said.includes("blocks"));
+  thread.blockedMs();
+  using _hour = skipTime(HOUR_MS);
+  assert.ok(thread.blockedMs() >= HOUR_MS);
+  for (const [number, text] of [[1, "works"], [2, "rests"]] as const) {
+    Atomics.store(phase, 0, number);
+    Atomics.notify(phase, 0);
+    await until(`it ${text}`, () => said.includes(text));
+    thread.blockedMs();
+    using _another = skipTime(HOUR_MS);
+    await until("it has made a step", () => thread.blockedMs() < HOUR_MS);
+  }
+  thread.kill();
+  await exited.promise;
 });

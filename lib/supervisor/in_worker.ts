@@ -1,5 +1,5 @@
 /** The Worker's half of `WorkerThread`. In any other isolate these functions do nothing. */
-import { DESCRIPTORS, HEAP_KIB, IS_KILLED, type Supervision, THREAD_ID } from "./shared.ts";
+import { DESCRIPTORS, HEAP_KIB, IS_KILLED, STEPS, type Supervision, THREAD_ID } from "./shared.ts";
 
 let shared: Int32Array | undefined;
 
@@ -11,7 +11,7 @@ export function supervised(): void {
     if (supervision === "measure") {
       const { heapTotal, external } = Deno.memoryUsage();
       Atomics.store(shared!, HEAP_KIB, Math.ceil((heapTotal + external) / 1024));
-    } else if (supervision !== undefined) {
+    } else if (supervision instanceof Int32Array) {
       shared = supervision;
       Atomics.store(shared, THREAD_ID, Number(Deno.readLinkSync("/proc/thread-self").split("/").at(-1)));
     }
@@ -22,10 +22,12 @@ export function supervised(): void {
 
 /**
  * Ends the Worker here if it was killed; no `catch` or `finally` runs. Long synchronous work must call it, because Deno's
- * `terminate()` waits for the event loop.
+ * `terminate()` waits for the event loop. The call also shows the supervisor that the Worker is not blocked.
  */
 export function killPoint(): void {
-  if (shared === undefined || Atomics.load(shared, IS_KILLED) === 0) return;
+  if (shared === undefined) return;
+  shared[STEPS]++;
+  if (Atomics.load(shared, IS_KILLED) === 0) return;
   self.close();
   // V8 stops the isolate at its next check for interrupts.
   for (;;);

@@ -2,7 +2,15 @@ import { existsSync } from "node:fs";
 import { c } from "../../os/libc/mod.ts";
 import { type StartedWorker, startWorker } from "../../os/mod.ts";
 import type { Instance } from "./child.ts";
-import { DESCRIPTORS, HEAP_KIB, IS_KILLED, SHARED_BYTES, type Supervision, THREAD_ID } from "./shared.ts";
+import {
+  DESCRIPTORS,
+  HEAP_KIB,
+  IS_KILLED,
+  SHARED_BYTES,
+  STEPS,
+  type Supervision,
+  THREAD_ID,
+} from "./shared.ts";
 
 export interface WorkerThreadOptions<From> {
   readonly name: string;
@@ -23,6 +31,8 @@ export class WorkerThread<To, From> implements Instance {
   readonly #shared = new Int32Array(new SharedArrayBuffer(SHARED_BYTES));
   readonly #onExit: WorkerThreadOptions<From>["onExit"];
   #isEnding = false;
+  /** The Worker's steps when it was last asked for one, and the time of that. */
+  #asked: { readonly steps: number; readonly atMs: number } | undefined;
 
   constructor(module: URL, { name, onMessage, onExit }: WorkerThreadOptions<From>) {
     this.#onExit = onExit;
@@ -57,6 +67,19 @@ export class WorkerThread<To, From> implements Instance {
       this.#onExit(reason);
     };
     setTimeout(poll, POLL_MS);
+  }
+
+  /**
+   * How long the thread is known to have stood still, as in a system call on a disk that hangs. Each call asks the Worker for a
+   * step, so the time counts from the first call that it has not followed.
+   */
+  blockedMs(): number {
+    const steps = Atomics.load(this.#shared, STEPS);
+    if (steps !== this.#asked?.steps) {
+      this.#asked = { steps, atMs: performance.now() };
+      this.worker.postMessage({ supervision: "step" } satisfies Supervision);
+    }
+    return performance.now() - this.#asked.atMs;
   }
 
   /** V8's heap and the buffers that it owns. Native memory cannot be told apart by thread. */

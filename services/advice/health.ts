@@ -63,6 +63,8 @@ export interface VolumeHealth {
   readonly hasAllInFolders?: boolean;
   /** Writes stay in the log without a version, so no copy or vault gets them. */
   readonly hasStuckWrites?: boolean;
+  /** Its Worker has stood still for more than 45 s, so no copy or vault gets its changes. */
+  readonly isBlocked?: boolean;
   /** The finding of the last `lux9 volume verify`, if that found damage. */
   readonly damage?: DamageNote;
   /** When a peer or vault last showed that this copy had gone back in time. */

@@ -139,6 +139,7 @@ export function healthGauge(node: Gauged): (effort: "thorough" | "passive" | "qu
           rolledBackMs: Number(store.index.meta("rolledBack") ?? 0) * 1000 || undefined,
           historyShortened: store.index.historyShortened(Date.now() / 1000),
           ...!store.isFull && store.hasStuckWrites?.() && { hasStuckWrites: true },
+          ...store.state.isBlocked && { isBlocked: true },
           ...await node.hasLocalFiles(name) && { hasLocalFiles: true },
           ...!isQuick && isShort(disk) && { secondCopies: await node.secondCopiesOf(name, at) },
           folders: folders.map(({ folder }) => folder),

@@ -57,6 +57,7 @@ const vaultTroubles = merged(
 const volumeTroubles = rarely(
   { gaps: [{ stage: "volume", state: "on-demand" }] },
   { hasStuckWrites: true },
+  { isBlocked: true },
   { conflicts: 1 },
 );
 const copyTroubles = rarely(

@@ -9,6 +9,7 @@ import { folderLines } from "./lines/folder_lines.ts";
 import { membershipLines, shareLines } from "./lines/membership_lines.ts";
 import { meshLines } from "./lines/mesh_lines.ts";
 import { vaultLines } from "./lines/vault_lines.ts";
+import { volumeLines } from "./lines/volume_lines.ts";
 import { waitingLines, warningLines } from "./lines/warning_lines.ts";
 import { withoutConsequences } from "./problems.ts";
 import { verdictsOf } from "./verdicts.ts";
@@ -41,13 +42,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
         command: commandOf("folder", "scan", gap.name!),
       }
     )),
-    ...(health?.volumes ?? []).filter(({ hasStuckWrites }) => hasStuckWrites).map(({ name }): Line => ({
-      kind: "volume",
-      name,
-      level: "attention",
-      text: "cannot record writes to damaged or missing contents, so no copy or vault gets them",
-      command: commandOf("volume", "verify", name),
-    })),
+    ...volumeLines(facts),
     ...cacheLines(facts),
     ...mesh
       ? meshLines(

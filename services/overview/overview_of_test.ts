@@ -64,6 +64,26 @@ Deno.test("overviewOf: all is safe only if each stage has confirmed it", () => {
   }
 });
 
+Deno.test("overviewOf: work without progress needs attention, but a slow link does not", () => {
+  const levelOf = (facts: Partial<Facts>, here: object = {}) => {
+    Object.assign(facts.mesh?.volumes[0].here ?? {}, here);
+    return overviewOf({ failures: [], ...facts }).level;
+  };
+  const silent = () => copy({ state: "exchanging", isSilent: true });
+  const trickle = (node: string) => ({
+    transfers: [{ node, sent: { bytesPerSecond: 9000 }, received: { bytesPerSecond: 0 } }],
+  });
+  assert.equal(levelOf(silent()), "attention");
+  assert.equal(levelOf(silent(), trickle("gamma")), "attention");
+  assert.equal(levelOf(silent(), trickle("beta")), "working");
+  assert.equal(levelOf(silent(), { state: "arriving" }), "attention");
+  assert.equal(levelOf(copy(), { state: "arriving" }), "working");
+  assert.equal(levelOf(copy(), { state: "arriving", isStalled: true }), "attention");
+  assert.equal(levelOf(copy(), { state: "arriving", isStalled: true, ...trickle("beta") }), "working");
+  const blocked = { name: "mail", at: ["/mail"], otherCopies: 1, gaps: [], isBlocked: true };
+  assert.equal(levelOf(synced({}, blocked)), "attention");
+});
+
 Deno.test("overviewOf: a node that is away is no alarm, if the contents are known to be safe", () => {
   const away = (status: object, more = {}) =>
     overviewOf({ failures: [], ...copy({ state: "away", ...status }, "away"), ...more });

@@ -444,6 +444,7 @@ export class AntiEntropy implements Disposable {
       request: this.#syncRequest(met),
       ...this.#stalls.limitsFor(met.peer),
       onIdle: () => this.#idled(met),
+      onMessage: () => met.movedMs = performance.now(),
       onDone: (outcome) => this.#ended(met, outcome, turn),
     };
   }
@@ -453,6 +454,7 @@ export class AntiEntropy implements Disposable {
     const turn = this.#began(met);
     return {
       request: { do: request },
+      onMessage: () => met.movedMs = performance.now(),
       onDone: (outcome) => {
         this.#rejoined(met, outcome);
         this.#ended(met, outcome, turn);
@@ -504,6 +506,7 @@ export class AntiEntropy implements Disposable {
   /** Returns the turn to pass to `#ended`. */
   #began(met: ConnectedPeer): number {
     met.isExchanging = true;
+    met.movedMs = performance.now();
     this.#schedule.began(met.peer.key, performance.now());
     return ++met.turn;
   }
@@ -557,6 +560,7 @@ export class AntiEntropy implements Disposable {
       mayRejoin: this.#isTrusted(met.peer),
       onRejoined: (outcome) => this.#rejoined(met, outcome),
       onIdle: () => this.#idled(met),
+      onMessage: () => met.movedMs = performance.now(),
     });
     this.#ended(met, outcome, turn);
   }

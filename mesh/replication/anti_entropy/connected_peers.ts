@@ -1,3 +1,4 @@
+import { STALL_MS } from "../../../lib/stages/mod.ts";
 import type { PeerFacts } from "./holding/peer_states.ts";
 import type { PeerConnection } from "./wire/peer_connection.ts";
 import { TOLD_MAX } from "./wire/peer_frames.ts";
@@ -25,6 +26,8 @@ export interface ConnectedPeer {
   /** Its last known heads. */
   has?: string;
   isExchanging: boolean;
+  /** When the running exchange began, or last carried a message. */
+  movedMs: number;
   /** Incremented with each exchange and each connection, to recognize outdated results. */
   turn: number;
   /** Set while a channel for reads on demand is open. Resolves with whether it got ready. */
@@ -79,6 +82,7 @@ export class ConnectedPeers {
         connections,
         asked: { name: peer.name, send: (tree) => connections.at(-1)?.sendTree(tree) },
         isExchanging: false,
+        movedMs: 0,
         turn: 0,
         isCloning: false,
         isHealing: false,
@@ -98,12 +102,13 @@ export class ConnectedPeers {
   /** The facts of each peer that has a replica. */
   facts(): PeerFacts[] {
     return [...this.#met.values()].filter(({ connections }) => connections.length > 0)
-      .map(({ peer, connections, isExchanging, has, reason, refused, equalMs }) => {
+      .map(({ peer, connections, isExchanging, movedMs, has, reason, refused, equalMs }) => {
         const { questions } = connections.at(-1)!;
         return {
           peer,
           has,
           isExchanging,
+          ...isExchanging && performance.now() - movedMs > STALL_MS && { isSilent: true },
           reason: reason ?? refused?.reason,
           equalMs,
           holding: questions?.last,

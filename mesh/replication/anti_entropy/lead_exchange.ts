@@ -17,16 +17,17 @@ export interface LeadOptions {
   onRejoined(outcome: Outcome): void;
   /** Called when a session has become idle. */
   onIdle(): void;
+  onMessage(): void;
 }
 
 /** Runs an exchange as its leader, with the steps that its outcome calls for: another session, or a state transfer. */
 export async function leadExchange(
   connection: PeerConnection,
-  { next, limits, mayRejoin, onRejoined, onIdle }: LeadOptions,
+  { next, limits, mayRejoin, onRejoined, onIdle, onMessage }: LeadOptions,
 ): Promise<Outcome> {
   for (let steps = 1;; steps++) {
     const { open, request } = next();
-    const outcome = await connection.exchange(open, { request, onIdle, ...limits });
+    const outcome = await connection.exchange(open, { request, onIdle, onMessage, ...limits });
     if (isDone(outcome) || steps >= STEPS_MAX || outcome.peer.failed || connection.isGone) return outcome;
     // Loaded on demand: most exchanges need no next step.
     const { nextStep }: typeof import("../../../state/worker/mod.ts") = await import(
@@ -36,7 +37,7 @@ export async function leadExchange(
     if (step === "again") continue;
     if (step === undefined || step === "own rejoins" && !mayRejoin) return outcome;
     const what = step === "own rejoins" ? "rejoin" : "state";
-    const rejoined = await connection.exchange({ do: what }, { request: { do: what }, onIdle });
+    const rejoined = await connection.exchange({ do: what }, { request: { do: what }, onIdle, onMessage });
     onRejoined(rejoined);
     if (rejoined.own === undefined || "failed" in rejoined.own || rejoined.peer.failed) return rejoined;
   }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { skipTime } from "../../../tests/support/skip_time.ts";
 import { until } from "../../../tests/support/slowness.ts";
 import { connect, get, put, withNodes } from "./testing/volumes.ts";
 
@@ -25,4 +26,17 @@ Deno.test("an exchange whose store never gets ready is reported, and goes on ove
     {},
     { stallMs: 1000 },
   );
+});
+
+Deno.test("an exchange that carries no message for 45 s is called silent while it still runs", async () => {
+  await withNodes(2, async (nodes) => {
+    const [a, b] = nodes;
+    b.store.exchange = () => new Promise(() => {});
+    put(a.store, "file", "contents");
+    connect(nodes, 0, 1);
+    await until("it runs", () => b.copies.peers()[0]?.state === "exchanging");
+    assert.equal(b.copies.peers()[0].isSilent, undefined);
+    using _wait = skipTime(46_000);
+    assert.equal(b.copies.peers()[0].isSilent, true);
+  });
 });

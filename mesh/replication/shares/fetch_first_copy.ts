@@ -23,6 +23,8 @@ export interface FetchOptions {
   /** Whether the replica exists by now. */
   isHere(): Promise<boolean>;
   onProgress(progress: CloneProgress): void;
+  /** Called when an attempt was given up for lack of progress. */
+  onStall(): void;
   /** Called with the reason for a delay. The attempts go on. */
   onReason(reason: string): void;
   /** A member sent wrong contents. */
@@ -41,7 +43,7 @@ const HOLDERS_MAX = 4;
 
 /** Makes the first copy of a shared volume from any connected member that has a replica. Retries until it is complete. */
 export async function fetchFirstCopy(
-  { host, mesh, id, name, signal, transfers, isHere, onReason, onError, ...options }: FetchOptions,
+  { host, mesh, id, name, signal, transfers, isHere, onReason, onError, onStall, ...options }: FetchOptions,
 ): Promise<void> {
   const folder = host.folderOf(name);
   const connect = async ({ key, name }: Member) =>
@@ -108,6 +110,7 @@ export async function fetchFirstCopy(
         );
         if (errnoOf(thrown) !== Errno.ETIMEDOUT) continue;
         onError(node, reasonOf(thrown));
+        onStall();
         stallMs = backOffMs({ firstMs: STALL_MS, lastMs: STALL_MS_MAX }, ++stalls + 1);
       }
     }

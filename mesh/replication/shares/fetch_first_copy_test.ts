@@ -9,6 +9,7 @@ Deno.test("a first copy ends when an attempt that was given up has finished all 
     volumes: new Map([["id", { sharer: "source", holders: new Set(["source"]) }]]),
   };
   let attempts = 0;
+  let stalls = 0;
   await fetchFirstCopy({
     id: "id",
     name: "photos",
@@ -27,6 +28,7 @@ Deno.test("a first copy ends when an attempt that was given up has finished all 
     isHere: () => Promise.resolve(attempts > 0),
     onReason() {},
     onError() {},
+    onStall: () => stalls++,
   } as unknown as FetchOptions);
-  assert.equal(attempts, 1);
+  assert.deepEqual([attempts, stalls], [1, 1]);
 });

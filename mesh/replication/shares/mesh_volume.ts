@@ -379,7 +379,7 @@ function arrivalStatus(
 }
 
 function connectedStatus(
-  { state, behind, hasSameRecords, equalMs, reason, holding, isOutdated }: PeerState,
+  { state, behind, hasSameRecords, equalMs, reason, holding, isOutdated, isSilent }: PeerState,
 ): Omit<CopyStatus, "node"> {
   return {
     state,
@@ -397,5 +397,6 @@ function connectedStatus(
     ...holding && !holding.folders && { hasUnknownFolders: true },
     ...holding?.folders?.sendingGaps.includes("behind") && { folderProgress: holding.folders.progress },
     ...isOutdated && { isOutdated },
+    ...isSilent && { isSilent },
   };
 }

@@ -447,7 +447,7 @@ export class MeshVolumes implements MeshPart {
     const own = this.#mesh.settings.copies[id];
     if (own === undefined) return {};
     const copy = this.#open.get(id);
-    const { reason, progress } = this.#pending.get(id) ?? {};
+    const { reason, progress, isStalled } = this.#pending.get(id) ?? {};
     const hasLocalFiles = copy !== undefined && await this.#host.hasLocalFiles(own.name);
     const report = await copy?.status(isPassive);
     const isWhole = report !== undefined && report.bytesAll === undefined;
@@ -462,6 +462,7 @@ export class MeshVolumes implements MeshPart {
         transfers: this.#transfers.get(id)?.list() ?? [],
         state: this.#accessTo(id) === undefined ? "alone" : isWhole ? "whole" : "arriving",
         ...(reason ?? copy?.concern) !== undefined && { reason: reason ?? copy?.concern },
+        ...isStalled && { isStalled },
         ...progress !== undefined && { bytes: progress.bytes, bytesAll: progress.bytesAll },
       },
     };

@@ -6,6 +6,7 @@ import type { VolumeStore } from "../../../state/volume/mod.ts";
 import type { CloneProgress } from "../../../state/worker/mod.ts";
 import type { LocalSettings, RunningMesh } from "../../runtime/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
+import { STALL_MS } from "../../../lib/stages/mod.ts";
 import { fetchFirstCopy } from "./fetch_first_copy.ts";
 import type { Transfers } from "./transfers.ts";
 import type { VolumeHost } from "./volume_host.ts";
@@ -38,9 +39,16 @@ export class PendingVolume {
   progress: CloneProgress | undefined;
   readonly #options: PendingVolumeOptions;
   readonly #stop = new AbortController();
+  #hasStalled = false;
+  #movedMs = performance.now();
 
   constructor(options: PendingVolumeOptions) {
     this.#options = options;
+  }
+
+  /** A first copy that is checking what it has received is silent, but makes progress. */
+  get isStalled(): boolean {
+    return this.#hasStalled && !this.progress?.isChecking && performance.now() - this.#movedMs > STALL_MS;
   }
 
   /** Retries until the replica is open or `stop` is called: the cause of a failure, such as a full disk, may end at any time. */
@@ -78,9 +86,11 @@ export class PendingVolume {
         signal,
         transfers,
         onError,
+        onStall: () => this.#hasStalled = true,
         namesFirst: wanted.isThin ? "always" : wanted.namesFirst,
         isHere: () => isCopyHere(host, name, volume),
         onProgress: (progress) => {
+          this.#movedMs = performance.now();
           this.progress = progress;
           this.reason = undefined;
         },

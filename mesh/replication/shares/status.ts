@@ -11,6 +11,8 @@ export interface CopyStatus {
    * `unchecked`: the node is there, and has not taken a stream in the time that a status waits.
    */
   readonly state: "equal" | "differs" | "exchanging" | "failed" | "unchecked" | "away";
+  /** It is `exchanging`, but no whole message has passed for more than 45 s. On a slow link, `transfers` still shows traffic. */
+  readonly isSilent?: boolean;
   /** When both last had the same records. */
   readonly equalAt?: string;
   /** This replica's number of records minus that one's, as far as it is known. */
@@ -69,6 +71,8 @@ export interface VolumeStatus {
     readonly conflicts?: number;
     /** Why it is not whole yet, or a warning about it. */
     readonly reason?: string;
+    /** An attempt at its first copy has stalled, and nothing has arrived for more than 45 s. */
+    readonly isStalled?: boolean;
     /** The bytes of the first copy that have arrived, and their total. */
     readonly bytes?: number;
     readonly bytesAll?: number;

@@ -1,4 +1,4 @@
-import { gapText, needsVault } from "../../../lib/stages/mod.ts";
+import { gapText, needsVault, STALL_MS } from "../../../lib/stages/mod.ts";
 import { bytesText } from "../../../lib/text/bytes_text.ts";
 import { counted } from "../../../lib/text/counted.ts";
 import type { MeshStatus, VolumeStatus } from "../../mesh/mod.ts";
@@ -9,6 +9,7 @@ type Here = NonNullable<VolumeStatus["here"]>;
 type Copy = Here["copies"][number];
 type Judgement = Pick<Line, "level" | "text" | "isSent" | "isPending">;
 const command = "lux9 mesh status";
+const STALLED = `has made no progress for more than ${STALL_MS / 1000} s`;
 const OLD_VERSION_RISKS =
   "until it is upgraded, that node can lose conflict files, damage SQLite databases in synced folders, " +
   "call an outdated folder synced, and read ** in a recipe as *";
@@ -69,6 +70,13 @@ function volumeLine(
   if (isPaused) return line("attention", "paused");
   if (state === "alone") return line("attention", "no longer shared with this node");
   if (state === "arriving") {
+    const isStalled = here.isStalled || here.copies.some((copy) => copy.isSilent);
+    if (isStalled && !isTransferring(here)) {
+      return {
+        ...line("attention", `arriving, but ${STALLED}${reason ? `: ${reason}` : ""}`),
+        isPending: true,
+      };
+    }
     return {
       ...line("working", `arriving, ${reason ?? `${bytesText(bytes)} so far`}`),
       progress: { bytes, bytesAll },
@@ -182,6 +190,9 @@ function judge(copy: Copy, here: Here, isKept: boolean): Judgement {
   if (state === "away") return pending("unknown", `is not exchanged${why}`);
   if (state === "unchecked") return pending("unknown", "has not answered yet");
   if (state === "failed") return pending("attention", `cannot be synced${why}`);
+  if (copy.isSilent && !isTransferring(here, node)) {
+    return pending("attention", `${STALLED}: see lux9 status here and there`);
+  }
   const gaps = here.gaps?.filter((gap) => (gap.node ?? node) === node) ?? [];
   const gap = gaps.find(({ state }) => state !== "behind");
   if (gap) {
@@ -224,6 +235,13 @@ function judge(copy: Copy, here: Here, isKept: boolean): Judgement {
     level: "ok",
     text: contents === "on-demand" ? "is in sync, with contents on demand" : "is in sync",
   };
+}
+
+/** Whether bytes are flowing, with that node or with any. On a slow link, one message can take minutes. */
+function isTransferring({ transfers = [] }: Here, node?: string): boolean {
+  return transfers.some(({ node: other, sent, received }) =>
+    other === (node ?? other) && sent.bytesPerSecond + received.bytesPerSecond > 0
+  );
 }
 
 function lackingText(copy: Copy): string | undefined {

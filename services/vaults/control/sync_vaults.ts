@@ -1,10 +1,13 @@
 import { errnoOf, ignoreErrno, NineError, reasonOf } from "../../../os/mod.ts";
-import type { Gap } from "../../../lib/stages/mod.ts";
+import { type Gap, STALL_MS } from "../../../lib/stages/mod.ts";
+import type { VolumeStore } from "../../../state/volume/mod.ts";
 import { type VaultRow, withGaps } from "../vault_row.ts";
 import { backupFailureOf } from "../backup/backup_row.ts";
 import { unfinishedWarnings } from "../unfinished_warnings.ts";
 import type { Command } from "./commands.ts";
 import type { VaultParts } from "./vault_parts.ts";
+
+const LOOK_MS = 500;
 
 /** Updates the vaults of one volume, or of all. */
 export async function syncVaults(
@@ -31,7 +34,10 @@ export async function syncVaults(
     try {
       const store = await backup.replica();
       const heads = store?.index.heads();
-      const { incidents, gaps } = await backup.sync(heals ? { audit: Infinity } : usual);
+      const { incidents, gaps } = await unlessBlocked(
+        store,
+        backup.sync(heals ? { audit: Infinity } : usual),
+      );
       // A thin folder fetches the vault's new files only now, and the user may unplug the vault next.
       const hasNews = store?.thin.isOn && store.index.heads() !== heads;
       const folders = hasNews && before.length === 0
@@ -56,6 +62,17 @@ export async function syncVaults(
     const hidesError = ["working", "behind", "current"].includes(row.state);
     return withGaps({ ...row, ...hidesError && trouble, incidents }, gaps);
   });
+}
+
+/** An update waits for the volume's Worker, which the vault's watchdog does not see. It goes on after the command has failed. */
+async function unlessBlocked<T>(store: VolumeStore | undefined, update: Promise<T>): Promise<T> {
+  const blocked = Promise.withResolvers<never>();
+  using _look = setInterval(() => {
+    if (!store?.state.isBlocked) return;
+    const reason = `The volume has made no progress for more than ${STALL_MS / 1000} s: check its disk`;
+    blocked.reject(new NineError("ETIMEDOUT", reason));
+  }, LOOK_MS);
+  return await Promise.race([update, blocked.promise]);
 }
 
 /** If the vault that takes evicted contents hangs, its own row says so, and the volume's other vaults go on. */

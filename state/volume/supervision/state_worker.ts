@@ -1,4 +1,5 @@
 import { basename } from "node:path";
+import { STALL_MS } from "../../../lib/stages/mod.ts";
 import { Child, type Instance, type Run, WorkerThread } from "../../../lib/supervisor/mod.ts";
 import { errnoOf, NineError, reasonOf, type StartedWorker, Subscribers } from "../../../os/mod.ts";
 import type { FromWorker, Rights, ToWorker, VolumeWriterOptions } from "../messages.ts";
@@ -77,6 +78,11 @@ export class StateWorker implements Limited {
 
   get isRunning(): boolean {
     return this.#child.state.phase.name === "running" && !this.#isResting;
+  }
+
+  /** The Worker has stood still for longer than a command waits, as in a call on a disk that hangs. */
+  get isBlocked(): boolean {
+    return (this.#thread?.blockedMs() ?? 0) > STALL_MS;
   }
 
   /** There is no Worker, because there was no work. */

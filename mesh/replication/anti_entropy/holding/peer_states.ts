@@ -12,6 +12,8 @@ export interface PeerFacts {
   /** Its version answers no questions. */
   readonly isOutdated: boolean;
   readonly isExchanging: boolean;
+  /** The running exchange has carried no message for longer than a command waits. */
+  readonly isSilent?: boolean;
   /** Why the last exchange did not finish, or why the peer keeps refusing records. */
   readonly reason?: string;
   /** When both last had equal heads, ms since 1970. */

@@ -59,6 +59,8 @@ export interface ExchangePart {
   onBegun?(): void;
   /** Called once if no message has passed for `IDLE_MS`. */
   onIdle?(): void;
+  /** Called for each message in either direction. */
+  onMessage?(): void;
   onDone?(outcome: Outcome): void;
   /** The time without a message after which the exchange is aborted; 60 s by default. */
   readonly silentMs?: number;
@@ -272,7 +274,8 @@ export class PeerConnection {
 
   async #carry(
     channel: number,
-    { request, onBegun, onIdle, silentMs = SILENT_MS, stallTimeoutMs = STALL_TIMEOUT_MS }: ExchangePart,
+    { request, onBegun, onIdle, onMessage, silentMs = SILENT_MS, stallTimeoutMs = STALL_TIMEOUT_MS }:
+      ExchangePart,
     over: Promise<void>,
   ): Promise<Outcome> {
     const { link, store, has } = this.#options;
@@ -289,6 +292,7 @@ export class PeerConnection {
     this.#channels.set(channel, {
       async take(message) {
         movedMs = performance.now();
+        onMessage?.();
         await (await begun.catch(() => undefined))?.take(message);
       },
       isAlive: () => void (aliveMs = Math.min(performance.now(), movedMs + stallTimeoutMs - silentMs)),
@@ -325,6 +329,7 @@ export class PeerConnection {
         await link.send({ kind: PEER.message, channel, payload });
         freeNow(payload);
         movedMs = saidMs = performance.now();
+        onMessage?.();
       }
       own = exchange.told;
       exchange.close();
