@@ -1,6 +1,6 @@
 import { Option } from "commander";
 import type { Tree } from "../../9p/mod.ts";
-import { exists, ignoreErrno } from "../../os/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import type { Command } from "../command_line/command.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
@@ -11,6 +11,7 @@ import {
   folderOf,
   type FolderRow,
   foldersOf,
+  isGone,
   orderFolder,
 } from "../../services/jobs/folders/folder_files.ts";
 import { vaultsOf } from "../../services/jobs/vaults/client.ts";
@@ -70,7 +71,7 @@ async function remove(given: string, { force, forget, ...options }: Options): Pr
       "Its backup gets no more changes. lux9 folder add would make it an ordinary synced folder, without its exclusions",
     );
   }
-  if (row && !forget && !exists(folder)) {
+  if (row && !forget && isGone(row)) {
     warn(
       visible(
         `If you moved it to NEW, continue with: lux9 folder add NEW ${shellWord(row.path)}${addFlags(row)}`,

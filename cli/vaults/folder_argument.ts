@@ -1,7 +1,7 @@
 /** Lets the vault commands take the folder that `vault add` took, in the place of its volume. */
 import type { Tree } from "../../9p/mod.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
-import { exists, isWithin, reasonOf } from "../../os/mod.ts";
+import { exists, isWithin, reasonOf, resolvePath } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { volumeNameOf } from "../../services/jobs/folders/default_place.ts";
 import { foldersOf } from "../../services/jobs/folders/folder_files.ts";
@@ -29,7 +29,6 @@ export async function volumeOfFolder(
   options: ConnectOptions,
   mayBeVault: boolean,
 ): Promise<string> {
-  const path = realFolder(given);
   const hasNode = options.addr !== undefined || exists(`${homeOf(options.home)}/volumes`);
   const known = !hasNode ? [] : await withNode(options, knownFolders).catch((thrown) => {
     // A damaged data directory is a common reason for a restore.
@@ -37,6 +36,10 @@ export async function volumeOfFolder(
     warn(visible(`The node cannot list its folders: ${reasonOf(thrown)}`));
     return [];
   });
+  // A known folder needs no look at its disk, which may hang.
+  const path = known.some(({ folder }) => folder === resolvePath(given))
+    ? resolvePath(given)
+    : realFolder(given);
   const above = known.filter(({ folder }) => isWithin(path, folder))
     .sort((a, b) => b.folder.length - a.folder.length);
   const found = above.find(({ hasVault }) => hasVault) ?? above.at(0);

@@ -1,6 +1,6 @@
 import { addExclusions } from "../../lib/backup_exclusions.ts";
 import { ignoreErrno, isWithin, reasonOf } from "../../os/mod.ts";
-import { realPath } from "./check_place.ts";
+import type { Declared } from "./nested_folders.ts";
 import {
   forgetFormerExclusions,
   formerExclusions,
@@ -68,11 +68,11 @@ export class BackupFolders {
   }
 
   /** How vaults cover the folder `own`, by itself or by one of the `declared` backup folders around it. */
-  async coverageOf(own: FolderEntry, declared: readonly FolderEntry[]): Promise<Coverage> {
+  async coverageOf({ entry: own, real }: Declared, declared: readonly Declared[]): Promise<Coverage> {
     const { vaults } = this.#options;
-    const real = realPath(own.folder, false);
     const around = declared
-      .filter((entry) => entry !== own && entry.backup && isWithin(real, realPath(entry.folder, false)));
+      .filter((other) => other.entry !== own && other.entry.backup && isWithin(real, other.real))
+      .map(({ entry }) => entry);
     const coverage = {
       isBackedUp: false,
       excludesCaches: false,

@@ -1,13 +1,17 @@
-import { isWithin, NineError, statIfThere } from "../../os/mod.ts";
+import { isWithin, NineError } from "../../os/mod.ts";
 import { readMounts } from "../../servers/host/mounts/mount_table.ts";
+import { localRealPath } from "./real_path.ts";
 import type { FolderSpec } from "./sync/mod.ts";
 
-export type FolderLocation = Pick<FolderSpec, "folder" | "path" | "backup" | "isSingle">;
+export interface FolderLocation extends Pick<FolderSpec, "folder" | "path" | "backup" | "isSingle"> {
+  /** The folder's path without symlinks. Without it, the symlinks on network shares are not followed. */
+  readonly real?: string;
+}
 
 /** Throws if a folder is in the node's home, or overlaps another one. Only a backup folder may contain others. */
 export function checkPlace(location: FolderLocation, others: readonly FolderLocation[], home: string): void {
   const { folder, path, isSingle = false } = location;
-  const real = realPath(folder, isSingle);
+  const real = location.real ?? localRealPath(folder, isSingle);
   if (isWithin(real, home)) {
     throw new NineError(
       "EINVAL",
@@ -15,7 +19,7 @@ export function checkPlace(location: FolderLocation, others: readonly FolderLoca
     );
   }
   for (const other of others) {
-    const names = [other.folder, realPath(other.folder, isSingle)];
+    const names = [other.folder, other.real ?? other.folder, localRealPath(other.folder, isSingle)];
     const isInside = names.some((one) => isWithin(real, one));
     const isAround = names.some((one) => isWithin(one, real));
     if (!isInside && !isAround) continue;
@@ -34,33 +38,23 @@ export function checkPlace(location: FolderLocation, others: readonly FolderLoca
   }
 }
 
-/** Resolves the part of the path that exists. A single name may itself be a symlink, which is not followed. */
-export function realPath(path: string, isSingle: boolean): string {
-  const slash = path.lastIndexOf("/");
-  try {
-    if (!isSingle) return Deno.realPathSync(path);
-  } catch {
-    // It is not there yet.
-  }
-  return slash <= 0 ? path : realPath(path.slice(0, slash), false) + path.slice(slash);
-}
-
-/** Throws unless a new folder is a plain directory of this machine, or can be created as one. */
-export function checkFolder(folder: string): void {
-  const found = statIfThere(folder);
-  if (found?.isDirectory === false) {
-    throw new NineError("ENOTDIR", `${folder} is not a folder: lux9 link syncs single files`);
-  }
-  const parent = folder.slice(0, folder.lastIndexOf("/")) || "/";
-  if (!found && !statIfThere(parent)?.isDirectory) {
-    throw new NineError("ENOENT", `${parent} is not there: create it, or mount its disk`);
-  }
-  const real = realPath(folder, false);
+/** Throws unless a new folder is a plain directory of this machine, or can be created as one. `real` is its path without symlinks. */
+export async function checkFolder(folder: string, real: string): Promise<void> {
+  // A path that cannot be reached counts as missing.
+  const statOf = (path: string) => Deno.stat(path).catch(() => undefined);
   const mount = readMounts().findLast(({ path }) => isWithin(real, path));
   if (mount?.type === "fuse.lux9") {
     throw new NineError(
       "EINVAL",
       `${folder} is in a mount of Lux9, at ${mount.path}: unmount it, or choose a plain folder`,
     );
+  }
+  const found = await statOf(folder);
+  if (found?.isDirectory === false) {
+    throw new NineError("ENOTDIR", `${folder} is not a folder: lux9 link syncs single files`);
+  }
+  const parent = folder.slice(0, folder.lastIndexOf("/")) || "/";
+  if (!found && !(await statOf(parent))?.isDirectory) {
+    throw new NineError("ENOENT", `${parent} is not there: create it, or mount its disk`);
   }
 }

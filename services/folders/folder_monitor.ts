@@ -1,9 +1,6 @@
-import { within } from "../../lib/async/pause.ts";
 import { STALL_MS } from "../../lib/stages/mod.ts";
 import { readMounts } from "../../servers/host/mounts/mount_table.ts";
 import type { RunningFolder } from "./sync/mod.ts";
-
-const ANSWER_MS = 1000;
 
 /** Looks for the two troubles that a running folder does not notice itself. It costs nothing until a status is asked for. */
 export class FolderMonitor {
@@ -23,13 +20,13 @@ export class FolderMonitor {
       before.get(path) !== now.get(path)
     );
     // A Worker that has ended is reported by the status, and its successor scans everything.
-    await within(ANSWER_MS, Promise.allSettled(changed.map((path) => this.running.noticed(path))));
+    await Promise.allSettled(changed.map((path) => this.running.noticed(path)));
   }
 
   /** Both marks of progress only grow, so two equal readings prove that nothing has happened between them. */
   async isStalled(): Promise<boolean> {
     // The status reports a Worker that has ended, or waits for a disk.
-    const progress = await within(ANSWER_MS, this.running.progress().catch(() => undefined));
+    const progress = await this.running.progress().catch(() => undefined);
     if (progress === undefined || progress.copiedMs >= progress.nowMs) return false;
     const marks = `${progress.copiedMs} ${progress.steps}`;
     if (marks !== this.#progress?.marks) this.#progress = { marks, sinceMs: performance.now() };

@@ -1,11 +1,9 @@
 import { basename, dirname } from "node:path";
-import { within } from "../../lib/async/pause.ts";
 import type { KnownFolder } from "./folder_stage.ts";
 import { type FolderHost, foldersInVolume } from "./namespace_access.ts";
 import type { FolderReport, RightsCursor } from "./sync/mod.ts";
 
 /** A disk that hangs must not stop the backup of the volume. */
-const ANSWER_MS = 5000;
 const NO_ANSWER: FolderReport = { gaps: [], isScanned: false };
 
 /** A folder's report, with all paths from the root of its volume. */
@@ -29,7 +27,7 @@ export async function folderReports(
   return await Promise.all(places.map(async ({ folder, path: top }) => {
     const { running, isSingle } = sending.find((one) => one.folder === folder)!;
     // The folder's status reports a Worker that has ended.
-    const answer = running && await within(ANSWER_MS, running.report(cursors).catch(() => undefined));
+    const answer = await running?.report(cursors).catch(() => undefined);
     const { gaps, unfinished, isScanned, rights } = answer ?? NO_ANSWER;
     const only = isSingle ? basename(folder) : undefined;
     const inVolume = (path: string) => top + (only ? path.slice(only.length) : path && `/${path}`);

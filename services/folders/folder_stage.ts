@@ -11,8 +11,6 @@ import {
   STALL_MS,
 } from "../../lib/stages/mod.ts";
 
-/** Shorter than the time that another node waits for this one's answer. */
-const ANSWER_MS = 1000;
 /** The time for the changes that a scan itself causes, such as the two sides of a conflict. */
 const SETTLE_MS = 2000;
 /** A command may wait for one folder twice, once for each stage behind it. A stall must not cost the whole limit each time. */
@@ -35,7 +33,7 @@ export async function factsOf(
   if (failure !== undefined) return { ...about, state: "failing", reason: failure };
   if (running === undefined) return { ...about, state: "paused", reason: "lux9 folder resume continues" };
   try {
-    const progress = await within(ANSWER_MS, running.progress(awaitedMs));
+    const progress = await running.progress(awaitedMs);
     return { ...about, ...progress ?? { state: "unknown", reason: "its disk is slow, or does not answer" } };
   } catch (thrown) {
     return { ...about, state: "failing", reason: reasonOf(thrown) };
@@ -57,7 +55,7 @@ export async function flushFolder(
     async function look(): Promise<Position | "gone" | undefined> {
       const { state, nowMs, steps, [mark]: passed } = facts = await factsOf(known, awaitedMs);
       if (mark === "copiedMs") awaitedMs ??= nowMs;
-      if (state === "unknown") return undefined;
+      if (state === "unknown") return known.running?.isBlocked ? "gone" : undefined;
       return nowMs === undefined ? "gone" : { taken: nowMs, passed: passed!, steps };
     }
     return await awaitStage(look, realClock(signal), hasStalled ? STALLED_AGAIN_MS : STALL_MS);
@@ -74,7 +72,7 @@ export async function flushFolder(
     ...gap,
     state: "behind",
     reason: `it has made no progress for ${STALL_MS / 1000} s: ${
-      facts.state === "syncing" && facts.reason || "see lux9 folder ls"
+      (facts.state === "syncing" || facts.state === "unknown") && facts.reason || "see lux9 folder ls"
     }`,
   };
 }

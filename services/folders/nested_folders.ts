@@ -10,7 +10,7 @@ export interface NestedFolder {
   readonly outer: { readonly folder: string; readonly volume: string; readonly top: string };
 }
 
-interface Declared {
+export interface Declared {
   readonly entry: FolderEntry;
   /** The folder's path without symlinks. */
   readonly real: string;

@@ -21,14 +21,15 @@ import { FolderMonitor } from "./folder_monitor.ts";
 import { factsOf, flushFolder, type KnownFolder } from "./folder_stage.ts";
 import type { FolderEntry, FolderRow } from "./settings.ts";
 import { foldersInVolume, namespaceAccess, openingOf, volumeAt } from "./namespace_access.ts";
-import { checkFolder, checkPlace, type FolderLocation, realPath } from "./check_place.ts";
+import { checkFolder, checkPlace, type FolderLocation } from "./check_place.ts";
+import { localRealPath, realPath } from "./real_path.ts";
 import { missedExclusions } from "./missed_exclusions.ts";
 import { groupIgnored } from "./group_ignored.ts";
 import { type NestedFolder, nestedFolders } from "./nested_folders.ts";
 import { folderIn } from "./edits.ts";
 import { checkNoDependents, checkThin } from "./check_thin.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
-import { pause } from "../../lib/async/pause.ts";
+import { pause, within } from "../../lib/async/pause.ts";
 import {
   checkTakeBack,
   findThinSource,
@@ -48,6 +49,9 @@ const MODES = [undefined, "thin", "ordinary"];
 const REMOVALS = [undefined, "force", "forget"];
 const LOOK_MS = 50;
 const PREFIX = "folder-";
+/** How long a network share may take to resolve a folder's path. */
+const SHARE_MS = 5000;
+const NO_ANSWER = "Its network share does not answer. The node continues by itself when it does";
 
 /** The plain folders of a node: those of lux9.yaml, and those that other services start. */
 export class NodeFolders {
@@ -72,6 +76,7 @@ export class NodeFolders {
       readonly failure?: string;
     }
   >();
+  #isStopped = false;
 
   constructor(options: NodeFoldersOptions) {
     this.#options = options;
@@ -101,10 +106,13 @@ export class NodeFolders {
   }
 
   /** Throws if the folder overlaps the home or another one that is synced. */
-  start(spec: FolderSpec): RunningFolder {
+  async start(spec: FolderSpec): Promise<RunningFolder> {
+    return this.#start(spec, await fromShare(spec.folder, realPath(spec.folder, spec.isSingle ?? false)));
+  }
+
+  #start(spec: FolderSpec, real: string): RunningFolder {
     const { folder } = spec;
-    this.checkPlace(spec);
-    const real = realPath(folder, spec.isSingle ?? false);
+    this.#checkPlace({ ...spec, real });
     const running = Object.assign(this.#runnerFor(real).start(spec, this.#access), { spec, real });
     this.#running.set(folder, running);
     const ending = (end: () => Promise<void>) => async () => {
@@ -119,12 +127,20 @@ export class NodeFolders {
     this.#engine.removeIndex(name);
   }
 
-  checkPlace(location: FolderLocation, others: readonly FolderLocation[] = this.#runningSpecs()): void {
+  /** Where the folders of a new lux9.yaml are. One on a share that does not answer is checked again when it starts. */
+  locationsOf(entries: readonly FolderEntry[]): Promise<FolderLocation[]> {
+    return Promise.all(entries.map(async (entry) => {
+      const known = this.#declared.get(nameOf(entry));
+      return { ...entry, real: known?.real ?? await within(SHARE_MS, realPath(entry.folder, false)) };
+    }));
+  }
+
+  checkPlace(location: FolderLocation, others: readonly FolderLocation[]): void {
     checkPlace(location, others, this.#home);
   }
 
-  #runningSpecs(): FolderSpec[] {
-    return Array.from(this.#running.values(), ({ spec }) => spec);
+  #checkPlace(location: FolderLocation): void {
+    this.checkPlace(location, Array.from(this.#running.values(), ({ spec, real }) => ({ ...spec, real })));
   }
 
   /** Whether one of `entries` is a backup folder of the volume that other machines must not change. */
@@ -213,27 +229,46 @@ export class NodeFolders {
 
   /** Starts, stops and restarts the folders of lux9.yaml that differ. */
   declare(entries: readonly FolderEntry[]): Promise<void> {
-    return this.#serial.run(async () => {
-      const wanted = new Map(entries.map((entry) => [nameOf(entry), entry]));
-      for (const [name, { entry, running, failure }] of this.#declared) {
-        if (failure === undefined && JSON.stringify(wanted.get(name)) === JSON.stringify(entry)) continue;
-        await running?.stop();
-        this.#declared.delete(name);
-        if (wanted.has(name)) continue;
-        await this.#backups.updateMark(entry, "removed");
-      }
-      // With an old index, a folder that is added again would pass on the deletions of the time between.
-      this.#engine.retireIndexes((name) => name.startsWith(PREFIX) && !wanted.has(name));
-      const before = this.#declared;
-      this.#declared = new Map(
-        [...wanted].map(([name, entry]) => [name, before.get(name) ?? this.#begin(name, entry)]),
-      );
-      for (const [name, entry] of wanted) {
-        if (before.has(name)) continue;
-        if (entry.paused) await this.#notePaused(name, entry);
-        if (entry.direction !== "receive-only") await this.#backups.updateMark(entry, "added");
-      }
-    });
+    return this.#serial.run(() => this.#declare(entries));
+  }
+
+  async #declare(entries: readonly FolderEntry[]): Promise<void> {
+    const wanted = new Map(entries.map((entry) => [nameOf(entry), entry]));
+    const stays = (name: string): boolean => {
+      const { entry, failure } = this.#declared.get(name) ?? {};
+      return failure === undefined && JSON.stringify(wanted.get(name)) === JSON.stringify(entry);
+    };
+    // First, so that the status lacks no folder while a share takes its time.
+    const reals = await Promise.all(
+      Array.from(wanted, ([name, entry]) => stays(name) ? undefined : this.#resolve(entry)),
+    );
+    for (const [name, { entry, running }] of this.#declared) {
+      if (stays(name)) continue;
+      await running?.stop();
+      this.#declared.delete(name);
+      if (wanted.has(name)) continue;
+      await this.#backups.updateMark(entry, "removed");
+    }
+    // With an old index, a folder that is added again would pass on the deletions of the time between.
+    this.#engine.retireIndexes((name) => name.startsWith(PREFIX) && !wanted.has(name));
+    const before = this.#declared;
+    this.#declared = new Map(
+      [...wanted].map(([name, entry], i) => [name, before.get(name) ?? this.#begin(name, entry, reals[i])]),
+    );
+    for (const [name, entry] of wanted) {
+      if (before.has(name)) continue;
+      if (entry.paused) await this.#notePaused(name, entry);
+      if (entry.direction !== "receive-only") await this.#backups.updateMark(entry, "added");
+    }
+  }
+
+  /** Undefined if the folder's share does not answer in time. The folders that have failed start again once it does. */
+  async #resolve({ folder, path }: FolderEntry): Promise<string | undefined> {
+    const lookup = realPath(folder, false);
+    const real = await within(SHARE_MS, lookup);
+    if (real !== undefined) return real;
+    lookup.then(() => this.#serial.run(async () => this.#isStopped || await this.#declare(this.#entries())))
+      .catch((thrown) => this.#options.onError(folder, path, reasonOf(thrown)));
   }
 
   async #notePaused(name: string, { folder, path }: FolderEntry): Promise<void> {
@@ -245,17 +280,18 @@ export class NodeFolders {
     }
   }
 
-  #begin(name: string, entry: FolderEntry) {
+  #begin(name: string, entry: FolderEntry, resolved: string | undefined) {
     const { paused, ...spec } = entry;
-    const real = realPath(entry.folder, false);
-    const coverage = () => this.#backups.coverageOf(entry, this.#entries());
+    const real = resolved ?? localRealPath(entry.folder, false);
+    const coverage = () => this.#backups.coverageOf({ entry, real }, [...this.#declared.values()]);
     const placeInVolume = async () => {
       const volume = await volumeAt(this.#options, spec.path);
       const [place] = volume === undefined ? [] : await foldersInVolume(this.#options, volume, [spec]);
       return place && { volumeFolder: (await this.#options.volumes.store(volume!)).folder, top: place.path };
     };
     try {
-      const running = paused ? undefined : this.start({ name, coverage, placeInVolume, ...spec });
+      if (resolved === undefined && !paused) throw new NineError("ETIMEDOUT", NO_ANSWER);
+      const running = paused ? undefined : this.#start({ name, coverage, placeInVolume, ...spec }, real);
       return { entry, real, running, monitor: running && new FolderMonitor(running, real) };
     } catch (thrown) {
       this.#options.onError(entry.folder, entry.path, reasonOf(thrown));
@@ -470,9 +506,10 @@ export class NodeFolders {
     }
     const volume = direction === "receive-only" ? undefined : await volumeAt(this.#options, path);
     if (!before) {
+      const real = await fromShare(folder, realPath(folder, false));
       if (volume !== undefined) backup ??= await this.#backups.inherited(volume, { folder, path });
-      this.checkPlace({ folder, path, backup });
-      checkFolder(folder);
+      this.#checkPlace({ folder, path, backup, real });
+      await fromShare(folder, checkFolder(folder, real));
       await this.#checkPath(path);
     }
     const prepared = volume === undefined
@@ -541,10 +578,21 @@ export class NodeFolders {
   }
 
   async stop(): Promise<void> {
+    this.#isStopped = true;
     await this.#serial.idle;
     await Promise.all([...this.#running.values()].map((running) => running.stop()));
     await Promise.all([this.#engine, ...this.#shareRunners.values()].map((runner) => runner.close()));
   }
+}
+
+/** Fails if a call on the folder does not return in time. */
+async function fromShare<T>(folder: string, call: Promise<T>): Promise<T> {
+  const answer = await within(SHARE_MS, call.then((value) => ({ value })));
+  if (answer) return answer.value;
+  throw new NineError(
+    "ETIMEDOUT",
+    `${folder} has not answered for ${SHARE_MS / 1000} s: check its disk or network share, and try again`,
+  );
 }
 
 function notSynced(folder: string): NineError {

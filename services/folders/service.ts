@@ -116,7 +116,7 @@ export const folders = declareService({
         return [...await catchUp(volume, signal), ...await all.value?.flush(volume, signal) ?? []];
       },
       /** Syncs a folder that is not in `folders`, until the caller stops it. */
-      start: async (spec: FolderSpec): Promise<RunningFolder> => (await all.get()).start(spec),
+      start: async (spec: FolderSpec): Promise<RunningFolder> => await (await all.get()).start(spec),
       /** Deletes the index of such a folder, while it is not running. */
       forget: async (name: string): Promise<void> => (await all.get()).forget(name),
       files: {
@@ -143,9 +143,10 @@ export const folders = declareService({
       },
       async verify(next) {
         const entries = next.folders ?? [];
+        const locations = entries.length === 0 ? [] : await (await all.get()).locationsOf(entries);
         for (const [i, entry] of entries.entries()) {
           try {
-            (await all.get()).checkPlace(entry, entries.slice(0, i));
+            (await all.get()).checkPlace(locations[i], locations.slice(0, i));
             await (await all.get()).checkNoVault(entry, declared);
             await (await all.get()).checkMode(entry, declared);
           } catch (thrown) {

@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
-import { basename, dirname, join } from "node:path";
+import { join } from "node:path";
 import { isWithin, NineError } from "../../os/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
+import { localRealPath } from "../folders/real_path.ts";
 import { DOTFILES, type LinkConfig } from "./settings.ts";
 
 /** A volume of this node alone, so that replaced files and outputs for this machine reach no other node. */
@@ -44,7 +45,9 @@ export function checkApart(link: LinkConfig, others: readonly LinkConfig[], home
   if (!file.startsWith("/")) {
     throw new NineError("ENOENT", `${link.file}: the node's user has no home folder`);
   }
-  if ([home, Deno.realPathSync(home)].some((one) => overlap(file, one) || overlap(realPlace(file), one))) {
+  const realHome = Deno.realPathSync(home);
+  const realPlace = (path: string) => localRealPath(path, true, realHome);
+  if ([home, realHome].some((one) => overlap(file, one) || overlap(realPlace(file), one))) {
     throw new NineError(
       "EINVAL",
       `${link.file} overlaps the node's data directory ${home}: link the folders beside it`,
@@ -54,15 +57,4 @@ export function checkApart(link: LinkConfig, others: readonly LinkConfig[], home
     overlap(realPlace(file), realPlace(pathsOf(other).file)) || overlap(stored, pathsOf(other).stored)
   );
   if (other) throw new NineError("EEXIST", `${link.file} overlaps the link ${other.file}: keep one of them`);
-}
-
-/** The path with the symlinks of its existing parents resolved. */
-function realPlace(path: string): string {
-  const parent = dirname(path);
-  try {
-    return join(Deno.realPathSync(parent), basename(path));
-  } catch {
-    // The link's status reports a parent that exists but cannot be entered.
-    return parent === path ? path : join(realPlace(parent), basename(path));
-  }
 }

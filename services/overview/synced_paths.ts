@@ -1,6 +1,7 @@
 import type { Tree } from "../../9p/mod.ts";
 import { within } from "../../lib/async/pause.ts";
 import { isWithin } from "../../os/mod.ts";
+import { realPath } from "../folders/real_path.ts";
 import type { FolderRow } from "../folders/settings.ts";
 
 /** A served folder may be on a disk that hangs. */
@@ -19,9 +20,9 @@ export async function syncedPaths(
   const sending = folders.filter(({ direction }) => direction !== "receive-only")
     .sort((a, b) => a.folder.length - b.folder.length);
   async function folderOf(path: string): Promise<string | undefined> {
-    const real = await realPathOf(path);
+    const real = await realPath(path, false);
     for (const { folder, path: top } of sending) {
-      const realFolder = await realPathOf(folder);
+      const realFolder = await realPath(folder, false);
       if (!isWithin(real, realFolder)) continue;
       // Whatever the error, the volume is not known to have the path.
       if (await tree.stat(top + real.slice(realFolder.length)).catch(() => undefined)) return folder;
@@ -29,9 +30,4 @@ export async function syncedPaths(
   }
   const found = await Promise.all(paths.map((path) => within(ANSWER_MS, folderOf(path))));
   return new Map(paths.flatMap((path, i) => found[i] === undefined ? [] : [[path, found[i]]]));
-}
-
-/** A path that cannot be resolved is compared as it is written. */
-function realPathOf(path: string): Promise<string> {
-  return Deno.realPath(path).catch(() => path);
 }

@@ -3,40 +3,85 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { skipUnless } from "../support/skip.ts";
-import { eventually } from "../support/slowness.ts";
-import { FolderNode } from "./synced_folder.ts";
+import { skipTime } from "../support/skip_time.ts";
+import { assertTook, eventually } from "../support/slowness.ts";
+import { FolderNode, SyncedFolder } from "./synced_folder.ts";
 
-const NAME = "a folder on a share that hangs holds up no local folder";
 const BINDFS = {
   reason: "it needs root and bindfs",
   isThere: () => Deno.uid() === 0 && spawnSync("bindfs", ["--version"]).status === 0,
 };
 
-Deno.test(NAME, async () => {
-  if (!skipUnless(NAME, BINDFS)) return;
-  await using node = await FolderNode.start();
-  const local = node.folder();
-  const remote = node.folder();
-  const exported = node.folder({ file: "text" });
-  const server = spawn("bindfs", ["-f", "-o", "attr_timeout=0", exported.folder, remote.folder]);
+/** Mounts a share with the file `docs/file`. Its server can be stopped, as when a NAS hangs. */
+async function mountShare(node: FolderNode) {
+  const exported = node.folder({ "docs/file": "text" });
+  const { folder } = node.folder();
+  const server = spawn("bindfs", ["-f", "-o", "attr_timeout=0,entry_timeout=0", exported.folder, folder]);
   const ended = once(server, "exit");
-  let scanned: Promise<unknown> | undefined;
-  try {
-    await eventually(() => mountedAt(remote.folder) !== undefined);
-    await local.add();
-    await remote.add();
-    Deno.kill(server.pid!, "SIGSTOP");
-    scanned = Promise.allSettled([remote.order("scan")]);
-    await eventually(async () => (await remote.status()).state === "failing", "the share is blamed");
+  await eventually(() => mountedAt(folder) !== undefined);
+  const resume = () => Deno.kill(server.pid!, "SIGCONT");
+  return {
+    exported,
+    docs: new SyncedFolder(node.node, `${folder}/docs`, "/data/docs"),
+    hang: () => Deno.kill(server.pid!, "SIGSTOP"),
+    resume,
+    async [Symbol.asyncDispose]() {
+      resume();
+      spawnSync("umount", ["--lazy", folder]);
+      server.kill();
+      await ended;
+    },
+  };
+}
 
-    local.write("new", "written during the hang");
-    const copied = () => node.node.client.readText(`${local.path}/new`).catch(() => undefined);
-    await eventually(async () => await copied() === "written during the hang", "the local file is synced");
-    assert.notEqual((await local.status()).state, "failing");
-  } finally {
-    Deno.kill(server.pid!, "SIGCONT");
-    await scanned;
-    spawnSync("umount", ["--lazy", remote.folder]);
-    await ended;
-  }
+function test(name: string, run: (node: FolderNode) => Promise<void>): void {
+  Deno.test(name, async () => {
+    if (!skipUnless(name, BINDFS)) return;
+    await using node = await FolderNode.start();
+    await run(node);
+  });
+}
+
+test("a folder on a share that hangs holds up no local folder, and no wait after the first 45 s", async (node) => {
+  await using share = await mountShare(node);
+  const local = await node.folder().add();
+  await share.docs.add();
+  share.hang();
+  const scanned = assert.rejects(share.docs.order("scan"), /no progress for 45 s/);
+  await eventually(async () => (await share.docs.status()).state === "failing", "the share is blamed");
+
+  local.write("new", "written during the hang");
+  const copied = () => node.node.client.readText(`${local.path}/new`).catch(() => undefined);
+  await eventually(async () => await copied() === "written during the hang", "the local file is synced");
+  assert.notEqual((await local.status()).state, "failing");
+
+  using _stall = skipTime(46_000);
+  await scanned;
+  const beganMs = performance.now();
+  await assert.rejects(share.docs.order("scan"), /no progress for 45 s/);
+  assert.equal((await share.docs.status()).state, "failing");
+  assertTook(performance.now() - beganMs, 4000, "a wait for a folder that is known to hang");
+});
+
+test("a folder below a share that hangs blocks no start, and starts when the share answers", async (node) => {
+  await using share = await mountShare(node);
+  const local = node.folder({ file: "local" });
+  share.hang();
+  const entries = [share.docs, local].map(({ folder, path }) => ({ folder, path }));
+  await node.node.tree.services.apply(node.node.parse(JSON.stringify({ folders: entries })));
+  assert.match((await share.docs.status()).reason!, /share does not answer/);
+  await local.order("wait");
+  assert.deepEqual(await local.inTree(), { file: "local" });
+
+  share.resume();
+  await eventually(async () => (await share.docs.status()).state === "synced", "it starts by itself");
+  assert.deepEqual(await share.docs.inTree(), { file: "text" });
+});
+
+test("a symlink on a share does not hide that two folders overlap", async (node) => {
+  await using share = await mountShare(node);
+  Deno.symlinkSync("docs", share.exported.at("alias"));
+  await share.docs.add();
+  const alias = new SyncedFolder(node.node, share.docs.folder.replace(/docs$/, "alias"), "/data/alias");
+  await assert.rejects(alias.add(), /overlaps/);
 });

@@ -1,6 +1,7 @@
 import { appendFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { within } from "../../../lib/async/pause.ts";
+import { STALL_MS } from "../../../lib/stages/mod.ts";
 import { ignoreErrno, NineError, reasonOf, Subscribers } from "../../../os/mod.ts";
 import {
   type CallChannel,
@@ -31,14 +32,16 @@ import type { WorkerCalls } from "./worker.ts";
 export interface RunningFolder {
   /** Why it is not in sync, if that needs attention. */
   readonly trouble: string | undefined;
+  /** Its Worker has waited for a disk for longer than any command does. The questions below then return at once. */
+  readonly isBlocked: boolean;
   status(): Promise<FolderStatus>;
   /**
-   * Cheaper than `status`. It does not answer while the Worker waits for a disk. A caller that waits for `copiedMs` to reach
+   * Cheaper than `status`, and undefined while the Worker waits for a disk. A caller that waits for `copiedMs` to reach
    * `awaitedMs` passes that time, so that busy files and databases are copied without their usual pause.
    */
-  progress(awaitedMs?: number): Promise<FolderProgress>;
-  /** For a backup, which passes the cursors of its last reports. */
-  report(cursors: readonly RightsCursor[]): Promise<FolderReport>;
+  progress(awaitedMs?: number): Promise<FolderProgress | undefined>;
+  /** For a backup, which passes the cursors of its last reports. Undefined while the Worker waits for a disk. */
+  report(cursors: readonly RightsCursor[]): Promise<FolderReport | undefined>;
   /** Reports a change of this directory that inotify does not show. */
   noticed(path: string): Promise<void>;
   /** Waits for the changes that have been noticed. */
@@ -67,8 +70,10 @@ interface Started {
 
 /** More changes of the tree than this in one turn are reported as one for everything. */
 const CHANGES_MAX = 50_000;
-/** A Worker that takes longer to tell a status is waiting for a disk. */
+/** A Worker that takes longer to give a status or a report is waiting for a disk. */
 const STATUS_MS = 5000;
+/** The limit for cheap questions. It is shorter than the time that another node waits for this one's answer. */
+const ANSWER_MS = 1000;
 /** How often a command that waits for a folder checks that its volume can still make room. */
 const BLOCKED_MS = 1000;
 const NONE = { count: 0, first: [] };
@@ -95,6 +100,7 @@ export class FolderRunner {
   readonly #started = new Map<string, Started>();
   #child: Child | undefined;
   #calls: CallChannel | undefined;
+  #thread: WorkerThread<CallMessage, CallMessage> | undefined;
 
   /** `excluded`: real paths that no folder syncs. */
   constructor(indexFolder: string, excluded: readonly string[]) {
@@ -152,21 +158,33 @@ export class FolderRunner {
       if (this.#started.size === 0) await this.close();
     };
     const troubleOf = () => this.#calls === undefined ? this.#workerError() : blockage() ?? started.trouble;
+    const remainingMs = () => STALL_MS - (this.#thread?.blockedMs() ?? 0);
+    // A command asks many questions, and all of them together must not wait longer than one stall.
+    const answer = <T>(limitMs: number, question: Promise<T>) =>
+      within(Math.max(0, Math.min(limitMs, remainingMs())), question);
     return {
       get trouble() {
         return troubleOf();
       },
+      get isBlocked() {
+        return remainingMs() <= 0;
+      },
       status: async () => {
         tell();
-        return await within(
+        return await answer(
           STATUS_MS,
           Promise.try(() => sync().status().then(amend)).catch(() => undefined),
         ) ??
           idleStatus("failing", troubleOf() ?? "A folder's disk does not answer");
       },
-      progress: async (awaitedMs) => (tell(), room.amendProgress(await sync().progress(awaitedMs))),
-      report: async (cursors) => await sync().report(cursors),
-      noticed: async (path) => await sync().noticed(path, { isDeep: true, isOngoing: false }),
+      progress: async (awaitedMs) => {
+        tell();
+        const progress = await answer(ANSWER_MS, sync().progress(awaitedMs));
+        return progress && room.amendProgress(progress);
+      },
+      report: async (cursors) => await answer(STATUS_MS, sync().report(cursors)),
+      noticed: async (path) =>
+        await answer(ANSWER_MS, sync().noticed(path, { isDeep: true, isOngoing: false })),
       settled: async () => (tell(), await unlessBlocked(sync().settled())),
       scan: async (options = {}) => (tell(), await unlessBlocked(sync().scan(options))),
       confirm: async () => await unlessBlocked(sync().confirm()),
@@ -235,12 +253,13 @@ export class FolderRunner {
       name: "folders",
       onMessage: (message) => calls.receive(message),
       onExit: (reason) => {
-        if (this.#calls === calls) this.#calls = undefined;
+        if (this.#calls === calls) this.#calls = this.#thread = undefined;
         calls.close(new NineError("EIO", `The Worker for folders has ended: ${reason ?? "it was stopped"}`));
         run.exited(reason);
       },
     });
     this.#calls = calls;
+    this.#thread = thread;
     const worker = calls.remote<WorkerCalls>();
     worker.ready().then(run.ready, () => {});
     for (const started of this.#started.values()) this.#startInWorker(started);

@@ -1,6 +1,7 @@
 import type { Tree } from "../../../9p/mod.ts";
+import { isOnShare, realPathBeside } from "../../folders/real_path.ts";
 import type { FolderRow } from "../../folders/settings.ts";
-import { ignoreErrno, ignoreErrnoSync, resolvePath } from "../../../os/mod.ts";
+import { exists, ignoreErrno, ignoreErrnoSync, resolvePath } from "../../../os/mod.ts";
 import { order, volumesOf, type VolumeStatus } from "../../../faces/client/control/mod.ts";
 import { THIN_SNAPSHOTS } from "../../../lib/text/thin_snapshots.ts";
 import { inVolume } from "../volume_path.ts";
@@ -60,7 +61,14 @@ async function volumeAt(tree: Tree, path: string): Promise<VolumeStatus | undefi
 
 /** The folder as the node has it. lux9.yaml may name it through a symlink. */
 export async function folderOf(tree: Tree, given: string): Promise<string> {
-  const real = realFolder(given);
   const known = (await foldersOf(tree)).map(({ folder }) => folder);
-  return known.find((folder) => folder === resolvePath(given) || realFolder(folder) === real) ?? real;
+  // Without a look at its disk, so that a folder on a share that hangs can be paused or removed.
+  if (known.includes(resolvePath(given))) return resolvePath(given);
+  const real = realFolder(given);
+  return known.find((folder) => realPathBeside(folder, real) === real) ?? real;
+}
+
+/** Whether nothing is at a synced folder's path. A share may hang, so there the node's last look counts. */
+export function isGone({ folder, state }: FolderRow): boolean {
+  return isOnShare(folder) ? state === "missing" : !exists(folder);
 }

@@ -1,7 +1,7 @@
 import type { Tree } from "../../../9p/mod.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
 import { exists, Exit, ignoreErrno, resolvePath } from "../../../os/mod.ts";
-import { addFolder, folderOf, type FolderRow, foldersOf, removeNewVolume } from "./folder_files.ts";
+import { addFolder, folderOf, type FolderRow, foldersOf, isGone, removeNewVolume } from "./folder_files.ts";
 import { syncFolder } from "./sync_folder.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { visible } from "../../../lib/text/escape.ts";
@@ -96,9 +96,7 @@ export async function setUpInNewVolume(
 
 /** Without its path, a moved thin folder would be added a second time, and its volume would stay without the large files. */
 function checkNotMovedThin(folder: string, synced: readonly FolderRow[]): void {
-  const gone = synced.find((one) =>
-    one.thin && basename(one.folder) === basename(folder) && !exists(one.folder)
-  );
+  const gone = synced.find((one) => one.thin && basename(one.folder) === basename(folder) && isGone(one));
   if (gone === undefined) return;
   const commands = `lux9 folder rm ${shellWord(gone.folder)} --force && lux9 folder add ${
     shellWord(folder)
@@ -113,7 +111,7 @@ function checkNotMovedThin(folder: string, synced: readonly FolderRow[]): void {
 
 /** A moved folder that is added without its path would look in sync, but get no changes from its former volume. */
 function warnOfMoves(ui: FrontEnd, folder: string, synced: readonly FolderRow[]): void {
-  for (const gone of synced.filter((one) => !exists(one.folder))) {
+  for (const gone of synced.filter(isGone)) {
     const commands = [
       `lux9 folder rm ${shellWord(folder)}`,
       `lux9 folder rm ${shellWord(gone.folder)}${gone.thin ? " --force" : ""}`,

@@ -10,6 +10,7 @@ import { volumesOf, type VolumeStatus } from "../../../faces/client/control/mod.
 import { withUserFolder } from "../../../node/users/mod.ts";
 import { Exit, ignoreErrnoSync, isWithin, statIfThere } from "../../../os/mod.ts";
 import { checkPlace } from "../../folders/check_place.ts";
+import { realPathBeside } from "../../folders/real_path.ts";
 import { FOLDER_ENTRY, type FolderEntry } from "../../folders/settings.ts";
 import { type Survey, surveyFolder } from "../../folders/survey_folder.ts";
 import { localHomeOf } from "../../space/copy_space.ts";
@@ -129,9 +130,10 @@ function meansVolume(what: string, { volumes }: Known): boolean {
 
 /** A part of a backup folder gets a backup of its own, so that the new vault does not store all the rest. */
 function syncedFolderOf(folder: string, { folders }: Known): FolderEntry | undefined {
-  return folders.find((one) =>
-    one.backup ? realFolder(one.folder) === folder : isWithin(folder, realFolder(one.folder))
-  );
+  return folders.find((one) => {
+    const real = realPathBeside(one.folder, folder);
+    return one.backup ? real === folder : isWithin(folder, real);
+  });
 }
 
 /** Such a pattern is kept, since it may be meant for later files. But a mistyped one lets private files into the vault. */
@@ -246,7 +248,7 @@ function lostFolderOf(
 ): { volume: string; lost: FolderEntry } | undefined {
   const rows = [...vaults.filter((row) => row.vault === vault), ...vaults];
   for (const { volume, lostFolders = [] } of rows) {
-    const lost = lostFolders.find((one) => realFolder(one.folder) === folder);
+    const lost = lostFolders.find((one) => realPathBeside(one.folder, folder) === folder);
     if (lost && volumes.some(({ name }) => name === volume)) return { volume, lost };
   }
   return undefined;
