@@ -6,7 +6,7 @@ import type { CopyLocation, CopyOptions, Tree } from "../../9p/mod.ts";
 import type { Ends } from "./stream_tree.ts";
 import { Exit } from "../exit.ts";
 import { adviseIfFull } from "../full_disk.ts";
-import { note, print, visible, warn } from "../output.ts";
+import { note, print, shellWord, visible, warn } from "../output.ts";
 import { progress } from "../terminal/mod.ts";
 import { interruptible } from "../interrupt.ts";
 import { loggedReason } from "../on_path.ts";
@@ -126,7 +126,11 @@ export async function transfer(
     if (failed + await databases.finish() === 0) return options.onCarried?.(databases.carried);
     const folder = joinPath(target.path, "..");
     const isMissing = await target.side.stat(folder, true).then((found) => !found, () => false);
-    throw new Exit("failed", isMissing ? `There is no folder ${visible(folder)}: create it first` : "");
+    const mkdir = `${target.side.isRemote ? "lux9 " : ""}mkdir -p ${shellWord(folder)}`;
+    throw new Exit(
+      "failed",
+      isMissing ? visible(`There is no folder ${folder}: create it with ${mkdir}`) : "",
+    );
   }, {
     bytesAll: () => size ? size.bytes : attr?.size,
     local: "bulk" in target.side ? target.path : undefined,

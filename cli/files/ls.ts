@@ -77,6 +77,12 @@ async function ls(given: string[], options: Options): Promise<void> {
       const listed = await list(tree, path, options, fail);
       if (options.json) listed.forEach((one) => json.push(jsonOf(one)));
       else show(path, listed, withTitles, options);
+      // Listing the translators there would lead find and grep -r through the whole tree once for each of them.
+      if (/^\/x\/?$/.test(path) && listed.length === 0 && !options.json && Deno.stderr.isTerminal()) {
+        note(
+          "/x lists nothing. lux9 translator ls shows the names to put after it, as in /x/md2html/data/notes.md",
+        );
+      }
       if (!options.recursive || options.directory) continue;
       for (const one of listed.filter(isFolderBelow).reverse()) left.push(one.path);
     } catch (thrown) {

@@ -25,12 +25,14 @@ A version that is "not kept on this node", as with a thin folder, can be read on
 }
 
 async function history(given: string, { json, ...options }: ConnectAndJsonOptions): Promise<void> {
-  const { paths: [path], connectOptions } = await locate([given], options, {
+  const { paths: [located], connectOptions } = await locate([given], options, {
     prefersHere: true,
     needsVolume: true,
   });
+  // A relative path that is in none of the node's folders starts at the root of the tree.
+  const path = located.startsWith("/") ? located : `/${located}`;
   await using tree = await connectToNode(connectOptions);
-  const { versions, more } = await onPath(path, () => versionsOf(tree, path)).catch(async (thrown) => {
+  const { versions, more } = await onPath(located, () => versionsOf(tree, path)).catch(async (thrown) => {
     const isRefused = errnoOf(thrown) === Errno.EACCES || errnoOf(thrown) === Errno.EPERM;
     if (isRefused || errnoOf(thrown) === Errno.ENOENT) {
       // Only the node's owner gets numbered versions. Others get those of their own files, as in the API.

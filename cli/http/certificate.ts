@@ -41,5 +41,7 @@ async function certificate(
   const file = `${names[0]}.pem`;
   await Deno.writeTextFile(file, cert + key, { mode: 0o600, createNew: true });
   if (json) return printJson({ file });
-  print(`Move ${file} to that node, and there: lux9 up --http 0.0.0.0:8443,cert=${file},key=${file}`);
+  print(
+    `Move ${file} to that node, and restart it there: lux9 down && lux9 up --http 0.0.0.0:8443,cert=${file},key=${file}`,
+  );
 }

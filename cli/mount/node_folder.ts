@@ -52,7 +52,7 @@ export async function findNodeFolder(source: string, options: MountOptions): Pro
 }
 
 /** As with sshfs, the path may be empty or lack its first slash. It cannot lead out of the node's tree. */
-export function parseSource(source: string): { node: string; path: string } {
+function parseSource(source: string): { node: string; path: string } {
   const [, node, path] = /^([^/:]+):(.*)$/s.exec(source) ?? [];
   if (node !== undefined) return { node, path: posix.resolve("/", path) };
   throw new Exit(

@@ -1,6 +1,7 @@
 /** `lux9 up` in a home that updates itself: this process keeps the node, which is its child. */
 import { dirname } from "node:path";
 import { keeperOf, lockHome, prepareHome, prepareSocketFolder, versionsFolder } from "../../node/home/mod.ts";
+import { shellWord } from "../../lib/text/shell_word.ts";
 import { Errno, errnoOf, LAUNCHER, NineError } from "../../os/mod.ts";
 import {
   COUNTS_STARTS_VARIABLE,
@@ -67,7 +68,9 @@ function newSupervisor(home: string, isDetached: boolean): UpdateSupervisor {
       "EBUSY",
       `Another node (process ${
         keeperOf(home) ?? "unknown"
-      }) uses the data directory ${home}: stop it, or choose another data directory with --home DIR`,
+      }) uses the data directory ${home}: stop it with lux9 down --home ${
+        shellWord(home)
+      }, or choose another data directory with --home DIR`,
     );
   }
   // The listener also keeps the lock's file from being collected.

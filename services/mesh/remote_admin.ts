@@ -108,7 +108,7 @@ export class RemoteAdmin implements MeshPart {
       "EACCES",
       verdict[0] === VERDICT.noAdmin
         ? `Only an admin of the mesh may administer ${name}: see lux9 mesh role`
-        : `${name} is not administered through the mesh: start it with lux9 up --remote-admin`,
+        : `${name} is not administered through the mesh: restart it there with lux9 down && lux9 up --detach --remote-admin`,
     );
   }
 }

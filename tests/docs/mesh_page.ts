@@ -50,7 +50,7 @@ export async function checkMeshPage(
   for (const { page, steps } of await readSessions(pages)) {
     if (steps[0].host === undefined) continue;
     const name = `${page}: the session at line ${steps[0].line}`;
-    const missing = steps.some(({ command }) => command.includes("lux9 vault mount")) && fuseMissing();
+    const missing = steps.some(({ command }) => /lux9 (vault )?mount/.test(command)) && fuseMissing();
     if (missing) {
       console.log(`SKIP ${name}: ${missing}`);
       await t.step({ name, ignore: true, fn() {} });

@@ -16,7 +16,7 @@ interopTest(
     await beta.run("join", (await alpha.run("invite")).trim(), "--name", "beta");
     const refused = await alpha.try("status", "--addr", "mesh!beta");
     assert.equal(refused.code, 3);
-    assert.match(refused.err, /start it with lux9 up --remote-admin/);
+    assert.match(refused.err, /lux9 down && lux9 up --detach --remote-admin/);
 
     await alpha.stop();
     await alpha.start(["sh", "-c", 'exec "$@" --remote-admin', "sh"]);
