@@ -23,7 +23,12 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
     "add one in lux9.yaml, with grants.read or grants.write",
   ],
   [
-    /\b(connect|listen|bind) E(PERM|ACCES)|EAI_AGAIN|failed to lookup address|tcp \w+ error: (Permission denied|Operation not permitted)|^(Permission denied|Operation not permitted)$/,
+    /EAI_AGAIN|failed to lookup address/,
+    "if the server lacks this host, grant it in lux9.yaml, with grants.connect. If it has the grant, check the host's name " +
+    "and this machine's name servers",
+  ],
+  [
+    /\b(connect|listen|bind) E(PERM|ACCES)|tcp \w+ error: (Permission denied|Operation not permitted)|^(Permission denied|Operation not permitted)$/,
     "if the server lacks this address, grant it in lux9.yaml, with grants.connect or grants.listen",
   ],
   [

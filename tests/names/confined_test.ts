@@ -22,7 +22,8 @@ interopTest("confined processes find hosts in DNS", await nameLabMissing(), asyn
   });
   await using tree = await Tree.dial(node.socket);
   await using lasting = await dialByNet(tree, `${lab.network.address("dns")}!7000`);
-  assert.equal(await tree.readText("/srv/connect/reads"), "1");
+  assert.equal(await tree.readText("/srv/network/reads"), "1");
+  const started = await tree.readText("/srv/connect/started");
 
   const users: Record<string, () => Promise<string>> = {
     async "/net"() {
@@ -46,8 +47,14 @@ interopTest("confined processes find hosts in DNS", await nameLabMissing(), asyn
     });
   }
 
+  await t.step("a server with connect: a name server that answers only by UDP", async () => {
+    await lab.sh("near", "ip -6 rule add ipproto tcp dport 53 prohibit");
+    await lab.moveFar("10.77.0.104");
+    await comesTo(lab.farAddress, users["a server with connect"]);
+  });
   await t.step("a new resolv.conf costs a server no state, and /net no connection", async () => {
-    assert.equal(await tree.readText("/srv/connect/reads"), "2");
+    assert.equal(await tree.readText("/srv/connect/started"), started);
+    assert.equal(await tree.readText("/srv/network/reads"), "2");
     await lasting.data.write(0, Uint8Array.of(42));
     assert.deepEqual([...await lasting.data.readBytes(0, 1)], [42]);
   });

@@ -6,11 +6,12 @@ import { until } from "../support/slowness.ts";
 
 export const ADDRESS_URL = "http://far.test:8000/address";
 
-/** A module whose file `address` has the address at which it reaches far.test. `reads` counts, also across a swap. */
+/** A module whose file `address` has the address at which it reaches far.test. `reads` counts, also across a swap, and `started` changes with one. */
 export const FETCHING_MODULE = `import { files } from "lux9";
 let reads = 0;
 export default files({
   address: async () => await (await fetch("${ADDRESS_URL}")).text(),
+  started: () => \`\${performance.timeOrigin}\`,
   reads: () => \`\${++reads}\`,
 });
 export const save = () => reads;

@@ -1,9 +1,7 @@
 import { Buffer } from "node:buffer";
-import { isIP } from "node:net";
 import { resolve } from "node:path";
 import { c, F_SETFD, OPEN } from "../../../os/libc/mod.ts";
 import { Errno, errnoOf, exists, NineError, SpecificError } from "../../../os/mod.ts";
-import { parseAddress } from "./address.ts";
 import { runBroker } from "./broker/broker.ts";
 import { addCapabilities, capabilitiesFor } from "./capabilities.ts";
 import { checked } from "./descriptors.ts";
@@ -56,7 +54,7 @@ export interface Confined {
   readonly killedBy: Promise<string | undefined>;
   signal(name: Deno.Signal): void;
   memory(): Promise<{ rssBytes: number } | undefined>;
-  /** Only if it may find hosts by name: a file of the resolver that has been replaced, and that it therefore cannot read. */
+  /** Only if it has the whole network, and so finds hosts by itself: a file of the resolver that has been replaced, and that it therefore cannot read. */
   readonly replacedFile?: () => Promise<string | undefined>;
 }
 
@@ -120,7 +118,7 @@ async function planOf(options: ConfinedOptions): Promise<Plan> {
     rulesToProbe([...own, ...granted]),
     grants.unconfined || checkRules([...own, ...granted], home),
   ]);
-  // Without UDP, glibc is to ask name servers by TCP.
+  // Without UDP, glibc is to ask by TCP. The broker answers for the name servers.
   const resolver = grants.connect?.length && !grants.network ? { RES_OPTIONS: "use-vc" } : undefined;
   const folder = state?.path ?? "/";
   return {
@@ -163,9 +161,8 @@ function hasAddresses({ connect, listen, network }: Grants): boolean {
   return Boolean(connect?.length || listen?.length || network);
 }
 
-function needsResolverFiles({ grants: { connect = [], network, unconfined }, landlockAbi }: Plan): boolean {
-  const usesNames = network || connect.some((address) => !isIP(parseAddress(address)!.host));
-  return usesNames && !unconfined && landlockAbi > 0;
+function needsResolverFiles({ grants: { network = false, unconfined }, landlockAbi }: Plan): boolean {
+  return network && !unconfined && landlockAbi > 0;
 }
 
 async function start(

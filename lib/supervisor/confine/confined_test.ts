@@ -117,7 +117,7 @@ Deno.test("a server can read its own maps, which Deno needs on a full disk, but 
   assert.equal(await read(`/proc/${Deno.pid}/maps`), "exited with code 1");
 });
 
-Deno.test("only a process that may use names is asked for replaced files of the resolver", async () => {
+Deno.test("only a process with the whole network is asked for replaced files of the resolver", async () => {
   using here = place();
   async function isAsked(grants: object): Promise<boolean> {
     const { exited, replacedFile } = await startConfined({ ...here.options, command: ["true"], grants });
@@ -125,10 +125,8 @@ Deno.test("only a process that may use names is asked for replaced files of the 
     assert.equal(await replacedFile?.(), undefined);
     return replacedFile !== undefined;
   }
-  for (const grants of [{ connect: ["far.test:80"] }, { connect: ["*:80"] }, { network: true }]) {
-    assert.ok(await isAsked(grants));
-  }
-  for (const grants of [{}, { connect: ["192.0.2.1:80"] }, { network: true, unconfined: true }]) {
+  assert.ok(await isAsked({ network: true }));
+  for (const grants of [{}, { connect: ["far.test:80"] }, { network: true, unconfined: true }]) {
     assert.ok(!await isAsked(grants));
   }
 });

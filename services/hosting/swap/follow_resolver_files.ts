@@ -15,7 +15,7 @@ const CHECK_MS = 2000;
 const RETRY = { firstMs: 10_000, lastMs: 600_000 };
 
 /**
- * Swaps a server that finds hosts by name when one of the resolver's files is replaced, until the instance has ended. Network managers
+ * Swaps a server with the whole network when one of the resolver's files is replaced, until the instance has ended. Network managers
  * replace resolv.conf whenever the machine joins a network, and only a new process can be granted the new file.
  */
 export async function followResolverFiles(instance: ServerInstance, server: Renewable): Promise<void> {

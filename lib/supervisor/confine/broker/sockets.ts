@@ -1,8 +1,8 @@
-import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import {
   AF_INET,
   AF_INET6,
+  AF_UNIX,
   c,
   endpointOf,
   errno,
@@ -16,9 +16,11 @@ import {
   socketsAt,
 } from "../../../../os/libc/mod.ts";
 import { exists, NineError } from "../../../../os/mod.ts";
+import { DescriptorStream } from "../../../io/descriptor_stream.ts";
 import { parseAddress } from "../address.ts";
 import { checked } from "../descriptors.ts";
 import type { Mandate } from "./broker.ts";
+import { addressesOf, serveNames } from "./name_service.ts";
 import { cText, type Notification } from "./notification.ts";
 
 const EINPROGRESS = 115;
@@ -28,6 +30,10 @@ const BACKLOG = 511;
 const DNS_PORT = 53;
 /** For one granted name. */
 const ADDRESSES_MAX = 256;
+/** The lookups that a server may have under way. */
+const NAME_STREAMS_MAX = 64;
+/** glibc asks here if resolv.conf names no server, or was replaced by a file that the server may not read. */
+const DEFAULT_NAME_SERVER = "127.0.0.1";
 
 type Sockaddr = Uint8Array<ArrayBuffer>;
 
@@ -39,6 +45,7 @@ export class Sockets {
   readonly #connect: { readonly host: string; readonly port: number; known: string[] }[];
   readonly #listen: { readonly host: string; readonly port: number }[];
   readonly #hasNetwork: boolean;
+  #nameStreams = 0;
 
   constructor({ connect, listen, network }: Mandate) {
     this.#hasNetwork = network;
@@ -46,11 +53,16 @@ export class Sockets {
     this.#listen = listen.map((text) => parseAddress(text)!);
   }
 
+  /** Whether the server has connections on which the node answers for a name server. */
+  get servesNames(): boolean {
+    return this.#nameStreams > 0;
+  }
+
   async connect(asked: Notification): Promise<void> {
     const address = addressOf(asked);
-    if (!this.#hasNetwork && !await this.#isGranted(address) || isOfNode(address)) {
-      throw new NineError("EACCES", "Not granted");
-    }
+    const isGranted = this.#hasNetwork || await this.#isGranted(address);
+    if (!isGranted && this.#asksForNames(address)) return this.#serveNames(asked, address);
+    if (!isGranted || isOfNode(address)) throw new NineError("EACCES", "Not granted");
     addScopeOfNameServer(address);
     const { socket, flags } = newSocket(asked, address, this.#isUdp(asked));
     const result = c.connect(socket, address, address.length) < 0 ? errno() : 0;
@@ -81,22 +93,49 @@ export class Sockets {
     return new TextDecoder().decode(name).startsWith("UDP");
   }
 
+  #asksForNames(address: Sockaddr): boolean {
+    return this.#connect.some(({ host }) => !isIP(host)) &&
+      [...nameServers(), DEFAULT_NAME_SERVER].some((ip) => isAt(address, ip, DNS_PORT));
+  }
+
+  /** Gives the server one end of a pair of stream sockets, which can reach nothing but the other end. */
+  #serveNames(asked: Notification, address: Sockaddr): void {
+    if (this.#nameStreams >= NAME_STREAMS_MAX) throw new NineError("EAGAIN", "Too many lookups at once");
+    const flags = flagsOf(asked);
+    const pair = new Int32Array(2);
+    checked(
+      c.socketpair(AF_UNIX, SOCK_STREAM | OPEN.CLOEXEC | flags & OPEN.NONBLOCK, 0, pair),
+      "Make sockets",
+    );
+    const theirs = asked.own(pair[1]);
+    const listed = nameServers();
+    const hostname = listed.find((ip) => isAt(address, ip, DNS_PORT)) ?? listed[0];
+    this.#nameStreams++;
+    serveNames(new DescriptorStream(pair[0]), {
+      addresses: (name) => this.#addressesOf(name),
+      connect: () => Deno.connect({ hostname, port: DNS_PORT }),
+    }).finally(() => this.#nameStreams--);
+    asked.replaceDescriptor(asked.int(0), theirs, flags);
+  }
+
+  /** Looks a host up, and notes the addresses of a granted one. */
+  async #addressesOf(name: string): Promise<string[]> {
+    const found = await addressesOf(name);
+    for (const grant of this.#connect.filter(({ host }) => host === name)) {
+      // Earlier answers are kept: a name's addresses may rotate between the server's question and its connection.
+      grant.known = [...new Set([...found, ...grant.known])].slice(0, ADDRESSES_MAX);
+    }
+    return found;
+  }
+
   async #isGranted(address: Sockaddr): Promise<boolean> {
     const port = portOf(address);
-    const named = this.#connect.filter(({ host }) => !isIP(host));
-    if (port === DNS_PORT && named.length > 0 && nameServers().some((ip) => isAt(address, ip, port))) {
-      return true;
-    }
     const grants = this.#connect.filter((grant) => grant.port === port);
     const isKnown = (known: readonly string[]) => known.some((ip) => isAt(address, ip, port));
     if (grants.some(({ host, known }) => host === "*" || isKnown(known))) return true;
     for (const grant of grants) {
-      const found = await lookup(grant.host, { all: true }).catch(() => []);
-      // Earlier answers are kept: a name's addresses may rotate between the server's question and this one.
-      grant.known = [...new Set([...found.map((one) => one.address), ...grant.known])].slice(
-        0,
-        ADDRESSES_MAX,
-      );
+      // A name that is not found grants no further address.
+      await this.#addressesOf(grant.host).catch(() => {});
       if (isKnown(grant.known)) return true;
     }
     return false;
@@ -118,15 +157,20 @@ function newSocket(
   address: Sockaddr,
   isUdp: boolean,
 ): { socket: number; flags: number } {
-  const info = Deno.readTextFileSync(`${asked.proc}/fdinfo/${asked.int(0)}`);
-  const flags = parseInt(/^flags:\s+(\d+)/m.exec(info)![1], 8);
-  asked.checkAlive();
+  const flags = flagsOf(asked);
   return {
     socket: asked.own(
       c.socket(address[0], (isUdp ? SOCK_DGRAM : SOCK_STREAM) | OPEN.CLOEXEC | flags & OPEN.NONBLOCK, 0),
     ),
     flags,
   };
+}
+
+/** The flags of the server's socket, as open(2) has them. */
+function flagsOf(asked: Notification): number {
+  const info = Deno.readTextFileSync(`${asked.proc}/fdinfo/${asked.int(0)}`);
+  asked.checkAlive();
+  return parseInt(/^flags:\s+(\d+)/m.exec(info)![1], 8);
 }
 
 /** Whether the node listens on this port, and the host is this machine. A listener of the node may trust its clients. */
@@ -170,5 +214,5 @@ function addScopeOfNameServer(address: Sockaddr): void {
 function nameServers(): string[] {
   const text = exists("/etc/resolv.conf") ? Deno.readTextFileSync("/etc/resolv.conf") : "";
   const named = Array.from(text.matchAll(/^nameserver[ \t]+(\S+)/gm), ([, ip]) => ip);
-  return named.length > 0 ? named : ["127.0.0.1"];
+  return named.length > 0 ? named : [DEFAULT_NAME_SERVER];
 }

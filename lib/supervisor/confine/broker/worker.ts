@@ -15,7 +15,13 @@ const scope = self as unknown as Pick<Worker, "onmessage" | "postMessage">;
 scope.onmessage = async ({ data: mandate }: MessageEvent<Mandate>) => {
   const sockets = new Sockets(mandate);
   const polled = Int32Array.of(mandate.listener, POLLIN);
-  while (c.poll(polled, 1, mandate.network ? NETWORK_IDLE_MS : IDLE_MS) > 0 && polled[1] >>> 16 & POLLIN) {
+  const idleMs = mandate.network ? NETWORK_IDLE_MS : IDLE_MS;
+  for (;;) {
+    // The answers to a server's lookups need the event loop.
+    const { servesNames } = sockets;
+    const count = servesNames ? await c.pollInThread(polled, 1, idleMs) : c.poll(polled, 1, idleMs);
+    if (count <= 0 && servesNames) continue;
+    if (count <= 0 || !(polled[1] >>> 16 & POLLIN)) break;
     using notification = Notification.receive(mandate.listener);
     if (notification === undefined) continue;
     try {
