@@ -60,8 +60,11 @@ export class LogWriter {
   }
 
   async #write(): Promise<void> {
+    const { objects } = this;
+    const bundle = concatenate(this.#parts);
     this.#log.push({
-      ref: await this.objects.writeMetadata(concatenate(this.#parts)),
+      // Without compression, not even a large bundle may reveal whether it would fit half of its length.
+      ref: await (objects.compresses() ? objects.writeTable(bundle) : objects.writeMetadata(bundle)),
       upTo: [...this.#upTo],
     });
     this.#parts = [];

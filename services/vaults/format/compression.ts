@@ -13,7 +13,7 @@ const RATIO_MAX = 0.97;
 /** More than a frame can exceed its input by. With room to spare, node:zlib needs only one buffer and one call. */
 const SPARE_BYTES = 2048;
 
-const COMPRESSING = { [constants.ZSTD_c_compressionLevel]: 1 };
+const COMPRESSING = { [constants.ZSTD_c_compressionLevel]: 3 };
 const EXPANDING = { [constants.ZSTD_d_windowLogMax]: WINDOW_LOG };
 
 const SAMPLES = 512;
