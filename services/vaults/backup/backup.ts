@@ -44,6 +44,8 @@ const MEMBER_UPLOAD_MS = 60_000;
 const MEMBER_LOOK_MS = 1000;
 /** A node that stops has this long to store its last changes. */
 const LAST_MS = 8000;
+/** A scan that ends within this time is not worth an update of its own. */
+const SHORT_SCAN_MS = 500;
 
 export type Request =
   & Pick<
@@ -64,6 +66,8 @@ export type Request =
   >
   & {
     readonly creates?: boolean;
+    /** Until this resolves, the update uploads the contents of a first backup. It stores no state. */
+    readonly scan?: Promise<void>;
   };
 
 /** Keeps one volume and one vault equal. */
@@ -106,6 +110,8 @@ export class Backup {
   #isKeepingUp = false;
   #absence: VaultAbsent["absence"] | undefined;
   #looking: Promise<void> | undefined;
+  /** The scans that a first backup waits for. */
+  readonly #firstScans = new Set<Promise<void>>();
 
   /** `work` is its folder in the home, and `homeSecret` opens vaults without a mesh. */
   constructor(
@@ -143,6 +149,7 @@ export class Backup {
   /** Updates the vault in the background from now on. */
   start(): void {
     if (!this.host.isLasting) return;
+    if (this.#isFirstUpload) this.#holdUpdates(this.#resumeFirstScan());
     void this.#schedule.run(
       this.file.place,
       () =>
@@ -177,6 +184,18 @@ export class Backup {
     if (!recordsRights || !this.access.mayWrite()) return;
     this.#isFolderChanged = true;
     this.wake();
+  }
+
+  /** Waits until the volume has the present files of its folders, and returns their gaps. A first backup uploads contents meanwhile. */
+  async awaitScan(request: Request, signal: AbortSignal): Promise<Gap[]> {
+    const gaps = this.host.flush(this.file.volume, signal);
+    if (!this.#isFirstUpload) return await gaps;
+    const scan = this.#holdUpdates(gaps);
+    if (!await within(SHORT_SCAN_MS, scan.then(() => true))) {
+      // The row shows a failure, and the update after the scan tries again.
+      this.#run({ ...request, onlyBegins: true, scan }).catch(() => {});
+    }
+    return await gaps;
   }
 
   /** Updates the vault now. Returns the incidents that it met, and a gap if changes from before the call are not stored. */
@@ -285,7 +304,7 @@ export class Backup {
   async stop(flushes: boolean): Promise<void> {
     if (
       flushes && this.host.isLasting && this.#lastError === undefined && this.access.mayWrite() &&
-      (this.#hasChanges() || this.#isFolderChanged)
+      this.#firstScans.size === 0 && (this.#hasChanges() || this.#isFolderChanged)
     ) {
       // The run reports its own failure, and the next start stores the changes.
       await within(LAST_MS, this.#run().catch(() => {}));
@@ -388,6 +407,12 @@ export class Backup {
     return exclusions !== undefined && JSON.stringify(exclusions) !== JSON.stringify(recorded!.exclusions);
   }
 
+  /** The vault has a head, but no state yet. */
+  get #isFirstUpload(): boolean {
+    const { head } = this.file.memory;
+    return head !== undefined && head.checkpoint === undefined && this.access.mayWrite();
+  }
+
   get #takesEvicted(): boolean {
     return this.#store?.store.cache.settings.vault === backupName(this.file);
   }
@@ -417,8 +442,24 @@ export class Backup {
     }
   }
 
-  /** Without a request, it runs a job only if something has changed. */
+  /** A node that was stopped during the scan of a first backup must not store half of the folder as its first restore point. */
+  async #resumeFirstScan(): Promise<void> {
+    // The scan of a volume with a cache limit may itself wait for an update.
+    if ((await this.replica())?.cache.isBounded === false) await this.awaitScan({}, this.#stop.signal);
+  }
+
+  /** Keeps updates without a request waiting until a scan has ended. One that fails must not stop the backup, whose point names the gaps. */
+  #holdUpdates(scan: Promise<unknown>): Promise<void> {
+    const ended: Promise<void> = scan.catch(() => {}).then(() => void this.#firstScans.delete(ended));
+    this.#firstScans.add(ended);
+    return ended;
+  }
+
+  /** Without a request, it runs a job only if something has changed, and only after the scan of a first backup. */
   #run(request?: Request, dropped?: AbortSignal): Promise<string[]> {
+    if (request === undefined && this.#firstScans.size > 0) {
+      return Promise.all(this.#firstScans).then(() => this.#run(request, dropped));
+    }
     return this.#updating.run(async () => {
       const incidents: string[] = [];
       if (dropped?.aborted) return incidents;
@@ -426,6 +467,8 @@ export class Backup {
         this.#stop.signal.throwIfAborted();
         const before = incompleteness(this.file, this.#hasOfferedAll);
         await this.#update(request, incidents);
+        // Only an update that stores a state ends an earlier failure.
+        if (request?.scan) return incidents;
         this.#lastError = undefined;
         this.#isKeepingUp = true;
         if (request === undefined) void this.locks.keep();
@@ -487,7 +530,7 @@ export class Backup {
       this.#appliedAtStart = store.index.applied;
       this.#seqAtStart = store.index.seq;
       try {
-        await this.#runJob(job, store, vault, incidents);
+        await this.#runJob(job, store, vault, incidents, request?.scan);
       } finally {
         if (request === undefined) this.#schedule.rest(beganMs);
       }
@@ -497,7 +540,7 @@ export class Backup {
       const handled = headsSeen({ before: found, after: await heads(), lastRead: this.file.memory.headName });
       this.#lastVaultState = JSON.stringify([handled, job.members]);
       if (job.members && this.file.incident?.isOutsider) await this.save({ incident: undefined });
-      if (job.audit !== undefined) this.#lastAuditMs = performance.now();
+      if (job.audit !== undefined && !job.onlyBegins) this.#lastAuditMs = performance.now();
       await orAborted(this.noteFolders(), signal);
       const seen = await watch(sighting(this.host, this.file));
       if (seen) await this.save(seen);
@@ -521,7 +564,13 @@ export class Backup {
   }
 
   /** Runs an update in a Worker, and adds the incidents that it reports to `incidents`. */
-  async #runJob(job: UpdateJob, store: VolumeStore, vault: VaultStore, incidents: string[]): Promise<void> {
+  async #runJob(
+    job: UpdateJob,
+    store: VolumeStore,
+    vault: VaultStore,
+    incidents: string[],
+    scan?: Promise<void>,
+  ): Promise<void> {
     using folderCalls = watchFolderCalls();
     const signal = AbortSignal.any([this.#stop.signal, folderCalls.blocked]);
     await runJob("update", { ...job, folderCalls: folderCalls.counter }, {
@@ -531,7 +580,8 @@ export class Backup {
       spare: this.host.spare,
       isFollowed: () =>
         store.cache.isDue && job.audit === undefined || job.paperKey !== undefined && job.volume.isOnDemand ||
-        this.#isClaiming,
+        this.#isClaiming || job.onlyBegins === true,
+      scanEnds: async () => await scan,
       pass: passFrom(store, signal),
       remember: async (memory) => {
         const paper = this.file.memory.head?.paper;
@@ -550,16 +600,17 @@ export class Backup {
     });
   }
 
-  async #prepareJob(store: VolumeStore, { creates: _, ...requests }: Request): Promise<UpdateJob> {
+  async #prepareJob(store: VolumeStore, { creates: _, scan, ...requests }: Request): Promise<UpdateJob> {
     const { signal } = this.#stop;
     this.#isFolderChanged = false;
     // First, so that the index has all changes that the folders do not report as gaps.
-    const folders = await orAborted(
+    // An early upload stores no state, so it need not wait for the busy folders or for the index.
+    const folders = scan ? [] : await orAborted(
       this.host.folderReports(this.file.volume, this.file.memory.recorded?.cursors ?? []),
       signal,
     );
     // Without room for the index, the volume still has older changes to store.
-    await orAborted(store.caughtUp().catch(() => {}), signal);
+    if (!scan) await orAborted(store.caughtUp().catch(() => {}), signal);
     // Just after a start, the replica does not know yet whose records it must refuse.
     for (let ms = 0; this.access.members() && !store.state.options.rights?.members.size; ms += LOOK_MS) {
       if (ms > OPENING_MS) {
@@ -584,6 +635,7 @@ export class Backup {
       papers: await knownPapers(this.host.folder),
       secrets,
       claim: this.#claimFor(store),
+      uploadsEarly: scan !== undefined,
       ...requests,
     };
   }

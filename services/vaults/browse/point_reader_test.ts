@@ -54,7 +54,7 @@ Deno.test("a read fetches only its packs, and fails for as long as one is damage
   assert.equal(first.fetched.length, 0);
   assert.deepEqual(await first.read(film, 7_000_000, 1), bytes.subarray(7_000_000, 7_000_001));
   // Only full packs count. The chunk before the hole may be short, and then lies in the pack of small chunks.
-  const fullPacks = () => first.fetched.filter(({ bytes }) => bytes >= FULL_BYTES);
+  const fullPacks = () => first.fetched.filter(({ bytes }) => bytes > FULL_BYTES * 0.99);
   const packs = fullPacks();
   assert.equal(packs.length, 1);
   await first.read(film, 0, 7_000_000);

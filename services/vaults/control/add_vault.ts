@@ -170,7 +170,7 @@ export async function addVault(
     // A backup that runs must not write before its folder is two-way.
     if (command.isTwoWay && !isNew) await forgetTakeover(backup);
     const takesBack = takesOver && backup.file.memory.takenOverBy !== undefined;
-    const before = await vaults.host.flush(volume, vaults.stopped);
+    const before = await backup.awaitScan(request, vaults.stopped);
     const notesOnNews = isNew || takesOver ? await watchForNews(backup) : undefined;
     const { incidents, gaps } = await backup.sync(request);
     await backup.save({});

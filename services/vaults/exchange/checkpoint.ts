@@ -80,7 +80,7 @@ export async function writeCheckpoint(vault: OpenVault, source: Source): Promise
     idOf: chunkIds(rows.chunkKey),
     pass,
     claims,
-    // A first upload has no pack that it could drop.
+    // Without a catalog, there is no pack that could be dropped.
     archived: archiver && chunks.catalog.parts.length > 0 ? archiver.table.contents() : [],
     keepsDamaged: claims.hasOwn || vault.head.archive !== undefined && !source.forgetsDamaged,
   });

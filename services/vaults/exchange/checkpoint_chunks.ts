@@ -227,15 +227,25 @@ export class CheckpointChunks {
     const { packs, external, idOf, pass } = this.#options;
     const bytes = this.#scratch.subarray(0, chunk.length);
     if (!chunk.sum && external?.read(chunk.id, bytes)) return bytes;
-    try {
-      packs.read(chunk.pack, chunk.offset!, bytes);
-    } catch {
-      // An unreadable chunk is treated like one that this replica lacks.
-      return undefined;
-    } finally {
-      // An open pack would keep its space after an eviction.
-      if (pass && !external) packs.close();
-    }
-    return chunk.sum === chunkSum(chunk.id, bytes) || isSameId(idOf(bytes), chunk.id) ? bytes : undefined;
+    const found = readFromPack(packs, chunk, this.#scratch, idOf);
+    // An open pack would keep its space after an eviction.
+    if (pass && !external) packs.close();
+    return found;
   }
+}
+
+/** Reads a chunk of the replica into `scratch`. Undefined if it is unreadable, damaged or has moved, as if the replica lacked it. */
+export function readFromPack(
+  packs: Packs,
+  chunk: LiveChunk,
+  scratch: Uint8Array,
+  idOf: IdOf,
+): Uint8Array | undefined {
+  const bytes = scratch.subarray(0, chunk.length);
+  try {
+    packs.read(chunk.pack!, chunk.offset!, bytes);
+  } catch {
+    return undefined;
+  }
+  return chunk.sum === chunkSum(chunk.id, bytes) || isSameId(idOf(bytes), chunk.id) ? bytes : undefined;
 }

@@ -26,7 +26,7 @@ export interface Jobs {
 export interface Calls
   extends
     LockedStore,
-    Pick<UpdateHost, "remember" | "notice" | "pass">,
+    Pick<UpdateHost, "remember" | "notice" | "pass" | "scanEnds">,
     Pick<ReadHost, "known" | "nextQuestion"> {
   openPort(): Promise<number>;
   writePort(port: number, frame: Frame): Promise<void>;

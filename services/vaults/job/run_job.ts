@@ -12,7 +12,7 @@ import type { SpareWorker } from "./spare_worker.ts";
 const UNWIND_MS = 3000;
 
 export interface JobHost
-  extends Partial<Pick<Calls, "remember" | "notice" | "pass" | "known" | "nextQuestion">> {
+  extends Partial<Pick<Calls, "remember" | "notice" | "pass" | "scanEnds" | "known" | "nextQuestion">> {
   readonly store: LockedStore;
   readonly signal: AbortSignal;
   readonly spare?: SpareWorker;
@@ -52,6 +52,7 @@ export async function runJob<Kind extends keyof Jobs>(
     remember: (memory) => host.remember!(memory),
     notice: (text) => host.notice!(text),
     pass: (ids) => host.pass!(ids),
+    scanEnds: () => host.scanEnds!(),
     known: () => host.known!(),
     nextQuestion: (answer) => host.nextQuestion!(answer),
     async openPort() {

@@ -47,6 +47,7 @@ const JOBS = {
       remember: main.remember,
       notice: main.notice,
       pass: main.pass,
+      scanEnds: main.scanEnds,
       nowMs: Date.now,
     }),
   read: (job: ReadJob) =>

@@ -37,6 +37,9 @@ export class Objects {
   /** The objects that most exchanges need lie here too, sealed. */
   readonly cache: string | undefined;
 
+  /** The last object of `writeBehind`. If its write has failed, all later writes fail too, so that no head can name it. */
+  #behind: { readonly name: string; readonly stored: Promise<void> } | undefined;
+
   /** `work` is a local folder for this volume and vault. */
   constructor(readonly store: LockedStore, readonly work?: string) {
     this.cache = work && `${work}/cache`;
@@ -77,10 +80,24 @@ export class Objects {
   async write(bytes: Uint8Array, { isCached = false } = {}): Promise<Ref> {
     const { ref, sealed } = seal(bytes);
     if (isCached) await this.#keep(ref, sealed);
-    this.uncommitted.add(ref.name);
-    await this.store.put(ref.name, sealed);
-    this.sound.add(ref.name);
+    await this.written();
+    await this.#put(ref.name, sealed);
     return ref;
+  }
+
+  /** Returns while the object is on its way, so that the caller can compress the next one. At most one is on its way at a time. */
+  async writeBehind(bytes: Uint8Array): Promise<Ref> {
+    await this.written();
+    const { ref, sealed } = seal(bytes);
+    this.#behind = { name: ref.name, stored: this.#put(ref.name, sealed) };
+    // `written` throws the failure.
+    this.#behind.stored.catch(() => {});
+    return ref;
+  }
+
+  /** Resolves when all objects of `writeBehind` are durable. */
+  async written(): Promise<void> {
+    await this.#behind?.stored;
   }
 
   /** Writes an object whose loss would cost more than its own contents. */
@@ -122,8 +139,15 @@ export class Objects {
     return parts.length === 0 ? undefined : `In the vault, ${parts.join(" and ")}`;
   }
 
+  async #put(name: string, sealed: Uint8Array): Promise<void> {
+    this.uncommitted.add(name);
+    await this.store.put(name, sealed);
+    this.sound.add(name);
+  }
+
   async #fetch(ref: Ref, isInPlace: boolean): Promise<{ bytes: Uint8Array; sealed: Uint8Array } | undefined> {
     if (this.damage.has(ref.name)) return undefined;
+    if (ref.name === this.#behind?.name) await this.written();
     const sealed = await this.store.get(ref.name);
     const bytes = sealed && unseal(ref, sealed, isInPlace ? sealed : undefined);
     if (bytes === undefined) {

@@ -11,6 +11,9 @@ const CHUNKS_MAX = 32_768;
 /** New packs join the catalog when they have this many chunks, which bounds the memory for them. */
 const UNLISTED_MAX = 2 * CHUNKS_MAX;
 
+/** A pack that has just passed 4 MiB gets 3 % of padding. Most compressed chunks are shorter than this, so their packs end below. */
+const COMPRESSED_FULL_BYTES = FULL_BYTES - 32 * 1024;
+
 export function keyOf(id: Uint8Array): string {
   return Buffer.from(id.buffer, id.byteOffset, id.length).toString("latin1");
 }
@@ -134,10 +137,11 @@ export class StoredChunks {
     if (this.catalog.objects.hasSpares) this.#addTo(this.#spareLists, id, list);
   }
 
-  /** Writes the packs that are full. */
+  /** Writes the packs that are full. The last of them may still be on its way. */
   async flush(): Promise<void> {
+    const fullBytes = this.catalog.objects.compresses() ? COMPRESSED_FULL_BYTES : FULL_BYTES;
     for (const waiting of [this.#small, this.#large, this.#spareLists]) {
-      if (waiting.bytes >= FULL_BYTES || waiting.chunks.size >= CHUNKS_MAX) await this.#write(waiting);
+      if (waiting.bytes >= fullBytes || waiting.chunks.size >= CHUNKS_MAX) await this.#write(waiting);
     }
     if (this.#fresh.size >= UNLISTED_MAX) await this.#list();
   }
@@ -148,6 +152,7 @@ export class StoredChunks {
     this.#large.moveTo(this.#small);
     await this.#write(this.#small);
     await this.#write(this.#spareLists);
+    await this.catalog.objects.written();
     await this.#list();
     this.unsavedBytes = 0;
   }
@@ -165,7 +170,7 @@ export class StoredChunks {
 
   async #write(waiting: Waiting): Promise<void> {
     if (waiting.chunks.size === 0) return;
-    const ref = await this.catalog.objects.write(waiting.buffer.subarray(0, waiting.bytes));
+    const ref = await this.catalog.objects.writeBehind(waiting.buffer.subarray(0, waiting.bytes));
     const pack = { number: Infinity, name: ref.name, ref };
     const chunks = Array.from(
       waiting.chunks,

@@ -82,6 +82,8 @@ export class Copy {
   memory: Memory = { admitted: [] };
   /** The incidents that its updates have reported. */
   readonly notices: string[] = [];
+  /** An update that uploads early ends after this. */
+  scan: Promise<void> = Promise.resolve();
   readonly server: Server;
   readonly root: Dentry;
   #isOpen = true;
@@ -115,6 +117,7 @@ export class Copy {
         nowMs: world.nowMs,
         replica: replicaOf(store),
         pass: async (ids) => (await store.pass(ids, new AbortController().signal)).chunks,
+        scanEnds: () => this.scan,
         remember: (memory) => Promise.resolve(void (this.memory = memory)),
         notice: (text) => Promise.resolve(void this.notices.push(text)),
       }));

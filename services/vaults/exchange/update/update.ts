@@ -16,6 +16,7 @@ import { readersFor, withClaims, withFormat, withOwnFacts, withSource } from "./
 import { openArchive } from "./open_archive.ts";
 import { startingHead } from "./starting_head.ts";
 import { UpdateState } from "./update_state.ts";
+import { uploadEarly } from "./upload_early.ts";
 
 /** Brings a replica and a locked vault to the same state, and repairs the vault if the replica can. */
 export async function update(job: UpdateJob, host: UpdateHost): Promise<void> {
@@ -69,6 +70,7 @@ async function runUpdate(state: UpdateState, found: FoundHead): Promise<void> {
   });
   // A first upload that is interrupted goes on without the command that knew the paper key.
   if (head.serial === 0 && !state.passedOver) await vault.commit({});
+  if (job.uploadsEarly) return await uploadEarly(state, vault);
   if (job.onlyBegins) return;
   // A long rebuild writes heads that name lost objects. If it is interrupted, the next update must not rely on them.
   if (state.isRebuilt || state.hasMergedCatalog) {

@@ -82,6 +82,8 @@ export interface UpdateJob {
   readonly takesOver?: boolean | "before the folder" | "with a filled folder";
   /** Writes the first head of a new vault, and stores no state yet. */
   readonly onlyBegins?: boolean;
+  /** Uploads the contents of a first backup until `scanEnds`, and stores no state yet. */
+  readonly uploadsEarly?: boolean;
   /** Deletes on purpose. `paper` is the recipient of the paper key that the user has shown. */
   readonly prunes?: {
     readonly paper: string;
@@ -100,6 +102,8 @@ export interface UpdateHost {
   /** Reports that the vault has lost, changed or withheld something. */
   notice(text: string): Promise<void>;
   readonly pass: Pass;
+  /** Resolves when the volume's folders have been scanned. */
+  scanEnds(): Promise<void>;
   /** The clock that dates restore points. */
   nowMs(): number;
 }

@@ -68,6 +68,8 @@ export class UpdateState implements AsyncDisposable {
 
   async removeUncommitted(): Promise<void> {
     if (this.vault?.isInDoubt === false) await this.remember({ isFreeing: undefined });
+    // A pack that is still on its way would arrive after its removal. Its failure is the update's, or follows from that.
+    await this.objects.written().catch(() => {});
     for (const name of this.objects.uncommitted) await this.host.store.remove(name);
   }
 
