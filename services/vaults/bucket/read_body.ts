@@ -1,6 +1,9 @@
+import { Ballast } from "../../../lib/ballast.ts";
 import { concatenate } from "../../../lib/concatenate.ts";
 import { freeNow } from "../../../lib/free_now.ts";
 import { PIECE_BYTES } from "./streamed_body.ts";
+
+const ballast = new Ballast();
 
 /** The body of a reply, in a buffer of its own. Undefined if it has more than `bytesMax`. Throws if it is cut short. */
 export async function readBody(
@@ -30,6 +33,7 @@ async function readInPlace(
   length: number,
   onProgress: () => void,
 ): Promise<Uint8Array> {
+  ballast.notePassing(length);
   const reader = body.getReader({ mode: "byob" });
   let buffer = new ArrayBuffer(length);
   for (let filled = 0; filled < length; onProgress()) {
