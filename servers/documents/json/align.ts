@@ -1,6 +1,7 @@
 import { FieldIndex } from "./field_index.ts";
-import { canonical, isObject, isSame, type Json } from "./json.ts";
+import { canonical, isSame, type Json } from "./json.ts";
 import { RowEvidence } from "./row_evidence.ts";
+import { hasId, idOf, judgeIds, withoutId } from "./row_ids.ts";
 
 /** An item's index in the old list, and its index in the new one. */
 type Pair = readonly [number, number];
@@ -18,8 +19,11 @@ const SAME = 1000;
  *     pairs [0, 1]
  */
 export function align(old: readonly Json[], edited: readonly Json[]): Pair[] {
-  const oldKeys = old.map(keyOf);
-  const newKeys = edited.map(keyOf);
+  const { repeated, doubtful } = judgeIds(old, edited);
+  const unfit = repeated.union(doubtful);
+  const keyHere = (item: Json) => hasId(item) && unfit.has(idOf(item)) ? canonical(item) : keyOf(item);
+  const oldKeys = old.map(keyHere);
+  const newKeys = edited.map(keyHere);
   const inOld = Map.groupBy(oldKeys.keys(), (i) => oldKeys[i]);
   const inNew = Map.groupBy(newKeys.keys(), (j) => newKeys[j]);
   const isUnique = (key: string) => inOld.get(key)?.length === 1 && inNew.get(key)?.length === 1;
@@ -28,8 +32,14 @@ export function align(old: readonly Json[], edited: readonly Json[]): Pair[] {
   function score(i: number, j: number): number {
     if (oldKeys[i] === newKeys[j]) return SAME;
     // An item that is elsewhere now was not edited. Otherwise sorting would mix the fields of different items.
-    const alike = isKept(oldKeys[i]) || isKept(newKeys[j]) ? 0 : likeness(old[i], edited[j]);
+    const alike = isKept(oldKeys[i]) || isKept(newKeys[j]) ? 0 : likenessHere(old[i], edited[j]);
     return alike > 0 && (isPlain(old[i]) || isBestMatch(i, j)) ? alike : 0;
+  }
+
+  /** Rows that share an id are told apart like rows without one. */
+  function likenessHere(a: Json, b: Json): number {
+    const sharesId = hasId(a) && hasId(b) && idOf(a) === idOf(b) && repeated.has(idOf(a));
+    return sharesId ? likeness(withoutId(a), withoutId(b)) : likeness(a, b);
   }
 
   let evidence: RowEvidence | undefined;
@@ -57,13 +67,9 @@ export function align(old: readonly Json[], edited: readonly Json[]): Pair[] {
   );
 }
 
-/** Identifies an item wherever it is in its list. */
+/** Finds an item wherever it is in its list. Several items may have one key. */
 export function keyOf(item: Json): string {
-  return hasId(item) ? `id ${canonical(item.id)}` : canonical(item);
-}
-
-function hasId(item: Json): item is { id: Json } {
-  return isObject(item) && item.id !== undefined && item.id !== null;
+  return hasId(item) ? idOf(item) : canonical(item);
 }
 
 function isPlain(value: Json): boolean {

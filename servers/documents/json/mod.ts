@@ -3,6 +3,7 @@
  *
  * @module
  */
+export { withoutId } from "./row_ids.ts";
 export { align, keyOf, likeness } from "./align.ts";
 export { FieldIndex } from "./field_index.ts";
 export { ItemSet } from "./item_set.ts";

@@ -82,7 +82,7 @@ export class RowEvidence {
   }
 }
 
-function canBeName(value: Json): boolean {
+export function canBeName(value: Json): boolean {
   if (Array.isArray(value)) return value.some(canBeName);
   return typeof value === "string" && value !== "" && !/^\d{4}-\d\d-\d\d[T ]\d/.test(value);
 }

@@ -279,3 +279,43 @@ Deno.test("a step that never ends is stopped, and the next one gets a new instan
   assert.equal(resets, 1);
   assert.notEqual(engine.library.create().constructor, doc.constructor);
 });
+
+Deno.test("rows with equal ids keep their own edits", () => {
+  const items = [{ id: 2, title: "rent", done: false }, { id: 2, title: "plumber", done: false }];
+  const tick = (i: number) => (file: any) => file.items[i].done = true;
+  assert.deepEqual(merged({ items }, tick(0), (file) => file.items.shift()), {
+    items: [items[1]],
+    conflicts: [["/items/0", { ...items[0], done: true }]],
+  });
+  assert.deepEqual(merged({ items }, tick(1), (file) => file.items.shift()), {
+    items: [{ ...items[1], done: true }],
+    conflicts: [],
+  });
+  assert.deepEqual(merged({ items }, tick(1), (file) => file.items[1].note = "soon"), {
+    items: [items[0], { ...items[1], done: true, note: "soon" }],
+    conflicts: [],
+  });
+});
+
+Deno.test("an edit or a removal of a row that another writer renumbers is a conflict", () => {
+  const items = ["milk", "rent", "tea"].map((title, i) => ({ id: i + 1, title }));
+  const renumbered = [{ id: 1, title: "rent" }, { id: 2, title: "tea" }];
+  const renumber = (file: any) => file.items = renumbered;
+  assert.deepEqual(merged({ items }, renumber, (file) => file.items[1].done = true), {
+    items: renumbered,
+    conflicts: [["/items/1", { id: 2, title: "rent", done: true }]],
+  });
+  assert.deepEqual(merged({ items }, renumber, (file) => file.items.pop()), {
+    items: renumbered,
+    conflicts: [["/items/2", items[2]]],
+  });
+});
+
+Deno.test("rows with ids that exchange one of their texts are still the same rows", () => {
+  const items = [{ id: 1, title: "milk", who: "ann" }, { id: 2, title: "rent", who: "bob" }];
+  const exchange = (file: any) => [file.items[0].who = "bob", file.items[1].who = "ann"];
+  assert.deepEqual(merged({ items }, exchange, (file) => file.items[0].done = true), {
+    items: [{ id: 1, title: "milk", who: "bob", done: true }, { id: 2, title: "rent", who: "ann" }],
+    conflicts: [],
+  });
+});

@@ -220,7 +220,10 @@ export class Origins implements Disposable {
     }
     const isEdited = typeof json === "string" && known?.isFormatted &&
       (this.#isTaken(known) || areTextsAlike(known.json, json));
-    const equal = this.#originOf(json, place);
+    // As in a row that stays in its place, a field's new number is an edit, and equals another field's only by chance.
+    const isNewNumber = typeof json === "number" && typeof known?.json === "number" &&
+      typeof known.key === "string";
+    const equal = isNewNumber ? undefined : this.#originOf(json, place);
     if (equal && (!isEdited || equal.isFormatted)) return this.#copy(equal);
     const text = isEdited ? known : typeof json === "string" && this.#richTextLike(json, place);
     if (text) {
@@ -282,12 +285,15 @@ export class Origins implements Disposable {
 
   #containerLike(json: Json, place: Place): StoredValue | undefined {
     if (Object.keys(json!).length === 0) return undefined;
+    const withId = this.#removed.withIdOf(json);
     return choose(this.#removed.equalTo(json), place) ??
       agreed(this.#conflicts.equalTo(json)) ??
       agreed(this.#all.equalTo(json)) ??
       this.#dropped.equalTo(json)[0] ??
-      choose(this.#removed.withIdOf(json), place) ??
+      choose(this.#removed.renumbered(json), place) ??
+      (withId.length === 1 ? withId[0] : undefined) ??
       choose(this.#removed.mostLike(json), place) ??
+      choose(withId, place) ??
       agreed(this.#conflicts.mostLike(json)) ??
       [...this.#dropped.withIdOf(json), ...this.#dropped.mostLike(json)].find((one) => one.essence) ??
       agreed(this.#all.mostLike(json));

@@ -1,4 +1,4 @@
-import { canonical, FieldIndex, isObject, type Json, keyOf, likeness } from "../json/mod.ts";
+import { canonical, FieldIndex, isObject, type Json, keyOf, likeness, withoutId } from "../json/mod.ts";
 import type { StoredValue } from "./stored_value.ts";
 
 /** Stored values that a save may have moved or copied, indexed by their JSON. Each index is built at its first use. */
@@ -7,6 +7,7 @@ export class ValuePool {
   #leaves: Map<Json, StoredValue[]> | undefined;
   #fields: Map<string, StoredValue[]> | undefined;
   #containers: Containers | undefined;
+  #byFields: Map<string, StoredValue[]> | undefined;
   #formatted: [StoredValue, ReadonlySet<string>][] | undefined;
 
   /** The pool also holds all values below `roots`. */
@@ -33,6 +34,16 @@ export class ValuePool {
   /** The objects with this one's `id`. */
   withIdOf(json: Json): readonly StoredValue[] {
     return isObject(json) && "id" in json && json.id !== null && this.#indexed.byId.get(keyOf(json)) || [];
+  }
+
+  /** The objects that differ from this one only in their `id`. */
+  renumbered(json: Json): readonly StoredValue[] {
+    if (!isObject(json) || !("id" in json) || Object.keys(json).length === 1) return [];
+    this.#byFields ??= Map.groupBy(
+      this.#indexed.byId.values().flatMap((all) => all),
+      (one) => canonical(withoutId(one.json)),
+    );
+    return this.#byFields.get(canonical(withoutId(json))) ?? [];
   }
 
   /** The objects or lists that share the most fields with this one, and at least half. Their ids may differ. */
@@ -87,10 +98,4 @@ function sharedPart(a: ReadonlySet<string>, b: ReadonlySet<string>): number {
 function best(scored: readonly [StoredValue, number][]): StoredValue[] {
   const top = scored.reduce((most, [, score]) => Math.max(most, score), 0.5);
   return scored.filter(([, score]) => score === top).map(([one]) => one);
-}
-
-function withoutId(json: Json): Json {
-  if (!isObject(json)) return json;
-  const { id: _id, ...rest } = json;
-  return rest;
 }

@@ -1,5 +1,5 @@
 /**
- * A model of one document with an application that writes every type of Automerge, and file writers that sort, move and rename.
+ * A model of one document with an application that writes every type of Automerge, and file writers that sort, move, rename and renumber.
  * A field's name tells its type and every new word is unique, so the model can judge any version without knowing how it was merged.
  */
 import assert from "node:assert/strict";
@@ -39,6 +39,8 @@ export class TypedModel {
   readonly #overwritten = new Set<string>();
   /** The values of `key`, a long text, as its writers saved them. */
   readonly #keys = new Set<string>();
+  /** For each title, the `code` of the task that it was written for. No writer changes a code. */
+  readonly #codes = new Map<string, string>();
   #count = 0;
 
   /** Version 0.4.0 cannot read a document in which concurrent changes have integers beyond 2^53. */
@@ -63,7 +65,7 @@ export class TypedModel {
       const body = [list, i, task && nameIn(task, "body")];
       this.#doOne([
         [proxy.todo.length + proxy.done.length < 6, () => this.#addTask(proxy)],
-        [task, () => task[nameIn(task, "title")] = this.#word()],
+        [task, () => this.#retitle(task)],
         [task, () => task[nameIn(task, "votes")].increment(2)],
         [task, () => task[nameIn(task, "due")] = new Date(++this.#count * 1000)],
         [task, () => Automerge.splice(proxy, body, task[body[2]].length, 0, ` ${this.#word()}`)],
@@ -82,7 +84,8 @@ export class TypedModel {
     const i = this.random.below(list.length);
     const task = list[i];
     const field = (name: string) => nameIn(task, name);
-    const retitle = () => task[field("title")] = this.#word();
+    const retitle = () => this.#retitle(task);
+    const renumber = () => list.forEach((one: Loose, place: number) => one.id = place + 1);
     const move = () => this.pick([file.todo, file.done]).push(...list.splice(i, 1));
     const rename = (name: string) => {
       task[name.endsWith("_") ? name.slice(0, -1) : `${name}_`] = task[name];
@@ -111,6 +114,11 @@ export class TypedModel {
         [task, () => task[field("body")] = task[field("body")].replace("Hel", "Hell")],
         [task, () => [file.todo, file.done] = [file.done, file.todo]],
         [task && list.length < 4, () => list.push({ ...task, id: ++this.#count })],
+        [task, () => task.id = this.pick<Loose>(list).id],
+        [task, renumber],
+        [task, () => [list.reverse(), renumber()]],
+        [task, () => [list.reverse(), retitle(), renumber()]],
+        [task && this.random.chance(0.3), () => [list.splice(i, 1), renumber()]],
         [lostTask && list.length < 4, () => list.push(lostTask.value)],
         [task && this.random.chance(0.3), () => list.splice(i, 1)],
       ],
@@ -134,11 +142,19 @@ export class TypedModel {
     for (const word of wordsIn(after).difference(wordsIn(before))) this.#acknowledged.add(word);
   }
 
-  /** Every long text in the file, also in its conflicts, is one that a writer saved. */
+  /** Every long text in the file, also in its conflicts, is one that a writer saved. No task has another's title. */
   checkFile(file: Loose): void {
     JSON.stringify(file, (_, value) => {
       const isKey = typeof value === "string" && value.includes(FILLER);
       assert.ok(!isKey || this.#keys.has(value), `nobody wrote ${isKey && value.replaceAll(FILLER, " ")}`);
+      const title = value?.steps && value[nameIn(value, "title")];
+      if (this.#codes.has(title)) {
+        assert.equal(
+          value[nameIn(value, "code")],
+          this.#codes.get(title),
+          `the task with the title ${title}`,
+        );
+      }
       return value;
     });
   }
@@ -213,6 +229,12 @@ export class TypedModel {
       parents: [],
       attrs: {},
     });
+  }
+
+  #retitle(task: Loose): void {
+    const title = this.#word();
+    this.#codes.set(title, `${task[nameIn(task, "code")]}`);
+    task[nameIn(task, "title")] = title;
   }
 
   #doOne(choices: readonly Choice[]): void {
