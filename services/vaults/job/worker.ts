@@ -1,5 +1,6 @@
 /** The Worker of one job. */
 import { CallChannel, type CallMessage, invoke } from "../../../lib/supervisor/mod.ts";
+import { collectGarbage } from "../../../lib/collect_garbage.ts";
 import type { WorkerScope } from "../../../os/mod.ts";
 import {
   describe,
@@ -40,8 +41,8 @@ async function replica() {
 }
 
 const JOBS = {
-  update: (job: UpdateJob) =>
-    update(job, {
+  async update(job: UpdateJob) {
+    await update(job, {
       store: main,
       replica,
       remember: main.remember,
@@ -49,7 +50,10 @@ const JOBS = {
       pass: main.pass,
       scanEnds: main.scanEnds,
       nowMs: Date.now,
-    }),
+    });
+    // The checkpoint follows in this Worker, and would not reuse the memory of the early upload.
+    if (job.uploadsEarly) collectGarbage();
+  },
   read: (job: ReadJob) =>
     serveReads(job, { store: main, replica, known: main.known, nextQuestion: main.nextQuestion }),
   describe: (opener: Opener) => describe(main, opener),
