@@ -85,7 +85,9 @@ export class TypedModel {
     const task = list[i];
     const field = (name: string) => nameIn(task, name);
     const retitle = () => this.#retitle(task);
-    const renumber = () => list.forEach((one: Loose, place: number) => one.id = place + 1);
+    // The ids stay in their places while the tasks move.
+    const ids = list.map(({ id }: Loose) => id);
+    const renumber = () => list.forEach((one: Loose, place: number) => one.id = ids[place]);
     const move = () => this.pick([file.todo, file.done]).push(...list.splice(i, 1));
     const rename = (name: string) => {
       task[name.endsWith("_") ? name.slice(0, -1) : `${name}_`] = task[name];
@@ -115,7 +117,7 @@ export class TypedModel {
         [task, () => [file.todo, file.done] = [file.done, file.todo]],
         [task && list.length < 4, () => list.push({ ...task, id: ++this.#count })],
         [task, () => task.id = this.pick<Loose>(list).id],
-        [task, renumber],
+        [task, () => list.forEach((one: Loose, place: number) => one.id = place + 1)],
         [task, () => [list.reverse(), renumber()]],
         [task, () => [list.reverse(), retitle(), renumber()]],
         [task && this.random.chance(0.3), () => [list.splice(i, 1), renumber()]],
