@@ -50,6 +50,20 @@ static bool re_is_anchored(const uint8_t *pc)
     if (unlikely(tag == JS_TAG_OBJECT && JS_VALUE_GET_PTR(obj) == JS_VALUE_GET_PTR(ctx->global_obj)))
         record_missing_global(ctx, prop, throw_ref_error);
 `,
+  ], [
+    // A long joined string has another tag than a plain one, so == would call equal strings different.
+    "tag1 == tag2) {\n        res = js_strict_eq2(ctx, op1, op2, JS_EQ_STRICT);",
+    "(tag_is_string(tag1) && tag_is_string(tag2)) || ",
+  ], [
+    // For the same reason, < would round such a string to a double before it compares it with a BigInt.
+    "        if ((((tag1 == JS_TAG_BIG_INT || tag1 == JS_TAG_SHORT_BIG_INT) &&\n              tag2 == JS_TAG_STRING) ||",
+    `        if (tag_is_string(tag1)) tag1 = JS_TAG_STRING;
+        if (tag_is_string(tag2)) tag2 = JS_TAG_STRING;
+`,
+  ], [
+    // Of two negative numbers, the one with more digits is the smaller. QuickJS would say that -100n > -2.5.
+    "        if (f != e) {\n            if (f < e)",
+    "        if (f != e && a_sign) return f < e ? 1 : -1;\n",
   ]],
 };
 

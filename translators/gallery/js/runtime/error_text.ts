@@ -6,15 +6,18 @@ export type Locate = (line: number, column: number) => string | undefined;
 
 /** The file name under which the user's code runs. */
 export const CODE = "code";
-/** A reader sees the last 400 characters of standard error. */
-const MESSAGE_CHARS_MAX = 240;
+/** With its place and notes, a message must fit the 4,096 characters that the node logs for `lux9 why`. */
+const MESSAGE_CHARS_MAX = 3000;
 const EXCERPT_CHARS_MAX = 120;
 const CALLERS_MAX = 2;
 
 /** One line, such as `main.ts:3: TypeError: not a function (called from main.ts:9)`. */
 export function errorText(thrown: unknown, locate: Locate, code: string): string {
   const whole = shown(thrown).trim().replace(/\s*\n\s*/g, " ");
-  const message = whole.length > MESSAGE_CHARS_MAX ? `${whole.slice(0, MESSAGE_CHARS_MAX)}…` : whole;
+  // Template engines put the cause last.
+  const message = whole.length > MESSAGE_CHARS_MAX
+    ? `${whole.slice(0, MESSAGE_CHARS_MAX / 2)} … ${whole.slice(-MESSAGE_CHARS_MAX / 2)}`
+    : whole;
   const stack = thrown instanceof Error ? String(thrown.stack) : "";
   const frames = [...stack.matchAll(new RegExp(`^ +at (?:.* \\()?${CODE}:(\\d+):(\\d+)\\)?$`, "gm"))];
   const places = [...new Set(frames.flatMap(([, line, column]) => [locate(+line, +column)]))]
