@@ -1,12 +1,14 @@
 /** A 9P reply carries only an errno. This adds the node's reason, the path and a next step. */
 import { namesOf, pathOf, type Tree } from "../9p/client_only.ts";
 import { escapeLines } from "../lib/text/escape.ts";
+import { withoutMiddle } from "../lib/text/without_middle.ts";
 import { Errno, errnoName, errnoOf, exists, NineError, reasonOf } from "../os/mod.ts";
 import { shellWord, visible } from "./output.ts";
 
 /** Stands between an errno's phrase and the node's reason. */
 const REASON_LINE = "\n    ";
 const REASON_MS_MAX = 2000;
+const REASON_CHARS_MAX = 1000;
 
 /** Commands expect these in their ordinary work, and the phrase says enough. */
 const PLAIN: readonly number[] = (
@@ -32,7 +34,7 @@ export function explainErrors(tree: Tree): void {
     try {
       await using log = await tree.walk("/log/errors", {}, timeout);
       const reason = new TextDecoder().decode(await log.getxattr(`user.lux9.reason.${replyNumber}`, timeout));
-      if (reason !== error.message) error.message += REASON_LINE + escapeLines(reason);
+      if (reason !== error.message) error.message += REASON_LINE + brief(escapeLines(reason));
     } catch { /* Other servers keep no reasons. */ }
     lookUps.delete(timeout);
   };
@@ -70,7 +72,12 @@ export async function loggedReason(tree: Tree, path: string, thrown: unknown): P
     import.meta.resolve("../faces/client/control/mod.ts")
   );
   const reason = await reasonOnPath(tree, clean, thrown);
-  return reason === reasonOf(thrown) ? undefined : reason;
+  return reason === reasonOf(thrown) ? undefined : reason && brief(reason);
+}
+
+function brief(reason: string): string {
+  if (reason.length <= REASON_CHARS_MAX) return reason;
+  return `${withoutMiddle(reason, REASON_CHARS_MAX)} (lux9 why shows all of it)`;
 }
 
 /** The node's reason in a text of `failureOn`, if it gave one. */

@@ -80,6 +80,6 @@ export const SIDE_DOORS: readonly string[] = `
   servers/volume/append_chunks.ts state/store/file_use.ts state/store/ino_at.ts state/store/sqlite_files.ts state/volume/for_worker.ts
   servers/computed/lengths.ts servers/volume/history/moments.ts state/store/absent_rows.ts translators/manifest/manifest.ts
   state/chunks/chunk_index.ts state/external/leaves.ts state/store/thin_rows.ts state/volume/thin_jobs.ts state/store/unfinished_copies.ts state/store/growing_mark.ts
-  translators/compute/key.ts translators/compute/runs/labels.ts
+  translators/compute/key.ts translators/compute/runs/labels.ts translators/compute/runs/without_node.ts
   translators/recipe/exclusion.ts translators/recipe/glob.ts translators/recipe/naming.ts`
   .trim().split(/\s+/);

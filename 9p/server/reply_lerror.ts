@@ -1,3 +1,4 @@
+import { withoutMiddle } from "../../lib/text/without_middle.ts";
 import type { Request } from "./request.ts";
 import type { User } from "./file_server.ts";
 
@@ -16,7 +17,7 @@ export function replyLerror(request: Request, errno: number, thrown: unknown): v
   if (reason === undefined) return;
   // A UTF-16 unit takes at most three bytes.
   const room = Math.min(REASON_CHARS_MAX, (msize - (out.length - start) - 2) / 3);
-  out.string(reason.length <= room ? reason : `${reason.slice(0, room - 1).toWellFormed()}…`);
+  out.string(withoutMiddle(reason, room));
   out.end(start);
 }
 

@@ -12,6 +12,7 @@ import { note, SIGPIPE_EXIT, visible } from "../output.ts";
 import { standardOutput } from "../output_streams.ts";
 import { localEngine } from "./modules/engine.ts";
 import { runFolder } from "./modules/run_folder.ts";
+import { readFurther } from "./modules/further_inputs.ts";
 import { checkNext } from "./modules/growing_file.ts";
 import { findLocal } from "./modules/local_modules.ts";
 import { progress } from "../terminal/mod.ts";
@@ -32,6 +33,7 @@ const OTHER_SEED = notice(
 interface RunOptions {
   home?: string;
   time?: string;
+  using?: string[];
 }
 
 export function define(command: Command): void {
@@ -46,6 +48,11 @@ export function define(command: Command): void {
       `the data directory whose modules are used ${USUAL_HOME}`,
     )
     .option("--time <amount>", "the time limit of each module, as 10s (default: its manifest's)")
+    .option(
+      "--using <key=path>",
+      "a file or folder as a further input, as in a recipe's using; may be repeated",
+      (given: string, earlier: string[] = []) => [...earlier, given],
+    )
     .details(`
 No node is needed. A name means the module installed in the data directory, else the one that comes with lux9. All modules run
 at the same time, each in its own sandbox. The limits of their manifests apply; their time begins anew with each piece of input. They can read no
@@ -58,6 +65,7 @@ Examples:
   lux9 run 'grep:pattern=error,head:n=5' app.log
   lux9 run ./my-module/module.wasm:start=10 notes.md
   lux9 run ./clean.py sales.csv
+  lux9 run md2html,./page.ts post.md --using layout=layout.njk
   curl -s https://example.org/log.gz | lux9 run gunzip,sha256`)
     .action(run);
 }
@@ -67,6 +75,7 @@ async function run(pipeline: string, file: string | undefined, options: RunOptio
   const home = homeOf(options.home);
   const timeMs = timeOf(options.time);
   const stages = asUsage(() => parsePipeline(pipeline, { paths: true }));
+  const further = await readFurther(Object.fromEntries((options.using ?? []).map(keyAndPath)));
   await using engine = localEngine(home, stages.length);
   const steps = await stepsOf(stages, home, engine);
   using input = await openInput(file);
@@ -84,6 +93,7 @@ async function run(pipeline: string, file: string | undefined, options: RunOptio
     results = await runPipeline(steps, {
       engine,
       stdin: stdinOf(input ?? Deno.stdin, () => willEnd = true),
+      further,
       file: input && isFile ? file : undefined,
       willEnd: () => willEnd,
       onOtherSeed: ({ module }) => note(`${module.name}: ${OTHER_SEED}`),
@@ -119,6 +129,14 @@ async function stepsOf(stages: readonly Stage[], home: string, engine: WasmEngin
     ),
   );
   return asUsage(() => stages.map((stage, i) => stepOf(stage, modules[i])));
+}
+
+function keyAndPath(given: string): [string, string] {
+  const [, key, path] = /^([^=]+)=(.+)$/s.exec(given) ?? [];
+  if (key === undefined) {
+    throw new Exit("usage", `--using ${visible(given)}: write KEY=PATH, as layout=page.html`);
+  }
+  return [key, path];
 }
 
 function timeOf(text: string | undefined): number | undefined {

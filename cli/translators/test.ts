@@ -8,9 +8,11 @@ import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { localEngine } from "./modules/engine.ts";
 import { runFolder } from "./modules/run_folder.ts";
-import { requestOf } from "./modules/local_run.ts";
+import { type FurtherFile, labelled, withFurther } from "../../translators/compute/runs/without_node.ts";
+import { asInstalled } from "./modules/as_on_node.ts";
+import { readFurther } from "./modules/further_inputs.ts";
+import { requestOf, type Step } from "./modules/local_run.ts";
 import { currentModule } from "./modules/current_module.ts";
-import type { ModuleFiles } from "./modules/module_files.ts";
 import { wasmShape } from "./modules/wasm_shape.ts";
 import { note, print, printJson, visible } from "../output.ts";
 import { styled } from "../terminal/mod.ts";
@@ -36,6 +38,7 @@ needed.
     with: {n: 1}                # parameters
     input: "a\\nb\\n"             # or inputFile, inputBase64
     output: "a\\n"               # or outputFile, outputBase64, outputSha256
+    using: {layout: page.html}  # further inputs: files or folders
     quiet: true                 # nothing on the standard error
   - name: a negative number is refused
     with: {n: -1}
@@ -78,12 +81,13 @@ export async function test(dir: string, { home, json }: Options): Promise<void> 
   const results: { name: string; problem?: string }[] = [];
   const whyNoImage = new Set<string>();
   for (const one of cases) {
+    const further = await readFurther(one.using ?? {});
     const problem = await checkCase(
       one,
       module.bytes,
       module.manifest.parameters,
       (_, argv, stdin, env) =>
-        runCase(engine, module, argv, stdin, env, join(folder.path, "output"), whyNoImage),
+        runCase(engine, { module, argv }, { stdin, env, further }, join(folder.path, "output"), whyNoImage),
       module.manifest,
     );
     results.push({ name: one.name, ...(problem === undefined ? {} : { problem }) });
@@ -107,18 +111,19 @@ export async function test(dir: string, { home, json }: Options): Promise<void> 
 /** An exception, such as a trap or an exceeded limit, is reported as the case's failure. */
 async function runCase(
   engine: WasmEngine,
-  module: ModuleFiles,
-  argv: readonly string[],
-  stdin: Uint8Array,
-  env: Environment | undefined,
+  step: Step,
+  { stdin, env, further }: { stdin: Uint8Array; env?: Environment; further: readonly FurtherFile[] },
   spool: string,
   whyNoImage: Set<string>,
 ): Promise<RunResult> {
-  const request = requestOf({ module, argv }, {
+  const request = requestOf(step, {
     stdin: { kind: "bytes", bytes: stdin },
     output: { inlineBytesMax: INLINE_BYTES_MAX, spool },
-    timeMs: module.manifest.limits.time,
+    timeMs: step.module.manifest.limits.time,
   });
+  if (further.length > 0) {
+    Object.assign(request, await withFurther(labelled([asInstalled(step)], further, [])[0], further, stdin));
+  }
   const { failure, output, exitCode, stderr, whyNoImage: why } = await engine.run(
     env ? { ...request, env, isSeekable: true } : request,
   );

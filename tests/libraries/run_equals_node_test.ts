@@ -25,3 +25,79 @@ interopTest("lux9 run gives a node's random numbers and names", whyNot(), async 
   assert.match(ofPipe.stderr, /^js: Notice: .* read the clock/);
   assert.match((await shell("yes | lux9 run 'js:Math.random()'")).stderr, /long or slow stream/);
 });
+
+interopTest(
+  "lux9 run and a test case get further inputs as a recipe does, and a long error keeps its cause",
+  whyNot(),
+  async () => {
+    await using computing = await computingNode([]);
+    const { tree, node: { home } } = computing;
+    const lux9 = (...words: string[]) => run(LAUNCHER, ["--home", home, ...words], { cwd: home });
+    const files = {
+      "post": "text",
+      "layout": "<main>",
+      "parts/z": "Z",
+      "parts/m/deep": "D",
+      "parts/a": "A",
+      "parts/.hidden": "",
+    };
+    for (const folder of ["parts", "parts/m"]) {
+      await Promise.all([
+        Deno.mkdir(`${home}/${folder}`),
+        tree.mkdir(`/data/${folder}`),
+      ]);
+    }
+    for (const [path, contents] of Object.entries(files)) {
+      await Promise.all([
+        Deno.writeTextFile(`${home}/${path}`, contents),
+        tree.writeFile(`/data/${path}`, contents),
+      ]);
+    }
+    await Deno.writeTextFile(`${home}/lux9.d.ts`, (await lux9("translator", "schema", "--types")).stdout);
+    await Deno.writeTextFile(
+      `${home}/page.ts`,
+      `/// <reference path="./lux9.d.ts" />
+    export default function (input: Lux9.Input, { fail }: Lux9.Parameters): Lux9.Output {
+      if (fail) throw new Error("first " + "middle ".repeat(300) + "last");
+      const parts = input.using("parts").files().map((file) => file.name + file.text());
+      return [input.using("layout").text(), ...parts, input.text(), Math.random()].join();
+    }`,
+    );
+    await mustRun(LAUNCHER, ["--home", home, "translator", "install", `${home}/page.ts`]);
+    await tree.writeFile(
+      "/data/page.fn",
+      "from: post\npipe: [head, page]\nusing: {layout: layout, parts: parts}\n",
+    );
+    const onNode = await text(tree, "/data/page");
+    assert.match(onNode, /^<main>,.*,text,0\./);
+    const local = await lux9(
+      "run",
+      "head,page",
+      "post",
+      "--using",
+      "layout=layout",
+      "--using",
+      "parts=parts",
+    );
+    assert.equal(local.stdout + local.stderr, onNode);
+    assert.match(
+      (await lux9("run", "head", "post", "--using", "layout=layout")).stderr,
+      /No translator .* takes/,
+    );
+
+    await Deno.copyFile(`${home}/translators/page/module.wasm`, `${home}/module.wasm`);
+    await Deno.writeTextFile(`${home}/manifest.yaml`, "name: page");
+    const output =
+      (await lux9("run", "page", "post", "--using", "layout=layout", "--using", "parts=parts")).stdout;
+    const using = { layout: "layout", parts: "parts" };
+    await Deno.writeTextFile(
+      `${home}/cases.yaml`,
+      JSON.stringify([{ name: "a page", input: "text", using, output }]),
+    );
+    assert.match((await lux9("translator", "test", ".")).stdout, /1 passed, 0 failed/);
+
+    const failing = "/x/page:fail=1/data/post";
+    assert.match((await lux9("cat", failing)).stderr, /Error: first middle [^]*…[^]* middle last \(lux9 why/);
+    assert.match((await lux9("why", failing)).stdout, /first (middle ){300}last/);
+  },
+);

@@ -1,6 +1,7 @@
 import { type ErrnoName, NineError } from "../../9p/mod.ts";
 import type { Outcome } from "./protocol/messages.ts";
 import { escapeText } from "../../lib/text/escape.ts";
+import { withoutMiddle } from "../../lib/text/without_middle.ts";
 import type { FailureReason, RunFailure, RunRequest, RunResult } from "./run.ts";
 
 /** The errno that a reader gets for a failed run. */
@@ -25,8 +26,10 @@ const ERRNOS: Readonly<Record<FailureReason, ErrnoName>> = {
   "disk full": "ENOSPC",
   "engine": "EIO",
 };
-/** How many characters of the guest's standard error a message quotes. */
+/** How many characters of the guest's standard error a message quotes, unless its last line is longer. */
 const TAIL_MAX = 400;
+/** The node logs 4,096 characters of a reason. */
+const LINE_MAX = 3700;
 
 export function failure(reason: FailureReason, message: string): RunFailure {
   return { reason, error: new NineError(ERRNOS[reason], message) };
@@ -128,7 +131,10 @@ function endedForMemory({ memoryBytes, stderr, trap }: Outcome, max: number): bo
 }
 
 function lastWords(stderr: Uint8Array): string {
-  const text = escapeText(new TextDecoder().decode(stderr).trim());
-  if (text === "") return "";
+  const raw = new TextDecoder().decode(stderr).trim();
+  if (raw === "") return "";
+  const text = escapeText(raw);
+  const lastLine = escapeText(raw.slice(raw.lastIndexOf("\n") + 1));
+  if (lastLine.length > TAIL_MAX) return `; its last output: ${withoutMiddle(lastLine, LINE_MAX)}`;
   return `; its last output: ${text.length > TAIL_MAX ? "…" + text.slice(-TAIL_MAX) : text}`;
 }

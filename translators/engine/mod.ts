@@ -4,6 +4,7 @@
  * @module
  */
 export { type EngineStatus, WasmEngine, type WasmEngineOptions } from "./wasm_engine.ts";
+export { failedResult, failure } from "./failure.ts";
 export { findLibrary, WASMTIME_HOW, WASMTIME_VERSION } from "../wasmtime/mod.ts";
 export type {
   CallerTerms,

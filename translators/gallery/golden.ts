@@ -15,6 +15,10 @@
  *   input: ""
  *   output: ""
  *   quiet: true               # the module prints nothing to standard error
+ * - name: a further input is used
+ *   using: {layout: page.html} # files or folders in this folder
+ *   input: "a"
+ *   output: "<p>a</p>"
  * - name: a tree translator's whole tree
  *   input: "[a]\nb=c\n"
  *   members: {a/b: "c\n"}     # also `empty/: ""` and `link: {target: a}`; or `member: a/b` with an output
@@ -42,6 +46,8 @@ export interface Case {
   readonly name: string;
   readonly with: Readonly<Record<string, Given>>;
   readonly input: Uint8Array;
+  /** The paths of its further inputs, by their keys. The caller's `run` supplies them. */
+  readonly using?: Readonly<Record<string, string>>;
   readonly fails: boolean;
   readonly message?: string;
   readonly quiet?: boolean;
@@ -100,6 +106,7 @@ const schema = z.array(
     input: z.string().optional(),
     inputFile: path.optional(),
     inputBase64: z.base64().optional(),
+    using: z.record(z.string(), path).optional(),
     output: z.string().optional(),
     outputFile: path.optional(),
     outputBase64: z.base64().optional(),
@@ -160,6 +167,8 @@ export async function loadCases(folder: string): Promise<readonly Case[]> {
   return await Promise.all(result.data.map(async (one) => ({
     name: one.name,
     with: one.with,
+    using: one.using &&
+      Object.fromEntries(Object.entries(one.using).map(([key, file]) => [key, join(folder, file)])),
     fails: one.fails,
     message: one.message,
     quiet: one.quiet,
@@ -234,6 +243,9 @@ export async function checkCase(
   kind: Kind = {},
 ): Promise<string | undefined> {
   if (one.edit !== undefined && !kind.inverse) return "It has an edit, but manifest.yaml lacks inverse: true";
+  if (one.using && (kind.tree || kind.inverse)) {
+    return "It has using, which a tree translator or an inverse does not get";
+  }
   const problem = await checkOutput(one, module, parameters, run, kind);
   if (problem !== undefined || one.fails || !kind.inverse) return problem;
   const args = argumentsOf(parameters, one.with);

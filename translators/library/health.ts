@@ -1,6 +1,7 @@
 import type { User } from "../../9p/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { evictOldest } from "../../lib/evict_oldest.ts";
+import { withoutMiddle } from "../../lib/text/without_middle.ts";
 import { Breaker } from "./breaker.ts";
 
 /** Inputs whose faults are remembered. */
@@ -117,14 +118,14 @@ export class Health {
         fault === "module" ? ANY_INPUT : input,
         () => new Breaker(),
       );
-      breaker.failed(fault, reason.slice(0, LINE_CHARS_MAX), caller, this.now());
+      breaker.failed(fault, withoutMiddle(reason, LINE_CHARS_MAX), caller, this.now());
       evictOldest(this.#breakers, INPUTS_MAX);
     }
   }
 
   /** Adds a line to the module's log; control characters are the caller's to escape. */
   #say(text: string, caller: string): void {
-    const line = text.length > LINE_CHARS_MAX ? `${text.slice(0, LINE_CHARS_MAX)}…` : text;
+    const line = withoutMiddle(text, LINE_CHARS_MAX);
     this.#lines.push({ caller, text: `${new Date(this.now()).toISOString()} ${line}\n` });
     if (this.#lines.length > LINES_MAX) this.#lines.shift();
   }

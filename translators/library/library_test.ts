@@ -228,7 +228,7 @@ Deno.test("Health blames no module for its input, and bounds its log", () => {
   const owner = { name: "ada", standing: "owner" } as const;
   strictEqual(health.logFor({ ...owner, scopes: [{ path: "/translators", write: false }] }), "");
   strictEqual(health.logFor(owner).split("\n").length, 201);
-  match(health.logFor(owner), /x{2000}…\n/);
+  match(health.logFor(owner), /x…x{999}\n/);
 });
 
 Deno.test("Health blocks a bad input, and no other", () => {

@@ -10,4 +10,5 @@ export { type BuildOptions, buildScriptFile, buildTranslator, readRecipe } from 
 export { changedSource } from "./build_record.ts";
 export { sourceChanges } from "./source_watch.ts";
 export { scriptSources } from "./script_sources.ts";
+export { loneDeclarations } from "./script/declarations.ts";
 export { trialRun } from "./trial_run.ts";

@@ -5,6 +5,7 @@ import { keyOf } from "../../../translators/compute/key.ts";
 import { asksForNames } from "../../../translators/compute/runs/labels.ts";
 import type { RunRequest } from "../../../translators/engine/mod.ts";
 import { galleryFolder } from "../../../translators/gallery/mod.ts";
+import type { Module } from "../../../translators/library/mod.ts";
 import { isPythonModule, isScriptModule } from "../../../translators/script/mod.ts";
 import { HashedInput } from "./hashed_input.ts";
 import { isGalleryName } from "./local_modules.ts";
@@ -23,7 +24,7 @@ export interface LocalStage {
 }
 
 export function asOnNode(request: RunRequest, stage: LocalStage): RunRequest {
-  const { module, argv, file } = stage;
+  const { file } = stage;
   const hasName = file !== undefined && asksForNames(stage);
   const env = hasName ? [["LUX9_NAMES", JSON.stringify([basename(file)])] as const] : undefined;
   if (request.stdin.kind !== "stream" || !mayBeRandom(stage)) return { ...request, env };
@@ -33,9 +34,7 @@ export function asOnNode(request: RunRequest, stage: LocalStage): RunRequest {
       stage.onOtherSeed();
       return request.seed;
     }
-    const isScript = isScriptModule(module.bytes) || isPythonModule(module.bytes) || undefined;
-    const installed = { ...module, isScript, size: module.bytes.length, grants: [] };
-    return Uint8Array.fromHex(keyOf({ module: installed, argv, env, inputs: [inputHash] }));
+    return Uint8Array.fromHex(keyOf({ ...asInstalled(stage), env, inputs: [inputHash] }));
   }
 
   if (stage.isFirst && file !== undefined) {
@@ -52,6 +51,14 @@ export function asOnNode(request: RunRequest, stage: LocalStage): RunRequest {
     stdin: { kind: "stream", read: (offset, into) => input.read(offset, into) },
     lateSeed: () => input.hash(stage.willEnd).then(seedFor),
   };
+}
+
+/** The stage with its module as a node knows it, without grants. */
+export function asInstalled(
+  { module, argv }: Pick<LocalStage, "module" | "argv">,
+): { module: Module; argv: readonly string[] } {
+  const isScript = isScriptModule(module.bytes) || isPythonModule(module.bytes) || undefined;
+  return { module: { ...module, isScript, size: module.bytes.length, grants: [] }, argv };
 }
 
 /** Most built-in modules draw random numbers only for hash tables, and so need not wait for their input. */

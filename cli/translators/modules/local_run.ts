@@ -1,12 +1,29 @@
+import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { join } from "node:path";
-import type { RunRequest, RunResult, Stdin, WasmEngine } from "../../../translators/engine/mod.ts";
-import { NineError } from "../../../os/mod.ts";
+import { basename, join } from "node:path";
+import {
+  failedResult,
+  failure,
+  type RunRequest,
+  type RunResult,
+  type Stdin,
+  type WasmEngine,
+} from "../../../translators/engine/mod.ts";
+import { orAborted } from "../../../lib/async/or_aborted.ts";
+import { NineError, reasonOf } from "../../../os/mod.ts";
+import { furtherOf } from "../../../translators/compute/runs/labels.ts";
+import {
+  type FurtherFile,
+  labelled,
+  type LabelledStep,
+  withFurther,
+} from "../../../translators/compute/runs/without_node.ts";
 import { runLimits } from "../../../translators/manifest/mod.ts";
 import { argvOf, type Stage } from "../../../translators/pipeline/mod.ts";
+import { BYTES_MAX } from "./further_inputs.ts";
 import { GrowingFile } from "./growing_file.ts";
 import { isScriptFile, type ModuleFiles } from "./module_files.ts";
-import { asOnNode, type LocalStage } from "./as_on_node.ts";
+import { asInstalled, asOnNode, type LocalStage } from "./as_on_node.ts";
 
 /** The longest that the engine lets anything run, ms. */
 export const TIME_MS_MAX = 24 * 3_600_000;
@@ -55,6 +72,7 @@ export function requestOf(
 export interface PipelineOptions extends Pick<LocalStage, "file" | "willEnd"> {
   readonly engine: WasmEngine;
   readonly stdin: Stdin;
+  readonly further: readonly FurtherFile[];
   /** Receives the output as it comes. An exception ends the pipeline. */
   write(bytes: Uint8Array): Promise<void>;
   onOtherSeed(step: Step): void;
@@ -76,6 +94,8 @@ export interface StepResult {
  * step that exits early stops the earlier ones, as in a shell's pipe.
  */
 export async function runPipeline(steps: readonly Step[], options: PipelineOptions): Promise<StepResult[]> {
+  const { further, file } = options;
+  const onNode = labelled(steps.map(asInstalled), further, file === undefined ? [] : [basename(file)]);
   const files = steps.map((_, i) => new GrowingFile(join(options.folder, `output.${i}`)));
   const aborters = steps.map(() => new AbortController());
   const abortBefore = (i: number) => aborters.slice(0, i).forEach((aborter) => aborter.abort());
@@ -98,13 +118,15 @@ export async function runPipeline(steps: readonly Step[], options: PipelineOptio
         timeMs: options.timeMs,
         signal: aborters[i].signal,
       });
-      const result = await options.engine.run(asOnNode(request, {
-        ...step,
-        file: options.file,
-        isFirst: i === 0,
-        willEnd: options.willEnd,
-        onOtherSeed: () => options.onOtherSeed(step),
-      }));
+      const result = furtherOf(onNode[i], further).length > 0
+        ? await runWithFurther(options, onNode[i], request)
+        : await options.engine.run(asOnNode(request, {
+          ...step,
+          file,
+          isFirst: i === 0,
+          willEnd: options.willEnd,
+          onOtherSeed: () => options.onOtherSeed(step),
+        }));
       if (result.output.kind === "file") files[i].grew(result.output.length);
       if (result.failure) files[i].fail(result.failure.error);
       else files[i].end();
@@ -131,6 +153,30 @@ export async function runPipeline(steps: readonly Step[], options: PipelineOptio
     options.signal.removeEventListener("abort", abortAll);
     for (const file of files) file.close();
   }
+}
+
+/** The module is told where each of its inputs ends, so its ordinary input is read to the end first. */
+async function runWithFurther(
+  { engine, further }: PipelineOptions,
+  step: LabelledStep,
+  request: RunRequest,
+): Promise<RunResult> {
+  const { stdin, signal } = request;
+  const pieces: Uint8Array[] = stdin.kind === "bytes" ? [stdin.bytes] : [];
+  try {
+    for (let size = 0; stdin.kind === "stream";) {
+      const piece = new Uint8Array(PIECE_BYTES);
+      const count = await orAborted(Promise.resolve(stdin.read(size, piece)), signal!);
+      if (count === 0) break;
+      if ((size += count) > BYTES_MAX) {
+        throw new NineError("EFBIG", `With --using, the input may have at most ${BYTES_MAX} bytes`);
+      }
+      pieces.push(piece.slice(0, count));
+    }
+  } catch (thrown) {
+    return failedResult(failure(signal!.aborted ? "aborted" : "input", reasonOf(thrown)));
+  }
+  return await engine.run({ ...request, ...await withFurther(step, further, Buffer.concat(pieces)) });
 }
 
 async function drain(file: GrowingFile, write: (bytes: Uint8Array) => Promise<void>): Promise<void> {

@@ -9,6 +9,7 @@ import type { Opened } from "../output.ts";
 import type { Outputs } from "../outputs.ts";
 import { ModuleFailure } from "../runs/module_failure.ts";
 import { JobOutput } from "./job_output.ts";
+import { withoutMiddle } from "../../../lib/text/without_middle.ts";
 import { type Answer, QUESTION, QUESTION_BYTES_MAX, REASON_CHARS_MAX } from "../job_messages.ts";
 
 /** Of all questions that one user has open. */
@@ -43,8 +44,8 @@ export class ServedJobs {
         const isCached = evaluation.stages.every(({ from }) => from === "cache");
         return { kind: "result", about: summaryOf(evaluation, result), isCached };
       } catch (thrown) {
-        const reason = (thrown instanceof ModuleFailure ? thrown.reason : reasonOf(thrown)).slice(
-          0,
+        const reason = withoutMiddle(
+          thrown instanceof ModuleFailure ? thrown.reason : reasonOf(thrown),
           REASON_CHARS_MAX,
         );
         return thrown instanceof ModuleFailure

@@ -4,7 +4,7 @@ import { ignoreErrno, NineError } from "../../../os/mod.ts";
 import { scriptModule } from "../../script/mod.ts";
 import { bundlerCache } from "./bundler_cache.ts";
 import { BundlerDeno, type RunTool } from "./bundler_deno.ts";
-import { typeOf, writeDeclarations, writeLoneConfig } from "./declarations.ts";
+import { declarationsImport, typeOf, writeDeclarations, writeLoneConfig } from "./declarations.ts";
 import { placesOf } from "./places.ts";
 import { mayNeedInference, onlyLacksAnnotations, withOwnAdvice } from "./diagnostics.ts";
 import { reportGaps } from "./gaps.ts";
@@ -32,7 +32,7 @@ export async function bundle(
   const temporary = await Deno.makeTempDir({ dir: cache, prefix: "bundle-" });
   work.defer(() => Deno.remove(temporary, { recursive: true }));
   const deno = await BundlerDeno.of(folder, run, cache, temporary);
-  const imports = isAlone ? await packageImports(folder) : {};
+  const imports = isAlone ? { ...await packageImports(folder), ...await declarationsImport(folder) } : {};
   const flags = isAlone
     ? ["--no-lock", `--config=${await writeLoneConfig(temporary, imports)}`]
     : await importMapFlags(folder, temporary);

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { ignoreErrno } from "../../../os/mod.ts";
 import { type Parameter, parseManifest } from "../../manifest/mod.ts";
 
@@ -27,10 +28,20 @@ export async function writeLoneConfig(
   imports: Record<string, string>,
   { noImplicitAny = false } = {},
 ): Promise<string> {
-  await Deno.writeTextFile(join(folder, DECLARATIONS), await declarationsWith("[name: string]: string"));
+  await Deno.writeTextFile(join(folder, DECLARATIONS), await loneDeclarations());
   const compilerOptions = { lib: ["esnext"], types: [`./${DECLARATIONS}`], noImplicitAny };
   await Deno.writeTextFile(join(folder, "deno.json"), JSON.stringify({ compilerOptions, imports }));
   return join(folder, "deno.json");
+}
+
+/** A lone script may name a copy of the types for its editor. This entry of the import map keeps them from being declared twice. */
+export async function declarationsImport(folder: string): Promise<Record<string, string>> {
+  return { [pathToFileURL(join(await Deno.realPath(folder), DECLARATIONS)).href]: `./${DECLARATIONS}` };
+}
+
+/** The types for a script that has no manifest. */
+export function loneDeclarations(): Promise<string> {
+  return declarationsWith("[name: string]: string");
 }
 
 async function declarationsWith(fields: string): Promise<string> {

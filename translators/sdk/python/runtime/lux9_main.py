@@ -28,7 +28,8 @@ from lux9_output import BUFFER_BYTES, NotJson, write_result
 
 OBJECTS_BETWEEN_COLLECTIONS = 50_000
 FRAMES_MAX = 4
-ERROR_CHARS_MAX = 250
+# With its places, a message must fit the 4,096 characters that the node logs for `lux9 why`.
+ERROR_CHARS_MAX = 3000
 PARSERS = {"string": str, "integer": int, "number": float, "boolean": lambda text: text == "true"}
 
 
@@ -127,7 +128,7 @@ def place_of(result, translate):
 
 
 def describe(error):
-    """The error with its place in the script. It is short, as a failed read quotes only the end of the message."""
+    """The error with its place in the script. It is one line, as a failed read quotes the whole last line."""
     if isinstance(error, SyntaxError) and str(error.filename).endswith(".py"):
         return f"{shown(error.filename)}:{error.lineno}: {type(error).__name__}: {error.msg}"
     text = "out of memory" if isinstance(error, MemoryError) else str(error)
@@ -140,7 +141,10 @@ def describe(error):
         for frame, line in traceback.walk_tb(error.__traceback__)
         if frame.f_code.co_filename.startswith(SCRIPT)
     ]
-    message = ": ".join([*places[-1:], type(error).__name__, text[:ERROR_CHARS_MAX]])
+    text = " ".join(line.strip() for line in text.splitlines())
+    if len(text) > ERROR_CHARS_MAX:
+        text = f"{text[:ERROR_CHARS_MAX // 2]} … {text[-ERROR_CHARS_MAX // 2:]}"
+    message = ": ".join([*places[-1:], type(error).__name__, text])
     callers = ", ".join(reversed(places[-FRAMES_MAX:-1]))
     return f"{message} (called from {callers})" if callers else message
 
