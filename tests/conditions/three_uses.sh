@@ -1,5 +1,5 @@
 # sh three_uses.sh, as an ordinary user with lux9 on PATH, on a machine with a network of its own.
-# Follows the README: a mount, a folder that two nodes sync, and a translator. Other programs check each result.
+# Follows the README: a mount, a translator, and a folder that two nodes sync and one backs up. Other programs check each result.
 set -eux
 export XDG_CACHE_HOME="$HOME/.cache"
 top=$(mktemp -d "$HOME/uses.XXXXXX")
@@ -42,3 +42,9 @@ beta status --wait
 eventually diff -r alpha/notes beta/notes
 [ "$(cat alpha/notes/letter.txt)" = second ]
 [ ! -e alpha/notes/photos/large ]
+
+head -c 30000000 /dev/urandom >alpha/notes/photos/film
+alpha vault add "$top/alpha/notes" "$top/usb" | grep -o 'AGE-SECRET.*' >key
+alpha vault sync
+beta vault restore "$top/usb" --key key --to "$top/restored"
+diff -r alpha/notes restored
