@@ -23,8 +23,8 @@ export interface SourceLocations {
 
 const utf8 = (text: string) => new TextEncoder().encode(text);
 const NAME = vector(utf8("lux9.script"));
-/** A run may have to copy and parse it. */
-const SCRIPT_BYTES_MAX = 8 * 1024 * 1024;
+/** A run may have to copy and parse it. The largest popular packages, such as jsdom, take half of this. */
+const SCRIPT_BYTES_MAX = 32 * 1024 * 1024;
 /** `isScriptModule` and `isPythonModule` look at no more. */
 export const SCRIPT_HEAD_BYTES: number = MODULE_HEAD.length + 6 + NAME.length;
 
@@ -55,7 +55,10 @@ export function scriptOf(wasm: Uint8Array): string {
 /** The text, if it fits into the variable. */
 export function checkedScript(text: Uint8Array): Uint8Array {
   if (text.length > SCRIPT_BYTES_MAX) {
-    throw new NineError("EFBIG", `The script has ${text.length} bytes; the limit is ${SCRIPT_BYTES_MAX}`);
+    throw new NineError(
+      "EFBIG",
+      `The script has ${text.length} bytes; the limit is ${SCRIPT_BYTES_MAX}. Import less, or write a server, which runs on real Deno: lux9 server new`,
+    );
   }
   if (text.includes(0)) throw new NineError("EINVAL", "The script has a NUL character: write it as \\0");
   return text;

@@ -1,5 +1,6 @@
 /** The packages of these tests lie in the project's own node_modules, so no registry is asked. */
 import assert from "node:assert/strict";
+import os from "node:os";
 import { dirname, join } from "node:path";
 import { scriptOf } from "../../script/mod.ts";
 import { buildTranslator } from "../build.ts";
@@ -75,7 +76,7 @@ Deno.test("bundle: a package keeps its browser variant unless that needs documen
     "browser",
     "node",
   ]);
-  assert.match(printed, /^Warning: .*\n {2}eager: node:fs\n {2}lazy: document\n$/);
+  assert.match(printed, /^Warning: .*\n {2}eager: node:fs\n {2}lazy: document\n.*\n$/);
 });
 
 Deno.test("bundle: a package keeps its browser variant if the one with Buffer needs something missing", async () => {
@@ -105,18 +106,56 @@ Deno.test("bundle: names what a package lacks, and only a call of it fails", asy
       let worker = "none";
       try { worker = require("worker_threads"); } catch {}
       module.exports = {
-        values: [worker, process.platform, __dirname, require.resolve("./package.json"), typeof Buffer === "function"],
+        values: [worker, process.platform, __dirname, require.resolve("./package.json")],
         read: () => fs.promises.readFile("a"),
         optional: () => require("absent"),
         compile: (bytes) => WebAssembly.compile(bytes),
       };`,
   });
-  assert.match(printed, /^Warning: .*\n {2}one: WebAssembly, absent, node:fs\n$/);
+  assert.match(printed, /^Warning: .*\n {2}one: WebAssembly, absent, node:fs\n.*write a server.*\n$/);
   const one = await valueOf(code) as { values: unknown[]; read(): void; optional(): void };
   assert.deepEqual(one.values.slice(0, 4), ["none", "linux", "/", "./package.json"]);
   assert.throws(one.read, /Scripts have no fs\.promises\.readFile/);
   assert.throws(one.optional, { code: "MODULE_NOT_FOUND" });
-  assert.doesNotMatch(code, /npm:buffer/, "a test for Buffer brings no polyfill");
+  assert.doesNotMatch(code, /npm:buffer/, "Buffer is built in only where it is named");
+});
+
+Deno.test("bundle: a package whose browser variant lacks an export gets its variant for Node", async () => {
+  const stub = (name: string, browser: string) => ({
+    ...variants(name, "", { type: "module" }),
+    [`${name}/node.js`]: 'export const a = "node", b = "node";',
+    [`${name}/browser.js`]: browser,
+  });
+  const { code } = await built(
+    `import { a } from "npm:named"; import * as all from "npm:all"; import { b } from "npm:whole";
+    export default [a, all.a, b];`,
+    {
+      ...stub("named", "export {};"),
+      ...stub("all", "export {};"),
+      ...stub("whole", 'export const b = "browser";'),
+    },
+  );
+  assert.deepEqual(await valueOf(code), ["node", "node", "browser"]);
+});
+
+Deno.test("bundle: questions about the machine and the account have fixed answers", async () => {
+  const asked = Object.keys(os).filter((name) =>
+    typeof Reflect.get(os, name) === "function" && name !== "setPriority"
+  );
+  const { code } = await built(
+    `import os from "node:os";
+    export default {
+      answers: ${JSON.stringify(asked)}.map((name) => os[name]()),
+      account: [os.userInfo().uid, process.getuid(), os.homedir(), os.arch(), process.arch],
+      missing: [os.setPriority, process.exit],
+    };`,
+    {},
+  );
+  const { answers, account, missing } = await valueOf(code) as Record<string, (() => void)[]>;
+  assert.ok(answers.every((answer) => answer !== undefined));
+  assert.deepEqual(account, [1000, 1000, "/home/user", "x64", "x64"]);
+  assert.throws(missing[0], /no os\.setPriority.*write a server/);
+  assert.throws(missing[1], /no process\.exit.*write a server/);
 });
 
 Deno.test("bundle: polyfills that differ from their hashes are left out, and the script still builds", async () => {

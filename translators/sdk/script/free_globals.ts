@@ -16,7 +16,7 @@ const GUARDED_LINES = 8;
 
 /**
  * For each input that has code in the trial build, the globals that it uses without testing for them. A file that tests for
- * one has a way to do without it. Buffer is judged by each use, since an unneeded polyfill does no harm there.
+ * one has a way to do without it. Buffer is judged by each use.
  */
 export function neededGlobals(bundle: string, inputs: ReadonlySet<string>): Map<string, Set<GlobalName>> {
   const needed = new Map<string, Set<GlobalName>>();
@@ -24,6 +24,15 @@ export function neededGlobals(bundle: string, inputs: ReadonlySet<string>): Map<
     needed.set(input, new Set(NAMES.filter((name) => hasUnguardedUse(lines, name))));
   }
   return needed;
+}
+
+/** The inputs that name the global Buffer at all. One that only tests for it would take another way than in Node without it. */
+export function namingBuffer(bundle: string, inputs: ReadonlySet<string>): string[] {
+  const name = new RegExp(
+    `${RegExp.escape(markOf("Buffer"))}|\\b(globalThis|global|self|window)\\??\\.Buffer\\b`,
+  );
+  return [...linesByInput(bundle, inputs)]
+    .flatMap(([input, lines]) => lines.some((line) => name.test(line)) ? [input] : []);
 }
 
 /** The inputs that use `document` outside any function or block, and so cannot even be loaded. */

@@ -11,6 +11,7 @@ export interface Gap {
 }
 
 const PACKAGES_NAMED_MAX = 10;
+const SERVER_ADVICE = "For a job that needs more, write a server, which runs on real Deno: lux9 server new";
 
 /** The warnings to print. It throws for a gap that is certain. `installFailure` is why the polyfills are missing, if they are. */
 export function reportGaps(gaps: readonly Gap[], installFailure: string | undefined): string {
@@ -22,7 +23,8 @@ export function reportGaps(gaps: readonly Gap[], installFailure: string | undefi
     throw new NineError(
       "ENOSYS",
       `${certain.asker} imports ${certain.feature}, which a translator does not have. ${
-        advice ?? "Read the input that the function receives, or a granted file with Lux9.readFile"
+        advice ??
+          `Read the input that the function receives, or a granted file with Lux9.readFile. ${SERVER_ADVICE}`
       }`,
     );
   }
@@ -36,7 +38,7 @@ export function reportGaps(gaps: readonly Gap[], installFailure: string | undefi
     "Warning: a translator does not have these modules and globals. A run fails if it reaches the code that uses them.",
     ...named,
     ...lines.length > named.length ? [`  and ${lines.length - named.length} more packages`] : [],
-    ...advice ? [advice] : [],
+    advice ?? SERVER_ADVICE,
     "",
   ].join("\n");
 }

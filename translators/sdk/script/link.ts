@@ -2,12 +2,12 @@
 import { resolve } from "node:path";
 import type { BuildOptions, BuildResult, Message, PluginBuild } from "esbuild";
 import { withRequireNotes } from "./dynamic_require.ts";
-import { loadingWithDocument, MARKS, neededGlobals } from "./free_globals.ts";
+import { loadingWithDocument, MARKS, namingBuffer, neededGlobals } from "./free_globals.ts";
 import type { InstalledPackage, ModuleGraph } from "./module_graph.ts";
 import { Packages, titleOf } from "./packages.ts";
 import { NODE_GLOBALS, usesNodeGlobals, withPlainTests } from "./node_globals.ts";
 import { type PolyfillPackages, sourceFile } from "./polyfills.ts";
-import { REMOTE, Resolver, SCRIPT, UNAVAILABLE } from "./resolver.ts";
+import { POLYFILL, REMOTE, Resolver, SCRIPT, UNAVAILABLE } from "./resolver.ts";
 import type { Gap } from "./gaps.ts";
 import { type Trial, Variants } from "./variants.ts";
 
@@ -34,7 +34,12 @@ export interface Linked {
 }
 
 /** The script or one of its packages has errors. The message lists them. */
-export class LinkFailure extends Error {}
+export class LinkFailure extends Error {
+  /** `lackingExports` are the inputs that lack an imported name. */
+  constructor(message: string, readonly lackingExports: readonly string[]) {
+    super(message);
+  }
+}
 
 const DEFINED = {
   ...NODE_GLOBALS,
@@ -83,9 +88,16 @@ class Linker {
       gapsOf: (trial) => this.#gapsOf(trial),
       ownerOf: (input) => this.#ownerOf(input),
     });
-    const trial = await variants.choose(await this.#trial());
-    const hasBuffer = trial.needed.values().some((names) => names.has("Buffer")) &&
+    const trial = await variants.choose(await this.#firstTrial());
+    const wantingBuffer = trial.namingBuffer.filter((input) => !this.#isPolyfill(input));
+    const hasBuffer =
+      (wantingBuffer.length > 0 || trial.needed.values().some((names) => names.has("Buffer"))) &&
       await this.resolver.hasPolyfill("buffer");
+    const bufferGaps = wantingBuffer.map((input) => ({
+      asker: this.#askerOf(input),
+      feature: "Buffer",
+      isCertain: false,
+    }));
     const { outputFiles } = await this.#build({
       ...hasBuffer && { entryPoints: [], stdin: { contents: entryWithBuffer(trial.exports) } },
       ...trial.usesNodeGlobals && { banner: { js: await sourceFile("globals") } },
@@ -99,7 +111,7 @@ class Linker {
       code: this.#asInNode(withRequireNotes(withPlainTests(textOf(".js")))),
       map: JSON.parse(textOf(".js.map")),
       exports: trial.exports,
-      gaps: [...this.#gapsOf(trial), ...variants.gaps].filter(({ feature }) =>
+      gaps: [...this.#gapsOf(trial), ...bufferGaps, ...variants.gaps].filter(({ feature }) =>
         !(feature === "Buffer" && hasBuffer)
       ),
       installFailure: this.resolver.installFailure,
@@ -121,7 +133,7 @@ class Linker {
     const gaps: Gap[] = [];
     for (const [input, names] of needed) {
       const owner = this.#ownerOf(input);
-      const asker = owner ? titleOf(owner) : input.replace(`${REMOTE}:`, "");
+      const asker = this.#askerOf(input);
       const isOwn = !owner && !input.startsWith(`${REMOTE}:`);
       for (const { path, kind } of inputs[input].imports) {
         if (!path.startsWith(`${UNAVAILABLE}:`) || !needed.has(path)) continue;
@@ -135,8 +147,24 @@ class Linker {
     return gaps;
   }
 
+  /** Some packages have only a stub for browsers. One that lacks an imported name gets its variant for Node. */
+  async #firstTrial(): Promise<Trial> {
+    const { withoutBrowser } = this.resolver;
+    for (;;) {
+      try {
+        return await this.#trial();
+      } catch (thrown) {
+        if (!(thrown instanceof LinkFailure)) throw thrown;
+        const owners = thrown.lackingExports.flatMap((input) => this.#ownerOf(input) ?? [])
+          .filter((owner) => this.packages.hasNodeVariant(owner) && !withoutBrowser.has(owner.folder));
+        if (owners.length === 0) throw thrown;
+        for (const { folder } of owners) withoutBrowser.add(folder);
+      }
+    }
+  }
+
   async #trial(): Promise<Trial> {
-    const { outputFiles, metafile: { inputs, outputs } } = await this.#build({
+    const { outputFiles, warnings, metafile: { inputs, outputs } } = await this.#build({
       define: { ...DEFINED, ...MARKS },
     });
     const { text } = outputFiles.find(({ path }) => path.endsWith(".js"))!;
@@ -147,6 +175,8 @@ class Linker {
       usesNodeGlobals: usesNodeGlobals(text),
       needed: neededGlobals(text, names),
       loadingWithDocument: loadingWithDocument(text, names),
+      namingBuffer: namingBuffer(text, names),
+      lackingExports: lackingExports(warnings),
     };
   }
 
@@ -169,6 +199,7 @@ class Linker {
         conditions: ["worker", "module"],
         tsconfigRaw: config,
         logLevel: "silent",
+        logOverride: { "import-is-undefined": "warning" },
         plugins: [{ name: "lux9", setup: (build: PluginBuild) => this.resolver.setup(build) }],
       });
     } catch (thrown) {
@@ -179,8 +210,19 @@ class Linker {
           `error: ${text}\n${location ? `    at ${location.file}:${location.line}\n` : ""}`
         )
           .join(""),
+        lackingExports(errors),
       );
     }
+  }
+
+  #askerOf(input: string): string {
+    const owner = this.#ownerOf(input);
+    return owner ? titleOf(owner) : input.replace(`${REMOTE}:`, "");
+  }
+
+  #isPolyfill(input: string): boolean {
+    return input.startsWith(POLYFILL) ||
+      this.resolver.polyfillFolders.has(this.#ownerOf(input)?.folder ?? "");
   }
 
   #pathOf(input: string): string {
@@ -192,6 +234,13 @@ class Linker {
   #ownerOf(input: string): InstalledPackage | undefined {
     return this.packages.ownerOf(this.#pathOf(input));
   }
+}
+
+/** esbuild names the file that lacks an export only in the text of its message. */
+function lackingExports(messages: readonly Message[]): string[] {
+  return messages.flatMap(({ text }) =>
+    /(?:no matching export in|because the file) "([^"]+)"/i.exec(text)?.[1] ?? []
+  );
 }
 
 /** The polyfill makes Buffer a global, so it must run before any code of the script. */

@@ -50,6 +50,7 @@ const ALMOST_COMPLETE = [
   "path",
   "querystring",
   "stream",
+  "tty",
   "url",
   "util",
   "zlib",

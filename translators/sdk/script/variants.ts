@@ -15,6 +15,9 @@ export interface Trial {
   /** Only the inputs that have code in the bundle. */
   readonly needed: Map<string, Set<GlobalName>>;
   readonly loadingWithDocument: Set<string>;
+  readonly namingBuffer: readonly string[];
+  /** The inputs that lack an export which the code reads, as in `import * as a from "a"; a.b`. */
+  readonly lackingExports: readonly string[];
 }
 
 interface TrialBuilder {
@@ -34,7 +37,21 @@ export class Variants {
 
   /** Leaves the choices in the resolver, and returns the trial that has them. */
   async choose(first: Trial): Promise<Trial> {
-    return await this.#withBuffer(await this.#withoutDocument(first));
+    return await this.#withBuffer(await this.#withoutDocument(await this.#withExports(first)));
+  }
+
+  /** Gives each package whose browser variant lacks a member its other variant, if only that one has it. */
+  async #withExports(first: Trial): Promise<Trial> {
+    const foldersOf = ({ lackingExports }: Trial) =>
+      new Set(lackingExports.flatMap((input) => this.build.ownerOf(input)?.folder ?? []));
+    let trial = first;
+    for (const folder of foldersOf(first)) {
+      const other = await this.#trialForNode([folder]);
+      if (!other || foldersOf(other).has(folder)) continue;
+      this.resolver.withoutBrowser.add(folder);
+      trial = other;
+    }
+    return trial;
   }
 
   /** Gives each package whose browser variant needs `document` its other variant, if that is better. */
