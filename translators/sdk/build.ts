@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { userInfo } from "node:os";
 import { basename, dirname, isAbsolute, join, normalize } from "node:path";
 import { z } from "zod";
+import { shellWord } from "../../lib/text/shell_word.ts";
 import { exists, NineError, reasonOf } from "../../os/mod.ts";
-import { recordBuild, sourcesOf } from "./build_record.ts";
+import { compilerInputs } from "./compiler_inputs.ts";
+import { backdatedSource, recordBuild, sourcesOf } from "./build_record.ts";
 import { bundle } from "./script/bundle.ts";
 import type { RunTool } from "./script/bundler_deno.ts";
 import type { WasmEngine } from "../engine/mod.ts";
@@ -36,6 +38,8 @@ const MODULE = "module.wasm";
 const BYTES_MAX = 64 * 1024;
 /** How long to wait for a compiler's remaining output after it exits. */
 const REST_MS = 500;
+/** These tools take a source for unchanged if it is older than their output. */
+const TRUSTING_TIMES = ["cargo", "make", "ninja"];
 const WASM_MAGIC = [0x00, 0x61, 0x73, 0x6d];
 
 /** The checked `build.json` of a folder. */
@@ -88,23 +92,39 @@ export async function buildTranslator(
   const module = join(folder, MODULE);
   const run = toolRunner(folder, options, environment);
   if (script !== undefined) {
-    const sources = await sourcesOf(folder);
+    const before = { startedMs: Date.now(), sources: await sourcesOf(folder) };
     const main = join(folder, script);
     if (!exists(main)) throw new NineError("ENOENT", `${main} is missing: build.json names it as the script`);
-    const bytes = script.endsWith(".py")
-      ? await bundlePython(main, await readParameters(folder), pythonTools(run, options))
-      : (await bundle(folder, script, run, options)).bytes;
+    const { bytes, inputs } = script.endsWith(".py")
+      ? {
+        bytes: await bundlePython(main, await readParameters(folder), pythonTools(run, options)),
+        inputs: [],
+      }
+      : await bundle(folder, script, run, options);
     await Deno.writeFile(module, bytes);
-    await recordBuild(folder, sources);
+    await recordBuild(folder, inputs, before);
     return module;
   }
+  const backdated = TRUSTING_TIMES.includes(basename(command[0])) ? await backdatedSource(folder) : undefined;
+  if (backdated !== undefined) {
+    const path = join(folder, backdated);
+    throw new NineError(
+      "ESTALE",
+      `${path} has changed, but its time is before the last build, so ${
+        command[0]
+      } would keep its older copy: ` +
+        `run touch ${shellWord(path)}`,
+    );
+  }
+  // Another command may generate sources, so a save during it cannot be told from its own work.
+  const isCompiler = ["cargo", "go"].includes(basename(command[0]));
+  const before = isCompiler ? { startedMs: Date.now(), sources: await sourcesOf(folder) } : undefined;
   const code = await run(command, {});
   if (code !== 0) throw new NineError("EIO", `${command.join(" ")} in ${folder} failed with code ${code}`);
   const built = join(folder, output);
   await checkModule(built);
   if (built !== module) await Deno.copyFile(built, module);
-  // Not the sources from before, since a command may generate some.
-  await recordBuild(folder);
+  await recordBuild(folder, await compilerInputs(await Deno.realPath(folder), output, run), before);
   return module;
 }
 

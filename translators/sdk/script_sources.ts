@@ -1,6 +1,7 @@
 import { dirname, join } from "node:path";
 import { ignoreErrno } from "../../os/mod.ts";
 import { requirementFiles } from "./python/requirements.ts";
+import { ProjectPackages } from "./script/project_packages.ts";
 import { pythonSources } from "./python/sources.ts";
 
 const RELATIVE_IMPORT = /\b(?:from|import|require)[\s(]*["'](\.\.?\/[^"'\n\0]+)["']/g;
@@ -15,5 +16,7 @@ export async function scriptSources(script: string): Promise<string[]> {
     const text = await ignoreErrno(["ENOENT", "EISDIR"], Deno.readTextFile(path)) ?? "";
     for (const [, imported] of text.matchAll(RELATIVE_IMPORT)) paths.add(join(dirname(path), imported));
   }
-  return [...paths];
+  // The build reports a broken package.json.
+  const project = await ProjectPackages.of(dirname(script)).catch(() => undefined);
+  return [...paths, ...project?.files ?? []];
 }

@@ -83,6 +83,12 @@ export async function stampsBelow(
   return stamps;
 }
 
+/** The names of a folder's sources, in order. */
+export async function namesIn(folder: string): Promise<string[]> {
+  const entries = await ignoreErrno(["ENOENT", "EACCES"], Array.fromAsync(Deno.readDir(folder))) ?? [];
+  return entries.map(({ name }) => name).filter((name) => !MADE.has(name) && !NO_SOURCE.test(name)).sort();
+}
+
 /** Deno gives the ctime in whole seconds. A racy file gets a stamp that never repeats, so it is hashed again at the next look. */
 function stampOf(path: string, { ino, size, ctime }: Deno.FileInfo): string {
   const ctimeSec = Math.floor(Number(ctime) / 1000);

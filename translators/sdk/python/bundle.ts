@@ -23,7 +23,7 @@ import { PYTHON_VERSION, pythonInterpreter } from "./interpreter.ts";
 import { pipInstall } from "./pip.ts";
 import { pythonSources } from "./sources.ts";
 import { nativePackages } from "./native_packages.ts";
-import { requirementFiles, REQUIREMENTS } from "./requirements.ts";
+import { REQUIREMENTS, requirementsOf } from "./requirements.ts";
 import { bytesText } from "../../../lib/text/bytes_text.ts";
 import { statOf } from "../source_watch.ts";
 
@@ -79,7 +79,9 @@ async function packagesOf(
   const list = join(folder, REQUIREMENTS);
   if (!exists(list)) return [];
   const key = [PYTHON_VERSION, SELECTION, list];
-  for (const path of await requirementFiles(folder)) {
+  const { files, problems } = await requirementsOf(folder);
+  if (problems.length > 0) throw new NineError("EINVAL", problems.join("\n"));
+  for (const path of files) {
     if (statOf(path)?.isFile) key.push(path, hashOf(await Deno.readFile(path)));
   }
   const packed = await buildOnce(cache, key, async (work) => {

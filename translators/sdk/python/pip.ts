@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { NineError } from "../../../os/mod.ts";
 import { findTool } from "../find_tool.ts";
 import type { Tool } from "../languages.ts";
@@ -34,7 +35,7 @@ const PIP: Tool = {
   install: "on Debian, apt-get install python3 python3-pip",
 };
 
-/** Unpacks wheels into the folder `target`. No package's code runs, and the machine's Python stays as it is. */
+/** Unpacks wheels into the folder `target`. Only a local package's own build runs code, and the machine's Python stays as it is. */
 export async function pipInstall(
   what: string,
   args: readonly string[],
@@ -55,7 +56,17 @@ export async function pipInstall(
     ...pythonVersion ? [`--python-version=${pythonVersion}`] : [],
   ];
   const command = pipCommand(pythonVersion && markersFor(pythonVersion));
+  // setuptools would reuse the folder `build` of a local package, which keeps deleted files, and trusts the times of the others.
+  const scratch = await Deno.makeTempDir({ prefix: "lux9-" });
+  await using work = new AsyncDisposableStack();
+  work.defer(() => Deno.remove(scratch, { recursive: true }));
+  const settings = join(scratch, "setup.cfg");
+  await Deno.writeTextFile(
+    settings,
+    `[build]\nbuild_base = ${scratch}/build\n[aliases]\nbdist_wheel = clean --all bdist_wheel\n`,
+  );
   const code = await run([...command, "install", ...flags, ...args], {
+    DIST_EXTRA_CONFIG: settings,
     PIP_DISABLE_PIP_VERSION_CHECK: "1",
     PIP_ROOT_USER_ACTION: "ignore",
     // These settings of a user's would refuse --target.

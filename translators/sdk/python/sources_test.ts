@@ -41,10 +41,23 @@ Deno.test("a Python project is stale after a change of any file that its build r
     "main.py": 'import own\nlux9_files = ["t"]',
     "own/__init__.py": "",
     "t/old": "",
-    "requirements.txt": "-r lists/base.txt # shared\n./one.whl\n--no-index --find-links=wheels",
+    "requirements.txt":
+      "-r lists/base.txt # shared\n./one.whl\n--no-index --find-links=wheels\n./lib[fast] ; python_version > '3'\nb @ file:b.tar.gz",
+    "lib/pyproject.toml": "",
     "lists/base.txt": "--constraint pins.txt",
   });
-  for (const name of ["t/old", "t/new", "own/words", "lists/pins.txt", "one.whl", "wheels/two.whl"]) {
+  for (
+    const name of [
+      "t/old",
+      "t/new",
+      "own/words",
+      "lists/pins.txt",
+      "one.whl",
+      "wheels/two.whl",
+      "lib/src/a/data.txt",
+      "b.tar.gz",
+    ]
+  ) {
     await recordBuild(folder.path);
     await write(folder.path, { [name]: "changed" });
     assert.equal(await changedSource(folder.path), name);

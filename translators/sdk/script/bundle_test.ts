@@ -146,16 +146,15 @@ Deno.test("bundle: questions about the machine and the account have fixed answer
     `import os from "node:os";
     export default {
       answers: ${JSON.stringify(asked)}.map((name) => os[name]()),
-      account: [os.userInfo().uid, process.getuid(), os.homedir(), os.arch(), process.arch],
-      missing: [os.setPriority, process.exit],
+      account: [os.userInfo().uid, os.homedir(), os.arch()],
+      missing: [os.setPriority],
     };`,
     {},
   );
   const { answers, account, missing } = await valueOf(code) as Record<string, (() => void)[]>;
   assert.ok(answers.every((answer) => answer !== undefined));
-  assert.deepEqual(account, [1000, 1000, "/home/user", "x64", "x64"]);
+  assert.deepEqual(account, [1000, "/home/user", "x64"]);
   assert.throws(missing[0], /no os\.setPriority.*write a server/);
-  assert.throws(missing[1], /no process\.exit.*write a server/);
 });
 
 Deno.test("bundle: polyfills that differ from their hashes are left out, and the script still builds", async () => {

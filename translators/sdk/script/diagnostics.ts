@@ -1,5 +1,6 @@
 /** Reads the errors that `deno check` prints. */
 import { stripVTControlCharacters } from "node:util";
+import type { ProjectPackages } from "./project_packages.ts";
 
 /** Deno's hints name its own flags and commands, which lux9 does not have. */
 const FOREIGN_HINT = /--no-check|--(unstable-)?sloppy-imports|`deno |may still work|still might work/;
@@ -16,11 +17,14 @@ export function onlyLacksAnnotations(printed: string): boolean {
   ) ?? false;
 }
 
-export function withOwnAdvice(printed: string): string {
+export function withOwnAdvice(printed: string, project: ProjectPackages): string {
   const kept = printed.split("\n").filter((line) => !FOREIGN_HINT.test(line)).join("\n");
   if (printed.includes("Cannot find name 'Buffer'")) {
     return `${kept.trimEnd()}\nFor the types of Buffer, write import { Buffer } from "node:buffer"\n`;
   }
   const [, bare] = /"([\w@][\w@./-]*)" not (?:a dependency|prefixed)/.exec(printed) ?? [];
+  const name = /^(?:@[^/]+\/)?[^/]+/.exec(bare ?? "")?.[0] ?? /npm package '([^']+)'/.exec(printed)?.[1];
+  const advice = name && project.adviceFor(name);
+  if (advice) return `${kept.trimEnd()}\n${advice}\n`;
   return bare ? `${kept.trimEnd()}\nWrite "npm:${bare}" for a package, or "./${bare}" for a file\n` : kept;
 }

@@ -1,5 +1,5 @@
 /** Joins a script and its packages into one ES module with esbuild. */
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
 import type { BuildOptions, BuildResult, Message, PluginBuild } from "esbuild";
 import { withRequireNotes } from "./dynamic_require.ts";
 import { loadingWithDocument, MARKS, namingBuffer, neededGlobals } from "./free_globals.ts";
@@ -8,6 +8,7 @@ import { Packages, titleOf } from "./packages.ts";
 import { NODE_GLOBALS, usesNodeGlobals, withPlainTests } from "./node_globals.ts";
 import { type PolyfillPackages, sourceFile } from "./polyfills.ts";
 import { POLYFILL, REMOTE, Resolver, SCRIPT, UNAVAILABLE } from "./resolver.ts";
+import type { ProjectPackages } from "./project_packages.ts";
 import type { Gap } from "./gaps.ts";
 import { type Trial, Variants } from "./variants.ts";
 
@@ -19,6 +20,7 @@ export interface LinkOptions {
   readonly home: string;
   readonly temporary: string;
   readonly graph: ModuleGraph;
+  readonly project: ProjectPackages;
   /** JSON with comments, whose `compilerOptions` say how to compile JSX and decorators. */
   readonly config: string;
   readonly installPolyfills: () => Promise<PolyfillPackages>;
@@ -29,6 +31,8 @@ export interface Linked {
   /** Its sources are relative to `home`. */
   readonly map: { sources: string[]; mappings: string };
   readonly exports: string[];
+  /** The files that esbuild has read. */
+  readonly inputs: readonly string[];
   readonly gaps: readonly Gap[];
   readonly installFailure: string | undefined;
 }
@@ -89,6 +93,11 @@ class Linker {
       ownerOf: (input) => this.#ownerOf(input),
     });
     const trial = await variants.choose(await this.#firstTrial());
+    const inputs = Object.keys(trial.inputs).filter((input) => !this.#isPolyfill(input));
+    const owners = inputs.flatMap((input) => this.#ownerOf(input) ?? []);
+    for (const { name, version, folder } of owners) {
+      if (!folder.includes("/node_modules/")) this.options.project.checkUnchanged(name, version);
+    }
     const wantingBuffer = trial.namingBuffer.filter((input) => !this.#isPolyfill(input));
     const hasBuffer =
       (wantingBuffer.length > 0 || trial.needed.values().some((names) => names.has("Buffer"))) &&
@@ -111,6 +120,12 @@ class Linker {
       code: this.#asInNode(withRequireNotes(withPlainTests(textOf(".js")))),
       map: JSON.parse(textOf(".js.map")),
       exports: trial.exports,
+      inputs: [
+        ...inputs.filter((input) => !input.startsWith(`${REMOTE}:`))
+          // The name of a file that is imported with attributes ends with them.
+          .map((input) => this.#pathOf(input.replace(/ with \{.*\}$/, ""))),
+        ...new Set(owners.map(({ folder }) => join(folder, "package.json"))),
+      ],
       gaps: [...this.#gapsOf(trial), ...bufferGaps, ...variants.gaps].filter(({ feature }) =>
         !(feature === "Buffer" && hasBuffer)
       ),

@@ -36,6 +36,11 @@ export class Packages {
     return folder ? { name, version: "", folder, dependencies: [] } : undefined;
   }
 
+  /** False for a package that only the project's node_modules has. */
+  isFromDeno({ folder }: InstalledPackage): boolean {
+    return this.#byFolder.has(folder);
+  }
+
   /** The package that `owner` means by a name. As in Deno, a name that it does not list may be any package of the build. */
   dependency(owner: InstalledPackage, name: string): InstalledPackage | undefined {
     if (name === owner.name && !owner.dependencies.some((one) => one.name === name)) return owner;

@@ -5,6 +5,7 @@ import { reasonOf } from "../../../os/mod.ts";
 import { withPlainRequires } from "./dynamic_require.ts";
 import { type GraphModule, type InstalledPackage, type ModuleGraph, pathOrUrl } from "./module_graph.ts";
 import type { Packages } from "./packages.ts";
+import type { ProjectPackages } from "./project_packages.ts";
 import { type PolyfillPackages, polyfillSource, sourceFile } from "./polyfills.ts";
 
 /** esbuild's namespace for the polyfills' own sources. */
@@ -36,6 +37,7 @@ type Resolve = PluginBuild["resolve"];
 export interface ResolverOptions {
   readonly graph: ModuleGraph;
   readonly packages: Packages;
+  readonly project: ProjectPackages;
   readonly installPolyfills: () => Promise<PolyfillPackages>;
   /** esbuild's resolution without the field and the condition `browser`. */
   readonly resolveForNode: Resolve;
@@ -90,7 +92,18 @@ export class Resolver {
     if (place.startsWith("node:")) return await this.#nodeModule(place, args);
     if (place.startsWith("npm:")) {
       const installed = this.options.graph.packageOf(module);
-      return installed && await this.#inPackage(installed, PACKAGE_IMPORT.exec(place)![2], args, resolve);
+      if (!installed) return undefined;
+      const { project } = this.options;
+      const subpath = PACKAGE_IMPORT.exec(place)![2];
+      // Only an import with a version can mean the registry's package instead of the project's.
+      const isPlain = args.path.replace(/^npm:\/?/, "") === installed.name + subpath &&
+        args.path.startsWith("npm:");
+      const advice = isPlain && project.adviceFor(installed.name);
+      if (advice) return { errors: [{ text: advice }] };
+      const parent = isPlain && project.parentOf(installed.name);
+      return parent
+        ? await this.#inFolder(installed.name + subpath, parent, undefined, args, resolve)
+        : await this.#inPackage(installed, subpath, args, resolve);
     }
     if (!place.startsWith("/")) return module.local ? { path: place, namespace: REMOTE } : undefined;
     // In a project with its own node_modules, Deno has chosen a file by conditions that are not the sandbox's.
@@ -129,6 +142,11 @@ export class Resolver {
     const path = (replacement ?? args.path).replace(/^process\/$/, "process");
     if (isBuiltin(path)) return await this.#nodeModule(path, args);
     const [, name, subpath] = PACKAGE_IMPORT.exec(path) ?? [];
+    // A package in node_modules gets its dependencies from there, although Deno has downloaded them too.
+    if (!packages.isFromDeno(owner)) {
+      const near = await this.#inFolder(path, args.resolveDir, undefined, args, resolve);
+      if (!near.errors?.length) return near;
+    }
     const dependency = name === undefined ? undefined : packages.dependency(owner, name);
     const found = dependency
       ? await this.#inPackage(dependency, subpath, args, resolve)
@@ -151,6 +169,11 @@ export class Resolver {
     args: OnResolveArgs,
     resolve: Resolve,
   ): Promise<OnResolveResult> {
+    // The copy in the project's node_modules may be patched. The polyfills keep their pinned copies.
+    const isForPolyfill = args.namespace !== "file" && args.namespace !== REMOTE ||
+      this.polyfillFolders.has(this.options.packages.ownerOf(args.importer)?.folder ?? "");
+    const parent = !isForPolyfill && this.options.project.parentOf(installed.name, installed.version);
+    if (parent) return await this.#inFolder(installed.name + subpath, parent, undefined, args, resolve);
     const folder = await this.options.packages.linkedIn(installed);
     return await this.#inFolder(installed.name + subpath, folder, installed, args, resolve);
   }
