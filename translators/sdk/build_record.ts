@@ -105,7 +105,7 @@ export async function sourcesOf(folder: string): Promise<Sources> {
  */
 export async function recordBuild(
   folder: string,
-  read: readonly string[] = [],
+  read?: readonly string[],
   before?: { startedMs: number; sources: Sources },
 ): Promise<void> {
   const top = await Deno.realPath(folder);
