@@ -9,20 +9,21 @@ export interface MemoryView {
 
 const NO_MEMORY: MemoryView = { bytes: new Uint8Array(0), view: new DataView(new ArrayBuffer(0)) };
 const NAME = new TextEncoder().encode("memory");
-/** Slots of the pool that this Worker has seen, with the size of the last look. */
+/** One view is kept for each slot of the pool, and for each size that a guest has grown to there. */
 const VIEWS_MAX = 32;
 
 /**
  * Finds the memory of the guest that runs, and looks at it anew each time the guest was entered: it may have grown.
  * A view is made for a base and a size, and to make one takes microseconds; so it is kept for the next guest in the same
- * slot of the pool. It is handed out only while a guest has memory of that size there.
+ * slot of the pool. It is handed out only while a guest has memory of that size there. V8 also counts each new view as
+ * allocated memory, and collects all garbage after about 64 MB of them.
  */
 export class GuestMemory {
   readonly #native: Native;
   /** sizeof(wasmtime_extern_t); a wasmtime_memory_t begins at 8. */
   readonly #extern = new Uint8Array(32);
   readonly #memory = this.#extern.subarray(8, 32);
-  readonly #kept = new Map<number, { size: number; memory: MemoryView }>();
+  readonly #kept = new Map<string, MemoryView>();
   #context: Deno.PointerValue = null;
   #isFound = false;
   #size = -1;
@@ -83,13 +84,13 @@ export class GuestMemory {
   }
 
   #viewOf(base: NonNullable<Deno.PointerValue>, size: number): MemoryView {
-    const key = Number(Deno.UnsafePointer.value(base));
+    const key = `${Deno.UnsafePointer.value(base)} ${size}`;
     const kept = this.#kept.get(key);
-    if (kept?.size === size) return kept.memory;
+    if (kept) return kept;
     const buffer = Deno.UnsafePointerView.getArrayBuffer(base, size);
     const memory = { bytes: new Uint8Array(buffer), view: new DataView(buffer) };
     if (this.#kept.size >= VIEWS_MAX) this.#kept.clear();
-    this.#kept.set(key, { size, memory });
+    this.#kept.set(key, memory);
     return memory;
   }
 }
