@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
-import { closeSync, lstatSync, openSync, rmdirSync, writeFileSync } from "node:fs";
+import { lstatSync, rmdirSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
+import { writeAllSync } from "../../../lib/io/write_all.ts";
 import {
   Errno,
   errnoOf,
@@ -10,10 +11,11 @@ import {
   NineError,
   removeQuietly,
 } from "../../../os/mod.ts";
+import { AT, c, errno, hasLibc } from "../../../os/libc/mod.ts";
 import {
-  addToJournal,
   type Copy,
   isInside,
+  Journal,
   readJournal,
   readRecord,
   RECORD_NAME,
@@ -21,6 +23,7 @@ import {
 } from "./mirror_record.ts";
 
 const PIECE_BYTES = 64 * 1024;
+const utf8 = new TextEncoder();
 
 type Pieces = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
@@ -43,15 +46,18 @@ export class Mirror {
   #report: MirrorReport = { written: 0, removed: 0, kept: [] };
   #isUnsaved = false;
   #temporaries = 0;
+  readonly #journal: Journal;
   /** The files that equal an output in this pass, but are not recorded as copies. */
   unrecorded: string[] = [];
 
   constructor(readonly folder: string, readonly top: string) {
     this.#source = sourceOf(top);
+    this.#journal = new Journal(folder);
   }
 
   /** Removes the copies of former outputs. Those at and below `uncertain` stay. The report fills during the pass. */
   begin(outputs: readonly string[], uncertain: readonly string[]): MirrorReport {
+    this.#journal.close();
     Deno.mkdirSync(this.folder, { recursive: true });
     this.#copies = readRecord(this.folder);
     this.#recover();
@@ -91,7 +97,7 @@ export class Mirror {
     Deno.mkdirSync(dirname(target), { recursive: true });
     const temporaryName = join(dirname(name), `.lux9-${Deno.pid}-${this.#temporaries++}`);
     const temporary = join(this.folder, temporaryName);
-    addToJournal(this.folder, { temporary: temporaryName, pid: Deno.pid });
+    this.#journal.add({ temporary: temporaryName, pid: Deno.pid });
     this.#isUnsaved = true;
     try {
       const fetched = await writePieces(temporary, contents);
@@ -105,7 +111,7 @@ export class Mirror {
           `${target} exists, and lux9 compute did not write it: move it away or remove it`,
         );
       }
-      addToJournal(this.folder, { name, copy: { source: this.#source, hash: fetched } });
+      this.#journal.add({ name, copy: { source: this.#source, hash: fetched } });
       Deno.renameSync(temporary, target);
       this.#set(name, { hash: fetched, stamp: stampOf(target) });
       this.#report.written++;
@@ -249,6 +255,7 @@ export class Mirror {
   }
 
   #save(): void {
+    this.#journal.close();
     if (this.#isUnsaved) writeRecord(this.folder, this.#copies);
     this.#isUnsaved = false;
   }
@@ -261,7 +268,15 @@ function sourceOf(top: string): string {
 /** In place of a stamp or hash, for a folder or a link. */
 const NO_FILE = "no file";
 
+/** The error that `lstatSync` makes for a missing file costs many times as much as the system call. */
+function isMissing(path: string): boolean {
+  if (!hasLibc()) return false;
+  const name = utf8.encode(`${path}\0`);
+  return c.faccessat(AT.FDCWD, name, 0, AT.SYMLINK_NOFOLLOW) !== 0 && errno() === Errno.ENOENT;
+}
+
 function stampOf(path: string): string | undefined {
+  if (isMissing(path)) return undefined;
   try {
     const stats = lstatSync(path, { throwIfNoEntry: false });
     return stats && (stats.isFile() ? `${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}` : NO_FILE);
@@ -281,14 +296,10 @@ function hashFile(path: string): string {
 /** Returns the hash of what it wrote, as the output may have changed since it was computed. */
 async function writePieces(target: string, contents: Pieces): Promise<string> {
   const hash = createHash("sha256");
-  const fd = openSync(target, "w");
-  try {
-    for await (const piece of contents) {
-      hash.update(piece);
-      writeFileSync(fd, piece);
-    }
-  } finally {
-    closeSync(fd);
+  using file = Deno.createSync(target);
+  for await (const piece of contents) {
+    hash.update(piece);
+    writeAllSync(file, piece);
   }
   return hash.digest("hex");
 }

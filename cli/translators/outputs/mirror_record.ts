@@ -1,10 +1,12 @@
 import { join } from "node:path";
 import { z } from "zod";
+import { writeAllSync } from "../../../lib/io/write_all.ts";
 import { exists, NineError, removeQuietly, replaceFileSync } from "../../../os/mod.ts";
 
 export const RECORD_NAME = ".lux9-outputs.json";
 /** The journal of the copies that a pass has begun since the record was written. It is left behind only if the pass is interrupted. */
 const JOURNAL_NAME = ".lux9-outputs.journal";
+const utf8 = new TextEncoder();
 
 const COPY = z.object({
   /** Stands for the path that the command was given, so that several commands can share a folder. */
@@ -46,8 +48,22 @@ export function writeRecord(folder: string, copies: ReadonlyMap<string, Copy>): 
   removeQuietly(join(folder, JOURNAL_NAME));
 }
 
-export function addToJournal(folder: string, intent: Intent): void {
-  Deno.writeTextFileSync(join(folder, JOURNAL_NAME), `\n${JSON.stringify(intent)}`, { append: true });
+/** Appends to the journal of a folder. The file stays open between entries, as a pass adds two for each copy. */
+export class Journal {
+  #file: Deno.FsFile | undefined;
+
+  constructor(readonly folder: string) {}
+
+  add(intent: Intent): void {
+    this.#file ??= Deno.openSync(join(this.folder, JOURNAL_NAME), { create: true, append: true });
+    writeAllSync(this.#file, utf8.encode(`\n${JSON.stringify(intent)}`));
+  }
+
+  /** Call this before the file is removed. A later entry opens it again. */
+  close(): void {
+    this.#file?.close();
+    this.#file = undefined;
+  }
 }
 
 export function readJournal(folder: string): Intent[] {

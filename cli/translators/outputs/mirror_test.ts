@@ -4,7 +4,7 @@ import { readdirSync } from "node:fs";
 import { inFolder } from "../../../tests/support/lux9_command.ts";
 import { Mirror, type MirrorReport } from "./mirror.ts";
 import { untilSettled } from "./settle.ts";
-import { addToJournal } from "./mirror_record.ts";
+import { Journal } from "./mirror_record.ts";
 
 /** An output whose text is null fails. */
 async function pass(
@@ -71,7 +71,9 @@ Deno.test("Mirror owns exactly the files that an interrupted pass has written", 
     for (const name of ["changed", "new"]) {
       await interrupted.update(`/site/${name}`, undefined, [Buffer.from("2")]);
     }
-    addToJournal(folder, { temporary: ".lux9-0-1", pid: 0 });
+    const journal = new Journal(folder);
+    journal.add({ temporary: ".lux9-0-1", pid: 0 });
+    journal.close();
     for (const name of ["mine", ".lux9-0-1"]) Deno.writeTextFileSync(`${folder}/${name}`, "other");
     await assert.rejects(pass(folder, { mine: "2" }), { code: "EEXIST" });
     await pass(folder, {});
