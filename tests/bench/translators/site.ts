@@ -8,9 +8,11 @@ import { parseArgs } from "node:util";
 import { Tree } from "../../../9p/mod.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { bytesText } from "../../../lib/text/bytes_text.ts";
+import { cpuMsOf } from "../../../tools/test/surroundings.ts";
 import { mustRun } from "../../interop/command.ts";
-import { inFolder, ok } from "../../support/lux9_command.ts";
+import { inFolder } from "../../support/lux9_command.ts";
 import { TestNode } from "../../support/node.ts";
+import { untilIdle } from "../idle.ts";
 import { cpuName, median, table } from "../report.ts";
 import { LAUNCHER } from "../../../os/mod.ts";
 import { preparePython } from "../../translators/python_home.ts";
@@ -34,6 +36,10 @@ const { values } = parseArgs({
     libraries: { type: "boolean" },
     /** Measures only the first builds with those libraries whose row has this text. */
     only: { type: "string" },
+    /** Measures only the first build of the example. */
+    first: { type: "boolean" },
+    /** The launchers of the versions to compare, such as two bundled programs. Each gets its own table. */
+    launcher: { type: "string", multiple: true, default: [LAUNCHER] },
   },
 });
 
@@ -50,6 +56,8 @@ interface Builder {
   readonly watchFlags?: readonly string[];
   /** The text that it prints after each build in watch mode. */
   readonly finished: string;
+  /** The process id of its node. */
+  readonly node?: number;
   write(name: string, text: string): Promise<unknown>;
 }
 
@@ -90,7 +98,9 @@ async function measure(folder: string, builder: Builder): Promise<Map<string, nu
   for (let i = 0; i < Number(values.posts); i++) {
     await builder.write(`${postName(i)}.md`, postText(`Walk ${i}`, ""));
   }
+  const usedMs = await processorMs(builder.node);
   await time("first build", "Walk", build);
+  times.set("first build, processor time", [await processorMs(builder.node) - usedMs]);
   if (!builder.watchFlags) return medians();
   await time("the command again, after one edit", "Walk", build);
   await using watcher = new Deno.Command(program, {
@@ -113,9 +123,25 @@ async function measure(folder: string, builder: Builder): Promise<Map<string, nu
   return medians();
 }
 
-async function withLux9(folder: string, renderer?: Renderer, name = ""): Promise<Map<string, number>> {
-  await using node = await TestNode.start({ data: "volume" });
+/** Of the commands that have ended, and of a node with its confined processes, once it has no work left in the background. */
+async function processorMs(node: number | undefined): Promise<number> {
+  const processes = [{ pid: Deno.pid }];
+  if (node !== undefined) {
+    await untilIdle(node);
+    processes.push({ pid: node }, ...confinedProcesses(node));
+  }
+  return await cpuMsOf(processes);
+}
+
+async function withLux9(
+  launcher: string,
+  folder: string,
+  renderer?: Renderer,
+  name = "",
+): Promise<Map<string, number>> {
+  await using node = await TestNode.start({ data: "volume", launcher });
   const home = ["--home", node.home];
+  const ok = (...args: string[]) => mustRun(launcher, args, { timeoutMs: 600_000 });
   await cp(BLOG, `${folder}/blog`, {
     recursive: true,
     filter: (path) => !/photos|thumbs|\.md$/.test(path.slice(BLOG.length)),
@@ -127,9 +153,7 @@ async function withLux9(folder: string, renderer?: Renderer, name = ""): Promise
     const isPython = script.endsWith(".py");
     if (isPython) await preparePython(node.home);
     for (const [name, text] of Object.entries(renderer)) await writeFile(`${folder}/script/${name}`, text);
-    await mustRun(LAUNCHER, [...home, "translator", "install", `${folder}/script/${script}`], {
-      timeoutMs: 600_000,
-    });
+    await ok(...home, "translator", "install", `${folder}/script/${script}`);
     const recipe = await Deno.readTextFile(`${BLOG}/site/posts.fn`);
     await writeFile(
       `${folder}/blog/site/posts.fn`,
@@ -141,9 +165,10 @@ async function withLux9(folder: string, renderer?: Renderer, name = ""): Promise
   await ok(...home, "compute", "/data/blog/site");
   await using tree = await Tree.dial(node.socket);
   const times = await measure(folder, {
-    command: [LAUNCHER, ...home, "compute", "/data/blog/site", "--to", "public"],
-    watchFlags: renderer ? undefined : ["--watch"],
+    command: [launcher, ...home, "compute", "/data/blog/site", "--to", "public"],
+    watchFlags: renderer || values.first ? undefined : ["--watch"],
     finished: "written",
+    node: node.pid,
     write: (name, text) => tree.writeFile(`/data/blog/${name}`, text),
   });
   if (renderer) {
@@ -158,7 +183,7 @@ async function withLux9(folder: string, renderer?: Renderer, name = ""): Promise
       remarks.push(`${name}: python3 takes ${(await python3Ms(folder)).toFixed(0)} ms`);
     }
   }
-  if (renderer || requestCount !== undefined) return times;
+  if (renderer || values.first || requestCount !== undefined) return times;
   for (let i = 0; i < Number(values.posts); i++) {
     await tree.writeFile(`/data/blog/${postName(i)}.md`, postText(`Run ${i}`, ""));
   }
@@ -231,33 +256,39 @@ async function withEleventy(folder: string): Promise<Map<string, number>> {
   );
   return await measure(folder, {
     command: [ELEVENTY, "--input=source", "--output=public", "--quiet"],
-    watchFlags: values.only === undefined ? ["--watch", "--incremental"] : undefined,
+    watchFlags: values.only === undefined && !values.first ? ["--watch", "--incremental"] : undefined,
     finished: "Wrote",
     write,
   });
 }
 
-await inFolder(async (folder) => {
-  const ours: Map<string, number>[] = [];
+await inFolder(async (top) => {
+  const sides = values.launcher.map((launcher) => ({ launcher, ours: [] as Map<string, number>[] }));
   const theirs: Map<string, number>[] = [];
   for (let round = 0; round < Number(values.rounds); round++) {
-    ours.push(values.only === undefined ? await withLux9(`${folder}/lux9-${round}`) : new Map());
-    theirs.push(await withEleventy(`${folder}/eleventy-${round}`));
-    for (const [i, [name, renderer]] of renderers.entries()) {
-      const times = await withLux9(`${folder}/lux9-${round}-${i}`, renderer, name);
-      ours[round].set(`first build with ${name}`, times.get("first build")!);
-      theirs[round].set(`first build with ${name}`, theirs[round].get("first build")!);
+    theirs.push(await withEleventy(`${top}/eleventy-${round}`));
+    for (const [side, { launcher, ours }] of sides.entries()) {
+      const folder = `${top}/lux9-${round}-${side}`;
+      ours.push(values.only === undefined ? await withLux9(launcher, folder) : new Map());
+      for (const [i, [name, renderer]] of renderers.entries()) {
+        const times = await withLux9(launcher, `${folder}-${i}`, renderer, name);
+        ours[round].set(`first build with ${name}`, times.get("first build")!);
+        theirs[round].set(`first build with ${name}`, theirs[round].get("first build")!);
+      }
     }
   }
-  const rows = [...ours[0].keys()].map((work) => {
-    const own = median(ours.map((times) => times.get(work)!));
-    const other = median(theirs.map((times) => times.get(work)!));
-    return [work, own.toFixed(0), other.toFixed(0), (other / own).toFixed(2)];
-  });
   console.log(
-    `${values.posts} posts, median of ${values.rounds} interleaved rounds, ${navigator.hardwareConcurrency} cores of ${await cpuName()}\n`,
+    `${values.posts} posts, median of ${values.rounds} interleaved rounds, ${navigator.hardwareConcurrency} cores of ${await cpuName()}`,
   );
-  console.log(table(["work", "Lux9, ms", `Eleventy ${VERSION}, ms`, "times as fast"], rows));
+  for (const { launcher, ours } of sides) {
+    const rows = [...ours[0].keys()].map((work) => {
+      const own = median(ours.map((times) => times.get(work)!));
+      const other = median(theirs.map((times) => times.get(work)!));
+      return [work, own.toFixed(0), other.toFixed(0), (other / own).toFixed(2)];
+    });
+    console.log(`\n${launcher}\n`);
+    console.log(table(["work", "Lux9, ms", `Eleventy ${VERSION}, ms`, "times as fast"], rows));
+  }
   if (requestCount !== undefined) remarks.push(`9P requests in a first build: ${requestCount}`);
   console.log(`\n${remarks.toSorted().join("\n")}`);
 });
