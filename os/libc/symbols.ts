@@ -78,6 +78,8 @@ export const SYMBOLS = {
   writevInThread: { name: "writev", parameters: ["i32", "buffer", "i32"], result: "i32", nonblocking: true },
   /** `void *mmap(void *addr, size_t length, int prot, int flags, int fd, off_t offset);` */
   mmap: { parameters: ["usize", "usize", "i32", "i32", "i32", "i64"], result: "pointer" },
+  /** `int madvise(void *addr, size_t length, int advice);` */
+  madvise: { parameters: ["usize", "usize", "i32"], result: "i32" },
   /** `int mprotect(void *addr, size_t length, int prot);` */
   mprotect: { parameters: ["usize", "usize", "i32"], result: "i32" },
   /** `int munmap(void *addr, size_t length);` */

@@ -4,6 +4,8 @@
  * Each runs in a confined process and in a Worker.
  */
 import assert from "node:assert/strict";
+import { gzipSync } from "node:zlib";
+import { packFiles, pythonModule } from "../script/mod.ts";
 import { WASI_FUNCTIONS } from "../wasi/mod.ts";
 import { CAT, command, engineTest, LIMITS, type Source, source, testEngine, wat } from "./testing/fixture.ts";
 import type { Limits } from "./run.ts";
@@ -74,6 +76,57 @@ engineTest({
     for (const entry of Deno.readDirSync(test.folder)) assert.ok(!entry.name.startsWith("spool"), entry.name);
   },
 });
+
+engineTest({
+  name: "a hostile interpreter finds nothing of the runs before it, which have written every byte",
+  async fn() {
+    await using test = testEngine({ workersMax: 1, trusts: () => false });
+    // Each size follows itself, a smaller one and a larger one. The largest is mapped, and the others are copied.
+    for (const pages of [8, 8, 3, 40, 40, 65, 65, 8, 3, 3, 40]) {
+      for (const [ending, added, reason] of ENDINGS) {
+        const module = scribbler(pages, added, ending);
+        const { failure, whyNoImage } = await test.engine.run(
+          test.request(module, { limits: { ...LIMITS, wallMs: TIMEOUT_MS } }),
+        );
+        assert.equal(failure?.reason, reason, `${pages} pages, ${ending}: ${failure?.error.message}`);
+        assert.match(whyNoImage!, /fails while it loads/, "it runs in one instance, from its first image");
+      }
+    }
+  },
+});
+
+/** The last instruction of a scribbler, the pages that it adds, and the reason that its run fails with. */
+const ENDINGS = [
+  ["(call $exit (i32.const 0))", 4, undefined],
+  // The run before has grown beyond this address.
+  ["(drop (i32.load (i32.mul (memory.size) (i32.const 65536))))", 2, "trap"],
+] as const;
+
+/**
+ * A module that poses as Python, and so gets its memory from an image. It exits with code 1 unless that memory is exactly its two
+ * bytes of data among zeros, also after growing. Then it fills all of it.
+ */
+function scribbler(pages: number, added: number, ending: string): Source {
+  const last = pages * 65536 - 1;
+  const { bytes } = wat(`(module
+    (import "wasi_snapshot_preview1" "proc_exit" (func $exit (param i32)))
+    (memory (export "memory") ${pages}) (data (i32.const 0) "a") (data (i32.const ${last}) "z")
+    (func $take (param $at i32) (param $byte i32)
+      (if (i32.ne (i32.load8_u (local.get $at)) (local.get $byte)) (then (call $exit (i32.const 1))))
+      (i32.store8 (local.get $at) (i32.const 0)))
+    (func (export "_start") (local $at i32) (local $end i32)
+      (call $take (i32.const 0) (i32.const 97))
+      (call $take (i32.const ${last}) (i32.const 122))
+      (drop (memory.grow (i32.const ${added})))
+      (local.set $end (i32.mul (memory.size) (i32.const 65536)))
+      (loop $words
+        (if (i64.ne (i64.load (local.get $at)) (i64.const 0)) (then (call $exit (i32.const 1))))
+        (br_if $words (i32.lt_u (local.tee $at (i32.add (local.get $at) (i32.const 8))) (local.get $end))))
+      (memory.fill (i32.const 0) (i32.const 255) (local.get $end))
+      ${ending}))`);
+  const files = packFiles({ files: [], whole: [], omitted: [] });
+  return source(pythonModule({ main: "", types: {}, sources: [] }, gzipSync(bytes), files).slice());
+}
 
 function read(name: string) {
   const text = Deno.readTextFileSync(new URL(name, FOLDER));

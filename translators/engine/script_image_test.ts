@@ -15,6 +15,9 @@ export default function (input) {
   const before = [kept.length, globalThis.left, [].left, Math.random(), performance.now()];
   globalThis.left = Array.prototype.left = secret;
   for (let i = 0; i < megabytes; i++) kept.push(secret.repeat(65536));
+  // Calls reach pages of the stack that are empty in the image.
+  const descend = (depth) => depth > 0 ? descend(depth - 1) + 1 : 0;
+  if (secret !== "probe") descend(2000);
   for (const _ of chunks);
   if (fate === "throws") throw new Error(secret);
   while (fate === "loops");

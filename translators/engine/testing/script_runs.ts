@@ -9,6 +9,8 @@ import type { WasmEngine } from "../wasm_engine.ts";
 import { LIMITS } from "./fixture.ts";
 
 const IMAGE = "/memfd:lux9 image";
+/** What wasmtime asks for on each side of a memory. */
+const GUARD_BYTES = 32 * 1024 * 1024;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -140,19 +142,54 @@ export async function checkIsolation(run: RunScript, seed: number, canTrap: bool
   assert.equal(imagesInProcess().size, 2, "the runs came from the script's image");
 }
 
-/** The mapping of an image in the confined process, and the memory that has grown behind it. */
+/** All that the running guest can address in the confined process: its image or the copy of that, and what has grown behind it. */
 function guestMemory(): Buffer {
-  const lines = Deno.readTextFileSync(`/proc/${processId()}/maps`).split("\n");
-  const mapped = lines.filter((line) => line.includes(IMAGE));
-  assert.equal(mapped.length, 1, "only the current run has a mapping");
-  const next = lines[lines.indexOf(mapped[0]) + 1];
-  const start = parseInt(mapped[0], 16);
-  const end = parseInt((next.includes(" rw-p ") ? next : mapped[0]).split("-")[1], 16);
+  const ranges = writableRanges();
+  const mapped = ranges.filter(({ isImage }) => isImage);
+  // A copy has no name. It is known by the inaccessible pages around it, which reach beyond all addresses of 32 bits.
+  // V8 has such a range too, but a smaller one.
+  const bytesMin = Math.min(...imagesInProcess().values());
+  const copied = ranges.filter(({ start, end, guardStart, guardEnd }) =>
+    end - start >= bytesMin && start - guardStart >= GUARD_BYTES && guardEnd - start >= 2 ** 32 + GUARD_BYTES
+  );
+  const found = mapped.length > 0 ? mapped : copied;
+  assert.equal(found.length, 1, "only the current run has a memory");
+  const [{ start, end }] = found;
   using file = Deno.openSync(`/proc/${processId()}/mem`);
   const bytes = Buffer.alloc(end - start);
   file.seekSync(start, Deno.SeekMode.Start);
   for (let at = 0; at < bytes.length;) at += file.readSync(bytes.subarray(at))!;
   return bytes;
+}
+
+interface WritableRange {
+  readonly start: number;
+  end: number;
+  /** Whether it begins with the mapping of an image. */
+  readonly isImage: boolean;
+  /** How far the inaccessible pages before and after it reach. */
+  readonly guardStart: number;
+  guardEnd: number;
+}
+
+/** The writable mappings of the confined process. Neighbours count as one. */
+function writableRanges(): WritableRange[] {
+  const ranges: WritableRange[] = [];
+  let guard = { start: 0, end: 0 };
+  for (const line of Deno.readTextFileSync(`/proc/${processId()}/maps`).trimEnd().split("\n")) {
+    const [start, end] = line.split("-", 2).map((text) => parseInt(text, 16));
+    const before = ranges.at(-1);
+    if (line.includes(" ---p ")) {
+      guard = { start: guard.end === start ? guard.start : start, end };
+      if (before?.guardEnd === start) before.guardEnd = end;
+    } else if (line.includes(" rw-p ")) {
+      const isImage = line.includes(IMAGE);
+      const guardStart = guard.end === start ? guard.start : start;
+      if (before?.end === start) before.end = before.guardEnd = end;
+      else ranges.push({ start, end, isImage, guardStart, guardEnd: end });
+    }
+  }
+  return ranges;
 }
 
 function processId(): number {

@@ -20,3 +20,9 @@ export function map(address: bigint, bytes: number, protection: number, flags: n
 export function unmap(address: bigint, bytes: number): void {
   c.munmap(Deno.UnsafePointer.create(address), bytes);
 }
+
+/** A view of mapped memory. It must not be used after that is unmapped. */
+export function bytesAt(address: bigint, length: number): Uint8Array {
+  if (length === 0) return new Uint8Array();
+  return new Uint8Array(Deno.UnsafePointerView.getArrayBuffer(Deno.UnsafePointer.create(address)!, length));
+}

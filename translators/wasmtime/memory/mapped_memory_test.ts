@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { assertBytes } from "../../../tests/support/assert_bytes.ts";
+import { bytesAt } from "./map.ts";
 import { MappedMemory } from "./mapped_memory.ts";
 import { MemoryImage } from "./memory_image.ts";
 
 const PAGE = 64 * 1024;
 
 function bytesOf({ base, size }: MappedMemory): Uint8Array {
-  return new Uint8Array(Deno.UnsafePointerView.getArrayBuffer(Deno.UnsafePointer.create(base)!, size));
+  return bytesAt(base, size);
 }
 
 Deno.test("each memory begins as its image and grows by zeros, whatever the one before has written", () => {
@@ -29,4 +30,30 @@ Deno.test("a memory never exceeds its reservation", () => {
   memory.open(2 * PAGE, PAGE);
   assert.throws(() => memory.growTo(3 * PAGE), /is larger than/);
   image.close();
+});
+
+Deno.test("images of other sizes take turns, and nothing beyond a memory's size is accessible", () => {
+  const all = [
+    new Uint8Array(6 * PAGE).fill(1, 0, 9).fill(2, 4 * PAGE + 1),
+    new Uint8Array(2 * PAGE),
+    new Uint8Array(3 * PAGE).fill(4),
+    new Uint8Array(0),
+    // This one is mapped, and not copied.
+    new Uint8Array(65 * PAGE).fill(5, 0, 9),
+    new Uint8Array(7 * PAGE).fill(3, 5 * PAGE, 6 * PAGE),
+  ];
+  for (const expected of [...all, ...all.toReversed()]) {
+    const image = new MemoryImage(expected);
+    using memory = new MappedMemory(image);
+    memory.open(66 * PAGE, PAGE);
+    assertBytes(bytesOf(memory), expected, `A memory of ${expected.length} bytes`);
+    const end = (memory.base + BigInt(memory.size)).toString(16);
+    if (memory.size > 0) {
+      assert.match(Deno.readTextFileSync("/proc/self/maps"), new RegExp(`^${end}-\\w+ ---p`, "m"));
+    }
+    memory.growTo(66 * PAGE);
+    assert.ok(bytesOf(memory).subarray(expected.length).every((byte) => byte === 0));
+    bytesOf(memory).fill(9);
+    image.close();
+  }
 });
