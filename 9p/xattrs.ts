@@ -121,6 +121,9 @@ export function checkListable(names: Iterable<string>, added: string): void {
   );
 }
 
-/** Reading `NAME:FROM:JOBS[:contents]` of a computed directory computes many of its files, and tells their outcomes: JSON. */
+/**
+ * Reading `NAME:FROM:JOBS[:contents]` of a computed directory computes many of its files, and tells their outcomes: JSON.
+ * A computed file tells its own outcome, with longer contents than fit an ordinary attribute.
+ */
 export const BATCH_XATTR = "user.lux9.batch";
 export const BATCH_BYTES_MAX = 2 * 1024 * 1024;

@@ -429,7 +429,7 @@ export async function explained(
     return utf8.encode(JSON.stringify(await computed.make(call, options)));
   }
   const batch = /^(.*):(\d{1,9}):(\d{1,3})(:contents)?$/.exec(attribute);
-  if (batch?.[1] === BATCH_XATTR && computed.type === "directory" && computed.make) {
+  if (batch?.[1] === BATCH_XATTR && computed.make) {
     const options = { from: Number(batch[2]), jobs: Number(batch[3]), withContents: batch[4] !== undefined };
     return utf8.encode(JSON.stringify(await computed.make(call, options)));
   }

@@ -130,4 +130,17 @@ interopTest("complete builds", whyNot(), (t) =>
       const answer = await (await tree.walk("/data/out")).getxattr("user.lux9.batch:0:4");
       assert.ok(JSON.parse(new TextDecoder().decode(answer)).made.length >= 4);
     });
+
+    await t.step("a long output comes with its outcome, and follows its input", async () => {
+      await tree.mkdir("/data/long");
+      await tree.writeFile("/data/long/page.fn", "from: ../word\npipe: js:input.repeat(100000)\n");
+      for (const [word, hasContents] of [["a", true], ["bbbb", true], ["cccccc", false]] as const) {
+        await tree.writeFile("/data/word", word);
+        assert.equal((await compute("/data/long", "long")).code, 0);
+        assert.ok(await read("long/page") === word.repeat(100_000), word);
+        await using file = await tree.walk("/data/long/page");
+        const answer = new TextDecoder().decode(await file.getxattr("user.lux9.batch:0:1:contents"));
+        assert.equal("contents" in JSON.parse(answer), hasContents, word);
+      }
+    });
   }));

@@ -7,6 +7,7 @@ import {
   type RequestContext,
   then,
 } from "../../9p/mod.ts";
+import { ignoreErrno } from "../../os/mod.ts";
 import { Asking } from "./asking.ts";
 import { Inputs, resultInput, UNWANTED } from "./inputs/input.ts";
 import { always, recover } from "../../lib/async/maybe_promise.ts";
@@ -90,7 +91,7 @@ export interface MakeOptions {
   /** For a directory: the first entry to tell about. */
   readonly from?: number;
   readonly withContents?: boolean;
-  /** For a directory: compute a batch of its files, so many at once. */
+  /** For a directory: compute a batch of its files, so many at once. For a file: its answer may be as long as a batch. */
   readonly jobs?: number;
 }
 
@@ -103,6 +104,8 @@ export interface Making {
 const NAMED_INPUTS_MAX = 8;
 /** In base64, this much still fits an extended attribute. */
 const CONTENTS_BYTES_MAX = 64 * 1024;
+/** For a file that is a batch by itself. To open it instead would evaluate it again, with all inputs of a site's index. */
+const LONG_CONTENTS_BYTES_MAX = 512 * 1024;
 
 /** A request for one output. */
 export interface Request {
@@ -302,7 +305,7 @@ export abstract class Output {
   }
 
   /** Computes it on the least busy node that can. */
-  async make(call: RequestContext, { withContents }: MakeOptions = {}): Promise<Made> {
+  async make(call: RequestContext, { withContents, jobs }: MakeOptions = {}): Promise<Made> {
     const making: Making = { askings: [] };
     const explained: Partial<Explanation> = await this.explain(call, making).catch((thrown) =>
       failureOf(thrown, call)
@@ -311,12 +314,8 @@ export abstract class Output {
     if (failure === undefined) {
       // Others have to open the file, which is where their rights and quotas are checked.
       const isInline = withContents && readsEverything(call) && !call.user.exports &&
-        size! <= CONTENTS_BYTES_MAX;
-      const result = isInline
-        ? await this.outputs.options.compute.cache.get(stages.at(-1)?.key ?? "")
-        : undefined;
-      const contents = result?.about.hash === hash ? result?.bytes?.toBase64() : undefined;
-      result?.release();
+        size! <= (jobs === undefined ? CONTENTS_BYTES_MAX : LONG_CONTENTS_BYTES_MAX);
+      const contents = isInline ? await this.#contentsOf(stages.at(-1)?.key ?? "", hash) : undefined;
       const isCached = stages.every(({ from }) => from === "cache");
       const directories = new Set(making.askings.flatMap(({ shared }) => [...shared.eachDirectories]));
       const upstream = directories.size > 0
@@ -332,6 +331,19 @@ export abstract class Output {
       isOverQuota,
       inputs: inputs.slice(0, NAMED_INPUTS_MAX).map(({ path }) => path),
     };
+  }
+
+  /** A cached result in base64. Without it, the client opens the file, and gets the reason if that fails too. */
+  async #contentsOf(key: string, hash: string | undefined): Promise<string | undefined> {
+    const result = await this.outputs.options.compute.cache.get(key);
+    if (!result) return undefined;
+    try {
+      return result.about.hash === hash
+        ? (await ignoreErrno(["EIO"], result.whole()))?.toBase64()
+        : undefined;
+    } finally {
+      result.release();
+    }
   }
 }
 
