@@ -11,7 +11,8 @@ export interface Gap {
 }
 
 const PACKAGES_NAMED_MAX = 10;
-const SERVER_ADVICE = "For a job that needs more, write a server, which runs on real Deno: lux9 server new";
+const SERVER_ADVICE =
+  "If a translator cannot do the job, write a server, which runs on real Deno: lux9 server new";
 
 /** The warnings to print. It throws for a gap that is certain. `installFailure` is why the polyfills are missing, if they are. */
 export function reportGaps(gaps: readonly Gap[], installFailure: string | undefined): string {
