@@ -29,11 +29,18 @@ export function errorText(thrown: unknown, locate: Locate, code: string): string
     ...frames.length > 0 && /: not a (function|constructor)$/.test(message)
       ? [`at ${excerpt(code, +frames[0][1], +frames[0][2])}`]
       : [],
-    ...message.endsWith(": Intl is not defined") ? [INTL_ADVICE] : [],
+    ...adviceFor(message, places[0]),
     ...first === places[0] ? [] : [`in ${places[0]}`],
     ...callers.length === 0 ? [] : [`called from ${callers.slice(0, CALLERS_MAX).join(", ")}`],
   ];
   return `${first ? `${first}: ` : ""}${message}${notes.length > 0 ? ` (${notes.join("; ")})` : ""}\n`;
+}
+
+/** In the user's own code, a missing global is more likely a typing error. */
+function adviceFor(message: string, place: string | undefined): string[] {
+  if (message.endsWith(": Intl is not defined")) return [INTL_ADVICE];
+  const isGap = message.startsWith("ReferenceError: ") && place?.startsWith("npm:");
+  return isGap ? ["if the package needs all of Node, write a server: lux9 server new"] : [];
 }
 
 function excerpt(code: string, line: number, column: number): string {
