@@ -14,7 +14,7 @@ import { LAUNCHER } from "../../../os/mod.ts";
 
 /** A row is marked if each of its rounds is below this part of the commit's speed. */
 const SLOWER = 0.9;
-const USAGE = "Usage: ./lux9 task bench-against COMMIT [--rounds N] [--only TEXT]";
+const USAGE = "Usage: ./lux9 task bench-against COMMIT [--rounds N] [--only TEXT]...";
 
 interface Sample {
   readonly ms: number;
@@ -24,10 +24,13 @@ interface Sample {
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,
-  options: { rounds: { type: "string", default: "3" }, only: { type: "string", default: "" } },
+  options: {
+    rounds: { type: "string", default: "3" },
+    only: { type: "string", multiple: true, default: [""] },
+  },
 });
 const rounds = Number(values.rounds);
-const rows = Object.entries(ROWS).filter(([title]) => title.includes(values.only));
+const rows = Object.entries(ROWS).filter(([title]) => values.only.some((text) => title.includes(text)));
 if (positionals.length !== 1 || !Number.isInteger(rounds) || rounds < 1) fail(USAGE);
 if (rows.length === 0) fail(`No row has "${values.only}". The rows are:\n${Object.keys(ROWS).join("\n")}`);
 const missing = await releaseMissing(positionals[0]) ?? await networkMissing();
