@@ -11,6 +11,8 @@ const SALTED_HIGH = 0x0fffff;
 export class Source {
   /** See `MountOptions.isExclusive`. */
   isExclusive = false;
+  /** See `MountOptions.isForeign`. */
+  isForeign = false;
   watch: Watch | undefined;
   origin: Origin | undefined;
   namesBehind: NamesBehind | undefined;

@@ -43,6 +43,8 @@ export interface MountOptions {
   readonly isExportable?: boolean | "by grant";
   /** Whether the namespace sees every change of the server's files, so clients may cache them until invalidated. */
   readonly isExclusive?: boolean;
+  /** Whether another machine decides what its files are, as for another node or an import. */
+  readonly isForeign?: boolean;
   /** Reports changes that do not go through the server. Those that do must all come through the namespace. */
   readonly watch?: Watch;
   /** Where its files come from, so that a rule holds for them through every server that shows them. */
@@ -137,6 +139,7 @@ export class Namespace {
     // A client gets no invalidation for its own changes, so it would miss them at a second mount.
     source.isExclusive = isFirst && (options.isExclusive ?? false);
     source.watch = isFirst ? options.watch : undefined;
+    source.isForeign ||= options.isForeign ?? false;
     source.origin ??= options.origin;
     source.aclIds ??= options.aclIds;
     source.namesBehind = options.namesBehind;

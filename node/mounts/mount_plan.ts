@@ -423,7 +423,7 @@ export class MountPlan {
       return { server: mem(limit) as FileServer<object>, options, limit };
     }
     const server = await servers.remote(withUserFolder(mount.import), mount.aname);
-    return { server, options: { label: mount.import } };
+    return { server, options: { label: mount.import, isForeign: true } };
   }
 
   async #mountDefaults(draft: Namespace): Promise<void> {

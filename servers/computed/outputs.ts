@@ -91,6 +91,8 @@ export interface WithOutputs {
   readonly hidden: HiddenOutputs;
   /** The computed file that a node is, if it is one. */
   outputOf(node: object): Computed | undefined;
+  /** The recipe of a computed file or folder, if the node is one. */
+  recipeOf(node: object): object | undefined;
   /** Throws EACCES where the node is a member of a tree, and a rule denies the action for its path. */
   checkMember(node: object, action: MemberAction, call: RequestContext): void;
 }
@@ -401,6 +403,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
     stored,
     hidden,
     checkMember,
+    recipeOf: (node) => node instanceof OutputNode ? node.recipe : undefined,
     outputOf: (node) => node instanceof OutputNode ? node.computed : undefined,
   };
 }

@@ -51,7 +51,7 @@ export const namespaceControl = declareService({
         return await addOrAwait(node, {
           at,
           options,
-          add: (options, call) => namespace.mount(server, at, call, options),
+          add: (options, call) => namespace.mount(server, at, call, { ...options, isForeign: true }),
           isAway: (thrown) => isServerAway(source, thrown),
           async ended() {
             if (!namespace.uses(server)) await servers.close(server);

@@ -23,6 +23,7 @@ import type { FindOffers } from "./missing_modules.ts";
 import { storedFilesOnly } from "./stored_files_only.ts";
 import { modulesFolder } from "../../node/home/mod.ts";
 import type { Mounted } from "./input_watches.ts";
+import { checkSameMachine, pathOnNode } from "./foreign_recipes.ts";
 import { pathInSnapshot } from "./path_in_snapshot.ts";
 import type { RefusedTexts } from "../../lib/saves/mod.ts";
 
@@ -136,7 +137,8 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
       holderOf: options.holderOf,
       refusedTexts: await options.refusedTexts(),
       checkInput,
-      inputPath: (recipe, path) => pathInSnapshot(recipe, path, placesOf),
+      inputPath: (recipe, path) => pathOnNode(recipe, pathInSnapshot(recipe, path, placesOf)),
+      checkReach,
       findOffers: (output, name) => findOffers(output, name),
       terms: await options.terms?.(),
     });
@@ -149,6 +151,13 @@ export function computedFiles(options: ComputedFilesOptions): ComputedFiles {
   function outputOf(node: object): Output | undefined {
     const inPaths = options.inPaths(node);
     return (inPaths ? pathComputed(inPaths) : withRecipes.outputOf(node)) as Output | undefined;
+  }
+
+  /** A computed input comes from where its recipe is, or the file to which `/x` applies a pipeline. */
+  function checkReach(recipe: object, input: object, paths: Parameters<typeof checkSameMachine>[2]): void {
+    const inPaths = options.inPaths(input);
+    const target = inPaths && pathTarget(inPaths) || input;
+    checkSameMachine(recipe, withRecipes.recipeOf(target) ?? target, paths);
   }
 
   /** The rules for a recipe's own output are checked when the recipe is opened. */

@@ -12,6 +12,7 @@ import {
   Compute,
   type Output,
   Outputs,
+  type OutputsOptions,
   type Peers,
   Pipes,
   RefusedFolder,
@@ -50,6 +51,7 @@ export interface ComputingOptions {
   readonly checkInput: (node: object, call: RequestContext) => void;
   /** Where a recipe at a path is to look for an absolute path. */
   readonly inputPath: (recipe: string, path: string) => string;
+  readonly checkReach: OutputsOptions["checkReach"];
   readonly refusedTexts: RefusedTexts;
   readonly findOffers: FindOffers;
   readonly terms: CallerTerms | undefined;
@@ -104,6 +106,7 @@ export class Computing {
       outputName,
       timesFile: join(home, "cache", "times"),
       inputPath,
+      checkReach: options.checkReach,
       whoHas: (output, name) => this.#missing.refusal(output, name),
     });
     this.jobs = new ServedJobs(this.outputs);

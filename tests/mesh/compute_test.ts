@@ -128,6 +128,26 @@ interopTest("translators run where the contents are", missing, async (t) => {
     assert.equal(await read(server, "/data/v.yaml"), "a: 2 # kept\n");
   });
 
+  await t.step(
+    "a recipe of a node without --compute reads that node's files, and not the reader's",
+    async () => {
+      await laptop.run("mesh", "allow", "spare", "/data/plain");
+      await on(laptop, (tree) => tree.mkdir("/data/plain"));
+      await on(laptop, (tree) => tree.writeFile("/data/plain/note", "theirs"));
+      await on(
+        laptop,
+        (tree) => tree.writeFile("/data/plain/own.fn", "from: /data/plain/note\npipe: head\n"),
+      );
+      await on(
+        laptop,
+        (tree) => tree.writeFile("/data/plain/out.fn", "from: ../../../../data/note\npipe: head\n"),
+      );
+      await on(spare, (tree) => tree.writeFile("/data/note", "private"));
+      assert.equal(await read(spare, "/n/laptop/data/plain/own"), "theirs");
+      await assert.rejects(read(spare, "/n/laptop/data/plain/out"), { code: "EPERM" });
+    },
+  );
+
   await t.step("a user without rights gets no result, cached or not", async () => {
     await laptop.run("mesh", "allow", "spare", "/data/in", "--compute");
     await put(lab, "/data/in/near.fn", "from: ../a\npipe: sha256\n");

@@ -34,6 +34,8 @@ export interface Search {
   readonly root: object;
   /** Whether recipes do not reach a path. */
   readonly isBeyond: (path: string) => boolean;
+  /** Throws for a file or folder that this recipe may not have as an input. */
+  readonly checkInput?: (node: object) => void;
   readonly isComputed: (node: object) => boolean;
   /** The file or folder that a node below `/x` stands for. Any other node stands for itself. */
   readonly sourceOf: (node: object) => object;
@@ -114,7 +116,7 @@ export async function findLocations(search: Search, dir: object, text: string): 
     }
     nodes = next;
     // Before anything there is looked at.
-    if (nodes.length === 1) reachable(search, nodes[0].node);
+    if (nodes.length === 1) pathWithinReach(search, nodes[0].node);
   }
   if (nodes.length === 0) throw new NineError("ENOENT", noMatchText(text));
   const locations: NamedLocation[] = [];
@@ -131,8 +133,15 @@ export function folderOf(server: Server, dir: object): string {
   return path === "/" ? path : `${path}/`;
 }
 
-/** The path of a node, if recipes may read it. */
-export function reachable({ server, isBeyond }: Search, node: object): string {
+/** The path of a node, if the recipe may have it as an input. */
+export function reachable(search: Search, node: object): string {
+  const path = pathWithinReach(search, node);
+  search.checkInput?.(node);
+  return path;
+}
+
+/** The path of a node, if recipes may look at it. */
+function pathWithinReach({ server, isBeyond }: Search, node: object): string {
   const path = pathOf(server, node);
   if (path.length > PATH_CHARS_MAX) {
     throw new NineError(

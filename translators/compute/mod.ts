@@ -5,7 +5,7 @@
  */
 export { Compute } from "./compute.ts";
 export { type Opened, Output } from "./output.ts";
-export { Outputs } from "./outputs.ts";
+export { Outputs, type OutputsOptions } from "./outputs.ts";
 export { Pipes } from "./pipes.ts";
 export { type JobFile, type Peers, stampOf, type StoredOrigin } from "./peers.ts";
 export { RemoteRuns } from "./remote/remote_runs.ts";

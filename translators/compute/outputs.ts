@@ -54,8 +54,14 @@ export interface OutputsOptions {
   readonly checkInput?: (node: object, call: RequestContext) => void;
   /** The name of what a recipe of that name makes. */
   readonly outputName: (recipe: string) => string | undefined;
-  /** Maps an absolute path in a recipe: a recipe in a snapshot reads its inputs from that snapshot. */
+  /** Maps an absolute path in a recipe: a recipe in a snapshot reads its inputs from that snapshot, and one on another node from that node. */
   readonly inputPath?: (recipe: string, path: string) => string;
+  /** Throws EPERM where the recipe may not have that input, whoever asks. */
+  readonly checkReach?: (
+    recipe: object,
+    input: object,
+    paths: () => { recipe: string; input: string },
+  ) => void;
   /** The error for a recipe's output whose module is missing here, if other nodes have that. */
   readonly whoHas?: (output: string, module: string) => Promise<NineError | undefined>;
   /** Opened for one computed file; 10,000. */

@@ -82,6 +82,12 @@ export class RecipeFile {
       : written;
   }
 
+  /** Throws if this recipe may not read that file or folder. */
+  checkReach(input: object): void {
+    const { files, checkReach } = this.outputs.options;
+    checkReach?.(this.node, input, () => ({ recipe: pathOf(files, this.node), input: pathOf(files, input) }));
+  }
+
   /** A search for inputs, which adds the paths that it looks at to `depends`. */
   searchFor(
     { path, stages, exclude }: ReadRecipe,
@@ -94,6 +100,7 @@ export class RecipeFile {
       server: files,
       root: root(),
       isBeyond,
+      checkInput: (node) => this.checkReach(node),
       isComputed: (node) => outputOf(node) !== undefined,
       sourceOf: (node) => targetOf?.(node) ?? node,
       exclusion,

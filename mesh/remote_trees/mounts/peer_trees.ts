@@ -132,7 +132,7 @@ export function peerTrees(
       });
       const entry: Shown = { name, remote: peer };
       shown.set(key, entry);
-      await namespace.mount(servers.own(peer), path, call, { label: labelOf(key) });
+      await namespace.mount(servers.own(peer), path, call, { label: labelOf(key), isForeign: true });
       if (shown.get(key)?.remote !== peer) namespace.unmount(path, call, labelOf(key));
     },
     remove,
