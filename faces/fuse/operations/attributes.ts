@@ -13,6 +13,7 @@ import type { Inode } from "../inodes.ts";
 import { abi, Fattr, Fuse, Opcode } from "../kernel/abi.ts";
 import type { Reply, Request } from "../kernel/request.ts";
 import { isStream } from "../kernel_cache.ts";
+import { MountTop } from "../mount_top.ts";
 import { attrForCaller } from "./made_up.ts";
 import { dropSetid, modeWithoutSetid } from "./setid.ts";
 import type { OpenFile } from "../open_file.ts";
@@ -27,15 +28,23 @@ const XATTR_REPLACE = 2;
 /** The attributes that `ls -l` looks for. */
 const PROBED = /^(security\.selinux|system\.posix_acl_(access|default))$/;
 const NO_SUCH = new NineError("ENODATA", "The file has no such attribute");
-/** `ls` passes over this errno in silence, and it does not claim that there are no attributes. */
-const NOT_NOW = new NineError("EOPNOTSUPP", "The server is away, so the extended attributes are unknown");
 
 /** Attributes, extended attributes, and statfs. */
-export function attributeOperations(fs: FileSystem, isAway: () => boolean = () => false): Operations {
+export function attributeOperations(fs: FileSystem, isAway?: () => boolean): Operations {
   const { server } = fs;
 
-  /** The top of the mount is also an entry of the folder above, and `ls -l` of that folder must not wait for the server. */
-  const isTopWhileAway = (inode: Inode) => inode === fs.inodes.root && isAway();
+  const top = isAway && new MountTop(isAway);
+
+  /** Asks the server. For the top of the mount, `substitute` answers if the server does not. */
+  function askOr(inode: Inode, ask: () => Promise<Reply>, substitute: () => Reply): Promise<Reply> {
+    if (!top || inode !== fs.inodes.root) return ask();
+    return top.ask(ask).then((reply) => reply ?? substitute());
+  }
+
+  /** Attributes that the kernel must not keep. */
+  function uncached(attr: Attr): Reply {
+    return (out) => fs.putAttr(out.put(abi.attr_out, {}), attr);
+  }
 
   async function getattr(request: Request, inode: Inode, file: OpenFile | undefined): Promise<Reply> {
     const { epoch } = fs.cache;
@@ -46,8 +55,7 @@ export function attributeOperations(fs: FileSystem, isAway: () => boolean = () =
     if (fs.isNode && isStream(attr) && request.header.opcode === Opcode.GETATTR) {
       inode.attr = attr;
       inode.lengthMin = 0;
-      const shown = await attrForCaller(fs, inode, attr, request);
-      return (out) => fs.putAttr(out.put(abi.attr_out, {}), shown);
+      return uncached(await attrForCaller(fs, inode, attr, request));
     }
     if (request.header.opcode === Opcode.GETATTR) await fs.lengths.admit(inode, attr.size);
     return attrReply(inode, attr, epoch);
@@ -100,8 +108,7 @@ export function attributeOperations(fs: FileSystem, isAway: () => boolean = () =
   return {
     GETATTR(request, inode) {
       const { getattr_flags, fh } = request.take(abi.getattr_in);
-      const known = isTopWhileAway(inode) ? inode.attr : inode.fixed;
-      if (known) return (out) => fs.putAttr(out.put(abi.attr_out, {}), known);
+      if (inode.fixed) return uncached(inode.fixed);
       if (fs.cache.isRecent(inode) && fs.lengths.isSafe(inode, inode.attr.size)) {
         return attrReply(inode, inode.attr, fs.cache.epoch);
       }
@@ -112,7 +119,9 @@ export function attributeOperations(fs: FileSystem, isAway: () => boolean = () =
         fs.lengths.told(inode, size);
         return (out) => fs.putAttr(out.put(abi.attr_out, {}), { ...inode.attr, size });
       }
-      return getattr(request, inode, file);
+      const ask = () => getattr(request, inode, file);
+      // A mount of a single file must not give an outdated length, at which reads would end.
+      return inode.isDirectory ? askOr(inode, ask, () => uncached(inode.attr)) : ask();
     },
     async SETATTR(request, inode) {
       const wanted = request.take(abi.setattr_in);
@@ -163,25 +172,28 @@ export function attributeOperations(fs: FileSystem, isAway: () => boolean = () =
       }
       return (out) => out.put(abi.kstatfs, { ...statfs, frsize: statfs.bsize });
     },
-    async GETXATTR(request, inode) {
+    GETXATTR(request, inode) {
       const { size } = request.take(abi.getxattr_in);
       const name = request.name();
       if (name === CAPABILITY_XATTR) throw NO_CAPABILITY;
-      if (PROBED.test(name) && isTopWhileAway(inode)) throw NOT_NOW;
-      if (PROBED.test(name) && (await fs.attributeNames.of(inode.node))?.includes(name) === false) {
-        throw NO_SUCH;
-      }
-      const path = name === TREE_PATH_XATTR && fs.isNode ? fs.inodes.pathOf(inode) : undefined;
-      if (path !== undefined) return sized(new TextEncoder().encode(fs.rootPath + path || "/"), size);
-      return sized(await getxattr(request, inode, name), size);
+      const ask = async () => {
+        if (PROBED.test(name) && (await fs.attributeNames.of(inode.node))?.includes(name) === false) {
+          throw NO_SUCH;
+        }
+        const path = name === TREE_PATH_XATTR && fs.isNode ? fs.inodes.pathOf(inode) : undefined;
+        if (path !== undefined) return sized(new TextEncoder().encode(fs.rootPath + path || "/"), size);
+        return sized(await getxattr(request, inode, name), size);
+      };
+      return PROBED.test(name) ? askOr(inode, ask, notNow) : ask();
     },
-    async LISTXATTR(request, inode) {
+    LISTXATTR(request, inode) {
       const { size } = request.take(abi.getxattr_in);
-      if (isTopWhileAway(inode)) throw NOT_NOW;
-      const names = await fs.attributeNames.of(inode.node) ??
-        await fs.through(inode, undefined, (node) => server.listxattr(node, request));
-      const shown = names.filter((name) => name !== CAPABILITY_XATTR);
-      return sized(concatenate(shown.flatMap((name) => [bytesOfName(name), Uint8Array.of(0)])), size);
+      return askOr(inode, async () => {
+        const names = await fs.attributeNames.of(inode.node) ??
+          await fs.through(inode, undefined, (node) => server.listxattr(node, request));
+        const shown = names.filter((name) => name !== CAPABILITY_XATTR);
+        return sized(concatenate(shown.flatMap((name) => [bytesOfName(name), Uint8Array.of(0)])), size);
+      }, notNow);
     },
     SETXATTR(request, inode) {
       const { size, flags } = request.take(abi.setxattr_in);
@@ -189,6 +201,11 @@ export function attributeOperations(fs: FileSystem, isAway: () => boolean = () =
     },
     REMOVEXATTR: (request, inode) => setxattr(request, inode, request.name(), null, 0),
   };
+}
+
+/** `ls` passes over this errno in silence, and it does not claim that there are no attributes. */
+function notNow(): never {
+  throw new NineError("EOPNOTSUPP", "The server is away, so the extended attributes are unknown");
 }
 
 function changeOf(wanted: ReturnType<typeof abi.setattr_in.read>, principals: Principals): Change {

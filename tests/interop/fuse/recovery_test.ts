@@ -36,6 +36,14 @@ interopTest("fuse: never stuck", missing, async (t) => {
     await interrupted(`${volume}/none`).finally(() => Deno.kill(rig.node.pid, "SIGCONT"));
   });
 
+  await t.step("the folder above a mount can be listed while the node says nothing", async () => {
+    Deno.kill(rig.node.pid, "SIGSTOP");
+    // The limit is below the time after which the mount gives a silent node up.
+    const listed = await sh('sleep 1.1; timeout 25 ls -ld "$1" 2>&1', patient.directory)
+      .finally(() => Deno.kill(rig.node.pid, "SIGCONT"));
+    assert.match(listed, /^d/);
+  });
+
   await t.step("a change that may have been made is never answered with EINTR", async () => {
     // The shell catches the signal and goes on. Its own write is still waiting then, since the node is stopped.
     const append = (resumes: string) =>
