@@ -56,9 +56,13 @@ export class Request implements ForwardingContext {
   /** Names that the request adds to its fid's path: what it looks for or makes. */
   names: readonly string[] = [];
 
-  /** The path that the request is about, as far as it is known. */
+  /** The file that the request fails on, if that is not its fid's. */
+  subject: unknown;
+
+  /** The path that the request is about, as far as it is known. For a followed link it is the link's, which the client has named. */
   get path(): string | undefined {
-    return this.#fid && pathOf(this.session.server, this.#fid.node, this.names);
+    if (this.subject !== undefined) return pathOf(this.session.server, this.subject, []);
+    return this.#fid && pathOf(this.session.server, this.#fid.named, this.names);
   }
 
   /** Made when somebody looks at it: most requests end before that. */

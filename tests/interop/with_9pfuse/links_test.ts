@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { MAX_READ_SUFFIX } from "../../../9p/address.ts";
 import { verbsOf } from "../../../9p/client/dialects/verbs_of.ts";
 import { O, Tree } from "../../../9p/mod.ts";
+import { readErrors } from "../../../faces/client/control/mod.ts";
 import { processClaim } from "../../../node/users/mod.ts";
 import { serveHere } from "../../support/in_process.ts";
 import { mustRun } from "../command.ts";
@@ -104,6 +105,11 @@ Deno.test("links in 9P2000", async (t) => {
       await assert.rejects(tree.remove(`/a/repo/deep/${name}`), { code: "EPERM" });
       assert.ok((await Deno.lstat(`${top}/a/repo/deep/${name}`)).isSymlink);
     }
+    const refused = (await readErrors(tree)).filter(({ reason }) => reason.includes("git working tree"));
+    assert.deepEqual(
+      new Set(refused.map(({ path }) => path)),
+      new Set(["/a/repo/deep/link", "/a/repo/deep/folder"]),
+    );
     assert.equal(await tree.readText("/a/repo/.git/hook"), "secret\n");
     assert.equal(await (await dial({ msize: 16_384 })).readText("/a/repo/deep/link"), "secret\n");
   });

@@ -33,6 +33,7 @@ export function checkReplacesNoGitLink(
 
 async function checkLink(link: unknown, root: unknown, action: Action, request: Request): Promise<void> {
   if (!await isInWorkingTree(link, root, request)) return;
+  request.subject = link;
   throw new NineError(
     action === "open" ? "EACCES" : "EPERM",
     `9pfuse cannot ${action} a symbolic link in a git working tree, since git would take it for a file: ` +
