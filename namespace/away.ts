@@ -1,7 +1,50 @@
-/** Members of a union whose server cannot be reached, such as the folder of a node that is off. */
-import { Errno, errnoOf, NineError, reasonOf } from "../9p/mod.ts";
+/** Members of a union that cannot be reached, such as the folder of a node that is off, or of a disk that is unplugged. */
+import { Errno, errnoOf, type MaybePromise, NineError, reasonOf, then } from "../9p/mod.ts";
+import { attempt, recover } from "../lib/async/maybe_promise.ts";
 import { shellWord } from "../lib/text/shell_word.ts";
 import type { Mount } from "./mount.ts";
+import type { Node } from "./node.ts";
+
+/** What a server answers for a directory that it has lost, or no longer shows. */
+const LOST: ReadonlySet<number> = new Set([
+  Errno.ENOENT,
+  Errno.ENOTDIR,
+  Errno.ESTALE,
+  Errno.EACCES,
+  Errno.EPERM,
+  Errno.ENODEV,
+  Errno.EIO,
+]);
+const NEVER_ABORTED = new AbortController().signal;
+
+/**
+ * Runs a request on a directory. If that is a member of a union and cannot be reached, the request fails with ENOTCONN.
+ *
+ * A server that has lost the directory answers as for a missing or forbidden name, after which the union would go on to its next
+ * member. So the directory itself is looked at. That is done as the user who added it, since a member may be closed to others.
+ */
+export function inMember<T>(
+  { mount, inner }: Pick<Node, "mount" | "inner">,
+  request: () => MaybePromise<T>,
+  signal: AbortSignal = NEVER_ABORTED,
+): MaybePromise<T> {
+  if (!mount || inner !== mount.root || mount.point.members.length < 2) return request();
+  return recover(
+    request,
+    (thrown) =>
+      then(LOST.has(errnoOf(thrown)) ? checkReachable(mount, signal) : undefined, () => {
+        throw thrown;
+      }),
+  );
+}
+
+function checkReachable({ server, root, addedBy }: Mount, signal: AbortSignal): MaybePromise<void> {
+  const call = { user: addedBy, signal, needsCurrentAttributes: true };
+  return attempt(() => server.getattr(root, undefined, call), () => {}, (thrown) => {
+    if (!LOST.has(errnoOf(thrown))) throw thrown;
+    throw new NineError("ENOTCONN", `The folder cannot be reached: ${reasonOf(thrown)}`);
+  });
+}
 
 /** Whether a union goes on without this member after its error. */
 export function isSkipped(member: Mount | undefined, thrown: unknown): boolean {

@@ -4,20 +4,21 @@ import { mem } from "../servers/mem/mod.ts";
 import { Namespace } from "./mod.ts";
 
 type Server = FileServer<object>;
+type Failure = "ENOTCONN" | "ENOENT" | "EACCES" | "ESTALE" | "EIO";
 
 const { signal } = new AbortController();
 const OWNER: RequestContext = { user: { name: "owner", groups: new Set(), standing: "owner" }, signal };
 const ALICE: RequestContext = { user: { name: "alice", groups: new Set(), standing: "claimed" }, signal };
 const EVERY_CALL = ["walk", "getattr", "statfs", "listxattr", "open", "list"];
 
-/** /u of `near`, which takes new files, and `far`. Each has a file of its name. The calls in `failing` fail for `far`. */
-async function union(order: "before" | "after", skipAway: boolean) {
+/** /u of `near`, which takes new files, and `far`. Each has a file of its name. The calls in `failing` fail for `far`, with `code`. */
+async function union(order: "before" | "after", skipAway: boolean, code: Failure = "ENOTCONN") {
   const ns = new Namespace({ uid: "owner", gid: "owner" });
   const failing: string[] = [];
   const near = mem({ mode: 0o777 }) as Server;
   const far = new Proxy(mem({ mode: 0o777 }) as Server, {
     get: (server, call: keyof Server) =>
-      failing.includes(call) ? () => Promise.reject(new NineError("ENOTCONN", "off")) : server[call],
+      failing.includes(call) ? () => Promise.reject(new NineError(code, "off")) : server[call],
   });
   for (const [name, server] of Object.entries({ near, far })) {
     await server.make!(await server.attach("", OWNER), name, { mode: S.IFDIR | 0o755, uid: "owner" }, OWNER);
@@ -147,4 +148,52 @@ Deno.test("a union whose only member is away fails instead of seeming empty", as
     failing.push(call);
     await assert.rejects(names(OWNER), { code: "ENOTCONN" });
   }
+});
+
+Deno.test("a member whose server answers is away too if its folder is gone, stale, broken or withdrawn", async () => {
+  for (const code of ["ENOENT", "EACCES", "ESTALE", "EIO"] as const) {
+    const plain = await union("before", false, code);
+    plain.failing.push(...EVERY_CALL);
+    const error = { code: "ENOTCONN", message: /is away \(\/far\).*off/ };
+    await assert.rejects(plain.ns.walkPath("/u/near", OWNER), error, code);
+    await assert.rejects(async () => await plain.ns.server.getattr(plain.dir, undefined, OWNER), error, code);
+    for (const by of [OWNER, ALICE]) await assert.rejects(plain.names(by), error, code);
+
+    for (const order of ["before", "after"] as const) {
+      const made = await union(order, true, code);
+      const { changes } = await changesOfNear(made);
+      made.failing.push(...EVERY_CALL);
+      await made.ns.server.getattr(made.dir, undefined, OWNER);
+      for (const by of [OWNER, ALICE]) assert.deepEqual(await made.names(by), ["near"], code);
+      for (const [name, change] of Object.entries(changes)) {
+        if (order === "after") await change();
+        else await assert.rejects(async () => await change(), { code: "EROFS" }, `${code} ${name}`);
+      }
+    }
+  }
+});
+
+Deno.test("a member that refuses only another user is not away", async () => {
+  const { ns, dir, names, far } = await union("after", false);
+  const refusing: Server = {
+    ...far,
+    getattr(node, handle, call) {
+      if (call.user !== OWNER.user) throw new NineError("EACCES", "Only for the owner");
+      return far.getattr(node, handle, call);
+    },
+  };
+  await ns.mount(refusing, "/u", OWNER, { label: "/private", order: "before" });
+  assert.deepEqual(await names(ALICE), ["far", "near"]);
+  await ns.server.walk(dir, "near", ALICE);
+});
+
+Deno.test("a new name fails with the reason if the member that gets it has lost its folder", async () => {
+  const { ns, dir, failing, far } = await union("after", true, "ENOENT");
+  ns.unmount("/u", OWNER, "/far");
+  await ns.mount(far, "/u", OWNER, { label: "/far", order: "before", create: true, skipAway: true });
+  failing.push(...EVERY_CALL, "make");
+  await assert.rejects(
+    async () => await ns.server.make!(dir, "new", { mode: S.IFDIR | 0o755, uid: "owner" }, OWNER),
+    { code: "ENOTCONN", message: /cannot be reached/ },
+  );
 });

@@ -1,5 +1,5 @@
 import { Errno, errnoOf, type MaybePromise, then } from "../9p/mod.ts";
-import { isSkipped, memberError } from "./away.ts";
+import { inMember, isSkipped, memberError } from "./away.ts";
 import type { Node } from "./node.ts";
 import { attempt } from "../lib/async/maybe_promise.ts";
 
@@ -24,7 +24,7 @@ function passingFrom(
     return passed;
   }
   return attempt(
-    () => ask(members[from]),
+    () => inMember(members[from], () => ask(members[from])),
     () => passingFrom(members, from + 1, [...passed, members[from]], refusal, ask),
     (thrown) => {
       const { mount } = members[from];

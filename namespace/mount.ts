@@ -1,4 +1,12 @@
-import { type FileServer, pathOfText, type Principals, type Qid, type U64, type Watch } from "../9p/mod.ts";
+import {
+  type FileServer,
+  pathOfText,
+  type Principals,
+  type Qid,
+  type U64,
+  type User,
+  type Watch,
+} from "../9p/mod.ts";
 import type { NamesBehind, Origin } from "./aliases.ts";
 import { Node } from "./node.ts";
 import type { Point } from "./point.ts";
@@ -70,6 +78,7 @@ export class Mount {
     readonly root: object,
     readonly point: Point,
     readonly label: string,
+    readonly addedBy: User,
     public create: boolean | undefined,
     readonly isExportable: boolean | "by grant",
     readonly bound?: Mount,

@@ -205,12 +205,22 @@ export class Namespace {
   merge(before: Namespace, after: Namespace, call: RequestContext): void {
     const adopted = new Map<Mount, Mount>();
     const adopt = (mount: Mount): Mount => {
-      const { server, root, label, create, isExportable, bound, skipsAway } = mount;
+      const { server, root, label, addedBy, create, isExportable, bound, skipsAway } = mount;
       const point = this.#tree.root.descend(namesOf(mount.point.path));
       const source = this.#sources.get(server) ?? mount.source;
       source.isExclusive &&= mount.source.isExclusive;
       const own = adopted.get(mount) ?? point.members.find((one) => one.equals(mount)) ??
-        new Mount(source, root, point, label, create, isExportable, bound && adopt(bound), skipsAway);
+        new Mount(
+          source,
+          root,
+          point,
+          label,
+          addedBy,
+          create,
+          isExportable,
+          bound && adopt(bound),
+          skipsAway,
+        );
       adopted.set(mount, own);
       return own;
     };
@@ -423,6 +433,7 @@ export class Namespace {
       root,
       point,
       options.label,
+      call.user,
       create,
       isExportable,
       bound,
@@ -443,7 +454,9 @@ export class Namespace {
       // A union starts with what is there already.
       if (point.members.length === 0 && point.underlying) {
         const { mount: under, inner } = point.underlying;
-        point.members = [new Mount(under.source, inner, point, at, undefined, under.isExportable, under)];
+        point.members = [
+          new Mount(under.source, inner, point, at, under.addedBy, undefined, under.isExportable, under),
+        ];
         under.server.hold?.(inner);
       }
       point.members = order === "before" ? [mount, ...point.members] : [...point.members, mount];

@@ -14,7 +14,7 @@ import {
   then,
 } from "../9p/mod.ts";
 import { readAclGrants } from "./acl.ts";
-import { isSkipped, memberError } from "./away.ts";
+import { inMember, isSkipped, memberError } from "./away.ts";
 import { MOUNT_XATTR } from "../9p/interface/mod.ts";
 import { pointQid } from "./union_listing.ts";
 import { type Ask, passing } from "./members.ts";
@@ -99,7 +99,7 @@ export class MountTree {
   askBacking<T>(node: Node, ask: (backing: Backing) => MaybePromise<T>, from = 0): MaybePromise<T> {
     const backings = this.backings(node);
     if (backings.length === 1) return ask(backings[0]);
-    return recover(() => ask(backings[from]), (thrown) => {
+    return recover(() => inMember(backings[from], () => ask(backings[from])), (thrown) => {
       const { mount } = backings[from];
       if (!isSkipped(mount, thrown) || from + 1 === backings.length) throw memberError(mount, thrown);
       return this.askBacking(node, ask, from + 1);
@@ -218,7 +218,8 @@ export class MountTree {
       return this.#walkMember(members[0], name, call, ask);
     }
     if (from === members.length) throw refusal ?? this.#missing(dir, name);
-    return recover(() => this.#walkMember(members[from], name, call, ask), (thrown) => {
+    const walk = () => this.#walkMember(members[from], name, call, ask);
+    return recover(() => inMember(members[from], walk, call.signal), (thrown) => {
       const errno = errnoOf(thrown);
       const { mount } = members[from];
       if (errno !== Errno.ENOENT && errno !== Errno.EACCES && !isSkipped(mount, thrown)) {
@@ -304,7 +305,12 @@ export class MountTree {
     const own = () => utf8.encode(formatIdentity({ store: this.#store, file: `${path}`, isRelayed: false }));
     if (!backing?.mount.server.getxattr) return own();
     return recover<Uint8Array>(
-      () => backing.mount.server.getxattr!(backing.inner, IDENTITY_XATTR, call),
+      () =>
+        inMember(
+          backing,
+          () => backing.mount.server.getxattr!(backing.inner, IDENTITY_XATTR, call),
+          call.signal,
+        ),
       (thrown) => {
         const errno = errnoOf(thrown);
         if (errno !== Errno.ENODATA && errno !== Errno.EOPNOTSUPP && !isSkipped(backing.mount, thrown)) {

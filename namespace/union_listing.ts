@@ -12,7 +12,7 @@ import {
   then,
   type U64,
 } from "../9p/mod.ts";
-import { isSkipped, memberError } from "./away.ts";
+import { inMember, isSkipped, memberError } from "./away.ts";
 import type { Backing } from "./node.ts";
 import type { Point } from "./point.ts";
 import { recover } from "../lib/async/maybe_promise.ts";
@@ -124,7 +124,8 @@ export class UnionListing {
       if (!isLeftOut) this.#broken ??= { thrown: memberError(mount, thrown) };
       return [];
     };
-    return recover(() => mount.server.list?.(inner, handle, cookie, max, withAttr, call) ?? [], broken);
+    const list = () => mount.server.list?.(inner, handle, cookie, max, withAttr, call) ?? [];
+    return recover(() => inMember(backing, list, call.signal), broken);
   }
 
   #entry(entry: Entry, part: number): Entry {

@@ -77,6 +77,8 @@ export interface RequestContext {
   readonly needsSameFile?: boolean;
   /** In `getattr` of an open file: a write depends on the length, so a cache that may be a moment behind must not answer. */
   readonly needsCurrentLength?: boolean;
+  /** In `getattr`: the caller wants to know whether the file can be reached now, so a cache must not answer. */
+  readonly needsCurrentAttributes?: boolean;
   /**
    * In `write`: the offset is the file's end, as `getattr` has just given it. A server whose files can grow without its
    * knowledge writes as with O_APPEND.

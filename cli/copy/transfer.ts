@@ -124,17 +124,26 @@ export async function transfer(
       : undefined;
     const { failed } = streamed ?? await copyTreeWith(databases.intercept, source, target, how);
     if (failed + await databases.finish() === 0) return options.onCarried?.(databases.carried);
-    const folder = joinPath(target.path, "..");
-    const isMissing = await target.side.stat(folder, true).then((found) => !found, () => false);
-    const mkdir = `${target.side.isRemote ? "lux9 " : ""}mkdir -p ${shellWord(folder)}`;
-    throw new Exit(
-      "failed",
-      isMissing ? visible(`There is no folder ${folder}: create it with ${mkdir}`) : "",
-    );
+    throw new Exit("failed", visible(await missingFolderAdvice(target)));
   }, {
     bytesAll: () => size ? size.bytes : attr?.size,
     local: "bulk" in target.side ? target.path : undefined,
   });
+}
+
+/** What to do if the target's folder is missing. Empty if it is not. */
+async function missingFolderAdvice({ side, path }: CopyLocation): Promise<string> {
+  const folder = joinPath(path, "..");
+  if (await side.stat(folder, true).then((found) => found !== undefined, () => true)) return "";
+  // The name of a mount point or a link stays when what it leads to has gone, and mkdir would refuse it.
+  const above = joinPath(folder, "..");
+  const beside = await Array.fromAsync(side.entries(above)).catch(() => []);
+  if (beside.some(({ name }) => joinPath(above, name) === folder)) {
+    return `${folder} leads to a folder that is missing: put that folder back, or mount its disk`;
+  }
+  return `There is no folder ${folder}: create it with ${side.isRemote ? "lux9 " : ""}mkdir -p ${
+    shellWord(folder)
+  }`;
 }
 
 /** Replacing a file has its own check for space. The copy itself reports a target that cannot be looked at. */

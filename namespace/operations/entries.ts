@@ -7,6 +7,7 @@ import {
   type RequestContext,
   then,
 } from "../../9p/mod.ts";
+import { inMember } from "../away.ts";
 import type { BorrowGate } from "../borrow_gate.ts";
 import { afterwards, type Events } from "../events.ts";
 import type { Guard } from "../guard.ts";
@@ -67,7 +68,12 @@ export function entryOperations(
   ): MaybePromise<T> {
     return then(
       unions.check({ mount, inner }, call),
-      () => gate.change({ kind: "write", places: [{ mount, inner, name }] }, call, act),
+      () =>
+        gate.change(
+          { kind: "write", places: [{ mount, inner, name }] },
+          call,
+          () => inMember({ mount, inner }, act, call.signal),
+        ),
     );
   }
 

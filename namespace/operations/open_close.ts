@@ -1,5 +1,5 @@
 import { canWrite, type FileServer, type MaybePromise, O, type RequestContext, then } from "../../9p/mod.ts";
-import { isSkipped, memberError } from "../away.ts";
+import { inMember, isSkipped, memberError } from "../away.ts";
 import type { BorrowGate, Use } from "../borrow_gate.ts";
 import type { Events } from "../events.ts";
 import type { Guard } from "../guard.ts";
@@ -34,7 +34,7 @@ export function openCloseOperations(
     const from = (i: number): MaybePromise<Handle> => {
       if (i === members.length) return newHandle(gate, parts, flags, call, new UnionListing(point, parts));
       const backing = members[i] as Backing;
-      return attempt(() => open(backing, flags, call), (handle) => {
+      return attempt(() => inMember(backing, () => open(backing, flags, call), call.signal), (handle) => {
         parts.push({ backing, handle });
         backing.mount.server.hold?.(backing.inner);
         return from(i + 1);

@@ -15,6 +15,7 @@ import {
 } from "../../9p/mod.ts";
 import { attempt } from "../../lib/async/maybe_promise.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
+import { inMember } from "../away.ts";
 import type { Guard } from "../guard.ts";
 import type { Handle } from "../handle.ts";
 import type { Mount } from "../mount.ts";
@@ -80,8 +81,10 @@ export class UnionWrites {
 
   /** Whether one of the members has the name. Throws EROFS if one is away. `file` is about to change. */
   #ask(members: readonly Mount[], name: string, file: Backing, call: RequestContext): MaybePromise<boolean> {
+    const walk = (mount: Mount) =>
+      inMember({ mount, inner: mount.root }, () => mount.server.walk(mount.root, name, call), call.signal);
     const askOne = (member: Mount) =>
-      attempt(() => member.server.walk(member.root, name, call), () => true, (thrown) => {
+      attempt(() => walk(member), () => true, (thrown) => {
         if (call.signal.aborted) throw thrown;
         if (errnoOf(thrown) === Errno.ENOTCONN) throw this.#refusal(member, file, thrown);
         return false;

@@ -98,7 +98,7 @@ export class Dentries {
     }
     if (!this.identify(dentry, file.qid)) {
       file.letGo();
-      throw stale(dentry, "another file has its name");
+      throw stale(dentry, "it was replaced, or the folder or disk that held it is missing there");
     }
     const bound = { life: connection, file, uname };
     dentry.rebind(bound);

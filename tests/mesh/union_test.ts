@@ -75,5 +75,29 @@ interopTest(
     for (const path of ["/photos", "/started", "/applied"]) await lists(path, "there/\n");
     await lists("/bound", "own/\nthere/\n");
     await alpha.run("mkdir", "/bound/own/new");
+
+    // A member is also away while its node is up, if its folder has gone or access to it has been withdrawn.
+    await using stack = new AsyncDisposableStack();
+    const top = stack.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path, { recursive: true }));
+    const served = `${top}/docs`;
+    await Deno.mkdir(`${served}/far`, { recursive: true });
+    await beta.run("serve", served, "/docs", "--allow", "alpha", "--write");
+    await lists("/n/beta/docs", "far/\n");
+    await alpha.run("bind", "-s", "/n/beta/docs", "/docs");
+    await alpha.run("bind", "-a", "/data/own", "/docs");
+    const isAway = async () => {
+      await lists("/docs", "new/\n");
+      assert.match((await alpha.try("mkdir", "/docs/new/x")).err, /while \/n\/beta\/docs is away/);
+    };
+    await Deno.rename(served, `${served}-moved`);
+    await isAway();
+    assert.match(
+      (await beta.try("put", `${beta.home}/lux9.yaml`, "/docs/file")).err,
+      /\/docs leads to a folder that is missing/,
+    );
+    await Deno.rename(`${served}-moved`, served);
+    await lists("/docs", "far/\nnew/\n");
+    await beta.run("mesh", "deny", "alpha", "/docs");
+    await isAway();
   },
 );

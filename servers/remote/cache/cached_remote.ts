@@ -64,7 +64,9 @@ function metadata(lookups: Lookups): Partial<Server> {
   return {
     walk: (dir, name, call) => lookups.walk(dir, name, call),
     getattr(node, handle, call) {
-      if (handle && call.needsCurrentLength) return plain.getattr(node, handle, call);
+      if (call.needsCurrentAttributes || handle && call.needsCurrentLength) {
+        return plain.getattr(node, handle, call);
+      }
       const dentry = handle?.place ?? node;
       const file = lookups.cached(dentry, call);
       // A reader in a volume may still have the version that it opened.
