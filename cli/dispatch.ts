@@ -5,6 +5,7 @@ import { Exit, EXITS } from "./exit.ts";
 import { Command } from "./command_line/command.ts";
 import { progress } from "./terminal/mod.ts";
 import { guessText, helpText, SHORT_HELP } from "./help/help.ts";
+import { watchShares } from "./hung_shares/watch_shares.ts";
 import { print } from "./output.ts";
 import { VERSION } from "./version.ts";
 import { subcommand } from "./command_line/subcommands.ts";
@@ -57,6 +58,7 @@ export async function rootCommand(whole: (row: CommandRow) => boolean): Promise<
     .hook("preAction", (_, command) => {
       // JSON is read by programs, which need no progress line.
       if (!command.opts().json) progress.begin(nameOf(command));
+      watchShares(nameOf(command), { words: Deno.args });
       configureWeb(async () => (await loadWebSettings()).webSettingsIn(command.opts().home));
     });
   root.helpInformation = () => SHORT_HELP;

@@ -15,6 +15,8 @@ export const SYMBOLS = {
   __errno_location: { parameters: [], result: "pointer" },
   /** `char *strerror(int errnum);` */
   strerror: { parameters: ["i32"], result: "pointer" },
+  /** `void _exit(int status);` */
+  _exit: { parameters: ["i32"], result: "void" },
   /** `int getpwuid_r(uid_t uid, struct passwd *pwd, char *buf, size_t size, struct passwd **result);` It returns the errno. */
   getpwuid_r: { parameters: ["u32", "buffer", "buffer", "usize", "buffer"], result: "i32" },
 

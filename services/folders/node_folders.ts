@@ -406,7 +406,10 @@ export class NodeFolders {
     }
     if (!entry && (!running || verb in edits)) throw notSynced(folder);
     if (verb in edits) return await this.#edit(verb, folder, edits[verb as keyof typeof edits]);
-    if (!running) throw new NineError("EBUSY", `${folder} is not running: lux9 folder resume continues`);
+    if (!running) {
+      const failure = entry && this.#declared.get(nameOf(entry))?.failure;
+      throw new NineError("EBUSY", `${folder} is not running: ${failure ?? "lux9 folder resume continues"}`);
+    }
     await orAborted(orders[verb as keyof typeof orders](), call.signal);
   }
 

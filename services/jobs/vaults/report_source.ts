@@ -33,7 +33,8 @@ export async function reportSource(
   }
   if (json) return noteLines(row.problems).forEach((line) => ui.warn(line));
   if (entry?.thin) ui.print(`The folder is thin. ${THIN_PRICE}`);
-  const amount = amountOf(realFolder(row.folder) === folder ? row : survey);
+  // The same path needs no look at its disk, which may hang.
+  const amount = amountOf(row.folder === folder || realFolder(row.folder) === folder ? row : survey);
   ui.print(
     visible(
       isComplete
