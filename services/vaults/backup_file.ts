@@ -25,6 +25,8 @@ const BACKUP = z.object({
   lockedUntilMs: z.number().optional(),
   /** This node has taken over another machine's backup, and the volume's next folder becomes the backup folder. */
   awaitsFolder: z.boolean().optional(),
+  /** The folders whose scan must end before the vault gets its first restore point. */
+  awaitedScans: z.array(z.string()).optional(),
   /** The synced folders that send to the volume, and those that did until they were lost. */
   sources: z.array(SOURCE_FOLDER).optional(),
   /** When the vault was last reached, to within a day. Seconds since 1970. */

@@ -149,7 +149,7 @@ export class Backup {
   /** Updates the vault in the background from now on. */
   start(): void {
     if (!this.host.isLasting) return;
-    if (this.#isFirstUpload) this.#holdUpdates(this.#resumeFirstScan());
+    if (this.isFirstUpload) this.#holdUpdates(this.#resumeFirstScan());
     void this.#schedule.run(
       this.file.place,
       () =>
@@ -189,12 +189,14 @@ export class Backup {
   /** Waits until the volume has the present files of its folders, and returns their gaps. A first backup uploads contents meanwhile. */
   async awaitScan(request: Request, signal: AbortSignal): Promise<Gap[]> {
     const gaps = this.host.flush(this.file.volume, signal);
-    if (!this.#isFirstUpload) return await gaps;
+    if (!this.isFirstUpload) return await gaps;
     const scan = this.#holdUpdates(gaps);
     if (!await within(SHORT_SCAN_MS, scan.then(() => true))) {
       // The row shows a failure, and the update after the scan tries again.
       this.#run({ ...request, onlyBegins: true, scan }).catch(() => {});
     }
+    const stopped = (await gaps).filter(({ state }) => state !== "incomplete" && state !== "held");
+    await this.#keepAwaited((folder) => stopped.some(({ name }) => name === folder));
     return await gaps;
   }
 
@@ -408,7 +410,7 @@ export class Backup {
   }
 
   /** The vault has a head, but no state yet. */
-  get #isFirstUpload(): boolean {
+  get isFirstUpload(): boolean {
     const { head } = this.file.memory;
     return head !== undefined && head.checkpoint === undefined && this.access.mayWrite();
   }
@@ -448,7 +450,28 @@ export class Backup {
     if ((await this.replica())?.cache.isBounded === false) await this.awaitScan({}, this.#stop.signal);
   }
 
-  /** Keeps updates without a request waiting until a scan has ended. One that fails must not stop the backup, whose point names the gaps. */
+  /** A restore would take a part of a folder for all of it, so a first scan that was paused or has failed gives no restore point. */
+  async #checkScanned(store: VolumeStore): Promise<void> {
+    // The scan of a volume with a cache limit may itself wait for an update.
+    if (!this.file.awaitedScans || !this.isFirstUpload || store.cache.isBounded) return;
+    const reports = await orAborted(this.host.folderReports(this.file.volume, []), this.#stop.signal);
+    await this.#keepAwaited((folder) => reports.some(({ root, isScanned }) => root === folder && !isScanned));
+    const [folder] = this.file.awaitedScans ?? [];
+    if (folder === undefined) return;
+    throw new NineError(
+      "EAGAIN",
+      `The vault has no restore point yet, because ${folder} has not been scanned to its end: see lux9 folder ls. ` +
+        "The node continues by itself when the folder does",
+    );
+  }
+
+  async #keepAwaited(isUnscanned: (folder: string) => boolean): Promise<void> {
+    const before = this.file.awaitedScans ?? [];
+    const left = before.filter(isUnscanned);
+    if (left.length < before.length) await this.save({ awaitedScans: left.length > 0 ? left : undefined });
+  }
+
+  /** Keeps updates without a request waiting until a scan has ended, well or not. */
   #holdUpdates(scan: Promise<unknown>): Promise<void> {
     const ended: Promise<void> = scan.catch(() => {}).then(() => void this.#firstScans.delete(ended));
     this.#firstScans.add(ended);
@@ -492,6 +515,7 @@ export class Backup {
     const { signal } = this.#stop;
     const store = await this.#volume();
     await orAborted(this.noteFolders(), signal);
+    if (!request?.onlyBegins) await this.#checkScanned(store);
     // The last update was interrupted, or made by an earlier release, and the vault may be away now.
     // Damage in the replica must not keep this update from running, and is reported after it.
     if (!this.#isLackingJudged) await ignoreErrno(["EIO"], this.#judgeLacking(store, { wasAudit: false }));

@@ -155,11 +155,20 @@ export async function addVault(
       replacesPaper: recipient !== undefined,
     };
     // With its first head, the vault outlasts a node that stops during the scan.
-    const begins = isNew &&
-      (source !== undefined ||
-        (await vaults.host.foldersOf(volume)).some(({ state }) => state === "syncing"));
-    if (begins) await backup.send({ ...request, onlyBegins: true });
+    const syncing = isNew
+      ? (await vaults.host.foldersOf(volume)).filter(({ state }) => state === "syncing")
+      : [];
+    const begins = isNew && (source !== undefined || syncing.length > 0);
+    const isUnfinished = backup.isFirstUpload;
+    if (begins || isUnfinished) await backup.send({ ...request, onlyBegins: true });
     const wasEmpty = begins && backup.foundHeads.length === 0;
+    if (begins) {
+      await backup.save({
+        awaitedScans: [...syncing, ...source ? [source] : []].map(({ folder }) => folder),
+      });
+    }
+    // The disk may be unplugged during the scan, and its empty mount point must not become the vault.
+    if (begins || isUnfinished) request.creates = false;
     if (source) {
       await vaults.host.addFolder(source, takesOver).catch(async (thrown) => {
         // A head without a state would make every restore of the whole vault report a problem.
