@@ -21,18 +21,20 @@ export class RowEvidence {
   readonly #holders = new Map<string, Fields[]>();
   /** The paths at which the edited list lacks an old value, as it does for quantities that were raised. */
   readonly #changing = new Set<string>();
+  /** How many rows of the edited list have each field. */
+  readonly #editedCounts = new Map<string, number>();
   readonly #rowCount: number;
 
   constructor(old: readonly Json[], edited: readonly Json[]) {
-    const present = new Set(
-      edited.flatMap((row) => [...this.#fieldsOf(row).values()].map(({ text }) => text)),
-    );
+    for (const { text } of edited.flatMap((row) => [...this.#fieldsOf(row).values()])) {
+      this.#editedCounts.set(text, (this.#editedCounts.get(text) ?? 0) + 1);
+    }
     const rows = new Map(old.map((row) => [canonical(row), row]));
     this.#rowCount = rows.size;
     for (const fields of rows.values().map((row) => this.#fieldsOf(row))) {
       for (const [path, { text }] of fields) {
         this.#holders.getOrInsert(text, []).push(fields);
-        if (!present.has(text)) this.#changing.add(path);
+        if (!this.#editedCounts.has(text)) this.#changing.add(path);
       }
     }
   }
@@ -46,6 +48,10 @@ export class RowEvidence {
     });
     const weight = kept.reduce((sum, [path]) => sum + (this.#changing.has(path) ? 1 : 2), 0);
     if (changed.length === 0) return weight;
+    const isNameOfAnother = (field: { text: string; value: Json } | undefined) =>
+      field !== undefined && this.#holders.get(field.text)?.length === 1 && canBeName(field.value) &&
+      this.#editedCounts.get(field.text) === 1;
+    if (changed.some(([path]) => isNameOfAnother(now.get(path)))) return 0;
     const [keptNames, lostNames] = [kept, changed].map((fields) =>
       fields.filter(([, { text, value }]) => this.#holders.get(text)!.length === 1 && canBeName(value)).length
     );

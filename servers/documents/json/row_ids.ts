@@ -6,7 +6,7 @@ export interface RowIds {
   /** Several rows of the old list or of the edited one have this id. */
   readonly repeated: ReadonlySet<string>;
   /**
-   * The row with this id has kept none of its names, and has exchanged one with a row of another id. The rows may have been renumbered,
+   * The row with this id has kept no text that is only its own, and has exchanged a value with a row of another id. The rows may have been renumbered,
    * or have swapped their values.
    *
    *     old     [{id: 1, title: "milk"}, {id: 2, title: "rent"}]
@@ -21,14 +21,16 @@ export function judgeIds(old: readonly Json[], edited: readonly Json[]): RowIds 
   // An unchanged row is itself, whatever the other rows look like now.
   const changed = (rows: readonly Json[], others: typeof before) =>
     rows.filter(hasId).filter((row) => repeated.has(idOf(row)) || !isSame(row, others.get(idOf(row))?.[0]));
-  const oldHolders = holdersOfNames(changed(old, after));
+  const oldHolders = holdersOfValues(changed(old, after));
   const kept = new Set<string>();
   const exchanged = new Set<string>();
-  for (const [name, to] of holdersOfNames(changed(edited, before))) {
-    const from = oldHolders.get(name);
-    if (from?.length !== 1 || to.length !== 1) continue;
-    if (from[0] === to[0]) kept.add(to[0]);
-    else exchanged.add(from[0]).add(to[0]);
+  for (const [text, { value, ids: to }] of holdersOfValues(changed(edited, before))) {
+    const from = oldHolders.get(text)?.ids;
+    if (from === undefined) continue;
+    const losers = from.difference(to);
+    const gainers = to.difference(from);
+    if (losers.size > 0 && gainers.size > 0) { for (const id of losers.union(gainers)) exchanged.add(id); }
+    else if (from.union(to).size === 1 && canBeName(value)) kept.add([...to][0]);
   }
   return { repeated, doubtful: exchanged.difference(kept) };
 }
@@ -47,13 +49,15 @@ export function withoutId(json: Json): Json {
   return rest;
 }
 
-/** The ids of the rows that have each name. A row's names are its texts, and all of its fields taken together. */
-function holdersOfNames(rows: readonly { id: Json }[]): Map<string, string[]> {
-  const holders = new Map<string, string[]>();
+/** The ids of the rows that have each value, under whatever key. All fields of a row together count as one more value. */
+function holdersOfValues(rows: readonly { id: Json }[]): Map<string, { value: Json; ids: Set<string> }> {
+  const holders = new Map<string, { value: Json; ids: Set<string> }>();
   for (const row of rows) {
     const fields = withoutId(row);
-    const texts = Object.entries(fields!).filter(([, value]) => canBeName(value));
-    for (const name of [fields, ...texts]) holders.getOrInsert(canonical(name), []).push(idOf(row));
+    const values = Object.values(fields!).filter((value) => value !== null && typeof value !== "boolean");
+    for (const value of [fields, ...values]) {
+      holders.getOrInsert(canonical(value), { value, ids: new Set() }).ids.add(idOf(row));
+    }
   }
   return holders;
 }

@@ -319,3 +319,29 @@ Deno.test("rows with ids that exchange one of their texts are still the same row
     conflicts: [],
   });
 });
+
+Deno.test("an edit stays out of another row, although the renumbering save changes more", () => {
+  const numbered = (rows: object[]) => rows.map((row, i) => ({ ...row, id: i + 1 }));
+  const people = ["ann", "bob", "cy"].map((n, i) => ({ n, q: 10 + i, s: `seat ${i}` }));
+  const shifts = ["mon", "tue"].flatMap((day) => ["ann", "bob"].map((n) => ({ n, day })));
+  const exchange = ([ann, bob, cy]: any[]) => [{ ...bob, n: ann.n }, { ...ann, n: bob.n }, cy];
+  const cases: [rows: object[], edit: (rows: any[]) => object[]][] = [
+    [numbered(shifts), (rows) => numbered(rows.slice(1).map((row) => ({ ...row, v: 2 })))],
+    [numbered(people), (rows) => numbered(rows.slice(1).map(({ n, q }) => ({ n: n.toUpperCase(), q })))],
+    [numbered(people), (rows) => numbered(rows.slice(1).map(({ n }) => ({ name: n })))],
+    [people, exchange],
+    [people.map((row) => ({ ...row, id: 1 })), exchange],
+    [people, (rows) => rows.slice(1).map(({ n }, i) => ({ ...rows[i], n }))],
+  ];
+  for (const [i, [items, edit]] of cases.entries()) {
+    const after = merged(
+      { items },
+      (file) => file.items = edit(file.items),
+      (file) => file.items[1].paid = true,
+    );
+    assert.deepEqual([after.items, after.conflicts], [edit(items), [["/items/1", {
+      ...items[1],
+      paid: true,
+    }]]], `case ${i}`);
+  }
+});
