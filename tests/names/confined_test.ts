@@ -12,15 +12,25 @@ interopTest("confined processes find hosts in DNS", await nameLabMissing(), asyn
   const closed = `${lab.folder}/closed.js`;
   await Deno.writeTextFile(module, FETCHING_MODULE);
   await Deno.writeTextFile(closed, FETCHING_MODULE.replace("far.test", "secret.test"));
+  const short = `${lab.folder}/short.js`;
+  await Deno.writeTextFile(short, FETCHING_MODULE.replace("far.test", "far"));
+  // The search finds far.test in DNS. Only a resolver that is asked for that whole name would take it from /etc/hosts.
+  await lab.sh(
+    "near",
+    "echo 'search test' >>/etc/resolv.conf; cp /etc/hosts /etc/hosts.old; echo '10.77.0.9 far.test' >>/etc/hosts",
+  );
   const node = await lab.startNode("near", {
     allow: { "user:none": { net: ["far.test:8000"] } },
     servers: {
       connect: { module, grants: { connect: ["far.test:8000"] } },
       network: { module, grants: { network: true } },
+      short: { module: short, grants: { connect: ["far:8000"] } },
       closed: { module: closed },
     },
   });
   await using tree = await Tree.dial(node.socket);
+  assert.equal(await tree.readText("/srv/short/address"), lab.farAddress);
+  await lab.sh("near", "cat /etc/hosts.old >/etc/hosts");
   await using lasting = await dialByNet(tree, `${lab.network.address("dns")}!7000`);
   assert.equal(await tree.readText("/srv/network/reads"), "1");
   const started = await tree.readText("/srv/connect/started");

@@ -118,8 +118,10 @@ async function planOf(options: ConfinedOptions): Promise<Plan> {
     rulesToProbe([...own, ...granted]),
     grants.unconfined || checkRules([...own, ...granted], home),
   ]);
-  // Without UDP, glibc is to ask by TCP. The broker answers for the name servers.
-  const resolver = grants.connect?.length && !grants.network ? { RES_OPTIONS: "use-vc" } : undefined;
+  // Without UDP, glibc is to ask by TCP. The broker answers for the name servers, and applies the search domains.
+  const resolver = grants.connect?.length && !grants.network
+    ? { RES_OPTIONS: "use-vc", LOCALDOMAIN: "." }
+    : undefined;
   const folder = state?.path ?? "/";
   return {
     program: program.path,
