@@ -22,6 +22,13 @@ interface Options {
   json?: boolean;
 }
 
+interface CaseInput {
+  readonly stdin: Uint8Array;
+  readonly env?: Environment;
+  readonly further: readonly FurtherFile[];
+  readonly names: readonly string[];
+}
+
 /** Longer outputs come as files. */
 const INLINE_BYTES_MAX = 1024 * 1024;
 
@@ -38,6 +45,7 @@ needed.
     with: {n: 1}                # parameters
     input: "a\\nb\\n"             # or inputFile, inputBase64
     output: "a\\n"               # or outputFile, outputBase64, outputSha256
+    inputName: a.txt            # for a translator with names: true
     using: {layout: page.html}  # further inputs: files or folders
     quiet: true                 # nothing on the standard error
   - name: a negative number is refused
@@ -82,12 +90,19 @@ export async function test(dir: string, { home, json }: Options): Promise<void> 
   const whyNoImage = new Set<string>();
   for (const one of cases) {
     const further = await readFurther(one.using ?? {});
+    const names = one.inputName === undefined ? [] : [one.inputName];
     const problem = await checkCase(
       one,
       module.bytes,
       module.manifest.parameters,
       (_, argv, stdin, env) =>
-        runCase(engine, { module, argv }, { stdin, env, further }, join(folder.path, "output"), whyNoImage),
+        runCase(
+          engine,
+          { module, argv },
+          { stdin, env, further, names },
+          join(folder.path, "output"),
+          whyNoImage,
+        ),
       module.manifest,
     );
     results.push({ name: one.name, ...(problem === undefined ? {} : { problem }) });
@@ -112,7 +127,7 @@ export async function test(dir: string, { home, json }: Options): Promise<void> 
 async function runCase(
   engine: WasmEngine,
   step: Step,
-  { stdin, env, further }: { stdin: Uint8Array; env?: Environment; further: readonly FurtherFile[] },
+  { stdin, env, further, names }: CaseInput,
   spool: string,
   whyNoImage: Set<string>,
 ): Promise<RunResult> {
@@ -121,8 +136,11 @@ async function runCase(
     output: { inlineBytesMax: INLINE_BYTES_MAX, spool },
     timeMs: step.module.manifest.limits.time,
   });
-  if (further.length > 0) {
-    Object.assign(request, await withFurther(labelled([asInstalled(step)], further, [])[0], further, stdin));
+  if (further.length > 0 || names.length > 0 && !env) {
+    Object.assign(
+      request,
+      await withFurther(labelled([asInstalled(step)], further, names)[0], further, stdin),
+    );
   }
   const { failure, output, exitCode, stderr, whyNoImage: why } = await engine.run(
     env ? { ...request, env, isSeekable: true } : request,

@@ -59,6 +59,7 @@ interopTest(
       `/// <reference path="./lux9.d.ts" />
     export default function (input: Lux9.Input, { fail }: Lux9.Parameters): Lux9.Output {
       if (fail) throw new Error("first " + "middle ".repeat(300) + "last");
+      if (input.text() === "name") return input.name;
       const parts = input.using("parts").files().map((file) => file.name + file.text());
       return [input.using("layout").text(), ...parts, input.text(), Math.random()].join();
     }`,
@@ -93,6 +94,13 @@ interopTest(
     await Deno.writeTextFile(
       `${home}/cases.yaml`,
       JSON.stringify([{ name: "a page", input: "text", using, output }]),
+    );
+    assert.match((await lux9("translator", "test", ".")).stdout, /1 passed, 0 failed/);
+
+    await Deno.writeTextFile(`${home}/manifest.yaml`, "name: page\nnames: true");
+    await Deno.writeTextFile(
+      `${home}/cases.yaml`,
+      "[{name: a name, input: name, inputName: a.md, output: a.md}]",
     );
     assert.match((await lux9("translator", "test", ".")).stdout, /1 passed, 0 failed/);
 

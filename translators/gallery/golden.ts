@@ -18,6 +18,7 @@
  * - name: a further input is used
  *   using: {layout: page.html} # files or folders in this folder
  *   input: "a"
+ *   inputName: a.md           # for a translator with `names: true`
  *   output: "<p>a</p>"
  * - name: a tree translator's whole tree
  *   input: "[a]\nb=c\n"
@@ -46,6 +47,8 @@ export interface Case {
   readonly name: string;
   readonly with: Readonly<Record<string, Given>>;
   readonly input: Uint8Array;
+  /** The input's file name. The caller's `run` supplies it. */
+  readonly inputName?: string;
   /** The paths of its further inputs, by their keys. The caller's `run` supplies them. */
   readonly using?: Readonly<Record<string, string>>;
   readonly fails: boolean;
@@ -106,6 +109,7 @@ const schema = z.array(
     input: z.string().optional(),
     inputFile: path.optional(),
     inputBase64: z.base64().optional(),
+    inputName: z.string().min(1).max(4096).optional(),
     using: z.record(z.string(), path).optional(),
     output: z.string().optional(),
     outputFile: path.optional(),
@@ -167,6 +171,7 @@ export async function loadCases(folder: string): Promise<readonly Case[]> {
   return await Promise.all(result.data.map(async (one) => ({
     name: one.name,
     with: one.with,
+    inputName: one.inputName,
     using: one.using &&
       Object.fromEntries(Object.entries(one.using).map(([key, file]) => [key, join(folder, file)])),
     fails: one.fails,
@@ -232,7 +237,7 @@ export function argumentsOf(
   });
 }
 
-type Kind = Pick<Manifest, "tree" | "companions" | "inverse">;
+type Kind = Pick<Manifest, "tree" | "companions" | "inverse" | "names">;
 
 /** Runs one case, and the laws of an inverse on it. Undefined where it passes; else what came and what was expected. */
 export async function checkCase(
@@ -245,6 +250,12 @@ export async function checkCase(
   if (one.edit !== undefined && !kind.inverse) return "It has an edit, but manifest.yaml lacks inverse: true";
   if (one.using && (kind.tree || kind.inverse)) {
     return "It has using, which a tree translator or an inverse does not get";
+  }
+  if (one.inputName !== undefined && kind.tree) {
+    return "It has inputName, which a tree translator does not get";
+  }
+  if (one.inputName !== undefined && !kind.names) {
+    return "It has inputName, but manifest.yaml lacks names: true";
   }
   const problem = await checkOutput(one, module, parameters, run, kind);
   if (problem !== undefined || one.fails || !kind.inverse) return problem;

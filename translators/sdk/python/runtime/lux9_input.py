@@ -31,7 +31,8 @@ class Input:
         if not self._names:
             raise ValueError(
                 "The input has no name. Ask for names with `names: true` in manifest.yaml, or `names = True` "
-                "in a script without a manifest. Only the files of a recipe or of a path below /x have names"
+                "in a script without a manifest. Only the files of a recipe or of a path below /x have names. "
+                "In cases.yaml, give the case an `inputName`"
             )
         if len(self._names) > 1:
             raise ValueError(f"The input consists of {len(self._names)} files: take the name of each of input.files()")
