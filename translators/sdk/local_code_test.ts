@@ -51,6 +51,24 @@ Deno.test("a package and its dependencies are built from node_modules, where the
     await assertFollowed(top, { "node_modules/kind-of/index.js": 'module.exports = "newer";' });
   }));
 
+Deno.test("a patch that a package's variant for browsers leaves out gets a warning", () =>
+  inFolder(async (top) => {
+    const own = "node_modules/gray-matter";
+    write(top, {
+      "package.json": { dependencies: { "gray-matter": "4.0.2" } },
+      [`${own}/package.json`]: { name: "gray-matter", version: "4.0.2", browser: "prebuilt.js" },
+      [`${own}/prebuilt.js`]: "module.exports = 1;",
+      [`${own}/index.js`]: 'module.exports = "own patch";',
+      "one/build.json": { script: "main.js" },
+      "one/main.js": 'export { default } from "gray-matter";',
+    });
+    let printed = "";
+    await buildTranslator(`${top}/one`, { onOutput: (bytes) => printed += new TextDecoder().decode(bytes) });
+    assert.match(printed, /Warning: \S*gray-matter\/index\.js differs from the registry's copy/);
+    write(top, { [`${own}/index.js`]: 'module.exports = "newer";' });
+    assert.ok(await changedSource(`${top}/one`));
+  }));
+
 Deno.test("a local package is never taken from the registry, nor is that advised", () =>
   inFolder(async (top) => {
     write(top, { "lib/package.json": { name: "gray-matter" }, "lib/index.js": "export default 1;" });

@@ -8,6 +8,7 @@ import { declarationsImport, typeOf, writeDeclarations, writeLoneConfig } from "
 import { placesOf } from "./places.ts";
 import { mayNeedInference, onlyLacksAnnotations, withOwnAdvice } from "./diagnostics.ts";
 import { reportGaps } from "./gaps.ts";
+import { patchWarning } from "./left_out_patches.ts";
 import { link, LinkFailure } from "./link.ts";
 import { importMapFlags } from "./import_map.ts";
 import { foldersUpFrom, ProjectPackages } from "./project_packages.ts";
@@ -56,7 +57,7 @@ export async function bundle(
   // The packages are in npm/REGISTRY/NAME/VERSION. Comments and names in the bundle have these paths too.
   const packages = new RegExp(`${RegExp.escape(relative(home, join(cache, "npm")))}/[^/]+/`, "g");
   const graph = await deno.graph(...flags, `./${script}`);
-  const { code, map, exports, gaps, installFailure, inputs } = await link({
+  const { code, map, exports, gaps, installFailure, inputs, unusedPatches } = await link({
     home,
     temporary,
     graph,
@@ -69,6 +70,7 @@ export async function bundle(
     throw failure();
   });
   print(reportGaps(gaps, installFailure));
+  print(unusedPatches.map(patchWarning).join(""));
   const files = map.sources.map((source) =>
     decodeURIComponent(source).replace(packages, "npm:").replace(new RegExp(`^${REMOTE}:`), "")
       .replace(/^(.*\/)?node_modules\//, "npm:")

@@ -3,6 +3,7 @@ import { join, resolve } from "node:path";
 import type { BuildOptions, BuildResult, Message, PluginBuild } from "esbuild";
 import { withRequireNotes } from "./dynamic_require.ts";
 import { loadingWithDocument, MARKS, namingBuffer, neededGlobals } from "./free_globals.ts";
+import { type LeftOut, leftOutOf } from "./left_out_patches.ts";
 import type { InstalledPackage, ModuleGraph } from "./module_graph.ts";
 import { Packages, titleOf } from "./packages.ts";
 import { NODE_GLOBALS, usesNodeGlobals, withPlainTests } from "./node_globals.ts";
@@ -33,6 +34,8 @@ export interface Linked {
   readonly exports: string[];
   /** The files that esbuild has read. */
   readonly inputs: readonly string[];
+  /** The patched files in node_modules that a variant for browsers does not use. */
+  readonly unusedPatches: readonly string[];
   readonly gaps: readonly Gap[];
   readonly installFailure: string | undefined;
 }
@@ -116,21 +119,32 @@ class Linker {
       sourcemap: "external",
     });
     const textOf = (ending: string) => outputFiles.find(({ path }) => path.endsWith(ending))!.text;
+    const files = inputs.filter((input) => !input.startsWith(`${REMOTE}:`))
+      // The name of a file that is imported with attributes ends with them.
+      .map((input) => this.#pathOf(input.replace(/ with \{.*\}$/, "")));
+    const leftOut = this.#leftOut(owners, new Set(files));
     return {
       code: this.#asInNode(withRequireNotes(withPlainTests(textOf(".js")))),
       map: JSON.parse(textOf(".js.map")),
       exports: trial.exports,
       inputs: [
-        ...inputs.filter((input) => !input.startsWith(`${REMOTE}:`))
-          // The name of a file that is imported with attributes ends with them.
-          .map((input) => this.#pathOf(input.replace(/ with \{.*\}$/, ""))),
+        ...files,
+        ...leftOut.flatMap(({ compared }) => compared),
         ...new Set(owners.map(({ folder }) => join(folder, "package.json"))),
       ],
+      unusedPatches: leftOut.flatMap(({ patched }) => patched),
       gaps: [...this.#gapsOf(trial), ...bufferGaps, ...variants.gaps].filter(({ feature }) =>
         !(feature === "Buffer" && hasBuffer)
       ),
       installFailure: this.resolver.installFailure,
     };
+  }
+
+  #leftOut(owners: readonly InstalledPackage[], bundled: ReadonlySet<string>): LeftOut[] {
+    return [...new Map(owners.map((owner) => [owner.folder, owner])).values()].filter((owner) =>
+      !this.packages.isFromDeno(owner) && this.packages.hasBrowserVariant(owner) &&
+      !this.resolver.withoutBrowser.has(owner.folder)
+    ).map((owner) => leftOutOf(owner, this.options.graph.packages, bundled));
   }
 
   #asInNode(bundle: string): string {
