@@ -111,6 +111,12 @@ interopTest("Python scripts start from images", await pythonMissing(), (t) =>
       assert.equal((await run({ isLoadOnly: true })).failure, undefined);
     });
 
+    await t.step("an error names the line of a template that was compiled from a further input", async () => {
+      const top = `exec(compile("\\n1 / 0", "/using/t/page.html", "exec"))`;
+      const { notes } = await probe({ using: { "code/top": top } });
+      assert.match(notes, /\/using\/t\/page\.html:2: ZeroDivisionError.*called from script\.py/);
+    });
+
     await t.step("an interpreter of an unknown form runs without an image, within its bounds", async () => {
       function runWith(memoryPages: number, body: string) {
         const { bytes } = wat(`(module (memory (export "memory") ${memoryPages}) (data (i32.const 0) "a")

@@ -23,7 +23,7 @@ import lux9_imports
 import lux9_libc
 import lux9_library
 from lux9_imports import SCRIPT
-from lux9_input import run_preparation, standard_input
+from lux9_input import USING, run_preparation, standard_input
 from lux9_output import BUFFER_BYTES, NotJson, write_result
 
 OBJECTS_BETWEEN_COLLECTIONS = 50_000
@@ -136,10 +136,11 @@ def describe(error):
         text = lux9_imports.explain(error)
     elif isinstance(error, OSError) and error.errno == errno.EROFS:
         text += ". A translator can write only below /tmp, and returns its output"
+    # Jinja2 and its like add a frame for each line of a template, which is usually a further input.
     places = [
         f"{shown(frame.f_code.co_filename)}:{line}"
         for frame, line in traceback.walk_tb(error.__traceback__)
-        if frame.f_code.co_filename.startswith(SCRIPT)
+        if frame.f_code.co_filename.startswith((SCRIPT, USING))
     ]
     text = " ".join(line.strip() for line in text.splitlines())
     if len(text) > ERROR_CHARS_MAX:
