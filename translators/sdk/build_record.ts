@@ -139,6 +139,17 @@ export async function changedSource(folder: string): Promise<string | undefined>
     .find((path) => changedMs(folder, path) > changedMs(folder, "module.wasm") + COPY_MS);
 }
 
+/** Why module.wasm must be built again. Undefined if it is current. */
+export async function whyStale(folder: string): Promise<string | undefined> {
+  const changed = await changedSource(folder);
+  if (changed === undefined) return undefined;
+  const record = await recordOf(folder);
+  // Records up to 0.5.0 have no time, and fewer kinds of sources.
+  return record?.hashedMs === 0 && !Object.hasOwn(record.sources, changed)
+    ? `An earlier version of Lux9 made the last build, and did not record ${join(folder, changed)}`
+    : `${join(folder, changed)} has changed since the last build`;
+}
+
 /** A source that has changed since the last build, but has a time before it, as after `mv` or `rsync -a`. */
 export async function backdatedSource(folder: string): Promise<string | undefined> {
   const record = statOf(join(folder, "module.wasm")) && await recordOf(folder);

@@ -1,7 +1,7 @@
 import { basename, dirname, join, normalize } from "node:path";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { exists, NineError, statIfThere } from "../../../os/mod.ts";
-import { buildScriptFile, buildTranslator, changedSource, readRecipe } from "../../../translators/sdk/mod.ts";
+import { buildScriptFile, buildTranslator, readRecipe, whyStale } from "../../../translators/sdk/mod.ts";
 import { note, visible } from "../../output.ts";
 import { buildOptions } from "../build.ts";
 import {
@@ -31,14 +31,13 @@ export async function currentModule(path: string, engine?: WasmEngine): Promise<
 async function freshen(folder: string, engine: WasmEngine | undefined): Promise<void> {
   if (!exists(join(folder, "build.json"))) return;
   const isBuilt = exists(join(folder, WASM));
-  const changed = isBuilt ? await changedSource(folder) : undefined;
-  if (isBuilt && changed === undefined) return;
+  const reason = isBuilt ? await whyStale(folder) : undefined;
+  if (isBuilt && reason === undefined) return;
   const { script, environment } = await readRecipe(folder);
-  const reason = `${join(folder, changed ?? "")} has changed since the last build`;
   if (script !== undefined && Object.keys(environment).length === 0) {
-    if (isBuilt) note(`${visible(reason)}: building again`);
+    if (reason) note(`${visible(reason)}: building again`);
     await buildTranslator(folder, buildOptions(engine));
-  } else if (isBuilt) {
+  } else if (reason) {
     throw new NineError("ESTALE", `${reason}: run lux9 translator build ${shellWord(folder)}`);
   }
 }

@@ -51,6 +51,9 @@ Deno.test("a stale module that a command builds is refused, and other files do n
     await buildTranslator(folder);
     write(folder, { "table.inc": "2" });
     await assert.rejects(currentModule(folder), /table\.inc has changed/);
+    const { module } = JSON.parse(Deno.readTextFileSync(`${folder}/.built.json`));
+    write(folder, { ".built.json": JSON.stringify({ module, sources: {} }) });
+    await assert.rejects(currentModule(folder), /An earlier version of Lux9 .* did not record /);
     Deno.removeSync(`${folder}/.built.json`);
     Deno.utimeSync(`${folder}/module.wasm`, 1, 1);
     await assert.rejects(currentModule(folder), { code: "ESTALE" });

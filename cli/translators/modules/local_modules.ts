@@ -21,17 +21,11 @@ export async function findLocal(name: string, home: string, engine: WasmEngine):
     const files = await readModuleFiles(name);
     const folder = dirname(files.path);
     if (basename(files.path) === WASM && exists(join(folder, "build.json"))) {
-      const { changedSource }: typeof import("../../../translators/sdk/mod.ts") = await import(
+      const { whyStale }: typeof import("../../../translators/sdk/mod.ts") = await import(
         import.meta.resolve("../../../translators/sdk/mod.ts")
       );
-      const changed = await changedSource(folder);
-      if (changed) {
-        warn(
-          `${
-            visible(join(folder, changed))
-          } has changed since the last build: lux9 translator build renews the module`,
-        );
-      }
+      const reason = await whyStale(folder);
+      if (reason) warn(`${visible(reason)}: lux9 translator build renews the module`);
     }
     return files;
   }
