@@ -65,6 +65,30 @@
   input: ""
   output: "1,2"
 
+- name: an error in a timer fails the run, also after the result
+  with: { code: "setTimeout(() => setTimeout(() => { throw Error('late') }, 5000)); 'ok'" }
+  input: ""
+  fails: true
+  message: "Error: late"
+
+- name: a timer that never ends is stopped with a notice
+  with: { code: "setInterval(() => {}, 10); 'ok'" }
+  input: ""
+  output: ok
+  message: "Notice: The script's timers"
+
+- name: cleared and unreferenced timers do not outlast the result
+  with:
+    code: |
+      const fail = () => { throw Error("late") };
+      setTimeout(fail, 10).unref?.();
+      clearTimeout(Number(setTimeout(fail, 10)));
+      AbortSignal.timeout(10).onabort = fail;
+      "ok"
+  input: ""
+  output: ok
+  quiet: true
+
 - name: structuredClone keeps cycles
   with: {
     code: "const a = {m: new Map([[1, [2]]])}; a.a = a; const b = structuredClone(a); [b !== a, b.a === b, b.m.get(1)].join()",

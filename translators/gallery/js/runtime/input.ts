@@ -52,7 +52,8 @@ export class Input {
     }
     throw new Error(
       "The input has no name. Ask for names with `names: true` in manifest.yaml, or `export const names = true` " +
-        "in a script without a manifest. Only the files of a recipe or of a path below /x have names",
+        "in a script without a manifest. Only the files of a recipe or of a path below /x have names. " +
+        "In cases.yaml, give the case an `inputName`",
     );
   }
 

@@ -7,7 +7,7 @@ import { reportCaught } from "./missing.ts";
 import { locateInOneLiner, runOneLiner } from "./one_liner.ts";
 import { flush } from "./output.ts";
 import { Script } from "./script.ts";
-import { runNextTimer } from "./timers.ts";
+import { runLateTimers, runNextTimer } from "./timers.ts";
 
 /** Rejected promises that have no handler yet, with their reasons. */
 const rejected = new Map<object, unknown>();
@@ -46,17 +46,21 @@ function start(): void {
   finish(loaded.run(args, input), loaded.locate, loaded.code);
 }
 
-/** The event loop. It ends with the result, whatever timers are left. */
+/** Runs the reactions of promises, and throws a rejection that none has handled. */
+function settle(): void {
+  host.runJobs();
+  for (const reason of rejected.values()) throw reason;
+}
+
+/** The event loop. */
 function finish(running: Promise<void>, locate: Locate, code: string): void {
   let isDone = false;
   running.then(() => isDone = true);
   try {
-    do {
-      host.runJobs();
-      for (const reason of rejected.values()) throw reason;
-    } while (!isDone && runNextTimer());
+    do settle(); while (!isDone && runNextTimer());
     if (!isDone) throw new Error("The result is a promise that is never settled");
     reportCaught("run");
+    runLateTimers(settle);
     flush();
   } catch (thrown) {
     flush();

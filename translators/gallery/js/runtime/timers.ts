@@ -1,38 +1,71 @@
 /** Timers run in their order, and without waiting: nothing outside can change meanwhile. */
-import { host } from "./host.ts";
+import { host, STDERR } from "./host.ts";
 
 interface Timer {
   dueMs: number;
   readonly everyMs: number | undefined;
   run(): void;
+  /** Whether it keeps the script running after its result. */
+  hasRef: boolean;
 }
+
+/** How often timers may fire after the result. Node has no such limit, and never ends with an endless timer. */
+const LATE_TIMERS_MAX = 100;
 
 const timers = new Map<number, Timer>();
 const clock = performance;
 let nowMs = 0;
 let lastId = 0;
 
+/** As in Node, a timer is an object that converts to its number. */
+class Timeout {
+  readonly #id: number;
+  readonly #timer: Timer;
+
+  constructor(timer: Timer) {
+    timers.set(this.#id = ++lastId, this.#timer = timer);
+  }
+
+  ref(): this {
+    this.#timer.hasRef = true;
+    return this;
+  }
+
+  unref(): this {
+    this.#timer.hasRef = false;
+    return this;
+  }
+
+  hasRef(): boolean {
+    return this.#timer.hasRef;
+  }
+
+  [Symbol.toPrimitive](): number {
+    return this.#id;
+  }
+}
+
 function setter(repeats: boolean, msMin = 1) {
-  return (callback: (...args: unknown[]) => void, delay = 0, ...args: unknown[]): number => {
+  return (callback: (...args: unknown[]) => void, delay = 0, ...args: unknown[]): Timeout => {
     if (typeof callback !== "function") throw new TypeError("A timer needs a function");
     const ms = Math.max(msMin, delay < 2 ** 31 ? Math.trunc(delay) : 0);
-    timers.set(++lastId, {
+    return new Timeout({
       dueMs: nowMs + ms,
       everyMs: repeats ? ms : undefined,
       run: () => callback(...args),
+      hasRef: true,
     });
-    return lastId;
   };
 }
 
-const clear = (id: number): void => void timers.delete(id);
+const clear = (timer: unknown): void => void timers.delete(Number(timer));
 
 export const TIMERS = {
   setTimeout: setter(false),
   setInterval: setter(true),
   clearTimeout: clear,
   clearInterval: clear,
-  setImmediate: (callback: () => void, ...args: unknown[]): number => setter(false, 0)(callback, 0, ...args),
+  setImmediate: (callback: () => void, ...args: unknown[]): Timeout => setter(false, 0)(callback, 0, ...args),
   clearImmediate: clear,
   performance: { timeOrigin: clock.timeOrigin, now: (): number => clock.now() + nowMs },
 };
@@ -46,4 +79,19 @@ export function runNextTimer(): boolean {
   else timer.dueMs += timer.everyMs;
   timer.run();
   return true;
+}
+
+/** Runs the timers that are left after the result, since a package may throw its error from one. `settle` follows each. */
+export function runLateTimers(settle: () => void): void {
+  for (let fired = 0; timers.size > 0 && timers.values().some(({ hasRef }) => hasRef); fired++) {
+    if (fired === LATE_TIMERS_MAX) {
+      return host.write(
+        STDERR,
+        `Notice: The script's timers fired ${LATE_TIMERS_MAX} times after its result, and the rest were dropped ` +
+          "with any error that they would throw. Clear them, await them, or call their unref()\n",
+      );
+    }
+    runNextTimer();
+    settle();
+  }
 }

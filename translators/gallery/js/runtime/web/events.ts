@@ -138,7 +138,7 @@ export class AbortSignal extends EventTarget {
     TIMERS.setTimeout(
       () => abort(signal, new DOMException("The operation was aborted due to timeout", "TimeoutError")),
       delayMs,
-    );
+    ).unref();
     return signal;
   }
 
