@@ -9,6 +9,8 @@ import { announceLosses } from "../announce_losses.ts";
 import type { FrontEnd } from "../front_end.ts";
 
 const PROGRESS_MS = 500;
+/** These may wait for an hour, which they also say where no progress line is shown. */
+const OUTLAST_OUTAGES: readonly unknown[] = ["restore", "restore-bounded", "check"];
 
 /** The contents of `/vaults.json`. */
 interface Vaults {
@@ -34,14 +36,20 @@ export async function askVaults<Answer>(ui: FrontEnd, tree: Tree, command: objec
   await vaultsOf(tree);
   const pace = new Pace();
   let isOver = false;
-  const timer = ui.showsProgress && setInterval(async () => {
-    // Only the progress line depends on this.
+  let isWaiting = false;
+  const mayWait = "do" in command && OUTLAST_OUTAGES.includes(command.do);
+  const timer = (ui.showsProgress || mayWait) && setInterval(async () => {
+    // Only the progress line and its note depend on this.
     const { vaults, restoredBytes, restoreWaiting } = await vaultsOf(tree).catch((): Vaults => ({
       vaults: [],
     }));
     const bytes = restoredBytes ?? vaults.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
     if (isOver) return;
-    if (restoreWaiting) ui.progress.tell(visible(`Waiting for the provider: ${restoreWaiting}`));
+    const waiting = restoreWaiting && visible(`Waiting for the provider: ${restoreWaiting}`);
+    if (!ui.showsProgress) {
+      if (waiting && !isWaiting) ui.note(waiting);
+      isWaiting = Boolean(waiting);
+    } else if (waiting) ui.progress.tell(waiting);
     else if (bytes > 0) ui.progress.tell(pace.text(bytes));
   }, PROGRESS_MS);
   try {

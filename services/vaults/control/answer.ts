@@ -1,5 +1,6 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
-import { NineError } from "../../../os/mod.ts";
+import { STALL_MS } from "../../../lib/stages/mod.ts";
+import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { guestRefusal } from "../head/mod.ts";
 import { isSameLocation, locationOf } from "../locations.ts";
 import { DiskGate } from "../store/mod.ts";
@@ -24,15 +25,19 @@ export async function answer(vaults: VaultParts, line: string, by: AbortSignal):
   const stalled = new AbortController();
   const answering = carryOut(vaults, command, AbortSignal.any([by, vaults.stopped, stalled.signal]));
   const path = "vault" in command ? command.vault.path : undefined;
-  // A restore outlasts an outage, since it would lose hours of work.
-  if (path === undefined || command.do === "restore" || command.do === "restore-bounded") {
-    return await answering;
-  }
+  if (path === undefined) return await answering;
   try {
     return await DiskGate.of(path).watchdog.orStalled(answering);
   } catch (thrown) {
     stalled.abort(thrown);
-    throw thrown;
+    // Unlike a backup, these do not continue by themselves.
+    const isOnce = ["restore", "restore-bounded", "preview", "check"].includes(command.do);
+    if (!isOnce || errnoOf(thrown) !== Errno.ETIMEDOUT || !DiskGate.of(path).watchdog.stall) throw thrown;
+    throw new NineError(
+      "ETIMEDOUT",
+      `The vault has not answered for more than ${STALL_MS / 1000} s: ` +
+        "check its disk or network share, and run the command again",
+    );
   }
 }
 
