@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
+import { within } from "../../lib/async/pause.ts";
 import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { skipUnless } from "../../tests/support/skip.ts";
 import { eventually } from "../../tests/support/slowness.ts";
@@ -18,10 +19,8 @@ async function watched(word: string, code: string): Promise<[number, string]> {
     watchShares("vault history", { words: [path], stallMs: 2000 });
     ${code};
     Deno.exit(0);`;
-  const output = await new Deno.Command(Deno.execPath(), {
-    args: ["eval", script],
-    signal: AbortSignal.timeout(60_000),
-  }).output();
+  const output = await within(60_000, new Deno.Command(Deno.execPath(), { args: ["eval", script] }).output());
+  assert.ok(output, `This has not ended: ${code}`);
   return [output.code, new TextDecoder().decode(output.stderr)];
 }
 
@@ -34,13 +33,20 @@ Deno.test(NAME, async () => {
   const ended = once(server, "exit");
   try {
     await eventually(() => mountedAt(share) !== undefined);
-    Deno.statSync(share);
-    Deno.kill(server.pid!, "SIGSTOP");
+    Deno.writeTextFileSync(`${root}/server/lock`, "");
+    // This one freezes the share while it has a file open there, which its exit must close.
+    const holding = watched(
+      root,
+      `const file = Deno.openSync(path + "/share/lock"); Deno.kill(${server.pid}, "SIGSTOP");
+      while (!/^State:.T/m.test(Deno.readTextFileSync("/proc/${server.pid}/status")));
+      Deno.statSync(path + "/share/d"); file.close()`,
+    );
     await eventually(() => /^State:\s+T/m.test(Deno.readTextFileSync(`/proc/${server.pid}/status`)));
     const [unrelated, ...blocked] = await Promise.all([
       watched(root, `Deno.stat(path + "/share/a"); await new Promise((done) => setTimeout(done, 4000))`),
       watched(root, `Deno.statSync(path + "/share/b")`),
       watched(`${share}/c`, "await Deno.stat(path)"),
+      holding,
     ]);
     assert.deepEqual(unrelated, [0, ""]);
     for (const [code, errors] of blocked) {
@@ -49,7 +55,8 @@ Deno.test(NAME, async () => {
     }
   } finally {
     Deno.kill(server.pid!, "SIGCONT");
-    spawnSync("umount", [share]);
+    // A process that has ended may have left a file open for a moment.
+    spawnSync("umount", ["--lazy", share]);
     await ended;
     await Deno.remove(root, { recursive: true });
   }

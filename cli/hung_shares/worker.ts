@@ -1,7 +1,7 @@
 /** Ends the process once one of its calls has made no progress for 45 s, and a network share does not answer either. */
 import { pause, within } from "../../lib/async/pause.ts";
 import { STALL_MS } from "../../lib/stages/mod.ts";
-import { withLibc } from "../../os/libc/mod.ts";
+import { spaceAt } from "../../os/libc/disk_space.ts";
 import { isWithin, resolvePath, type WorkerScope } from "../../os/mod.ts";
 import { readMounts } from "../../servers/host/mounts/mount_table.ts";
 import { localRealPath } from "../../services/folders/real_path.ts";
@@ -9,11 +9,15 @@ import { otherShares } from "../../services/folders/sync/disk/linked_directory.t
 import { EXITS } from "../exit.ts";
 import { visible, warn } from "../output.ts";
 import { blockedThreads } from "./blocked_threads.ts";
+import { exitProcess } from "./exit_process.ts";
 import type { ShareWatch } from "./watch_shares.ts";
 
 const LOOKS_PER_STALL = 45;
 /** The shares are asked during this last part of the wait. */
 const ASKING_PART = 1 / 4;
+
+/** Those that a share has not answered yet, by its mount point. Each blocks a thread. */
+const questions = new Map<string, Promise<true>>();
 
 (self as unknown as WorkerScope<ShareWatch, never>).onmessage = ({ data }) => watch(data);
 
@@ -23,9 +27,11 @@ async function watch({ words, stallMs = STALL_MS }: ShareWatch): Promise<void> {
   while (true) {
     await pause(stallMs / LOOKS_PER_STALL);
     const nowMs = performance.now();
-    since = new Map(blockedThreads().keys().map((key) => [key, since.get(key) ?? nowMs]));
+    const blockedNow = blockedThreads();
+    since = new Map(blockedNow.keys().map((key) => [key, since.get(key) ?? nowMs]));
     const suspects = [...since.keys()].filter((key) => nowMs - since.get(key)! >= stallMs - askingMs);
-    if (suspects.length === 0) continue;
+    const isMainBlocked = suspects.some((key) => blockedNow.get(key) === Deno.pid);
+    if (!isMainBlocked && suspects.length <= questions.size) continue;
     const silent = await silentShares(askingMs);
     const blocked = blockedThreads();
     const threads = suspects.flatMap((key) => blocked.get(key) ?? []);
@@ -47,27 +53,18 @@ async function silentShares(limitMs: number): Promise<string[]> {
   const mounts = readMounts();
   // Asking an automount point would mount it.
   const shares = [...otherShares(mounts.filter(({ type }) => type !== "autofs"), "/")];
-  const answers = await Promise.all(shares.map((share) => doesAnswer(share, limitMs)));
+  const answers = await Promise.all(shares.map((share) => within(limitMs, ask(share))));
   return shares.filter((_, i) => !answers[i]);
 }
 
-/** No cache answers `statfs`. Another process calls it, since a thread of this one could not be stopped. */
-async function doesAnswer(share: string, limitMs: number): Promise<boolean> {
-  try {
-    const child = new Deno.Command("stat", {
-      args: ["-f", share],
-      cwd: "/",
-      stdin: "null",
-      stdout: "null",
-      stderr: "null",
-    }).spawn();
-    if (await within(limitMs, child.status)) return true;
-    child.kill("SIGKILL");
-    return false;
-  } catch {
-    // Without proof, the command goes on waiting.
-    return true;
-  }
+/** No cache answers `statfs`. A child process cannot call it, since its start would close the files that are open on the share. */
+function ask(share: string): Promise<true> {
+  return questions.getOrInsertComputed(share, async () => {
+    // An error is an answer too.
+    await Promise.allSettled([spaceAt(share)]);
+    questions.delete(share);
+    return true as const;
+  });
 }
 
 function fail(shares: readonly string[], stallMs: number): void {
@@ -80,7 +77,7 @@ function fail(shares: readonly string[], stallMs: number): void {
     ));
   } finally {
     // In a Worker, `Deno.exit` ends only the Worker.
-    withLibc(["_exit"], (c) => c._exit(EXITS.failed.code));
+    exitProcess(EXITS.failed.code);
     Deno.kill(Deno.pid, "SIGKILL");
   }
 }

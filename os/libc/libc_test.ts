@@ -8,7 +8,7 @@ Deno.test("c binds every function of the table, and binding leaves errno alone",
   for (const name of Object.keys(SYMBOLS) as (keyof typeof c)[]) {
     const bound = c[name];
     assert.equal(errno(), Errno.EBADF, name);
-    assert.equal(typeof bound, "function");
+    assert.equal(typeof bound, "type" in SYMBOLS[name] ? "object" : "function");
   }
   assert.equal(failure(Errno.EBADF, "Close").message, "Close: EBADF, Bad file descriptor");
 });

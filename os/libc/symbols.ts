@@ -17,6 +17,10 @@ export const SYMBOLS = {
   strerror: { parameters: ["i32"], result: "pointer" },
   /** `void _exit(int status);` */
   _exit: { parameters: ["i32"], result: "void" },
+  /** `int clone(int (*fn)(void *), void *stack, int flags, void *arg, ...);` */
+  clone: { parameters: ["pointer", "pointer", "i32", "u32"], result: "i32" },
+  /** The address of `usleep`, as a function for `clone`. */
+  usleepAddress: { name: "usleep", type: "pointer" },
   /** `int getpwuid_r(uid_t uid, struct passwd *pwd, char *buf, size_t size, struct passwd **result);` It returns the errno. */
   getpwuid_r: { parameters: ["u32", "buffer", "buffer", "usize", "buffer"], result: "i32" },
 
