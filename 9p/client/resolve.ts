@@ -1,7 +1,7 @@
 import { Qt } from "../qid.ts";
-import { NineError } from "../../os/mod.ts";
+import { isWithin, NineError } from "../../os/mod.ts";
 import { RemoteFile } from "./remote_file.ts";
-import { namesOf } from "./path.ts";
+import { namesOf, pathOf } from "./path.ts";
 import { walkUntilLink } from "./walk.ts";
 
 /** path_resolution(7): more symbolic links than this on one way are a loop. */
@@ -9,7 +9,7 @@ const LINKS_MAX = 40;
 
 /**
  * Walks to a path and follows symbolic links, which is the client's work in 9P; an absolute target starts at the tree's
- * root. The last name is followed only where `follow` says so. ELOOP after 40 links.
+ * root, or at that of the other node. The last name is followed only where `follow` says so. ELOOP after 40 links.
  */
 export async function resolve(
   root: RemoteFile,
@@ -27,8 +27,22 @@ export async function resolve(
     }
     await using link = end instanceof RemoteFile ? end : await root.walk(names.slice(0, at + 1), signal);
     const target = await link.readlink(signal);
-    const start = target.startsWith("/") ? [] : names.slice(0, at);
-    names = namesOf([...start, target, ...names.slice(at + 1)].join("/"));
+    names = namesOf([...targetOf(names.slice(0, at), target), ...names.slice(at + 1)].join("/"));
   }
   throw new NineError("ELOOP", `More than ${LINKS_MAX} symbolic links on the way to ${JSON.stringify(path)}`);
+}
+
+/** A link below `/n/NODE` means that node's files. If it led to this node's, a copy could hand them to the other node. */
+function targetOf(folder: readonly string[], target: string): string[] {
+  const [top = ""] = /^(\/x\/[^/]+)?\/n\/[^/]+/.exec(pathOf(folder)) ?? [];
+  if (target.startsWith("/")) {
+    const path = pathOf(namesOf(target));
+    return namesOf(top === "" || isWithin(path, top) ? path : top + path);
+  }
+  const names = namesOf([...folder, target].join("/"));
+  if (top === "" || isWithin(pathOf(names), top)) return names;
+  throw new NineError(
+    "EPERM",
+    `A link in ${pathOf(folder)} leads to ${JSON.stringify(target)}, which is outside ${top}`,
+  );
 }

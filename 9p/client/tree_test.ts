@@ -265,3 +265,17 @@ Deno.test("Tree goes on with small requests after frames larger than the server'
     assert.deepEqual(await tree.readFile("/file"), data);
   }
 });
+
+inEach("a link below /n/NODE leads to that node's files, and never to this one's", async (tree) => {
+  for (const folder of ["/data", "/n", "/n/far", "/n/far/data"]) await tree.mkdir(folder);
+  await tree.writeFile("/data/note", "private");
+  await tree.writeFile("/n/far/data/note", "theirs");
+  for (
+    const [i, target] of ["/data/note", "/../../data/note", "../data/note", "/n/far/data/note"].entries()
+  ) {
+    await tree.symlink(target, `/n/far/data/${i}`);
+    assert.equal(await tree.readText(`/n/far/data/${i}`), "theirs");
+  }
+  await tree.symlink("../../../data", "/n/far/data/out");
+  await assert.rejects(tree.readText("/n/far/data/out/note"), errno("EPERM"));
+}, ["9P2000.L"]);

@@ -59,6 +59,7 @@ export async function serveMount(
       isNode: isOurs,
       isLocal: address.net === "unix",
       isAway: () => !tree.isConnected,
+      containsLinks: options.containLinks,
       owners,
       poller,
     },

@@ -21,6 +21,8 @@ export function define(command: Command): void {
       "--allow-stale",
       "faster below /n: what you see is at most a second old, and you always see your own changes",
     )
+    .option("--contain-links", "refuse symlinks that may lead out of the mount (default with NODE:PATH)")
+    .option("--no-contain-links", "let programs follow them to files of this machine")
     .option("-f, --foreground", "stay until it is unmounted, and print the reasons for I/O errors")
     .option(
       "-o, --options <list>",
@@ -64,5 +66,5 @@ async function mountNodeFolder(source: string, dir: string, options: MountOption
     if (!exists(dir)) mkdirSync(dir, { recursive: true });
   }
   if (warning) warn(warning);
-  await mountTree(dir, { ...options, aname, source });
+  await mountTree(dir, { ...options, aname, source, containLinks: options.containLinks ?? true });
 }

@@ -14,6 +14,7 @@ export interface MountOptions extends ConnectOptions {
   readonly wait?: string;
   readonly allowOther?: boolean;
   readonly allowStale?: boolean;
+  readonly containLinks?: boolean;
   readonly readOnly?: boolean;
   /** The same as mount(8) writes them. */
   readonly options?: string;

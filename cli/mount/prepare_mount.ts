@@ -28,6 +28,12 @@ export async function prepareMount(folder: string, options: MountOptions): Promi
   if (!isMounted) checkFolder(folder, options);
   const address = absolute(addressOf(options));
   const way = wayOf(options);
+  if (way === "v9fs" && options.containLinks) {
+    throw new Exit(
+      "usage",
+      "v9fs would follow the folder's symlinks to files of this machine. Install fuse3 and leave out --with, or add --no-contain-links",
+    );
+  }
   const v9fs = way === "v9fs" ? await v9fsCommand(address, folder, options) : undefined;
   if (!v9fs && !isMounted) checkAccess(folder, constants.W_OK);
   if (!v9fs && await standsForV9fs(options)) options = { ...options, allowOther: true };

@@ -49,6 +49,8 @@ export interface SessionOptions {
   readonly mayLag?: boolean;
   /** Whether a request would have to wait for the server now. Absent for a server that is always there. */
   readonly isAway?: () => boolean;
+  /** Whether symlinks that may lead out of the mount cannot be read. */
+  readonly containsLinks?: boolean;
   readonly owners: Owners;
   /** The one that serves the socket of a remote tree; a shared one for a direct session. */
   readonly poller: Poller;
@@ -149,7 +151,7 @@ export class FuseSession implements Receiver {
       (signal) => this.#pending.values().find((one) => one.signal === signal),
     );
     const operations: Operations = {
-      ...nameOperations(fs, options.mayLag),
+      ...nameOperations(fs, options),
       ...attributeOperations(fs, options.isAway),
       ...fileOperations(fs, options.log, options.mayLag),
       ...directoryOperations(fs),
