@@ -1,7 +1,6 @@
 /** A 9P reply carries only an errno. This adds the node's reason, the path and a next step. */
 import { namesOf, pathOf, type Tree } from "../9p/client_only.ts";
 import { escapeLines } from "../lib/text/escape.ts";
-import { withoutMiddle } from "../lib/text/without_middle.ts";
 import { Errno, errnoName, errnoOf, exists, NineError, reasonOf } from "../os/mod.ts";
 import { shellWord, visible } from "./output.ts";
 
@@ -34,7 +33,7 @@ export function explainErrors(tree: Tree): void {
     try {
       await using log = await tree.walk("/log/errors", {}, timeout);
       const reason = new TextDecoder().decode(await log.getxattr(`user.lux9.reason.${replyNumber}`, timeout));
-      if (reason !== error.message) error.message += REASON_LINE + brief(escapeLines(reason));
+      if (reason !== error.message) error.message += REASON_LINE + await brief(escapeLines(reason));
     } catch { /* Other servers keep no reasons. */ }
     lookUps.delete(timeout);
   };
@@ -72,11 +71,15 @@ export async function loggedReason(tree: Tree, path: string, thrown: unknown): P
     import.meta.resolve("../faces/client/control/mod.ts")
   );
   const reason = await reasonOnPath(tree, clean, thrown);
-  return reason === reasonOf(thrown) ? undefined : reason && brief(reason);
+  return reason === reasonOf(thrown) ? undefined : reason && await brief(reason);
 }
 
-function brief(reason: string): string {
+async function brief(reason: string): Promise<string> {
   if (reason.length <= REASON_CHARS_MAX) return reason;
+  // Short commands must start fast.
+  const { withoutMiddle }: typeof import("../lib/text/without_middle.ts") = await import(
+    import.meta.resolve("../lib/text/without_middle.ts")
+  );
   return `${withoutMiddle(reason, REASON_CHARS_MAX)} (lux9 why shows all of it)`;
 }
 
