@@ -25,7 +25,7 @@ const ALICE: RequestContext = {
 async function union(second: string, by: RequestContext = OWNER, firstMode = 0o755): Promise<CopySide> {
   const ns = new Namespace({ uid: "owner", gid: "owner" });
   const side = serverSide(ns.server as FileServer<object>, OWNER);
-  for (const label of ["/a", "/b"]) {
+  for (const label of ["/a", "/b", "/c"]) {
     await ns.mount(mem({ mode: 0o777 }) as FileServer<object>, label, OWNER, { label });
   }
   await side.make("/a/first", { mode: S.IFDIR | firstMode });
@@ -33,6 +33,7 @@ async function union(second: string, by: RequestContext = OWNER, firstMode = 0o7
   await ns.bind(second, "/u", OWNER, { label: "second", order: "after", create: true });
   await using _old = await side.create("/a/first/old", 0o644);
   await using _new = await side.create("/u/new", 0o644);
+  await using _other = await side.create("/c/other", 0o644);
   return serverSide(ns.server as FileServer<object>, by);
 }
 
@@ -59,4 +60,14 @@ Deno.test("a rename in a union needs the earlier member's permission, unless tha
   const side = await union("/a", ALICE, 0o700);
   await side.rename("/u/new", "/u/old");
   assert.ok(await side.stat("/a/old"));
+});
+
+Deno.test("a rename onto a name that two members have does not tell mv to remove it and copy", async () => {
+  const side = await union("/b");
+  await using _hidden = await side.create("/b/old", 0o644);
+  await using _outside = await side.create("/a/outside", 0o644);
+  await assert.rejects(side.rename("/u/new", "/u/old"), { errno: Errno.EPERM });
+  await assert.rejects(side.rename("/c/other", "/u/old"), { errno: Errno.EPERM });
+  await assert.rejects(side.rename("/c/other", "/u/new"), { errno: Errno.EXDEV });
+  await side.rename("/a/outside", "/u/old");
 });

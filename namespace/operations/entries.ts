@@ -1,12 +1,15 @@
 import {
   type Created,
   type Creation,
+  Errno,
+  errnoOf,
   type FileServer,
   type MaybePromise,
   NineError,
   type RequestContext,
   then,
 } from "../../9p/mod.ts";
+import { recover } from "../../lib/async/maybe_promise.ts";
 import { inMember } from "../away.ts";
 import type { BorrowGate } from "../borrow_gate.ts";
 import { afterwards, type Events } from "../events.ts";
@@ -87,10 +90,8 @@ export function entryOperations(
   ): MaybePromise<void> {
     const { mount, inner } = notPoint(node, "rename");
     if (!target) {
-      throw new NineError(
-        "EXDEV",
-        `${tree.path(node)} and ${tree.path(dir)} are on different servers: copy instead`,
-      );
+      const reason = `${tree.path(node)} and ${tree.path(dir)} are on different servers: copy instead`;
+      return refuseAcrossServers(dir, name, reason, call);
     }
     if (dir.point?.children.has(name)) {
       throw new NineError("EBUSY", `Something is mounted at or below ${name} in ${tree.path(dir)}`);
@@ -122,11 +123,42 @@ export function entryOperations(
     const member = tree.memberFor(node, dir);
     return then(memberHiding(dir, member, name, call), (hiding) => {
       if (!hiding || hiding.mount!.source === node.mount!.source) return hiding ?? member;
-      throw new NineError(
-        "EXDEV",
-        `${tree.path(dir, name)} is on another server of the union: write to it, or remove it first`,
-      );
+      const reason = `${
+        tree.path(dir, name)
+      } is on another server of the union: write to it, or remove it first`;
+      return refuseAcrossServers(dir, name, reason, call);
     });
+  }
+
+  /**
+   * After EXDEV, mv(1) removes the target and creates it again. A union cannot create it if another member has that name too, or
+   * if no member accepts new files. The target would be lost then, so the error is one after which mv gives up.
+   */
+  async function refuseAcrossServers(
+    dir: Node,
+    name: string,
+    reason: string,
+    call: RequestContext,
+  ): Promise<never> {
+    const members = tree.members(dir);
+    let holders = 0;
+    for (const member of members.length > 1 ? members : []) {
+      const found = await recover<Node | undefined>(
+        () => tree.walk(member, name, call, (one) => guard.walk(one, call)),
+        (thrown) => {
+          if (errnoOf(thrown) === Errno.EINTR) throw thrown;
+          return undefined;
+        },
+      );
+      if (found) holders++;
+    }
+    if (holders <= (dir.point?.memberForNew ? 1 : 0)) throw new NineError("EXDEV", reason);
+    throw new NineError(
+      "EPERM",
+      `${tree.path(dir, name)} cannot be replaced by a file of another server, because ${
+        holders > 1 ? "several members of the union have that name" : "the union accepts no new files"
+      }: write to it instead, as cp does`,
+    );
   }
 
   function memberHiding(
@@ -136,9 +168,10 @@ export function entryOperations(
     call: RequestContext,
   ): MaybePromise<Node | undefined> {
     if (!dir.point || !member) return undefined;
-    const skippable = othersIn(dir, member).filter(({ skipsAway }) => skipsAway);
+    const index = dir.point.members.indexOf(member.mount!);
+    const asked = dir.point.members.filter(({ skipsAway }, i) => i < index || i > index && skipsAway);
     return then(
-      unions.checkName(member as Backing, skippable, name, call),
+      unions.checkName(member as Backing, asked, name, call),
       () => tree.memberHiding(dir, member, name, call, (one) => guard.walk(one, call)),
     );
   }
