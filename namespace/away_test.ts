@@ -197,3 +197,18 @@ Deno.test("a new name fails with the reason if the member that gets it has lost 
     { code: "ENOTCONN", message: /cannot be reached/ },
   );
 });
+
+Deno.test("the members after one that cannot be searched cannot change", async () => {
+  for (const skipAway of [false, true]) {
+    const made = await union("before", skipAway, "EACCES");
+    const { changes } = await changesOfNear(made);
+    const what = { mode: S.IFDIR | 0o755, uid: "owner" };
+    changes.top = () => made.ns.server.make!(made.dir, "new", what, OWNER);
+    made.failing.push("walk");
+    for (const [name, change] of Object.entries(changes)) {
+      await assert.rejects(async () => await change(), { code: "EROFS", message: /\/far cannot be/ }, name);
+    }
+    made.failing.length = 0;
+    for (const change of Object.values(changes)) await change();
+  }
+});

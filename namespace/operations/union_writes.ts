@@ -1,8 +1,7 @@
 /**
  * Keeps a union from accepting changes that a member would hide when it is back. The node cannot know the names of a member that
  * is away. So meanwhile, nothing can change through the union in the members after it, at any depth.
- *
- * Only members with `skipsAway` are asked. Without that option, no name of a later member can be looked up anyway.
+ * The same holds for a member that answers, but does not say which names it has.
  */
 import {
   Errno,
@@ -13,7 +12,7 @@ import {
   type RequestContext,
   then,
 } from "../../9p/mod.ts";
-import { attempt } from "../../lib/async/maybe_promise.ts";
+import { attempt, recover } from "../../lib/async/maybe_promise.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
 import { inMember } from "../away.ts";
 import type { Guard } from "../guard.ts";
@@ -41,17 +40,19 @@ export class UnionWrites {
    * has come back with that name, since the caller may have found the file meanwhile.
    */
   check(file: Backing, call: RequestContext): MaybePromise<void> {
-    const earlier = skippableBefore(file.mount);
+    const earlier = membersBefore(file.mount);
     const name = earlier && topName(file);
     if (name === undefined) return;
     return then(this.#ask(earlier!, name, file, call), (isTaken) => {
-      if (isTaken) return this.#checkNotHidden(file.mount, name, call);
+      if (isTaken && earlier!.some(({ skipsAway }) => skipsAway)) {
+        return this.#checkNotHidden(file.mount, name, call);
+      }
     });
   }
 
   /** Checks a change through an open file. As on a disk, that stays usable when another file takes its name. */
   checkOpen(file: Backing, handle: Handle, { user }: RequestContext): MaybePromise<void> {
-    const earlier = skippableBefore(file.mount);
+    const earlier = membersBefore(file.mount);
     const name = earlier && topName(file);
     if (name === undefined) return;
     const last = this.#checked.get(handle);
@@ -79,14 +80,18 @@ export class UnionWrites {
     return then(this.#ask(others, name, file, call), () => {});
   }
 
-  /** Whether one of the members has the name. Throws EROFS if one is away. `file` is about to change. */
+  /** Whether one of the members has the name. Throws EROFS if one is away, or is earlier and cannot say. `file` is about to change. */
   #ask(members: readonly Mount[], name: string, file: Backing, call: RequestContext): MaybePromise<boolean> {
-    const walk = (mount: Mount) =>
-      inMember({ mount, inner: mount.root }, () => mount.server.walk(mount.root, name, call), call.signal);
     const askOne = (member: Mount) =>
-      attempt(() => walk(member), () => true, (thrown) => {
+      recover(() => hasName(member, name, call.signal), (thrown) => {
         if (call.signal.aborted) throw thrown;
-        if (errnoOf(thrown) === Errno.ENOTCONN) throw this.#refusal(member, file, thrown);
+        const errno = errnoOf(thrown);
+        if (errno === Errno.ENOTCONN) throw this.#refusal(member, "is away", file, thrown);
+        if (
+          (errno === Errno.EACCES || errno === Errno.EPERM) && membersBefore(file.mount)?.includes(member)
+        ) {
+          throw this.#refusal(member, "cannot be searched", file, thrown);
+        }
         return false;
       });
     return members.reduce<MaybePromise<boolean>>(
@@ -116,7 +121,7 @@ export class UnionWrites {
     });
   }
 
-  #refusal({ label, point }: Mount, file: Backing, cause: unknown): NineError {
+  #refusal({ label, point }: Mount, state: string, file: Backing, cause: unknown): NineError {
     const own = this.#ownPath(file);
     const advice = own === undefined
       ? `Wait for it, or take it out of the union: lux9 unmount ${shellWord(label)} ${shellWord(point.path)}`
@@ -125,7 +130,7 @@ export class UnionWrites {
       "EROFS",
       `${
         this.#tree.path(file.mount.node(file.inner))
-      } cannot change while ${label} is away, which may have the same name in ` +
+      } cannot change while ${label} ${state}, which may have the same name in ` +
         `the union ${point.path} (${reasonOf(cause)}). ${advice}`,
     );
   }
@@ -139,13 +144,39 @@ export class UnionWrites {
   }
 }
 
-/** The members before this one that its union skips while they are away. Undefined if there is none. */
-function skippableBefore(mount: Mount): Mount[] | undefined {
+/** Whether a member has the name. It is asked as the user who added it, since it may be closed to others on purpose. */
+function hasName(mount: Mount, name: string, signal: AbortSignal): MaybePromise<boolean> {
+  const call = { user: mount.addedBy, signal };
+  return attempt(
+    () => inMember({ mount, inner: mount.root }, () => mount.server.walk(mount.root, name, call), signal),
+    () => true,
+    (thrown) => {
+      if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
+      return then(checkShowsAllNames(mount, call), () => false);
+    },
+  );
+}
+
+/**
+ * Throws EACCES if the member is another node's directory that only leads to exports. That node reports all other names in it as
+ * missing. Nodes of every release refuse a readlink there, whereas a readable directory gives EINVAL. A node's root is always of
+ * that kind, so nothing was withdrawn there.
+ */
+function checkShowsAllNames({ source, server, root }: Mount, call: RequestContext): MaybePromise<void> {
+  if (!source.isForeign || server.parent(root) === root) return;
+  return attempt(() => server.readlink?.(root, call), () => {}, (thrown) => {
+    if (errnoOf(thrown) === Errno.EACCES) {
+      throw new NineError("EACCES", "Only a part of it is exported to this node");
+    }
+    if (errnoOf(thrown) === Errno.ENOTCONN || call.signal.aborted) throw thrown;
+  });
+}
+
+/** The members before this one in its union. Undefined if there is none. */
+function membersBefore(mount: Mount): Mount[] | undefined {
   const { members } = mount.point;
   const index = members.indexOf(mount);
-  if (index <= 0) return undefined;
-  const earlier = members.slice(0, index).filter(({ skipsAway }) => skipsAway);
-  return earlier.length > 0 ? earlier : undefined;
+  return index > 0 ? members.slice(0, index) : undefined;
 }
 
 /** The name in the member's top directory that leads to the file. Undefined for that directory, and for a file that has left it. */
