@@ -83,6 +83,8 @@ export class MountPlan {
   /** Why binds of paths inside servers are not mounted. They fail no change, and are tried again when a server starts. */
   waiting: readonly string[] = [];
   readonly #absent: AbsentSources;
+  /** True until the first configuration is mounted. The mesh starts only after that. */
+  #isStarting = true;
 
   /** `earlier` has the mounts that were in force when the node last ran. */
   constructor(
@@ -178,6 +180,7 @@ export class MountPlan {
     // /x shows the real tree, so a bind from there finds the new mounts only in a second round.
     if (config.mounts.some(isComputed)) await this.#merge(config);
     const failures = await this.#merge(config);
+    this.#isStarting = false;
     if (failures.length > 0) throw failures[0];
   }
 
@@ -311,7 +314,7 @@ export class MountPlan {
       } catch (thrown) {
         reason = `${at} will be mounted when its source is back: ${reasonOf(thrown)}`;
         if (!this.#absent.accepts(entry, thrown, reason)) {
-          if (!await this.#isSkippedAndAway(entry.mount, thrown)) throw thrown;
+          if (!await this.#mayBeAway(entry.mount, thrown)) throw thrown;
           if (!isTrial) this.#absent.add(entry, reason);
         }
       }
@@ -328,10 +331,14 @@ export class MountPlan {
     });
   }
 
-  /** Whether an entry has `skipAway`, and has failed only because its source is away. */
-  async #isSkippedAndAway(mount: MountConfig, thrown: unknown): Promise<boolean> {
+  /**
+   * Whether a new entry has failed only because its source is away, and may wait for it. That takes `skipAway`, except for a bind
+   * from a known node at the start, when no node can be asked yet.
+   */
+  async #mayBeAway(mount: MountConfig, thrown: unknown): Promise<boolean> {
+    const mayWait = mount.skipAway || this.#isStarting && thrown instanceof PeerAbsent;
     // A stand-in at / would hide the whole tree.
-    if (!mount.skipAway || pathOf(mount) === "/") return false;
+    if (!mayWait || pathOf(mount) === "/") return false;
     if ("import" in mount) return isServerAway(withUserFolder(mount.import), thrown);
     if ("host" in mount) return errnoOf(thrown) === Errno.ENOENT || errnoOf(thrown) === Errno.ENOTCONN;
     if (!("bind" in mount)) return false;
