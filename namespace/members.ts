@@ -24,8 +24,8 @@ function passingFrom(
     return passed;
   }
   return attempt(
-    () => inMember(members[from], () => ask(members[from])),
-    () => passingFrom(members, from + 1, [...passed, members[from]], refusal, ask),
+    () => inMember(members[from], (member = members[from]) => then(ask(member), () => member)),
+    (member) => passingFrom(members, from + 1, [...passed, member], refusal, ask),
     (thrown) => {
       const { mount } = members[from];
       if (errnoOf(thrown) !== Errno.EACCES && !isSkipped(mount, thrown)) throw memberError(mount, thrown);

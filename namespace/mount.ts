@@ -72,10 +72,11 @@ export class Mount {
    * `bound` is the mount that this one shows a part of, where it is a bind. `isExportable`: other nodes may be allowed to
    * see it. `label` is how people named it. New names in a union go to the first member with `create`; where none has it, to
    * the one that the union began with, for which it is undefined. With `skipsAway`, a union leaves it out while it is away.
+   * `root` changes only if the folder of a union's member is replaced: see `inMember`.
    */
   constructor(
     readonly source: Source,
-    readonly root: object,
+    public root: object,
     readonly point: Point,
     readonly label: string,
     readonly addedBy: User,

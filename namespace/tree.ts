@@ -99,7 +99,8 @@ export class MountTree {
   askBacking<T>(node: Node, ask: (backing: Backing) => MaybePromise<T>, from = 0): MaybePromise<T> {
     const backings = this.backings(node);
     if (backings.length === 1) return ask(backings[0]);
-    return recover(() => inMember(backings[from], () => ask(backings[from])), (thrown) => {
+    const askMember = (replacement?: Node) => ask(replacement as Backing | undefined ?? backings[from]);
+    return recover(() => inMember(backings[from], askMember), (thrown) => {
       const { mount } = backings[from];
       if (!isSkipped(mount, thrown) || from + 1 === backings.length) throw memberError(mount, thrown);
       return this.askBacking(node, ask, from + 1);
@@ -218,10 +219,12 @@ export class MountTree {
       return this.#walkMember(members[0], name, call, ask);
     }
     if (from === members.length) throw refusal ?? this.#missing(dir, name);
-    const walk = () => this.#walkMember(members[from], name, call, ask);
-    return recover(() => inMember(members[from], walk, call.signal), (thrown) => {
+    const { mount } = members[from];
+    // Its folder may have been replaced while the earlier members were asked.
+    const current = mount?.node(mount.root) ?? members[from];
+    const walk = (member = current) => this.#walkMember(member, name, call, ask);
+    return recover(() => inMember(current, walk, call.signal), (thrown) => {
       const errno = errnoOf(thrown);
-      const { mount } = members[from];
       if (errno !== Errno.ENOENT && errno !== Errno.EACCES && !isSkipped(mount, thrown)) {
         throw memberError(mount, thrown);
       }
@@ -308,7 +311,8 @@ export class MountTree {
       () =>
         inMember(
           backing,
-          () => backing.mount.server.getxattr!(backing.inner, IDENTITY_XATTR, call),
+          (replacement) =>
+            backing.mount.server.getxattr!(replacement?.inner ?? backing.inner, IDENTITY_XATTR, call),
           call.signal,
         ),
       (thrown) => {

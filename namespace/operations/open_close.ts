@@ -33,8 +33,9 @@ export function openCloseOperations(
     const parts: Part[] = [];
     const from = (i: number): MaybePromise<Handle> => {
       if (i === members.length) return newHandle(gate, parts, flags, call, new UnionListing(point, parts));
-      const backing = members[i] as Backing;
-      return attempt(() => inMember(backing, () => open(backing, flags, call), call.signal), (handle) => {
+      let backing = members[i] as Backing;
+      const openMember = (member = members[i]) => open(backing = member as Backing, flags, call);
+      return attempt(() => inMember(backing, openMember, call.signal), (handle) => {
         parts.push({ backing, handle });
         backing.mount.server.hold?.(backing.inner);
         return from(i + 1);

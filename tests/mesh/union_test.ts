@@ -59,7 +59,8 @@ interopTest(
     assert.equal(await alpha.run("ls", "/photos"), "here/\n");
 
     await alpha.stop();
-    await Deno.writeTextFile(`${alpha.home}/lux9.yaml`, MOUNTS + newMember("/started"));
+    const plain = "  - {at: /plain, bind: /n/beta/data}\n";
+    await Deno.writeTextFile(`${alpha.home}/lux9.yaml`, MOUNTS + newMember("/started") + plain);
     await alpha.start();
     await alpha.run("mkdir", "/data/own");
     await alpha.run("bind", "/data", "/bound");
@@ -67,12 +68,12 @@ interopTest(
     assert.match((await alpha.try("mkdir", "/bound/own/new")).err, /is away.*outside the union, \/data\/own/);
     await Deno.writeTextFile(
       `${alpha.home}/lux9.yaml`,
-      MOUNTS + newMember("/started") + newMember("/applied"),
+      MOUNTS + newMember("/started") + plain + newMember("/applied"),
     );
     await alpha.run("apply");
     assert.equal(await alpha.run("ls", "/photos"), "");
     await beta.start();
-    for (const path of ["/photos", "/started", "/applied"]) await lists(path, "there/\n");
+    for (const path of ["/photos", "/started", "/plain", "/applied"]) await lists(path, "there/\n");
     await lists("/bound", "own/\nthere/\n");
     await alpha.run("mkdir", "/bound/own/new");
 
@@ -97,7 +98,24 @@ interopTest(
     );
     await Deno.rename(`${served}-moved`, served);
     await lists("/docs", "far/\nnew/\n");
+
+    // A replaced folder is found again, but not an empty one, which an unmounted disk leaves too.
+    await Deno.mkdir(`${served}/far/old`);
+    await alpha.run("bind", "-s", "/n/beta/docs/far", "/site");
+    await alpha.run("bind", "-a", "/data/own", "/site");
+    await Deno.rename(`${served}/far`, `${top}/old`);
+    await Deno.mkdir(`${served}/far`);
+    await lists("/site", "new/\n");
+    assert.match((await alpha.try("mkdir", "/site/new/x")).err, /is away/);
+    await Deno.mkdir(`${served}/far/fresh`);
+    await lists("/site", "fresh/\nnew/\n");
+    await alpha.run("mkdir", "/site/new/y");
+
     await beta.run("mesh", "deny", "alpha", "/docs");
     await isAway();
+    // Now the member's top only leads to an export, and says of all other names that they are missing.
+    await beta.run("mesh", "allow", "alpha", "/docs/far");
+    await lists("/docs", "far/\nnew/\n");
+    assert.match((await alpha.try("mkdir", "/docs/new/x")).err, /while \/n\/beta\/docs cannot be searched/);
   },
 );
