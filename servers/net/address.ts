@@ -23,7 +23,7 @@ export function formatEndpoint({ host, port }: Endpoint): string {
 }
 
 let addressesOf = async (name: string): Promise<string[]> =>
-  (await lookup(name, { all: true })).map(({ address }) => address);
+  (await lookup(name, { all: true, order: "verbatim" })).map(({ address }) => address);
 
 /** Replaces the resolver of this process. A failure has a `code`, as in node:dns. */
 export function useResolver(resolver: typeof addressesOf): void {

@@ -67,7 +67,7 @@ export class NetChannel {
     using _slot = { [Symbol.dispose]: await this.#lookups.take() };
     this.#waitingLookups--;
     try {
-      const found = await lookup(name, { all: true });
+      const found = await lookup(name, { all: true, order: "verbatim" });
       for (const { address } of found) this.#channel.send(`address ${number} ${address}`);
       this.#channel.send(`found ${number}`);
     } catch (thrown) {

@@ -54,7 +54,8 @@ export async function serveNames(stream: DnsStream, resolver: Resolver): Promise
 
 /** Finds a host as any other program on this machine does. */
 export async function addressesOf(name: string): Promise<string[]> {
-  return (await lookup(name, { all: true })).map(({ address }) => address);
+  // By default, Deno reverses the resolver's order.
+  return (await lookup(name, { all: true, order: "verbatim" })).map(({ address }) => address);
 }
 
 async function addressReply(question: DnsQuestion, addresses: Promise<string[]>): Promise<Uint8Array> {
