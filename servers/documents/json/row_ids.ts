@@ -32,7 +32,11 @@ export function judgeIds(old: readonly Json[], edited: readonly Json[]): RowIds 
     if (losers.size > 0 && gainers.size > 0) { for (const id of losers.union(gainers)) exchanged.add(id); }
     else if (from.union(to).size === 1 && canBeName(value)) kept.add([...to][0]);
   }
-  return { repeated, doubtful: exchanged.difference(kept) };
+  // Nobody renumbers ids that are no numbers, such as "lamp" and "fan".
+  return {
+    repeated,
+    doubtful: new Set(exchanged.difference(kept).values().filter((id) => /\d"?$/.test(id))),
+  };
 }
 
 export function hasId(item: Json): item is { id: Json } {
@@ -54,10 +58,15 @@ function holdersOfValues(rows: readonly { id: Json }[]): Map<string, { value: Js
   const holders = new Map<string, { value: Json; ids: Set<string> }>();
   for (const row of rows) {
     const fields = withoutId(row);
-    const values = Object.values(fields!).filter((value) => value !== null && typeof value !== "boolean");
-    for (const value of [fields, ...values]) {
+    for (const value of [fields, ...valuesIn(fields)]) {
       holders.getOrInsert(canonical(value), { value, ids: new Set() }).ids.add(idOf(row));
     }
   }
   return holders;
+}
+
+/** The texts, numbers and lists in an object, at any depth. */
+function valuesIn(json: Json): Json[] {
+  if (isObject(json)) return Object.values(json).flatMap(valuesIn);
+  return json === null || typeof json === "boolean" ? [] : [json];
 }

@@ -329,6 +329,10 @@ Deno.test("an edit stays out of another row, although the renumbering save chang
     [numbered(shifts), (rows) => numbered(rows.slice(1).map((row) => ({ ...row, v: 2 })))],
     [numbered(people), (rows) => numbered(rows.slice(1).map(({ n, q }) => ({ n: n.toUpperCase(), q })))],
     [numbered(people), (rows) => numbered(rows.slice(1).map(({ n }) => ({ name: n })))],
+    [
+      numbered(people.map((inner) => ({ inner }))),
+      (rows) => numbered(rows.slice(1).map(({ inner }) => ({ inner: { ...inner, q: 0 } }))),
+    ],
     [people, exchange],
     [people.map((row) => ({ ...row, id: 1 })), exchange],
     [people, (rows) => rows.slice(1).map(({ n }, i) => ({ ...rows[i], n }))],
@@ -344,4 +348,13 @@ Deno.test("an edit stays out of another row, although the renumbering save chang
       paid: true,
     }]]], `case ${i}`);
   }
+});
+
+Deno.test("rows whose ids are names stay themselves when they exchange all values", () => {
+  const items = [{ id: "lamp", on: true }, { id: "fan", on: false }];
+  const toggle = (file: any) => file.items.forEach((item: any) => item.on = !item.on);
+  assert.deepEqual(merged({ items }, toggle, (file) => file.items[0].room = "hall"), {
+    items: [{ id: "lamp", on: false, room: "hall" }, { id: "fan", on: true }],
+    conflicts: [],
+  });
 });
