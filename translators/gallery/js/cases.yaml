@@ -71,6 +71,17 @@
   fails: true
   message: "Error: late"
 
+- name: many other timers hide no error of one that was set before the result
+  with:
+    code: |
+      setInterval(() => {}, 1);
+      for (let i = 0; i < 120; i++) setTimeout(() => {});
+      setTimeout(() => { throw Error("last") }, 500).refresh();
+      "ok"
+  input: ""
+  fails: true
+  message: "Error: last"
+
 - name: a timer that never ends is stopped with a notice
   with: { code: "setInterval(() => {}, 10); 'ok'" }
   input: ""

@@ -3,13 +3,15 @@ import { host, STDERR } from "./host.ts";
 
 interface Timer {
   dueMs: number;
+  readonly delayMs: number;
   readonly everyMs: number | undefined;
+  isCleared?: boolean;
   run(): void;
   /** Whether it keeps the script running after its result. */
   hasRef: boolean;
 }
 
-/** How often timers may fire after the result. Node has no such limit, and never ends with an endless timer. */
+/** How often repeating timers, and those that are set after the result, may fire then. Node has no such limit, and never ends with an endless timer. */
 const LATE_TIMERS_MAX = 100;
 
 const timers = new Map<number, Timer>();
@@ -36,6 +38,12 @@ class Timeout {
     return this;
   }
 
+  refresh(): this {
+    this.#timer.dueMs = nowMs + this.#timer.delayMs;
+    if (!this.#timer.isCleared) timers.set(this.#id, this.#timer);
+    return this;
+  }
+
   hasRef(): boolean {
     return this.#timer.hasRef;
   }
@@ -51,6 +59,7 @@ function setter(repeats: boolean, msMin = 1) {
     const ms = Math.max(msMin, delay < 2 ** 31 ? Math.trunc(delay) : 0);
     return new Timeout({
       dueMs: nowMs + ms,
+      delayMs: ms,
       everyMs: repeats ? ms : undefined,
       run: () => callback(...args),
       hasRef: true,
@@ -58,7 +67,11 @@ function setter(repeats: boolean, msMin = 1) {
   };
 }
 
-const clear = (timer: unknown): void => void timers.delete(Number(timer));
+function clear(timeout: unknown): void {
+  const timer = timers.get(Number(timeout));
+  if (timer) timer.isCleared = true;
+  timers.delete(Number(timeout));
+}
 
 export const TIMERS = {
   setTimeout: setter(false),
@@ -73,7 +86,7 @@ export const TIMERS = {
 /** False if there is none. */
 export function runNextTimer(): boolean {
   if (timers.size === 0) return false;
-  const [id, timer] = timers.entries().reduce((first, one) => one[1].dueMs < first[1].dueMs ? one : first);
+  const [id, timer] = nextTimer();
   host.skip(nowMs = timer.dueMs);
   if (timer.everyMs === undefined) timers.delete(id);
   else timer.dueMs += timer.everyMs;
@@ -83,15 +96,22 @@ export function runNextTimer(): boolean {
 
 /** Runs the timers that are left after the result, since a package may throw its error from one. `settle` follows each. */
 export function runLateTimers(settle: () => void): void {
-  for (let fired = 0; timers.size > 0 && timers.values().some(({ hasRef }) => hasRef); fired++) {
-    if (fired === LATE_TIMERS_MAX) {
-      return host.write(
-        STDERR,
-        `Notice: The script's timers fired ${LATE_TIMERS_MAX} times after its result, and the rest were dropped ` +
-          "with any error that they would throw. Clear them, await them, or call their unref()\n",
-      );
-    }
-    runNextTimer();
-    settle();
+  const lastOfResult = lastId;
+  const mayBeEndless = ([id, { everyMs }]: [number, Timer]) => id > lastOfResult || everyMs !== undefined;
+  let hasDropped = false;
+  for (let fired = 0; timers.size > 0 && timers.values().some(({ hasRef }) => hasRef); settle()) {
+    const next = nextTimer();
+    if (!mayBeEndless(next) || ++fired <= LATE_TIMERS_MAX) runNextTimer();
+    else hasDropped = timers.delete(next[0]);
   }
+  if (!hasDropped) return;
+  host.write(
+    STDERR,
+    `Notice: The script's timers fired ${LATE_TIMERS_MAX} times after its result, and the rest were dropped ` +
+      "with any error that they would throw. Clear them, await them, or call their unref()\n",
+  );
+}
+
+function nextTimer(): [number, Timer] {
+  return timers.entries().reduce((first, one) => one[1].dueMs < first[1].dueMs ? one : first);
 }
