@@ -41,7 +41,7 @@ const TEXTS: Record<PointGap["kind"], string> = {
   contents: "Without contents, which were overwritten or out of reach before their upload",
   held: "Changes that were waiting for a confirmation",
   unfinished:
-    "Possibly outdated, since they were still being written or copied, or their folder was paused or missing",
+    "Possibly missing or outdated, since they were still being written or copied, or their folder was paused or missing",
   skipped: "Left out, such as other mounted file systems",
   special: "Devices, fifos and sockets, which are not backed up",
 };

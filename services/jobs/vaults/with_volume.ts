@@ -5,6 +5,7 @@ import { Exit } from "../../../os/mod.ts";
 import { foldersOf, removeNewVolume } from "../folders/folder_files.ts";
 import { checkFolder } from "../folders/folder_space.ts";
 import { checkThin } from "../folders/thin.ts";
+import { vaultsOf } from "./client.ts";
 import type { Source } from "./find_source.ts";
 import type { FrontEnd } from "../front_end.ts";
 
@@ -45,9 +46,15 @@ export async function withVolume<Plan>(
     await add({ ...source, entry: { ...entry, thin } }, planned);
   } catch (thrown) {
     // After ^C, the node is still at work.
-    if (!(thrown instanceof Exit) && !(await foldersOf(tree)).some(({ folder }) => folder === entry.folder)) {
+    if (!(thrown instanceof Exit) && !await isInUse(tree, volume, entry.folder)) {
       await removeNewVolume(tree, volume);
     }
     throw thrown;
   }
+}
+
+/** A vault keeps its volume although the folder was removed meanwhile, so that the backup can be continued. */
+async function isInUse(tree: Tree, volume: string, folder: string): Promise<boolean> {
+  return (await foldersOf(tree)).some((row) => row.folder === folder) ||
+    (await vaultsOf(tree)).vaults.some((row) => row.volume === volume);
 }

@@ -196,7 +196,10 @@ export class Backup {
       this.#run({ ...request, onlyBegins: true, scan }).catch(() => {});
     }
     const stopped = (await gaps).filter(({ state }) => state !== "incomplete" && state !== "held");
-    await this.#keepAwaited((folder) => stopped.some(({ name }) => name === folder));
+    const declared = await this.host.declaredFolders(this.file.volume);
+    await this.#keepAwaited((folder) =>
+      stopped.some(({ name }) => name === folder) || !declared.some((one) => one.folder === folder)
+    );
     return await gaps;
   }
 
@@ -455,13 +458,15 @@ export class Backup {
     // The scan of a volume with a cache limit may itself wait for an update.
     if (!this.file.awaitedScans || !this.isFirstUpload || store.cache.isBounded) return;
     const reports = await orAborted(this.host.folderReports(this.file.volume, []), this.#stop.signal);
-    await this.#keepAwaited((folder) => reports.some(({ root, isScanned }) => root === folder && !isScanned));
+    await this.#keepAwaited((folder) => !reports.some(({ root, isScanned }) => root === folder && isScanned));
     const [folder] = this.file.awaitedScans ?? [];
     if (folder === undefined) return;
+    const remedy = reports.some(({ root }) => root === folder)
+      ? "see lux9 folder ls. The node continues by itself when the folder does"
+      : "it is not synced now. Repeat lux9 vault add, or end this backup with lux9 vault rm";
     throw new NineError(
       "EAGAIN",
-      `The vault has no restore point yet, because ${folder} has not been scanned to its end: see lux9 folder ls. ` +
-        "The node continues by itself when the folder does",
+      `The vault has no restore point yet, because ${folder} has not been scanned to its end: ${remedy}`,
     );
   }
 

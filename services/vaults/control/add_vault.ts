@@ -155,18 +155,13 @@ export async function addVault(
       replacesPaper: recipient !== undefined,
     };
     // With its first head, the vault outlasts a node that stops during the scan.
-    const syncing = isNew
-      ? (await vaults.host.foldersOf(volume)).filter(({ state }) => state === "syncing")
-      : [];
-    const begins = isNew && (source !== undefined || syncing.length > 0);
     const isUnfinished = backup.isFirstUpload;
+    const unscanned = isNew || isUnfinished ? await unscannedFolders(vaults, volume, source?.folder) : [];
+    const begins = isNew && unscanned.length > 0;
+    // The update saves them together with the head.
+    if (begins || isUnfinished) backup.file = { ...backup.file, awaitedScans: unscanned };
     if (begins || isUnfinished) await backup.send({ ...request, onlyBegins: true });
     const wasEmpty = begins && backup.foundHeads.length === 0;
-    if (begins) {
-      await backup.save({
-        awaitedScans: [...syncing, ...source ? [source] : []].map(({ folder }) => folder),
-      });
-    }
     // The disk may be unplugged during the scan, and its empty mount point must not become the vault.
     if (begins || isUnfinished) request.creates = false;
     if (source) {
@@ -175,6 +170,8 @@ export async function addVault(
         if (wasEmpty) await dropVault(vaults, backup, vaults.stopped);
         throw thrown;
       });
+      // A folder that is removed during its scan can then return to this volume.
+      await backup.noteFolders();
     }
     // A backup that runs must not write before its folder is two-way.
     if (command.isTwoWay && !isNew) await forgetTakeover(backup);
@@ -218,6 +215,21 @@ export async function addVault(
     if (backup.file.memory.head === undefined) await vaults.backups.forget(backup);
     else if (isNew) backup.start();
   }
+}
+
+/** The folders that may be in their first scan: the new one, those that are syncing, and those that a vault of the volume waits for. */
+async function unscannedFolders(
+  vaults: VaultParts,
+  volume: string,
+  added: string | undefined,
+): Promise<string[]> {
+  const awaited = vaults.backups.active.flatMap(({ file, isFirstUpload }) =>
+    file.volume === volume && isFirstUpload && file.awaitedScans || []
+  );
+  const present = (await vaults.host.foldersOf(volume)).filter(({ folder, state, direction }) =>
+    direction !== "receive-only" && (state === "syncing" || awaited.includes(folder))
+  );
+  return [...new Set([...present.map(({ folder }) => folder), ...added === undefined ? [] : [added]])];
 }
 
 /** A machine that was taken over may sync with its successor. The update still refuses that while the successor's mark is there. */

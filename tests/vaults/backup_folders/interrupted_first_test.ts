@@ -33,10 +33,34 @@ Deno.test("a first backup that is interrupted during its scan", (t) =>
       assert.equal(code, 1);
       const restore = ["vault", "restore", "paused", `${top}/paused.usb`, ...key, "--to", `${top}/back`];
       assert.match((await lux9(...restore, "--home", `${top}/other`)).err, /never completed/);
+      const second = await lux9("vault", "add", `${top}/paused`, `${top}/second.usb`, ...key, "--home", home);
+      assert.match(second.err, /no restore point yet/);
       await on("folder", "resume", `${top}/paused`);
       await on("vault", "sync", "paused");
       await on(...restore);
       sh("diff -r paused back");
+    });
+
+    await t.step("has no restore point if the folder is removed, until it is added again", async () => {
+      const { added } = await begin("removed");
+      await until("the volume has a file", async () =>
+        (await Array.fromAsync(tree.list("/vol/removed"))).length > 0, 60_000);
+      await order(tree, ["rm", `${top}/removed`], "/folders.ctl");
+      assert.equal((await added).code, 1);
+      const refused = await lux9(
+        "vault",
+        "check",
+        "removed",
+        `${top}/removed.usb`,
+        ...key,
+        "--home",
+        `${top}/other`,
+      );
+      assert.match(refused.err, /never completed/);
+      assert.match((await lux9("vault", "sync", "removed", "--home", home)).err, /Repeat lux9 vault add/);
+      await on("vault", "add", `${top}/removed`, `${top}/removed.usb`, ...key);
+      await on("vault", "restore", "removed", `${top}/removed.usb`, ...key, "--to", `${top}/again`);
+      sh("diff -r removed again");
     });
 
     await t.step("does not begin anew in the place of a vault that has gone", async () => {
