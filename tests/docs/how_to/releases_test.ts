@@ -7,11 +7,11 @@ for (const page of ["docs/how-to/updates.md", "docs/how-to/registry.md"]) {
   Deno.test(`${page}: every command of its sessions prints what it shows`, async (t) => {
     using folder = tempFolder();
     const cwd = folder.path;
-    writeRelease(`${cwd}/bundle/lux9`, "0.3.0");
+    writeRelease(`${cwd}/bundle/lux9`, "0.7.0");
     await run(
       "tar",
       "-czf",
-      `${cwd}/lux9-0.3.0-linux-${Deno.build.arch}.tar.gz`,
+      `${cwd}/lux9-0.7.0-linux-${Deno.build.arch}.tar.gz`,
       "-C",
       `${cwd}/bundle`,
       "lux9",
