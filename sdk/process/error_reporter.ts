@@ -1,5 +1,5 @@
 import type { Report } from "../control/mod.ts";
-import { shortened } from "./shortened.ts";
+import { withoutMiddle } from "../../lib/text/without_middle.ts";
 
 const TEXT_CHARACTERS_MAX = 1000;
 const INTERVAL_MS = 100;
@@ -19,7 +19,7 @@ export function errorReporter(
     setTimeout(report, INTERVAL_MS);
   }
   return (error) => {
-    wanted = error ? shortened(`${error}`, TEXT_CHARACTERS_MAX) : undefined;
+    wanted = error ? withoutMiddle(`${error}`, TEXT_CHARACTERS_MAX) : undefined;
     if (!isPausing) report();
   };
 }

@@ -1,7 +1,7 @@
 import { NineError, PROGRAM_ROOT, reasonOf } from "../../os/mod.ts";
 import { withConfinementAdvice } from "./confinement_advice.ts";
 import { failedPathOf } from "./tree_errors.ts";
-import { shortened } from "./shortened.ts";
+import { withoutMiddle } from "../../lib/text/without_middle.ts";
 
 const REASON_CHARS_MAX = 1000;
 /** The grants that give each of Deno's permissions. */
@@ -20,7 +20,7 @@ export function describeFault(thrown: unknown, censor = (message: string) => mes
     : "";
   const place = /file:\/\/\S+:\d+:\d+/.exec(framesOf(thrown)[0] ?? "")?.[0];
   const message = censor(messageOf(thrown)).trim().replace(/\s*\n\s*/g, " ").replace(/file:\/\/\S*\//g, "");
-  return `${kind}${shortened(message, REASON_CHARS_MAX)}${
+  return `${kind}${withoutMiddle(message, REASON_CHARS_MAX)}${
     place ? ` (${place.slice(place.lastIndexOf("/") + 1)})` : ""
   }`;
 }

@@ -20,8 +20,8 @@ export default (context: Context) => (stateFolder = context.stateFolder, files({
   outside: () => Deno.readTextFile(context.options.outside as string),
   refusing() { throw new NineError("EPERM", "Not with the key " + context.secrets.key); },
   faulty() { return JSON.parse("null").x; },
-  long() { throw new Error("é".repeat(100_000)); },
-  wordy() { throw new NineError("EPERM", "x".repeat(1000)); },
+  long() { throw new Error("é".repeat(100_000) + " cause"); },
+  wordy() { throw new NineError("EPERM", "x".repeat(1000) + " cause"); },
 }));
 export const stop = () => Deno.writeTextFile(stateFolder + "/stopped", "");
 `;
@@ -63,8 +63,8 @@ Deno.test("a TypeScript server's process", async (t) => {
   await t.step("tells the node the reason of an error, without secrets", async () => {
     assert.equal(await reasonOf("refusing", "EPERM"), "Not with the key [secret]");
     assert.match(await reasonOf("faulty", "EIO"), /^TypeError: Cannot read .* \(w\.ts:16:\d+\)$/);
-    assert.match(await reasonOf("long", "EIO"), /^é{100,1000}…$/);
-    assert.match(await reasonOf("wordy", "EPERM"), /^x{100,998}…$/);
+    assert.match(await reasonOf("long", "EIO"), /^é{100,500}…é{100,500} cause \(w\.ts:17:\d+\)$/);
+    assert.match(await reasonOf("wordy", "EPERM"), /^x{100,500}…x{100,500} cause$/);
     const log = () => node.client.readText("/proc/w/log");
     await until(
       "the fault is logged",

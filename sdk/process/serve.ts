@@ -13,7 +13,7 @@ import type { Loaded } from "./load_server.ts";
 import { Users } from "./users.ts";
 import { failedPathOf, isOwnError } from "./tree_errors.ts";
 import { REASON_SEPARATOR } from "../../9p/outcomes/mod.ts";
-import { shortened } from "./shortened.ts";
+import { withoutMiddle } from "../../lib/text/without_middle.ts";
 
 /** Leaves room for the separator in a reply. */
 const REASON_CHARS_MAX = 999;
@@ -58,7 +58,7 @@ function explain(thrown: unknown, { name, secrets, keepsFfi }: Loaded["order"]):
     const forAll = `The server ${name} failed: lux9 server logs ${name} tells its node's owner why`;
     return forAll + REASON_SEPARATOR + describeFault(thrown, hide);
   }
-  const reason = shortened(hide(reasonOf(thrown)), REASON_CHARS_MAX);
+  const reason = withoutMiddle(hide(reasonOf(thrown)), REASON_CHARS_MAX);
   // Lux9's servers for the machine name its paths. Without the separator, a reason stays in this node's log.
   return keepsFfi ? reason : reason + REASON_SEPARATOR;
 }
