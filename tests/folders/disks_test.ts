@@ -123,21 +123,21 @@ Deno.test({
       ignore: !hasLoop || which("mkfs.ext4") === undefined,
       async fn() {
         const f = lab.folder();
-        const [disk, earlier] = ["disk", "earlier"].map((name) => `${lab.scratch}/${name}.img`);
+        let disk = `${lab.scratch}/disk.img`;
         await mustRun("mkfs.ext4", ["-q", disk, "8M"]);
         await using _disk = await mounted(f.folder, "-o", "loop", disk);
-        const remount = (from: string, to: string) =>
+        // Another test's mount namespace can keep an image mounted after umount, so no image is overwritten or mounted twice.
+        const copyDisk = (image: string) =>
           f.whilePaused(async () => {
-            await mustRun("sh", [
-              "-ec",
-              'umount "$0"; cp "$1" "$2"; mount -o loop "$3" "$0"',
-              f.folder,
-              from,
-              to,
-              disk,
-            ]);
+            const script = 'mount -o remount,ro "$0"; cp "$1" "$2"; mount -o remount,rw "$0"';
+            await mustRun("sh", ["-ec", script, f.folder, disk, image]);
             // The next changes must be clearly later than the image.
             await delay(100);
+          });
+        const replaceDisk = (image: string) =>
+          f.whilePaused(async () => {
+            await mustRun("sh", ["-ec", 'umount "$0"; mount -o loop "$1" "$0"', f.folder, image]);
+            disk = image;
           });
         let files: Files = { a: "1", "sub/b": "2", "sub/deleted": "3" };
         for (const [name, text] of Object.entries(files)) f.write(name, text);
@@ -145,11 +145,12 @@ Deno.test({
         assert.equal((await f.whilePaused(() => Deno.removeSync(f.at("sub/deleted")))).notice, undefined);
         await f.has(files = { a: "1", "sub/b": "2" });
         for (const [name, kept] of [["new", {}], ["sub/new", {}], ["a", { "a.conflict": "1" }]] as const) {
-          await remount(disk, earlier);
+          const earlier = `${disk}.earlier`;
+          await copyDisk(earlier);
           f.write(name, "later");
           await f.has(files = { ...files, [name]: "later" });
           await settle(f);
-          const { notice } = await remount(earlier, disk);
+          const { notice } = await replaceDisk(earlier);
           await f.has({ ...files, ...kept });
           assert.match(notice!, /is a copy/);
         }
