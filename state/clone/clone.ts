@@ -87,10 +87,7 @@ export interface CloneOptions {
    * The file with the key that this home's replicas sign with. Without it, the clone gets a key of its own.
    */
   readonly keyFile?: string;
-  /**
-   * A port to a Worker that runs `rows_check_worker.ts`. Without it a new one is started, which takes a
-   * second from within a Worker (Deno 2.9).
-   */
+  /** A port to a Worker that has loaded `rows_check_worker.ts` during the dial. Without it, a new one is started. */
   readonly checkPort?: MessagePort;
   /** If given, large contents are fetched from these replicas and not from the source alone. */
   readonly holders?: Holders;
