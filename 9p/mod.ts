@@ -45,7 +45,7 @@ export {
   UPTIME_XATTR,
   type Whence,
 } from "./xattrs.ts";
-export { type Lock, LockTable, LockType } from "./server/locks/lock_table.ts";
+export { type Lock, LockTable, LockType, type OutsideLocks } from "./server/locks/lock_table.ts";
 export { NOBODY, NONUNAME, Principals } from "./principal.ts";
 export { canRead, canWrite, O, pathOfText, type Qid, Qt, S, type U64 } from "./qid.ts";
 export type {

@@ -5,6 +5,7 @@
  * 9P messages into calls of it, so a server never deals with fids or dialects. Numbers such as R39 name the
  * protocol rules that tests/conformance checks.
  */
+import type { OutsideLocks } from "./locks/lock_table.ts";
 import type { Principal } from "../principal.ts";
 import { type Qid, Qt, type U64 } from "../qid.ts";
 import type { Lent } from "./lent.ts";
@@ -211,6 +212,8 @@ export interface FileLocks {
   lock(lock: LockRequest, call: RequestContext): Promise<boolean>;
   /** Returns a lock that conflicts with this one, if any does. The type `unlock` asks about any lock. */
   getlock(lock: LockRequest, call: RequestContext): Promise<LockRequest | undefined>;
+  /** If set, an engine decides between its clients itself, and takes their locks through this object too. */
+  readonly outside?: OutsideLocks;
 }
 
 /**

@@ -8,6 +8,7 @@ import { fsync, read, write } from "./operations/data.ts";
 import type { Handle } from "./handle.ts";
 import { Inotify } from "./libc/inotify.ts";
 import { list } from "./operations/listing.ts";
+import { machineLocks } from "./machine_locks.ts";
 import { link, readlink, remove, rename, walk } from "./operations/names.ts";
 import { closeHandle, open } from "./operations/open.ts";
 import type { Dentry } from "./dentry.ts";
@@ -18,7 +19,7 @@ import { getxattr, listxattr, setxattr } from "./operations/xattr.ts";
 /** Every function of a FileServer, and an end: disposing closes every descriptor, and nothing works afterwards. */
 export type HostServer =
   & Required<
-    Omit<FileServer<Dentry, Handle>, "removable" | "holderOfNew" | "locks">
+    Omit<FileServer<Dentry, Handle>, "removable" | "holderOfNew">
   >
   & Disposable
   & {
@@ -112,6 +113,7 @@ export function host(folder: string, options: HostOptions): HostServer {
     write: (dentry, handle, offset, data, call) => ownWrite(tree, dentry, handle, offset, data, call),
     list: begin(list),
     fsync: begin(fsync),
+    locks: (dentry, handle) => machineLocks(tree, dentry, handle),
 
     remove: begin(changing(remove, eventNamesOf)),
     rename: begin(changing(rename, (dentry, dir, name) => [...eventNamesOf(dentry), [dir, name]])),

@@ -5,7 +5,7 @@ import type { Message } from "../../wire/messages.ts";
 import type { Fid } from "../fid.ts";
 import type { FileLocks, LockRequest, MaybePromise } from "../file_server.ts";
 import type { Handlers } from "./handlers.ts";
-import { type Lock, LockType } from "../locks/lock_table.ts";
+import { type Lock, LockType, type OutsideLocks } from "../locks/lock_table.ts";
 import type { Request } from "../request.ts";
 import type { Session } from "../session.ts";
 
@@ -36,14 +36,14 @@ export const linuxLocks: Handlers<"Tlock" | "Tgetlock"> = {
     const waits = (message.flags & BLOCK) !== 0 && type !== LockType.UNLOCK;
     const { file, handle } = fid.use;
     const elsewhere = session.server.locks?.(fid.node, handle, () => locks.isLocked(file));
-    if (elsewhere) {
+    if (elsewhere && !elsewhere.outside) {
       return session.during(fid, request, lockElsewhere(session, elsewhere, message, waits, request));
     }
     if (type === LockType.UNLOCK) {
       locks.release(file, lockRange(session, message));
       return request.reply("Rlock", { status: LockStatus.SUCCESS });
     }
-    const lock = lockOf(session, message, type, fid);
+    const lock = lockOf(session, message, type, fid, elsewhere?.outside);
     if (waits) return session.during(fid, request, waitForLock(session, file, lock, request));
     const status = locks.take(file, lock) ? LockStatus.SUCCESS : LockStatus.BLOCKED;
     request.reply("Rlock", { status });
@@ -52,8 +52,10 @@ export const linuxLocks: Handlers<"Tlock" | "Tgetlock"> = {
   Tgetlock(session, message, request) {
     const fid = session.fid(message.fid, request).asFile();
     const type = typeOf(message);
-    const elsewhere = fid.use.kind === "open" && session.server.locks?.(fid.node, fid.use.handle);
-    if (!elsewhere) return replyConflict(conflictOf(session, message, type, fid), message, request);
+    const elsewhere = fid.use.kind === "open" ? session.server.locks?.(fid.node, fid.use.handle) : undefined;
+    if (!elsewhere || elsewhere.outside) {
+      return replyConflict(conflictOf(session, message, type, fid, elsewhere?.outside), message, request);
+    }
     const asked = elsewhere.getlock(requestOf(session, message), request);
     return session.during(
       fid,
@@ -97,10 +99,12 @@ function waitForLock(session: Session, file: U64, lock: Lock, request: Request):
     request.reply("Rlock", { status: LockStatus.BLOCKED });
     resolve();
   }, lockWaitMs);
+  const polling = lock.outside && setInterval(() => locks.retry(file), POLL_MS);
   // Answered, flushed, or its fid or its session has gone.
   request.onDone(() => {
     session.lockWaits--;
     clearTimeout(timer);
+    clearInterval(polling);
     locks.leave(file, settle, false);
     resolve();
   });
@@ -143,10 +147,11 @@ function conflictOf(
   message: LockMessage,
   wanted: LockType,
   fid: Fid,
+  outside: OutsideLocks | undefined,
 ): Conflict | undefined {
   const { locks } = session.engine;
   const file = fid.use.kind === "open" ? fid.use.file : session.server.qid(fid.node).path;
-  const conflict = (type: Lock["type"]) => locks.conflict(file, lockOf(session, message, type, fid));
+  const conflict = (type: Lock["type"]) => locks.conflict(file, lockOf(session, message, type, fid, outside));
   const held = wanted !== LockType.UNLOCK
     ? conflict(wanted)
     // Linux has forgotten by now which lock its process asked about. One for writing is in the way of both.
@@ -168,6 +173,12 @@ function lockRange(session: Session, { start, length, procId, clientId }: LockMe
   return { start, end, owner: { session, procId, clientId } };
 }
 
-function lockOf(session: Session, message: LockMessage, type: Lock["type"], fid: Fid): Lock {
-  return { type, ...lockRange(session, message), through: fid };
+function lockOf(
+  session: Session,
+  message: LockMessage,
+  type: Lock["type"],
+  fid: Fid,
+  outside: OutsideLocks | undefined,
+): Lock {
+  return { type, ...lockRange(session, message), through: fid, outside };
 }

@@ -71,7 +71,9 @@ export class OpenFiles {
   /** These never wait: the caller retries a lock that is held. */
   locks(open: OpenFile): FileLocks {
     const { server, locks } = this.engine;
-    const elsewhere = server.locks?.(open.node, open.handle, () => locks.isLocked(open.file));
+    const own = server.locks?.(open.node, open.handle, () => locks.isLocked(open.file));
+    const elsewhere = own?.outside ? undefined : own;
+    const lockOf = (wanted: LockRequest): Lock => ({ ...this.#lockOf(open, wanted), outside: own?.outside });
     const named = (lock: LockRequest) => ({
       ...lock,
       waits: false,
@@ -86,14 +88,14 @@ export class OpenFiles {
       lock: (wanted, by) =>
         run("Tlock", by, (call) => {
           if (elsewhere) return elsewhere.lock(named(wanted), call);
-          if (wanted.type !== "unlock") return locks.take(open.file, this.#lockOf(open, wanted));
-          locks.release(open.file, this.#lockOf(open, wanted));
+          if (wanted.type !== "unlock") return locks.take(open.file, lockOf(wanted));
+          locks.release(open.file, lockOf(wanted));
           return true;
         }),
       getlock: (wanted, by) =>
         run("Tgetlock", by, (call) => {
           if (elsewhere) return elsewhere.getlock(named(wanted), call);
-          const held = locks.conflict(open.file, this.#lockOf(open, wanted));
+          const held = locks.conflict(open.file, lockOf(wanted));
           return held && requestOf(held);
         }),
     };

@@ -1,6 +1,14 @@
 import type { U64 } from "../../qid.ts";
 import { NineError } from "../../../os/mod.ts";
-import { excludes, type Lock, type LockOwner, LockTable, LockType, sameOwner } from "./lock_table.ts";
+import {
+  excludes,
+  type Lock,
+  type LockOwner,
+  LockTable,
+  LockType,
+  type OutsideLocks,
+  sameOwner,
+} from "./lock_table.ts";
 
 /** A request for a lock that others hold. */
 interface Waiter {
@@ -24,10 +32,12 @@ const STEPS_MAX = 10_000;
 export class LockQueue {
   readonly #held = new LockTable();
   readonly #queues = new Map<U64, Waiter[]>();
+  /** For each locked file that has one, the `outside` of its first lock. */
+  readonly #outside = new Map<U64, OutsideLocks>();
 
   /** Takes the lock, or says that another one is in the way. */
   take(file: U64, lock: Lock): boolean {
-    if (this.#held.take(file, lock)) return false;
+    if (this.#held.conflict(file, lock) || !this.#take(file, lock)) return false;
     // It may have taken the place of a stronger one.
     this.#serve(file);
     return true;
@@ -72,7 +82,12 @@ export class LockQueue {
 
   /** The lock of another owner that keeps this one from being taken. */
   conflict(file: U64, lock: Lock): Lock | undefined {
-    return this.#held.conflict(file, lock);
+    return this.#held.conflict(file, lock) ?? (this.#outside.get(file) ?? lock.outside)?.conflict(lock);
+  }
+
+  /** Tries the waiters' locks again, since nothing reports the end of an outside lock. */
+  retry(file: U64): void {
+    this.#serve(file);
   }
 
   isLocked(file: U64): boolean {
@@ -82,12 +97,14 @@ export class LockQueue {
   /** Gives back the owner's locks in the range. */
   release(file: U64, range: { start: number; end: number; owner: LockOwner }): void {
     this.#held.release(file, range);
+    this.#releaseOutside(file);
     this.#serve(file);
   }
 
   /** Gives back all that was taken through one fid, and forgets what is expected through it. */
   releaseThrough(file: U64, through: object): void {
     this.#held.releaseThrough(file, through);
+    this.#releaseOutside(file);
     const queue = this.#queues.get(file);
     if (!queue) return;
     this.#queues.set(file, queue.filter(({ lock }) => lock.through !== through));
@@ -99,6 +116,28 @@ export class LockQueue {
     let count = this.#held.size;
     for (const queue of this.#queues.values()) count += queue.length;
     return count;
+  }
+
+  /** Takes a lock that no client is in the way of. Returns false if an outside program is. */
+  #take(file: U64, lock: Lock): boolean {
+    const outside = lock.outside && this.#outside.getOrInsert(file, lock.outside);
+    let isTaken = false;
+    try {
+      if (outside?.take(lock, this.#held.on(file)) === false) return false;
+      this.#held.take(file, lock);
+      isTaken = true;
+      return true;
+    } finally {
+      if (!isTaken) this.#releaseOutside(file);
+    }
+  }
+
+  /** Releases the outside locks that no client holds any more. */
+  #releaseOutside(file: U64): void {
+    const outside = this.#outside.get(file);
+    if (!outside) return;
+    if (!this.isLocked(file)) this.#outside.delete(file);
+    outside.keepOnly(this.#held.on(file));
   }
 
   /** Gives locks to those whose turn it is. */
@@ -113,15 +152,18 @@ export class LockQueue {
           i++;
           continue;
         }
-        queue.splice(i, 1);
         let failure: unknown;
         try {
-          this.#held.take(file, lock);
+          if (!this.#take(file, lock)) {
+            i++;
+            continue;
+          }
           // A downgrade to a read lock may unblock earlier waiters.
           again ||= i > 0 && lock.type === LockType.READ;
         } catch (thrown) {
           failure = thrown;
         }
+        queue.splice(i, 1);
         settle(failure);
       }
     }

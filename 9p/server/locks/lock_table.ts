@@ -13,6 +13,21 @@ export interface Lock {
   readonly owner: LockOwner;
   /** The fid that it was taken through: it ends with that fid. */
   readonly through: object;
+  /** Set if programs can also lock the file without this server. */
+  readonly outside?: OutsideLocks;
+}
+
+/**
+ * The locks of a file that programs also open directly, such as one in a served folder. One object holds the locks of all
+ * clients, as if they were one owner.
+ */
+export interface OutsideLocks {
+  /** Takes a lock that no other client is in the way of, beside those that are `held`. Returns false if a program is. */
+  take(lock: Lock, held: readonly Lock[]): boolean;
+  /** Releases everything but these locks. With none, it also frees its resources. */
+  keepOnly(locks: readonly Lock[]): void;
+  /** Returns a program's lock that conflicts with this one. */
+  conflict(lock: Lock): Lock | undefined;
 }
 
 /** A process of a client, identified within its session only. Locks of one owner never conflict. */
