@@ -1,6 +1,7 @@
 import { posix, resolve } from "node:path";
 import type { Command } from "../command_line/command.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
+import { earlierExportWarnings } from "./earlier_exports.ts";
 import { printAnswer, summaryOf } from "./print_answer.ts";
 import { request } from "./request.ts";
 import { Exit } from "../exit.ts";
@@ -50,7 +51,7 @@ async function serve(folder: string, path: string, { json, allow, write, ...wher
     );
   }
   if (write && !allow) throw new Exit("usage", "--write needs --allow NODE: your own node may always write");
-  const mount = () => mountFolder(resolve(withUserFolder(folder)), path, where);
+  const mount = () => mountFolder(resolve(withUserFolder(folder)), path, allow ?? [], where);
   if (allow) {
     const { serveToNodes } = await import("./serve_to_nodes.ts");
     return await serveToNodes(mount, { path: posix.resolve(path), nodes: allow, write, json }, where);
@@ -59,15 +60,25 @@ async function serve(folder: string, path: string, { json, allow, write, ...wher
   printAnswer(answer, json, summaryOf(answer));
 }
 
-async function mountFolder(folder: string, path: string, where: ConnectOptions): Promise<Answer> {
+async function mountFolder(
+  folder: string,
+  path: string,
+  allowed: readonly string[],
+  where: ConnectOptions,
+): Promise<Answer> {
   const wasTaken = await isInTree(path, where);
   const answer = await request(where, ["serve", folder, path]);
-  if (!wasTaken || answer.changes.length === 0) return answer;
-  const warning =
-    `The folder hides what the tree had at ${path}. To undo that, remove its line from lux9.yaml, and run lux9 apply${
-      whereWords(where)
-    }`;
-  return { ...answer, warnings: [...answer.warnings, warning] };
+  if (answer.changes.length === 0) return answer;
+  const warnings = [...answer.warnings];
+  if (wasTaken) {
+    warnings.push(
+      `The folder hides what the tree had at ${path}. To undo that, remove its line from lux9.yaml, and run lux9 apply${
+        whereWords(where)
+      }`,
+    );
+  }
+  warnings.push(...await earlierExportWarnings(posix.resolve(path), allowed, where));
+  return { ...answer, warnings };
 }
 
 async function isInTree(path: string, where: ConnectOptions): Promise<boolean> {

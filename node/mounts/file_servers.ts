@@ -19,9 +19,9 @@ export class FileServers {
 
   constructor(readonly users: Users) {}
 
-  /** A folder of this machine. */
-  host(folder: string): Server & { readonly watch: Watch } {
-    const server = host(folder, { principals: this.users.principals, ownMounts: this.ownMounts });
+  /** A folder of this machine. If it contains `home`, the node's data directory, that is closed to other users. */
+  host(folder: string, home?: string): Server & { readonly watch: Watch } {
+    const server = host(folder, { principals: this.users.principals, ownMounts: this.ownMounts, home });
     this.#closing.set(server as Server, async () => {
       await server.sync();
       server[Symbol.dispose]();

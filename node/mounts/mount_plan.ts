@@ -418,7 +418,7 @@ export class MountPlan {
     if ("host" in mount) {
       const folder = resolve(home, withUserFolder(mount.host));
       await servers.ownMounts.check(folder);
-      const server = servers.host(folder);
+      const server = servers.host(folder, home);
       const { watch } = server;
       const origin = folderOrigin(folder);
       const aclIds = servers.users.principals;

@@ -9,6 +9,7 @@ import type { Handle } from "./handle.ts";
 import { Inotify } from "./libc/inotify.ts";
 import { list } from "./operations/listing.ts";
 import { machineLocks } from "./machine_locks.ts";
+import { walkAround } from "./operations/walk_around.ts";
 import { link, readlink, remove, rename, walk } from "./operations/names.ts";
 import { closeHandle, open } from "./operations/open.ts";
 import type { Dentry } from "./dentry.ts";
@@ -96,7 +97,7 @@ export function host(folder: string, options: HostOptions): HostServer {
     hold: (dentry) => dentries.hold(dentry),
     drop: (dentry) => dentries.drop(dentry),
 
-    walk: begin(walk),
+    walk: begin(options.home === undefined ? walk : walkAround(options.home)),
     getattr: begin((tree, dentry, handle) => {
       if (dentry.inode.isDir) tree.watches?.gather();
       tree.look(dentry, handle);

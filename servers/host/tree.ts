@@ -18,6 +18,8 @@ export interface HostOptions {
   readonly principals: Principals;
   /** Mounts that must not be touched. Without it a node must not mount its own tree in a folder that it serves. */
   readonly ownMounts?: OwnMounts;
+  /** The node's data directory. If it is below the served folder, only the owner may walk to it. */
+  readonly home?: string;
   /** Called for each name that is left out of a listing because it takes more than 255 bytes as text. */
   readonly onHidden?: (directory: string) => void;
   /** Bound on O_PATH descriptors kept for dentries; a quarter of RLIMIT_NOFILE, at most 4096. */

@@ -1,0 +1,24 @@
+import { NineError } from "../../../9p/interface/mod.ts";
+import type { RequestContext } from "../../../9p/mod.ts";
+import type { Dentry } from "../dentry.ts";
+import { path } from "../libc/cstring.ts";
+import { wordsOf } from "../libc/statx.ts";
+import type { HostTree } from "../tree.ts";
+import { walk } from "./names.ts";
+
+/**
+ * A `walk` that lets only the owner reach the node's data directory. Exports ignore permission bits, so whoever could read a
+ * served home folder would get the node's keys, and with them all of its rights. The directory is recognised by its inode,
+ * since it may have several paths.
+ */
+export function walkAround(home: string) {
+  return (tree: HostTree, dir: Dentry, name: string, { user }: RequestContext): Dentry => {
+    const dentry = walk(tree, dir, name);
+    if (!dentry.inode.isDir || user.standing === "owner" && user.scopes === undefined) return dentry;
+    if (wordsOf(path(home)) === undefined || !dentry.inode.isLastStat()) return dentry;
+    throw new NineError(
+      "EACCES",
+      `${tree.pathOf(dentry)} is the node's data directory, which only its owner may use`,
+    );
+  };
+}
