@@ -1,16 +1,15 @@
 /** What /proc says of a process. */
-
-const PAGE_BYTES = 4096;
+import { c } from "../../os/libc/mod.ts";
 
 /** Resident memory, bytes. */
 export function rssBytes(pid: number): number {
-  return Number(Deno.readTextFileSync(`/proc/${pid}/statm`).split(" ")[1]) * PAGE_BYTES;
+  return Number(Deno.readTextFileSync(`/proc/${pid}/statm`).split(" ")[1]) * c.getpagesize();
 }
 
 /** Resident memory without pages of files, bytes. How many of those count depends on the kernel's cache. */
 export function anonymousBytes(pid: number): number {
   const [, resident, ofFiles] = Deno.readTextFileSync(`/proc/${pid}/statm`).split(" ").map(Number);
-  return (resident - ofFiles) * PAGE_BYTES;
+  return (resident - ofFiles) * c.getpagesize();
 }
 
 /** The most resident memory since the process started or `resetPeak`, bytes. */
