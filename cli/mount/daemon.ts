@@ -7,6 +7,7 @@ import { type ConnectOptions, connectToNode } from "../connect.ts";
 import { attachName, type MountOptions, waitMsOf } from "./options.ts";
 import { log } from "./log.ts";
 import { startMount } from "./running.ts";
+import { waitForNode } from "./wait_for_node.ts";
 import { ACCESS_XATTR } from "../../9p/interface/mod.ts";
 
 /** The room that 9P reserves for the header of a read or write, bytes. */
@@ -52,13 +53,16 @@ export async function serveMount(
       Deno.addSignalListener(signal, stopped.resolve);
     }
   };
+  const server = tree.server as FileServer<object>;
+  const isOfOtherNode = root !== undefined && root.length > 1 && root[0] === "n";
+  const distant = isOfOtherNode ? waitForNode(server, waitMs, () => tree.isConnected) : undefined;
   const { session, stop } = await startMount(
     {
-      server: tree.server as FileServer<object>,
+      server: distant?.server ?? server,
       root: root ?? [],
       isNode: isOurs,
       isLocal: address.net === "unix",
-      isAway: () => !tree.isConnected,
+      isAway: () => !tree.isConnected || distant?.isWaiting() === true,
       containsLinks: options.containLinks,
       owners,
       poller,

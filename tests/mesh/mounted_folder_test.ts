@@ -1,0 +1,46 @@
+import assert from "node:assert/strict";
+import { rigMissing, startLux9 } from "../interop/fuse/rig.ts";
+import { interopTest } from "../interop/interop_test_case.ts";
+import { until } from "../support/slowness.ts";
+import { Lab } from "./lab.ts";
+import { networkMissing } from "./network.ts";
+
+const WAIT_MS = 30_000;
+
+interopTest(
+  "a mount of NODE:PATH waits for that node, as long as --wait says",
+  rigMissing() ?? await networkMissing({}),
+  async () => {
+    await using stack = new AsyncDisposableStack();
+    const top = stack.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path, { recursive: true }));
+    await Deno.mkdir(`${top}/served`);
+    await Deno.writeTextFile(`${top}/served/file`, "text");
+    const lab = stack.use(await Lab.start(["alpha", "beta"]));
+    const [alpha, beta] = lab.nodes;
+    await alpha.run("mesh", "init", "lab", "--name", "alpha");
+    await beta.run("join", (await alpha.run("invite")).trim(), "--name", "beta");
+    await lab.allMeet(WAIT_MS);
+    await alpha.run("serve", `${top}/served`, "/project", "--allow", "beta", "--write");
+    const isReadable = async () => (await beta.try("cat", "/n/alpha/project/file")).code === 0;
+    await until("beta reads the folder", isReadable, WAIT_MS);
+    for (const [name, wait] of [["patient", "600"], ["hasty", "1"]]) {
+      const words = ["mount", "-f", "--home", beta.home, "--wait", wait, "alpha:/project", `${top}/${name}`];
+      stack.use(await startLux9(words, "is mounted"));
+    }
+
+    await alpha.stop();
+    await until("alpha is offline", async () => !await isReadable(), WAIT_MS);
+    const waiting = Promise.allSettled([
+      Deno.readTextFile(`${top}/patient/file`),
+      Deno.mkdir(`${top}/patient/made`),
+    ]);
+    await assert.rejects(Deno.readTextFile(`${top}/hasty/file`), Deno.errors.NotConnected);
+    assert.ok((await Deno.stat(`${top}/patient`)).isDirectory, "the mount point does not wait");
+    await alpha.start();
+    assert.deepEqual(await waiting, [
+      { status: "fulfilled", value: "text" },
+      { status: "fulfilled", value: undefined },
+    ]);
+    assert.ok((await Deno.stat(`${top}/served/made`)).isDirectory);
+  },
+);
