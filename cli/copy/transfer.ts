@@ -1,6 +1,6 @@
 import type { Command } from "../command_line/command.ts";
 import { copyTreeWith, moveTree } from "../../9p/client/copy/mod.ts";
-import { joinPath, reasonOf } from "../../os/mod.ts";
+import { Errno, errnoOf, joinPath, reasonOf } from "../../os/mod.ts";
 import { S } from "../../9p/client_only.ts";
 import type { CopyLocation, CopyOptions, Tree } from "../../9p/mod.ts";
 import type { Ends } from "./stream_tree.ts";
@@ -97,6 +97,7 @@ export async function transfer(
     await (await loadSpace()).checkTransfer(options.tree, source, target);
   }
   using size = isDirectory ? new TreeSize(() => source) : undefined;
+  const targetOf = (path: string) => joinPath(target.path, path.slice(source.path.length));
   await shown(async (common) => {
     const how = {
       ...common,
@@ -105,7 +106,8 @@ export async function transfer(
         warn(`${visible(path)} changed while it was read, so the copy may mix versions: copy it again`),
       onError(path, thrown) {
         // The standard input has no name of its own.
-        common.onError?.(path === INPUT_PATH ? target.path : path, thrown);
+        if (path === INPUT_PATH) common.onError?.(target.path, thrown);
+        else common.onError?.(errnoOf(thrown) === Errno.ENOSPC ? targetOf(path) : path, thrown);
         options.onFailure?.(thrown, path);
       },
       // As cp(1) does, a single file keeps only its mode. A folder is copied with its times too.
@@ -115,7 +117,7 @@ export async function transfer(
       skipsExisting: options.clobber === false,
       onCopied(path: string): void {
         databases.noteCopied(path);
-        if (options.verbose) printCopied(path, joinPath(target.path, path.slice(source.path.length)));
+        if (options.verbose) printCopied(path, targetOf(path));
       },
     } satisfies CopyOptions;
     const databases: DatabaseCopies = new DatabaseCopies(source, target, how, options.tree);

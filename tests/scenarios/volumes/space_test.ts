@@ -45,7 +45,10 @@ Deno.test("a full disk: status says so, du shows why, purge frees it, and local 
     await until("the part's room is free", () => roomAt(home).free > 5 * MIB);
 
     await command("mkdir", "/data/target");
-    assert.match((await command("put", large, "/data/target/local")).err, /No space left.*volume purge/s);
+    assert.match(
+      (await command("put", large, "/data/target/local")).err,
+      /^lux9: \/data\/target\/local: .*No space left.*volume purge/ms,
+    );
     {
       using journal = new Journal(home);
       const backup = { bytes: new Uint8Array(10 * MIB), mode: 0o644, owner: "ann", group: "ann", xattrs: {} };
