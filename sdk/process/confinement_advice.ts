@@ -3,7 +3,12 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/Failed to get user info/, "grant /etc/passwd in lux9.yaml, with grants.read"],
   [
     /Failed to spawn|^Command failed: |\bspawn(Sync)? .*E(PERM|ACCES)/,
-    "a confined server cannot start a process",
+    "a confined server cannot start a process: grants.unconfined in lux9.yaml turns its sandbox off",
+  ],
+  [
+    // Deno throws this from `ref` and `unref` of a child process that could not start, before it reports why.
+    /Cannot read properties of undefined \(reading '(un)?ref'\)/,
+    "if a package started a process, the sandbox refused that: grants.unconfined in lux9.yaml turns it off",
   ],
   [
     /Could not locate the bindings file|No native build was found|Cannot find module '[^']*\.node'/,

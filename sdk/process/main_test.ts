@@ -22,6 +22,7 @@ export default (context: Context) => (stateFolder = context.stateFolder, files({
   faulty() { return JSON.parse("null").x; },
   long() { throw new Error("é".repeat(100_000) + " cause"); },
   wordy() { throw new NineError("EPERM", "x".repeat(1000) + " cause"); },
+  async child() { (await import("node:child_process")).spawn("/bin/true").on("error", () => {}).unref(); },
 }));
 export const stop = () => Deno.writeTextFile(stateFolder + "/stopped", "");
 `;
@@ -58,6 +59,7 @@ Deno.test("a TypeScript server's process", async (t) => {
   await t.step("has no file that was not granted, starts no process, and is told why", async () => {
     assert.match(await reasonOf("outside", "EACCES"), /outside.* grant it in lux9.yaml, with grants.read/);
     assert.match(await reasonOf("spawn", "EPERM"), /cannot start a process/);
+    assert.match(await reasonOf("child", "EIO"), /started a process.*grants\.unconfined/);
   });
 
   await t.step("tells the node the reason of an error, without secrets", async () => {
