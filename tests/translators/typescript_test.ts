@@ -107,7 +107,7 @@ Deno.test("a translator in TypeScript", async (t) => {
   });
   await t.step("reads more lines than its memory holds, and is told when that is full", async () => {
     equal(await read("mine:lines", `${"é".repeat(500)}\r\n`.repeat(40_000)), "20000000\n");
-    match(await read("mine:hoard:n=100000", ""), /ran out of memory/);
+    match(await read("mine:hoard:n=100000", ""), /ran out of memory.*raise limits\.memory/);
   });
   await t.step("reads a folder once that is allowed", async () => {
     await tree.mkdir("/data/d");

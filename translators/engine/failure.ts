@@ -83,6 +83,16 @@ export function resultOf(outcome: Outcome, { limits, output }: RunRequest): RunR
   };
 }
 
+export const MANIFEST_ADVICE =
+  "Use a smaller input, or raise limits.memory in its manifest.yaml. For a script without one, see lux9 translator new";
+export const MACHINE_ADVICE =
+  "That limit is half of this machine's memory: use a smaller input, or add memory or swap space";
+
+export function withMemoryAdvice(result: RunResult, advice: string): RunResult {
+  if (result.failure?.reason !== "memory") return result;
+  return { ...result, failure: failure("memory", `${result.failure.error.message}. ${advice}`) };
+}
+
 function explain(outcome: Outcome, limits: RunRequest["limits"]): RunFailure {
   const { detail } = outcome.failure!;
   const reason = outcome.failure!.reason === "stale module" ? "engine" : outcome.failure!.reason;

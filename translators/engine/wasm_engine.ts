@@ -2,7 +2,16 @@ import { orAborted } from "../../lib/async/or_aborted.ts";
 import { callersOf } from "./pool/callers.ts";
 import { errnoOf, NineError, reasonOf, startWorker } from "../../os/mod.ts";
 import { Clockwork, CLOCKWORK_BYTES } from "./protocol/clockwork.ts";
-import { CANCELLED, EngineError, failedResult, failure, resultOf } from "./failure.ts";
+import {
+  CANCELLED,
+  EngineError,
+  failedResult,
+  failure,
+  MACHINE_ADVICE,
+  MANIFEST_ADVICE,
+  resultOf,
+  withMemoryAdvice,
+} from "./failure.ts";
 import {
   findLibrary,
   MEMORY_BYTES_MAX,
@@ -148,7 +157,7 @@ export class WasmEngine {
     return this.close();
   }
 
-  async #run(asked: RunRequest): Promise<RunResult> {
+  async #run(asked: RunRequest, memoryAdvice = MANIFEST_ADVICE): Promise<RunResult> {
     try {
       check(asked);
       if (asked.limits.memoryBytes > this.#capacity.runBytesMax) return await this.#runWithLessMemory(asked);
@@ -172,7 +181,7 @@ export class WasmEngine {
             continue;
           }
           if (!outcome.failure) this.#scripts.ranByItself(request.module);
-          const result = resultOf(outcome, request);
+          const result = withMemoryAdvice(resultOf(outcome, request), memoryAdvice);
           if (inputError === undefined) return result;
           return { ...result, failure: inputFailure(inputError) };
         } finally {
@@ -187,11 +196,7 @@ export class WasmEngine {
   /** Runs a module whose manifest allows more memory than this machine can give. Most inputs need far less. */
   async #runWithLessMemory(asked: RunRequest): Promise<RunResult> {
     const limits = { ...asked.limits, memoryBytes: this.#capacity.runBytesMax };
-    const result = await this.#run({ ...asked, limits });
-    if (result.failure?.reason !== "memory") return result;
-    const advice =
-      "That limit is half of this machine's memory: use a smaller input, or add memory or swap space";
-    return { ...result, failure: failure("memory", `${result.failure.error.message}. ${advice}`) };
+    return await this.#run({ ...asked, limits }, MACHINE_ADVICE);
   }
 
   #failureOf(error: unknown): RunFailure {
