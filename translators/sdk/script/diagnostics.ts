@@ -3,7 +3,8 @@ import { stripVTControlCharacters } from "node:util";
 import type { ProjectPackages } from "./project_packages.ts";
 
 /** Deno's hints name its own flags and commands, which lux9 does not have. */
-const FOREIGN_HINT = /--no-check|--(unstable-)?sloppy-imports|`deno |may still work|still might work/;
+const FOREIGN_HINT =
+  /--no-check|--(unstable-)?sloppy-imports|`deno |may still work|still might work|minimum-dependency-age/;
 
 /** Without `noImplicitAny`, TypeScript gives `const rows = []` the type `never[]`, and refuses code that it otherwise accepts. */
 export function mayNeedInference(printed: string): boolean {
@@ -21,6 +22,9 @@ export function withOwnAdvice(printed: string, project: ProjectPackages): string
   const kept = printed.split("\n").filter((line) => !FOREIGN_HINT.test(line)).join("\n");
   if (printed.includes("Cannot find name 'Buffer'")) {
     return `${kept.trimEnd()}\nFor the types of Buffer, write import { Buffer } from "node:buffer"\n`;
+  }
+  if (printed.includes("minimum-dependency-age")) {
+    return `${kept.trimEnd()}\nThe version is too new to be trusted yet. Import an older one, or a range of versions, or wait a day\n`;
   }
   const [, bare] = /"([\w@][\w@./-]*)" not (?:a dependency|prefixed)/.exec(printed) ?? [];
   const name = /^(?:@[^/]+\/)?[^/]+/.exec(bare ?? "")?.[0] ?? /npm package '([^']+)'/.exec(printed)?.[1];
