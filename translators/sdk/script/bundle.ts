@@ -7,7 +7,7 @@ import { BundlerDeno, type RunTool } from "./bundler_deno.ts";
 import { declarationsImport, typeOf, writeDeclarations, writeLoneConfig } from "./declarations.ts";
 import { placesOf } from "./places.ts";
 import { mayNeedInference, onlyLacksAnnotations, withOwnAdvice } from "./diagnostics.ts";
-import { reportGaps } from "./gaps.ts";
+import { reportGaps, reportReduced } from "./gaps.ts";
 import { patchWarning } from "./left_out_patches.ts";
 import { link, LinkFailure } from "./link.ts";
 import { importMapFlags } from "./import_map.ts";
@@ -57,7 +57,7 @@ export async function bundle(
   // The packages are in npm/REGISTRY/NAME/VERSION. Comments and names in the bundle have these paths too.
   const packages = new RegExp(`${RegExp.escape(relative(home, join(cache, "npm")))}/[^/]+/`, "g");
   const graph = await deno.graph(...flags, `./${script}`);
-  const { code, map, exports, gaps, installFailure, inputs, unusedPatches } = await link({
+  const { code, map, exports, gaps, reducedPackages, installFailure, inputs, unusedPatches } = await link({
     home,
     temporary,
     graph,
@@ -70,6 +70,7 @@ export async function bundle(
     throw failure();
   });
   print(reportGaps(gaps, installFailure));
+  print(reportReduced(reducedPackages));
   print(unusedPatches.map(patchWarning).join(""));
   const files = map.sources.map((source) =>
     decodeURIComponent(source).replace(packages, "npm:").replace(new RegExp(`^${REMOTE}:`), "")

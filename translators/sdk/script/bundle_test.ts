@@ -76,7 +76,7 @@ Deno.test("bundle: a package keeps its browser variant unless that needs documen
     "browser",
     "node",
   ]);
-  assert.match(printed, /^Warning: .*\n {2}eager: node:fs\n {2}lazy: document\n.*\n$/);
+  assert.match(printed, /^Warning: .*\n {2}eager: node:fs\n {2}lazy: document\n.*\nNote: .*: lazy\n.*\n$/);
 });
 
 Deno.test("bundle: a package keeps its browser variant if the one with Buffer needs something missing", async () => {
@@ -96,7 +96,8 @@ Deno.test("bundle: a package keeps its browser variant if the one with Buffer ne
       })),
     ),
   );
-  assert.deepEqual([await valueOf(code), printed], [["browser", "browser", "browser"], ""]);
+  assert.deepEqual(await valueOf(code), ["browser", "browser", "browser"]);
+  assert.match(printed, /^Note: .*: fs-user\n.*\n$/);
 });
 
 Deno.test("bundle: names what a package lacks, and only a call of it fails", async () => {
@@ -173,4 +174,52 @@ Deno.test("bundle: polyfills that differ from their hashes are left out, and the
     /two: Buffer\n {2}one: Buffer, node:events\nBuffer and the modules of Node come from the npm [^]*checksum/,
   );
   assert.doesNotMatch(code, /forged/);
+});
+
+Deno.test("bundle: a browser variant that needs a page while its UMD wrapper runs gives way", async () => {
+  const umd = (name: string, body: string) => ({
+    ...variants(name, ""),
+    [`${name}/node.js`]: 'require("fs").constants; module.exports = "node";',
+    [`${name}/browser.js`]: `(function (root, factory) {
+        typeof module === "object" ? module.exports = factory() : window.one = factory();
+      })(this, function () { ${body}; globalThis.title = () => document.title; return "browser"; });`,
+  });
+  const { code } = await built(
+    'import a from "npm:a"; import b from "npm:b"; import c from "npm:c"; export default [a, b, c];',
+    {
+      ...umd("a", "if (window.options) console.log(1)"),
+      ...umd("b", "globalThis.hasPage && window.focus()"),
+      ...umd("c", 'document.createElement("i")'),
+    },
+  );
+  assert.deepEqual(await valueOf(code), ["node", "browser", "node"]);
+});
+
+Deno.test("bundle: names an imported package whose variant for Node can do more", async () => {
+  const withFs = 'require("fs").constants; module.exports = "node";';
+  const { printed } = await built(
+    'import a from "npm:reads"; import b from "npm:same"; import c from "npm:outer"; export default [a, b, c];',
+    {
+      ...variants("reads", ""),
+      "reads/node.js": withFs,
+      ...variants("same", ""),
+      ...variants("inner", ""),
+      "inner/node.js": withFs,
+      "outer/package.json": { name: "outer", version: "1.0.0" },
+      "outer/index.js": 'module.exports = require("inner");',
+    },
+  );
+  assert.match(
+    printed,
+    /^Note: .*variant for browsers.*: reads\n.*instructions for browsers.*write a server.*\n$/,
+  );
+});
+
+Deno.test("bundle: the text of a function runs outside the bundle", async () => {
+  const { code } = await built(
+    `function outer() { const inner = () => "__name("; function other() {} return [inner(), inner.name, other.name]; }
+    export default String(outer);`,
+    {},
+  );
+  assert.deepEqual(new Function(`return ${await valueOf(code)}`)()(), ["__name(", "inner", "other"]);
 });

@@ -9,7 +9,7 @@ const markOf = (name: string): string => `lux9$${name}$`;
 
 /** esbuild's option `define` for the trial build. */
 export const MARKS: Readonly<Record<string, string>> = Object.fromEntries(
-  NAMES.map((name) => [name, markOf(name)]),
+  [...NAMES, "window"].map((name) => [name, markOf(name)]),
 );
 /** A test for Buffer protects the uses in so many lines after it. */
 const GUARDED_LINES = 8;
@@ -29,20 +29,33 @@ export function neededGlobals(bundle: string, inputs: ReadonlySet<string>): Map<
 /** The inputs that name the global Buffer at all. One that only tests for it would take another way than in Node without it. */
 export function namingBuffer(bundle: string, inputs: ReadonlySet<string>): string[] {
   const name = new RegExp(
-    `${RegExp.escape(markOf("Buffer"))}|\\b(globalThis|global|self|window)\\??\\.Buffer\\b`,
+    `${RegExp.escape(markOf("Buffer"))}|\\b(globalThis|global|self|window\\$?)\\??\\.Buffer\\b`,
   );
   return [...linesByInput(bundle, inputs)]
     .flatMap(([input, lines]) => lines.some((line) => name.test(line)) ? [input] : []);
 }
 
-/** The inputs that use `document` outside any function or block, and so cannot even be loaded. */
+/** The inputs that use `document` or `window` outside any function or block, and so cannot even be loaded. */
 export function loadingWithDocument(bundle: string, inputs: ReadonlySet<string>): Set<string> {
   const found = [...linesByInput(bundle, inputs)].filter(([, lines]) => {
     // esbuild wraps a module that is loaded on demand in a function.
     const topLevel = lines.some((line) => / = __(commonJS|esm)\(\{$/.test(line)) ? /^ {4}\S/ : /^\S/;
-    return lines.some((line) => topLevel.test(line) && line.split("=>")[0].includes(markOf("document")));
+    return lines.some((line) => topLevel.test(line) && line.split("=>")[0].includes(markOf("document"))) ||
+      [...lines.filter((line) => topLevel.test(line)), ...topOfUmdFactory(lines)].some(surelyUsesPage);
   });
   return new Set(found.map(([input]) => input));
+}
+
+/** A UMD wrapper calls its factory at once, so the factory's outermost statements run while the module loads. */
+function topOfUmdFactory(lines: readonly string[]): string[] {
+  const start = lines.findIndex((line) => /^ {4}\}\)\(.*\bfunction\(.*\) \{$/.test(line));
+  return start < 0 ? [] : lines.slice(start).filter((line) => /^ {6}\S/.test(line));
+}
+
+/** Only the start of a statement is sure to be evaluated. */
+function surelyUsesPage(line: string): boolean {
+  const [start] = line.split(/=>|\?|&&|\|\||\btypeof\b/);
+  return start.includes(markOf("document")) || start.includes(markOf("window"));
 }
 
 function hasUnguardedUse(lines: readonly string[], name: GlobalName): boolean {

@@ -43,3 +43,11 @@ export function reportGaps(gaps: readonly Gap[], installFailure: string | undefi
     "",
   ].join("\n");
 }
+
+/** Such a package fails with an error of its own, or gives another result, and nothing at run time tells why. */
+export function reportReduced(packages: readonly string[]): string {
+  if (packages.length === 0) return "";
+  return `Note: these packages use their variant for browsers, which may do less than the one for Node: ${
+    packages.join(", ")
+  }\nIf a call fails, follow the package's instructions for browsers, or write a server: lux9 server new\n`;
+}

@@ -3,6 +3,7 @@ import { join, resolve } from "node:path";
 import type { BuildOptions, BuildResult, Message, PluginBuild } from "esbuild";
 import { withRequireNotes } from "./dynamic_require.ts";
 import { loadingWithDocument, MARKS, namingBuffer, neededGlobals } from "./free_globals.ts";
+import { withSelfContainedFunctions } from "./function_text.ts";
 import { type LeftOut, leftOutOf } from "./left_out_patches.ts";
 import type { InstalledPackage, ModuleGraph } from "./module_graph.ts";
 import { Packages, titleOf } from "./packages.ts";
@@ -37,6 +38,8 @@ export interface Linked {
   /** The patched files in node_modules that a variant for browsers does not use. */
   readonly unusedPatches: readonly string[];
   readonly gaps: readonly Gap[];
+  /** The script's own imports that use their variant for browsers, and can do more in Node. */
+  readonly reducedPackages: readonly string[];
   readonly installFailure: string | undefined;
 }
 
@@ -124,7 +127,7 @@ class Linker {
       .map((input) => this.#pathOf(input.replace(/ with \{.*\}$/, "")));
     const leftOut = this.#leftOut(owners, new Set(files));
     return {
-      code: this.#asInNode(withRequireNotes(withPlainTests(textOf(".js")))),
+      code: this.#asInNode(withSelfContainedFunctions(withRequireNotes(withPlainTests(textOf(".js"))))),
       map: JSON.parse(textOf(".js.map")),
       exports: trial.exports,
       inputs: [
@@ -136,6 +139,7 @@ class Linker {
       gaps: [...this.#gapsOf(trial), ...bufferGaps, ...variants.gaps].filter(({ feature }) =>
         !(feature === "Buffer" && hasBuffer)
       ),
+      reducedPackages: (await variants.reduced(trial)).map(titleOf),
       installFailure: this.resolver.installFailure,
     };
   }

@@ -40,6 +40,23 @@ export class Variants {
     return await this.#withBuffer(await this.#withoutDocument(await this.#withExports(first)));
   }
 
+  /**
+   * The packages that the script itself imports, and whose unused variant for Node needs more of Node's modules. Their
+   * instructions for Node may not apply.
+   */
+  async reduced(trial: Trial): Promise<InstalledPackage[]> {
+    const imported = Object.entries(trial.inputs)
+      .filter(([input]) => !input.startsWith(POLYFILL) && !this.build.ownerOf(input))
+      .flatMap(([, { imports }]) => imports.flatMap(({ path }) => this.build.ownerOf(path) ?? []));
+    const reduced: InstalledPackage[] = [];
+    for (const [folder, owner] of new Map(imported.map((one) => [one.folder, one]))) {
+      if (!this.packages.hasNodeVariant(owner) || this.resolver.withoutBrowser.has(folder)) continue;
+      const other = await this.#trialForNode([folder]);
+      if (!other || !this.#missingModules(other).isSubsetOf(this.#missingModules(trial))) reduced.push(owner);
+    }
+    return reduced;
+  }
+
   /** Gives each package whose browser variant lacks a member its other variant, if only that one has it. */
   async #withExports(first: Trial): Promise<Trial> {
     const foldersOf = ({ lackingExports }: Trial) =>
@@ -150,12 +167,14 @@ export class Variants {
       );
     if (usersIn(other).length > 0) return false;
     if (usersIn(trial).some((input) => trial.loadingWithDocument.has(input))) return true;
-    const missingModules = (one: Trial) =>
-      new Set(
-        this.build.gapsOf(one).flatMap(({ asker, feature }) =>
-          feature.startsWith("node:") ? `${asker} ${feature}` : []
-        ),
-      );
-    return missingModules(other).isSubsetOf(missingModules(trial));
+    return this.#missingModules(other).isSubsetOf(this.#missingModules(trial));
+  }
+
+  #missingModules(trial: Trial): Set<string> {
+    return new Set(
+      this.build.gapsOf(trial).flatMap(({ asker, feature }) =>
+        feature.startsWith("node:") ? `${asker} ${feature}` : []
+      ),
+    );
   }
 }
