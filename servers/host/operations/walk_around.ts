@@ -6,13 +6,15 @@ import { wordsOf } from "../libc/statx.ts";
 import type { HostTree } from "../tree.ts";
 import { walk } from "./names.ts";
 
+type Walk = (tree: HostTree, dir: Dentry, name: string, call: RequestContext) => Dentry;
+
 /**
  * A `walk` that lets only the owner reach the node's data directory. Exports ignore permission bits, so whoever could read a
  * served home folder would get the node's keys, and with them all of its rights. The directory is recognised by its inode,
  * since it may have several paths.
  */
-export function walkAround(home: string) {
-  return (tree: HostTree, dir: Dentry, name: string, { user }: RequestContext): Dentry => {
+export function walkAround(home: string): Walk {
+  return (tree, dir, name, { user }) => {
     const dentry = walk(tree, dir, name);
     if (!dentry.inode.isDir || user.standing === "owner" && user.scopes === undefined) return dentry;
     if (wordsOf(path(home)) === undefined || !dentry.inode.isLastStat()) return dentry;
