@@ -22,9 +22,19 @@ export interface Reply {
   field(name: string): string | undefined;
 }
 
-export function replyOf({ status, headers }: Response, bytes: Uint8Array, route = ""): Reply {
+export function replyOf(
+  { status, headers }: Pick<Response, "status" | "headers">,
+  bytes: Uint8Array,
+  route = "",
+): Reply {
   const texts = status >= 300 ? textsOf(bytes) : undefined;
   return { status, headers, bytes, route, field: (name) => texts?.get(`Error/${name}`)?.[0].slice(0, 200) };
+}
+
+/** With some providers, a write can fail after the status 200 was sent. The body then has the error. */
+export function withLateError(reply: Reply): Reply {
+  const isFailed = reply.status === 200 && reply.bytes.length > 0 && textsOf(reply.bytes)?.has("Error/Code");
+  return isFailed ? replyOf({ status: 500, headers: reply.headers }, reply.bytes) : reply;
 }
 
 /** The texts of a document by the paths of their elements; undefined if it is malformed. */

@@ -15,6 +15,7 @@ import {
   replyOf,
   textsOf,
   wantsChecksum,
+  withLateError,
   XML_BYTES_MAX,
 } from "./replies.ts";
 import { PIECE_BYTES, piecesOf, sha256Of, streamedBody } from "./streamed_body.ts";
@@ -292,7 +293,7 @@ export class S3 {
       ? undefined
       : response.headers.get("x-amz-bucket-region") ?? reply.field("Region");
     if (region && /^[\w-]{1,64}$/.test(region)) this.#region = region;
-    return reply;
+    return method === "GET" ? reply : withLateError(reply);
   }
 
   async #sign(

@@ -76,3 +76,9 @@ Deno.test("an object that is larger than any that is written counts as empty", (
   const huge: Answer = (response) => response.end(new Uint8Array(OBJECT_BYTES_MAX + 1));
   return withAnswers([huge], async (s3) => assert.equal((await s3.get("pack", signal))?.bytes.length, 0));
 });
+
+Deno.test("an upload is repeated if its reply has the status 200 and an error as its body", () => {
+  const failed: Answer = (response) => response.end("<Error><Code>InternalError</Code></Error>");
+  const stored: Answer = (response) => response.end();
+  return withAnswers([failed, stored], async (s3) => assert.ok(await s3.put("pack", PACK, signal)));
+});
