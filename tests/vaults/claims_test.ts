@@ -37,7 +37,8 @@ Deno.test("a kill at each step of evicting, and of freeing", async () => {
   assert.ok(steps > 20);
   await all.sweep();
   await all.restore();
-  assert.ok(all.bytes < 3e6, `${all.bytes} bytes are left`);
+  // Each step leaves one version of the small file.
+  assert.ok(all.bytes < 1e6 + steps * 25_000, `${all.bytes} bytes are left`);
 });
 
 Deno.test("a pack goes when all claimants have released it, unless a record uses it again", async () => {

@@ -508,6 +508,8 @@ export class Backup {
         if (request?.prunes) this.wake();
         else if (!this.#stop.signal.aborted) this.#failed(thrown);
         else this.#lastError = { state: "failed", reason: reasonOf(this.#stop.signal.reason) };
+        // Damage that a command has found must not wait for the next poll.
+        if (request && this.file.memory.damaged) this.wake();
         throw thrown;
       } finally {
         this.#transferredBytes = undefined;

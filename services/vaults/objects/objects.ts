@@ -26,6 +26,8 @@ export class Objects {
   readonly sound = new Set<string>();
   /** Called for each object that was read intact. */
   onSound: ((name: string) => void) | undefined;
+  /** The objects that were written through this instance. */
+  readonly uploaded = new Set<string>();
   /** Written, and in no head yet. */
   readonly uncommitted = new Set<string>();
 
@@ -143,6 +145,7 @@ export class Objects {
     this.uncommitted.add(name);
     await this.store.put(name, sealed);
     this.sound.add(name);
+    this.uploaded.add(name);
   }
 
   async #fetch(ref: Ref, isInPlace: boolean): Promise<{ bytes: Uint8Array; sealed: Uint8Array } | undefined> {

@@ -174,8 +174,10 @@ export class OpenVault implements AsyncDisposable {
         const { name } = each;
         const bytes = found.get(name);
         const hasWrongSize = bytes !== undefined && bytes !== sealedLength(each.ref.bytes);
-        if (!found.delete(name)) objects.damage.set(name, "missing");
-        else if (hasWrongSize || suspects.has(name)) await objects.check(each.ref);
+        const isListed = found.delete(name);
+        // Some providers list a new object only after a while, so it is read instead.
+        if (!isListed && !objects.uploaded.has(name)) objects.damage.set(name, "missing");
+        else if (!isListed || hasWrongSize || suspects.has(name)) await objects.check(each.ref);
         else if (!objects.sound.has(name)) {
           // Reservoir sampling.
           const at = ++unread <= count ? chosen.length : Math.floor(Math.random() * unread);

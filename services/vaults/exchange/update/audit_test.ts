@@ -4,7 +4,7 @@ import { duplexPair } from "../../../../lib/io/duplex_pair.ts";
 import { noise } from "../../../../tests/support/noise.ts";
 import { MemoryS3 } from "../../../../tests/vaults/memory_s3.ts";
 import { BucketStore } from "../../bucket/bucket_store.ts";
-import { FolderStore, lockWhenFree, RemoteStore, serveStore } from "../../store/mod.ts";
+import { FolderStore, lockWhenFree, OBJECT, RemoteStore, serveStore } from "../../store/mod.ts";
 import { World } from "../testing/vaults.ts";
 
 function cutLargestFile(world) {
@@ -53,3 +53,46 @@ for (const [kind, setUp] of Object.entries(VAULTS)) {
     assert.deepEqual((await world.restore()).problems, []);
   });
 }
+
+/** A store that confirms the objects for which `isLost` is true, and does not keep them. */
+function losing(store, isLost) {
+  const put = store.put.bind(store);
+  store.put = (name, bytes) => OBJECT.test(name) && isLost(bytes) ? Promise.resolve() : put(name, bytes);
+  return store;
+}
+
+const LOSSES = { "a pack": (bytes) => bytes.length > 200_000, "all objects": () => true };
+
+for (const [kind, setUp] of Object.entries(VAULTS)) {
+  for (const [what, isLost] of Object.entries(LOSSES)) {
+    Deno.test(`an update with an audit fails if ${kind} loses ${what} of that update, and the next one repairs it`, async () => {
+      await using world = new World();
+      setUp(world);
+      const copy = await world.copy();
+      await copy.write("note", "first");
+      await copy.update();
+      await copy.write("photo", noise(300_000, 1));
+      await assert.rejects(copy.update({ audit: 0 }, (store) => losing(store, isLost)), /has not kept/);
+      await copy.update();
+      const { problems, folder } = await world.restore();
+      assert.deepEqual(problems, []);
+      assert.deepEqual(await (await world.copy(folder)).read("photo"), await copy.read("photo"));
+    });
+  }
+}
+
+Deno.test("a new object that a listing does not show yet is not lost", async () => {
+  await using world = new World();
+  const copy = await world.copy();
+  await copy.write("note", "first");
+  await copy.update();
+  await copy.write("photo", noise(300_000, 1));
+  await copy.update({ audit: 0 }, (store) => {
+    const listings = new Map();
+    const listSizes = store.listSizes.bind(store);
+    store.listSizes = async (group) => new Map(await listings.getOrInsertComputed(group, listSizes));
+    return store;
+  });
+  assert.deepEqual(copy.notices, []);
+  assert.equal(copy.memory.damaged, undefined);
+});

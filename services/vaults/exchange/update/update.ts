@@ -117,6 +117,21 @@ async function runUpdate(state: UpdateState, found: FoundHead): Promise<void> {
     damaged: undefined,
     isFreeing: undefined,
   });
+  if (job.audit !== undefined) await checkUploads(state, vault);
+}
+
+/** The audit ran before the uploads, and a failing provider may confirm an object that it does not keep. */
+async function checkUploads(state: UpdateState, vault: OpenVault): Promise<void> {
+  const { uploaded, damage } = state.objects;
+  if (uploaded.size === 0) return;
+  await vault.audit(0);
+  const lost = [...uploaded.intersection(damage)];
+  if (lost.length === 0) return;
+  await state.remember({ damaged: lost });
+  throw new NineError(
+    "EIO",
+    `The vault has not kept ${lost.length} of the objects that it has just accepted. The next update stores them again`,
+  );
 }
 
 /** Notes whether this node is a guest in the vault, and then refuses all requests but an exchange. */
