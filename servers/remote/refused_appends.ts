@@ -40,7 +40,7 @@ export async function append(
     }
   }
   const written = Promise.resolve(turns.get(file.client)).then(async () => {
-    await using plain = await openPlain(requester, handle, signal);
+    await using plain = await openAgain(requester, handle, O.WRONLY, signal);
     return await plain.write((await plain.getattr(signal)).size, bytes, signal);
   });
   turns.set(file.client, Promise.allSettled([written]));
@@ -58,16 +58,23 @@ async function refusesAppends(requester: Requester, handle: Handle, signal: Abor
     [UPTIME_XATTR, READS_XATTR].map((name) => file.getxattr(name, signal)),
   );
   if (marks.some((mark) => mark.status === "fulfilled" && mark.value.length > 0)) return false;
-  if (await file.write(0, NOTHING, signal).then(() => undefined, errnoOf) !== Errno.EIO) return false;
-  await using plain = await openPlain(requester, handle, signal);
+  // A new fid, since a server may have given up the old one, for example because its lock was lost.
+  await using appending = await openAgain(requester, handle, O.WRONLY | O.APPEND, signal);
+  if (await appending.write(0, NOTHING, signal).then(() => undefined, errnoOf) !== Errno.EIO) return false;
+  await using plain = await openAgain(requester, handle, O.WRONLY, signal);
   await plain.write(0, NOTHING, signal);
   return true;
 }
 
-function openPlain(requester: Requester, { place, user }: Handle, signal: AbortSignal): Promise<RemoteFile> {
+function openAgain(
+  requester: Requester,
+  { place, user }: Handle,
+  flags: number,
+  signal: AbortSignal,
+): Promise<RemoteFile> {
   return requester.once(place, { signal, user }, async ({ file }) => {
     const clone = await file.clone(signal);
-    return await clone.open(O.WRONLY, signal).catch((thrown) => {
+    return await clone.open(flags, signal).catch((thrown) => {
       clone.letGo();
       throw thrown;
     });
