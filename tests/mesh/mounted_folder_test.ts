@@ -28,6 +28,9 @@ interopTest(
       stack.use(await startLux9(words, "is mounted"));
     }
 
+    const written = stack.use(await Deno.create(`${top}/patient/written`));
+    await written.write(new Uint8Array(1));
+
     await alpha.stop();
     await until("alpha is offline", async () => !await isReadable(), WAIT_MS);
     const waiting = Promise.allSettled([
@@ -42,5 +45,7 @@ interopTest(
       { status: "fulfilled", value: undefined },
     ]);
     assert.ok((await Deno.stat(`${top}/served/made`)).isDirectory);
+    // Only the node has restarted, and not its machine, so the write cannot be lost.
+    await written.sync();
   },
 );

@@ -8,6 +8,7 @@ import {
   Qt,
   type RequestContext,
   then,
+  UPTIME_XATTR,
   type User,
 } from "../../../9p/mod.ts";
 import { type Action, isLog, isOnTheWay } from "../../../policies/mod.ts";
@@ -183,7 +184,7 @@ export function exportedTree(tree: Server, options: ExportedTreeOptions): Server
       return tree.readlink!(node, call);
     },
     getxattr(node, name, call) {
-      if (call.user.exports) asOwner.checkAttribute(name, "ENODATA", call);
+      if (call.user.exports && name !== UPTIME_XATTR) asOwner.checkAttribute(name, "ENODATA", call);
       return tree.getxattr!(node, name, call);
     },
     listxattr(node, call) {

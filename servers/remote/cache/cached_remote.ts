@@ -10,6 +10,7 @@ import {
   Qt,
   type RequestContext,
   type U64,
+  UPTIME_XATTR,
 } from "../../../9p/mod.ts";
 import { Found, LOOK_BYTES_MAX, LOOK_ENTRIES_MAX, looksStored, Step } from "../../../9p/leases/mod.ts";
 import { evictOldest } from "../../../lib/evict_oldest.ts";
@@ -82,7 +83,10 @@ function metadata(lookups: Lookups): Partial<Server> {
     listxattr: (dentry, call) =>
       lookups.cached(dentry, call)?.lacksXattrs ? [] : plain.listxattr!(dentry, call),
     getxattr(dentry, name, call) {
-      if (!name.startsWith("user.") && name !== IDENTITY_XATTR && lookups.canLookAt(dentry)) {
+      if (
+        !name.startsWith("user.") && name !== IDENTITY_XATTR && name !== UPTIME_XATTR &&
+        lookups.canLookAt(dentry)
+      ) {
         throw NO_SUCH_XATTR;
       }
       return plain.getxattr!(dentry, name, call);
