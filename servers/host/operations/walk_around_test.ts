@@ -1,0 +1,16 @@
+import { Principals } from "../../../9p/mod.ts";
+import type { Dentry } from "../dentry.ts";
+import { host } from "../host.ts";
+import { callOf, fails, Fixture, owner } from "../testing/fixture.ts";
+
+Deno.test("the data directory stays closed to others after a folder above it was renamed", () => {
+  using fixture = new Fixture();
+  const home = fixture.at("share/lux9");
+  Deno.mkdirSync(home, { recursive: true });
+  using server = host(fixture.served, { principals: new Principals(), home });
+  const other = callOf("claimed", "bob");
+  Deno.renameSync(fixture.at("share"), fixture.at("moved"));
+  const moved = server.walk(server.attach("", owner) as Dentry, "moved", other) as Dentry;
+  fails("EACCES", () => server.walk(moved, "lux9", other));
+  server.walk(moved, "lux9", owner);
+});
