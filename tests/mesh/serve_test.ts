@@ -17,7 +17,11 @@ interopTest("serve: what other nodes get of a served folder", await networkMissi
   await t.step("the node's data directory stays closed to them", async () => {
     const { dir, base } = posix.parse(alpha.home);
     await Deno.writeTextFile(`${dir}/beside`, "open");
-    await alpha.run("serve", dir, "/above", "--allow", "beta");
+    await Deno.writeTextFile(`${dir}/private`, "", { mode: 0o600 });
+    await Deno.chmod(alpha.home, 0o700);
+    const served = await alpha.try("serve", dir, "/above", "--allow", "beta");
+    const named = served.out + served.err;
+    assert.ok(named.includes("/above/private (mode") && !named.includes(`/above/${base}/ (mode`), named);
     const beside = async () => (await beta.try("cat", "/n/alpha/above/beside")).out === "open";
     await until("beta reads the folder", beside, WAIT_MS);
     const key = `/above/${base}/mesh/key`;

@@ -16,7 +16,7 @@ import type { AllowedNode } from "../../../services/mesh/mod.ts";
 import type { Explanation } from "../../../services/policies/mod.ts";
 import { DRY_RUN, would } from "../../command_line/dry_run.ts";
 import { deniedIn } from "../../../services/mesh/export_edits.ts";
-import { ownerOnlyWarnings, uncheckedWarning } from "./owner_only_files.ts";
+import { dataDirectoryPaths, ownerOnlyWarnings, uncheckedWarning } from "./owner_only_files.ts";
 
 interface Options extends ConnectOptions {
   inherit?: boolean;
@@ -109,7 +109,10 @@ export async function allow(
       reading = await askIn<Explanation>(tree, { explain }).catch(() => undefined);
       isMissing = await tree.stat(path).then(() => false, (thrown) => errnoOf(thrown) === Errno.ENOENT);
       if (!isMissing && (require || reading?.effect !== "deny")) {
-        exposed = await ownerOnlyWarnings(tree, node, path).catch(() => [uncheckedWarning(node, path)]);
+        const closed = await dataDirectoryPaths(tree, options);
+        exposed = await ownerOnlyWarnings(tree, node, path, closed).catch(
+          () => [uncheckedWarning(node, path)],
+        );
       }
     }
     return require &&

@@ -1,6 +1,10 @@
 import { S, type Tree } from "../../../9p/mod.ts";
-import { ignoreErrno, isWithin } from "../../../os/mod.ts";
+import { ignoreErrno, isWithin, joinPath } from "../../../os/mod.ts";
 import type { Explanation } from "../../../services/policies/mod.ts";
+import type { ConnectOptions } from "../../connect.ts";
+import { homePath } from "../../home.ts";
+import { nodeFolders } from "../../paths/in_folder.ts";
+import { realPathOf } from "../../paths/in_mount.ts";
 import { askIn } from "../../policies/ask.ts";
 import type { AllowedNode } from "../../../services/mesh/mod.ts";
 import type { ServerRow } from "../../../faces/client/control/mod.ts";
@@ -11,7 +15,12 @@ const NAMED_MAX = 20;
 const AT_ONCE = 64;
 
 /** Warnings about the files at and below `top` that `node` may read, although their modes admit only the owner. */
-export async function ownerOnlyWarnings(tree: Tree, node: string, top: string): Promise<string[]> {
+export async function ownerOnlyWarnings(
+  tree: Tree,
+  node: string,
+  top: string,
+  closed: readonly string[] = [],
+): Promise<string[]> {
   const signal = AbortSignal.timeout(SEARCH_MS);
   const mounts = await mountsOf(tree);
   const found: string[] = [];
@@ -25,6 +34,7 @@ export async function ownerOnlyWarnings(tree: Tree, node: string, top: string): 
   async function look(path: string): Promise<void> {
     // These show the same files again, or those of other nodes.
     if (path !== top && /^\/(n|x|snap)$/.test(path)) return;
+    if (closed.includes(path)) return;
     const { mode } = await tree.stat(path, {}, signal);
     const isFolder = (mode & S.IFMT) === S.IFDIR;
     const isPrivate = (mode & 0o444) === 0o400 && !(isFolder && path === top);
@@ -69,6 +79,14 @@ export async function ownerOnlyWarnings(tree: Tree, node: string, top: string): 
     }
   }
   return lines;
+}
+
+/** Where served folders above the node's data directory show it. Other nodes cannot enter it there. */
+export async function dataDirectoryPaths(tree: Tree, options: ConnectOptions): Promise<string[]> {
+  if (options.addr !== undefined) return [];
+  const home = realPathOf(homePath(options.home));
+  const above = (await nodeFolders(tree)).served.filter(({ root }) => root !== home && isWithin(home, root));
+  return above.map(({ root, path }) => joinPath(path, home.slice(root.length)));
 }
 
 export function uncheckedWarning(node: string, top: string): string {
