@@ -39,6 +39,7 @@ export async function serveMount(
     principals,
     sendsBytes: !isOurs,
     asksForFarewell: isOurs,
+    showsOtherNodes: isOurs,
     msize: IO_BYTES_MAX + IOHDRSZ,
     waitMs,
     silentMs: Math.min(Math.max(waitMs, SILENT_MS_MIN), SILENT_MS_MAX),

@@ -10,10 +10,15 @@ export class LockedFiles {
   /** Undefined where this node's own last change has an unknown outcome. */
   readonly #stamps = new WeakMap<Dentry, Promise<string | undefined>>();
 
-  constructor(readonly handles: ReadonlySet<Handle>, readonly name: string) {}
+  constructor(
+    readonly handles: ReadonlySet<Handle>,
+    readonly name: string,
+    readonly covers: (dentry: Dentry) => boolean = () => true,
+  ) {}
 
   /** Call it after a lock was taken. Nothing waits for the answer. */
   note(dentry: Dentry, file: RemoteFile): void {
+    if (!this.covers(dentry)) return;
     this.#stamps.set(dentry, file.getattr().then(stampOf, () => undefined));
   }
 

@@ -32,6 +32,7 @@ import { afterChange, cloneFor, type Walked, walkWithAttr } from "./chained.ts";
 import { newFile } from "./creation.ts";
 import type { Handle } from "./handle.ts";
 import { type Connect, Link, type LinkOptions } from "./link.ts";
+import { LockedFiles } from "./locked_files.ts";
 import { OpenFiles } from "./open_files.ts";
 import { type Bound, Dentries, type Dentry } from "./dentry.ts";
 import { nowhere, Requester, SAME } from "./requester.ts";
@@ -57,6 +58,8 @@ export interface RemoteOptions extends LinkOptions {
    * the other side came, or was last there. Default: the root of the other side, by a connection that is made at the first attach.
    */
   readonly ownRoot?: { readonly uid: Principal; readonly gid: Principal };
+  /** The other side is a node. When it restarts, the locks that it held for us on other nodes, below `/n`, are free. */
+  readonly showsOtherNodes?: boolean;
 }
 
 /** The open files behind a remote's server, for `Handover`. They are no part of the public interface. */
@@ -81,6 +84,9 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
   let known: Dentries | undefined;
   const requester = new Requester(link, () => known!);
   const files = new OpenFiles(requester);
+  if (options.showsOtherNodes) {
+    files.locked = new LockedFiles(files.handles, link.name, (dentry) => dentry.path()?.[0] === "n");
+  }
   const appending = new AppendingHandles(
     files,
     async ({ place }, flags, call): Promise<Handle> => await server.open!(place, flags, call),

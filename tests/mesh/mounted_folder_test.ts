@@ -47,5 +47,24 @@ interopTest(
     assert.ok((await Deno.stat(`${top}/served/made`)).isDirectory);
     // Only the node has restarted, and not its machine, so the write cannot be lost.
     await written.sync();
+
+    // A restart of the mount's own node frees its locks on alpha too.
+    const kept = stack.use(await Deno.create(`${top}/patient/kept`));
+    const lost = stack.use(await Deno.create(`${top}/patient/lost`));
+    for (const file of [kept, lost]) {
+      await file.lock(true);
+      await file.write(new Uint8Array(1));
+      await file.sync();
+    }
+    await beta.stop();
+    {
+      using rival = await Deno.open(`${top}/served/lost`, { append: true });
+      await rival.lock(true);
+      await rival.write(new Uint8Array(2));
+    }
+    await beta.start();
+    await until("beta reads the folder again", isReadable, WAIT_MS);
+    await kept.write(new Uint8Array(1));
+    await assert.rejects(lost.write(new Uint8Array(1)), /os error 5/);
   },
 );
