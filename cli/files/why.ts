@@ -1,3 +1,4 @@
+import { readlink } from "node:fs/promises";
 import type { Command } from "../command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
@@ -33,6 +34,7 @@ async function why(
   given: string,
   { json, level, ...options }: ConnectAndJsonOptions & { level: Level },
 ): Promise<void> {
+  if (!json && await isRefusedLink(given)) return print(refusedLinkText(given));
   const { paths: [path], connectOptions } = await locate([given], options, { prefersHere: true });
   await using tree = await connectToNode(connectOptions);
   const clean = cleanPath(path);
@@ -55,6 +57,16 @@ async function why(
     print(`${time}  ${code}  ${request}  ${visible(path ?? "?")}${by}\n    ${escapeText(reason)}`);
   }
   if (level === "expert") printTotals(errors);
+}
+
+/** The mount itself refuses such a link, so the node has no error about it. Nothing else makes readlink(2) fail with EPERM. */
+function isRefusedLink(path: string): Promise<boolean> {
+  return readlink(path).then(() => false, ({ code }) => code === "EPERM");
+}
+
+function refusedLinkText(path: string): string {
+  return `${visible(path)}: a symlink on this path may lead out of the mount. ` +
+    "To follow such links on this machine, mount with --no-contain-links";
 }
 
 /** A write that waits has no error. */

@@ -41,6 +41,11 @@ export async function prepareMount(folder: string, options: MountOptions): Promi
     progress.end();
     const how = `with ${way}. To unmount it: lux9 umount ${shellWord(folder)}`;
     print(`${options.source ?? formatAddress(address)} is mounted on ${folder} ${how}`);
+    if (way === "fuse" && options.source && options.containLinks && Deno.stdout.isTerminal()) {
+      print(
+        "Symlinks that may lead out of the mount are refused. To allow them, mount with --no-contain-links",
+      );
+    }
     // A daemon in the background has lost its standard error by now.
     if (way === "9pfuse") (options.foreground ? log : warn)(WARNING_OF_9PFUSE);
   };

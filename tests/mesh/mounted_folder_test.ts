@@ -28,6 +28,9 @@ interopTest(
       stack.use(await startLux9(words, "is mounted"));
     }
 
+    await Deno.symlink("/etc", `${top}/served/out`);
+    assert.match((await beta.try("why", `${top}/patient/out/hosts`)).out, /--no-contain-links/);
+
     const written = stack.use(await Deno.create(`${top}/patient/written`));
     await written.write(new Uint8Array(1));
 
