@@ -16,6 +16,7 @@ export function watchedStore(vault: VaultStore, watchdog: Watchdog): LockedStore
     put: (name, bytes) => watch(vault.put(name, bytes)),
     remove: (name) => watch(vault.remove(name)),
     sweep: (unused) => watch(sweep(vault, unused)),
+    checkHead: () => watch(Promise.resolve(vault.checkHead?.())),
   };
 }
 

@@ -9,6 +9,7 @@ import {
   OBJECT_BYTES_MAX,
   type ObjectSizes,
   packState,
+  unpackState,
   UNREADABLE_HEAD,
   type VaultStore,
 } from "../store/mod.ts";
@@ -167,6 +168,26 @@ export class BucketStore implements VaultStore {
     const key = `trash-${crypto.randomUUID()}`;
     await this.s3.put(this.#pathOf(key), new TextEncoder().encode(next.join("\n")), this.#signal);
     await lease.change({ trash: { key, sinceMs: this.s3.nowMs } });
+  }
+
+  /** First renews a spare that is lost or outdated, as no other request would notice that. */
+  async checkHead(): Promise<void> {
+    const state = this.#lease?.state;
+    if (state?.name === undefined) return;
+    const isKept = async (key: string) => {
+      const object = await this.s3.get(this.#pathOf(key), this.#signal);
+      return object !== undefined && unpackState(object.bytes)?.name === state.name;
+    };
+    let hasSpare = await isKept("spare");
+    if (!hasSpare) {
+      await this.s3.put(this.#pathOf("spare"), packState(state), this.#signal);
+      hasSpare = await isKept("spare");
+    }
+    if (hasSpare && await isKept("state")) return;
+    throw new NineError(
+      "EIO",
+      "The vault has not kept the head that it has just accepted. The next update stores it again",
+    );
   }
 
   async drop(): Promise<void> {

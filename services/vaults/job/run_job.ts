@@ -49,6 +49,7 @@ export async function runJob<Kind extends keyof Jobs>(
     },
     remove: (name) => store.remove(name),
     sweep: (unused) => sweep(store, unused),
+    checkHead: async () => await store.checkHead?.(),
     remember: (memory) => host.remember!(memory),
     notice: (text) => host.notice!(text),
     pass: (ids) => host.pass!(ids),

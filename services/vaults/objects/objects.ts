@@ -9,7 +9,10 @@ import { expand, halve } from "./halve.ts";
 export const FULL_BYTES = 4 * 1024 * 1024;
 
 /** The calls that reach the vault. */
-export type LockedStore = Pick<VaultStore, "list" | "listSizes" | "get" | "put" | "remove" | "sweep">;
+export type LockedStore = Pick<
+  VaultStore,
+  "list" | "listSizes" | "get" | "put" | "remove" | "sweep" | "checkHead"
+>;
 
 /** An object that is needed is missing or damaged. */
 export class Damaged extends NineError {

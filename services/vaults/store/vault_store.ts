@@ -21,6 +21,8 @@ export interface VaultStore {
   remove(name: string): Promise<void>;
   /** Takes all objects that the head does not use, in a store that deletes them late. */
   sweep?(unused: readonly string[]): Promise<void>;
+  /** Throws EIO unless both copies of the head in force can be read back, in a store that may confirm a write and lose it. */
+  checkHead?(): Promise<void>;
   /** Deletes the locked folder. */
   drop(): Promise<void>;
   close(): void;

@@ -96,3 +96,63 @@ Deno.test("a new object that a listing does not show yet is not lost", async () 
   assert.deepEqual(copy.notices, []);
   assert.equal(copy.memory.damaged, undefined);
 });
+
+/** A world whose bucket passes each upload through `faults.keep`, which returns the bytes to keep, or undefined for none. */
+function withFaultyBucket(world) {
+  const bucket = new MemoryS3();
+  const client = bucket.client("alpha");
+  const faults = { keep: undefined };
+  const { put } = client;
+  client.put = (key, bytes, ...rest) => {
+    const kept = faults.keep ? faults.keep(key.split("/").at(-1), bytes) : bytes;
+    return kept ? put(key, kept, ...rest) : Promise.resolve(crypto.randomUUID());
+  };
+  world.connect = () => new BucketStore(client, new AbortController().signal, () => {});
+  return { bucket, faults };
+}
+
+const HEAD_FAULTS = {
+  "shortens both copies of the head": () => (key, bytes) =>
+    key === "state" || key === "spare" ? bytes.slice(0, -1) : bytes,
+  "drops the spare head": () => (key, bytes) => key === "spare" ? undefined : bytes,
+  "drops the new head after it has granted the lease": () => {
+    let writes = 0;
+    return (key, bytes) => key === "state" && ++writes > 1 ? undefined : bytes;
+  },
+};
+
+for (const [what, fault] of Object.entries(HEAD_FAULTS)) {
+  Deno.test(`an update with an audit fails if a bucket ${what}, and the next one repairs it`, async () => {
+    await using world = new World();
+    const { faults } = withFaultyBucket(world);
+    const copy = await world.copy();
+    await copy.write("note", "first");
+    await copy.update();
+    // The first audit puts leftovers into the trash, which also writes the state.
+    await copy.update({ audit: 0 });
+    await copy.write("photo", noise(300_000, 1));
+    faults.keep = fault();
+    await assert.rejects(copy.update({ audit: 0 }), /has not kept/);
+    faults.keep = undefined;
+    await copy.update({ audit: 0 });
+    const { problems, folder } = await world.restore();
+    assert.deepEqual(problems, []);
+    assert.deepEqual(await (await world.copy(folder)).read("photo"), await copy.read("photo"));
+  });
+}
+
+Deno.test("an audit renews a bucket's outdated spare head, so that it can stand in for a lost head", async () => {
+  await using world = new World();
+  const { bucket, faults } = withFaultyBucket(world);
+  const copy = await world.copy();
+  await copy.write("note", "first");
+  await copy.update();
+  await copy.write("note", "second");
+  faults.keep = HEAD_FAULTS["drops the spare head"]();
+  await copy.update();
+  faults.keep = undefined;
+  await copy.update({ audit: 0 });
+  bucket.objects.delete(bucket.objects.keys().find((key) => key.endsWith("/state")));
+  const { folder } = await world.restore();
+  assert.deepEqual(await (await world.copy(folder)).read("note"), await copy.read("note"));
+});

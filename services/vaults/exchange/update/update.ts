@@ -117,7 +117,9 @@ async function runUpdate(state: UpdateState, found: FoundHead): Promise<void> {
     damaged: undefined,
     isFreeing: undefined,
   });
-  if (job.audit !== undefined) await checkUploads(state, vault);
+  if (job.audit === undefined) return;
+  await checkUploads(state, vault);
+  await state.host.store.checkHead?.();
 }
 
 /** The audit ran before the uploads, and a failing provider may confirm an object that it does not keep. */
