@@ -104,7 +104,7 @@ export class FileSystem {
         if (retries === LOOKUP_RETRIES) await this.moves.find(dir, call);
         return await this.lookup(dir, name, call, retries - 1);
       }
-      this.#retrying.delete(call.header.pid);
+      this.endRetry(call.header.pid);
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
       this.inodes.unlink(dir, name);
       if (call.header.opcode !== Opcode.LOOKUP) throw thrown;
@@ -112,6 +112,8 @@ export class FileSystem {
       // The kernel may have come by a name that another directory has by now, and that one may have the file.
       const behind = this.cache.isReportedAtOnce(dir) && this.cache.serial?.catchUp();
       if (behind) await orAborted(behind, call.signal);
+      const { pending } = this.moves.replacedPaths;
+      if (pending) await orAborted(pending, call.signal);
       this.moves.replacedPaths.check(call.header.pid, dir);
       throw thrown;
     }
@@ -215,6 +217,11 @@ export class FileSystem {
     if (this.#retrying.size >= RETRYING_MAX) this.#retrying.clear();
     this.#retrying.set(pid, dentry);
     throw stale();
+  }
+
+  /** Call when a thread's lookup fails. Its second try ends there, so `checkName` must check its next open. */
+  endRetry(pid: number): void {
+    this.#retrying.delete(pid);
   }
 
   getattr(inode: Inode, file: OpenFile | undefined, call: RequestContext): Promise<Attr> {

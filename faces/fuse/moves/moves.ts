@@ -14,6 +14,7 @@ import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { type Dentry, type Inode, lineOf } from "../inodes.ts";
 import { UNINTERRUPTED } from "../kernel/request.ts";
 import { OutdatedPaths } from "./outdated_paths.ts";
+import { ReplacedPaths } from "./replaced_paths.ts";
 
 /** The bounds of one search. */
 const SEARCH_MS_MAX = 5000;
@@ -41,15 +42,16 @@ export class Moves {
   /** The path of the mount, once it is there. */
   mountPoint: string | undefined;
   readonly outdatedPaths = new OutdatedPaths();
-  /** The same for the directories of a local node. They only keep a name from being called missing in the wrong directory. */
-  readonly replacedPaths = new OutdatedPaths();
+  readonly replacedPaths: ReplacedPaths;
   readonly #lost = new Set<Inode>();
   readonly #searches = new WeakMap<Inode, Promise<boolean>>();
   #hints: Inode[] = [];
   #searching: Promise<unknown> = Promise.resolve();
   #next: Promise<Map<Inode, string>> | undefined;
 
-  constructor(readonly fs: FileSystem) {}
+  constructor(readonly fs: FileSystem) {
+    this.replacedPaths = new ReplacedPaths(fs);
+  }
 
   /** The directory that the kernel knows under a name that it no longer has, and that is at `dentry` now. */
   async recognise(dentry: Dentry, attr: Attr, call: RequestContext): Promise<Inode | undefined> {
@@ -76,7 +78,9 @@ export class Moves {
       if (isNew) this.#hints = [above, ...this.#hints.filter((one) => one !== above)].slice(0, HINTS_MAX);
       const inode = above.children?.get(name);
       if (!inode?.isDirectory) continue;
-      if (file === undefined && this.fs.cache.isReportedAtOnce(above)) this.replacedPaths.movedAgain(inode);
+      if (file === undefined && this.fs.cache.isReportedAtOnce(above)) {
+        this.replacedPaths.changed(above, name, inode);
+      }
       if (isMoved) this.#searches.set(inode, this.#search(inode));
     }
   }

@@ -43,6 +43,7 @@ export function nameOperations(fs: FileSystem, { mayLag = false, containsLinks =
   function isKnownMissing(dir: Inode, name: string, { header }: Request): boolean {
     const { cache } = fs;
     if (!cache.names.lacks(dir, name) || !cache.isReportedAtOnce(dir)) return false;
+    if (fs.moves.replacedPaths.pending) return false;
     if (cache.serial) return cache.isCurrent(dir);
     // If the node's socket was ready together with this request, it may have an invalidation that is not applied yet.
     return cache.names.isGuarded(dir, header.pid, cache.epoch) && fs.device.poller.readyCount === 1;
@@ -130,6 +131,7 @@ export function nameOperations(fs: FileSystem, { mayLag = false, containsLinks =
     LOOKUP(request, dir) {
       const name = request.name();
       if (isKnownMissing(dir, name, request)) {
+        fs.endRetry(request.header.pid);
         fs.moves.replacedPaths.check(request.header.pid, dir);
         throw MISSING;
       }

@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from "node:util";
 import { Tree } from "../../../9p/mod.ts";
 import { MESSAGES } from "../../../9p/wire/messages.ts";
 import { pause } from "../../../lib/async/pause.ts";
-import { ignoreErrno, LAUNCHER } from "../../../os/mod.ts";
+import { ignoreErrno, LAUNCHER, statIfThere } from "../../../os/mod.ts";
 import { Random } from "../../judge/random.ts";
 import { seeds } from "../../support/seeds.ts";
 import { eventually } from "../../support/slowness.ts";
@@ -67,27 +67,39 @@ function randomChange(random, step) {
   ]);
 }
 
+/**
+ * The names that the kernel may follow until the invalidation of this change arrives. It resolves a path by itself, and an open does
+ * not say by which name it came. So this concerns directories, and files that the mount may know by another name too.
+ */
+function laggingNames(disk, verb, paths) {
+  if (verb !== "rename" && verb !== "remove") return [];
+  return paths.filter((path, i) => {
+    const info = statIfThere(disk + path);
+    return info && (info.isDirectory || info.nlink > 1 || verb === "rename" && i === 0);
+  });
+}
+
 /** `disk` is the model. It gets each change first, and decides whether that is possible. */
 async function play(seed, { disk, mounted, clients }) {
   const random = new Random(seed);
   const log = [];
   for (let step = 0; step < STEPS; step++) {
     const [verb, ...args] = randomChange(random, step);
+    const mayLag = laggingNames(disk, verb, args);
     if (!await inFolder(disk)[verb](...args).then(() => true, () => false)) continue;
     const who = random.pick(["other", "other", "mount"]);
     log.push(`${who} ${verb} ${args.join(" ")}`);
-    await clients[who][verb](...args);
+    await clients[who][verb](...args).catch((cause) => {
+      throw new Error(`seed ${seed} failed at the end of\n${log.slice(-8).join("\n")}`, { cause });
+    });
     const about = (path) => `seed ${seed}: ${path} after\n${log.slice(-8).join("\n")}`;
     const isRight = async (path, read) =>
       isDeepStrictEqual(await read(mounted + path), await read(disk + path));
     const looks = DIRECTORIES.flatMap((
       dir,
     ) => [[dir, listing], ...NAMES.map((name) => [`${dir}/${name}`, textOf])]);
-    // The kernel resolves a path by itself, so a directory that is moved or removed keeps its name until the invalidation arrives.
-    const oldName = who === "other" && verb !== "mkdir" && DIRECTORIES.includes(args[0])
-      ? args[0]
-      : undefined;
-    const isLate = ([path]) => `${path}/`.startsWith(`${oldName}/`);
+    const oldNames = who === "other" ? mayLag : [];
+    const isLate = ([path]) => oldNames.some((name) => `${path}/`.startsWith(`${name}/`));
     // The first looks come before the invalidation, and later ones when the mount is current again.
     const first = random.below(looks.length);
     for (
@@ -150,6 +162,18 @@ interopTest("fuse: a second client", rigMissing(), async (t) => {
       const resident = await mustRun("fincore", ["-nbo", "RES", `${mount.directory}/volume/theirs/${name}`]);
       return Number(resident) > 0;
     });
+  });
+
+  await t.step("mkdir works in a directory that another client has just made or moved", async () => {
+    for (let i = 0; i < 5; i++) {
+      await other.mkdir(`/volume/made${i}`);
+      await Deno.mkdir(`${mount.directory}/volume/made${i}/first`);
+      // The kernel would forget a directory that is not in use.
+      using _inUse = await Deno.open(`${mount.directory}/volume/made${i}`);
+      await other.rename(`/volume/made${i}`, `/volume/moved${i}`);
+      await pause(4 * DELAY_MS);
+      await inMount(`mkdir volume/moved${i}/second && ln -s second volume/moved${i}/link`);
+    }
   });
 
   for (const top of ["/volume", "/mem"]) {
