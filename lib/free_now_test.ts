@@ -1,9 +1,18 @@
 import assert from "node:assert/strict";
 import { FREED_BYTES_MIN, freeNow, POISON_VARIABLE } from "./free_now.ts";
 
-/** Frees a small buffer, which C code still points to, in a Worker. Then it frees the buffer again. */
+/**
+ * Frees a small buffer, which C code still points to, in a Worker. Then it frees the buffer again.
+ * `transfer` keeps the memory allocated here, because the allocator could otherwise reuse it before it is read.
+ */
 const MISUSE = `
   import { freeNow } from ${JSON.stringify(import.meta.resolve("./free_now.ts"))};
+  const { transfer } = ArrayBuffer.prototype;
+  globalThis.kept = [];
+  ArrayBuffer.prototype.transfer = function () {
+    kept.push(transfer.call(this));
+    return kept.at(-1);
+  };
   const bytes = new Uint8Array(1024).fill(1);
   const native = new Deno.UnsafePointerView(Deno.UnsafePointer.of(bytes));
   freeNow(bytes);
