@@ -1,7 +1,7 @@
-import { LockTable, LockType, O } from "../../9p/interface/mod.ts";
+import { LockTable, LockType } from "../../9p/interface/mod.ts";
 import type { FileLocks, Lock, LockRequest } from "../../9p/mod.ts";
 import type { Handle } from "./handle.ts";
-import { conflictingLock, FLOCK_OWNER, gapsIn, setFlock, setLock } from "./libc/locks.ts";
+import { allowedType, conflictingLock, FLOCK_OWNER, gapsIn, setFlock, setLock } from "./libc/locks.ts";
 
 /** Each table has one file. */
 const FILE = 0;
@@ -27,9 +27,9 @@ class KernelLocks implements FileLocks {
       }
       const lock = this.#lockOf(request);
       if (request.type === "unlock") return this.#release(lock), true;
-      if (this.#held.conflict(FILE, lock) || !setLock(this.handle.fd, this.#possible(lock.type), lock)) {
-        return false;
-      }
+      // A mount sends all locks of a process through one of its open files, whose mode may allow only the other type.
+      const type = allowedType(this.handle.flags, lock.type);
+      if (this.#held.conflict(FILE, lock) || !setLock(this.handle.fd, type, lock)) return false;
       this.#held.take(FILE, lock);
       return true;
     });
@@ -50,12 +50,6 @@ class KernelLocks implements FileLocks {
   #release(range: Lock): void {
     this.#held.release(FILE, range);
     for (const gap of gapsIn(range, this.#held.on(FILE))) setLock(this.handle.fd, LockType.UNLOCK, gap);
-  }
-
-  /** A mount sends all locks of a process through one of its open files, whose mode may allow only the other type. */
-  #possible(type: LockType): LockType {
-    const mode = this.handle.flags & O.ACCMODE;
-    return mode === O.RDONLY ? LockType.READ : mode === O.WRONLY ? LockType.WRITE : type;
   }
 
   /** `unlock` becomes a write lock, which every lock is in the way of. */

@@ -4,7 +4,7 @@ import { c, errno, F_DUPFD_CLOEXEC, failure, OPEN } from "../../os/libc/mod.ts";
 import type { Dentry } from "./dentry.ts";
 import type { Handle } from "./handle.ts";
 import { kernelLocks } from "./kernel_locks.ts";
-import { conflictingLock, FLOCK_OWNER, gapsIn, setFlock, setLock } from "./libc/locks.ts";
+import { allowedType, conflictingLock, FLOCK_OWNER, gapsIn, setFlock, setLock } from "./libc/locks.ts";
 import type { HostTree } from "./tree.ts";
 
 /** SQLite's UNIX_SHM_DMS: each program holds a read lock on this byte of the `-shm` while it has the database open. */
@@ -75,8 +75,7 @@ class MachineLocks implements OutsideLocks {
 
   /** Reopens the file if its mode does not allow `type`. Returns the other type if that is not possible. */
   #allow(type: Lock["type"], held: readonly Lock[]): Lock["type"] {
-    const mode = this.handle.flags & O.ACCMODE;
-    const allowed = mode === O.RDONLY ? LockType.READ : mode === O.WRONLY ? LockType.WRITE : type;
+    const allowed = allowedType(this.handle.flags, type);
     if (allowed === type || this.#readWrite >= 0) return type;
     const ranges = rangeLocks(held);
     // Write locks cannot move to another open file without a gap.

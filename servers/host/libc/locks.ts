@@ -1,5 +1,5 @@
 /** The kernel's two kinds of file lock. Both belong to the open file, and neither call waits. */
-import { Errno, LockType } from "../../../9p/interface/mod.ts";
+import { Errno, LockType, O } from "../../../9p/interface/mod.ts";
 import type { Lock } from "../../../9p/mod.ts";
 import { c, errno, failure } from "../../../os/libc/mod.ts";
 
@@ -24,6 +24,12 @@ export function setFlock(fd: number, type: keyof typeof FLOCK_OPERATIONS): boole
 /** fcntl(2). Returns false if another open file is in the way. */
 export function setLock(fd: number, type: LockType, range: Range): boolean {
   return isTaken(c.fcntlLock(fd, F_OFD_SETLK, new Uint8Array(structOf(type, range).buffer)));
+}
+
+/** Returns `type` if a file opened with `flags` can take such a lock, and otherwise the only type that it can take. */
+export function allowedType(flags: number, type: Lock["type"]): Lock["type"] {
+  const mode = flags & O.ACCMODE;
+  return mode === O.RDONLY ? LockType.READ : mode === O.WRONLY ? LockType.WRITE : type;
 }
 
 export function conflictingLock(fd: number, lock: Lock): Range & Pick<Lock, "type"> | undefined {

@@ -9,9 +9,9 @@ import { walk } from "./names.ts";
 type Walk = (tree: HostTree, dir: Dentry, name: string, call: RequestContext) => Dentry;
 
 /**
- * A `walk` that lets only the owner reach the node's data directory. Exports ignore permission bits, so whoever could read a
- * served home folder would get the node's keys, and with them all of its rights. The directory is recognised by its inode,
- * since it may have several paths, and a folder above it may be renamed.
+ * Returns a name lookup (9P's walk) that refuses the node's data directory, `home`, to everyone but the node's owner.
+ * Exports ignore permission bits, so anyone who may read a served folder above it could otherwise read the node's keys.
+ * The directory is recognised by its inode, since it may have several paths, and a folder above it may be renamed.
  */
 export function walkAround(home: string): Walk {
   const atStart = identityAt(home);
