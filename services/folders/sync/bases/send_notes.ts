@@ -8,6 +8,8 @@ export interface SendNote {
   readonly base?: Base;
   /** `path` is the new name of a file or directory, whose bases move there. */
   readonly isRename?: boolean;
+  /** The change writes into the tree's file, so a crash can leave a part of it. */
+  readonly isPatch?: boolean;
 }
 
 let bootId: string | undefined;

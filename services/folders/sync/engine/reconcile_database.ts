@@ -280,6 +280,7 @@ async function send(pass: Pass, files: Files, copy: QuickCopy | undefined): Prom
   const { removed, written } = stepsOf(files, "folder");
   const steps = removed.map(({ path }): Outgoing => ({
     change: { op: "remove", path },
+    note: { path },
     done: () => index.forget(path),
   }));
   try {
@@ -293,6 +294,8 @@ async function send(pass: Pass, files: Files, copy: QuickCopy | undefined): Prom
       );
     }
     if (!copy && disk.stat(path)?.stamp !== folder?.stamp) throw changedMeanwhile(path);
+    for (const { note } of steps) pass.noteSend(note);
+    pass.writeSendNotes();
     const entries = await applyTogether(pass, files, steps.map(({ change }) => change));
     for (const [i, { done }] of steps.entries()) done(entries[i]);
     return true;

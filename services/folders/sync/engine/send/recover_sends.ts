@@ -1,9 +1,11 @@
 import { Errno, ignoreErrno, NineError } from "../../../../../os/mod.ts";
-import { split } from "../../entry.ts";
+import { blocksOf, hashLike } from "../../block_hashes.ts";
+import { BLOCK_BYTES, split } from "../../entry.ts";
 import { findInTree } from "../find_in_tree.ts";
 import type { Pass } from "../pass.ts";
-import { type Name, recorded, seeTree, treeHashes } from "../seen.ts";
-import { UNREAD } from "../../bases/base_index.ts";
+import { type Name, recorded, type Seen, seeTree, treeHashes } from "../seen.ts";
+import { treeBlock } from "../tree_block.ts";
+import { type Base, UNREAD } from "../../bases/base_index.ts";
 import { readSendNotes, removeSendNotes, type SendNote } from "../../bases/send_notes.ts";
 
 /** Records the sends that reached the tree but not the index. They would otherwise look like another writer's changes. */
@@ -11,7 +13,7 @@ export async function recoverSends(pass: Pass): Promise<void> {
   const { index } = pass.options;
   const notes = readSendNotes(index);
   for (const note of notes) {
-    await (note.isRename ? recoverRename(pass, note.path) : recover(pass, note)).catch((thrown) => {
+    await recover(pass, note).catch((thrown) => {
       // A file that cannot be checked keeps its old base. EBADF: the volume is closed, so the next pass tries again.
       if (!(thrown instanceof NineError) || thrown.errno === Errno.EBADF) throw thrown;
     });
@@ -19,6 +21,12 @@ export async function recoverSends(pass: Pass): Promise<void> {
   }
   if (notes.length > 0) await pass.commit();
   removeSendNotes(index);
+}
+
+async function recover(pass: Pass, note: SendNote): Promise<void> {
+  if (note.isRename) return await recoverRename(pass, note.path);
+  await recoverCompleteSend(pass, note);
+  if (note.isPatch && note.base) await recoverPartialPatch(pass, note.path, note.base);
 }
 
 /** Without its base, a renamed file that was also edited would be in conflict with its own earlier version. */
@@ -36,7 +44,7 @@ async function recoverRename(pass: Pass, path: string): Promise<void> {
   }
 }
 
-async function recover(pass: Pass, { path, base }: SendNote): Promise<void> {
+async function recoverCompleteSend(pass: Pass, { path, base }: SendNote): Promise<void> {
   const { tree, index } = pass.options;
   const [dir, last] = split(path);
   const [entry] = await tree.stat(dir, [last]);
@@ -50,6 +58,45 @@ async function recover(pass: Pass, { path, base }: SendNote): Promise<void> {
   if (!isSent && await treeHashes(pass, name, seen) !== base.hashes) return;
   // The stamp stays empty, so that the walk finds attributes that others have changed since.
   index.set(path, { ...base, tree: { ...base.tree, id: seen.entry.id, version: seen.entry.version } });
+}
+
+/**
+ * A patch that was cut short leaves old and new blocks in one file, or new contents with a wrong time. As another writer's
+ * edit, that would be copied into the folder. So it becomes the base, and the folder's file or its removal replaces it.
+ */
+async function recoverPartialPatch(pass: Pass, path: string, planned: Base): Promise<void> {
+  const { index } = pass.options;
+  const base = index.get(path);
+  const found = await findInTree(pass, path);
+  if (!found || base?.tree.id !== found.id || base.tree.version === found.version) return;
+  const name = { path, folder: undefined, tree: found, base };
+  const seen = await seeTree(pass, name);
+  const hashes = await treeHashes(pass, name, seen);
+  if (hashes === base.hashes || !await isPartOfPatch(pass, name, { ...seen, hashes }, planned)) return;
+  const { size, version, mtime } = seen.entry;
+  index.set(path, {
+    kind: "file",
+    size,
+    hashes,
+    folder: { ...base.folder, stamp: "", mtime },
+    tree: { ...base.tree, stamp: "", version, mtime },
+  });
+}
+
+/** Whether each block of the tree's file is that of its base, or one that the patch has written. */
+async function isPartOfPatch(pass: Pass, name: Name, seen: Seen, planned: Base): Promise<boolean> {
+  const base = name.base!;
+  const { size } = seen.entry;
+  if (size < Math.min(base.size, planned.size)) return false;
+  const [inTree, before, after] = [seen.hashes, base.hashes, planned.hashes].map(blocksOf);
+  const last = after.length - 1;
+  // A patch shortens the file after its writes. Until then, old bytes follow the new ones in their last block.
+  if (size === base.size && size > planned.size && inTree[last] !== before[last]) {
+    const [bytes] = await treeBlock(pass, name, seen, last);
+    const written = bytes.subarray(0, planned.size - last * BLOCK_BYTES);
+    inTree[last] = hashLike(after[last], last, written, pass.options.keys.idOf);
+  }
+  return inTree.every((hash, block) => hash === before[block] || hash === after[block]);
 }
 
 /**

@@ -5,6 +5,7 @@ import type { Entry } from "../../types.ts";
 import { isGrowing } from "./growing_files.ts";
 import { attributesFor } from "../attributes.ts";
 import type { Base } from "../../bases/base_index.ts";
+import type { SendNote } from "../../bases/send_notes.ts";
 import { Look } from "../../pending/marks.ts";
 import type { Pass } from "../pass.ts";
 import { hashBlocks, type Name, recorded, recordedLocal, type Seen, syncedEntry } from "../seen.ts";
@@ -17,12 +18,9 @@ const decoder = new TextDecoder();
 /** A change that needs no further read of the folder. `done` records its result. */
 export interface Outgoing {
   readonly change: TreeChange;
+  /** Its base lacks the id, stamp and version that the tree will give. */
+  readonly note: SendNote;
   done(entry: Entry | undefined): void;
-}
-
-interface OutgoingFile extends Outgoing {
-  /** The base after the change, without the id, stamp and version that the tree will give. */
-  readonly planned: Base;
 }
 
 /** Contents that have been read already: a filled temporary file in the tree, or the blocks that differ from the base. */
@@ -39,9 +37,9 @@ export async function sendFile(
   if (!pass.maySend(name.path)) return;
   // Before `prepareSend`, after which the change must be queued without a pause.
   const growing = await isGrowing(pass, name, local) ? local.entry : undefined;
-  const { change: unmarked, done, planned } = await prepareSend(pass, name, local, remote, read);
+  const { change: unmarked, done, note } = await prepareSend(pass, name, local, remote, read);
   const change = growing ? { ...unmarked, growing } : unmarked;
-  pass.noteSend({ path: name.path, base: planned });
+  pass.noteSend(note);
   if (change.op === "put" && !("link" in change.source) && !("part" in change.source)) {
     return pass.send(change, done);
   }
@@ -55,7 +53,7 @@ export async function prepareSend(
   local: Seen,
   remote: Seen | undefined,
   read?: ReadContents,
-): Promise<OutgoingFile> {
+): Promise<Outgoing> {
   const { path, base } = name;
   const { index, disk } = pass.options;
   const { attributes: wanted, record } = attributesFor(local, "folder", remote, base);
@@ -76,11 +74,11 @@ export async function prepareSend(
     if (next.tree.stamp === "") pass.options.mark(path, Look.TREE);
     if (size > BLOCK_BYTES && entry!.stamp !== "") pass.largeSent.set(path, entry!);
   };
-  const outgoing = (change: TreeChange): OutgoingFile => {
+  const outgoing = (change: TreeChange): Outgoing => {
     const planned = baseWith({ ...local.entry, mode: attributes.mode, id: "", stamp: "" });
-    return { change, done, planned };
+    return { change, done, note: { path, base: planned, ...change.op === "patch" && { isPatch: true } } };
   };
-  const put = (source: Source): OutgoingFile => outgoing({ ...common, op: "put", source });
+  const put = (source: Source): Outgoing => outgoing({ ...common, op: "put", source });
   if (read && "part" in read) return put({ part: read.part, size });
   if (read) return outgoing({ ...common, op: "patch", blocks: read.blocks, size });
   const method = await methodFor(pass, name, local, remote);
