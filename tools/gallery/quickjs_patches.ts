@@ -64,6 +64,16 @@ static bool re_is_anchored(const uint8_t *pc)
     // Of two negative numbers, the one with more digits is the smaller. QuickJS would say that -100n > -2.5.
     "        if (f != e) {\n            if (f < e)",
     "        if (f != e && a_sign) return f < e ? 1 : -1;\n",
+  ], [
+    // For the CommonJS files in a bundle: see translators/sdk/script/sloppy_mode.ts.
+    '        if (!strcmp(str, "use strict")) {',
+    '        if (!strcmp(str, "lux9 sloppy")) s->cur_func->is_strict_mode = false;\n',
+  ], [
+    // The language leaves the digits in other bases to the engine, and packages make identifiers of them.
+    "    flags = JS_DTOA_FORMAT_FREE;\n    if (base != 10)",
+    `    JSValue text_in_base(JSContext *, double, int);
+    if (base != 10 && isfinite(d)) return text_in_base(ctx, d, base);
+`,
   ]],
 };
 

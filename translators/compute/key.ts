@@ -17,7 +17,7 @@ export interface Identity {
 /** Changed when the same module and inputs may give other bytes: another engine, other WASI. */
 const VERSION = "lux9 result 1";
 /** In its place for a script. Changed when the module js gives other bytes, since a script's hash does not cover it. */
-const SCRIPT_VERSION = `${VERSION}, script 7`;
+const SCRIPT_VERSION = `${VERSION}, script 8`;
 
 /** The key of a result, SHA-256 in hex. Each part goes in with its length, so that no two lists have one text. */
 export function keyOf({ module, argv, inputs, env }: Identity): string {

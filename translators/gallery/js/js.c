@@ -5,6 +5,8 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <float.h>
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -249,6 +251,38 @@ HOST(lastMatch) {
 void record_missing_global(JSContext *context, JSAtom name, bool throws) {
   if (JS_IsUndefined(missed) || (!throws && JS_HasProperty(context, missed, name))) return;
   JS_DefinePropertyValue(context, missed, name, JS_NewBool(context, throws), JS_PROP_C_W_E);
+}
+
+// A finite number with the digits that V8 gives it. V8 computes them in doubles, so each rounding here must stay as it is.
+JSValue text_in_base(JSContext *context, double value, int base) {
+  // In base 2, a double has up to 1,024 digits before the point, and 1,074 after it.
+  char text[2200], *point = text + sizeof text / 2, *start = point, *end = point + 1;
+  double size = fabs(value), whole = floor(size), fraction = size - whole;
+  // Digits end where the rest is less than half the distance to the next double.
+  double precision = fmax((nextafter(size, INFINITY) - size) / 2, DBL_TRUE_MIN);
+  while (fraction >= precision) {
+    fraction *= base;
+    precision *= base;
+    int digit = *end++ = (int)fraction;
+    fraction -= digit;
+    bool rounds_up = fraction > 0.5 || (fraction == 0.5 && digit % 2 == 1);
+    if (!rounds_up || fraction + precision <= 1) continue;
+    while (end > point + 1 && end[-1] == base - 1) end--;
+    if (end > point + 1) end[-1]++;
+    else whole++;
+    break;
+  }
+  for (; whole / base >= 0x1p53; whole /= base) *--start = 0;
+  do {
+    // The divisions may have left a fraction, which goes with the digit.
+    double rest = fmod(whole, base);
+    *--start = (int)rest;
+    whole = (whole - rest) / base;
+  } while (whole > 0);
+  if (end == point + 1) end = point;
+  for (char *at = start; at < end; at++) *at = at == point ? '.' : "0123456789abcdefghijklmnopqrstuvwxyz"[(int)*at];
+  if (value < 0) *--start = '-';
+  return JS_NewStringLen(context, start, end - start);
 }
 
 // QuickJS pads the arguments of a call to this many.

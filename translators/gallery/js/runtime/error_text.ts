@@ -10,6 +10,8 @@ export const CODE = "code";
 const MESSAGE_CHARS_MAX = 3000;
 const EXCERPT_CHARS_MAX = 120;
 const CALLERS_MAX = 2;
+/** A missing global, or a `require` that the build could not follow, such as one of native code. */
+const GAP = /^(ReferenceError: |Error: (Module not found in bundle|Dynamic require of|Cannot find module))/;
 
 /** One line, such as `main.ts:3: TypeError: not a function (called from main.ts:9)`. */
 export function errorText(thrown: unknown, locate: Locate, code: string): string {
@@ -39,7 +41,7 @@ export function errorText(thrown: unknown, locate: Locate, code: string): string
 /** In the user's own code, a missing global is more likely a typing error. */
 function adviceFor(message: string, place: string | undefined): string[] {
   if (message.endsWith(": Intl is not defined")) return [INTL_ADVICE];
-  const isGap = message.startsWith("ReferenceError: ") && place?.startsWith("npm:");
+  const isGap = GAP.test(message) && place?.startsWith("npm:");
   return isGap ? ["if the package needs all of Node, write a server: lux9 server new"] : [];
 }
 

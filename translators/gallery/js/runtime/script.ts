@@ -8,9 +8,12 @@ import { runPreparations } from "./preparations.ts";
 
 type Values = Record<string, string | number | boolean>;
 
+/** In the JSON of the source locations, the lines come after the files. */
+const LINES = ',"lines":[';
+
 export class Script {
   readonly #types: Record<string, string>;
-  /** Parsed only after an error. */
+  /** Read only after an error. Parsing all its lines can take more memory than the script itself. */
   readonly #places: string;
   readonly code: string;
   readonly #exports: Promise<Record<string, unknown>>;
@@ -74,8 +77,12 @@ export class Script {
   }
 
   readonly locate: Locate = (line, column) => {
-    const { files, lines }: { files: string[]; lines: number[][] } = JSON.parse(this.#places);
-    const row = lines[line - 1] ?? [];
+    const text = this.#places;
+    const linesAt = text.indexOf(LINES);
+    const { files }: { files: string[] } = JSON.parse(`${text.slice(0, linesAt)}}`);
+    let start = linesAt + LINES.length - 1;
+    for (let i = 0; i < line && start >= 0; i++) start = text.indexOf("[", start + 1);
+    const row: number[] = start < 0 ? [] : JSON.parse(text.slice(start, text.indexOf("]", start) + 1));
     let at = 0;
     while (row[at + 3] < column) at += 3;
     return row.length === 0 ? undefined : `${files[row[at + 1]]}:${row[at + 2]}`;
