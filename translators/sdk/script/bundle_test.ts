@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import os from "node:os";
 import { dirname, join } from "node:path";
-import { scriptOf } from "../../script/mod.ts";
+import { engineTest, source, testEngine } from "../../engine/testing/fixture.ts";
+import { scriptRunner } from "../../engine/testing/script_runs.ts";
+import { scriptModule, scriptOf } from "../../script/mod.ts";
 import { buildTranslator } from "../build.ts";
 
 /** Builds main.js, and returns its code and the warnings. `packages` has the files below node_modules. */
@@ -14,7 +16,7 @@ async function built(
   const folder = await Deno.makeTempDir();
   const files = {
     "build.json": { script: "main.js", environment },
-    "deno.json": { nodeModulesDir: "manual" },
+    "deno.json": { nodeModulesDir: "manual", compilerOptions: { strict: true } },
     "main.js": main,
     ...Object.fromEntries(Object.entries(packages).map(([path, text]) => [`node_modules/${path}`, text])),
   };
@@ -38,6 +40,15 @@ async function built(
 /** The default export of a bundle. */
 async function valueOf(code: string): Promise<unknown> {
   return (await import(`data:text/javascript,${encodeURIComponent(code)}`)).default;
+}
+
+/** The result of a bundle's default function in the sandbox, as JSON. */
+async function resultOf(code: string): Promise<unknown> {
+  await using test = testEngine({ trusts: () => false, workersMax: 1 });
+  const module = source(scriptModule(code, {}, { files: [], lines: [] }).slice());
+  const { output, notes, failure } = await scriptRunner(test.engine, module)();
+  assert.equal(failure, undefined, notes);
+  return JSON.parse(output);
 }
 
 const variants = (name: string, browser: string, more: object = {}) => ({
@@ -222,4 +233,92 @@ Deno.test("bundle: the text of a function runs outside the bundle", async () => 
     {},
   );
   assert.deepEqual(new Function(`return ${await valueOf(code)}`)()(), ["__name(", "inner", "other"]);
+});
+
+/** An expression that tells in several ways whether its file is strict. */
+const MODE_PROBES = `[
+  function () { return typeof this; }(),
+  function () { return typeof this; }.call(1),
+  function (a) { arguments[0] = "written"; return a; }("kept"),
+  ...[() => Object.freeze({ a: 1 }).a = 2, () => implicit = 3, () => (delete globalThis.implicit, 4)].map((probe) => {
+    try { return probe(); } catch (thrown) { return thrown.name; }
+  }),
+  new class { method() { return function () { return typeof this; }(); } }().method(),
+]`;
+
+engineTest({
+  name: 'bundle: only ES modules, classes and code with "use strict" are strict',
+  async fn() {
+    const { code } = await built(
+      `import sloppy from "npm:one"; import strict from "npm:one/strict.js"; import inner from "npm:one/inner.js";
+      import module from "npm:one/module.mjs"; import required from "npm:one/requires.js";
+      import "npm:one/é plain.js"; import "npm:one/plain.mjs"; import own from "./node_modules/own.cjs";
+      export default () => ({
+        sloppy: [sloppy, globalThis.plain, own],
+        strict: [strict, inner, module, required, globalThis.plainModule, ${MODE_PROBES}],
+      });`,
+      {
+        "one/package.json": { name: "one", version: "1.0.0" },
+        "one/index.js": `module.exports = ${MODE_PROBES};`,
+        "one/é plain.js": `globalThis.plain = ${MODE_PROBES}; // No exports.`,
+        "own.cjs": `module.exports = ${MODE_PROBES};`,
+        "one/strict.js": `"use strict"; module.exports = ${MODE_PROBES};`,
+        "one/inner.js": `module.exports = function () { "use strict"; return ${MODE_PROBES}; }();`,
+        "one/module.mjs": `export default ${MODE_PROBES};`,
+        "one/plain.mjs": `globalThis.plainModule = ${MODE_PROBES};`,
+        "one/requires.js": 'module.exports = require("./required.mjs").default;',
+        "one/required.mjs": `export default ${MODE_PROBES};`,
+      },
+    );
+    assert.deepEqual(await resultOf(code), {
+      sloppy: Array(3).fill(["object", "object", "written", 2, 3, 4, "undefined"]),
+      strict: Array(6).fill(["undefined", "number", "kept", "TypeError", "ReferenceError", 4, "undefined"]),
+    });
+  },
+});
+
+engineTest({
+  name: "bundle: a CommonJS file can have with statements",
+  async fn() {
+    const { code } = await built(
+      'import one from "npm:one"; const name = Math.random(); export default () => [one, typeof name];',
+      {
+        "one/package.json": { name: "one", version: "1.0.0" },
+        "one/index.js": `var name = "outer", found = ["with (a) b"];\r
+          "é😀"; with ({ name: "first" }) found.push(name); with (/* empty */ {}) { found.push(name); }
+          for (;;) with /* nested */ ({ name: "second" }) with (0, found) { push(name); break; }
+          module.exports = found;`,
+      },
+    );
+    assert.deepEqual(await resultOf(code), [["with (a) b", "first", "outer", "second"], "number"]);
+  },
+});
+
+engineTest({
+  name: "bundle: a script can name its variables like the globals that the build's own code uses",
+  async fn() {
+    const names = "Function Proxy Reflect String Number BigInt Math TypeError console performance".split(" ");
+    const { code } = await built(
+      `import load from "npm:one"; var ${names.map((name) => `${name} = []`)};
+      function outer() { const inner = () => 1; return inner; }
+      export default () => [[${names}].flat(), \`\${outer}\`.includes("__name"), process.hrtime().length, load("path")];`,
+      {
+        "one/package.json": { name: "one", version: "1.0.0" },
+        "one/index.js": "module.exports = (name) => { try { require(name); } catch (e) { return e.name; } };",
+      },
+    );
+    assert.deepEqual(await resultOf(code), [[], false, 2, "Error"]);
+  },
+});
+
+Deno.test("bundle: names a package that has native code", async () => {
+  const { printed } = await built('import one from "npm:one"; export default one;', {
+    "one/package.json": {
+      name: "one",
+      version: "1.0.0",
+      optionalDependencies: { "@one/linux-x64": "1.0.0" },
+    },
+    "one/index.js": "module.exports = () => globalThis.process;",
+  });
+  assert.match(printed, /^Warning: .*\n {2}one: native code\n.*write a server.*\n$/);
 });

@@ -25,9 +25,9 @@ export function withPlainRequires(source: string): string | undefined {
 
 /** Makes any other dynamic `require` of a supplied module leave a note. It adds no line, so the source map stays valid. */
 export function withRequireNotes(bundle: string): string {
-  const isSupplied = `${JSON.stringify(SUPPLIED)}.includes(String(x).replace("node:", ""))`;
+  const isSupplied = `${JSON.stringify(SUPPLIED)}.includes(\`\${x}\`.replace("node:", ""))`;
   const note =
     "`Scripts have no dynamic require of ${x}, which this one tried: its result may differ from Node's`";
   return bundle.replace(BROWSERIFY_FALLBACK, (test) => "false".padEnd(test.length))
-    .replace(FAILURE, () => `if (${isSupplied}) console.error(${note}); ${FAILURE}`);
+    .replace(FAILURE, () => `if (${isSupplied}) globalThis.console.error(${note}); ${FAILURE}`);
 }

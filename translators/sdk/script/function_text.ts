@@ -12,7 +12,9 @@ const INLINED = `'$1((f, value) => Object.defineProperty(f, "name", { value, con
 export function withSelfContainedFunctions(bundle: string): string {
   if (!NESTED_CALL.test(bundle)) return bundle;
   // A proxy still looks like a built-in function to the packages that check.
-  const patch = "Function.prototype.toString = new Proxy(Function.prototype.toString, " +
-    `{ apply: (text, f) => Reflect.apply(text, f, []).replace(${CALLS}, ${INLINED}) });`;
+  // esbuild does not see this code, so the bundle may have variables of its own with the names of these globals.
+  const patch = "{ const { Function, Proxy, Reflect } = globalThis; " +
+    "Function.prototype.toString = new Proxy(Function.prototype.toString, " +
+    `{ apply: (text, f) => Reflect.apply(text, f, []).replace(${CALLS}, ${INLINED}) }); }`;
   return bundle.replace(DEFINITION, (definition) => `${definition} ${patch}`);
 }

@@ -11,7 +11,7 @@ export interface Gap {
 }
 
 const PACKAGES_NAMED_MAX = 10;
-const SERVER_ADVICE =
+export const SERVER_ADVICE =
   "If a translator cannot do the job, write a server, which runs on real Deno: lux9 server new";
 
 /** The warnings to print. It throws for a gap that is certain. `installFailure` is why the polyfills are missing, if they are. */

@@ -11,7 +11,14 @@ import { NODE_GLOBALS, usesNodeGlobals, withPlainTests } from "./node_globals.ts
 import { type PolyfillPackages, sourceFile } from "./polyfills.ts";
 import { POLYFILL, REMOTE, Resolver, SCRIPT, UNAVAILABLE } from "./resolver.ts";
 import type { ProjectPackages } from "./project_packages.ts";
-import type { Gap } from "./gaps.ts";
+import { type Gap, SERVER_ADVICE } from "./gaps.ts";
+import {
+  asCommonJs,
+  needsSloppyMode,
+  withDisguisedStatements,
+  withoutAlwaysStrict,
+  withSloppyMode,
+} from "./sloppy_mode.ts";
 import { type Trial, Variants } from "./variants.ts";
 
 type Built = BuildResult<{ write: false; metafile: true }>;
@@ -113,6 +120,11 @@ class Linker {
       feature: "Buffer",
       isCertain: false,
     }));
+    const nativeGaps = owners.filter((owner) => this.packages.hasNativeCode(owner))
+      .map((owner) => ({ asker: titleOf(owner), feature: "native code", isCertain: false }));
+    for (const input of inputs.filter((input) => this.#isPlainScript(input, trial))) {
+      await this.resolver.rewrite(this.#pathOf(input), asCommonJs);
+    }
     const { outputFiles } = await this.#build({
       ...hasBuffer && { entryPoints: [], stdin: { contents: entryWithBuffer(trial.exports) } },
       ...trial.usesNodeGlobals && { banner: { js: await sourceFile("globals") } },
@@ -126,8 +138,10 @@ class Linker {
       // The name of a file that is imported with attributes ends with them.
       .map((input) => this.#pathOf(input.replace(/ with \{.*\}$/, "")));
     const leftOut = this.#leftOut(owners, new Set(files));
+    // The polyfills stay strict, as Node's own modules are.
+    const code = withSloppyMode(textOf(".js"), new Set(inputs));
     return {
-      code: this.#asInNode(withSelfContainedFunctions(withRequireNotes(withPlainTests(textOf(".js"))))),
+      code: this.#asInNode(withSelfContainedFunctions(withRequireNotes(withPlainTests(code)))),
       map: JSON.parse(textOf(".js.map")),
       exports: trial.exports,
       inputs: [
@@ -136,12 +150,19 @@ class Linker {
         ...new Set(owners.map(({ folder }) => join(folder, "package.json"))),
       ],
       unusedPatches: leftOut.flatMap(({ patched }) => patched),
-      gaps: [...this.#gapsOf(trial), ...bufferGaps, ...variants.gaps].filter(({ feature }) =>
+      gaps: [...this.#gapsOf(trial), ...bufferGaps, ...nativeGaps, ...variants.gaps].filter(({ feature }) =>
         !(feature === "Buffer" && hasBuffer)
       ),
       reducedPackages: (await variants.reduced(trial)).map(titleOf),
       installFailure: this.resolver.installFailure,
     };
+  }
+
+  /** Whether it is a package's file without imports and exports, which Node takes for CommonJS. */
+  #isPlainScript(input: string, { inputs, needed }: Trial): boolean {
+    const { format, bytes } = inputs[input];
+    return format === undefined && bytes > 0 && input.endsWith(".js") && needed.has(input) &&
+      !input.startsWith(`${REMOTE}:`) && this.#ownerOf(input) !== undefined;
   }
 
   #leftOut(owners: readonly InstalledPackage[], bundled: ReadonlySet<string>): LeftOut[] {
@@ -230,7 +251,7 @@ class Linker {
         format: "esm",
         platform: "browser",
         conditions: ["worker", "module"],
-        tsconfigRaw: config,
+        tsconfigRaw: withoutAlwaysStrict(config),
         logLevel: "silent",
         logOverride: { "import-is-undefined": "warning" },
         plugins: [{ name: "lux9", setup: (build: PluginBuild) => this.resolver.setup(build) }],
@@ -238,14 +259,26 @@ class Linker {
     } catch (thrown) {
       const { errors } = thrown as { errors?: Message[] };
       if (!errors) throw thrown;
-      throw new LinkFailure(
-        errors.map(({ text, location }) =>
-          `error: ${text}\n${location ? `    at ${location.file}:${location.line}\n` : ""}`
-        )
-          .join(""),
-        lackingExports(errors),
+      const refused = errors.filter(needsSloppyMode);
+      if (await this.#disguise(refused)) return await this.#build(more);
+      const lines = errors.map(({ text, location }) =>
+        `error: ${text}\n${location ? `    at ${location.file}:${location.line}\n` : ""}`
       );
+      if (refused.length > 0) lines.push(`${SERVER_ADVICE}\n`);
+      throw new LinkFailure(lines.join(""), lackingExports(errors));
     }
+  }
+
+  /** Hides the `with` statements that esbuild has refused. Returns whether there were any. */
+  async #disguise(refused: readonly Message[]): Promise<boolean> {
+    const places = refused.flatMap(({ location }) => location ?? [])
+      .filter(({ file }) => /\.c?js$/.test(file) && !file.startsWith(`${REMOTE}:`));
+    const changes = await Promise.all(
+      [...Map.groupBy(places, ({ file }) => file)].map(([file, own]) =>
+        this.resolver.rewrite(this.#pathOf(file), (source) => withDisguisedStatements(source, own))
+      ),
+    );
+    return changes.includes(true);
   }
 
   #askerOf(input: string): string {

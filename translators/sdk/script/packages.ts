@@ -80,6 +80,11 @@ export class Packages {
     return this.hasBrowserVariant(owner) || JSON.stringify([exports, imports]).includes('"node":');
   }
 
+  /** Such a package has one optional dependency for each platform, with the compiled program or library. */
+  hasNativeCode(owner: InstalledPackage): boolean {
+    return Object.keys(this.#manifest(owner).optionalDependencies).some((name) => /\blinux-x64\b/.test(name));
+  }
+
   /** A folder whose node_modules has only this package. From there, esbuild applies the package's `exports` as Node would. */
   linkedIn({ name, folder }: InstalledPackage): Promise<string> {
     return this.#links.getOrInsertComputed(folder, async () => {

@@ -53,7 +53,7 @@ export class Resolver {
   installFailure: string | undefined;
   /** A script is built at least twice, and each request makes esbuild read the folders again. */
   readonly #resolved = new Map<string, ReturnType<Resolve>>();
-  readonly #rewritten = new Map<string, Promise<OnLoadResult | undefined>>();
+  readonly #rewritten = new Map<string, Promise<{ contents: string } | undefined>>();
   #polyfills: Promise<PolyfillPackages | undefined> | undefined;
 
   constructor(readonly options: ResolverOptions) {}
@@ -66,6 +66,15 @@ export class Resolver {
       );
     onResolve({ filter: /^/ }, (args) => args.pluginData === OWN ? undefined : this.#resolve(args, own));
     onLoad({ filter: /^/ }, (args) => this.#load(args));
+  }
+
+  /** Changes a file's text for the later builds. Returns whether that made a difference. */
+  async rewrite(path: string, change: (source: string) => string): Promise<boolean> {
+    const source = (await this.#withPlainRequires(path))?.contents ?? await readFile(path, "utf8");
+    const contents = change(source);
+    if (contents === source) return false;
+    this.#rewritten.set(path, Promise.resolve({ contents }));
+    return true;
   }
 
   async #resolve(args: OnResolveArgs, resolve: Resolve): Promise<OnResolveResult | undefined> {
@@ -254,7 +263,7 @@ export class Resolver {
     };
   }
 
-  #withPlainRequires(path: string): Promise<OnLoadResult | undefined> {
+  #withPlainRequires(path: string): Promise<{ contents: string } | undefined> {
     return this.#rewritten.getOrInsertComputed(path, async () => {
       if (!/\.c?js$/.test(path) || !this.options.packages.ownerOf(path)) return undefined;
       // esbuild itself deals with a file that cannot be read, or that the `browser` field turns off.
