@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { noticesOfC, zig } from "./c.ts";
 import { librariesText, noticesOfLibraries } from "./js_libraries.ts";
-import { licenceTexts, type Linked } from "../../cli/machine/notices/licences.ts";
+import { licenceTexts, type Linked, textOf } from "../../cli/machine/notices/licences.ts";
 import { type Place, run } from "./place.ts";
 import { patched } from "./quickjs_patches.ts";
 import { snapshot } from "./snapshot.ts";
@@ -74,6 +74,12 @@ export async function noticesOfQuickJs(name: string, place: Place): Promise<read
   const texts = await licenceTexts(await unpacked(place), "MIT", []);
   return [
     { name: "QuickJS-ng", version: VERSION, licence: "MIT", texts },
+    {
+      name: "text_in_base in js.c, adapted from DoubleToRadixCString of",
+      version: "V8",
+      licence: "BSD-3-Clause",
+      texts: [textOf("BSD-3-Clause", ["2014, the V8 project authors"])],
+    },
     ...await noticesOfLibraries(place),
     ...await noticesOfC(name, place),
   ];

@@ -254,6 +254,7 @@ void record_missing_global(JSContext *context, JSAtom name, bool throws) {
 }
 
 // A finite number with the digits that V8 gives it. V8 computes them in doubles, so each rounding here must stay as it is.
+// Adapted from V8's DoubleToRadixCString, whose licence is in NOTICE.
 JSValue text_in_base(JSContext *context, double value, int base) {
   // In base 2, a double has up to 1,024 digits before the point, and 1,074 after it.
   char text[2200], *point = text + sizeof text / 2, *start = point, *end = point + 1;
