@@ -15,16 +15,22 @@ type Walk = (tree: HostTree, dir: Dentry, name: string, call: RequestContext) =>
  */
 export function walkAround(home: string): Walk {
   const atStart = identityAt(home);
-  return (tree, dir, name, { user }) => {
-    const dentry = walk(tree, dir, name);
-    if (!dentry.inode.isDir || user.standing === "owner" && user.scopes === undefined) return dentry;
-    tree.look(dentry);
+  function refuseHome(tree: HostTree, dir: Dentry): void {
+    tree.look(dir);
     const reached = lastIdentity();
-    if (reached !== atStart && reached !== identityAt(home)) return dentry;
+    if (reached !== atStart && reached !== identityAt(home)) return;
     throw new NineError(
       "EACCES",
-      `${tree.pathOf(dentry)} is the node's data directory, which only its owner may use`,
+      `${tree.pathOf(dir)} is the node's data directory, which only its owner may use`,
     );
+  }
+  return (tree, dir, name, { user }) => {
+    const dentry = walk(tree, dir, name);
+    if (user.standing === "owner" && user.scopes === undefined) return dentry;
+    // A lookup can also begin in the directory, if that is served or bound itself.
+    refuseHome(tree, dir);
+    if (dentry.inode.isDir) refuseHome(tree, dentry);
+    return dentry;
   };
 }
 

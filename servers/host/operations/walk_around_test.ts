@@ -14,3 +14,16 @@ Deno.test("the data directory stays closed to others after a folder above it was
   fails("EACCES", () => server.walk(moved, "lux9", other));
   server.walk(moved, "lux9", owner);
 });
+
+Deno.test("the data directory stays closed to others if it is served or bound itself", () => {
+  using fixture = new Fixture();
+  Deno.mkdirSync(fixture.at("lux9/mesh"), { recursive: true });
+  const options = { principals: new Principals(), home: fixture.at("lux9") };
+  using itself = host(options.home, options);
+  using above = host(fixture.served, options);
+  const bound = above.walk(above.attach("", owner) as Dentry, "lux9", owner) as Dentry;
+  for (const [server, home] of [[itself, itself.attach("", owner) as Dentry], [above, bound]] as const) {
+    server.walk(home, "mesh", owner);
+    fails("EACCES", () => server.walk(home, "mesh", callOf("claimed", "bob")));
+  }
+});
