@@ -24,6 +24,8 @@ const MENTION = /["']([^"'\n\0]{1,255})(?=["'])|(?:go:embed |=> (?=\.\.))(\S+)/g
 const COMMANDS = /\.(sh|mk)$|(^|\/)(build\.json|Makefile)$/;
 /** A word of a command line, without an option such as `-I` or `--include=` before it. */
 const WORD = /(?:-[IL]|-isystem|-iquote)?([^\s"'=:;,()[\]]+)/g;
+/** The folder in which a command works. The word is quoted in a list of arguments, and may be in a shell's line. */
+const WORKING_FOLDER = /(?:\bcd|[\s"]-C)[\s",'\\]+([^\s"'\\;&|)]+)/g;
 const INCLUDE = /^\s*#\s*(?:include|embed)\s*[<"]([^>"\n\0]{1,255})/gm;
 const LOCKS = ["deno.lock", "Cargo.lock"];
 /** A script's build reads these too. Its module has the types of the manifest's parameters. */
@@ -63,6 +65,11 @@ export async function sourcesOf(folder: string): Promise<Sources> {
     included.add(name);
     for (const parent of searched) addHeader(parent, name);
   };
+  // A command does not say which of a folder's sources it reads. A folder above the project may hold anything.
+  const addCodeIn = async (dir: string) => {
+    if (join(top, "/").startsWith(join(dir, "/")) || !statOf(dir)?.isDirectory) return;
+    for (const one of await codeBelow(dir)) paths.add(one);
+  };
   for (const path of paths) {
     const info = statOf(path);
     if (!info?.isFile || NO_SOURCE.test(path)) continue;
@@ -82,11 +89,16 @@ export async function sourcesOf(folder: string): Promise<Sources> {
       addHeader(dirname(path), name);
       include(name);
     }
-    for (const [, word] of COMMANDS.test(path) && !script ? text.matchAll(WORD) : []) {
+    const commands = COMMANDS.test(path) && !script ? text : "";
+    for (const [, dir] of commands.matchAll(WORKING_FOLDER)) await addCodeIn(resolve(top, dir));
+    for (const [, word] of commands.matchAll(WORD)) {
       const named = resolve(top, word);
       if (word.startsWith("-l")) include(`lib${word.slice(2)}.a`);
       else if (statOf(named)?.isDirectory) search(named);
-      else if (word.startsWith("../") && CODE.test(word)) paths.add(named);
+      else if (word.startsWith("../") && CODE.test(word)) {
+        paths.add(named);
+        await addCodeIn(dirname(named));
+      }
     }
     for (const [, quoted, bare] of text.matchAll(MENTION)) {
       const name = quoted ?? bare;

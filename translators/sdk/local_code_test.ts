@@ -120,6 +120,18 @@ Deno.test("the headers and libraries on a compiler's search path count, and the 
     });
   }));
 
+Deno.test("the code in another folder counts if a command works there, or names a source there", () =>
+  inFolder(async (top) => {
+    const commands = ["cd ../ext && rustc m.rs", "make -C ../ext", `cd "${top}/ext"`, "rustc ../ext/m.rs"];
+    for (const command of commands) {
+      write(top, {
+        "one/build.json": { command: ["sh", "-c", `${WRITE_MODULE} # ${command}`] },
+        "ext/m.rs": "mod inner;",
+      });
+      await assertFollowed(top, { "ext/inner/mod.rs": `// ${command}` });
+    }
+  }));
+
 interopTest(
   "the modules that Go replaces count",
   which("go") ? undefined : "needs go",
