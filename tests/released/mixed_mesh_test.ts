@@ -106,6 +106,17 @@ async function checkMesh(test: Deno.TestContext, mix: Mix): Promise<void> {
     }
   });
 
+  await test.step("mounting an older node's folder warns that locks end at its disk", async () => {
+    await last.run("mesh", "allow", "today", "/data", "--write");
+    const mount = ["mount", "--dry-run", "last:/data", lab.network.folder];
+    await until(
+      "the warning",
+      async () => /last runs Lux9 0\.[1-5]\.0, so locks/.test((await today.try(...mount)).err),
+      WAIT_MS,
+    );
+    assert.doesNotMatch((await today.try(...mount, "--read-only")).err, /locks/);
+  });
+
   await test.step("a job that ran on one does not run on the other", async () => {
     for (const [first, second] of pairs) {
       assert.equal(await first.run("once", `job-${first.name}`, "--", "echo", "ran"), "ran\n");
