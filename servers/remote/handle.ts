@@ -46,6 +46,18 @@ export function appendsHere({ flags, life }: Handle): boolean {
   return (flags & O.APPEND) !== 0 && life.client.dialect !== "9P2000.L";
 }
 
+/** The file, and the others on which an owner of its locks has lost locks too, and which are still to be reopened. */
+export function lockedTogether(handle: Handle, all: ReadonlySet<Handle>): Handle[] {
+  const ownerOf = ({ procId, clientId }: LockRequest) => `${procId} ${clientId}`;
+  const owners = new Set(handle.locks.map(ownerOf));
+  if (owners.size === 0) return [handle];
+  const others = all.values().filter((one) =>
+    one !== handle && one.life.client.end && !one.reopening && one.failure === undefined &&
+    one.locks.some((lock) => owners.has(ownerOf(lock)))
+  );
+  return [handle, ...others];
+}
+
 /** In 9P2000 a listing continues only where the last request ended, so entries are kept to serve other cookies. */
 interface Listing {
   readonly entries: RemoteEntry[];

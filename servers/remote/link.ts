@@ -54,6 +54,8 @@ export interface LinkOptions extends ClientOptions, AttachOptions {
   readonly name?: string;
   /** How long after a disconnection requests wait for the server to return, ms. Default: 2000. */
   readonly waitMs?: number;
+  /** The same for requests on files that were open then, other than directories. Default: `waitMs`. */
+  readonly openFilesWaitMs?: number;
   /** How long the other side may say nothing while requests wait, before it counts as gone, ms. Default: 30,000. */
   readonly silentMs?: number;
   /** Called for each new connection, once it is attached. */
@@ -159,6 +161,10 @@ export class Link implements AsyncDisposable {
 
   get hasPlainFiles(): boolean {
     return this.#options.hasPlainFiles === true;
+  }
+
+  get openFilesWaitMs(): number | undefined {
+    return this.#options.openFilesWaitMs;
   }
 
   get pacesBulk(): boolean {

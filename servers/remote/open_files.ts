@@ -27,7 +27,7 @@ import {
 } from "../../9p/mod.ts";
 import { BulkPacer, PIECE_BYTES } from "./bulk_pacer.ts";
 import { Drafts } from "./drafts.ts";
-import { appendsHere, type Handle, listFrom } from "./handle.ts";
+import { appendsHere, type Handle, listFrom, lockedTogether } from "./handle.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { withCopy } from "../../lib/pages/spare_page.ts";
 import type { Link, LinkConnection } from "./link.ts";
@@ -303,14 +303,32 @@ export class OpenFiles {
 
   async #reopened(handle: Handle, signal: AbortSignal | undefined): Promise<void> {
     if (handle.failure !== undefined) throw handle.failure;
-    handle.reopening ??= this.#reopen(handle).catch((thrown) => {
-      if (!isTransient(thrown)) handle.failure = thrown;
-      throw thrown;
-    }).finally(() => handle.reopening = undefined);
-    await orAborted(handle.reopening, signal);
+    if (!handle.reopening) {
+      const group = lockedTogether(handle, this.handles);
+      const reopening = this.#reopenAll(group).finally(() => {
+        for (const one of group) one.reopening = undefined;
+      });
+      for (const one of group) one.reopening = reopening;
+    }
+    await orAborted(handle.reopening!, signal);
   }
 
-  async #reopen(handle: Handle): Promise<void> {
+  /**
+   * Reopens all of these files, or none. A program relies on its locks together: with only the lock on its database back,
+   * SQLite would take itself for the last user, and remove a log that has another program's commits.
+   */
+  async #reopenAll(group: readonly Handle[]): Promise<void> {
+    const results = await Promise.allSettled(group.map((handle) => this.#openAgain(handle)));
+    const opened = results.flatMap((result) => result.status === "fulfilled" ? [result.value] : []);
+    const errors = results.flatMap((result) => result.status === "rejected" ? [result.reason] : []);
+    if (errors.length === 0) return group.forEach((handle, i) => Object.assign(handle, opened[i]));
+    for (const { file } of opened) file.letGo();
+    const failure = errors.find((thrown) => !isTransient(thrown));
+    for (const handle of group) handle.failure ??= failure;
+    throw failure ?? errors[0];
+  }
+
+  async #openAgain(handle: Handle): Promise<Pick<Handle, "life" | "file">> {
     const { qid } = handle.file;
     // A control file that has not been used loses nothing by a new open. A stream loses what it said meanwhile.
     const mayBeFresh = inPlace(handle) === ONCE && !handle.isUsed && !(handle.flags & (O.TRUNC | O.CREAT));
@@ -320,23 +338,21 @@ export class OpenFiles {
     });
     // Not the caller's signal: other requests for the file share this attempt.
     const call = { signal: this.link.closing, user: handle.user };
-    Object.assign(
-      handle,
-      await this.requester.once(handle.place, call, async ({ life, file: from }) => {
-        if (mayBeFresh && !await readsEnd(from)) reopening({ ...handle, qid });
-        const file = await from.clone();
-        try {
-          await file.open(flags);
-          for (const lock of locks) await this.#relock(file, lock);
-          await this.#checkContents(handle, file);
-          await this.locked?.check(handle, file);
-        } catch (thrown) {
-          file.letGo();
-          throw thrown;
-        }
-        return { life, file };
-      }),
-    );
+    const waitMs = handle.file.isDirectory ? undefined : this.link.openFilesWaitMs;
+    return await this.requester.once(handle.place, call, async ({ life, file: from }) => {
+      if (mayBeFresh && !await readsEnd(from)) reopening({ ...handle, qid });
+      const file = await from.clone();
+      try {
+        await file.open(flags);
+        for (const lock of locks) await this.#relock(file, lock);
+        await this.#checkContents(handle, file);
+        await this.locked?.check(handle, file);
+      } catch (thrown) {
+        file.letGo();
+        throw thrown;
+      }
+      return { life, file };
+    }, waitMs);
   }
 
   /**

@@ -58,15 +58,17 @@ Deno.test("remote makes no file for two where the connection dies under a create
   assert.equal(both.done.create, 3);
 });
 
-Deno.test("remote takes locks anew, and only the file that somebody else has locked is lost", async () => {
+Deno.test("remote takes locks anew, and an owner who has lost one of them loses all", async () => {
   await using both = await chain();
   const { here } = both;
   const lock = { type: "write", start: 0, length: 0, procId: 1, clientId: "me" } as const;
-  for (const name of ["kept", "taken"]) await here.writeFile(`/${name}`, name);
+  for (const name of ["kept", "taken", "related"]) await here.writeFile(`/${name}`, name);
   await using kept = await here.open("/kept", O.RDWR);
   await using taken = await here.open("/taken", O.RDWR);
-  assert.ok(await kept.lock(lock));
+  await using related = await here.open("/related", O.RDWR);
+  assert.ok(await kept.lock({ ...lock, procId: 2 }));
   assert.ok(await taken.lock(lock));
+  assert.ok(await related.lock(lock));
   both.goAway();
   const other = await Tree.dial(both.behind.address);
   await using _ = other;
@@ -74,10 +76,12 @@ Deno.test("remote takes locks anew, and only the file that somebody else has loc
   assert.ok(await thief.lock(lock));
   both.comeBack();
   const into = new Uint8Array(10);
-  await assert.rejects(taken.read(0, into), errno("EIO"));
+  for (const lost of [related, taken]) await assert.rejects(lost.read(0, into), errno("EIO"));
   assert.equal(await kept.read(0, into), 4);
   await using rival = await other.open("/kept", O.RDWR);
   assert.equal(await rival.lock(lock), false);
+  await using heir = await other.open("/related", O.RDWR);
+  assert.ok(await heir.lock({ ...lock, waits: true }));
 });
 
 Deno.test("remote never calls durable what was written before the connection was lost", async () => {

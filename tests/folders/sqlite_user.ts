@@ -12,9 +12,10 @@ export function sql(file: string, statements: string): Promise<string> {
   return mustRun("sqlite3", [file, statements]);
 }
 
-/** Ends by SIGKILL, and so leaves its journals behind. */
+/** Unless it has quit, it ends by SIGKILL, and so leaves its journals behind. */
 export class Connection implements AsyncDisposable {
   readonly #child: Deno.ChildProcess;
+  #hasQuit = false;
 
   constructor(file: string) {
     this.#child = new Deno.Command("sqlite3", { args: ["-bail", file], stdin: "piped", stdout: "piped" })
@@ -31,8 +32,15 @@ export class Connection implements AsyncDisposable {
     assert.fail(`sqlite3 has refused: ${statements}`);
   }
 
+  /** Closes the database in order, which removes the journals if no other program has it open. */
+  async quit(): Promise<void> {
+    await new Blob([".quit\n"]).stream().pipeTo(this.#child.stdin, { preventClose: true });
+    await this.#child.status;
+    this.#hasQuit = true;
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#child.kill("SIGKILL");
+    if (!this.#hasQuit) this.#child.kill("SIGKILL");
     await this.#child.status;
     await Promise.all([this.#child.stdin.close(), this.#child.stdout.cancel()]);
   }

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { add, Connection, CREATE, sql } from "../folders/sqlite_user.ts";
+import { which } from "../interop/command.ts";
 import { rigMissing, startLux9 } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { until } from "../support/slowness.ts";
@@ -10,7 +12,7 @@ const WAIT_MS = 30_000;
 interopTest(
   "a mount of NODE:PATH waits for that node, as long as --wait says",
   rigMissing() ?? await networkMissing({}),
-  async () => {
+  async (t) => {
     await using stack = new AsyncDisposableStack();
     const top = stack.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path, { recursive: true }));
     await Deno.mkdir(`${top}/served`);
@@ -39,6 +41,7 @@ interopTest(
     const waiting = Promise.allSettled([
       Deno.readTextFile(`${top}/patient/file`),
       Deno.mkdir(`${top}/patient/made`),
+      written.write(new Uint8Array(1)),
     ]);
     await assert.rejects(Deno.readTextFile(`${top}/hasty/file`), Deno.errors.NotConnected);
     assert.ok((await Deno.stat(`${top}/patient`)).isDirectory, "the mount point does not wait");
@@ -46,6 +49,7 @@ interopTest(
     assert.deepEqual(await waiting, [
       { status: "fulfilled", value: "text" },
       { status: "fulfilled", value: undefined },
+      { status: "fulfilled", value: 1 },
     ]);
     assert.ok((await Deno.stat(`${top}/served/made`)).isDirectory);
     // Only the node has restarted, and not its machine, so the write cannot be lost.
@@ -69,5 +73,28 @@ interopTest(
     await until("beta reads the folder again", isReadable, WAIT_MS);
     await kept.write(new Uint8Array(1));
     await assert.rejects(lost.write(new Uint8Array(1)), /os error 5/);
+
+    for (const node of [alpha, beta]) {
+      await t.step({
+        name: `commits on the disk during a restart of ${node.name} outlast the mount's program`,
+        ignore: !which("sqlite3"),
+        async fn() {
+          const onDisk = `${top}/served/${node.name}.db`;
+          await sql(onDisk, `pragma journal_mode=wal; ${CREATE}`);
+          await using far = new Connection(`${top}/patient/${node.name}.db`);
+          await far.run(add(1));
+          await node.stop();
+          await using near = new Connection(onDisk);
+          await near.run(add(2));
+          await node.start();
+          await until("beta reads the folder again", isReadable, WAIT_MS);
+          // The query fails. If `far` kept its lock on the database, it would be the last user, and remove the log.
+          await far.run(".bail off\nselect count(*) from t;");
+          await near.quit();
+          await far.quit();
+          assert.equal((await sql(onDisk, "select count(*) from t")).trim(), "3");
+        },
+      });
+    }
   },
 );

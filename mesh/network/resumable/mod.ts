@@ -5,4 +5,4 @@
  */
 export { FRAME_HEAD_BYTES, frameHead, FrameParser } from "./frames.ts";
 export { ResumableStream } from "./resumable_stream.ts";
-export { ResumableStreams } from "./resumable_streams.ts";
+export { ResumableStreams, RESUME_TIMEOUT_MS } from "./resumable_streams.ts";

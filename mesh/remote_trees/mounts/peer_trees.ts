@@ -12,6 +12,7 @@ import {
 import type { Namespace } from "../../../namespace/mod.ts";
 import type { Connect } from "../../../servers/remote/mod.ts";
 import type { CachedRemote, Clock } from "../../../servers/remote/cache/mod.ts";
+import { RESUME_TIMEOUT_MS } from "../../network/resumable/mod.ts";
 
 /** The parts of this node that mount other nodes' trees. */
 export interface PeerHost {
@@ -123,6 +124,8 @@ export function peerTrees(
         name,
         ownRoot: owned,
         silentMs: SILENT_MS,
+        // As long for a node that restarts as for a network that is down.
+        openFilesWaitMs: RESUME_TIMEOUT_MS,
         pacesBulk: true,
         asksForFarewell: true,
         principals,
