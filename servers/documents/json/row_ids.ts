@@ -7,7 +7,7 @@ export interface RowIds {
   readonly repeated: ReadonlySet<string>;
   /**
    * The row with this id has kept no text that is only its own, and has exchanged a value with a row of another id. The rows may have been renumbered,
-   * or have swapped their values.
+   * or have swapped their values. Once a list has such a row, the same goes for each of its changed rows that has kept no such text.
    *
    *     old     [{id: 1, title: "milk"}, {id: 2, title: "rent"}]
    *     edited  [{id: 1, title: "rent"}]
@@ -21,10 +21,12 @@ export function judgeIds(old: readonly Json[], edited: readonly Json[]): RowIds 
   // An unchanged row is itself, whatever the other rows look like now.
   const changed = (rows: readonly Json[], others: typeof before) =>
     rows.filter(hasId).filter((row) => repeated.has(idOf(row)) || !isSame(row, others.get(idOf(row))?.[0]));
-  const oldHolders = holdersOfValues(changed(old, after));
+  const changedOld = changed(old, after);
+  const changedNew = changed(edited, before);
+  const oldHolders = holdersOfValues(changedOld);
   const kept = new Set<string>();
   const exchanged = new Set<string>();
-  for (const [text, { value, ids: to }] of holdersOfValues(changed(edited, before))) {
+  for (const [text, { value, ids: to }] of holdersOfValues(changedNew)) {
     const from = oldHolders.get(text)?.ids;
     if (from === undefined) continue;
     const losers = from.difference(to);
@@ -33,10 +35,10 @@ export function judgeIds(old: readonly Json[], edited: readonly Json[]): RowIds 
     else if (from.union(to).size === 1 && canBeName(value)) kept.add([...to][0]);
   }
   // Nobody renumbers ids that are no numbers, such as "lamp" and "fan".
-  return {
-    repeated,
-    doubtful: new Set(exchanged.difference(kept).values().filter((id) => /\d"?$/.test(id))),
-  };
+  const mayBeRenumbered = (id: string) => !kept.has(id) && /\d"?$/.test(id);
+  const isRenumbered = exchanged.values().some(mayBeRenumbered);
+  const suspects = isRenumbered ? [...changedOld, ...changedNew].map(idOf) : [];
+  return { repeated, doubtful: new Set(suspects.filter(mayBeRenumbered)) };
 }
 
 export function hasId(item: Json): item is { id: Json } {

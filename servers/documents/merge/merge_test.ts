@@ -333,6 +333,10 @@ Deno.test("an edit stays out of another row, although the renumbering save chang
       numbered(people.map((inner) => ({ inner }))),
       (rows) => numbered(rows.slice(1).map(({ inner }) => ({ inner: { ...inner, q: 0 } }))),
     ],
+    [
+      numbered(people),
+      ([, , cy]) => numbered([..."xyz"].map((n, i) => ({ n, q: 20 + i, s: `desk ${i}` })).concat(cy)),
+    ],
     [people, exchange],
     [people.map((row) => ({ ...row, id: 1 })), exchange],
     [people, (rows) => rows.slice(1).map(({ n }, i) => ({ ...rows[i], n }))],
