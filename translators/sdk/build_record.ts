@@ -162,6 +162,11 @@ export async function whyStale(folder: string): Promise<string | undefined> {
     : `${join(folder, changed)} has changed since the last build`;
 }
 
+/** Whether Lux9 0.5.0 or older has built module.wasm. */
+export async function isOldBuild(folder: string): Promise<boolean> {
+  return (await recordOf(folder))?.hashedMs === 0;
+}
+
 /** A source that has changed since the last build, but has a time before it, as after `mv` or `rsync -a`. */
 export async function backdatedSource(folder: string): Promise<string | undefined> {
   const record = statOf(join(folder, "module.wasm")) && await recordOf(folder);

@@ -5,7 +5,7 @@ import { which } from "../../tests/interop/command.ts";
 import { interopTest } from "../../tests/interop/interop_test_case.ts";
 import { inFolder } from "../../tests/support/lux9_command.ts";
 import { buildScriptFile, buildTranslator } from "./build.ts";
-import { changedSource } from "./build_record.ts";
+import { changedSource, isOldBuild } from "./build_record.ts";
 import { requirementsOf } from "./python/requirements.ts";
 
 const WRITE_MODULE = "printf '\\0asm' >module.wasm";
@@ -169,4 +169,14 @@ Deno.test("an editable Python package and a local repository are refused", () =>
     write(folder, { "requirements.txt": "-e ./lib\nb @ git+file:///b\n./lib", "lib/setup.py": "" });
     const { problems } = await requirementsOf(folder);
     assert.match(problems.join("\n"), /^.*Write \.\/lib without -e.*\n.*a commit's hash$/);
+  }));
+
+Deno.test("a record without a time is recognised as that of an earlier version", () =>
+  inFolder(async (folder) => {
+    write(folder, { "build.json": { command: ["sh", "-c", WRITE_MODULE] } });
+    await buildTranslator(folder);
+    assert.equal(await isOldBuild(folder), false);
+    const { module, sources } = JSON.parse(Deno.readTextFileSync(`${folder}/.built.json`));
+    write(folder, { ".built.json": { module, sources } });
+    assert.equal(await isOldBuild(folder), true);
   }));

@@ -1,8 +1,14 @@
 import { basename, dirname, join, normalize } from "node:path";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { exists, NineError, statIfThere } from "../../../os/mod.ts";
-import { buildScriptFile, buildTranslator, readRecipe, whyStale } from "../../../translators/sdk/mod.ts";
-import { note, visible } from "../../output.ts";
+import {
+  buildScriptFile,
+  buildTranslator,
+  isOldBuild,
+  readRecipe,
+  whyStale,
+} from "../../../translators/sdk/mod.ts";
+import { note, visible, warn } from "../../output.ts";
 import { buildOptions } from "../build.ts";
 import {
   isScriptFile,
@@ -32,7 +38,7 @@ async function freshen(folder: string, engine: WasmEngine | undefined): Promise<
   if (!exists(join(folder, "build.json"))) return;
   const isBuilt = exists(join(folder, WASM));
   const reason = isBuilt ? await whyStale(folder) : undefined;
-  if (isBuilt && reason === undefined) return;
+  if (isBuilt && reason === undefined) return await warnOfOldBuild(folder);
   const { script, environment } = await readRecipe(folder);
   if (script !== undefined && Object.keys(environment).length === 0) {
     if (reason) note(`${visible(reason)}: building again`);
@@ -40,4 +46,15 @@ async function freshen(folder: string, engine: WasmEngine | undefined): Promise<
   } else if (reason) {
     throw new NineError("ESTALE", `${reason}: run lux9 translator build ${shellWord(folder)}`);
   }
+}
+
+/** The build is not repeated unasked, since it may need the network, and the module works as it did. */
+async function warnOfOldBuild(folder: string): Promise<void> {
+  if (!await isOldBuild(folder)) return;
+  const { script } = await readRecipe(folder);
+  if (script === undefined || script.endsWith(".py")) return;
+  warn(
+    "An earlier version of Lux9 built this module, so CommonJS packages in it may give other results than in Node: " +
+      `run lux9 translator build ${visible(shellWord(folder))}`,
+  );
 }

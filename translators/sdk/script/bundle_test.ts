@@ -278,6 +278,17 @@ engineTest({
 });
 
 engineTest({
+  name: "bundle: a CommonJS file does not take itself for the main program",
+  async fn() {
+    const { code } = await built('import one from "npm:one"; export default () => one;', {
+      "one/package.json": { name: "one", version: "1.0.0" },
+      "one/index.js": "module.exports = [!module.parent, require.main === module];",
+    });
+    assert.deepEqual(await resultOf(code), [false, false]);
+  },
+});
+
+engineTest({
   name: "bundle: a CommonJS file can have with statements",
   async fn() {
     const { code } = await built(

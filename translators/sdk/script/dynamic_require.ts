@@ -23,11 +23,12 @@ export function withPlainRequires(source: string): string | undefined {
   return plain === source ? undefined : plain;
 }
 
-/** Makes any other dynamic `require` of a supplied module leave a note. It adds no line, so the source map stays valid. */
+/** Makes any other dynamic `require` of a supplied module or a local file leave a note. It adds no line, so the source map stays valid. */
 export function withRequireNotes(bundle: string): string {
   const isSupplied = `${JSON.stringify(SUPPLIED)}.includes(\`\${x}\`.replace("node:", ""))`;
+  const isFile = "/^\\.\\.?\\//.test(x)";
   const note =
     "`Scripts have no dynamic require of ${x}, which this one tried: its result may differ from Node's`";
   return bundle.replace(BROWSERIFY_FALLBACK, (test) => "false".padEnd(test.length))
-    .replace(FAILURE, () => `if (${isSupplied}) globalThis.console.error(${note}); ${FAILURE}`);
+    .replace(FAILURE, () => `if (${isSupplied} || ${isFile}) globalThis.console.error(${note}); ${FAILURE}`);
 }

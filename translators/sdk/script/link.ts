@@ -7,6 +7,7 @@ import { withSelfContainedFunctions } from "./function_text.ts";
 import { type LeftOut, leftOutOf } from "./left_out_patches.ts";
 import type { InstalledPackage, ModuleGraph } from "./module_graph.ts";
 import { Packages, titleOf } from "./packages.ts";
+import { withModuleParents } from "./module_object.ts";
 import { NODE_GLOBALS, usesNodeGlobals, withPlainTests } from "./node_globals.ts";
 import { type PolyfillPackages, sourceFile } from "./polyfills.ts";
 import { POLYFILL, REMOTE, Resolver, SCRIPT, UNAVAILABLE } from "./resolver.ts";
@@ -139,7 +140,7 @@ class Linker {
       .map((input) => this.#pathOf(input.replace(/ with \{.*\}$/, "")));
     const leftOut = this.#leftOut(owners, new Set(files));
     // The polyfills stay strict, as Node's own modules are.
-    const code = withSloppyMode(textOf(".js"), new Set(inputs));
+    const code = withSloppyMode(withModuleParents(textOf(".js")), new Set(inputs));
     return {
       code: this.#asInNode(withSelfContainedFunctions(withRequireNotes(withPlainTests(code)))),
       map: JSON.parse(textOf(".js.map")),
