@@ -1,4 +1,5 @@
 import {
+  canWrite,
   type Entry,
   type LockRequest,
   NineError,
@@ -56,6 +57,17 @@ export function lockedTogether(handle: Handle, all: ReadonlySet<Handle>): Handle
     one.locks.some((lock) => owners.has(ownerOf(lock)))
   );
   return [handle, ...others];
+}
+
+/**
+ * The locked files that must be reopened before this one, if it is open for writing and has no lock of its own. A database
+ * locks one file of its folder to guard the others, and its commit may touch only those.
+ */
+export function locksBeside(handle: Handle, all: ReadonlySet<Handle>): Handle[] {
+  if (handle.locks.length > 0 || !canWrite(handle.flags)) return [];
+  return all.values().filter((one) =>
+    one.locks.length > 0 && one.life === handle.life && one.place.parent === handle.place.parent
+  ).toArray();
 }
 
 /** In 9P2000 a listing continues only where the last request ended, so entries are kept to serve other cookies. */

@@ -27,7 +27,7 @@ import {
 } from "../../9p/mod.ts";
 import { BulkPacer, PIECE_BYTES } from "./bulk_pacer.ts";
 import { Drafts } from "./drafts.ts";
-import { appendsHere, type Handle, listFrom, lockedTogether } from "./handle.ts";
+import { appendsHere, type Handle, listFrom, lockedTogether, locksBeside } from "./handle.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { withCopy } from "../../lib/pages/spare_page.ts";
 import type { Link, LinkConnection } from "./link.ts";
@@ -252,6 +252,10 @@ export class OpenFiles {
           if (isTaken) handle.locks = withLock(handle.locks, lock);
           if (isTaken && lock.type !== "unlock") this.locked?.note(handle.place, handle.file);
           return isTaken;
+        } catch (thrown) {
+          // The lock is gone. After a failed unlock, SQLite would believe that it still has it, and go on with its cache.
+          if (lock.type === "unlock" && thrown === handle.failure) return true;
+          throw thrown;
         } finally {
           // The caller never learned that it got the lock.
           if (signal.aborted && lock.type !== "unlock") {
@@ -329,6 +333,7 @@ export class OpenFiles {
   }
 
   async #openAgain(handle: Handle): Promise<Pick<Handle, "life" | "file">> {
+    await Promise.all(locksBeside(handle, this.handles).map((one) => this.#reopened(one, undefined)));
     const { qid } = handle.file;
     // A control file that has not been used loses nothing by a new open. A stream loses what it said meanwhile.
     const mayBeFresh = inPlace(handle) === ONCE && !handle.isUsed && !(handle.flags & (O.TRUNC | O.CREAT));

@@ -84,6 +84,29 @@ Deno.test("remote takes locks anew, and an owner who has lost one of them loses 
   assert.ok(await heir.lock({ ...lock, waits: true }));
 });
 
+Deno.test("remote lets nothing be written beside a file whose lock is lost, and lets that lock be released", async () => {
+  await using both = await chain();
+  const { here } = both;
+  const lock = { type: "write", start: 0, length: 0, procId: 1, clientId: "me" } as const;
+  await here.mkdir("/dir");
+  for (const path of ["/dir/db", "/dir/log", "/elsewhere"]) await here.writeFile(path, "text");
+  await using db = await here.open("/dir/db", O.RDWR);
+  await using log = await here.open("/dir/log", O.RDWR);
+  await using reader = await here.open("/dir/log", O.RDONLY);
+  await using elsewhere = await here.open("/elsewhere", O.RDWR);
+  assert.ok(await db.lock(lock));
+  both.goAway();
+  await using other = await Tree.dial(both.behind.address);
+  await using thief = await other.open("/dir/db", O.RDWR);
+  assert.ok(await thief.lock(lock));
+  both.comeBack();
+  await assert.rejects(log.write(0, new Uint8Array(1)), errno("EIO"));
+  assert.equal(await reader.read(0, new Uint8Array(10)), 4);
+  assert.equal(await elsewhere.write(0, new Uint8Array(1)), 1);
+  assert.ok(await db.lock({ ...lock, type: "unlock" }));
+  await assert.rejects(db.lock(lock), errno("EIO"));
+});
+
 Deno.test("remote never calls durable what was written before the connection was lost", async () => {
   await using both = await chain();
   await using file = await both.here.create("/file", 0o644, O.RDWR);
