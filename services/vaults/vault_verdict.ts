@@ -57,7 +57,7 @@ function problemsOf(row: VaultRow, now: Date): StandingProblem[] {
     problems.push({
       kind: "incident",
       text: `had trouble on ${incident.time.slice(0, 10)} (${incident.text}). ` +
-        "This warning lasts a week, or until a check finds no problem",
+        "This counts as a problem for a week, or until a check finds none",
       command: commandOf("vault", "check", volume, vault),
       failsSync: false,
     });
