@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { VERSION } from "../../cli/version.ts";
 import type { Case } from "./cases.ts";
 import type { Cost } from "./cost.ts";
 import type { Figures } from "./load9p.ts";
@@ -168,10 +169,8 @@ export async function publish(task: string, text: string): Promise<void> {
   const lines = text.split("\n").filter((line) =>
     !(line.startsWith("|") && UNPUBLISHED_ROWS[task]?.test(line))
   );
-  await Deno.writeTextFile(
-    file,
-    `${old.slice(0, begin + mark.length)}\n\n${withoutTargets(lines.join("\n"))}\n\n${old.slice(end)}`,
-  );
+  const figures = `Measured with Lux9 ${VERSION}.\n\n${withoutTargets(lines.join("\n"))}`;
+  await Deno.writeTextFile(file, `${old.slice(0, begin + mark.length)}\n\n${figures}\n\n${old.slice(end)}`);
 }
 
 const TARGET_COLUMNS = ["target", "met"];
