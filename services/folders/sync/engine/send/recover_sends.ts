@@ -83,12 +83,14 @@ async function recoverPartialPatch(pass: Pass, path: string, planned: Base): Pro
   });
 }
 
-/** Whether each block of the tree's file is that of its base, or one that the patch has written. */
+/** Whether the volume's file has only blocks of the last synced version and of the planned one, and so no other writer's edit. */
 async function isPartOfPatch(pass: Pass, name: Name, seen: Seen, planned: Base): Promise<boolean> {
   const base = name.base!;
   const { size } = seen.entry;
   if (size < Math.min(base.size, planned.size)) return false;
-  const [inTree, before, after] = [seen.hashes, base.hashes, planned.hashes].map(blocksOf);
+  const inTree = blocksOf(seen.hashes);
+  const before = blocksOf(base.hashes);
+  const after = blocksOf(planned.hashes);
   const last = after.length - 1;
   // A patch shortens the file after its writes. Until then, old bytes follow the new ones in their last block.
   if (size === base.size && size > planned.size && inTree[last] !== before[last]) {
