@@ -102,6 +102,12 @@ export function computedAttr(qid: Qid, from: Attr, stat: ComputedStat): Attr {
   };
 }
 
+/** The same for a recipe's output. A directory has the recipe's writers, since a kernel would otherwise not let `rm -r` empty it. */
+export function outputAttr(qid: Qid, from: Attr, stat: ComputedStat): Attr {
+  const attr = computedAttr(qid, from, stat);
+  return qid.type === Qt.DIR ? { ...attr, mode: attr.mode | from.mode & 0o222 } : attr;
+}
+
 /** The same below a source that its views can write. It has the source's writers, and a file its time in full, for editors. */
 export function viewAttr(qid: Qid, from: Attr, stat: ComputedStat): Attr {
   const attr = computedAttr(qid, from, { ...stat, changedMs: undefined });

@@ -20,12 +20,12 @@ import {
 } from "../../9p/mod.ts";
 import {
   type Computed,
-  computedAttr,
   computedPath,
   computedQid,
   type ComputedStat,
   OpenDirectory,
   type Opened,
+  outputAttr,
   type Resolvable,
   UNKNOWN,
 } from "./computed.ts";
@@ -241,7 +241,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
       node.looked = stat;
       return then(
         inner.getattr(node.recipe, undefined, call),
-        (from) => computedAttr(qidOf(node), from, stat),
+        (from) => outputAttr(qidOf(node), from, stat),
       );
     });
   }
@@ -256,7 +256,7 @@ export function withOutputs(inner: Server, options: OutputsOptions): WithOutputs
         (members) =>
           then(
             inner.getattr(node.recipe, undefined, call),
-            (from) => new OpenDirectory(members, from, qidPathOf(node)),
+            (from) => new OpenDirectory(members, from, qidPathOf(node), outputAttr),
           ),
       );
     }

@@ -23,5 +23,7 @@ Deno.test({ name, ignore: reason !== undefined }, async () => {
   await eventually(() => !existsSync(tree), "the tree goes with its recipe");
   await run(recipe);
   await eventually(() => existsSync(tree), "the tree shows again");
+  // Root could remove the members whatever the mode says, but other users could not.
+  strictEqual(await run("stat -c %A volume/d/t volume/d/t/a | cut -c1-4"), "drwx\ndrwx");
   strictEqual(await run("rm -rf volume/d; ls volume"), "");
 });
