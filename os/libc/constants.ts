@@ -36,6 +36,7 @@ export const AT = {
   REMOVEDIR: 0x200,
   SYMLINK_FOLLOW: 0x400,
   EMPTY_PATH: 0x1000,
+  STATX_FORCE_SYNC: 0x2000,
   STATX_DONT_SYNC: 0x4000,
 } as const;
 

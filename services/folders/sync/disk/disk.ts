@@ -191,18 +191,27 @@ export class Disk implements Disposable {
     );
   }
 
+  /** Throws ESTALE if a share still lists a name that `stat` did not find. No flag bypasses the kernel's memory of a missing name. */
+  checkUnlisted(path: string): void {
+    const [dir, name] = split(path);
+    if (!this.isShared || !this.list(dir).has(name)) return;
+    throw new NineError("ESTALE", "The share lists it, but the cache of the mount does not have it yet");
+  }
+
   /** FAT has no modes, and its drivers often show 0777. That must not let every user of another machine write. */
   modeToSend({ kind, mode }: Entry): number {
     return this.isLikeFat && kind !== "symlink" && (mode & 0o002) !== 0 ? mode & ~0o022 : mode;
   }
 
-  stat(path: string): Entry | undefined {
+  /** On a share this asks the server, because the kernel's cache can hide an edit for minutes. `mayBeCached` saves that round trip. */
+  stat(path: string, mayBeCached = false): Entry | undefined {
     const [dir, name] = split(path);
     // The name may be the mount point of a share that hangs, which would stop every folder. So its server is not asked.
     const isCached = statAt(this.directory(dir), component(name), AT.STATX_DONT_SYNC);
     // A local file system has nothing to sync, but the cache of any other may be out of date.
     const isFinal = this.keepsNames || isCached && this.#isMount();
-    if (!(isFinal ? isCached : statAt(this.directory(dir), component(name)))) {
+    const flags = mayBeCached ? 0 : AT.STATX_FORCE_SYNC;
+    if (!(isFinal ? isCached : statAt(this.directory(dir), component(name), flags))) {
       if (errno() === Errno.ENOENT) return undefined;
       throw failure(errno(), `Look at ${path}`);
     }

@@ -116,6 +116,8 @@ export class FolderSync implements Watcher {
   #restedMs = 0;
   #failure: { readonly error: unknown; readonly count: number } | undefined;
   #isUnwatched = false;
+  /** A command waits for the next scan, which must therefore see every edit that was made before. */
+  #isScanAwaited = false;
   #scannedAt: string | undefined;
   /** While it is open, no pass runs. */
   #continuationQuestion: ContinuationQuestion | undefined;
@@ -191,6 +193,7 @@ export class FolderSync implements Watcher {
   scan({ withTree = true, isThorough }: ScanOptions): Promise<void> {
     if (isThorough) this.#contentChecks.requestAll();
     this.#backlog.busy.hurry();
+    this.#isScanAwaited = true;
     this.#mark("", withTree ? Look.ALL : Look.FOLDER_BELOW, 0);
     return this.settled();
   }
@@ -611,6 +614,9 @@ export class FolderSync implements Watcher {
     const nowMs = performance.now();
     const marks = this.#marks;
     this.#marks = new Marks();
+    // After a failure, this pass stands in for the one that a command may be waiting for.
+    const isAwaited = this.#isScanAwaited || this.#failure !== undefined;
+    this.#isScanAwaited = false;
     this.#backlog.begin(
       marks,
       (path, item) => deleting.has(path) || item.kind === "retry" && item.dueMs <= nowMs + 1,
@@ -621,7 +627,7 @@ export class FolderSync implements Watcher {
       // The first pass after a start or a failure looks at everything.
       if (marks.look === Look.ALL) await recoverSends(pass);
       try {
-        if (!marks.isEmpty) await walk(pass, marks);
+        if (!marks.isEmpty) await walk(pass, marks, { trustsCache: !isAwaited });
       } catch (thrown) {
         // A stop keeps the work that is done.
         if (thrown === this.#stopping.signal.reason) await pass.commit();

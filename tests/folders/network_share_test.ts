@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { skipUnless } from "../support/skip.ts";
 import { skipTime } from "../support/skip_time.ts";
@@ -13,10 +14,11 @@ const BINDFS = {
 };
 
 /** Mounts a share with the file `docs/file`. Its server can be stopped, as when a NAS hangs. */
-async function mountShare(node: FolderNode) {
+async function mountShare(node: FolderNode, cacheSeconds = 0) {
   const exported = node.folder({ "docs/file": "text" });
   const { folder } = node.folder();
-  const server = spawn("bindfs", ["-f", "-o", "attr_timeout=0,entry_timeout=0", exported.folder, folder]);
+  const cache = `attr_timeout=${cacheSeconds},entry_timeout=${cacheSeconds},negative_timeout=${cacheSeconds}`;
+  const server = spawn("bindfs", ["-f", "-o", cache, exported.folder, folder]);
   const ended = once(server, "exit");
   await eventually(() => mountedAt(folder) !== undefined);
   const resume = () => Deno.kill(server.pid!, "SIGCONT");
@@ -84,4 +86,37 @@ test("a symlink on a share does not hide that two folders overlap", async (node)
   await share.docs.add();
   const alias = new SyncedFolder(node.node, share.docs.folder.replace(/docs$/, "alias"), "/data/alias");
   await assert.rejects(alias.add(), /overlaps/);
+});
+
+test("a scan finds the edits that the kernel's cache of a share hides", async (node) => {
+  await using share = await mountShare(node, 3600);
+  const { exported, docs } = share;
+  for (const name of ["replaced", "removed", "returned"]) exported.write(`docs/${name}`, "old");
+  await docs.add();
+  Deno.removeSync(exported.at("docs/returned"));
+  await docs.order("scan");
+
+  exported.write("docs/file", "edited on the server");
+  exported.write("docs/draft", "saved by a rename");
+  Deno.renameSync(exported.at("docs/draft"), exported.at("docs/replaced"));
+  Deno.removeSync(exported.at("docs/removed"));
+  exported.write("docs/returned", "is back");
+  exported.write("docs/added", "new");
+  await docs.order("scan");
+  assert.deepEqual(await docs.inTree(), {
+    file: "edited on the server",
+    replaced: "saved by a rename",
+    returned: "is back",
+    added: "new",
+  });
+});
+
+test("a folder is incomplete while the kernel takes a share's new file for missing", async (node) => {
+  await using share = await mountShare(node, 3600);
+  await share.docs.add();
+  assert.equal(existsSync(share.docs.at("late")), false);
+  share.exported.write("docs/late", "new");
+  const { state, problems } = await share.docs.order("scan");
+  assert.equal(state, "incomplete");
+  assert.match(JSON.stringify(problems), /late.*the cache of the mount/);
 });
