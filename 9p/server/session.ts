@@ -1,6 +1,7 @@
 import { type Codec, codecOf, typeName } from "../wire/codec.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Pages } from "../../lib/pages/page.ts";
+import { withoutMiddle } from "../../lib/text/without_middle.ts";
 import { ALLOW_STALE_SUFFIX, MAX_READ_SUFFIX } from "../address.ts";
 import { errorText, isPlan9Kernel, plan9ErrorText } from "../error_text.ts";
 import { phraseOf } from "../phrases.ts";
@@ -70,8 +71,9 @@ const ENDING: ReadonlySet<string> = new Set(["Tversion", "Tflush", "Tclunk"]);
 /** Bytes that the attribute fids of one session may hold. */
 const ATTRIBUTE_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Length limit for an error's path and reason, which may both hold names chosen by a client. */
-const ERROR_CHARS_MAX = 4096;
+/** Length limits for an error's path and reason, which may both hold names chosen by a client. A reason may also quote a translator's error. */
+const ERROR_PATH_CHARS_MAX = 4096;
+const REASON_CHARS_MAX = 20_000;
 
 /**
  * The error for a request that was pipelined behind a failed or unfinished walk. It is not logged, because
@@ -315,7 +317,7 @@ export class Session {
         request: request.name,
         path: truncate(request.path),
         errno,
-        reason: truncate(reasonOf(thrown)),
+        reason: withoutMiddle(reasonOf(thrown), REASON_CHARS_MAX),
         thrown,
       });
     }
@@ -470,5 +472,7 @@ export class Session {
 }
 
 function truncate<T extends string | undefined>(text: T): T | string {
-  return text === undefined || text.length <= ERROR_CHARS_MAX ? text : `${text.slice(0, ERROR_CHARS_MAX)}…`;
+  return text === undefined || text.length <= ERROR_PATH_CHARS_MAX
+    ? text
+    : `${text.slice(0, ERROR_PATH_CHARS_MAX)}…`;
 }

@@ -18,7 +18,7 @@ const REFUSING: FileServer<object> = {
   parent: (node) => node,
   getattr: (node) => plainAttr(REFUSING.qid(node), 0o040755, "o", "o"),
   walk(_dir, name) {
-    throw new NineError("ENOENT", name === "long" ? "x".repeat(10_000) : `No ${name}`);
+    throw new NineError("ENOENT", name === "long" ? "x".repeat(100_000) : `No ${name}`);
   },
 };
 
@@ -37,7 +37,7 @@ Deno.test("Session.fail: what is told of an error is bounded, however long its n
   await assert.rejects(client.rpc("Twalk", { fid: 0, newfid: 1, wname: ["y"] }), errno("ENOENT"));
   await assert.rejects(client.rpc("Twalk", { fid: 0, newfid: 1, wname: ["long"] }), errno("ENOENT"));
   const [long, short, reason] = reports;
-  assert.match(reason.reason, /^x{4096}…$/);
+  assert.match(reason.reason, /^x{9999}…x{9999}$/);
   assert.match(long.path!, /^\/x+…$/);
   assert.equal(long.path!.length, 4097);
   assert.ok(long.reason.length <= 4097, long.reason);

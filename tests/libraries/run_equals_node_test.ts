@@ -58,7 +58,7 @@ interopTest(
       `${home}/page.ts`,
       `/// <reference path="./lux9.d.ts" />
     export default function (input: Lux9.Input, { fail }: Lux9.Parameters): Lux9.Output {
-      if (fail) throw new Error("first " + "middle ".repeat(300) + "last");
+      if (fail) throw new Error("first " + "middle ".repeat(2000) + "last");
       if (input.text() === "name") return input.name;
       const parts = input.using("parts").files().map((file) => file.name + file.text());
       return [input.using("layout").text(), ...parts, input.text(), Math.random()].join();
@@ -106,6 +106,6 @@ interopTest(
 
     const failing = "/x/page:fail=1/data/post";
     assert.match((await lux9("cat", failing)).stderr, /Error: first middle [^]*…[^]* middle last \(lux9 why/);
-    assert.match((await lux9("why", failing)).stdout, /first (middle ){300}last/);
+    assert.match((await lux9("why", failing)).stdout, /first (middle ){2000}last/);
   },
 );

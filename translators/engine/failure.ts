@@ -28,8 +28,8 @@ const ERRNOS: Readonly<Record<FailureReason, ErrnoName>> = {
 };
 /** How many characters of the guest's standard error a message quotes, unless its last line is longer. */
 const TAIL_MAX = 400;
-/** The node logs 4,096 characters of a reason. */
-const LINE_MAX = 3700;
+/** The node logs 20,000 characters of a reason. */
+const LINE_MAX = 18_000;
 
 export function failure(reason: FailureReason, message: string): RunFailure {
   return { reason, error: new NineError(ERRNOS[reason], message) };

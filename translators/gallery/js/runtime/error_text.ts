@@ -6,8 +6,8 @@ export type Locate = (line: number, column: number) => string | undefined;
 
 /** The file name under which the user's code runs. */
 export const CODE = "code";
-/** With its place and notes, a message must fit the 4,096 characters that the node logs for `lux9 why`. */
-const MESSAGE_CHARS_MAX = 3000;
+/** With its place and notes, a message must fit the 16 KiB that the node keeps of a run's standard error. */
+const MESSAGE_BYTES_MAX = 15_000;
 const EXCERPT_CHARS_MAX = 120;
 const CALLERS_MAX = 2;
 /** A missing global, or a `require` that the build could not follow, such as one of native code. */
@@ -17,9 +17,7 @@ const GAP = /^(ReferenceError: |Error: (Module not found in bundle|Dynamic requi
 export function errorText(thrown: unknown, locate: Locate, code: string): string {
   const whole = shown(thrown).trim().replace(/\s*\n\s*/g, " ");
   // Template engines put the cause last.
-  const message = whole.length > MESSAGE_CHARS_MAX
-    ? `${whole.slice(0, MESSAGE_CHARS_MAX / 2)} … ${whole.slice(-MESSAGE_CHARS_MAX / 2)}`
-    : whole;
+  const message = withoutMiddle(whole);
   const stack = thrown instanceof Error ? String(thrown.stack) : "";
   const frames = [...stack.matchAll(new RegExp(`^ +at (?:.* \\()?${CODE}:(\\d+):(\\d+)\\)?$`, "gm"))];
   const places = [...new Set(frames.flatMap(([, line, column]) => [locate(+line, +column)]))]
@@ -36,6 +34,15 @@ export function errorText(thrown: unknown, locate: Locate, code: string): string
     ...callers.length === 0 ? [] : [`called from ${callers.slice(0, CALLERS_MAX).join(", ")}`],
   ];
   return `${first ? `${first}: ` : ""}${message}${notes.length > 0 ? ` (${notes.join("; ")})` : ""}\n`;
+}
+
+/** The beginning and the end, if the whole text is too long as UTF-8. */
+function withoutMiddle(text: string): string {
+  const bytesOf = (part: string) => part.replace(/[\u0800-\uffff]/g, "...").replace(/[^ -~]/g, "..").length;
+  if (text.length <= MESSAGE_BYTES_MAX && bytesOf(text) <= MESSAGE_BYTES_MAX) return text;
+  // A character takes at most three bytes.
+  const half = MESSAGE_BYTES_MAX / 3 / 2;
+  return `${text.slice(0, half)} … ${text.slice(-half)}`;
 }
 
 /** In the user's own code, a missing global is more likely a typing error. */

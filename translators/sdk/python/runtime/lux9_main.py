@@ -28,8 +28,8 @@ from lux9_output import BUFFER_BYTES, NotJson, write_result
 
 OBJECTS_BETWEEN_COLLECTIONS = 50_000
 FRAMES_MAX = 4
-# With its places, a message must fit the 4,096 characters that the node logs for `lux9 why`.
-ERROR_CHARS_MAX = 3000
+# With its places, a message must fit the 16 KiB that the node keeps of a run's standard error.
+ERROR_BYTES_MAX = 15000
 PARSERS = {"string": str, "integer": int, "number": float, "boolean": lambda text: text == "true"}
 
 
@@ -143,8 +143,9 @@ def describe(error):
         if frame.f_code.co_filename.startswith((SCRIPT, USING))
     ]
     text = " ".join(line.strip() for line in text.splitlines())
-    if len(text) > ERROR_CHARS_MAX:
-        text = f"{text[:ERROR_CHARS_MAX // 2]} … {text[-ERROR_CHARS_MAX // 2:]}"
+    encoded, half = text.encode(errors="replace"), ERROR_BYTES_MAX // 2
+    if len(encoded) > ERROR_BYTES_MAX:
+        text = f"{encoded[:half].decode(errors='ignore')} … {encoded[-half:].decode(errors='ignore')}"
     message = ": ".join([*places[-1:], type(error).__name__, text])
     callers = ", ".join(reversed(places[-FRAMES_MAX:-1]))
     return f"{message} (called from {callers})" if callers else message
