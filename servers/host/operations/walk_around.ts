@@ -6,6 +6,9 @@ import { stat, wordsOf } from "../libc/statx.ts";
 import type { HostTree } from "../tree.ts";
 import { walk } from "./names.ts";
 
+/** The folders of the data directory that hold keys and passwords. Its other folders may be the user's own. */
+const KEY_FOLDERS = ["mesh", "vaults", "secrets", "http"];
+
 type Walk = (tree: HostTree, dir: Dentry, name: string, call: RequestContext) => Dentry;
 
 /**
@@ -15,19 +18,29 @@ type Walk = (tree: HostTree, dir: Dentry, name: string, call: RequestContext) =>
  */
 export function walkAround(home: string): Walk {
   const atStart = identityAt(home);
+  const harmless = new WeakSet<Dentry>();
   function refuseHome(tree: HostTree, dir: Dentry): void {
     tree.look(dir);
     const reached = lastIdentity();
-    if (reached !== atStart && reached !== identityAt(home)) return;
-    throw new NineError(
-      "EACCES",
-      `${tree.pathOf(dir)} is the node's data directory, which only its owner may use`,
-    );
+    if (reached === atStart || reached === identityAt(home)) {
+      throw new NineError(
+        "EACCES",
+        `${tree.pathOf(dir)} is the node's data directory, which only its owner may use`,
+      );
+    }
+    if (harmless.has(dir)) return;
+    if (KEY_FOLDERS.some((name) => reached === identityAt(`${home}/${name}`))) {
+      throw new NineError(
+        "EACCES",
+        `${tree.pathOf(dir)} holds the node's keys, which only its owner may use`,
+      );
+    }
+    harmless.add(dir);
   }
   return (tree, dir, name, { user }) => {
     const dentry = walk(tree, dir, name);
     if (user.standing === "owner" && user.scopes === undefined) return dentry;
-    // A lookup can also begin in the directory, if that is served or bound itself.
+    // A lookup can also begin in the directory or in a folder with keys, if that is served or bound itself.
     refuseHome(tree, dir);
     if (dentry.inode.isDir) refuseHome(tree, dentry);
     return dentry;

@@ -27,3 +27,16 @@ Deno.test("the data directory stays closed to others if it is served or bound it
     fails("EACCES", () => server.walk(home, "mesh", callOf("claimed", "bob")));
   }
 });
+
+Deno.test("a folder with the node's keys stays closed to others if it is served itself, and the user's own folder does not", () => {
+  using fixture = new Fixture();
+  const options = { principals: new Principals(), home: fixture.at("lux9") };
+  const lookUp = (name: string) => {
+    Deno.mkdirSync(`${options.home}/${name}`, { recursive: true });
+    Deno.writeTextFileSync(`${options.home}/${name}/key`, "secret");
+    using server = host(`${options.home}/${name}`, options);
+    server.walk(server.attach("", owner) as Dentry, "key", callOf("claimed", "bob"));
+  };
+  fails("EACCES", () => lookUp("mesh"));
+  lookUp("site");
+});
