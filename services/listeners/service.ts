@@ -119,6 +119,7 @@ export const listeners = declareService({
         ...waiting().length > 0 && { listenWaiting: waitingText(waiting()) },
         connections: service.connections.size,
         fids: engine.fids,
+        ...engine.locks.heldCount > 0 && { fileLocks: engine.locks.heldCount },
         bytesInFlight: engine.budget.used,
       }),
       async verify(next) {

@@ -111,6 +111,10 @@ export class LockQueue {
     this.#serve(file);
   }
 
+  get heldCount(): number {
+    return this.#held.size;
+  }
+
   /** How many locks are held or waited for on all files. */
   get size(): number {
     let count = this.#held.size;

@@ -77,18 +77,24 @@ interopTest("fuse: never stuck", missing, async (t) => {
     assert.equal(await rig.lux9("cat", "/volume/file"), "x");
   });
 
-  await t.step("down names the mounts that remain, and the folder above one can be listed", async () => {
-    const { stderr } = await run(LAUNCHER, ["down", "--home", rig.home]);
-    await rig.node.end("SIGTERM");
-    for (const { directory } of [patient, hasty]) {
-      assert.ok(stderr.includes(`lux9 umount ${directory}\n`), stderr);
-      const listed = await run("timeout", ["60", "ls", "-ld", directory]);
-      assert.deepEqual([listed.code, listed.stderr, listed.stdout[0]], [0, "", "d"]);
-    }
-    await interrupted(`${patient.directory}/none`);
-    await rig.up();
-    await eventually(isBack, "the mount is back");
-  });
+  await t.step(
+    "down warns of locks and names the mounts that remain, and the folder above one can be listed",
+    async () => {
+      await using locked = await Deno.open(`${volume}/file`, { write: true });
+      await locked.lock(true);
+      const { stderr } = await run(LAUNCHER, ["down", "--home", rig.home]);
+      await rig.node.end("SIGTERM");
+      assert.match(stderr, /Programs hold file locks/);
+      for (const { directory } of [patient, hasty]) {
+        assert.ok(stderr.includes(`lux9 umount ${directory}\n`), stderr);
+        const listed = await run("timeout", ["60", "ls", "-ld", directory]);
+        assert.deepEqual([listed.code, listed.stderr, listed.stdout[0]], [0, "", "d"]);
+      }
+      await interrupted(`${patient.directory}/none`);
+      await rig.up();
+      await eventually(isBack, "the mount is back");
+    },
+  );
 
   await t.step("a working directory follows a move that was made while the node was away", async () => {
     await sh('mkdir -p "$1/old/sub"; echo kept >"$1/old/sub/f"', rig.hostFolder);
