@@ -33,6 +33,11 @@ interopTest(
     await Deno.symlink("/etc", `${top}/served/out`);
     assert.match((await beta.try("why", `${top}/patient/out/hosts`)).out, /--no-contain-links/);
 
+    await Deno.mkdir(`${top}/tree`);
+    stack.use(
+      await startLux9(["mount", "-f", "--home", beta.home, `${top}/tree`], "mount with --contain-links"),
+    );
+
     const written = stack.use(await Deno.create(`${top}/patient/written`));
     await written.write(new Uint8Array(1));
 
