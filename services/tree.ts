@@ -16,6 +16,7 @@ import { FileServers, TopPaths } from "../node/mounts/mod.ts";
 import { NodePolicies } from "../node/policies/node_policies.ts";
 import { configuration as configurationService } from "./configuration/service.ts";
 import { listeners } from "./listeners/service.ts";
+import { mounts } from "./mounts/service.ts";
 import { RunningServices } from "../node/service/running_services.ts";
 import type { Server, ServiceContext } from "../node/service/declaration.ts";
 import { ChangingUsers, type Users } from "../node/users/mod.ts";
@@ -102,6 +103,7 @@ export async function buildTree(options: TreeOptions): Promise<NodeTree> {
     const top = ctl(() => Object.assign({ ctl: ctlFile }, ...services.all.map(({ files }) => files)), owned);
     await namespace.mount(givingWay(top as Server, context), "/", call, { label: "ctl", create: false });
     await services.start(context);
+    await services.get(mounts).checkNewBinds();
     await configuration.start();
   } catch (thrown) {
     await close();

@@ -15,7 +15,7 @@ const UNREACHABLE: readonly number[] = [
   Errno.ETIMEDOUT,
 ];
 
-interface Absence {
+export interface Absence {
   readonly entry: Entry;
   readonly reason: string;
   /** Its source has answered again, and it is to be mounted. */

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import type { FileServer, RequestContext } from "../../9p/mod.ts";
+import { type FileServer, NineError, type RequestContext } from "../../9p/mod.ts";
+import { pause } from "../../lib/async/pause.ts";
 import { type MountOptions, namesOf, type Namespace } from "../../namespace/mod.ts";
 import { Errno, errnoOf, isPresent, reasonOf } from "../../os/mod.ts";
 import { mem } from "../../servers/mem/mod.ts";
@@ -18,7 +19,7 @@ import { entriesOf, type Entry, entryChanges, isBelow } from "./entries.ts";
 import type { FileServers } from "./file_servers.ts";
 import { ServerMounts } from "./server_mounts.ts";
 import type { TopPaths } from "./top_paths.ts";
-import { AbsentSources, isServerAway, standIn } from "./absent_sources.ts";
+import { type Absence, AbsentSources, isServerAway, standIn } from "./absent_sources.ts";
 import { type Backing, isOfPeer, isPeerAway, PeerAbsent, peerBacking } from "./peer_binds.ts";
 import { checkDiskIsMounted, noteServedDisk } from "./served_disks.ts";
 
@@ -60,6 +61,9 @@ interface Opened {
 }
 
 const DATA = "data";
+/** How long a start waits for the node that a new bind names. */
+const NEW_BIND_MS = 15_000;
+const NEW_BIND_POLL_MS = 250;
 
 /**
  * The mounts that a configuration asks for. Each configuration is mounted from scratch in a draft of the namespace, and only
@@ -136,6 +140,26 @@ export class MountPlan {
       absence.isBack = true;
     }));
     return this.#absent.all.some(({ isBack }) => isBack);
+  }
+
+  /**
+   * Call it when the mesh has started. A new bind from another node could not be tried before. Without `skipAway` it is refused
+   * now, as `apply` would refuse it, unless that node shows the path soon.
+   */
+  async checkNewBinds(config: Config): Promise<void> {
+    const isUnproven = ({ entry, isBack }: Absence) =>
+      !isBack && !entry.mount.skipAway && !this.#absent.mayWait(entry);
+    for (const dueMs = performance.now() + NEW_BIND_MS; this.#absent.all.some(isUnproven);) {
+      if (performance.now() > dueMs) {
+        const { mount, id } = this.#absent.all.find(isUnproven)!.entry;
+        const i = entriesOf(config.mounts).findIndex((entry) => entry.id === id);
+        const reason = `No node has shown ${this.#sourceOf(mount)} within ${NEW_BIND_MS / 1000} s: ` +
+          "check the path, or add skipAway: true to start without it";
+        throw refusal(config, ["mounts", i], new NineError("ENOENT", reason), `the mount at ${mount.at}`);
+      }
+      await pause(NEW_BIND_POLL_MS);
+      await this.probeAbsent();
+    }
   }
 
   isCurrent(config: Config, isEdit = false): boolean {
@@ -333,7 +357,7 @@ export class MountPlan {
 
   /**
    * Whether a new entry has failed only because its source is away, and may wait for it. That takes `skipAway`, except for a bind
-   * from a known node at the start, when no node can be asked yet.
+   * from a known node at the start, which `checkNewBinds` judges once that node can be asked.
    */
   async #mayBeAway(mount: MountConfig, thrown: unknown): Promise<boolean> {
     const mayWait = mount.skipAway || this.#isStarting && thrown instanceof PeerAbsent;

@@ -38,6 +38,7 @@ export const mounts = declareService({
     return {
       data: plan.dataPlace(node.config),
       absences: () => plan.absences,
+      checkNewBinds: () => plan.checkNewBinds(node.config),
       stop: () => stopping.abort(),
       status() {
         const { taken, declared } = node.paths;

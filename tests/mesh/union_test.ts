@@ -61,6 +61,8 @@ interopTest(
     await alpha.stop();
     const plain = "  - {at: /plain, bind: /n/beta/data}\n";
     await Deno.writeTextFile(`${alpha.home}/lux9.yaml`, MOUNTS + newMember("/started") + plain);
+    await assert.rejects(alpha.start(), /No node has shown \/n\/beta\/data .* skipAway: true/);
+    await Deno.writeTextFile(`${alpha.home}/lux9.yaml`, MOUNTS + newMember("/started"));
     await alpha.start();
     await alpha.run("mkdir", "/data/own");
     await alpha.run("bind", "/data", "/bound");
@@ -68,14 +70,20 @@ interopTest(
     assert.match((await alpha.try("mkdir", "/bound/own/new")).err, /is away.*outside the union, \/data\/own/);
     await Deno.writeTextFile(
       `${alpha.home}/lux9.yaml`,
-      MOUNTS + newMember("/started") + plain + newMember("/applied"),
+      MOUNTS + newMember("/started") + newMember("/applied"),
     );
     await alpha.run("apply");
     assert.equal(await alpha.run("ls", "/photos"), "");
     await beta.start();
-    for (const path of ["/photos", "/started", "/plain", "/applied"]) await lists(path, "there/\n");
+    for (const path of ["/photos", "/started", "/applied"]) await lists(path, "there/\n");
     await lists("/bound", "own/\nthere/\n");
     await alpha.run("mkdir", "/bound/own/new");
+
+    // Without the option, a start takes a new member whose node answers.
+    await alpha.stop();
+    await Deno.writeTextFile(`${alpha.home}/lux9.yaml`, MOUNTS + plain);
+    await alpha.start();
+    await lists("/plain", "there/\n");
 
     // A member is also away while its node is up, if its folder has gone or access to it has been withdrawn.
     await using stack = new AsyncDisposableStack();
