@@ -333,3 +333,18 @@ Deno.test("bundle: names a package that has native code", async () => {
   });
   assert.match(printed, /^Warning: .*\n {2}one: native code\n.*write a server.*\n$/);
 });
+
+Deno.test("a require in JavaScript finds the file that Node finds, and NODE_ENV is not set", async () => {
+  const { code } = await built('export { default } from "./own.cjs";', {
+    "../own.cjs":
+      'module.exports = [...[require("./a"), require("./b"), require("./c"), require("./d")].map(({ v }) => v), process.env.NODE_ENV];',
+    "../a.js": 'exports.v = "a.js";',
+    "../a.ts": 'export const v = "a.ts";',
+    "../b.json": { v: "b.json" },
+    "../b.jsx": 'export const v = "b.jsx";',
+    "../c/index.js": 'exports.v = "c/index.js";',
+    "../c.ts": 'export const v = "c.ts";',
+    "../d.ts": 'export const v = "d.ts";',
+  });
+  assert.deepEqual(await valueOf(code), ["a.js", "b.json", "c/index.js", "d.ts", undefined]);
+});

@@ -61,7 +61,8 @@ export class LinkFailure extends Error {
 
 const DEFINED = {
   ...NODE_GLOBALS,
-  "process.env.NODE_ENV": '"development"',
+  // esbuild would otherwise set it for a browser.
+  "process.env.NODE_ENV": "undefined",
   "import.meta.url": '"file:///script.js"',
 };
 

@@ -6,6 +6,7 @@ import { withPlainRequires } from "./dynamic_require.ts";
 import { type GraphModule, type InstalledPackage, type ModuleGraph, pathOrUrl } from "./module_graph.ts";
 import type { Packages } from "./packages.ts";
 import type { ProjectPackages } from "./project_packages.ts";
+import { requiredFile } from "./required_file.ts";
 import { type PolyfillPackages, polyfillSource, sourceFile } from "./polyfills.ts";
 
 /** esbuild's namespace for the polyfills' own sources. */
@@ -83,6 +84,8 @@ export class Resolver {
     const isFromEntry = kind === "entry-point" || importer === ENTRY;
     if (isFromEntry && path === SCRIPT) return { path: pathOrUrl(graph.root.specifier) };
     if (namespace === POLYFILL || namespace === UNAVAILABLE) return await this.#fromPolyfill(args, resolve);
+    const required = !packages.ownerOf(importer) && await requiredFile(args);
+    if (required) return { path: required };
     const imported = graph.imported(importer, path);
     const found = imported && await this.#fromGraph(imported, args, resolve);
     if (found) return found;
