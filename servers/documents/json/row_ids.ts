@@ -2,6 +2,8 @@
 import { canonical, isObject, isSame, type Json } from "./json.ts";
 import { canBeName } from "./row_evidence.ts";
 
+type Row = { id: Json };
+
 export interface RowIds {
   /** Several rows of the old list or of the edited one have this id. */
   readonly repeated: ReadonlySet<string>;
@@ -11,6 +13,8 @@ export interface RowIds {
    *
    *     old     [{id: 1, title: "milk"}, {id: 2, title: "rent"}]
    *     edited  [{id: 1, title: "rent"}]
+   *
+   * The ids that may have been handed out again are doubtful too: see `takenOver`.
    */
   readonly doubtful: ReadonlySet<string>;
 }
@@ -37,15 +41,44 @@ export function judgeIds(old: readonly Json[], edited: readonly Json[]): RowIds 
   // Nobody renumbers ids that are no numbers, such as "lamp" and "fan".
   const mayBeRenumbered = (id: string) => !kept.has(id) && /\d"?$/.test(id);
   const isRenumbered = exchanged.values().some(mayBeRenumbered);
-  const suspects = isRenumbered ? [...changedOld, ...changedNew].map(idOf) : [];
+  const suspects = isRenumbered
+    ? [...changedOld, ...changedNew].map(idOf)
+    : takenOver(old.filter(hasId), changedOld, after);
   return { repeated, doubtful: new Set(suspects.filter(mayBeRenumbered)) };
 }
 
-export function hasId(item: Json): item is { id: Json } {
+/**
+ * The ids that other rows may have taken over, although no value shows it. A script hands out an id again by counting on from the
+ * highest one, or by numbering all rows. Either way the row with the highest id is gone, or has none of its words left.
+ */
+function takenOver(
+  old: readonly Row[],
+  changed: readonly Row[],
+  after: ReadonlyMap<string, readonly Row[]>,
+): string[] {
+  const numbered = old.filter(({ id }) => Number.isInteger(Number(id)));
+  if (numbered.length === 0) return [];
+  const highest = numbered.reduce((a, b) => Number(b.id) > Number(a.id) ? b : a);
+  if (!changed.includes(highest)) return [];
+  const rowsWith = Map.groupBy(old.flatMap((row) => [...wordsOf(row)]), (word) => word);
+  const hasLostItsWords = (row: Row) => {
+    const own = [...wordsOf(row)].filter((word) => rowsWith.get(word)!.length === 1);
+    const now = wordsOf(after.get(idOf(row))?.[0] ?? null);
+    return own.length > 0 && !own.some((word) => now.has(word));
+  };
+  return hasLostItsWords(highest) ? changed.filter(hasLostItsWords).map(idOf) : [];
+}
+
+function wordsOf(row: Json): Set<string> {
+  const texts = valuesIn(withoutId(row)).flat().filter((value) => canBeName(value));
+  return new Set(texts.join(" ").toLowerCase().match(/[\p{L}\p{N}]+/gu));
+}
+
+export function hasId(item: Json): item is Row {
   return isObject(item) && item.id !== undefined && item.id !== null;
 }
 
-export function idOf(row: { id: Json }): string {
+export function idOf(row: Row): string {
   return `id ${canonical(row.id)}`;
 }
 
@@ -56,7 +89,7 @@ export function withoutId(json: Json): Json {
 }
 
 /** The ids of the rows that have each value, under whatever key. All fields of a row together count as one more value. */
-function holdersOfValues(rows: readonly { id: Json }[]): Map<string, { value: Json; ids: Set<string> }> {
+function holdersOfValues(rows: readonly Row[]): Map<string, { value: Json; ids: Set<string> }> {
   const holders = new Map<string, { value: Json; ids: Set<string> }>();
   for (const row of rows) {
     const fields = withoutId(row);

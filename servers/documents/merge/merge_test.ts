@@ -311,6 +311,30 @@ Deno.test("an edit or a removal of a row that another writer renumbers is a conf
   });
 });
 
+Deno.test("an edit stays out of a row that may have taken over an id from the end of the list", () => {
+  const items = ["milk", "tea", "rice"].map((title, i) => ({ id: i + 1, title }));
+  const cases: [saved: object[], ticked: number][] = [
+    [[items[0], items[1], { id: 3, title: "soap" }], 2],
+    [[items[0], { id: 2, title: "Rice" }], 1],
+  ];
+  for (const [saved, i] of cases) {
+    assert.deepEqual(merged({ items }, (file) => file.items = saved, (file) => file.items[i].done = true), {
+      items: saved,
+      conflicts: [[`/items/${i}`, { ...items[i], done: true }]],
+    });
+  }
+});
+
+Deno.test("a row with a new title is the same row if it keeps a word, or if its id was not free", () => {
+  const items = ["milk", "tea", "rice"].map((title, i) => ({ id: i + 1, title }));
+  for (const [i, title] of [[2, "Brown Rice"], [1, "coffee"]] as const) {
+    assert.deepEqual(
+      merged({ items }, (file) => file.items[i].title = title, (file) => file.items[i].done = true),
+      { items: items.with(i, { id: i + 1, title, done: true } as any), conflicts: [] },
+    );
+  }
+});
+
 Deno.test("rows with ids that exchange one of their texts are still the same rows", () => {
   const items = [{ id: 1, title: "milk", who: "ann" }, { id: 2, title: "rent", who: "bob" }];
   const exchange = (file: any) => [file.items[0].who = "bob", file.items[1].who = "ann"];
