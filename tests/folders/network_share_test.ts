@@ -17,7 +17,9 @@ const BINDFS = {
 async function mountShare(node: FolderNode, cacheSeconds = 0) {
   const exported = node.folder({ "docs/file": "text" });
   const { folder } = node.folder();
-  const cache = `attr_timeout=${cacheSeconds},entry_timeout=${cacheSeconds},negative_timeout=${cacheSeconds}`;
+  const cache =
+    `attr_timeout=${cacheSeconds},entry_timeout=${cacheSeconds},negative_timeout=${cacheSeconds}` +
+    (cacheSeconds > 0 ? ",kernel_cache" : "");
   const server = spawn("bindfs", ["-f", "-o", cache, exported.folder, folder]);
   const ended = once(server, "exit");
   await eventually(() => mountedAt(folder) !== undefined);
@@ -91,12 +93,13 @@ test("a symlink on a share does not hide that two folders overlap", async (node)
 test("a scan finds the edits that the kernel's cache of a share hides", async (node) => {
   await using share = await mountShare(node, 3600);
   const { exported, docs } = share;
-  for (const name of ["replaced", "removed", "returned"]) exported.write(`docs/${name}`, "old");
+  for (const name of ["replaced", "removed", "returned", "same size"]) exported.write(`docs/${name}`, "old");
   await docs.add();
   Deno.removeSync(exported.at("docs/returned"));
   await docs.order("scan");
 
   exported.write("docs/file", "edited on the server");
+  exported.write("docs/same size", "new");
   exported.write("docs/draft", "saved by a rename");
   Deno.renameSync(exported.at("docs/draft"), exported.at("docs/replaced"));
   Deno.removeSync(exported.at("docs/removed"));
@@ -108,6 +111,7 @@ test("a scan finds the edits that the kernel's cache of a share hides", async (n
     replaced: "saved by a rename",
     returned: "is back",
     added: "new",
+    "same size": "new",
   });
 });
 

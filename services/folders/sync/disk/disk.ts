@@ -40,6 +40,7 @@ const SHARED_MAGICS = [...NETWORK_MAGICS, 0x65735546, 0x01021997, 0x00c36400];
 /** FAT and exFAT. */
 const FAT_MAGICS = [0x4d44, 0x2011bab0];
 const EXT4_MAGIC = 0xef53;
+const POSIX_FADV_DONTNEED = 4;
 const RESERVE_BYTES_MAX = 64 << 20;
 /** A sync of the whole file system also waits for the writes of all other programs. */
 const FSYNCS_MAX = 64;
@@ -243,10 +244,12 @@ export class Disk implements Disposable {
   open(path: string): LocalFile {
     const [dir, name] = split(path);
     const flags = OPEN.RDONLY | OPEN.NOFOLLOW | OPEN.NONBLOCK | OPEN.NOCTTY | OPEN.CLOEXEC;
-    return new LocalFile(
-      opened(c.openat(this.directory(dir), component(name), flags, 0), `Open ${path}`),
-      path,
-    );
+    const fd = opened(c.openat(this.directory(dir), component(name), flags, 0), `Open ${path}`);
+    // With options such as `kernel_cache`, the kernel keeps the old contents of a file that was edited on the server.
+    if (this.isShared && !this.isLikeFat && !NETWORK_MAGICS.includes(this.#type)) {
+      c.posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+    }
+    return new LocalFile(fd, path);
   }
 
   isOpenForWriting(path: string): boolean {
