@@ -61,7 +61,7 @@ async function hasFileLocks(home: string): Promise<boolean> {
   const signal = AbortSignal.timeout(ANSWER_MS);
   try {
     await using tree = await connectToNode({ home }, signal);
-    return JSON.parse(await tree.readText("/status.json", undefined, signal)).fileLocks > 0;
+    return JSON.parse(await tree.readText("/status.json", undefined, signal)).hasFileLocks === true;
   } catch {
     return false;
   }

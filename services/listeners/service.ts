@@ -119,7 +119,7 @@ export const listeners = declareService({
         ...waiting().length > 0 && { listenWaiting: waitingText(waiting()) },
         connections: service.connections.size,
         fids: engine.fids,
-        ...engine.locks.heldCount > 0 && { fileLocks: engine.locks.heldCount },
+        ...engine.locks.areHeld && { hasFileLocks: true },
         bytesInFlight: engine.budget.used,
       }),
       async verify(next) {

@@ -41,6 +41,16 @@ interopTest(
     const written = stack.use(await Deno.create(`${top}/patient/written`));
     await written.write(new Uint8Array(1));
 
+    // `lux9 down` warns by this field, on the node that mounts as on the one that serves.
+    const haveLocks = () =>
+      Promise.all(
+        lab.nodes.map(async (node) => JSON.parse(await node.run("cat", "/status.json")).hasFileLocks),
+      );
+    await written.lock(true);
+    assert.deepEqual(await haveLocks(), [true, true]);
+    await written.unlock();
+    assert.deepEqual(await haveLocks(), [undefined, undefined]);
+
     await alpha.stop();
     await until("alpha is offline", async () => !await isReadable(), WAIT_MS);
     const waiting = Promise.allSettled([

@@ -37,7 +37,7 @@ export const linuxLocks: Handlers<"Tlock" | "Tgetlock"> = {
     const { file, handle } = fid.use;
     const elsewhere = session.server.locks?.(fid.node, handle, () => locks.isLocked(file));
     if (elsewhere && !elsewhere.outside) {
-      return session.during(fid, request, lockElsewhere(session, elsewhere, message, waits, request));
+      return session.during(fid, request, lockElsewhere(session, fid, elsewhere, message, waits, request));
     }
     if (type === LockType.UNLOCK) {
       locks.release(file, lockRange(session, message));
@@ -114,6 +114,7 @@ function waitForLock(session: Session, file: U64, lock: Lock, request: Request):
 /** The same where another server keeps the locks, which may be one that answers BLOCKED at once. */
 async function lockElsewhere(
   session: Session,
+  fid: Fid,
   locks: FileLocks,
   message: Message<"Tlock">,
   waits: boolean,
@@ -134,6 +135,7 @@ async function lockElsewhere(
     // Flushed, or its fid or its session has gone.
     if (request.dropped) return;
   }
+  if (!request.dropped) session.engine.locks.noteElsewhere(fid, wanted);
   request.reply("Rlock", { status: LockStatus.SUCCESS });
 }
 

@@ -87,7 +87,12 @@ export class OpenFiles {
     return {
       lock: (wanted, by) =>
         run("Tlock", by, (call) => {
-          if (elsewhere) return elsewhere.lock(named(wanted), call);
+          if (elsewhere) {
+            return then(elsewhere.lock(named(wanted), call), (isTaken) => {
+              if (isTaken) locks.noteElsewhere(open, wanted);
+              return isTaken;
+            });
+          }
           if (wanted.type !== "unlock") return locks.take(open.file, lockOf(wanted));
           locks.release(open.file, lockOf(wanted));
           return true;

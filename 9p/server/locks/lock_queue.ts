@@ -1,3 +1,4 @@
+import type { LockRequest } from "../file_server.ts";
 import type { U64 } from "../../qid.ts";
 import { NineError } from "../../../os/mod.ts";
 import {
@@ -31,6 +32,7 @@ const STEPS_MAX = 10_000;
  */
 export class LockQueue {
   readonly #held = new LockTable();
+  readonly #lockedElsewhere = new Set<object>();
   readonly #queues = new Map<U64, Waiter[]>();
   /** For each locked file that has one, the `outside` of its first lock. */
   readonly #outside = new Map<U64, OutsideLocks>();
@@ -103,6 +105,7 @@ export class LockQueue {
 
   /** Gives back all that was taken through one fid, and forgets what is expected through it. */
   releaseThrough(file: U64, through: object): void {
+    this.#lockedElsewhere.delete(through);
     this.#held.releaseThrough(file, through);
     this.#releaseOutside(file);
     const queue = this.#queues.get(file);
@@ -111,8 +114,15 @@ export class LockQueue {
     this.#serve(file);
   }
 
-  get heldCount(): number {
-    return this.#held.size;
+  /** Call it when another server has granted or released a lock for this open file. It only serves `areHeld`. */
+  noteElsewhere(through: object, { type, start, length }: LockRequest): void {
+    if (type !== "unlock") this.#lockedElsewhere.add(through);
+    else if (start === 0 && length === 0) this.#lockedElsewhere.delete(through);
+  }
+
+  /** Whether a client holds a lock, here or on another server. */
+  get areHeld(): boolean {
+    return this.#held.size + this.#lockedElsewhere.size > 0;
   }
 
   /** How many locks are held or waited for on all files. */
