@@ -334,10 +334,10 @@ Deno.test("bundle: names a package that has native code", async () => {
   assert.match(printed, /^Warning: .*\n {2}one: native code\n.*write a server.*\n$/);
 });
 
-Deno.test("a require in JavaScript finds the file that Node finds, and NODE_ENV is not set", async () => {
+Deno.test("a require in JavaScript finds the file that Node finds, and NODE_ENV is only what the script sets", async () => {
   const { code } = await built('export { default } from "./own.cjs";', {
     "../own.cjs":
-      'module.exports = [...[require("./a"), require("./b"), require("./c"), require("./d")].map(({ v }) => v), process.env.NODE_ENV];',
+      'module.exports = [...[require("./a"), require("./b"), require("./c"), require("./d")].map(({ v }) => v), process.env.NODE_ENV, (process.env.NODE_ENV = "set", process.env.NODE_ENV)];',
     "../a.js": 'exports.v = "a.js";',
     "../a.ts": 'export const v = "a.ts";',
     "../b.json": { v: "b.json" },
@@ -346,5 +346,5 @@ Deno.test("a require in JavaScript finds the file that Node finds, and NODE_ENV 
     "../c.ts": 'export const v = "c.ts";',
     "../d.ts": 'export const v = "d.ts";',
   });
-  assert.deepEqual(await valueOf(code), ["a.js", "b.json", "c/index.js", "d.ts", undefined]);
+  assert.deepEqual(await valueOf(code), ["a.js", "b.json", "c/index.js", "d.ts", undefined, "set"]);
 });

@@ -61,8 +61,6 @@ export class LinkFailure extends Error {
 
 const DEFINED = {
   ...NODE_GLOBALS,
-  // esbuild would otherwise set it for a browser.
-  "process.env.NODE_ENV": "undefined",
   "import.meta.url": '"file:///script.js"',
 };
 
