@@ -7,7 +7,7 @@ import type { HostTree } from "../tree.ts";
 import { walk } from "./names.ts";
 
 /** The folders of the data directory that hold keys and passwords. Its other folders may be the user's own. */
-const KEY_FOLDERS = ["mesh", "vaults", "secrets", "http"];
+const KEY_FOLDERS = ["mesh", "vaults", "secrets", "http", "agreed.d", "links.d"];
 
 type Walk = (tree: HostTree, dir: Dentry, name: string, call: RequestContext) => Dentry;
 
