@@ -1,10 +1,14 @@
 /** The first module of a Worker that another Worker has asked for. It connects `self` to that Worker, and loads the real module. */
 import type { NestedStart, WorkerScope } from "./start_worker.ts";
 
-const scope = self as unknown as WorkerScope<Pick<NestedStart, "module" | "messages">, unknown>;
+type Start = Pick<NestedStart, "module" | "messages">;
 
-scope.onmessage = async ({ data: { module, messages } }) => {
-  scope.onmessage = null;
+const scope = self as unknown as WorkerScope<Start, unknown>;
+
+// Not `onmessage`: its first use fixes its place among the listeners, and the module may need one that comes before it.
+addEventListener("message", (event) => load((event as MessageEvent<Start>).data), { once: true });
+
+async function load({ module, messages }: Start): Promise<void> {
   const toMain = scope.postMessage.bind(scope);
   scope.postMessage = (message, transfer = []) => {
     if ((message as { nestedStart?: NestedStart } | undefined)?.nestedStart) toMain(message, transfer);
@@ -13,4 +17,4 @@ scope.onmessage = async ({ data: { module, messages } }) => {
   await import(module);
   // Messages have waited in the port until now.
   messages.onmessage = ({ data }) => dispatchEvent(new MessageEvent("message", { data }));
-};
+}

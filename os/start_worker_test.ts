@@ -61,3 +61,25 @@ Deno.test("a nested Worker ends when it is terminated, and with the Worker that 
     worker.terminate();
   }
 });
+
+Deno.test("a listener that a nested Worker adds first gets a message before its onmessage", async () => {
+  const inner = `data:text/javascript,${
+    encodeURIComponent(`
+      addEventListener("message", (event) => event.data === "hidden" && event.stopImmediatePropagation());
+      self.onmessage = ({ data }) => postMessage(data);`)
+  }`;
+  const outer = `data:text/javascript,${
+    encodeURIComponent(`
+      import { startWorker } from ${JSON.stringify(import.meta.resolve("./start_worker.ts"))};
+      const inner = startWorker(${JSON.stringify(inner)}, "inner");
+      inner.onmessage = ({ data }) => postMessage(data);
+      inner.postMessage("hidden");
+      self.onmessage = ({ data }) => inner.postMessage(data);`)
+  }`;
+  const worker = startWorker(outer, "outer");
+  try {
+    assert.deepEqual(await ask(worker, { isShown: true }), { isShown: true });
+  } finally {
+    worker.terminate();
+  }
+});
