@@ -80,14 +80,18 @@ async function checkUnderLoad({ node, probe, idleBytes, idleP99Ms }: Crowd): Pro
 }
 
 /** What must hold once it has gone. */
-async function checkFreed({ node, idleBytes }: Crowd): Promise<void> {
+async function checkFreed({ node, probe, idleBytes }: Crowd): Promise<void> {
   // The client that behaves and the one that asks.
   await until("all connections are let go", async () => (await node.status()).connections === 2);
   const { bytesInFlight, fids } = await node.status();
   assert.equal(bytesInFlight, 0);
   assert.equal(fids, 4);
   const left = node.rssBytes() - idleBytes;
-  console.log(`afterwards: ${left < 0 ? "" : "+"}${mib(left)} MiB`);
+  const { count, maxMs } = await probe.lap();
+  console.log(
+    `afterwards: ${left < 0 ? "" : "+"}${mib(left)} MiB; ` +
+      `while they left: ${count} rounds, max ${maxMs.toFixed(0)} ms`,
+  );
   assert.ok(left < 64 * MIB, `${mib(left)} MiB more than before the crowd`);
 }
 

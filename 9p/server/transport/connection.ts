@@ -1,6 +1,7 @@
 import { HEADER_BYTES, NOTAG } from "../../wire/codec.ts";
 import { NineError } from "../../../os/mod.ts";
 import { MESSAGES } from "../../wire/messages.ts";
+import { turns } from "../../../lib/async/turns.ts";
 import { ioBuffer } from "../../../lib/io/io_buffer.ts";
 import type { Pages } from "../../../lib/pages/page.ts";
 import { Reader } from "../../wire/reader.ts";
@@ -404,9 +405,9 @@ export class Connection implements Outlet {
   }
 
   /** Waits for `wanted` bytes of the budget; false where the client goes or is closed meanwhile. */
-  #takeBudget(wanted: number): Promise<boolean> {
+  async #takeBudget(wanted: number): Promise<boolean> {
     const { engine: { budget, stallMs } } = this;
-    if (budget.take(wanted)) return Promise.resolve(true);
+    if (budget.take(wanted)) return true;
     const { promise, resolve, reject } = Promise.withResolvers<boolean>();
     const cancel = budget.wait(wanted, () => resolve(true));
     // Cancelled, so that no budget is taken for a waiter that has given up.
@@ -420,11 +421,14 @@ export class Connection implements Outlet {
       reject(new NineError("ETIMEDOUT", `A client waited ${waitMs} ms for memory and was disconnected`));
     }, waitMs);
     this.#giveUpWaiting = giveUp;
-    return promise.finally(() => {
+    const isTaken = await promise.finally(() => {
       clearTimeout(timer);
       this.#ahead.unwatch();
       this.#giveUpWaiting = undefined;
     });
+    // A client that has gone passes its memory on at once, so a long line of them would otherwise block everybody else.
+    if (isTaken) await turns.next();
+    return isTaken;
   }
 
   #useIn(bytes: Uint8Array<ArrayBuffer>, kept: Uint8Array): void {

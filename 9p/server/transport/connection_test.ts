@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { setImmediate } from "node:timers";
 import { Principals } from "../../principal.ts";
 import { Engine } from "../engine.ts";
 import type { FileServer } from "../file_server.ts";
@@ -32,4 +33,33 @@ Deno.test("a connection logs an unexpected exception, but not that its client ha
     }),
     [],
   );
+});
+
+Deno.test("clients that waited for memory and have gone do not hold up the event loop together", async () => {
+  const MIB = 2 ** 20;
+  const engine = new Engine({} as FileServer, { principals: new Principals(), bytesInFlightMax: MIB });
+  engine.budget.take(MIB);
+  let turn = 0;
+  const endedIn = Array.from({ length: 20 }, async () => {
+    // Like a socket whose client has gone, this answers at once: the head of a large frame, and then its end.
+    const heads = [[0, 0, 16, 0, 118, 0, 0]];
+    const connection = new Connection(
+      engine,
+      { address: "test", strict: false, identify: () => assert.fail("nobody attaches") },
+      {
+        read: (into) => Promise.resolve(heads.length === 0 ? null : (into.set(heads.pop()!), 7)),
+        write: ({ length }) => Promise.resolve(length),
+        close() {},
+      },
+    );
+    connection.session.msize = MIB;
+    await connection.run();
+    return turn;
+  });
+  await new Promise(setImmediate);
+  assert.equal(engine.connections, 20);
+  engine.budget.give(MIB);
+  for (; engine.connections > 0; turn++) await new Promise(setImmediate);
+  assert.equal(new Set(await Promise.all(endedIn)).size, 20);
+  assert.equal(engine.budget.used, 0);
 });
