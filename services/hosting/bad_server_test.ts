@@ -66,6 +66,15 @@ Deno.test("a bad server costs only itself", async (t) => {
     assert.ok(log.split("\n").every((line) => line.length < 4200));
   });
 
+  await t.step("the reason of a failed start is read, also if the process has gone before", async () => {
+    // The node pauses after a report of trouble, so it notices the exit before the last report.
+    const module = node.source(
+      "failing.ts",
+      'export default ({ setTrouble }) => { setTrouble("first"); throw new Error("the real reason"); };',
+    );
+    await assert.rejects(node.order("add", "failing", { module }), /the real reason \(failing\.ts:1:/);
+  });
+
   const reasons = {
     malformed: /broke the protocol/,
     oversized: /A reply of 1073741824 bytes/,

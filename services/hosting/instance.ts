@@ -215,12 +215,13 @@ export class ServerInstance {
     };
     let starting: Promise<Process>;
     let output: Promise<string | undefined>;
+    let listening = Promise.resolve();
     try {
       this.#served = load ? connect(FD.served) : connect(0, 1);
       output = this.#options.log.take(load ? connect(1, 2) : connect(2));
       if (load) {
         this.#channel = new ControlChannel(connect(FD.control), parseReport);
-        this.#listen(this.#channel).catch((thrown) => this.kill(reasonOf(thrown)));
+        listening = this.#listen(this.#channel).catch((thrown) => this.kill(reasonOf(thrown)));
         this.#options.serveTree(connect(FD.tree));
         this.#pool = this.#options.pools.open();
         Object.assign(this.#served, { pages: this.#pool });
@@ -243,8 +244,8 @@ export class ServerInstance {
     if (this.#isKilled) process.signal("SIGKILL");
     process.exited.then(async (reason) => {
       const wasKilled = await process.killedBy !== undefined;
-      // The last words of a program that fails to start usually say why.
-      const last = await within(EXIT_MS, output);
+      // The last words of a program that fails to start usually say why. A module's last report may still be unread.
+      const [last] = await Promise.all([within(EXIT_MS, output), within(EXIT_MS, listening)]);
       if (this.#reason !== undefined || this.#isReady) this.#end(this.#reason ?? reason);
       else if (last !== undefined) {
         this.#end(`${reason}: ${last}${!load && /\b(listen|bind)/i.test(last) ? LISTENER_ADVICE : ""}`);
