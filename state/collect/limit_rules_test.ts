@@ -40,7 +40,8 @@ function collect(copy: Copy, retention: Partial<Retention>, protection?: Protect
   return (copy.writer.garbage.report({ about: "usage", path: [] }) as UsageReport).history;
 }
 
-const photo = (): string => randomBytes(10_000).toString("hex");
+/** 16,000 bytes are always one chunk. Longer contents are sometimes cut, and their list of chunks counts as history too. */
+const photo = (): string => randomBytes(8_000).toString("hex");
 
 Deno.test("a size limit holds after large removals and overwrites, keeps a note's versions, and is reported", () =>
   World.with(1, ([copy]) => {
@@ -50,7 +51,7 @@ Deno.test("a size limit holds after large removals and overwrites, keeps a note'
     for (const text of ["two", "end"]) copy.write("note", text);
     copy.write("a", "overwritten");
     for (const name of ["b", "c"]) copy.rm(name);
-    assert.equal(collect(copy, { bytesMax: 30_000 }), 20_006);
+    assert.equal(collect(copy, { bytesMax: 24_000 }), 16_006);
     assert.equal(copy.index.past.keptUpTo(seq)?.seq, seq);
     assert.equal(copy.index.past.node(copy.at("note"), seq)?.size, 3);
     const { versions, names } = shortenedOf(copy.index.meta(SHORTENED), 0)!;
@@ -65,7 +66,7 @@ Deno.test("a restore leaves out a removed file whose version of that time was dr
     copy.write("note", "two");
     copy.write("file", "small");
     copy.rm("file");
-    collect(copy, { bytesMax: 15_000 });
+    collect(copy, { bytesMax: 12_000 });
     copy.log("restore", { snapshot: `@${seq}`, path: "", source: undefined, held: [] });
     copy.apply();
     assert.deepEqual(copy.tree(), ["note = one"]);
@@ -77,8 +78,8 @@ Deno.test("a thin volume's default limit spares last copies until a vault has th
     copy.write("photo", photo());
     const { seq } = copy.index;
     copy.write("photo", photo());
-    assert.equal(collect(copy, { bytesMax: 10_000 }, { backedUp: [], isRoomNeeded: true }), 20_000);
-    assert.equal(collect(copy, { bytesMax: 10_000 }, { backedUp: [seq] }), 0);
+    assert.equal(collect(copy, { bytesMax: 8_000 }, { backedUp: [], isRoomNeeded: true }), 16_000);
+    assert.equal(collect(copy, { bytesMax: 8_000 }, { backedUp: [seq] }), 0);
   }));
 
 Deno.test("a kept version outlasts the periods of history", () =>
