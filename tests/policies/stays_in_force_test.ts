@@ -114,7 +114,8 @@ class World {
     if (performance.now() > this.#oldestRemovalMs + REPLACEMENT_MS / 2) await this.#stopForLong();
     for (const { path } of await this.#reports()) await this.node.owner.remove(path);
     const name = random.pick(NAMES);
-    if (!this.#inForce.has(name) && !this.#removed.has(name)) await this.#put(name, true);
+    // The other steps need a policy to replace, and a kill can lose the first one.
+    while (!this.#inForce.has(name) && !this.#removed.has(name)) await this.#put(name, true);
     const isRemoved = random.once(2);
     if (isRemoved) await this.#remove(name);
     if (isRemoved && random.once(6)) await this.#restart();
