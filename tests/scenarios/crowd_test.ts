@@ -1,7 +1,8 @@
 /** A thousand clients that each want 8 MiB at once: the node's memory stays within its budget, and others are served. */
 import assert from "node:assert/strict";
+import { POISON_VARIABLE } from "../../lib/free_now.ts";
 import { connect } from "../support/connect.ts";
-import { TestNode } from "../support/node.ts";
+import { type NodeOptions, TestNode } from "../support/node.ts";
 import { type Probe, startProbe } from "./probe.ts";
 import { MIB, peakBytes, resetPeak, sleep } from "../support/process.ts";
 import { RawClient } from "../support/raw_client.ts";
@@ -28,8 +29,8 @@ interface Crowd extends AsyncDisposable {
 }
 
 /** A node, a client that behaves, and a thousand others, each with the same file of 8 MiB open. */
-async function gather(): Promise<Crowd> {
-  const node = await TestNode.start();
+async function gather(options?: NodeOptions): Promise<Crowd> {
+  const node = await TestNode.start(options);
   await Deno.writeFile(node.data("large"), new Uint8Array(FILE_BYTES).fill(1));
   await Deno.writeFile(node.data("small"), new Uint8Array(4096));
   const probe = await startProbe({ address: node.socket, path: ["data", "small"] });
@@ -129,7 +130,9 @@ Deno.test("1,000 clients ask for 8 MiB at once, and half of them never read it",
 });
 
 Deno.test("1,000 clients announce a Twrite of 8 MiB and send half of it", async () => {
-  await using crowd = await gather();
+  // Poisoning would fill the 8 MiB of each client that leaves, 8 GB in all, which the node otherwise hardly touches.
+  // `stalled_test.ts` frees such buffers with poison.
+  await using crowd = await gather({ env: { [POISON_VARIABLE]: "0" } });
   const { node, clients } = crowd;
   const half = new Uint8Array(FILE_BYTES / 2);
   // Those that the node does not read from cannot send it all: their writes end with the connection.
