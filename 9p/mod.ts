@@ -94,21 +94,3 @@ export type { Message, MessageName } from "./wire/messages.ts";
 export { Reader } from "./wire/reader.ts";
 export * from "./client/mod.ts";
 export { Descriptor } from "./server/eager/descriptor.ts";
-export * from "./released_helpers.ts";
-
-export type {
-  /** @deprecated Use `MaybePromise`. */
-  MaybePromise as Later,
-} from "./server/file_server.ts";
-export type {
-  /** @deprecated Use `CachingContext`. */
-  CachingContext as CachingCall,
-} from "./invalidation.ts";
-export type {
-  /** @deprecated Use `RequestContext`. */
-  RequestContext as Call,
-} from "./server/file_server.ts";
-export type {
-  /** @deprecated Use `ForwardingContext`. */
-  ForwardingContext as ForwardingCall,
-} from "./server/forwarding.ts";

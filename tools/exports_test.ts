@@ -1,10 +1,7 @@
 /** What programs get that import a part of the project by `exports` of deno.json. */
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import config from "../deno.json" with { type: "json" };
 import * as nine from "../9p/mod.ts";
-import * as helpers from "../9p/released_helpers.ts";
-import { sourceFiles } from "./source_files.ts";
 
 Deno.test("exports: each module comes by await import(), with all that a static import of it has", async () => {
   for (const [name, path] of Object.entries(config.exports)) {
@@ -28,15 +25,4 @@ Deno.test("9p: then is a function to who imports it, whichever way, and no reaso
   assert.equal(text, "1.0");
   assert.equal(nine.then(() => 1, (one) => one() + 1), 2);
   assert.equal(nine.then(String, (text) => text(5)), "5");
-});
-
-Deno.test("9p: our own source imports general helpers from their files, not by the aliases that are kept for users", async () => {
-  const root = fileURLToPath(new URL("..", import.meta.url));
-  const found = (await sourceFiles(root)).filter((file) => !file.endsWith("_test.ts")).flatMap((file) =>
-    [...Deno.readTextFileSync(root + file).matchAll(/\{([^{}]*)\} from "[./]*9p\/mod\.ts"/g)]
-      .flatMap(([, names]) => names.match(/\w+/g) ?? [])
-      .filter((name) => name in helpers)
-      .map((name) => `${file}: ${name}`)
-  );
-  assert.deepEqual(found, [], `9p/released_helpers.ts says where these are:\n${found.join("\n")}`);
 });

@@ -29,16 +29,3 @@ export { localSide } from "./copy/local_side.ts";
 export { remoteSide } from "./copy/remote_side.ts";
 export { serverSide } from "./copy/server_side.ts";
 export type { CopyAttr, CopySide } from "./copy/side.ts";
-
-export {
-  /** @deprecated Use `isSameLocation`. */
-  isSameLocation as isSamePlace,
-} from "./copy/same.ts";
-export type {
-  /** @deprecated Use `CopyLocation`. */
-  CopyLocation as Place,
-} from "./copy/same.ts";
-export {
-  /** @deprecated Use `remainingWaitMs`. */
-  remainingWaitMs as patienceMs,
-} from "./reconnect/away.ts";

@@ -59,9 +59,4 @@ export class Slice {
       this.#endMs = performance.now() + this.lengthMs;
     });
   }
-
-  /** @deprecated Use `yieldIfDue`. */
-  breathe(): Promise<void> | undefined {
-    return this.yieldIfDue();
-  }
 }

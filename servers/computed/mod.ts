@@ -17,8 +17,3 @@ export { type WithOutputs, withOutputs } from "./outputs.ts";
 export { outputName, recipeName } from "./recipe_name.ts";
 export { memberNames, pathComputed, paths, type PathsOptions, pathTarget } from "./paths.ts";
 export { looksLikeRecipe, RECIPE_HEAD_BYTES } from "./recipe_text.ts";
-
-export type {
-  /** @deprecated Use `ComputedStat`. */
-  ComputedStat as Look,
-} from "./computed.ts";

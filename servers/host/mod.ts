@@ -7,8 +7,3 @@ export { kernelLocks } from "./kernel_locks.ts";
 export type { HostOptions } from "./tree.ts";
 export type { Handle } from "./handle.ts";
 export type { Dentry } from "./dentry.ts";
-
-export type {
-  /** @deprecated Use `Dentry`. */
-  Dentry as Place,
-} from "./dentry.ts";

@@ -15,9 +15,5 @@ export type { VolumeStore } from "./store.ts";
 export { type Amount, type Limiter, Usage } from "./tree/usage.ts";
 export { volume, type VolumeOptions, type VolumeServer } from "./volume.ts";
 
-export {
-  /** @deprecated Use `Dentry`. */
-  Dentry as Place,
-} from "./tree/dentry.ts";
 export { filesAt } from "./history/history.ts";
 export { inoAfter } from "./history/lineage.ts";

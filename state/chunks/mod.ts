@@ -16,8 +16,3 @@ export { PACK_BYTES, type PackMark, packName, Packs, PackWriter, writeBackAppend
 export { ChunkReader, type ChunkReaderOptions, Content } from "./chunk_reader.ts";
 export { type Change, type ChangedContent, recut } from "./recut.ts";
 export { type ChunkSink, ChunkStore, ContentBuilder } from "./chunk_store.ts";
-
-export type {
-  /** @deprecated Use `ChunkLocation`. */
-  ChunkLocation as ChunkPlace,
-} from "./chunk_index.ts";

@@ -9,8 +9,3 @@ export { LogReader, type LogRecord, type RecordsOptions } from "./log_reader.ts"
 export { PAYLOAD_MAX } from "./record.ts";
 export type { TornTail } from "./recovery.ts";
 export { spoolPath } from "./spools.ts";
-
-export type {
-  /** @deprecated Use `LogLocation`. */
-  LogLocation as LogPlace,
-} from "./log.ts";

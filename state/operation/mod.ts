@@ -9,9 +9,3 @@ export type { LeftFile, Logged, Span } from "./logged.ts";
 export type * from "./operation.ts";
 export { RECORD_TYPES } from "./operation.ts";
 export { FixedPacker, FixedUnpacker } from "./fixed_packer.ts";
-export {
-  /** @deprecated Use `FixedPacker`. */
-  FixedPacker as Packer,
-  /** @deprecated Use `FixedUnpacker`. */
-  FixedUnpacker as Unpacker,
-} from "./fixed_packer.ts";

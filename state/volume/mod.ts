@@ -42,8 +42,3 @@ export { VolumeStore } from "./volume_store.ts";
 export type { FetchSearch } from "./copies/on_demand.ts";
 
 export type { CacheStatus } from "./cache/content_cache.ts";
-
-export type {
-  /** @deprecated Use `VolumeWriterOptions`. */
-  VolumeWriterOptions as KeeperOptions,
-} from "./messages.ts";

@@ -26,12 +26,3 @@ export {
 } from "../copies/mod.ts";
 export { errorMessage } from "./error_message.ts";
 export { type Verified, verify } from "../verify/mod.ts";
-
-export type {
-  /** @deprecated Use `ExchangeRequest`. */
-  ExchangeRequest as Wish,
-} from "../copies/mod.ts";
-export type {
-  /** @deprecated Use `ExchangeEvent`. */
-  ExchangeEvent as Told,
-} from "../copies/mod.ts";
