@@ -1,4 +1,3 @@
-// @ts-nocheck Empty objects stand in for sessions.
 import assert from "node:assert/strict";
 import { SERIAL_XATTR } from "../../9p/client_only.ts";
 import { Serial } from "../../faces/fuse/current/serial.ts";

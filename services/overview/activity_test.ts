@@ -1,4 +1,3 @@
-// @ts-nocheck The generated facts have only the fields that a verdict reads.
 /** Activity never improves a verdict: a pending change removes no problem, and turns no failing exit code into 0. */
 import assert from "node:assert/strict";
 import * as fc from "fast-check";

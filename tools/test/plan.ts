@@ -66,7 +66,7 @@ const UNIT_CPU_SEC_MAX = 15;
 /** For a file whose tests are all skipped, which records no time. */
 const SKIPPED_CPU_SEC = 1;
 
-/** -A as in the launcher: what uses FFI can do anything. Types are checked once for all. */
+/** -A as in the launcher: what uses FFI can do anything. Only the source has its types checked. */
 const TEST_ARGS = ["test", "-A", "--no-check", "--cached-only", "--no-prompt"];
 
 /** The short tier starts its simulation of copies at one of so many seeds. */
@@ -100,7 +100,7 @@ export function partOf(jobs: readonly Job[], part: number, parts: number): reado
 function choose(sources: readonly string[], options: PlanOptions): Plan {
   const { tier, paths, history, bundled } = options;
   const tests = sources.filter((file) => file.endsWith("_test.ts"));
-  const checks = tier.checks ? checksOf(sources, tier, history) : [];
+  const checks = tier.checks ? checksOf(tier, history) : [];
   const isNamed = (file: string) => isWanted(file, paths);
   const features = tests.filter((file) => BUNDLED.some((place) => file.startsWith(place)));
   if (bundled) {
@@ -154,21 +154,20 @@ function shortTier(tests: readonly string[], checks: readonly Job[], options: Pl
   };
 }
 
-function checksOf(sources: readonly string[], tier: Tier, { commit }: History): Job[] {
+function checksOf(tier: Tier, { commit }: History): Job[] {
   const check = (name: string, cpuSec: number, ...args: string[]): Job => (
     { name, args, files: [], cpuSec, priority: "required", needsPrograms: false }
   );
   const copies = (cpuSec: number, options: string) =>
     check(`simulate-copies ${options}`, cpuSec, "task", "simulate-copies", ...options.split(" "));
   return [
+    check("types", 90, "task", "types"),
     ...tier === ALL
       ? [
-        check("types", 170, "check", "."),
         copies(300, "--first 1 --count 1000"),
         copies(300, "--first 1001 --count 1000"),
       ]
       : [
-        check("types of the source", 90, "check", ...sources.filter(isProduct)),
         copies(COPIES_SEC, `--first ${1 + lot(commit, "copies") % COPIES_SEEDS} --seconds ${COPIES_SEC}`),
       ],
     check("fmt", 25, "fmt", "--check"),
@@ -176,13 +175,6 @@ function checksOf(sources: readonly string[], tier: Tier, { commit }: History): 
     check("page", 15, "task", "static-page"),
     check("imports", 6, "run", "-A", "tools/imports.ts"),
   ];
-}
-
-/** Not a test, a benchmark or their helper, nor the page, which has the types of a browser. */
-function isProduct(file: string): boolean {
-  return !/^(tests|faces\/page\/app)\/|\/testing\/|_test\.ts$/.test(
-    file,
-  );
 }
 
 /** The longest come first. */

@@ -1,4 +1,3 @@
-// @ts-nocheck Empty objects stand in for inodes.
 import assert from "node:assert/strict";
 import { KnownNames } from "./known_names.ts";
 

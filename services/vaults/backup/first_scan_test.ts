@@ -1,4 +1,3 @@
-// @ts-nocheck A test needs no types.
 import assert from "node:assert/strict";
 import { until } from "../../../tests/support/slowness.ts";
 import { FOLDER, World } from "../exchange/testing/vaults.ts";

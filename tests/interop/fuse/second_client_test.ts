@@ -1,4 +1,3 @@
-// @ts-nocheck A test needs no types.
 /**
  * A mount that answers listings and missing names by itself must still see each change of another client as soon as that client
  * has its answer. A proxy holds the invalidations back, so that only the serial can tell the mount that it is behind.

@@ -1,4 +1,3 @@
-// @ts-nocheck A test needs no types.
 import assert from "node:assert/strict";
 import { duplexPair } from "../../../../lib/io/duplex_pair.ts";
 import { noise } from "../../../../tests/support/noise.ts";
