@@ -30,7 +30,7 @@ export function readAfterFetch(
   thrown: unknown,
   call: RequestContext,
 ): Promise<Uint8Array> {
-  const content = store.thin?.isOn && failed.content();
+  const content = store.thin.isOn && failed.content();
   // A small or newly written file can share chunks with a file of a thin folder.
   const takingBack = content && store.thin.takeBack(content, call.signal);
   if (takingBack) return takingBack.then(() => readAgain(store, failed, call));
@@ -83,10 +83,10 @@ export function fetchAround(
   call: RequestContext,
 ): Promise<void> | undefined {
   // Most volumes have no absent chunks, and most files are new.
-  if (!store.hasAbsent && !store.thin?.isOn) return undefined;
+  if (!store.hasAbsent && !store.thin.isOn) return undefined;
   const content = contents.settledContent(store);
   if (content === null || contents.isRewritten) return undefined;
-  const takingBack = store.thin?.isOn && store.thin.takeBack(content, call.signal);
+  const takingBack = store.thin.isOn && store.thin.takeBack(content, call.signal);
   if (takingBack) return takingBack;
   const from = Math.max(0, Math.min(start, contents.size) - AROUND_BYTES);
   const to = end + AROUND_BYTES;
@@ -105,7 +105,7 @@ export function readyToWrite(
 ): Promise<void> | undefined {
   const isSmall = Math.max(contents.size, range[1]) <= SMALL_FILE_BYTES;
   const waits = store.behind() ??
-    (writer.hasFetched ? undefined : store.cache?.roomToWrite(writer.call, isSmall));
+    (writer.hasFetched ? undefined : store.cache.roomToWrite(writer.call, isSmall));
   if (waits !== undefined) return waits;
   const fetched = fetchAround(store, contents, range, writer.call);
   writer.hasFetched ||= fetched !== undefined;

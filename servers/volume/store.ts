@@ -8,9 +8,9 @@ export interface StoredContent {
   read(offset: number, into: Uint8Array): number;
   /**
    * As SEEK_DATA and SEEK_HOLE: the first offset from `offset` on that is in data or in a hole, or else the
-   * size. Without it, the contents have no holes.
+   * size.
    */
-  seek?(whence: "data" | "hole", offset: number): number;
+  seek(whence: "data" | "hole", offset: number): number;
   /**
    * The memory addresses of these bytes, valid for this turn of the event loop: address, length, address,
    * length, …
@@ -26,7 +26,7 @@ export interface OpenWrites {
       settle(inos: readonly number[]): void;
       inTransaction(): number[];
       uses(): Map<number, FileUse>;
-      databases?(): string[];
+      databases(): string[];
     }
     | undefined;
   /** Called at a file's first write since its last version. */
@@ -40,7 +40,7 @@ export interface OpenWrites {
 
 /**
  * The part of a volume's store that the file server needs. Every method is synchronous unless it returns a
- * promise. The optional members came after the first releases, so a program's own store may lack them.
+ * promise.
  */
 export interface VolumeStore {
   readonly index: IndexReader;
@@ -55,10 +55,9 @@ export interface VolumeStore {
   /** Opens settled contents by their descriptor from the index. */
   openContent(content: Uint8Array): StoredContent;
   readonly hasAbsent: boolean;
-  /** Undefined for a store that has all contents. */
-  readonly mode?: StorageMode;
+  readonly mode: StorageMode;
   /** Whether `append` takes the operation `file`. */
-  readonly takesWholeFiles?: boolean;
+  readonly takesWholeFiles: boolean;
   /**
    * Whether a chunk that these bytes need is absent. With `withLists`, any of the content's chunk lists
    * counts too.
@@ -77,16 +76,16 @@ export interface VolumeStore {
   /** A promise that changes must wait for, if the index is too far behind the log. */
   behind(): Promise<void> | undefined;
   /** Resolves when the running merge of other replicas' changes is visible. Undefined if none is running. */
-  paused?(): Promise<void> | undefined;
-  readonly openWrites?: OpenWrites;
-  readonly cache?: {
+  paused(): Promise<void> | undefined;
+  readonly openWrites: OpenWrites;
+  readonly cache: {
     readonly isBounded: boolean;
     readonly isFull: boolean;
     /** A promise that a writer of contents must wait for while the bound is reached. */
     roomToWrite(call: { readonly signal: AbortSignal }, isSmallEdit: boolean): Promise<void> | undefined;
   };
   /** See `ThinVolume` in state/volume. */
-  readonly thin?: {
+  readonly thin: {
     readonly isOn: boolean;
     readonly reads: {
       read(
@@ -99,30 +98,25 @@ export interface VolumeStore {
     takeBack(content: Uint8Array, signal: AbortSignal): Promise<void> | undefined;
   };
   /** The name of the node behind each author of versions. Empty if the volume has no other replica. */
-  nodeNames?(): ReadonlyMap<string, string>;
+  nodeNames(): ReadonlyMap<string, string>;
   /** Resolves when the index has all operations so far. */
   caughtUp(): Promise<void>;
   /** Resolves when the index has caught up or is stuck. Undefined if it already has all operations. */
   lag(): Promise<void> | undefined;
   /** See `VolumeEvents` in state/volume. */
-  readonly events?: {
+  readonly events: {
     readonly renewed: Subscribers;
     readonly snapshot: Subscribers;
     readonly restored: Subscribers<[changed?: ReadonlySet<number>]>;
     readonly lost: Subscribers<[ino: number, number: number, reason: string]>;
   };
-  // A store without `events` gets the file server's listeners here.
-  onRenewed?: () => void;
-  onSnapshot?: () => void;
-  onRestored?: (changed?: ReadonlySet<number>) => void;
-  onLost?: (ino: number, number: number, reason: string) => void;
   /** The index may show changes from elsewhere that `events.restored` has not announced yet. */
   readonly isAhead: boolean;
   heldFiles: (() => number[]) | undefined;
   /** Counts the files whose changes are in no record yet, and the bytes written to them. */
-  unrecorded?: () => { files: number; bytes: number };
+  unrecorded: (() => { files: number; bytes: number }) | undefined;
   /** Whether writes stay in the log because settling them has failed. */
-  hasStuckWrites?: () => boolean;
+  hasStuckWrites: (() => boolean) | undefined;
   /** The total and the free space for contents, in bytes. */
   space(): { readonly bytes: number; readonly free: number };
 }

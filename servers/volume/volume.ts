@@ -93,7 +93,7 @@ export function volume(
     const eid = store.nextEid();
     const parent = dir.inode.ino;
     const fields = { ino, parent, eid, name, mode, uid, gid, flags, rdev, target };
-    const whole = creation.whole?.bytes.length && store.takesWholeFiles && !store.cache?.isFull
+    const whole = creation.whole?.bytes.length && store.takesWholeFiles && !store.cache.isFull
       ? creation.whole
       : undefined;
     checkTime(dir, whole?.atime);
@@ -127,7 +127,7 @@ export function volume(
 
   function fsync({ inode }: Dentry): Promise<void> {
     // A file without a name never reaches another replica.
-    if (inode.nlink > 0) store.openWrites?.synced(inode.ino);
+    if (inode.nlink > 0) store.openWrites.synced(inode.ino);
     return store.sync(inode.ino);
   }
 
@@ -245,7 +245,7 @@ export function volume(
     },
     lend: (dentry, _handle, offset, length) =>
       // An eviction may punch a hole under bytes that are still being sent.
-      tree.open.beforeReading(dentry) || store.cache?.isBounded
+      tree.open.beforeReading(dentry) || store.cache.isBounded
         ? undefined
         : dentry.inode.contents?.lend(offset, length),
     locks(dentry, handle, isLocked) {
@@ -281,7 +281,7 @@ export function volume(
     statfs({ inode }, { user }) {
       const local = store.space();
       // Programs ask before a large copy, and the vault's room is unknown.
-      const elsewhere = store.cache?.isBounded && local.free > 0 ? 2 ** 50 : 0;
+      const elsewhere = store.cache.isBounded && local.free > 0 ? 2 ** 50 : 0;
       const bytes = local.bytes + elsewhere;
       const free = local.free + elsewhere;
       const blocks = Math.floor(bytes / 4096);
@@ -322,14 +322,14 @@ function read(
   call: RequestContext,
 ): number | Promise<Uint8Array> {
   const contents = dentry.inode.contents!;
-  if (store.thin?.isOn && contents.isInThinFolder) {
+  if (store.thin.isOn && contents.isInThinFolder) {
     const buffer = new Uint8Array(into.byteLength);
     return awaitVersion(store, contents).then(async () => {
       const result = await read(store, dentry, offset, buffer, call);
       return typeof result === "number" ? buffer.subarray(0, result) : result;
     });
   }
-  if (store.thin?.isOn && contents.changes === 0) {
+  if (store.thin.isOn && contents.changes === 0) {
     const reading = readThin(
       store,
       contents.settledContent(store),

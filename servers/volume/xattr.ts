@@ -66,7 +66,7 @@ export function getxattr(
     if (!contents) return new Uint8Array();
     const content = contents.settledContent(tree.store);
     if (content && tree.store.lacks(content, 0, contents.size)) {
-      return new TextEncoder().encode(tree.store.cache?.isBounded ? "evicted" : "");
+      return new TextEncoder().encode(tree.store.cache.isBounded ? "evicted" : "");
     }
   }
   const value =

@@ -45,10 +45,10 @@ class Client {
   constructor(store: VolumeStore, random: Random) {
     this.#store = store;
     this.#random = random;
-    store.onSnapshot = () => {
+    store.events.snapshot.subscribe(() => {
       for (const ino of this.#written) this.#append("settle", { ino });
       this.#written.clear();
-    };
+    });
     store.heldFiles = () => [...this.#held];
   }
 

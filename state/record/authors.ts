@@ -97,11 +97,7 @@ export class Authors {
    * and changes nothing if it is invalid. `inspect` may reject the changes by throwing Malformed, and must
    * decide alike on every replica.
    */
-  accept(signed: SignedRecord, inspect?: Inspect): Incoming;
-  /** @deprecated The time of day no longer counts. */
-  accept(signed: SignedRecord, nowSec: number, inspect?: Inspect): Incoming;
-  accept(signed: SignedRecord, second?: Inspect | number, third?: Inspect): Incoming {
-    const inspect = (typeof second === "number" ? third : second) ?? (() => {});
+  accept(signed: SignedRecord, inspect: Inspect = () => {}): Incoming {
     const { record, hash } = signed;
     const { author, number, previous, seen, vouches } = record;
     const state = this.#states.get(author);

@@ -5,7 +5,6 @@
  * @module
  */
 export { Authors, type AuthorState, BadRecord, clockMax } from "./authors.ts";
-export { earliestTime, FUTURE_SEC_MAX } from "./format_5.ts";
 export {
   type Extensions,
   HASH_BYTES,

@@ -100,10 +100,3 @@ Deno.test("packSeen and unpackSeen are inverse", () => {
   const numbers = new Map([[author, 5], [seen, 2 ** 48 - 1]]);
   assertEquals(unpackSeen(packSeen(numbers)), numbers);
 });
-
-Deno.test("Authors.accept still takes a time before `inspect`, as it was first released", () => {
-  let inspected = 0;
-  const authors = new Authors([], [key.publicKey]);
-  authors.accept(signed(first), first.time, () => inspected++);
-  assertEquals(inspected, 1);
-});

@@ -57,12 +57,9 @@ export class ChunkRowsWriter extends ChunkRows {
   readonly absent: AbsentRows;
   /** An absent chunk has arrived. Emitted in the same transaction. */
   readonly found = new Subscribers<[row: FoundRow]>();
-  /** For programs that use the released interface: one listener for `found`. */
-  onFound: ((row: FoundRow) => void) | undefined;
 
   constructor(db: DatabaseSync) {
     super(db);
-    this.found.subscribe((row) => this.onFound?.(row));
     this.absent = new AbsentRows(db);
     this.#add = db.prepare(
       "INSERT OR REPLACE INTO chunk(id, pack, offset, length, keyId, sum) VALUES(?, ?, ?, ?, ?, ?)",

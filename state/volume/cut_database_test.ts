@@ -57,10 +57,12 @@ Deno.test("a failure while renewing the index is reported, and the next change i
   await withVolume(async (folder) => {
     const told: string[] = [];
     const store = await VolumeStore.open(folder, { onTrouble: (reason) => void told.push(reason) });
-    store.onRenewed = () => {
-      store.onRenewed = undefined;
+    let hasFailed = false;
+    store.events.renewed.subscribe(() => {
+      if (hasFailed) return;
+      hasFailed = true;
       throw new Error("disk I/O error");
-    };
+    });
     for (const name of ["one", "two"]) {
       mkdir(store, name);
       await store.caughtUp();

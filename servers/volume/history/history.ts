@@ -146,7 +146,7 @@ function encodeVersions(
     const all: FileVersions = { volume: name, ...found, versions };
     return new TextEncoder().encode(JSON.stringify(all));
   };
-  const isInDoubt = store.hasAbsent && (store.mode === undefined || mayHaveLost(store.mode));
+  const isInDoubt = store.hasAbsent && mayHaveLost(store.mode);
   return isInDoubt ? markAbsent(store, found.versions).then(encode) : encode(found.versions);
 }
 
@@ -238,7 +238,7 @@ function versionsOf(
   isVisible: (node: NodeRow) => boolean,
 ): Omit<FileVersions, "volume"> {
   const { past } = store.index;
-  const names = store.nodeNames?.() ?? new Map<string, string>();
+  const names = store.nodeNames();
   const versions = new Map<string, FileVersion>();
   /** Versions below this one may be incomplete, because some file hit ROWS_MAX. */
   let oldest = 0;

@@ -67,7 +67,7 @@ export async function momentsAt(
   let isCut = false;
   const lineage = followsRenames(user) ? lineageOf(store.index, names, () => isCut = true) : [];
   const records = await changingRecords(store, names, lineage, max);
-  const nodes = isFolder ? undefined : store.nodeNames?.();
+  const nodes = isFolder ? undefined : store.nodeNames();
   // A file has several records for one version of its contents.
   const moments = new Map<string | number, Moment>();
   for await (const kept of keptAmong(store, records.slice(0, max))) {

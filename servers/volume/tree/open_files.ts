@@ -71,7 +71,7 @@ export class OpenFiles {
     const open = this.#open.get(inode);
     if (!open?.descriptors.delete(descriptor) || open.descriptors.size > 0) return;
     this.#open.delete(inode);
-    if (open.isLocked) this.#tree.store.openWrites?.unlocked(inode.ino);
+    if (open.isLocked) this.#tree.store.openWrites.unlocked(inode.ino);
   }
 
   /** A lock on the file is about to be taken or released. Returns the answers if the engine must not grant it. */
@@ -79,7 +79,7 @@ export class OpenFiles {
     if (dentry.inode.contents === undefined) return undefined;
     this.#track(dentry, descriptor).isLocked = isLocked;
     if (isLocked()) return undefined;
-    this.#tree.store.openWrites?.unlocked(dentry.inode.ino);
+    this.#tree.store.openWrites.unlocked(dentry.inode.ino);
     return !dentry.removed && isInRemoteTransaction(this.#tree, dentry.parent, dentry.name)
       ? LOCKED_REMOTELY
       : undefined;
@@ -106,7 +106,7 @@ export class OpenFiles {
    * the file.
    */
   beforeReading({ inode }: Dentry): Promise<void> | undefined {
-    return this.#open.get(inode)?.isLocked?.() ? this.#tree.store.paused?.() : undefined;
+    return this.#open.get(inode)?.isLocked?.() ? this.#tree.store.paused() : undefined;
   }
 
   /**

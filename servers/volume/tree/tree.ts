@@ -89,16 +89,14 @@ export class VolumeTree {
       throw new NineError("EIO", "The volume has no root directory: run lux9 volume verify");
     }
     this.root = this.places.addRoot(new Inode(row));
-    if (store.openWrites) {
-      store.openWrites.files = {
-        settle: (inos) => {
-          for (const ino of inos) this.settle(this.#written.get(this.places.inode(ino)!)!.dentry);
-        },
-        inTransaction: () => this.open.inTransaction(),
-        databases: () => this.open.databases(),
-        uses: () => this.open.uses(),
-      };
-    }
+    store.openWrites.files = {
+      settle: (inos) => {
+        for (const ino of inos) this.settle(this.#written.get(this.places.inode(ino)!)!.dentry);
+      },
+      inTransaction: () => this.open.inTransaction(),
+      databases: () => this.open.databases(),
+      uses: () => this.open.uses(),
+    };
     for (const left of store.left) this.#resumeUnsettled(left);
     this.#usage = options.usage?.of(this);
     this.#listen(store);
@@ -112,24 +110,15 @@ export class VolumeTree {
       [...this.places.inodes()].flatMap(({ ino, holds }) => holds > 0 && ino !== ROOT_INO ? [ino] : []);
   }
 
-  #listen(store: VolumeStore): void {
-    const onRenewed = () => this.#onRenewed();
-    const onSnapshot = () => this.#settleAll();
-    const onRestored = (changed?: ReadonlySet<number>) => {
+  #listen({ events }: VolumeStore): void {
+    events.renewed.subscribe(() => this.#onRenewed());
+    events.snapshot.subscribe(() => this.#settleAll());
+    events.restored.subscribe((changed) => {
       if (changed === undefined) reload(this);
       else this.open.during(() => reload(this, changed));
       this.#usage?.reloaded(changed);
-    };
-    const onLost = (ino: number, number: number, reason: string) =>
-      this.places.inode(ino)?.contents?.lose(number, reason);
-    if (!store.events) {
-      Object.assign(store, { onRenewed, onSnapshot, onRestored, onLost });
-      return;
-    }
-    store.events.renewed.subscribe(onRenewed);
-    store.events.snapshot.subscribe(onSnapshot);
-    store.events.restored.subscribe(onRestored);
-    store.events.lost.subscribe(onLost);
+    });
+    events.lost.subscribe((ino, number, reason) => this.places.inode(ino)?.contents?.lose(number, reason));
   }
 
   now(): Timestamp {
@@ -164,7 +153,7 @@ export class VolumeTree {
     if (this.#written.has(dentry.inode)) return;
     this.places.pin(dentry);
     this.#written.set(dentry.inode, { dentry, since: this.#loggedBytes });
-    this.store.openWrites?.wrote(dentry.inode.ino);
+    this.store.openWrites.wrote(dentry.inode.ino);
   }
 
   /** Pins a dentry until the index has operation `number`. */
@@ -287,7 +276,7 @@ export class VolumeTree {
     const written = this.#written.get(inode);
     if (written === undefined) return;
     this.#written.delete(inode);
-    this.store.openWrites?.settled(inode.ino);
+    this.store.openWrites.settled(inode.ino);
     this.places.unpin(written.dentry);
   }
 

@@ -20,8 +20,6 @@ import { type Author, authorBytes, authorOf, type Changes, type DocId } from "..
 import { type Moment, momentSum, RecordTimes } from "../history/record_times.ts";
 import { statementsOf } from "../statements.ts";
 
-type Appended = [changes: readonly Changes[], vouches?: readonly Uint8Array[]];
-
 /** Above this many records, or bytes of changes, the oldest records are deleted. */
 export interface JournalBounds {
   readonly records: number;
@@ -91,11 +89,12 @@ export class Journal {
    * Appends the changes of transaction `seq`, made at `sec` seconds since 1970. `vouches` has the public keys
    * of newly admitted replicas, and goes into the first record.
    */
-  append(seq: number, sec: number, ...what: Appended): Entry[];
-  /** @deprecated The Lamport clock no longer bounds a record's time. */
-  append(seq: number, sec: number, clock: number, ...what: Appended): Entry[];
-  append(seq: number, sec: number, ...rest: Appended | [number, ...Appended]): Entry[] {
-    const [changes, vouches = []] = (typeof rest[0] === "number" ? rest.slice(1) : rest) as Appended;
+  append(
+    seq: number,
+    sec: number,
+    changes: readonly Changes[],
+    vouches: readonly Uint8Array[] = [],
+  ): Entry[] {
     this.#moments.add(seq, sec);
     for (const each of vouches) this.#sql.letIn.run(each, Math.floor(sec));
     return changes.map((each, i) => {

@@ -23,7 +23,7 @@ export interface OpenFiles {
   inTransaction(): number[];
   uses(): Map<number, FileUse>;
   /** The paths of the locked SQLite databases. */
-  databases?(): string[];
+  databases(): string[];
 }
 
 export interface OpenWritesOptions {

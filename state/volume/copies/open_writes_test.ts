@@ -21,6 +21,7 @@ class Volume implements Disposable {
     mock.timers.enable({ apis: ["setTimeout"] });
     mock.method(performance, "now", () => this.#nowMs);
     this.writes.files = {
+      databases: () => [],
       settle: (inos) => inos.forEach((ino) => this.settle(ino)),
       inTransaction: () => this.busy,
       uses: () => new Map(),
