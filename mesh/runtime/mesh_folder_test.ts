@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Operations, recoverySigner, recoveryText, signerOf } from "../membership/mod.ts";
-import { SimulatedDisk } from "../../state/disk/mod.ts";
+import { SimulatedDisk } from "../../state/disk/testing/simulated_disk.ts";
 import { MeshFolder } from "./mesh_folder.ts";
 import { StoredSettings } from "./stored_settings.ts";
 

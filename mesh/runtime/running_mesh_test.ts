@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { SimulatedDisk } from "../../state/disk/mod.ts";
+import { SimulatedDisk } from "../../state/disk/testing/simulated_disk.ts";
 import { eventually } from "../../tests/support/slowness.ts";
 import { MeshFolder } from "./mesh_folder.ts";
 import { RunningMesh } from "./running_mesh.ts";

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { type Disk, realDisk, seeded, SimulatedDisk } from "../disk/mod.ts";
+import { type Disk, realDisk, seeded } from "../disk/mod.ts";
+import { SimulatedDisk } from "../disk/testing/simulated_disk.ts";
 import { chunkStore, KEY, MemoryIndex, randomBytes } from "./testing/fixture.ts";
 import {
   ChunkReader,

@@ -1,7 +1,7 @@
 /** A disk that fails for a moment must not make chunks look unused, complete or durable. */
 import assert from "node:assert/strict";
 import { type ErrnoName, NineError } from "../../os/mod.ts";
-import { SimulatedDisk } from "../disk/mod.ts";
+import { SimulatedDisk } from "../disk/testing/simulated_disk.ts";
 import { CHUNK_MAX, type Packs } from "./mod.ts";
 import { chunkStore, randomBytes } from "./testing/fixture.ts";
 

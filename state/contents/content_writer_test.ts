@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { KEY, MemoryIndex, randomBytes } from "../chunks/testing/fixture.ts";
 import { decodeDescriptor } from "../chunks/mod.ts";
-import { type Disk, realDisk, seeded, SimulatedDisk } from "../disk/mod.ts";
+import { type Disk, realDisk, seeded } from "../disk/mod.ts";
+import { SimulatedDisk } from "../disk/testing/simulated_disk.ts";
 import { Log, LogReader } from "../log/mod.ts";
 import type { NodeRow } from "../store/mod.ts";
 import type { Span } from "../volume/mod.ts";

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { NineError } from "../../9p/mod.ts";
-import { type Disk, type DiskFile, readingDisk, realDisk, SimulatedDisk } from "./mod.ts";
+import { type Disk, type DiskFile, readingDisk, realDisk } from "./mod.ts";
+import { SimulatedDisk } from "./testing/simulated_disk.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 

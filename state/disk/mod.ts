@@ -1,5 +1,5 @@
 /**
- * A folder on a disk: the real one, and a simulated one that loses power.
+ * A folder on a disk, behind an interface, so that tests can put the disk of `testing/` in its place and cut its power.
  *
  * @module
  */
@@ -8,4 +8,3 @@ export { type Random, seeded } from "./random.ts";
 export { readingDisk, realDisk } from "./real.ts";
 export { DISK_FULL, diskFull, type Room, roomAt, roomForVersions } from "./room.ts";
 export { RoomBudget } from "./room_budget.ts";
-export { SimulatedDisk, type SimulatedDiskOptions } from "./simulated_disk.ts";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { S } from "../../9p/mod.ts";
 import { chunkIds, Cutter, gearTable } from "../chunks/mod.ts";
-import { seeded, SimulatedDisk } from "../disk/mod.ts";
+import { seeded } from "../disk/mod.ts";
+import { SimulatedDisk } from "../disk/testing/simulated_disk.ts";
 import { fastest } from "../testing/initial_volume.ts";
 import { PowerLossCopy } from "../testing/power_loss_copy.ts";
 import { PowerLossDisk } from "../testing/power_loss_disk.ts";

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { crc32 } from "node:zlib";
-import { realDisk, SimulatedDisk } from "../disk/mod.ts";
+import { realDisk } from "../disk/mod.ts";
+import { SimulatedDisk } from "../disk/testing/simulated_disk.ts";
 import { contents, fill, payloadOf } from "./testing/fixture.ts";
 import { Log, LogReader, PAYLOAD_MAX } from "./mod.ts";
 

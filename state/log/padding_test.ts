@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { seeded, SimulatedDisk } from "../disk/mod.ts";
+import { seeded } from "../disk/mod.ts";
+import { SimulatedDisk } from "../disk/testing/simulated_disk.ts";
 import { contents, fill, payloadOf } from "./testing/fixture.ts";
 import { Log, LogReader } from "./mod.ts";
 import { amount } from "../../tests/support/amount.ts";

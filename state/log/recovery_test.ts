@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
-import { type DiskFile, SimulatedDisk } from "../disk/mod.ts";
+import type { DiskFile } from "../disk/mod.ts";
+import { SimulatedDisk } from "../disk/testing/simulated_disk.ts";
 import { contents, fill, payloadOf } from "./testing/fixture.ts";
 import { Log, type LogDamage, LogReader } from "./mod.ts";
 import { amount } from "../../tests/support/amount.ts";

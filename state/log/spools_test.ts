@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { NineError } from "../../os/mod.ts";
-import { seeded, SimulatedDisk } from "../disk/mod.ts";
+import { seeded } from "../disk/mod.ts";
+import { SimulatedDisk } from "../disk/testing/simulated_disk.ts";
 import { payloadOf } from "./testing/fixture.ts";
 import { Log, type LogDamage, spoolPath } from "./mod.ts";
 import { SpoolReader } from "./spools.ts";

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { type Disk, realDisk, SimulatedDisk } from "../disk/mod.ts";
+import { type Disk, realDisk } from "../disk/mod.ts";
+import { SimulatedDisk } from "../disk/testing/simulated_disk.ts";
 import { DatabaseGuard } from "../guard/mod.ts";
 import { DATABASE, GUARD, LOG, PACKS } from "../volume/mod.ts";
 import { noteContents } from "../clone/absent_contents.ts";

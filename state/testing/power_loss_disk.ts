@@ -1,13 +1,6 @@
 import { join } from "node:path";
-import {
-  type Disk,
-  type DiskFile,
-  type OpenOptions,
-  type Random,
-  realDisk,
-  seeded,
-  type SimulatedDisk,
-} from "../disk/mod.ts";
+import { type Disk, type DiskFile, type OpenOptions, type Random, realDisk, seeded } from "../disk/mod.ts";
+import type { SimulatedDisk } from "../disk/testing/simulated_disk.ts";
 import { NineError } from "../../os/mod.ts";
 import { DATABASE, DATABASE_LOG } from "../volume/mod.ts";
 

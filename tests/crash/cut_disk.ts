@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { type Random, seeded } from "../../state/disk/mod.ts";
-import { SimulatedContent } from "../../state/disk/simulated_content.ts";
-import { SimulatedFolder } from "../../state/disk/simulated_folder.ts";
+import { SimulatedContent } from "../../state/disk/testing/simulated_content.ts";
+import { SimulatedFolder } from "../../state/disk/testing/simulated_folder.ts";
 import type { Step } from "./trace.ts";
 
 type Entry = SimulatedContent | SimulatedFolder<Entry>;

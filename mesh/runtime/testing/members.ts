@@ -1,5 +1,5 @@
 import { admit, invite, joinRequest, recoverySigner, recoveryText, type Role } from "../../membership/mod.ts";
-import { SimulatedDisk } from "../../../state/disk/mod.ts";
+import { SimulatedDisk } from "../../../state/disk/testing/simulated_disk.ts";
 import { StoredMembership } from "../stored_membership.ts";
 import { MeshFolder } from "../mesh_folder.ts";
 

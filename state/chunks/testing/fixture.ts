@@ -1,4 +1,5 @@
-import { type Disk, type Random, seeded, SimulatedDisk } from "../../disk/mod.ts";
+import { type Disk, type Random, seeded } from "../../disk/mod.ts";
+import { SimulatedDisk } from "../../disk/testing/simulated_disk.ts";
 import {
   type ChunkLocation,
   ChunkReader,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { SimulatedDisk } from "../../disk/mod.ts";
+import { SimulatedDisk } from "../../disk/testing/simulated_disk.ts";
 import { Log } from "../../log/mod.ts";
 import type { FreeSpace } from "./free_space.ts";
 import { LogWriter } from "./log_writer.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { SimulatedDisk } from "./mod.ts";
+import { SimulatedDisk } from "./simulated_disk.ts";
 
 const SIZE = 16384;
 

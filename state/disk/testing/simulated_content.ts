@@ -1,4 +1,4 @@
-import type { Random } from "./random.ts";
+import type { Random } from "../random.ts";
 
 /** A write or, without `bytes`, a resize to `size`. */
 interface Change {

@@ -1,6 +1,6 @@
-import type { Disk, DiskFile, OpenOptions } from "./disk.ts";
-import { NineError } from "../../os/mod.ts";
-import { type Random, seeded } from "./random.ts";
+import type { Disk, DiskFile, OpenOptions } from "../disk.ts";
+import { NineError } from "../../../os/mod.ts";
+import { type Random, seeded } from "../random.ts";
 import { SimulatedContent } from "./simulated_content.ts";
 import { SimulatedFolder } from "./simulated_folder.ts";
 
