@@ -8,7 +8,6 @@ export type { AuditEntry, Auditor } from "./auditor.ts";
 export type { BorrowRequest, Borrows, Loan } from "./borrows/mod.ts";
 export { type ChangeEvent, Events, type View } from "./events.ts";
 export { type MountOptions, Namespace, type Order } from "./namespace.ts";
-export { checkChange, permits, Want } from "./permission.ts";
 export { namesOf, type Owner } from "./tree.ts";
 export { unlistedServers } from "./union_listing.ts";
 

@@ -67,19 +67,19 @@ export const LIMITS: readonly (readonly [string, string, string])[] = [
   ["docs/examples", "9p sdk servers namespace", "an example uses the public interface"],
 ];
 
-/** Imported past their folder's mod.ts, since all of the folder would slow the start of a command, a Worker or an idle node, or since that mod.ts is public. */
+/** Imported past their folder's mod.ts, since all of the folder would slow the start of a command, a Worker or an idle node, or since that mod.ts is public, as that of 9p/ is. */
 export const SIDE_DOORS: readonly string[] = `
   lib/saves/removals.ts policies/text/withdrawn.ts
   9p/client_only.ts 9p/name_bytes.ts 9p/qid.ts servers/computed/xattrs.ts servers/host/mounts/mount_table.ts
   lib/supervisor/confine/for_sandbox.ts lib/supervisor/confine/schema.ts lib/supervisor/swap_step.ts os/libc/libc.ts os/libc/cached_inode.ts os/libc/file_use.ts
   os/libc/disk_space.ts
   9p/client/copy/keep.ts 9p/client/copy/side.ts services/vaults/archive/entry.ts services/vaults/archive/parts.ts services/vaults/buckets.ts
-  services/vaults/archive/restore_shortage.ts services/vaults/other_keys.ts state/volume/copies/cloning_folder.ts state/store/edge_row.ts state/store/noted_purges.ts
+  services/vaults/archive/restore_shortage.ts services/vaults/other_keys.ts state/volume/copies/cloning_folder.ts state/store/noted_purges.ts
   services/vaults/archive/restored_entry.ts services/vaults/archive/save_rights.ts
   translators/sdk/script/places.ts servers/volume/absent_contents.ts state/volume/cache/cache_settings.ts
-  servers/volume/append_chunks.ts state/store/file_use.ts state/store/ino_at.ts state/store/sqlite_files.ts state/volume/for_worker.ts
-  servers/computed/lengths.ts servers/volume/history/moments.ts state/store/absent_rows.ts translators/manifest/manifest.ts
-  state/chunks/chunk_index.ts state/external/leaves.ts state/store/thin_rows.ts state/volume/thin_jobs.ts state/store/unfinished_copies.ts state/store/growing_mark.ts
+  state/store/file_use.ts state/store/ino_at.ts state/store/sqlite_files.ts state/volume/for_worker.ts
+  servers/volume/history/moments.ts state/store/absent_rows.ts translators/manifest/manifest.ts
+  state/external/leaves.ts state/store/thin_rows.ts state/store/unfinished_copies.ts state/store/growing_mark.ts
   translators/compute/key.ts translators/compute/runs/labels.ts translators/compute/runs/without_node.ts
-  translators/recipe/exclusion.ts translators/recipe/glob.ts translators/recipe/naming.ts`
+ `
   .trim().split(/\s+/);

@@ -3,17 +3,10 @@
  *
  * @module
  */
-export {
-  type Computed,
-  type ComputedStat,
-  JOB_NAME,
-  type Opened,
-  REFUSED_NAME,
-  type Resolvable,
-  STDIN_NAME,
-} from "./computed.ts";
+export { type Computed, JOB_NAME, REFUSED_NAME, type Resolvable, STDIN_NAME } from "./computed.ts";
 export { EXPLAIN_XATTR, MAKE_XATTR, NOTES_XATTR, SOURCES_XATTR } from "./xattrs.ts";
 export { type WithOutputs, withOutputs } from "./outputs.ts";
 export { outputName, recipeName } from "./recipe_name.ts";
-export { memberNames, pathComputed, paths, type PathsOptions, pathTarget } from "./paths.ts";
+export { memberNames, pathComputed, paths, pathTarget } from "./paths.ts";
 export { looksLikeRecipe, RECIPE_HEAD_BYTES } from "./recipe_text.ts";
+export { type StatMode, withLengths } from "./lengths.ts";

@@ -3,5 +3,5 @@
  *
  * @module
  */
-export { Feed, jsonLine } from "./feed.ts";
-export { type ErrorLine, type EventLine, type Log, log, type LogOptions, type StoredLog } from "./log.ts";
+export { Feed } from "./feed.ts";
+export { type Log, log, type StoredLog } from "./log.ts";

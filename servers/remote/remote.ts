@@ -62,7 +62,7 @@ export interface RemoteOptions extends LinkOptions {
   readonly showsOtherNodes?: boolean;
 }
 
-/** The open files behind a remote's server, for `Handover`. They are no part of the public interface. */
+/** The open files behind a remote's server, for `Handover`. */
 export const openFilesOf = new WeakMap<Remote["server"], OpenFiles>();
 
 /** How long after a disconnection opening or listing the root waits, so that `find /` goes on. */

@@ -3,4 +3,4 @@
  *
  * @module
  */
-export { type Exchange, type Exchanges, exchangeServer } from "./sync.ts";
+export { exchangeServer } from "./sync.ts";

@@ -134,8 +134,7 @@ export class Contents {
     if (offset >= size) return undefined;
     const inBase = (at: number): number => {
       if (content === null || at >= baseEnd) return whence === "hole" ? at : size;
-      const found = (this.#base ??= store.openContent(content)).seek(whence, at) ??
-        (whence === "data" ? at : baseEnd);
+      const found = (this.#base ??= store.openContent(content)).seek(whence, at);
       return found < baseEnd ? found : whence === "hole" ? baseEnd : size;
     };
     let at = inBase(offset);

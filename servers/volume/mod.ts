@@ -10,10 +10,10 @@ export { withDifferences } from "./history/differences.ts";
 export { Dentry } from "./tree/dentry.ts";
 export { presentPaths } from "./history/present_paths.ts";
 export { snapshots } from "./history/snapshots.ts";
-export type { Logged } from "../../state/operation/mod.ts";
 export type { VolumeStore } from "./store.ts";
-export { type Amount, type Limiter, Usage } from "./tree/usage.ts";
+export { type Amount, Usage } from "./tree/usage.ts";
 export { volume, type VolumeOptions, type VolumeServer } from "./volume.ts";
 
 export { filesAt } from "./history/history.ts";
 export { inoAfter } from "./history/lineage.ts";
+export { appendChunks } from "./append_chunks.ts";

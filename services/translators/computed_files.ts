@@ -6,10 +6,11 @@ import {
   paths,
   pathTarget,
   type Resolvable,
+  type StatMode,
+  withLengths,
   type WithOutputs,
   withOutputs,
 } from "../../servers/computed/mod.ts";
-import { type StatMode, withLengths } from "../../servers/computed/lengths.ts";
 import { besides, type CtlFile, type CtlOptions } from "../../servers/ctl/mod.ts";
 import type { Output, Peers, UnseenNote } from "../../translators/compute/mod.ts";
 import type { CallerTerms } from "../../translators/engine/mod.ts";

@@ -5,4 +5,3 @@
  * @module
  */
 export { automerge, loadWithChanges } from "./automerge_document.ts";
-export { mergeText } from "../text/mod.ts";

@@ -7,7 +7,7 @@ import type { Usage, UsageReport } from "../volume/mod.ts";
 import { ContentTally } from "./content_tally.ts";
 import { keptForCopies, pastRows } from "./file_rows.ts";
 import { filesInHistory, namesInHistory, NOW } from "./names_in_history.ts";
-import { isExternal } from "../chunks/chunk_index.ts";
+import { isExternal } from "../chunks/mod.ts";
 import { isKept, isThin, ThinRows } from "../store/thin_rows.ts";
 
 const ENTRIES_MAX = 10_000;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-export type { Disk, DiskFile, DiskMapping, DiskStat, OpenOptions } from "./disk.ts";
+export type { Disk, DiskFile, DiskMapping, OpenOptions } from "./disk.ts";
 export { type Random, seeded } from "./random.ts";
 export { readingDisk, realDisk } from "./real.ts";
 export { DISK_FULL, diskFull, type Room, roomAt, roomForVersions } from "./room.ts";

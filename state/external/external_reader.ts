@@ -1,7 +1,6 @@
 import { DatabaseSync } from "node:sqlite";
 import { ignoreErrnoSync, NineError } from "../../os/mod.ts";
-import { isExternal } from "../chunks/chunk_index.ts";
-import { chunkIds, type ChunkLocation, type IdOf } from "../chunks/mod.ts";
+import { chunkIds, type ChunkLocation, type IdOf, isExternal } from "../chunks/mod.ts";
 import { DATABASE } from "../guard/mod.ts";
 import { ChunkRows, metaOf } from "../store/mod.ts";
 import { isKept, type ThinFile, ThinRows } from "../store/thin_rows.ts";

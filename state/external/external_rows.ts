@@ -1,5 +1,5 @@
 import type { DatabaseSync, StatementSync } from "node:sqlite";
-import { isExternal } from "../chunks/chunk_index.ts";
+import { isExternal } from "../chunks/mod.ts";
 import { entriesOf } from "../ingest/mod.ts";
 import type { Span } from "../operation/mod.ts";
 import { type ChunkRowsWriter, statementsOf } from "../store/mod.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-export { isExternal } from "../chunks/chunk_index.ts";
+export { isExternal } from "../chunks/mod.ts";
 export { ExternalReader, ExternalReaderOfVolume } from "./external_reader.ts";
 export { ExternalRows, pinPrefix } from "./external_rows.ts";
 export { type Leaf, leavesOf } from "./leaves.ts";

@@ -3,9 +3,8 @@
  *
  * @module
  */
-export { decode, encode, type Encoded } from "./encode.ts";
+export { decode, encode } from "./encode.ts";
 export { Extents, type ExtentSource } from "./extents.ts";
 export type { LeftFile, Logged, Span } from "./logged.ts";
 export type * from "./operation.ts";
-export { RECORD_TYPES } from "./operation.ts";
 export { FixedPacker, FixedUnpacker } from "./fixed_packer.ts";

@@ -5,15 +5,7 @@
  * @module
  */
 export { Authors, type AuthorState, BadRecord, clockMax } from "./authors.ts";
-export {
-  type Extensions,
-  HASH_BYTES,
-  hashOf,
-  type Record,
-  RECORD_BYTES_MAX,
-  type Seen,
-  type SignedRecord,
-} from "./record.ts";
+export { HASH_BYTES, hashOf, type Record, RECORD_BYTES_MAX, type Seen, type SignedRecord } from "./record.ts";
 export {
   packExtensions,
   packRecord,

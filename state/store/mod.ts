@@ -4,15 +4,10 @@
  * @module
  */
 export { ChangeReader, type Named, type Span } from "./history/change_reader.ts";
-export { type ChunkRow, ChunkRows, ChunkRowsWriter } from "./chunk_rows.ts";
-export { type AbsentRow, AbsentRows, type FoundRow, PURGED } from "./absent_rows.ts";
-export {
-  type CopyRow,
-  ReplicaRows,
-  ReplicaRows as Copies,
-  type StatementRow,
-} from "./copies/replica_rows.ts";
-export { copiesSeen, type CopySeen } from "./copies/copies_seen.ts";
+export { ChunkRows, ChunkRowsWriter } from "./chunk_rows.ts";
+export { AbsentRows, type FoundRow, PURGED } from "./absent_rows.ts";
+export { ReplicaRows, type StatementRow } from "./copies/replica_rows.ts";
+export type { CopySeen } from "./copies/copies_seen.ts";
 export {
   type Difference,
   differences,
@@ -20,48 +15,18 @@ export {
   sameBytes,
   sameContents,
 } from "./history/difference.ts";
-export type { EdgeRow } from "./edge_row.ts";
+export { checkEdge, type EdgeRow } from "./edge_row.ts";
 export { IndexReader } from "./index_reader.ts";
-export {
-  KEPT,
-  packKept,
-  type RetainedHistory,
-  type RetainedHistory as Kept,
-  unpackKept,
-} from "./history/retained_history.ts";
-export {
-  type NameTarget,
-  type NameTarget as Led,
-  type PastNode,
-  PastReader,
-  type SnapshotRow,
-} from "./history/past_reader.ts";
+export { KEPT, packKept, unpackKept } from "./history/retained_history.ts";
+export { type NameTarget, type PastNode, PastReader, type SnapshotRow } from "./history/past_reader.ts";
 export { type EdgeFound, IndexWriter } from "./index_writer.ts";
-export {
-  checkJournal,
-  type Entry,
-  Journal,
-  JOURNAL_BOUNDS,
-  type JournalBounds,
-  type Writer,
-} from "./documents/journal.ts";
-export { RecordTimes, RecordTimes as Moments } from "./history/record_times.ts";
+export { checkJournal, Journal, type JournalBounds } from "./documents/journal.ts";
+export { RecordTimes } from "./history/record_times.ts";
 export { type Extent, StoredDocuments } from "./documents/stored_documents.ts";
 export { type TreeEdgeColumns, treeRecords, unpackTreeEdge, unpackTreeNode } from "./documents/tree_rows.ts";
 export { SqliteTreeIndex } from "./documents/sqlite_tree_index.ts";
-export {
-  type SyncState,
-  type SyncState as Known,
-  syncStateIn,
-  syncStateIn as knownIn,
-} from "./copies/sync_state.ts";
-export {
-  type DatabaseState,
-  type DatabaseState as Standing,
-  databaseStateOf,
-  databaseStateOf as standingOf,
-  volumeIdIn,
-} from "./copies/database_state.ts";
+export { type SyncState, syncStateIn } from "./copies/sync_state.ts";
+export { databaseStateOf, volumeIdIn } from "./copies/database_state.ts";
 export {
   edgeSum,
   isDirectory,
@@ -74,13 +39,13 @@ export {
   xattrSum,
 } from "./node_row.ts";
 export { columnsOf, packRows, RowsReader, type Value } from "./rows_stream.ts";
-export { UntrimmedDocuments, UntrimmedDocuments as Untrimmed } from "./documents/untrimmed_documents.ts";
+export { UntrimmedDocuments } from "./documents/untrimmed_documents.ts";
 export { believedSec, mayBeBehind, recordsByAge } from "./copies/wrong_clock.ts";
 export { fileContents, metaOf, nodesIn, rowsOf, run, transaction } from "./queries.ts";
-export { FORMAT, formatInUse, formatOf, HELD_FORMAT_VARIABLE, openDatabase } from "./schema.ts";
+export { FORMAT, formatOf, HELD_FORMAT_VARIABLE, openDatabase } from "./schema.ts";
 export { statementsOf } from "./statements.ts";
 export { lostName, newConflictName, ownAuthor } from "./conflict_name.ts";
-export { type MeshNames, nodeNames } from "./copies/node_names.ts";
+export { nodeNames } from "./copies/node_names.ts";
 export type { FileUse, HeldFiles } from "./file_use.ts";
 export {
   type Companion,

@@ -4,17 +4,12 @@
  *
  * @module
  */
-export {
-  type Acknowledged,
-  acknowledged,
-  type AcknowledgedOptions,
-  type RegisteredCopy,
-} from "./acknowledged.ts";
+export { acknowledged } from "./acknowledged.ts";
 export { contentsIn } from "./chunks/contents.ts";
 export { chunkName, type Demand, Demands, type DemandStore, Peer, type Unmet } from "./chunks/demands.ts";
 export { Fetching } from "./chunks/fetching.ts";
 export { Serving } from "./chunks/serving.ts";
-export { checkAll, type Checked, type CheckOptions, type Split } from "./record_check.ts";
+export { checkAll } from "./record_check.ts";
 export {
   type Message,
   MESSAGE_BYTES_MAX,
@@ -22,18 +17,16 @@ export {
   PROTOCOL,
   unpackMessage,
 } from "./protocol/messages.ts";
-export type { Ending, Moved, Summary, Whose } from "./outcome.ts";
+export type { Ending, Summary } from "./outcome.ts";
 export type { Refused } from "./protocol/refused.ts";
 export { Session, type SessionLimits } from "./session.ts";
 export {
   isNewer,
-  isSigned,
   packStatement,
   sign,
   speakerOf,
   type Statement,
-  STATEMENT_BYTES_MAX,
   unpackStatement,
 } from "./protocol/statement.ts";
 export type { Packed, Page, Piece, Self, Stored, SyncStore } from "./protocol/sync_store.ts";
-export type { Head, Numbers, Vector } from "./protocol/vector.ts";
+export type { Head, Numbers } from "./protocol/vector.ts";

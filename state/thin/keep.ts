@@ -7,7 +7,7 @@ import { LiveIds } from "../collect/mod.ts";
 import { roomAt } from "../disk/mod.ts";
 import { cPath, isExternal, type Leaf } from "../external/mod.ts";
 import { KEPT_DIRECTORY, OWN_ROOT, type ThinFile } from "../store/thin_rows.ts";
-import type { KeptContents } from "../volume/thin_jobs.ts";
+import type { KeptContents } from "../volume/mod.ts";
 import { batchesOf, bytesIn, type Steps, type ThinParts } from "./parts.ts";
 import { storeChunks } from "./take_back.ts";
 

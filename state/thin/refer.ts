@@ -1,7 +1,7 @@
 import { CHUNK_MAX, decodeDescriptor } from "../chunks/mod.ts";
 import { type Leaf, leavesOf } from "../external/mod.ts";
 import { isKept, type ThinFile } from "../store/thin_rows.ts";
-import type { SyncedFile } from "../volume/thin_jobs.ts";
+import type { SyncedFile } from "../volume/mod.ts";
 import { roomAt } from "../disk/mod.ts";
 import { releaseKept } from "./keep.ts";
 import { STEP_CHUNKS, type Steps, type ThinParts } from "./parts.ts";

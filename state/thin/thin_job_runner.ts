@@ -1,7 +1,7 @@
 import { NineError } from "../../os/mod.ts";
 import type { ExternalSweep } from "../collect/mod.ts";
 import { isThin } from "../store/thin_rows.ts";
-import type { ThinJobs, ThinStep, ThinStepResult } from "../volume/thin_jobs.ts";
+import type { ThinJobs, ThinStep, ThinStepResult } from "../volume/mod.ts";
 import { keep } from "./keep.ts";
 import type { Steps, ThinParts } from "./parts.ts";
 import { protect } from "./pins.ts";

@@ -10,21 +10,17 @@
  * @module
  */
 export {
-  type AttributeGroup,
   type Attributes,
-  type AttributesRecord,
   type Author,
   AUTHOR_BYTES,
   authorBytes,
   authorOf,
   BadDocument,
-  type Base,
   compareBytes,
   compareStamps,
   conflictName,
   type Content,
   creatorOf,
-  DESCRIPTOR_BYTES_MAX,
   directoryOf,
   type DocId,
   type DocumentCore,
@@ -32,42 +28,28 @@ export {
   type Documents,
   type Dot,
   type Facts,
-  isName,
   isOnlyIn,
   type Key,
-  KEY_BYTES_MAX,
   keyOf,
-  type KeyParts,
   type Kind,
   lostName,
   Malformed,
   MemoryDocuments,
-  NAME_BYTES_MAX,
   newestIn,
   type NodeId,
   nodeId,
-  numberOf,
   Packer,
   packPuts,
   packValue,
-  parseAuthor,
   parseDocId,
   parseKey,
   parseNodeId,
   parseVersionId,
-  PAYLOAD_BYTES_MAX,
-  payloadOf,
-  PRINCIPAL_BYTES_MAX,
-  type Problem,
   type Put,
   Renaming,
   reroot,
   ROOT,
   type Slot,
-  type Stamp,
-  TARGET_BYTES_MAX,
-  type Time,
-  TOUCHED_KEY,
   type TreeDocument,
   Unpacker,
   unpackPuts,
@@ -76,23 +58,16 @@ export {
   type Version,
   type VersionId,
   versionId,
-  XATTR_BYTES_MAX,
 } from "../entries/mod.ts";
 export { indexTree } from "./index_tree.ts";
-export { edgeKeyOf, MemoryIndex } from "./memory_index.ts";
+export { MemoryIndex } from "./memory_index.ts";
 export type { At } from "./writing/node_writer.ts";
 export type { Changes } from "./writing/open_batch.ts";
-export type { EdgeKey, EdgeRow, NodeRow, RowChanges, TreeIndex } from "./rows.ts";
+export type { EdgeRow, NodeRow, RowChanges, TreeIndex } from "./rows.ts";
 export { matcher } from "./globs.ts";
-export { MERGE_DEFAULT, MergeRules } from "./merge_rules.ts";
+export { MergeRules } from "./merge_rules.ts";
 export { isMergeable, MERGE_BYTES_MAX, mergeableText } from "./mergeable.ts";
-export { type ShownNode, type ShownTree, shownTree } from "./shown_tree.ts";
+export { type ShownNode, shownTree } from "./shown_tree.ts";
 export type { Merger, MergeRequest } from "./node_state.ts";
 export { type Updated, View } from "./view.ts";
-export {
-  type Batch,
-  type Incoming,
-  type Received,
-  TreeWriter,
-  type WriterOptions,
-} from "./writing/writer.ts";
+export { type Incoming, TreeWriter } from "./writing/writer.ts";

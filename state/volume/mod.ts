@@ -42,3 +42,4 @@ export { VolumeStore } from "./volume_store.ts";
 export type { FetchSearch } from "./copies/on_demand.ts";
 
 export type { CacheStatus } from "./cache/content_cache.ts";
+export type { KeptContents, SyncedFile, ThinJobs, ThinStep, ThinStepResult } from "./thin_jobs.ts";

@@ -5,7 +5,6 @@
  */
 export {
   type Cloned,
-  type CloneOptions,
   type CloneProgress,
   type Holder,
   type Holders,
@@ -14,15 +13,6 @@ export {
   type Source,
 } from "../clone/mod.ts";
 export type { Conflict } from "../documents/mod.ts";
-export {
-  CONTENTS,
-  type ContentsChoice,
-  type ExchangeEvent,
-  type ExchangeRequest,
-  type Next,
-  nextStep,
-  STATE,
-  type Step,
-} from "../copies/mod.ts";
+export { type ContentsChoice, type ExchangeEvent, type ExchangeRequest, nextStep } from "../copies/mod.ts";
 export { errorMessage } from "./error_message.ts";
 export { type Verified, verify } from "../verify/mod.ts";

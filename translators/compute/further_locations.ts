@@ -1,5 +1,5 @@
 import { NineError, Qt } from "../../9p/mod.ts";
-import { isGlob, literal, partsOf } from "../recipe/glob.ts";
+import { isGlob, literal, partsOf } from "../recipe/mod.ts";
 import { findLocations, type InputLocation, type Search } from "./input_locations.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 

@@ -1,8 +1,17 @@
 import { type Entry, Errno, type FileServer, NineError, Qt, type RequestContext } from "../../9p/mod.ts";
 import { errnoOf, ignoreErrno } from "../../os/mod.ts";
-import { ANY_DEPTH, FILES_MAX, fits, isGlob, literal, readings } from "../recipe/mod.ts";
-import type { Exclusion } from "../recipe/exclusion.ts";
-import { matcherOf, noMatchText, partsOf } from "../recipe/glob.ts";
+import {
+  ANY_DEPTH,
+  type Exclusion,
+  FILES_MAX,
+  fits,
+  isGlob,
+  literal,
+  matcherOf,
+  noMatchText,
+  partsOf,
+  readings,
+} from "../recipe/mod.ts";
 import { COPIES_RECORD, type DotFiles } from "./dot_files.ts";
 import type { LinkedFolders } from "./linked_folders.ts";
 

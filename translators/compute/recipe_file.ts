@@ -2,8 +2,7 @@ import { Errno, errnoOf, type MaybePromise, NineError, type RequestContext, then
 import { always, recover } from "../../lib/async/maybe_promise.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
-import { Exclusion } from "../recipe/exclusion.ts";
-import { type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
+import { Exclusion, type Recipe, RECIPE_BYTES_MAX } from "../recipe/mod.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import type { Request } from "./output.ts";
 import type { Outputs } from "./outputs.ts";

@@ -1,7 +1,6 @@
 import { type MaybePromise, namesOf, NineError, Qt, type RequestContext, then } from "../../9p/mod.ts";
 import type { Stage } from "../pipeline/mod.ts";
-import { FILES_MAX } from "../recipe/mod.ts";
-import { noMatchText, partsOf } from "../recipe/glob.ts";
+import { FILES_MAX, noMatchText, partsOf } from "../recipe/mod.ts";
 import { cachedStat, readsEverything } from "./cached_stat.ts";
 import { identityOf } from "./inputs/stored_input.ts";
 import { stepsOf } from "./runs/steps.ts";

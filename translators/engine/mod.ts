@@ -3,19 +3,7 @@
  *
  * @module
  */
-export { type EngineStatus, WasmEngine, type WasmEngineOptions } from "./wasm_engine.ts";
+export { WasmEngine } from "./wasm_engine.ts";
 export { failedResult, failure } from "./failure.ts";
-export { findLibrary, WASMTIME_HOW, WASMTIME_VERSION } from "../wasmtime/mod.ts";
-export type {
-  CallerTerms,
-  FailureReason,
-  Limits,
-  ModuleSource,
-  OutputPlan,
-  Preopen,
-  RunFailure,
-  RunRequest,
-  RunResult,
-  Sharers,
-  Stdin,
-} from "./run.ts";
+export { findLibrary, WASMTIME_VERSION } from "../wasmtime/mod.ts";
+export type { CallerTerms, FailureReason, Preopen, RunRequest, RunResult, Stdin } from "./run.ts";

@@ -3,11 +3,9 @@
  *
  * @module
  */
-export { millisecondsOf } from "./amounts.ts";
 export {
   type Capability,
   defaultManifest,
-  type Limits,
   LIMITS_DEFAULT,
   type Manifest,
   manifestJsonSchema,

@@ -5,16 +5,11 @@
  *
  * @module
  */
-export type { Clock, RunClockOptions } from "./clock.ts";
 export { RunClock } from "./clock.ts";
 export type { Input, Output } from "./descriptor.ts";
-export { IO_BYTES_MAX } from "./descriptor.ts";
-export { DESCRIPTORS_MAX } from "./descriptors.ts";
-export { Errno, type ErrnoName } from "./errno.ts";
 export type { FileInput } from "./file_input.ts";
-export type { WasiFunction, WasmType } from "./function.ts";
+export type { WasiFunction } from "./function.ts";
 export { WASI_FUNCTIONS, WASI_MODULE } from "./functions.ts";
-export type { GuestMemory } from "./memory.ts";
-export { type Preopen, type Randomness, type WasiOptions, WasiProcess } from "./process.ts";
+export { type Preopen, type WasiOptions, WasiProcess } from "./process.ts";
 export { ChaCha20, SEED_BYTES } from "./random.ts";
 export { WasiExit, WasiStop } from "./stop.ts";

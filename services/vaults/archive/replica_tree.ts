@@ -13,9 +13,9 @@ import {
 } from "../../../state/chunks/mod.ts";
 import { readingDisk } from "../../../state/disk/mod.ts";
 import { DATABASE, PACKS } from "../../../state/guard/mod.ts";
-import { checkEdge } from "../../../state/store/edge_row.ts";
 import {
   ChangeReader,
+  checkEdge,
   ChunkRows,
   isPartName,
   KEPT,

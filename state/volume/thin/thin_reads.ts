@@ -2,8 +2,7 @@ import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { freeNow } from "../../../lib/free_now.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
-import { isExternal } from "../../chunks/chunk_index.ts";
-import { type ChunkLocation, type ChunkReader, decodeDescriptor } from "../../chunks/mod.ts";
+import { type ChunkLocation, type ChunkReader, decodeDescriptor, isExternal } from "../../chunks/mod.ts";
 import { type Leaf, leavesOf } from "../../external/leaves.ts";
 
 const BLOCK_BYTES = 1 << 20;

@@ -1,7 +1,6 @@
 import { NineError, Qt } from "../../../9p/mod.ts";
 import { ignoreErrno, isWithin } from "../../../os/mod.ts";
-import { Naming } from "../../recipe/naming.ts";
-import { noMatchText } from "../../recipe/glob.ts";
+import { Naming, noMatchText } from "../../recipe/mod.ts";
 import { LinkedFolders } from "../linked_folders.ts";
 import type { Request } from "../output.ts";
 import { findLocations, type NamedLocation, nameIn, type Search } from "../input_locations.ts";

@@ -1,5 +1,4 @@
-import { ANY_DEPTH, literal } from "../../recipe/mod.ts";
-import { matcherOf, partsOf } from "../../recipe/glob.ts";
+import { ANY_DEPTH, literal, matcherOf, partsOf } from "../../recipe/mod.ts";
 
 /** A glob of `each`: a folder, and a pattern for the paths below it. */
 export class EachPattern {

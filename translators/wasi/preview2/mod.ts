@@ -1,5 +1,5 @@
 /**
- * The part of WASI 0.2 that a filter needs. It is not in `../mod.ts`, whose exports are public.
+ * The part of WASI 0.2 that a filter needs. It is not in `../mod.ts`, which a browser loads too.
  *
  * @module
  */

@@ -10,7 +10,7 @@ import {
   splitCompanion,
 } from "../../../../state/store/sqlite_files.ts";
 import { isInGit, isKept, STORED_BYTES_MAX, type ThinFile } from "../../../../state/store/thin_rows.ts";
-import type { SyncedFile } from "../../../../state/volume/thin_jobs.ts";
+import type { SyncedFile } from "../../../../state/volume/mod.ts";
 import type { Base, BaseIndex } from "../bases/base_index.ts";
 import { isStampProof } from "../bases/content_checks.ts";
 import { suspect } from "../bases/damage.ts";

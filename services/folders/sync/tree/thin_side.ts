@@ -3,7 +3,7 @@ import { bytesText } from "../../../../lib/text/bytes_text.ts";
 import { shellWord } from "../../../../lib/text/shell_word.ts";
 import { conflictName } from "../../../../state/entries/mod.ts";
 import type { ThinFile } from "../../../../state/store/thin_rows.ts";
-import type { KeptContents, SyncedFile } from "../../../../state/volume/thin_jobs.ts";
+import type { KeptContents, SyncedFile } from "../../../../state/volume/mod.ts";
 import { split } from "../entry.ts";
 import type { TreeFiles } from "./tree_files.ts";
 
