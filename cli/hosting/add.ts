@@ -1,4 +1,5 @@
 import { Option } from "commander";
+import { BUILT_IN_SERVERS } from "../../node/config/schema/built_in_servers.ts";
 import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { secondsOf } from "../command_line/option_values.ts";
@@ -32,12 +33,12 @@ interface AddOptions extends Options, SettingFlags {
   processes?: number;
 }
 
-const BUILTINS = ["kv", "queue", "documents"];
+const BUILT_IN_NAMES = `${BUILT_IN_SERVERS.slice(0, -1).join(", ")} or ${BUILT_IN_SERVERS.at(-1)}`;
 
 export function defineAdd(command: Command): void {
   withConnectOptions(command)
     .usage("[options] <name> [module | --exec -- program...]")
-    .argument("<name>", "the server's name; alone, kv, queue or documents is that built-in server")
+    .argument("<name>", `the server's name; alone, ${BUILT_IN_NAMES} is that built-in server`)
     .argument("[source...]", "a TypeScript module, or with --exec a program and its arguments")
     .option("--at <path>", "where to mount it, besides /srv/NAME")
     .option("--exec", "run a program that speaks 9P on its standard input and output")
@@ -46,7 +47,9 @@ export function defineAdd(command: Command): void {
       "--plain-files",
       "that program serves only regular files of this machine: reopen them after a crash",
     )
-    .addOption(new Option("--builtin <kind>", "run a built-in server under this name").choices(BUILTINS))
+    .addOption(
+      new Option("--builtin <kind>", "run a built-in server under this name").choices(BUILT_IN_SERVERS),
+    )
     .option("--option <key=value>", "pass a text to the module, in its context's options", more)
     .option("--needs <server>", "start after this server", more)
     .option("--lazy", "start at the first access")
@@ -77,10 +80,10 @@ async function add(name: string, words: string[], given: AddOptions): Promise<vo
   const source = await sourceOf(words, given.exec);
   if (source && given.builtin) throw new Exit("usage", "--builtin takes no module or program");
   const builtin = source ? undefined : given.builtin ?? name;
-  if (builtin !== undefined && !BUILTINS.includes(builtin)) {
+  if (builtin !== undefined && !BUILT_IN_SERVERS.some((known) => known === builtin)) {
     throw new Exit(
       "usage",
-      `Name the server's module, or write --exec -- PROGRAM. Built in are ${BUILTINS.join(", ")}`,
+      `Name the server's module, or write --exec -- PROGRAM. Built in are ${BUILT_IN_SERVERS.join(", ")}`,
     );
   }
   const { needs, lazy, spare, memory, cpu, processes } = given;

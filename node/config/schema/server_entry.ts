@@ -3,6 +3,7 @@ import { parseNamedAmount } from "../../../lib/amounts.ts";
 import { duration } from "../../../lib/amount_schemas.ts";
 import { GRANTS, LIMITS, parseAddress } from "../../../lib/supervisor/confine/schema.ts";
 import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../../home/mod.ts";
+import { BUILT_IN_SERVERS } from "./built_in_servers.ts";
 
 /** Names of /proc that are the node's own. */
 const RESERVED = /^(node|http|relay|state-.*)$/;
@@ -20,7 +21,7 @@ function entrySchema() {
   return z.strictObject({
     module: word.min(1).optional(),
     exec: z.array(word).min(1).max(256).optional(),
-    builtin: z.enum(["kv", "queue", "documents"]).optional(),
+    builtin: z.enum(BUILT_IN_SERVERS).optional(),
     /** The digest of the code when it was added. */
     version: z.string().regex(/^[0-9a-f]{8,64}$/, "must be as lux9 server add wrote it, or absent")
       .optional(),

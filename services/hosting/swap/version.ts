@@ -1,5 +1,6 @@
 import { z } from "zod";
 import type { WantedServer } from "../../../node/config/mod.ts";
+import { BUILT_IN_SERVERS } from "../../../node/config/schema/built_in_servers.ts";
 
 /** The keys of a server's entry that a swap replaces. Grants, limits and options stay as lux9.yaml has them. */
 export type Code = Pick<WantedServer, "module" | "exec" | "builtin" | "version">;
@@ -7,7 +8,7 @@ export type Code = Pick<WantedServer, "module" | "exec" | "builtin" | "version">
 export const CODE: z.ZodType<Code> = z.strictObject({
   module: z.string().optional(),
   exec: z.array(z.string()).optional(),
-  builtin: z.enum(["kv", "queue", "documents"]).optional(),
+  builtin: z.enum(BUILT_IN_SERVERS).optional(),
   version: z.string().regex(/^[0-9a-f]+$/).optional(),
 });
 
