@@ -78,10 +78,11 @@ export {
   type GateQueue,
   type Job,
 } from "./server/accounts.ts";
-export { Connection, type Duplex } from "./server/transport/connection.ts";
+export { Connection } from "./server/transport/connection.ts";
+export type { Duplex } from "./server/transport/duplex.ts";
 export { Engine, type EngineOptions, type ErrorReport } from "./server/engine.ts";
 export type { FidStream } from "./server/fid.ts";
-export type { Listener } from "./server/listener.ts";
+export type { Listener } from "./server/session.ts";
 export { SplicedListing } from "./server/spliced_listing.ts";
 export { type DirectSession, directSession } from "./server/direct/mod.ts";
 export { Service } from "./server/service.ts";

@@ -1,7 +1,7 @@
 import { Errno, type ErrnoName, NineError, reasonOf } from "../os/mod.ts";
 import { orAborted } from "../lib/async/or_aborted.ts";
 import { type Address, formatAddress } from "./address.ts";
-import type { Duplex } from "./server/transport/connection.ts";
+import type { Duplex } from "./server/transport/duplex.ts";
 
 /**
  * Connects to an address. TCP goes without Nagle's delay: every request waits for its reply.

@@ -6,6 +6,9 @@ export const ORDER: readonly string[] =
     " ",
   );
 
+/** In these folders no file is part of a cycle, not even by a type, so that they can be read from the bottom up. */
+export const WITHOUT_FILE_CYCLES: readonly string[] = ["9p/server"];
+
 /** Not shipped, and free to import anything. */
 export const UNCHECKED = /^(tests|tools)\/|_test\.ts$|\/(testing|testdata)\//;
 

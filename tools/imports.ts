@@ -6,8 +6,8 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { exists, PROGRAM_ROOT as root } from "../os/mod.ts";
-import { cyclesBetweenFolders } from "./import_cycles.ts";
-import { LIMITS, ORDER, SIDE_DOORS, UNCHECKED } from "./import_rules.ts";
+import { cyclesBetweenFiles, cyclesBetweenFolders } from "./import_cycles.ts";
+import { LIMITS, ORDER, SIDE_DOORS, UNCHECKED, WITHOUT_FILE_CYCLES } from "./import_rules.ts";
 import { brokenPaths } from "./paths_in_strings.ts";
 import { sourceFiles } from "./source_files.ts";
 
@@ -41,14 +41,14 @@ if (import.meta.main) {
   const cycles = checkCycles(imports);
   for (const cycle of cycles) {
     console.error(
-      "These imports form a cycle between folders; move what both need below them, or pass it in:",
+      "These imports form a cycle; move what both need below them, or pass it in:",
     );
     for (const { file, line, column, target } of cycle) {
       console.error(`  ${file}:${line}:${column}: ${target}`);
     }
   }
   console.error(
-    `${files.length} files, ${violations.length} imports that point the wrong way, ${cycles.length} cycles between folders`,
+    `${files.length} files, ${violations.length} imports that point the wrong way, ${cycles.length} cycles`,
   );
   Deno.exit(violations.length + cycles.length === 0 ? 0 : 1);
 }
@@ -61,9 +61,13 @@ export function check(imports: readonly Import[]): Violation[] {
   });
 }
 
-/** The cycles between folders of the product. */
+/** The cycles between folders of the product, and between the files of the folders in `WITHOUT_FILE_CYCLES`. */
 export function checkCycles(imports: readonly Import[]): Import[][] {
-  return cyclesBetweenFolders(imports.filter(({ file }) => !UNCHECKED.test(file)));
+  const shipped = imports.filter(({ file }) => !UNCHECKED.test(file));
+  return [
+    ...cyclesBetweenFolders(shipped),
+    ...WITHOUT_FILE_CYCLES.flatMap((folder) => cyclesBetweenFiles(shipped, folder)),
+  ];
 }
 
 function reasonAgainst({ file, specifier, target }: Import): string | undefined {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { exists, PROGRAM_ROOT } from "../os/mod.ts";
-import { LIMITS, ORDER, SIDE_DOORS } from "./import_rules.ts";
+import { LIMITS, ORDER, SIDE_DOORS, WITHOUT_FILE_CYCLES } from "./import_rules.ts";
 import { brokenPaths } from "./paths_in_strings.ts";
 import { check, checkCycles, type Import, importsOf } from "./imports.ts";
 
@@ -46,6 +46,17 @@ Deno.test("checkCycles finds a cycle between sibling folders, also through a fil
   );
   assert.deepEqual(filesOf(there, at("node/b/z_test.ts", "node/a/mod.ts")), []);
   assert.deepEqual(filesOf(at("node/a/x.ts", "node/tree.ts"), at("node/tree.ts", "node/a/x.ts")), []);
+});
+
+Deno.test("checkCycles finds a cycle between files only in the folders that must have none", () => {
+  const circleIn = (folder: string) =>
+    checkCycles([
+      at(`${folder}/a.ts`, `${folder}/inner/b.ts`),
+      at(`${folder}/inner/b.ts`, `${folder}/c.ts`),
+      at(`${folder}/c.ts`, `${folder}/a.ts`),
+    ]).map((cycle) => cycle.map(({ file }) => file));
+  assert.deepEqual(circleIn("9p/server"), [["9p/server/a.ts", "9p/server/inner/b.ts", "9p/server/c.ts"]]);
+  assert.deepEqual(circleIn("9p/client"), []);
 });
 
 Deno.test("check names what points the wrong way, with the reason", () => {
@@ -126,6 +137,7 @@ Deno.test("the rules name only folders and files that exist", () => {
   const named = [
     ...ORDER,
     ...SIDE_DOORS,
+    ...WITHOUT_FILE_CYCLES,
     ...LIMITS.flatMap(([own, others]) => `${own} ${others}`.split(" ")),
   ];
   assert.deepEqual(named.filter((path) => !exists(`${PROGRAM_ROOT}/${path.replace("*", "")}`)), []);

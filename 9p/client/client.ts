@@ -1,7 +1,7 @@
 import { Errno, NineError } from "../../os/mod.ts";
 import { PAGE_BYTES, type Pages } from "../../lib/pages/page.ts";
 import { Principals } from "../principal.ts";
-import type { Duplex } from "../server/transport/connection.ts";
+import type { Duplex } from "../server/transport/duplex.ts";
 import {
   type Codec,
   codecOf,

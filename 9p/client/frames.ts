@@ -1,4 +1,4 @@
-import type { Duplex } from "../server/transport/connection.ts";
+import type { Duplex } from "../server/transport/duplex.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { HEADER_BYTES } from "../wire/codec.ts";
 import { ioBuffer } from "../../lib/io/io_buffer.ts";

@@ -2,7 +2,7 @@ import type { Message } from "../wire/messages.ts";
 import type { Account, Job } from "./accounts.ts";
 import type { Fid } from "./fid.ts";
 import type { User } from "./file_server.ts";
-import { pathOf, type Request } from "./request.ts";
+import { pathOf, type Request, type RequestSession } from "./request.ts";
 
 /** The fields of messages that hold fids. The first that a message has names the fid that it acts on. */
 const FID_FIELDS = ["fid", "dirfd", "olddirfid", "dfid", "newdirfid", "newfid"] as const;
@@ -14,6 +14,12 @@ export function fidOf(message: Message): number | undefined {
   return message.kind === "Tattach" ? undefined : fid ?? dirfd ?? olddirfid ?? dfid;
 }
 
+/** A session whose requests a gate can delay. */
+interface GatedSession extends RequestSession {
+  hold(request: Request<this>, job: Job): void;
+  start(request: Request<this>, message: Message): void;
+}
+
 /** A decoded request on its way through a gate. */
 export class GatedRequest implements Job {
   readonly name: string;
@@ -23,7 +29,7 @@ export class GatedRequest implements Job {
   #fids: number[] | undefined;
 
   constructor(
-    readonly request: Request,
+    readonly request: Request<GatedSession>,
     public message: Message,
     readonly size: number,
     readonly fid: Fid | undefined,

@@ -1,17 +1,21 @@
 import { withoutMiddle } from "../../lib/text/without_middle.ts";
+import type { Replies } from "./replies.ts";
 import type { Request } from "./request.ts";
 import type { User } from "./file_server.ts";
 
 const REASON_CHARS_MAX = 1000;
 
 /**
- * Replies with Rlerror. If the client takes reasons, the reason follows the errno: `size[4] Rlerror tag[2] ecode[4]
+ * Replies with Rlerror. A reason follows the errno: `size[4] Rlerror tag[2] ecode[4]
  * reason[s]`. Only Lux9's own client reads that.
  */
-export function replyLerror(request: Request, errno: number, thrown: unknown): void {
-  const { outlet, msize } = request.session;
-  const reason = request.dropped ? undefined : reasonToSend(request, thrown);
-  const { out } = outlet;
+export function replyLerror(
+  request: Request,
+  errno: number,
+  reason: string | undefined,
+  out: Replies,
+  msize: number,
+): void {
   const start = out.length;
   request.reply("Rlerror", { ecode: errno });
   if (reason === undefined) return;
@@ -19,12 +23,6 @@ export function replyLerror(request: Request, errno: number, thrown: unknown): v
   const room = Math.min(REASON_CHARS_MAX, (msize - (out.length - start) - 2) / 3);
   out.string(withoutMiddle(reason, room));
   out.end(start);
-}
-
-function reasonToSend({ session, user }: Request, thrown: unknown): string | undefined {
-  if (session.listener.explain) return session.listener.explain(thrown);
-  // Every release that asks for leases also reads reasons.
-  return session.takesReasons || session.leases ? serverReasonFor(user, thrown) : undefined;
 }
 
 /**

@@ -1,18 +1,31 @@
 import type { Body, RName } from "../wire/messages.ts";
 import type { FileServer, User } from "./file_server.ts";
-import type { Job } from "./accounts.ts";
-import type { Fid } from "./fid.ts";
+import type { Account, Job } from "./accounts.ts";
 import type { Forwarding, ForwardingContext } from "./forwarding.ts";
-import type { Session } from "./session.ts";
 import type { LateRead } from "./late_read.ts";
 
 const NOBODY: User = { name: "none", groups: new Set(), standing: "none" };
 
+/** The part of a `Session` that a request and the engine need. */
+export interface RequestSession {
+  readonly server: FileServer;
+  attributeBytes: number;
+  send<K extends RName>(name: K, tag: number, body: Body<K>): void;
+}
+
+/** The part of a `Fid` that a request needs. */
+interface RequestFid {
+  readonly user: User;
+  readonly account: Account;
+  readonly named: unknown;
+  lateRead: LateRead | undefined;
+}
+
 /**
- * One request of a client, from its arrival to its reply. It is also the Call that servers see. Most are answered before
- * the next one is looked at and are never registered anywhere.
+ * One request of a client, from its arrival to its reply. It is also the `RequestContext` that servers see. Most are answered
+ * before the next one is looked at and are never registered anywhere.
  */
-export class Request implements ForwardingContext {
+export class Request<S extends RequestSession = RequestSession> implements ForwardingContext {
   user: User = NOBODY;
   /** Set when no reply may go out any more: it has had one, it was flushed, or its session has ended. */
   dropped = false;
@@ -24,7 +37,7 @@ export class Request implements ForwardingContext {
   appends = false;
   forwarding: Forwarding | undefined;
   /** Set for a read of a stream or generated file that the server did not answer at once. */
-  consuming: LateRead & { readonly fid: Fid } | undefined;
+  consuming: LateRead & { readonly fid: RequestFid } | undefined;
   /** Called once, before its reply is written or when it ends without one. */
   beforeEnd: (() => void) | undefined;
   /** Set while a gate holds it. */
@@ -35,12 +48,12 @@ export class Request implements ForwardingContext {
   #aborted = false;
   #onDone: (() => void)[] | undefined;
 
-  constructor(readonly session: Session, readonly tag: number, readonly name: string) {}
+  constructor(readonly session: S, readonly tag: number, readonly name: string) {}
 
-  #fid: Fid | undefined;
+  #fid: RequestFid | undefined;
 
   /** Says on which fid it works: it acts as that fid's user. */
-  on(fid: Fid): void {
+  on(fid: RequestFid): void {
     this.user = fid.user;
     if (this.#fid !== undefined) return;
     this.#fid = fid;

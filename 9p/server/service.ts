@@ -1,9 +1,10 @@
 import { type Address, formatAddress } from "../address.ts";
 import { accept } from "./transport/accept.ts";
-import { Connection, type Duplex } from "./transport/connection.ts";
-import { Attention } from "./eager/mod.ts";
+import { Connection } from "./transport/connection.ts";
+import type { Duplex } from "./transport/duplex.ts";
+import { Attention, withPolling } from "./eager/mod.ts";
 import type { Engine } from "./engine.ts";
-import type { Listener } from "./listener.ts";
+import type { Listener } from "./session.ts";
 import { openSocket } from "./transport/socket.ts";
 import { isListenedOn } from "./transport/unix_peer.ts";
 import { pause, within } from "../../lib/async/pause.ts";
@@ -51,7 +52,7 @@ export class Service {
     const address = wanted.net === "tcp" ? { ...wanted, port: (socket.addr as Deno.NetAddr).port } : wanted;
     const listener: Listener = { ...who, address: formatAddress(address) };
     const accepting = accept(socket, (conn) => {
-      this.serve(this.#attention?.wrap(conn) ?? conn, listener);
+      this.serve(this.#attention ? withPolling(conn, this.#attention) : conn, listener);
     }, (thrown) => this.engine.reportQuiet(thrown));
     this.#sockets.push({ socket, address, listener, accepting });
     return address;

@@ -1,66 +1,66 @@
 import { type Codec, codecOf, typeName } from "../wire/codec.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
-import type { Pages } from "../../lib/pages/page.ts";
 import { withoutMiddle } from "../../lib/text/without_middle.ts";
 import { ALLOW_STALE_SUFFIX, MAX_READ_SUFFIX } from "../address.ts";
 import { errorText, isPlan9Kernel, plan9ErrorText } from "../error_text.ts";
 import { phraseOf } from "../phrases.ts";
 import type { Dialect } from "../wire/field.ts";
-import { type Body, type Message, MESSAGES, type RName } from "../wire/messages.ts";
+import {
+  type Body,
+  type Message,
+  type MessageName,
+  MESSAGES,
+  type RName,
+  type TName,
+} from "../wire/messages.ts";
 import type { Reader } from "../wire/reader.ts";
-import type { GateClient, GateQueue, Job } from "./accounts.ts";
+import type { GateQueue, Job } from "./accounts.ts";
 import type { Engine } from "./engine.ts";
 import { Fid } from "./fid.ts";
 import type { FileServer, MaybePromise, User } from "./file_server.ts";
-import { handlersOf } from "./dialects/handlers.ts";
 import { fidOf, GatedRequest } from "./gated_request.ts";
-import type { LeaseServer, Listener } from "./listener.ts";
-import { NinePFuse } from "./dialects/ninepfuse/mod.ts";
-import type { Replies } from "./replies.ts";
-import { replyLerror } from "./reply_lerror.ts";
+import { HARMLESS } from "./harmless.ts";
+import type { NinePFuseRules } from "./ninepfuse_rules.ts";
+import type { Outlet } from "./outlet.ts";
+import { replyLerror, serverReasonFor } from "./reply_lerror.ts";
 import { Request } from "./request.ts";
 import { FLUSHED_READ_MS, isCancellation, keepLateRead } from "./late_read.ts";
 
-/** The connection as its session sees it: a buffer for replies, and the memory budget for them. */
-export interface Outlet extends GateClient {
-  readonly out: Replies;
-  /** The memory that is shared with the client, if any is. */
-  readonly pages?: Pages | undefined;
-  /** Whether the data of a reply may be lent now. */
-  readonly canLend: boolean;
-  /** Schedules sending, for a reply that was written after `receive` had returned. */
-  kick(): void;
-  /** Reserves memory for the next reply's data. Returns less than `wanted` if the shared budget is short. */
-  room(wanted: number): number;
-  /** Keeps `count` bytes of the last reservation, and returns the rest to the budget. */
-  roomUsed(count: number): void;
-  /** Takes over the last reservation for a later reply. Returns the bytes that the caller must give back. */
-  holdRoom(): number;
+/** A request with all of its session, as a handler gets it. */
+export type SessionRequest = Request<Session>;
+
+/** Answers one message: writes the reply itself, now or later, or throws. */
+export type Handler<K extends MessageName> = (
+  session: Session,
+  message: Message<K>,
+  request: SessionRequest,
+) => MaybePromise<void>;
+export type Handlers<K extends TName> = { readonly [Name in K]: Handler<Name> };
+
+/** The handlers of each dialect, by the type numbers of its requests. */
+export type HandlerTables = Readonly<Record<Dialect, readonly (Handler<never> | undefined)[]>>;
+
+/** The settings that a listening socket applies to its sessions. */
+export interface Listener {
+  /** For messages and events: `unix!/run/…/9p`, `tcp!127.0.0.1!5640`. */
+  readonly address: string;
+  /** The user of a session that claims this name and number (`nUname` is ~0 if none was given), or EPERM. */
+  identify(uname: string, nUname: number): User;
+  /** Renaming onto an existing name by wstat is an error, as the manual says, instead of replacing it (rule R34). */
+  readonly strict: boolean;
+  /** The reason to send with an error in 9P2000.L. Only for a connection whose client is known to be Lux9's. */
+  explain?(thrown: unknown): string;
+  /** Its client sends the flags of 9P2000 in 9P2000.L too (../flags_in_mode.ts). */
+  readonly takesFlags?: boolean;
+  /** For a connection from another node: answers the messages by which that node caches this tree. */
+  serveLeases?(session: Session): LeaseServer;
 }
 
-/**
- * Requests that can be abandoned without effect, so a flush does not wait for them to end. The exception is a
- * read that may consume data, as from a queue.
- */
-const HARMLESS = new Set([
-  "Tread",
-  "Tpread",
-  "Tstat",
-  "Tgetattr",
-  "Treaddir",
-  "Treadlink",
-  "Tstatfs",
-  "Tgetlock",
-  "Tnews",
-  // A walk that ends after its flush binds no fid.
-  "Twalk",
-  // A lock is taken only at the moment of its reply.
-  "Tlock",
-]);
-
-/** Whether a request of that name, such as `Tstat`, can be abandoned without effect. */
-export function isHarmless(request: string): boolean {
-  return HARMLESS.has(request);
+/** Answers one session's messages of `LEASES_VERSION`. Each method writes its own reply. */
+export interface LeaseServer {
+  look(message: Message<"Tlook">, request: SessionRequest): Promise<void>;
+  news(message: Message<"Tnews">, request: SessionRequest): Promise<void>;
+  close(): void;
 }
 
 /** Requests of one session that may be under way at once; a pipelining client has some dozens. */
@@ -98,7 +98,7 @@ export class Session {
   /** Whether the client is Plan 9's kernel. Undefined until its first Tattach. */
   isPlan9: boolean | undefined;
   /** Set if the client is 9pfuse, which needs rules of its own. */
-  ninePFuse: NinePFuse | undefined;
+  ninePFuse: NinePFuseRules<SessionRequest> | undefined;
   /** Whether the client is `lux9 mount --allow-stale`, which takes answers about other nodes' files that are a second old. */
   allowsStale = false;
   codec: Codec = codecOf("9P2000");
@@ -118,6 +118,7 @@ export class Session {
   /** Set if the client is a node that caches this tree. */
   leases: LeaseServer | undefined;
   readonly server: FileServer;
+  readonly #handlers: HandlerTables;
   #errorReplies = 0;
   /** Requests that are under way, and those that the gate holds. */
   readonly #waiting = new Map<number, Request>();
@@ -126,14 +127,20 @@ export class Session {
   /** The closes in progress, of fids that have already left the table. */
   readonly #closing = new Set<Promise<void>>();
 
-  constructor(readonly engine: Engine, readonly listener: Listener, readonly outlet: Outlet) {
+  constructor(
+    readonly engine: Engine,
+    readonly listener: Listener,
+    readonly outlet: Outlet,
+    handlers: HandlerTables,
+  ) {
+    this.#handlers = handlers;
     this.server = engine.server;
     this.msize = engine.msizeFirst;
   }
 
-  /** Tells from a Tattach which client has sent it. */
-  recognizeClient(fid: number, uname: string, aname: string): void {
-    this.ninePFuse = NinePFuse.recognize(this, uname, aname);
+  /** Notes which client has sent a Tattach. `ninePFuse` is given if that is 9pfuse. */
+  noteClient(fid: number, aname: string, ninePFuse: NinePFuseRules<SessionRequest> | undefined): void {
+    this.ninePFuse = ninePFuse;
     this.allowsStale = aname.endsWith(
       ALLOW_STALE_SUFFIX + (this.ninePFuse?.hasMaxRead ? MAX_READ_SUFFIX : ""),
     );
@@ -156,7 +163,7 @@ export class Session {
   }
 
   /** Decodes and validates a request, and passes it to the gate or straight to its handler. */
-  #dispatch(request: Request, type: number, from: Reader): MaybePromise<void> {
+  #dispatch(request: SessionRequest, type: number, from: Reader): MaybePromise<void> {
     // A request is settled a few microtasks after its reply, and a quick client has used the tag again by then.
     const earlier = this.#waiting.get(request.tag);
     if (earlier?.dropped) this.#waiting.delete(request.tag);
@@ -194,7 +201,7 @@ export class Session {
   }
 
   /** Runs the request's handler. `others` is the number of other requests whose tags are in use. */
-  #handle(request: Request, type: number, message: Message, others: number): MaybePromise<void> {
+  #handle(request: SessionRequest, type: number, message: Message, others: number): MaybePromise<void> {
     const underWay = others - (this.#queue?.size ?? 0);
     if (underWay >= WAITING_MAX && !ENDING.has(message.kind)) {
       throw new NineError(
@@ -202,7 +209,7 @@ export class Session {
         `${underWay} requests of the session are under way; the limit is ${WAITING_MAX}: flush some`,
       );
     }
-    return handlersOf(this.codec.dialect)[type]!(this, message as never, request);
+    return this.#handlers[this.codec.dialect][type]!(this, message as never, request);
   }
 
   /** Called by the gate when it delays a request. The tag stays in use, and the request can be flushed. */
@@ -212,7 +219,7 @@ export class Session {
   }
 
   /** Called by the gate when a request may run. */
-  start(request: Request, message: Message): void {
+  start(request: SessionRequest, message: Message): void {
     const others = this.#waiting.size - (request.heldAs ? 1 : 0);
     request.heldAs = undefined;
     try {
@@ -321,8 +328,16 @@ export class Session {
         thrown,
       });
     }
-    if (this.dialect === "9P2000.L") replyLerror(request, errno, thrown);
-    else request.reply("Rerror", { ename: this.#errorText(errno, request), errno });
+    if (this.dialect === "9P2000.L") {
+      const reason = request.dropped ? undefined : this.#reasonToSend(request.user, thrown);
+      replyLerror(request, errno, reason, this.outlet.out, this.msize);
+    } else request.reply("Rerror", { ename: this.#errorText(errno, request), errno });
+  }
+
+  /** Undefined unless the client takes reasons. A node that asks for leases always does. */
+  #reasonToSend(user: User, thrown: unknown): string | undefined {
+    if (this.listener.explain) return this.listener.explain(thrown);
+    return this.takesReasons || this.leases ? serverReasonFor(user, thrown) : undefined;
   }
 
   #errorText(errno: number, request: Request): string {

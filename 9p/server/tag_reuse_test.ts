@@ -8,7 +8,9 @@ import { Writer } from "../wire/writer.ts";
 import { Engine } from "./engine.ts";
 import type { FileServer, User } from "./file_server.ts";
 import { Replies } from "./replies.ts";
-import { type Outlet, Session } from "./session.ts";
+import { HANDLERS } from "./dialects/handlers.ts";
+import { Session } from "./session.ts";
+import type { Outlet } from "./outlet.ts";
 
 Deno.test("Session: a tag is free from the moment of its reply", async () => {
   const server = mem() as FileServer;
@@ -19,6 +21,7 @@ Deno.test("Session: a tag is free from the moment of its reply", async () => {
     new Engine(server, { principals: new Principals() }),
     { address: "test", strict: false, identify: () => ({ name: "ada", standing: "owner" }) as User },
     { out, kick() {} } as Outlet,
+    HANDLERS,
   );
   function send<K extends TName>(name: K, tag: number, body: Body<K>): void {
     const frame = new Writer();

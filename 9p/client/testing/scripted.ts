@@ -1,4 +1,4 @@
-import type { Duplex } from "../../server/transport/connection.ts";
+import type { Duplex } from "../../server/transport/duplex.ts";
 import { codecOf } from "../../wire/codec.ts";
 import type { Dialect } from "../../wire/field.ts";
 import type { Body, Message, RName } from "../../wire/messages.ts";

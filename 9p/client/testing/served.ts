@@ -3,7 +3,7 @@ import { Principals } from "../../principal.ts";
 import { Connection } from "../../server/transport/connection.ts";
 import { Engine, type EngineOptions } from "../../server/engine.ts";
 import type { FileServer } from "../../server/file_server.ts";
-import type { Listener } from "../../server/listener.ts";
+import type { Listener } from "../../server/session.ts";
 
 /** A file server behind a unix socket, for tests. */
 export interface Served extends AsyncDisposable {

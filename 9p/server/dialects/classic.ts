@@ -5,7 +5,7 @@ import { canWrite, O, Qt, S } from "../../qid.ts";
 import { IOHDRSZ } from "../../wire/codec.ts";
 import type { Message } from "../../wire/messages.ts";
 import { Dm, DONT_TOUCH_LENGTH, type Stat } from "../../wire/stat.ts";
-import { becomeFile, openedAsMade, openFid } from "./common.ts";
+import { becomeFile, openedAsMade, openFid } from "./opening.ts";
 import { type Fid, isDirectory } from "../fid.ts";
 import {
   type Attr,
@@ -15,13 +15,11 @@ import {
   type RequestContext,
   then,
 } from "../file_server.ts";
-import type { Handlers } from "./handlers.ts";
+import type { Handlers, Session, SessionRequest } from "../session.ts";
 import { createLink } from "./hard_link.ts";
 import { MAJOR_MAX, makedev, MINOR_MAX, Open, openFlags, permissionsOfDm, statOf } from "../modes.ts";
 import { checkNewName } from "./names.ts";
 import { noteWriter, statAsWritten } from "./own_writes.ts";
-import type { Request } from "../request.ts";
-import type { Session } from "../session.ts";
 import { attempt, recover } from "../../../lib/async/maybe_promise.ts";
 import { flagsOf } from "../../flags_in_mode.ts";
 import { checkChangeOfTarget, orStale } from "./links.ts";
@@ -157,7 +155,7 @@ function readOnly(): never {
   throw new NineError("EROFS", "The file server cannot make files");
 }
 
-function targetOf(session: Session, fid: Fid, attr: Attr, request: Request): MaybePromise<string> {
+function targetOf(session: Session, fid: Fid, attr: Attr, request: SessionRequest): MaybePromise<string> {
   const wanted = session.dialect === "9P2000.u" && (attr.mode & S.IFMT) === S.IFLNK;
   return wanted && session.server.readlink ? session.server.readlink(fid.node, request) : "";
 }
@@ -260,7 +258,7 @@ function apply(
   fid: Fid,
   change: Change,
   name: string | undefined,
-  request: Request,
+  request: SessionRequest,
 ): MaybePromise<void> {
   const { server } = session;
   const changes = Object.keys(change).length > 0;

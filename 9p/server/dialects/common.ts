@@ -1,11 +1,11 @@
 /**
- * Handlers for the requests that all three dialects of 9P share, and helpers for opening files.
+ * Handlers for the requests that all three dialects of 9P share.
  *
  * A typical handler looks up the request's fid, calls the `FileServer`, and replies. Handlers use `then`
  * instead of `await`, so that a server that answers at once costs no promise.
  */
-import { canWrite, O, type Qid, Qt } from "../../qid.ts";
-import { Errno, NineError } from "../../../os/mod.ts";
+import { O, type Qid, Qt } from "../../qid.ts";
+import { NineError } from "../../../os/mod.ts";
 import {
   codecOf,
   IOHDRSZ,
@@ -16,23 +16,21 @@ import {
   REASONS_TAG,
 } from "../../wire/codec.ts";
 import { type Dialect, DIALECTS } from "../../wire/field.ts";
-import { type Body, type Message, MESSAGES } from "../../wire/messages.ts";
+import { type Message, MESSAGES } from "../../wire/messages.ts";
 import { readDirectory } from "./classic_directory.ts";
-import { type Engine, MSIZE_MIN } from "../engine.ts";
-import type { Fid } from "../fid.ts";
-import { isDirectory, listing, type OpenUse } from "../fid.ts";
-import { type FileServer, type MaybePromise, type RequestContext, then } from "../file_server.ts";
+import { MSIZE_MIN } from "../engine.ts";
+import { type Fid, isDirectory } from "../fid.ts";
+import { type MaybePromise, then } from "../file_server.ts";
 import { Forwarding } from "../forwarding.ts";
-import type { Handlers } from "./handlers.ts";
+import type { Handlers, Session, SessionRequest } from "../session.ts";
 import { checkName } from "./names.ts";
 import { checkWhole } from "./split_writes.ts";
-import type { Request } from "../request.ts";
-import type { Session } from "../session.ts";
 import { attempt } from "../../../lib/async/maybe_promise.ts";
 import { checkNotCopied } from "./copied_files.ts";
 import { follow, isLink, noteLink } from "./links.ts";
 import { noteFailedRemoval, noteRemoval } from "./special_files.ts";
-import { readAfterLate } from "../late_read.ts";
+import { NinePFuse } from "./ninepfuse/mod.ts";
+import { readLate } from "./read_late.ts";
 
 /** Limits one reply of a listing, since building millions of entries would delay all clients. */
 export const LISTED_BYTES_MAX = 256 * 1024;
@@ -86,7 +84,7 @@ export const common: Handlers<
   },
 
   Tattach(session, { fid, afid, uname, aname, nUname }, request) {
-    session.recognizeClient(fid, uname, aname);
+    session.noteClient(fid, aname, NinePFuse.recognize(session, uname, aname));
     session.checkFree(fid);
     if (afid !== NOFID) {
       throw new NineError(
@@ -252,7 +250,7 @@ function dialectFor(version: string): Dialect | undefined {
 function walk(
   session: Session,
   { fid: number, newfid, wname }: Message<"Twalk">,
-  request: Request,
+  request: SessionRequest,
 ): MaybePromise<void> {
   const fid = session.fid(number, request).asFile();
   request.names = wname;
@@ -316,7 +314,7 @@ function child(
   fid: Fid,
   dir: unknown,
   name: string,
-  request: Request,
+  request: SessionRequest,
 ): MaybePromise<unknown> {
   checkName(name);
   if (!(session.server.qid(dir).type & Qt.DIR)) {
@@ -331,7 +329,7 @@ function child(
 }
 
 /** Replies to an asynchronous read, whose data is in the file server's own array. */
-function replyLater(session: Session, fid: Fid, data: Uint8Array, request: Request): void {
+function replyLater(session: Session, fid: Fid, data: Uint8Array, request: SessionRequest): void {
   if (request.dropped) return;
   const room = session.outlet.room(data.byteLength);
   // Where the budget is short, a stored file can be read on after fewer bytes, but a stream cannot.
@@ -365,7 +363,7 @@ export function readFile(
   fid: Fid,
   offset: number,
   into: Uint8Array,
-  request: Request,
+  request: SessionRequest,
 ): number | Promise<Uint8Array> {
   const data = ninePFuse?.read(fid, offset, into.length, request) ?? (
     fid.lateRead
@@ -377,28 +375,15 @@ export function readFile(
 }
 
 /** Like `readFile`, if the server can lend the bytes instead of copying them. */
-function lendFile({ server, ninePFuse }: Session, fid: Fid, offset: number, count: number, request: Request) {
-  ninePFuse?.noteRead(fid);
-  return server.lend?.(fid.node, fid.handle, offset, count, request);
-}
-
-/**
- * Reads after the late result of a flushed read, if there is one.
- * Apart from `readFile`, which would otherwise allocate a closure's context for every read.
- */
-export function readLate(
-  server: FileServer,
+function lendFile(
+  { server, ninePFuse }: Session,
   fid: Fid,
   offset: number,
   count: number,
-  call: RequestContext,
-): Promise<Uint8Array> {
-  return readAfterLate(
-    fid,
-    { offset, count },
-    call.signal,
-    (into) => server.read!(fid.node, fid.handle, offset, into, call),
-  );
+  request: SessionRequest,
+) {
+  ninePFuse?.noteRead(fid);
+  return server.lend?.(fid.node, fid.handle, offset, count, request);
 }
 
 /** Writes to the fid's open file. The caller sends the reply. */
@@ -407,7 +392,7 @@ export function writeFile(
   fid: Fid,
   offset: number,
   data: Uint8Array,
-  request: Request,
+  request: SessionRequest,
 ): MaybePromise<number> {
   const { handle, flags } = fid.asFile().opened("write");
   if (!session.server.write) throw new NineError("EROFS", "The file server cannot write files");
@@ -451,7 +436,7 @@ function writeLater(session: Session, writing: Promise<number>, bytes: number): 
 
 type XattrWrite = Extract<Fid["use"], { kind: "xattr-write" }>;
 
-function writeXattr(use: XattrWrite, offset: number, data: Uint8Array, request: Request): void {
+function writeXattr(use: XattrWrite, offset: number, data: Uint8Array, request: SessionRequest): void {
   if (offset !== use.written || offset + data.byteLength > use.value.byteLength) {
     throw new NineError(
       "EINVAL",
@@ -462,117 +447,4 @@ function writeXattr(use: XattrWrite, offset: number, data: Uint8Array, request: 
   use.value.set(data, offset);
   use.written += data.byteLength;
   request.reply("Rwrite", { count: data.byteLength });
-}
-
-/** An open file that is not yet bound to a fid. */
-export interface Opened {
-  readonly node: unknown;
-  readonly handle: unknown;
-  readonly flags: number;
-  /** The claim on an exclusive-use file. */
-  readonly exclusive: OpenUse["exclusive"];
-}
-
-/** Wraps a file that was just created, and claims it if it is for exclusive use. */
-export function openedAsMade(
-  session: Session,
-  { node, handle }: { node: unknown; handle: unknown },
-  flags: number,
-  request: Request,
-): MaybePromise<Opened> {
-  try {
-    return { node, handle, flags, exclusive: session.engine.claim(session.server.qid(node)) };
-  } catch (thrown) {
-    return then(session.server.close?.(node, handle, request), () => {
-      throw thrown;
-    });
-  }
-}
-
-/** Points a directory's fid to the file that was opened in it, as 9P's create requires. */
-export function becomeFile(
-  session: Session,
-  number: number,
-  fid: Fid,
-  opened: Opened,
-  removeOnClose: boolean,
-  request: Request,
-): MaybePromise<void> {
-  const { server } = session;
-  try {
-    const next = session.rebind(number, fid, opened.node, request);
-    next.use = useOf(session, opened, removeOnClose);
-  } catch (thrown) {
-    // Nobody will ever clunk it, as its client has gone meanwhile.
-    const remove = () => removeOnClose ? server.remove?.(opened.node, request) : undefined;
-    return then(then(closeOpened(session, opened, request), remove), () => {
-      throw thrown;
-    });
-  }
-}
-
-/** Opens the fid's file. The caller sends the reply. */
-export function openFid(
-  session: Session,
-  fid: Fid,
-  flags: number,
-  removeOnClose: boolean,
-  request: Request,
-): MaybePromise<Body<"Ropen">> {
-  const opened = then(openNode(session.engine, fid.asClosedFile().node, flags, request), (opened) => {
-    // Somebody may have opened or clunked the fid while the server was at it.
-    if (fid.isOpen) {
-      return then(closeOpened(session, opened, request), () => {
-        throw new NineError("EBADF", "The fid was opened twice at once");
-      });
-    }
-    fid.use = useOf(session, opened, removeOnClose);
-    return { qid: session.server.qid(fid.node), iounit: session.msize - IOHDRSZ };
-  });
-  return session.during(fid, request, opened);
-}
-
-/** Opens a file as its type allows. An exclusive-use file is claimed first, as opening it may truncate it. */
-export function openNode(
-  engine: Engine,
-  node: unknown,
-  flags: number,
-  call: RequestContext,
-): MaybePromise<Opened> {
-  const { server } = engine;
-  const qid = server.qid(node);
-  if (qid.type & Qt.SYMLINK) {
-    throw new NineError("ELOOP", "A symbolic link cannot be opened: read where it leads");
-  }
-  const effectiveFlags = qid.type & Qt.APPEND ? (flags | O.APPEND) & ~O.TRUNC : flags;
-  const exclusive = engine.claim(qid);
-  const opened = (handle: unknown): Opened => ({ node, handle, flags: effectiveFlags, exclusive });
-  const failed = (thrown: unknown): never => {
-    engine.unclaim(exclusive);
-    throw thrown;
-  };
-  return attempt(() => server.open?.(node, effectiveFlags, call), opened, failed);
-}
-
-/** Undoes an open whose file could not be bound to a fid. */
-export function closeOpened(
-  session: Session,
-  { node, handle, exclusive }: Opened,
-  request: Request,
-): MaybePromise<void> {
-  session.engine.unclaim(exclusive);
-  return session.server.close?.(node, handle, request);
-}
-
-/** The state that a fid keeps for an open file. It counts as a writer until the engine closes the fid. */
-export function useOf(session: Session, opened: Opened, removeOnClose: boolean): OpenUse {
-  const { node, handle, flags, exclusive } = opened;
-  const file = session.server.qid(node).path;
-  if (canWrite(flags)) session.engine.countWriter(file, 1);
-  return { kind: "open", handle, flags, removeOnClose, exclusive, file, list: listing() };
-}
-
-/** Whether the error is EEXIST. */
-export function isExists(thrown: unknown): boolean {
-  return thrown instanceof NineError && thrown.errno === Errno.EEXIST;
 }

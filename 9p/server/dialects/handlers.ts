@@ -1,23 +1,11 @@
 import type { Dialect } from "../../wire/field.ts";
-import { LEASES, type Message, type MessageName, MESSAGES, PAGED, type TName } from "../../wire/messages.ts";
+import { LEASES, MESSAGES, PAGED } from "../../wire/messages.ts";
 import { classic } from "./classic.ts";
 import { common } from "./common.ts";
-import type { MaybePromise } from "../file_server.ts";
 import { linux } from "./linux.ts";
 import { linuxLocks } from "./linux_locks.ts";
 import { paged } from "./paged.ts";
-import type { Request } from "../request.ts";
-import type { Session } from "../session.ts";
-
-/** Answers one message: writes the reply itself, now or later, or throws. */
-export type Handler<K extends MessageName> = (
-  session: Session,
-  message: Message<K>,
-  request: Request,
-) => MaybePromise<void>;
-export type Handlers<K extends TName> = { readonly [Name in K]: Handler<Name> };
-
-type ByType = readonly (Handler<never> | undefined)[];
+import type { Handler, Handlers, HandlerTables } from "../session.ts";
 
 /** Only a session that has a lease server can decode these messages. */
 const leases: Handlers<"Tlook" | "Tnews"> = {
@@ -25,18 +13,14 @@ const leases: Handlers<"Tlook" | "Tnews"> = {
   Tnews: (session, message, request) => session.leases!.news(message, request),
 };
 
-const TABLES: Record<Dialect, ByType> = {
+/** There is a handler for every request that a dialect has. */
+export const HANDLERS: HandlerTables = {
   "9P2000": byType("9P2000"),
   "9P2000.u": byType("9P2000.u"),
   "9P2000.L": byType("9P2000.L"),
 };
 
-/** The handlers of a dialect, by type number; there is one for every request that the dialect has. */
-export function handlersOf(dialect: Dialect): ByType {
-  return TABLES[dialect];
-}
-
-function byType(dialect: Dialect): ByType {
+function byType(dialect: Dialect): HandlerTables[Dialect] {
   const handlers: Record<string, unknown> = {
     ...common,
     ...classic,

@@ -6,25 +6,17 @@ import { O, S } from "../../qid.ts";
 import { IOHDRSZ } from "../../wire/codec.ts";
 import { type Message, MESSAGES } from "../../wire/messages.ts";
 import { BULK_XATTR, DISCARD_XATTR } from "../../xattrs.ts";
-import {
-  becomeFile,
-  isExists,
-  LISTED_BYTES_MAX,
-  type Opened,
-  openedAsMade,
-  openFid,
-  openNode,
-} from "./common.ts";
+import { LISTED_BYTES_MAX } from "./common.ts";
+import { becomeFile, isExists, type Opened, openedAsMade, openFid, openNode } from "./opening.ts";
 import { dotsAfter } from "./dots.ts";
 import { type Fid, isDirectory } from "../fid.ts";
 import type { Change, Creation, Entry, MaybePromise } from "../file_server.ts";
 import { plainStatfs, then } from "../file_server.ts";
-import type { Handlers } from "./handlers.ts";
+import type { Handlers, Session } from "../session.ts";
 import { link } from "./hard_link.ts";
 import { getattrOf, makedev } from "../modes.ts";
 import { checkNewName, checkXattrName } from "./names.ts";
 import type { Request } from "../request.ts";
-import type { Session } from "../session.ts";
 import { attempt } from "../../../lib/async/maybe_promise.ts";
 import { isForeignClient } from "./foreign_client.ts";
 

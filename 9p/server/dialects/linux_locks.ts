@@ -4,10 +4,9 @@ import { NineError } from "../../../os/mod.ts";
 import type { Message } from "../../wire/messages.ts";
 import type { Fid } from "../fid.ts";
 import type { FileLocks, LockRequest, MaybePromise } from "../file_server.ts";
-import type { Handlers } from "./handlers.ts";
+import type { Handlers, Session } from "../session.ts";
 import { type Lock, LockType, type OutsideLocks } from "../locks/lock_table.ts";
 import type { Request } from "../request.ts";
-import type { Session } from "../session.ts";
 
 /** P9_LOCK_* of Rlock. */
 const LockStatus = { SUCCESS: 0, BLOCKED: 1 };

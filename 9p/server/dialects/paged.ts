@@ -3,10 +3,8 @@ import { give, type Page, PAGE_BYTES } from "../../../lib/pages/page.ts";
 import { NineError } from "../../../os/mod.ts";
 import { isDirectory } from "../fid.ts";
 import { type MaybePromise, then } from "../file_server.ts";
-import type { Request } from "../request.ts";
-import type { Session } from "../session.ts";
+import type { Handlers, Session, SessionRequest } from "../session.ts";
 import { readFile, writeFile } from "./common.ts";
-import type { Handlers } from "./handlers.ts";
 
 export const paged: Handlers<"Tpread" | "Tpwrite"> = {
   Tpread: (session, { fid: number, offset, count, page }, request) =>
@@ -49,7 +47,7 @@ function withPage(
   session: Session,
   number: number,
   count: number,
-  request: Request,
+  request: SessionRequest,
   use: (bytes: Uint8Array) => MaybePromise<void>,
 ): MaybePromise<void> {
   if (count > PAGE_BYTES) throw new NineError("EPROTO", `${count} bytes in a page, which has ${PAGE_BYTES}`);

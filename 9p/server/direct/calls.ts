@@ -3,7 +3,7 @@ import type { Engine } from "../engine.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../os/mod.ts";
 import { type MaybePromise, type RequestContext, then, type User } from "../file_server.ts";
 import { pathOf } from "../request.ts";
-import { isHarmless } from "../session.ts";
+import { isHarmless } from "../harmless.ts";
 import { FLUSHED_READ_MS } from "../late_read.ts";
 
 /** A call's subject, for the log. `request` is the 9P message that would do the same. */

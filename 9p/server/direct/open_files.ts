@@ -1,5 +1,5 @@
 import type { U64 } from "../../qid.ts";
-import { openNode } from "../dialects/common.ts";
+import { openNode } from "../dialects/opening.ts";
 import type { Engine } from "../engine.ts";
 import {
   type FileLocks,

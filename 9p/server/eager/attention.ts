@@ -1,6 +1,4 @@
-import type { Duplex } from "../transport/connection.ts";
 import { Descriptor } from "./descriptor.ts";
-import { EagerSocket } from "./socket.ts";
 import { Trial } from "./trial.ts";
 
 /** How long all others must have been silent, ms. */
@@ -13,18 +11,13 @@ const DESCRIPTORS_MAX = 64;
 /** State shared by the sockets of one service: a socket polls only while all others are idle. */
 export class Attention {
   readonly trial = new Trial();
-  #last: EagerSocket | undefined;
+  #last: object | undefined;
   #since = 0;
   #foundAt = -Infinity;
   #held = 0;
 
-  /** The connection itself where polling cannot work here. */
-  wrap(conn: Deno.Conn): Duplex {
-    return Descriptor.isPossible ? new EagerSocket(conn, this) : conn;
-  }
-
   /** The socket has received something. */
-  note(socket: EagerSocket, now: number): void {
+  note(socket: object, now: number): void {
     if (this.#last === socket) return;
     this.#last = socket;
     this.#since = now;
@@ -32,7 +25,7 @@ export class Attention {
   }
 
   /** Whether only this socket has received anything for a while. */
-  isAlone(socket: EagerSocket, now: number): boolean {
+  isAlone(socket: object, now: number): boolean {
     return this.#last === socket && now - this.#since >= ALONE_MS;
   }
 
@@ -53,7 +46,7 @@ export class Attention {
     this.#held--;
   }
 
-  forget(socket: EagerSocket): void {
+  forget(socket: object): void {
     if (this.#last === socket) this.#last = undefined;
   }
 }

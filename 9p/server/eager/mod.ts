@@ -4,3 +4,4 @@
  * @module
  */
 export { Attention } from "./attention.ts";
+export { withPolling } from "./socket.ts";

@@ -1,7 +1,7 @@
-import type { Duplex } from "../transport/connection.ts";
+import type { Duplex } from "../transport/duplex.ts";
 import type { Gathered } from "../lent.ts";
 import type { Attention } from "./attention.ts";
-import type { Descriptor } from "./descriptor.ts";
+import { Descriptor } from "./descriptor.ts";
 
 /** How long a read looks for bytes before it sleeps until there are some, ms. */
 const POLL_MS = 0.05;
@@ -165,4 +165,9 @@ export class EagerSocket implements Duplex {
     else if (this.#turns < TURNS_MIN) this.#turns++;
     else if (this.#descriptor && this.attention.isAlone(this, now)) this.attention.trial.turn(now, count);
   }
+}
+
+/** Lets the connection poll. Returns the connection itself where polling cannot work. */
+export function withPolling(conn: Deno.Conn, attention: Attention): Duplex {
+  return Descriptor.isPossible ? new EagerSocket(conn, attention) : conn;
 }

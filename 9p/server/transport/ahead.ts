@@ -1,5 +1,5 @@
 import { freeNow } from "../../../lib/free_now.ts";
-import type { Duplex } from "./connection.ts";
+import type { Duplex } from "./duplex.ts";
 
 /**
  * The receiving half of a stream. While its connection waits for memory, this reads on into a small buffer of

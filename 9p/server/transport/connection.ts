@@ -7,29 +7,12 @@ import type { Pages } from "../../../lib/pages/page.ts";
 import { Reader } from "../../wire/reader.ts";
 import { freeNow } from "../../../lib/free_now.ts";
 import { Ahead } from "./ahead.ts";
+import type { Duplex } from "./duplex.ts";
+import { HANDLERS } from "../dialects/handlers.ts";
 import type { Engine } from "../engine.ts";
-import type { Gathered } from "../lent.ts";
-import type { Listener } from "../listener.ts";
+import { type Listener, Session } from "../session.ts";
 import { Replies } from "../replies.ts";
-import { type Outlet, Session } from "../session.ts";
-
-/** A session's transport: a TCP or unix socket, or any other stream of bytes. */
-export interface Duplex {
-  /** Resolves with the number of bytes, or null at the end. */
-  read(into: Uint8Array): Promise<number | null>;
-  write(bytes: Uint8Array): Promise<number>;
-  /** Whether `gather` and `sendNow` can send now. */
-  readonly canGather?: boolean;
-  /** Sends what the kernel takes at once and returns how much that was; the rest is for `write`. */
-  gather?(replies: Gathered): number;
-  /** Like `gather`, for bytes in one place. */
-  sendNow?(bytes: Uint8Array): number;
-  /** Memory that both ends share. Where both have it, large reads and writes go through it. */
-  readonly pages?: Pages | undefined;
-  /** Of a stream that outlasts its connections: tells when the other end has fallen silent, and when it is back. */
-  readonly absence?: { subscribe(listener: (isAbsent: boolean) => void): unknown };
-  close(): void;
-}
+import type { Outlet } from "../outlet.ts";
 
 /** The bytes each way that a connection may hold without asking the budget; fewer if there are many connections. */
 const FREE_BYTES = 256 * 1024;
@@ -105,7 +88,7 @@ export class Connection implements Outlet {
   #isAbsent = false;
 
   constructor(readonly engine: Engine, listener: Listener, readonly duplex: Duplex) {
-    this.session = new Session(engine, listener, this);
+    this.session = new Session(engine, listener, this, HANDLERS);
     this.#ahead = new Ahead(duplex);
     duplex.absence?.subscribe((isAbsent) => {
       this.#isAbsent = isAbsent;

@@ -13,8 +13,7 @@ import { canRead, canWrite, O, type U64 } from "../../../qid.ts";
 import type { Engine } from "../../engine.ts";
 import type { Fid } from "../../fid.ts";
 import { type MaybePromise, then } from "../../file_server.ts";
-import type { Request } from "../../request.ts";
-import type { Session } from "../../session.ts";
+import type { Session, SessionRequest } from "../../session.ts";
 import { inodes } from "./kernel_inode.ts";
 
 const NEWLINE = 0x0a;
@@ -83,7 +82,7 @@ export function writeAppending(
   fid: Fid,
   offset: number,
   data: Uint8Array,
-  request: Request,
+  request: SessionRequest,
 ): MaybePromise<number> {
   const { engine, server } = request.session;
   const { node, handle } = fid;
@@ -166,7 +165,7 @@ async function placeOf(
   fid: Fid,
   appender: Appender,
   { offset, data, size, mayAppend }: Write,
-  request: Request,
+  request: SessionRequest,
 ): Promise<number> {
   if (appender.isMoved) {
     if (mayAppend || offset === appender.end) return size;
@@ -201,7 +200,7 @@ function bytesAt(
   { node }: Fid,
   offset: number,
   count: number,
-  request: Request,
+  request: SessionRequest,
 ): MaybePromise<Uint8Array | undefined> {
   const { server } = request.session;
   return recover<Uint8Array | undefined>(async () => {

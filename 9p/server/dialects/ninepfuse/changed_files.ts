@@ -15,8 +15,7 @@ import { looksStored } from "../../../looks_computed.ts";
 import { canWrite, O, Qt, type U64 } from "../../../qid.ts";
 import { type Fid, isDirectory } from "../../fid.ts";
 import { type Attr, type MaybePromise, then } from "../../file_server.ts";
-import type { Request } from "../../request.ts";
-import type { Session } from "../../session.ts";
+import type { Session, SessionRequest } from "../../session.ts";
 import { watchAppends } from "./appends.ts";
 import { measuredLength } from "./generated_files.ts";
 import { inodes, KernelInode } from "./kernel_inode.ts";
@@ -112,7 +111,7 @@ function isOpenOn(session: Session, number: number, inode: KernelInode): boolean
 export function openToRead<T>(
   number: number,
   fid: Fid,
-  request: Request,
+  request: SessionRequest,
   open: () => MaybePromise<T>,
   openOther: (node: unknown) => MaybePromise<T>,
 ): MaybePromise<T> {
@@ -130,7 +129,11 @@ export function openToRead<T>(
   });
 }
 
-function waitIfOutdated(inode: KernelInode, { node, handle }: Fid, request: Request): MaybePromise<void> {
+function waitIfOutdated(
+  inode: KernelInode,
+  { node, handle }: Fid,
+  request: SessionRequest,
+): MaybePromise<void> {
   const { server } = request.session;
   const qid = server.qid(node);
   const isStored = looksStored(qid);
@@ -151,7 +154,7 @@ export function openToWrite<T>(
   number: number,
   fid: Fid,
   flags: number,
-  request: Request,
+  request: SessionRequest,
   open: () => MaybePromise<T>,
 ): MaybePromise<T> {
   const inode = inodes.get(fid);
@@ -177,7 +180,7 @@ export function openToWrite<T>(
   });
 }
 
-function checkLength(inode: KernelInode, { node }: Fid, request: Request): MaybePromise<void> {
+function checkLength(inode: KernelInode, { node }: Fid, request: SessionRequest): MaybePromise<void> {
   const { session } = request;
   const qid = session.server.qid(node);
   if (inode.size === undefined || !looksStored(qid) || qid.type & Qt.APPEND) return;
@@ -191,7 +194,11 @@ function checkLength(inode: KernelInode, { node }: Fid, request: Request): Maybe
 }
 
 /** The attributes of the file that is open on the fid's inode, or else of the file that an open would give. */
-export function statInode(fid: Fid, request: Request, stat: () => MaybePromise<Attr>): MaybePromise<Attr> {
+export function statInode(
+  fid: Fid,
+  request: SessionRequest,
+  stat: () => MaybePromise<Attr>,
+): MaybePromise<Attr> {
   const inode = inodes.get(fid);
   if (!inode) return stat();
   return then(fid.isOpen ? stat() : statByName(inode, fid, request, stat), (attr) => {
@@ -205,7 +212,7 @@ export function statInode(fid: Fid, request: Request, stat: () => MaybePromise<A
 function statByName(
   inode: KernelInode,
   fid: Fid,
-  request: Request,
+  request: SessionRequest,
   stat: () => MaybePromise<Attr>,
 ): MaybePromise<Attr> {
   const { session } = request;
@@ -236,7 +243,7 @@ function statByName(
 /** Runs `act`. If the fid's file has gone, runs `again` with the file that now has its path. Use it only for reading. */
 function orReplacement<T>(
   fid: Fid,
-  request: Request,
+  request: SessionRequest,
   act: () => MaybePromise<T>,
   again: (node: unknown) => MaybePromise<T>,
 ): MaybePromise<T> {
@@ -259,7 +266,7 @@ function orReplacement<T>(
  * Throws if 9pfuse is about to open a stored file that has lost its name. Nobody would ever see the bytes written to it,
  * and `mv` would copy the old file and then remove the new one.
  */
-function checkNotReplaced({ node, root }: Fid, request: Request): MaybePromise<void> {
+function checkNotReplaced({ node, root }: Fid, request: SessionRequest): MaybePromise<void> {
   const { server } = request.session;
   if (node === root || !looksStored(server.qid(node))) return;
   // The walk may be answered from a cache, and an append would then go to the old file's length in the new file.
@@ -274,7 +281,11 @@ function checkNotReplaced({ node, root }: Fid, request: Request): MaybePromise<v
  * Throws, once, if the file was renamed and another has taken its name, as when vim saves. 9pfuse makes a new inode for each
  * lookup of a folder, and the kernel applies a rename to only one of them. In the others, the old name still leads to this file.
  */
-function checkNotMovedAway(inode: KernelInode, { node, root }: Fid, request: Request): MaybePromise<void> {
+function checkNotMovedAway(
+  inode: KernelInode,
+  { node, root }: Fid,
+  request: SessionRequest,
+): MaybePromise<void> {
   const { server } = request.session;
   const { name } = inode;
   if (name === undefined || node === root || name === server.name(node)) return;
@@ -291,7 +302,12 @@ function checkNotMovedAway(inode: KernelInode, { node, root }: Fid, request: Req
   );
 }
 
-async function walkAgain(session: Session, fid: Fid, node: unknown, request: Request): Promise<unknown> {
+async function walkAgain(
+  session: Session,
+  fid: Fid,
+  node: unknown,
+  request: SessionRequest,
+): Promise<unknown> {
   const { server } = session;
   const parent = server.parent(node);
   if (node === fid.root || parent === node) return node;

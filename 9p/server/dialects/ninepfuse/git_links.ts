@@ -7,7 +7,7 @@ import { recover } from "../../../../lib/async/maybe_promise.ts";
 import { errnoOf, NineError } from "../../../../os/mod.ts";
 import type { Fid } from "../../fid.ts";
 import { type MaybePromise, then } from "../../file_server.ts";
-import type { Request } from "../../request.ts";
+import type { SessionRequest } from "../../session.ts";
 import { FINAL, isLink } from "../links.ts";
 
 const GIT = ".git";
@@ -15,7 +15,11 @@ const GIT = ".git";
 type Action = "open" | "replace" | "remove";
 
 /** Throws if the fid stands for a link in a working tree. Other files cost no request. */
-export function checkNotGitLink({ named, root }: Fid, action: Action, request: Request): MaybePromise<void> {
+export function checkNotGitLink(
+  { named, root }: Fid,
+  action: Action,
+  request: SessionRequest,
+): MaybePromise<void> {
   if (isLink(request.session, named)) return checkLink(named, root, action, request);
 }
 
@@ -23,7 +27,7 @@ export function checkNotGitLink({ named, root }: Fid, action: Action, request: R
 export function checkReplacesNoGitLink(
   { named, root }: Fid,
   name: string,
-  request: Request,
+  request: SessionRequest,
 ): MaybePromise<void> {
   const { session } = request;
   return then(find(session.server.parent(named), name, request), (found) => {
@@ -31,7 +35,12 @@ export function checkReplacesNoGitLink(
   });
 }
 
-async function checkLink(link: unknown, root: unknown, action: Action, request: Request): Promise<void> {
+async function checkLink(
+  link: unknown,
+  root: unknown,
+  action: Action,
+  request: SessionRequest,
+): Promise<void> {
   if (!await isInWorkingTree(link, root, request)) return;
   request.subject = link;
   throw new NineError(
@@ -42,7 +51,7 @@ async function checkLink(link: unknown, root: unknown, action: Action, request: 
 }
 
 /** Whether a directory above the node, up to the root of the mount, has `.git`. Links inside `.git`, such as hooks, are not tracked. */
-async function isInWorkingTree(node: unknown, root: unknown, request: Request): Promise<boolean> {
+async function isInWorkingTree(node: unknown, root: unknown, request: SessionRequest): Promise<boolean> {
   const { server } = request.session;
   for (let at = node; at !== root && server.parent(at) !== at;) {
     at = server.parent(at);
@@ -53,7 +62,7 @@ async function isInWorkingTree(node: unknown, root: unknown, request: Request): 
 }
 
 /** The child of that name, if there is one. An error that may be temporary is thrown. */
-function find(dir: unknown, name: string, request: Request): MaybePromise<unknown> {
+function find(dir: unknown, name: string, request: SessionRequest): MaybePromise<unknown> {
   return recover(() => request.session.server.walk(dir, name, request), (thrown) => {
     if (!FINAL.has(errnoOf(thrown))) throw thrown;
     return undefined;

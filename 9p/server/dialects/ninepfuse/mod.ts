@@ -12,13 +12,14 @@ import { is9pfuse, ninePFuseErrorText } from "../../../error_text.ts";
 import { O } from "../../../qid.ts";
 import { IOHDRSZ } from "../../../wire/codec.ts";
 import type { Body } from "../../../wire/messages.ts";
-import { becomeFile, openNode, readLate } from "../common.ts";
+import { readLate } from "../read_late.ts";
+import { becomeFile, openNode } from "../opening.ts";
 import { checkLink } from "../links.ts";
 import type { Fid } from "../../fid.ts";
 import { type Attr, type Change, type MaybePromise, then } from "../../file_server.ts";
 import { Open, openFlags } from "../../modes.ts";
-import type { Request } from "../../request.ts";
-import type { Session } from "../../session.ts";
+import type { NinePFuseRules } from "../../ninepfuse_rules.ts";
+import type { Session, SessionRequest } from "../../session.ts";
 import { noteRead, noteTruncated, writeAppending } from "./appends.ts";
 import {
   createOrRetry,
@@ -40,10 +41,9 @@ import { mayBeContinued, readPiece } from "./split_reads.ts";
 /** With this msize, 9pfuse has the kernel cut writes into pages. */
 const UNCHANGED_BUILD = { msize: 8192, writeBytes: 4096 };
 
-/** What the handlers ask or tell in a session of 9pfuse. A method that takes a function runs it in the handler's place. */
-export class NinePFuse {
+/** The rules for one session. `NinePFuseRules` describes each method. */
+export class NinePFuse implements NinePFuseRules<SessionRequest> {
   readonly #session: Session;
-  /** Whether `lux9 mount` has started this 9pfuse, with the mount option max_read. Some rules would mislead any other. */
   readonly hasMaxRead: boolean;
   /** Whether the node checks the permission bits: see read_only_files.ts. */
   readonly #checksModes: boolean;
@@ -63,26 +63,23 @@ export class NinePFuse {
     this.#checksModes = hasMaxRead && uname !== "root";
   }
 
-  /** A text from which 9pfuse derives the errno, or the nearest one that it knows. */
   errorText(errno: number): string {
     return ninePFuseErrorText(errno, this.hasMaxRead);
   }
 
-  /** A walk has made a new fid. `original` is the fid that it is a clone of. */
   walked(fid: Fid, original: Fid | undefined): void {
     noteWalked(this.#session, fid, original);
   }
 
-  stat(fid: Fid, request: Request, stat: () => MaybePromise<Attr>): MaybePromise<Attr> {
+  stat(fid: Fid, request: SessionRequest, stat: () => MaybePromise<Attr>): MaybePromise<Attr> {
     return statInode(fid, request, stat);
   }
 
-  /** `mode` is that of the Topen. */
   open(
     number: number,
     fid: Fid,
     mode: number,
-    request: Request,
+    request: SessionRequest,
     open: () => MaybePromise<Body<"Ropen">>,
   ): MaybePromise<Body<"Ropen">> {
     const session = this.#session;
@@ -110,38 +107,29 @@ export class NinePFuse {
     return then(opened, (reply) => then(measure(session.fids.get(number), request), () => reply));
   }
 
-  /** Throws unless names may be made and removed in the directory. */
-  checkFolder(dir: unknown, request: Request): MaybePromise<void> {
+  checkFolder(dir: unknown, request: SessionRequest): MaybePromise<void> {
     if (this.#checksModes) return checkFolderWritable(dir, request);
   }
 
-  /**
-   * The permissions that a new file gets only if its directory has them, where that differs from open(5). Programs expect
-   * only their umask to apply: tar fills a directory while that is still private.
-   */
   get creationMask(): number | undefined {
     return this.hasMaxRead ? 0 : undefined;
   }
 
-  /** Creates a regular file. */
   create<T>(dir: unknown, name: string, create: () => MaybePromise<T>): MaybePromise<T> {
     return this.hasMaxRead ? createOrRetry(this.#session, dir, name, create) : create();
   }
 
-  /** The fid of that number now stands for a new file or directory. */
   created(number: number): void {
     noteCreated(this.#session, number);
     watchSave(this.#session, this.#session.fids.get(number));
   }
 
-  /** The fid's file is being read. */
   noteRead(fid: Fid): void {
     inodes.get(fid)?.read();
     noteRead(fid);
   }
 
-  /** The bytes for a read that the kernel may have split. Undefined if the file can be read as for any client. */
-  read(fid: Fid, offset: number, count: number, request: Request): Promise<Uint8Array> | undefined {
+  read(fid: Fid, offset: number, count: number, request: SessionRequest): Promise<Uint8Array> | undefined {
     const { server } = this.#session;
     this.noteRead(fid);
     if (!this.hasMaxRead || server.qid(fid.node).version !== 0 || !mayBeContinued(fid, count)) {
@@ -150,17 +138,15 @@ export class NinePFuse {
     return readPiece(fid, count, request, (bytes) => readLate(server, fid, offset, bytes, request));
   }
 
-  /** Whether a write of this length may be a piece of a longer one, although its message has room for more. */
   isFullWrite(bytes: number): boolean {
     return bytes === UNCHANGED_BUILD.writeBytes && this.#session.msize === UNCHANGED_BUILD.msize;
   }
 
-  /** Writes at the offset, or at the real end of the file if the write is an append. */
-  write(fid: Fid, offset: number, data: Uint8Array, request: Request): MaybePromise<number> {
+  write(fid: Fid, offset: number, data: Uint8Array, request: SessionRequest): MaybePromise<number> {
     return this.#watchWrite(fid, offset, () => writeAppending(fid, offset, data, request));
   }
 
-  writeInPlace(fid: Fid, offset: number, data: Uint8Array, request: Request): MaybePromise<number> {
+  writeInPlace(fid: Fid, offset: number, data: Uint8Array, request: SessionRequest): MaybePromise<number> {
     const { server } = this.#session;
     return this.#watchWrite(fid, offset, () => server.write!(fid.node, fid.handle, offset, data, request));
   }
@@ -176,19 +162,21 @@ export class NinePFuse {
     return noteSaving(this.#session, fid, "fsync", sync);
   }
 
-  /** Whether a program has the fid's file open for writing, so that a copy cannot take its place. */
   isBeingWritten({ node }: Fid): boolean {
     return this.#session.engine.hasWriter(this.#session.server.qid(node).path);
   }
 
-  /** Throws unless a Twstat may make this change. */
-  checkChange(fid: Fid, { size }: Change, request: Request): MaybePromise<void> {
+  checkChange(fid: Fid, { size }: Change, request: SessionRequest): MaybePromise<void> {
     if (size === 0) noteTruncated(this.#session, fid);
     if (size !== undefined && this.#checksModes) return checkTruncatable(fid, request);
   }
 
-  /** Gives the fid's file another name in its directory. */
-  rename(fid: Fid, name: string, request: Request, rename: () => MaybePromise<void>): MaybePromise<void> {
+  rename(
+    fid: Fid,
+    name: string,
+    request: SessionRequest,
+    rename: () => MaybePromise<void>,
+  ): MaybePromise<void> {
     return recover(() => then(checkReplacesNoGitLink(fid, name, request), rename), (thrown) => {
       // 9pfuse reads both as EINVAL, for which mv would speak of moving a folder into itself.
       const isRefusedText = errnoOf(thrown) === Errno.EINVAL || errnoOf(thrown) === Errno.EILSEQ;
@@ -196,8 +184,7 @@ export class NinePFuse {
     });
   }
 
-  /** Throws unless the fid's name may be removed. */
-  checkRemoval(fid: Fid, request: Request): MaybePromise<void> {
+  checkRemoval(fid: Fid, request: SessionRequest): MaybePromise<void> {
     checkNoFailedSave(this.#session, fid);
     return then(
       checkNotGitLink(fid, "remove", request),
@@ -205,17 +192,14 @@ export class NinePFuse {
     );
   }
 
-  /** For one reply of a listing: a function that says whether one more name fits. Undefined if only the reply limits it. */
   listingRoom(): ((name: string) => boolean) | undefined {
     return this.hasMaxRead ? direntRoom() : undefined;
   }
 
-  /** A read of the directory has returned entries. */
   listed(fid: Fid): void {
     if (this.hasMaxRead) notePage(fid);
   }
 
-  /** Whether this read of the directory must return nothing, although the listing goes on. */
   pausesListing(fid: Fid, offset: number): boolean {
     return takePause(fid, offset);
   }

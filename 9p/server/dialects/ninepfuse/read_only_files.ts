@@ -7,14 +7,14 @@ import { looksStored } from "../../../looks_computed.ts";
 import { canWrite } from "../../../qid.ts";
 import type { Fid } from "../../fid.ts";
 import { type MaybePromise, then } from "../../file_server.ts";
-import type { Request } from "../../request.ts";
+import type { SessionRequest } from "../../session.ts";
 import { inodes } from "./kernel_inode.ts";
 
 /** 9pfuse shows every file as the user's own. */
 const OWNER_WRITE = 0o200;
 
 /** Throws EACCES if the fid's file is read-only. A file whose last known mode is writable costs no request. */
-export function checkWritable(fid: Fid, request: Request): MaybePromise<void> {
+export function checkWritable(fid: Fid, request: SessionRequest): MaybePromise<void> {
   const { server } = request.session;
   const { node, user } = fid;
   if (user.standing !== "owner") return;
@@ -28,7 +28,7 @@ export function checkWritable(fid: Fid, request: Request): MaybePromise<void> {
 }
 
 /** Like `checkWritable`, but the creator of a read-only file may truncate it, which 9pfuse can do by another fid. */
-export function checkTruncatable(fid: Fid, request: Request): MaybePromise<void> {
+export function checkTruncatable(fid: Fid, request: SessionRequest): MaybePromise<void> {
   const inode = inodes.get(fid);
   const isWriter = (number: number) => {
     const open = request.session.fids.get(number);
@@ -38,7 +38,7 @@ export function checkTruncatable(fid: Fid, request: Request): MaybePromise<void>
 }
 
 /** Throws EACCES if `dir` is read-only, so that no name in it may be made or removed. */
-export function checkFolderWritable(dir: unknown, request: Request): MaybePromise<void> {
+export function checkFolderWritable(dir: unknown, request: SessionRequest): MaybePromise<void> {
   const { server } = request.session;
   if (request.user.standing !== "owner") return;
   // The modes of a server's folders need not say what it allows.
