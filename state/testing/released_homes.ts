@@ -102,6 +102,20 @@ export function withTakenOverHome(act: (folder: string) => Promise<void>): Promi
   return withUnpacked("taken_over_home_of_8100a91e4", act);
 }
 
+/**
+ * A small folder as 9dcc34f33 left it at /srv/used, with three nodes of one mesh that all had the address 10.9.0.1:
+ *
+ * - `home` is the admin alpha. It serves the folder `site` at /site, and exports it to the member `beta` for reading.
+ * - `visitor` is a guest of the volume `trip`, to which alpha has written `route` and the guest `packing`.
+ * - alpha backs up `data` to the vault `usb`, which `paper-key` opens. `report` says "draft" in the snapshot `then`, and "final" now.
+ * - alpha has the document /docs/todo.json, and the built script `shout`, whose source is gone.
+ *
+ * History lasts 100 years. Logs, caches and the fillers `ballast` and `rights.reserve` are left out.
+ */
+export function withServingHome(act: (folder: string) => Promise<void>): Promise<void> {
+  return withUnpacked("serving_home_of_9dcc34f33", act);
+}
+
 /** The large files in the used home of f96febb5: 1.2 MB that compress well, with no two equal chunks. */
 export function largeText(word: string): string {
   return Array.from({ length: 300 }, (_, i) => `${"".padEnd(3999, `${word} ${i} `)}\n`).join("");
