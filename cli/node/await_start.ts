@@ -9,6 +9,7 @@ import { HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
 import { warn } from "../output.ts";
 import { VERSION } from "../version.ts";
+import { checkPredecessor } from "./check_predecessor.ts";
 
 const loadProbe = (): Promise<typeof import("../../services/update/probe_parts.ts")> =>
   import(import.meta.resolve("../../services/update/probe_parts.ts"));
@@ -26,9 +27,12 @@ export async function awaitStart(home: string): Promise<KeeperLink> {
     ...isInMesh(home) ? [loadMesh(), import(import.meta.resolve("../../mesh/consensus/agreed/mod.ts"))] : [],
   ]);
   const isOnTrial = !!Deno.env.get(HELD_FORMAT_VARIABLE);
+  if (isOnTrial) checkPredecessor(await servingVersion(home));
   if (isOnTrial) await makeScratchVolume(`${versionsFolder(home)}/scratch`);
   const workedBefore = isOnTrial ? await workingParts(home).catch(() => undefined) : undefined;
   const link = Object.assign(await KeeperLink.connect(VERSION), { workedBefore });
+  // The node before may not have answered. It has stopped by now, but the home is unchanged, so the keeper starts it again.
+  checkPredecessor(link.state.trial?.from.version);
   const versions = new VersionsFolder(home);
   if (exists(versions.replacedFile)) {
     await (await loadSettings()).keepLaterSettings(versions, VERSION, link.state, SERVICE_KEYS).catch((
@@ -41,6 +45,16 @@ export async function awaitStart(home: string): Promise<KeeperLink> {
 /** The exit that follows is no crash. */
 export function noteOrderlyEnd(home: string): void {
   new Starts(home).clear();
+}
+
+/** Undefined if the node does not answer, whatever the reason: the keeper tells its version later. */
+async function servingVersion(home: string): Promise<string | undefined> {
+  try {
+    await using tree = await Tree.dial({ net: "unix", path: socketOf(home) }, processClaim());
+    return JSON.parse(await tree.readText("/update.json")).version;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Asks the version that still serves. */

@@ -44,7 +44,7 @@ export async function runKept(home: string, up: () => Promise<void>): Promise<vo
   }
 }
 
-/** The keeper of 16372cea exits with its node and writes nothing then, so the service manager's next start finds this retreat. */
+/** A keeper that counts no starts exits with its node and writes nothing then, so the service manager's next start finds this retreat. */
 async function countOwnStart(home: string): Promise<void> {
   const starts = new Starts(home);
   const versions = new VersionsFolder(home);

@@ -21,8 +21,8 @@ Version, architecture and storage format are read from the files. Only files tha
 and sent. A published version never changes; publishing the same files again repairs the repository.
 
 Examples:
-  lux9 release publish lux9-0.3.0-linux-x86_64.tar.gz
-  lux9 release publish lux9-0.3.0-linux-*.tar.gz --json`)
+  lux9 release publish lux9-0.7.0-linux-x86_64.tar.gz
+  lux9 release publish lux9-0.7.0-linux-*.tar.gz --json`)
     .action(publish);
 }
 
@@ -35,7 +35,7 @@ export function defineWithdraw(command: Command): void {
 Channels skip it from now on. Nodes that run it keep it: publish a newer release, or use lux9 update rollback.
 
 Examples:
-  lux9 release withdraw 0.3.0 --reason "loses locks"`)
+  lux9 release withdraw 0.7.0 --reason "loses locks"`)
     .action((version: string, options: PublishOptions & { reason?: string }) =>
       publishing(RELEASES, options, async (publisher) => {
         const withdrawn = await withdrawRelease(publisher, version, options.reason);

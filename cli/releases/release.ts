@@ -12,7 +12,7 @@ lux9 update installs it.
 
 Examples:
   lux9 release init
-  lux9 release publish lux9-0.3.0-linux-x86_64.tar.gz
+  lux9 release publish lux9-0.7.0-linux-x86_64.tar.gz
   lux9 release list`);
   addSubcommands(command, [
     ["init", "make the keys and an empty repository", (one) => defineInit(one, RELEASES)],

@@ -34,7 +34,7 @@ a release beside the running version, and goes back by itself unless the new
 one passes a health gate. Nodes take turns. All but status need an admin.
 
 Examples:
-  lux9 update roll 0.3.0 --canary beta
+  lux9 update roll 0.7.0 --canary beta
   lux9 update status
   lux9 update rollback`);
   const subcommand = (name: string, summary: string, help: string) =>
@@ -52,8 +52,8 @@ Examples:
 the same command tries again.
 
 Examples:
-  lux9 update roll 0.3.0 --canary beta
-  lux9 update roll 0.3.0 --wait`,
+  lux9 update roll 0.7.0 --canary beta
+  lux9 update roll 0.7.0 --wait`,
   )
     .argument("<version>", "as in lux9 release list")
     .option("--canary <node>", "the node that tries it first (default: one that is there, and no voter)")

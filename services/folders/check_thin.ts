@@ -1,19 +1,11 @@
 import { isLastCopy, storesEverything } from "../../lib/contents/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import { HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import type { VolumeStore } from "../../state/volume/mod.ts";
 import type { MeshVolume } from "../../mesh/replication/shares/mod.ts";
 
 /** Throws if a folder of this volume cannot become thin now. `store` is undefined for a volume that does not exist yet. */
 export function checkThin(store: VolumeStore | undefined, { endsLimit = false } = {}): void {
   if (store?.thin.isOn) return;
-  if (Deno.env.get(HELD_FORMAT_VARIABLE)) {
-    throw new NineError(
-      "EBUSY",
-      "An update is on trial, and the version before it may not know thin folders: " +
-        "try again after lux9 update status shows it confirmed",
-    );
-  }
   if (store?.cache.isBounded && !endsLimit) {
     throw new NineError(
       "EINVAL",
@@ -28,14 +20,12 @@ export async function checkNoDependents(
 ): Promise<void> {
   if (copy === undefined || !storesEverything(copy.store.mode)) return;
   const others = await copy.otherCopies();
-  const dependent = others.find(({ needsWholeCopy, hasUnknownBound }) => needsWholeCopy || hasUnknownBound);
+  const dependent = others.find(({ needsWholeCopy }) => needsWholeCopy);
   if (dependent === undefined || !isLastCopy(others, "history")) return;
-  const { node, hasUnknownBound } = dependent;
-  const remedy = hasUnknownBound
-    ? "Its version does not say whether it has a vault. First upgrade Lux9 there, or end that limit"
-    : "First make the folder there thin, which ends that limit, or add a vault there and set the limit again";
+  const { node } = dependent;
   throw new NineError(
     "EBUSY",
-    `The cache limit on ${node} needs a vault or a node that stores all contents. With a thin folder here, ${node} could stop syncing. ${remedy}`,
+    `The cache limit on ${node} needs a vault or a node that stores all contents. With a thin folder here, ${node} could stop syncing. ` +
+      "First make the folder there thin, which ends that limit, or add a vault there and set the limit again",
   );
 }

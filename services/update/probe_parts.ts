@@ -20,7 +20,7 @@ const PROBE_MS = 15_000;
 /** A folder is `syncing` before it fails. The scan of a large one takes longer than a trial may wait. */
 const SETTLE_MS = 5000;
 
-/** Tries each part as a client would. It uses only files that 16372cea has, since a version on trial also asks its predecessor. */
+/** Tries each part as a client would. It uses only files that the previous release has, since a version on trial also asks its predecessor. */
 export async function probeParts(tree: Tree): Promise<Parts> {
   const parts: Parts = new Map();
   const probes: Promise<unknown>[] = [];

@@ -74,7 +74,6 @@ export const update = declareService({
       text: async (call: RequestContext) => text(await load(call)),
     });
 
-    volumes.thinChanged.subscribe(() => loaded.value?.renewWayBack().catch(onError));
     stir();
     return {
       files: {

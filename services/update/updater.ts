@@ -63,13 +63,6 @@ export class Updater {
     if (this.#host.isKept || this.#host.settings()) this.#running ??= this.#run();
   }
 
-  /** Call when the home may have outgrown the previous version. The keeper must know that before any crash. */
-  async renewWayBack(): Promise<void> {
-    if (this.#keeper === undefined) return;
-    this.#noWayBack = await this.#releases.refusalToGoBack(this.#keeper.state);
-    this.#woken.resolve();
-  }
-
   async stop(): Promise<void> {
     this.#stop.abort(new NineError("EINTR", "The node is stopping"));
     this.#woken.resolve();

@@ -87,8 +87,6 @@ export class Volumes {
   readonly purged = new Subscribers();
   /** A volume has opened. It is served when the listeners have finished. */
   readonly opening = new Subscribers<[name: string, usage: Usage]>();
-  /** The set of volumes with thin folders may have changed. */
-  readonly thinChanged = new Subscribers();
   /** Filled in by the service `folders`, which starts later. See `VolumeStoreOptions`. */
   findFolders: ((volume: string) => Promise<readonly SyncedFolder[]>) | undefined;
   /** Filled in by the service `vaults`, which starts later. See `VolumeStoreOptions`. */
@@ -224,7 +222,6 @@ export class Volumes {
     await this.vaults?.guardRemoval(name);
     await this.#close(name, hide);
     await removeVolume(this.options.home, name);
-    await this.thinChanged.emitAndWait();
   }
 
   /** Gives a volume that is open, and mounted nowhere, another name. EEXIST where that is taken. */
@@ -361,9 +358,6 @@ export class Volumes {
     const local = { annexes, rule };
     this.#presentPaths.set(name, presentPaths(store));
     this.#stores.set(name, store);
-    store.thin.changed.subscribe(() => this.thinChanged.emitAndWait());
-    // A first copy arrives with the thin format.
-    if (store.thin.isOn) this.thinChanged.emit();
     await this.opening.emitAndWait(name, usage);
     return {
       store,

@@ -141,7 +141,6 @@ const LONG_DATA_SUITES: readonly string[] = [
   "tests/folders/small_disks_test.ts",
   "tests/folders/three_nodes_test.ts",
   "tests/folders/undone_edit_test.ts",
-  "tests/released/compressed_vault_test.ts",
   "tests/thin/disks_test.ts",
   "tests/thin/folder_test.ts",
   "tests/thin/guards_test.ts",

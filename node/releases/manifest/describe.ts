@@ -1,11 +1,22 @@
+import { z } from "zod";
 import { elfArchitecture } from "../../../lib/elf.ts";
 import { ignoreErrno, NineError } from "../../../os/mod.ts";
 import { listFiles } from "./files.ts";
 import { type Arch, MANIFEST_FILE, parseManifest, type ReleaseManifest } from "./manifest.ts";
+import { parseJson } from "./parse_json.ts";
 
 const SOURCE_BYTES_MAX = 1024 * 1024;
 /** Deno writes these into a bundle that runs, also while it is being published. */
 const CACHES = /^\.lux9\/deno-dir\/(?!npm(\/|$))/;
+
+/** No update replaces a keeper, so this file never moves, and only gains fields. */
+const FACTS_FILE = "node/releases/facts.json";
+const FACTS = z.object({
+  version: z.string(),
+  storageFormat: z.int().min(1),
+  ruleSet: z.int().min(1),
+  vaultFormat: z.int().min(1),
+});
 
 /** The manifest of an unpacked bundle. `usualArch` holds for one without Deno. */
 export async function describeRelease(
@@ -22,47 +33,48 @@ export async function describeRelease(
   return parseManifest(JSON.stringify({ version, arch, storageFormat, files }), "The release");
 }
 
-/** Reads version and storage format from a release's source. None of its code runs: it may be for another machine. */
+/** Reads version and storage format from a release's files. None of its code runs: it may be for another machine. */
 export async function releaseFacts(folder: string): Promise<{ version: string; storageFormat: number }> {
-  return {
-    version: await constant(folder, "cli/version.ts", /^export const VERSION = "(.*)";$/m),
-    storageFormat: Number(await constant(folder, "state/store/schema.ts", /^export const FORMAT = (\d+);$/m)),
-  };
+  const facts = await recordedFacts(folder);
+  // The constant wins: the program reports it, and whoever builds a release of their own raises only that.
+  const version = await constant(folder, "cli/version.ts", /^export const VERSION = "(.*)";$/m) ??
+    facts?.version;
+  if (version === undefined) throw notARelease("it has no cli/version.ts that names a version");
+  const format = facts?.storageFormat ?? await numberIn(folder, "state/store/schema.ts", "FORMAT");
+  if (format === undefined) throw notARelease("it has no state/store/schema.ts that names a storage format");
+  return { version, storageFormat: format };
 }
 
-/** The highest rule set of membership that a release knows. Releases up to 0.2.0 name none. */
+/** The highest rule set of membership that a release knows. */
 export async function knownRuleSet(folder: string): Promise<number> {
-  const source = await ignoreErrno(
-    ["ENOENT"],
-    Deno.readTextFile(`${folder}/mesh/membership/rules/membership.ts`),
-  );
-  return Number(/^export const RULE_SET = (\d+);$/m.exec(source ?? "")?.[1] ?? 1);
+  const facts = await recordedFacts(folder);
+  return facts?.ruleSet ?? await numberIn(folder, "mesh/membership/rules/membership.ts", "RULE_SET") ?? 1;
 }
 
 /** The highest format of vaults that a release reads. */
 export async function knownVaultFormat(folder: string): Promise<number> {
-  const source = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${folder}/services/vaults/head/head.ts`));
-  return Number(/^export const FORMAT = (\d+);$/m.exec(source ?? "")?.[1] ?? 1);
+  const facts = await recordedFacts(folder);
+  return facts?.vaultFormat ?? await numberIn(folder, "services/vaults/head/head.ts", "FORMAT") ?? 1;
 }
 
-/** Whether a release opens volumes that have thin folders. */
-export async function knowsThinFolders(folder: string): Promise<boolean> {
-  const source = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${folder}/state/store/schema.ts`));
-  return /^export const THIN_FORMAT = \d+;$/m.test(source ?? "");
+/** Undefined for 0.6.0, which has its facts only in its source. */
+async function recordedFacts(folder: string): Promise<z.infer<typeof FACTS> | undefined> {
+  const text = await smallFile(`${folder}/${FACTS_FILE}`);
+  return text === undefined ? undefined : parseJson(FACTS, text, `The release's ${FACTS_FILE}`);
 }
 
-/** Whether a release reads this setting of a folder. */
-export async function knowsFolderSetting(folder: string, key: "backup" | "includeIgnored"): Promise<boolean> {
-  const source = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${folder}/services/folders/settings.ts`));
-  return new RegExp(`^ +${key}: `, "m").test(source ?? "");
+async function numberIn(folder: string, path: string, name: string): Promise<number | undefined> {
+  const digits = await constant(folder, path, new RegExp(`^export const ${name} = (\\d+);$`, "m"));
+  return digits === undefined ? undefined : Number(digits);
 }
 
-async function constant(folder: string, path: string, pattern: RegExp): Promise<string> {
-  const info = await ignoreErrno(["ENOENT", "ENOTDIR"], Deno.stat(`${folder}/${path}`));
-  if (!info?.isFile || info.size > SOURCE_BYTES_MAX) throw notARelease(`it has no ${path}`);
-  const value = pattern.exec(await Deno.readTextFile(`${folder}/${path}`))?.[1];
-  if (value === undefined) throw notARelease(`${path} names no version`);
-  return value;
+async function constant(folder: string, path: string, pattern: RegExp): Promise<string | undefined> {
+  return pattern.exec(await smallFile(`${folder}/${path}`) ?? "")?.[1];
+}
+
+async function smallFile(path: string): Promise<string | undefined> {
+  const info = await ignoreErrno(["ENOENT", "ENOTDIR"], Deno.stat(path));
+  return info?.isFile && info.size <= SOURCE_BYTES_MAX ? await Deno.readTextFile(path) : undefined;
 }
 
 async function archOf(program: string): Promise<Arch | undefined> {

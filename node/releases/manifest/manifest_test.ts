@@ -9,6 +9,20 @@ Deno.test("releaseFacts reads this program's version and storage format from its
   assert.deepEqual(await releaseFacts(root), { version: VERSION, storageFormat: FORMAT });
 });
 
+Deno.test("releaseFacts needs no source file, but a raised version there wins", async () => {
+  using stack = new DisposableStack();
+  const root = stack.adopt(Deno.makeTempDirSync(), (path) => Deno.removeSync(path, { recursive: true }));
+  await assert.rejects(releaseFacts(root), /no release of Lux9/);
+  for (const folder of ["node/releases", "cli"]) Deno.mkdirSync(`${root}/${folder}`, { recursive: true });
+  const facts = { version: "3.0.0", storageFormat: 12, ruleSet: 3, vaultFormat: 5, later: true };
+  Deno.writeTextFileSync(`${root}/node/releases/facts.json`, JSON.stringify(facts));
+  assert.deepEqual(await releaseFacts(root), { version: "3.0.0", storageFormat: 12 });
+  Deno.writeTextFileSync(`${root}/cli/version.ts`, 'export const VERSION = "3.0.1";\n');
+  assert.equal((await releaseFacts(root)).version, "3.0.1");
+  Deno.writeTextFileSync(`${root}/node/releases/facts.json`, "{}");
+  await assert.rejects(releaseFacts(root), /facts\.json is not valid/);
+});
+
 Deno.test("compareVersions orders the examples of semver.org", () => {
   const pre = ["alpha", "alpha.1", "alpha.beta", "beta", "beta.2", "beta.11", "rc.1"];
   const ordered = [

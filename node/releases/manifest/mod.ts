@@ -5,14 +5,7 @@
  * @module
  */
 export { type Channel, channelRelease, STABLE_LAG_HOURS } from "./channel.ts";
-export {
-  describeRelease,
-  knownRuleSet,
-  knownVaultFormat,
-  knowsFolderSetting,
-  knowsThinFolders,
-  releaseFacts,
-} from "./describe.ts";
+export { describeRelease, knownRuleSet, knownVaultFormat, releaseFacts } from "./describe.ts";
 export {
   BYTES_MAX,
   differences,
@@ -35,4 +28,4 @@ export {
   RELEASE_FACTS,
   type ReleaseManifest,
 } from "./manifest.ts";
-export { compareVersions, VERSION_TEXT } from "./version.ts";
+export { compareVersions, PREVIOUS_VERSION, VERSION_TEXT } from "./version.ts";

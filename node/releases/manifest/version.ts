@@ -5,8 +5,11 @@ const NUMBER = "(0|[1-9]\\d{0,8})";
 /** A version as https://semver.org has it, without build metadata. It is safe as the name of a folder. */
 export const VERSION_TEXT = z.string().max(64).regex(
   new RegExp(`^${NUMBER}\\.${NUMBER}\\.${NUMBER}(-[0-9A-Za-z-]+(\\.[0-9A-Za-z-]+)*)?$`),
-  "must be a version such as 0.3.0 or 0.3.0-rc.1",
+  "must be a version such as 0.7.0 or 0.7.0-rc.1",
 );
+
+/** The release before this one. This program neither takes over from an older one in an update, nor goes back to one. */
+export const PREVIOUS_VERSION = "0.6.0";
 
 /** Negative if `a` is older than `b`, by semver's precedence: 0.9.0 < 0.10.0-rc.2 < 0.10.0-rc.10 < 0.10.0. */
 export function compareVersions(a: string, b: string): number {

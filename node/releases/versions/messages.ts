@@ -7,7 +7,7 @@ import { STATE, TRIAL } from "./state.ts";
 
 /** Names the keeper's socket in the environment of its node. */
 export const KEEPER_VARIABLE = "LUX9_KEEPER";
-/** Set by a keeper that ends crash loops. The keeper of 16372cea does not. */
+/** Set by a keeper that ends crash loops. Under any other, the node counts its starts itself. */
 export const COUNTS_STARTS_VARIABLE = "LUX9_KEEPER_COUNTS_STARTS";
 /** A node on trial says `alive` this often. */
 export const ALIVE_MS = 1000;

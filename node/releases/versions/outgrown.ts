@@ -1,8 +1,7 @@
 /** Whether a home uses something that an older program cannot read. The keeper loads neither mesh nor vaults, so it reads their files. */
 import { z } from "zod";
 import { ignoreErrno } from "../../../os/mod.ts";
-import { knownRuleSet, knownVaultFormat, knowsFolderSetting, knowsThinFolders } from "../manifest/mod.ts";
-import { thinVolumes } from "./thin_volumes.ts";
+import { knownRuleSet, knownVaultFormat } from "../manifest/mod.ts";
 
 /** The part of `BackupFile` that matters here. */
 const LINK = z.object({
@@ -11,33 +10,14 @@ const LINK = z.object({
   memory: z.object({ head: z.object({ format: z.int() }).optional() }),
 });
 
-/** The part of `lux9.yaml` that matters here. */
-const CONFIG = z.object({
-  folders: z.array(z.object({ folder: z.string(), backup: z.unknown().optional() })),
-});
-
 /** The end of a sentence that begins with the program's version, or undefined if the program can run this home. */
 export async function whyOutgrown(home: string, program: string): Promise<string | undefined> {
   if (await knownRuleSet(program) < await usedRuleSet(home)) {
-    return "does not know rules that this mesh uses, such as guests, renamed nodes or a share's new owner";
+    return "does not know rules that this mesh uses";
   }
   const known = await knownVaultFormat(program);
   const newer = (await activeLinks(home)).find(({ memory }) => (memory.head?.format ?? 0) > known);
   if (newer) return `cannot read the vault of ${newer.volume}, which has a newer format now`;
-  // The obstacles that a user can remove come last, so that nobody converts a folder in vain.
-  const [thin] = await knowsThinFolders(program) ? [] : await thinVolumes(home);
-  if (thin !== undefined) {
-    return `cannot open the volume ${thin}, which has a thin folder (lux9 folder add FOLDER --no-thin makes it ordinary)`;
-  }
-  const backups = await backupFolders(home);
-  const folder = await knowsFolderSetting(program, "backup") ? undefined : backups[0]?.folder;
-  if (folder !== undefined) {
-    return `would stop backing up ${folder} (removing its setting "backup" from lux9.yaml makes it an ordinary synced folder)`;
-  }
-  const including = backups.find(({ backup }) => Object.hasOwn(backup!, "includeIgnored"));
-  if (including && !await knowsFolderSetting(program, "includeIgnored")) {
-    return `would stop backing up ${including.folder} (remove its setting "includeIgnored" from lux9.yaml, and run lux9 apply)`;
-  }
 }
 
 /**
@@ -47,20 +27,6 @@ export async function whyOutgrown(home: string, program: string): Promise<string
 export async function convertibleVaults(home: string, previous: string, current: string): Promise<string[]> {
   if (await knownVaultFormat(current) <= await knownVaultFormat(previous)) return [];
   return [...new Set((await activeLinks(home)).map(({ volume }) => volume))].sort();
-}
-
-/** Going back drops an entry of `folders` that has an unknown setting. The vault would then look current, and get no more changes. */
-async function backupFolders(home: string): Promise<z.infer<typeof CONFIG>["folders"]> {
-  const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${home}/lux9.yaml`));
-  if (!text?.includes("backup")) return [];
-  const { parseDocument } = await import("yaml");
-  try {
-    const settings = parseDocument(text, { stringKeys: true, logLevel: "error" }).toJS();
-    return CONFIG.parse(settings).folders.filter(({ backup }) => backup);
-  } catch {
-    // The file has no folders, or no version can read it, which the node reports.
-    return [];
-  }
 }
 
 async function activeLinks(home: string): Promise<z.infer<typeof LINK>[]> {

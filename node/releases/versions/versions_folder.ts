@@ -6,7 +6,8 @@ import { STATE, type VersionsState } from "./state.ts";
 
 /**
  * An entry of `withdrawn.json` that is no admin's withdrawal, but a node's refusal to go back. It names the version that
- * has refused, since an older keeper may not know the obstacle. 0.3.0 and 0.4.0 ignore entries that begin like their own.
+ * has refused, since an older keeper may not know the obstacle. Keepers that are still installed write the two shorter
+ * forms, and ignore entries that begin like their own.
  */
 const OUTGROWN = /^(?:according to (?<judge>\S+), and |for now, and )?only on this node: (?<reason>.*)/s;
 
@@ -14,8 +15,8 @@ const OUTGROWN = /^(?:according to (?<judge>\S+), and |for now, and )?only on th
  * `versions/` of a home:
  *
  *     state.json      see state.ts
- *     0.3.0/          a release, which gets this name only when it is whole and on disk
- *     0.3.0.yaml      lux9.yaml as it was when that version was left
+ *     0.7.0/          a release, which gets this name only when it is whole and on disk
+ *     0.7.0.yaml      lux9.yaml as it was when that version was left
  *     replaced.yaml   lux9.yaml as it was before going back replaced it, until the next start has taken it up
  *     unread.yaml     lux9.yaml with settings that the version gone back to cannot read
  *     withdrawn.json  the reason of each withdrawal that this node has seen

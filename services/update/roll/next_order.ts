@@ -22,7 +22,7 @@ export interface OrderView extends Shared, Voters {
 export function parseCommand([kind, ...rest]: readonly string[]): Command {
   if (kind === "roll" && (rest.length === 1 || rest.length === 2)) {
     if (VERSION_TEXT.safeParse(rest[0]).success) return { kind, version: rest[0], canary: rest[1] };
-    throw new NineError("EINVAL", `${JSON.stringify(rest[0])} is no version: write it as 0.3.0`);
+    throw new NineError("EINVAL", `${JSON.stringify(rest[0])} is no version: write it as 0.7.0`);
   }
   if (
     rest.length === 0 && (kind === "rollback" || kind === "pause" || kind === "resume" || kind === "abort")
@@ -92,7 +92,7 @@ function canaryFor(version: string, named: string | undefined, view: OrderView):
       `${
         named === undefined ? "No node takes" : `${named} takes no`
       } updates: put update: {channel: stable} into ` +
-        `its lux9.yaml, and run lux9 apply there. A release without lux9 update is upgraded by hand${
+        `its lux9.yaml, and run lux9 apply there${
           reports.size > 0 ? `. These take updates: ${[...reports.keys()].join(", ")}` : ""
         }`,
     );

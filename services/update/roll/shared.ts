@@ -1,5 +1,5 @@
 /**
- * The files of a roll. They are plain files of `/agreed`, so a member of an earlier release orders them like any others. Later
+ * The files of a roll. They are plain files of `/agreed`, so a member that takes no updates orders them like any others. Later
  * versions may add fields.
  */
 import { z } from "zod";

@@ -1,7 +1,7 @@
 import { readdir } from "node:fs/promises";
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import { pause } from "../../../lib/async/pause.ts";
-import { Errno, errnoOf, ignoreErrno, NineError, reasonOf, Subscribers } from "../../../os/mod.ts";
+import { Errno, errnoOf, ignoreErrno, NineError, reasonOf } from "../../../os/mod.ts";
 import { type ChunkReader, decodeDescriptor } from "../../chunks/mod.ts";
 import { roomAt } from "../../disk/mod.ts";
 import type { IndexReader } from "../../store/mod.ts";
@@ -60,8 +60,6 @@ export class ThinVolume {
   readonly reads: ThinReads;
   /** The thin folders that are being synced, and whose disks are there. */
   readonly present: Set<string> = new Set();
-  /** A folder has become thin or ordinary, so the storage format may have changed. The change waits for the listeners. */
-  readonly changed: Subscribers = new Subscribers();
   readonly #options: ThinVolumeOptions;
   readonly #closing = new AbortController();
   #lastJob = 0;
@@ -139,7 +137,6 @@ export class ThinVolume {
     // The database file itself must have the format before the log has an operation that needs it.
     if (root !== undefined && !isKnown) {
       await this.#options.collections.catchUp(false);
-      await this.changed.emitAndWait();
     }
     return root;
   }
@@ -151,7 +148,6 @@ export class ThinVolume {
     }
     await this.run("detach", [root], signal);
     await this.#options.collections.catchUp(false);
-    await this.changed.emitAndWait();
   }
 
   async refer(files: readonly SyncedFile[], signal: AbortSignal): Promise<void> {

@@ -3,8 +3,6 @@ import { inFolder, lux9 } from "../../support/lux9_command.ts";
 import { startNode } from "../vault_node.ts";
 import { latest, shellIn, textsIn } from "./files.ts";
 import { existsSync } from "node:fs";
-import { whyOutgrown } from "../../../node/releases/versions/outgrown.ts";
-import { PROGRAM_ROOT } from "../../../os/mod.ts";
 
 const TAG = "Signature: 8a477f597d28d172789f06886806bc55";
 
@@ -146,15 +144,5 @@ Deno.test("a backup records its folder", (t) =>
       assert.match(await status(), /large deletion removed at least 30 files/);
       await on("folder", "confirm", ada);
       assert.doesNotMatch(await on("folder", "ls"), /large deletion/);
-    });
-
-    await t.step("a release that would drop the folder cannot come back", async () => {
-      sh(
-        `mkdir -p older/services; for part in state mesh services/vaults; do ln -s '${PROGRAM_ROOT}'/$part older/$part; done`,
-      );
-      assert.match(await whyOutgrown(home, `${top}/older`) ?? "", /would stop backing up/);
-      sh("mkdir older/services/folders; echo '  backup: ' >older/services/folders/settings.ts");
-      assert.match(await whyOutgrown(home, `${top}/older`) ?? "", /remove its setting "includeIgnored"/);
-      assert.equal(await whyOutgrown(home, PROGRAM_ROOT), undefined);
     });
   }));
