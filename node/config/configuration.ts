@@ -1,4 +1,3 @@
-import { portableAmountsIn } from "./edits/portable_amounts.ts";
 import { Errno, errnoOf, NineError, reasonOf, replaceFile } from "../../os/mod.ts";
 import { type Config, parseConfig, textOf } from "./schema/config.ts";
 import { versionsKeptIn } from "./edits/servers.ts";
@@ -286,8 +285,7 @@ export class Configuration {
 
   /** A candidate, or else `lux9.yaml`, with the versions of the servers that run. */
   #completed(candidate?: Candidate): Config {
-    const written = this.parse(candidate?.contents ?? this.#stored.written(), candidate?.name);
-    const given = candidate ? this.parse(portableAmountsIn(written), candidate.name) : written;
+    const given = this.parse(candidate?.contents ?? this.#stored.written(), candidate?.name);
     return given.servers
       ? this.parse(versionsKeptIn(given, this.parse(this.#stored.text)), candidate?.name)
       : given;

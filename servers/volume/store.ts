@@ -56,8 +56,6 @@ export interface VolumeStore {
   openContent(content: Uint8Array): StoredContent;
   readonly hasAbsent: boolean;
   readonly mode: StorageMode;
-  /** Whether `append` takes the operation `file`. */
-  readonly takesWholeFiles: boolean;
   /**
    * Whether a chunk that these bytes need is absent. With `withLists`, any of the content's chunk lists
    * counts too.

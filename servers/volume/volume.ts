@@ -93,9 +93,7 @@ export function volume(
     const eid = store.nextEid();
     const parent = dir.inode.ino;
     const fields = { ino, parent, eid, name, mode, uid, gid, flags, rdev, target };
-    const whole = creation.whole?.bytes.length && store.takesWholeFiles && !store.cache.isFull
-      ? creation.whole
-      : undefined;
+    const whole = creation.whole?.bytes.length && !store.cache.isFull ? creation.whole : undefined;
     checkTime(dir, whole?.atime);
     checkTime(dir, whole?.mtime);
     const atime = clampTime(whole?.atime) ?? now;

@@ -14,7 +14,6 @@ import { type Author, authorOf, lostName } from "../tree/mod.ts";
 import { ARRIVING_BYTES } from "./absent_rows.ts";
 import { countLacking, headsOf } from "./copies/sync_state.ts";
 import { unseenFiles } from "./copies/unseen_files.ts";
-import { formatOf } from "./schema.ts";
 import { isThin, ThinRows } from "./thin_rows.ts";
 
 /**
@@ -173,10 +172,6 @@ export class IndexReader implements Disposable {
   /** The size of a first copy whose contents are still arriving; undefined for any other volume. */
   arrivingBytes(): number | undefined {
     return this.meta(ARRIVING_BYTES) as number | undefined;
-  }
-
-  get format(): number {
-    return formatOf(this.#db);
   }
 
   edge(parent: number, name: string): EdgeRow | undefined {

@@ -20,7 +20,7 @@ export const THIN_FORMAT = 9;
  * version before it. So code for a new format must also work on the last released one, and its migration runs while the volume is
  * served.
  */
-export const FORMAT_SERVED_MIN = 7;
+export const FORMAT_SERVED_MIN = 8;
 
 /** In the environment, which Workers share, while an update is on trial: the format of the version before it. */
 export const HELD_FORMAT_VARIABLE = "LUX9_HELD_FORMAT";

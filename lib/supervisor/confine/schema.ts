@@ -34,20 +34,13 @@ export const LIMITS = z.strictObject({
     z.string().refine(
       (text) => parseSize(text) >= 2 ** 20 && parseSize(text) < 1e6 * 2 ** 30,
       "A limit on memory is like 256M or 2G",
-    ).overwrite(portableMemory),
+    ),
   ).optional(),
   /** Threads count. */
   processes: z.int().min(1).max(100_000).optional(),
   /** Percent of one core. */
   cpu: z.int().min(1).max(100_000).optional(),
 });
-
-/** The limit is stored as text, which the third release reads only in M or G, with up to six digits and two decimals. */
-function portableMemory(text: string): string {
-  if (/^\d{1,6}(\.\d\d?)? ?[MG](iB)?$/i.test(text)) return text;
-  const countOf = (unit: number) => Math.ceil(100 * parseSize(text) / unit) / 100;
-  return countOf(2 ** 20) < 1e6 ? `${countOf(2 ** 20)}M` : `${countOf(2 ** 30)}G`;
-}
 
 /** Disks are only for the driver `block`: lux9.yaml cannot grant one to a server. */
 export type Grants = z.infer<typeof GRANTS> & { readDisks?: string[]; writeDisks?: string[] };

@@ -1,5 +1,4 @@
 import { z } from "zod";
-import { parseNamedAmount } from "../../../lib/amounts.ts";
 import { duration } from "../../../lib/amount_schemas.ts";
 import { GRANTS, LIMITS, parseAddress } from "../../../lib/supervisor/confine/schema.ts";
 import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../../home/mod.ts";
@@ -49,18 +48,6 @@ function entrySchema() {
   }).refine(
     ({ module, exec, builtin }) => [module, exec, builtin].filter(Boolean).length === 1,
     "must have exactly one of module, exec and builtin",
-  ).overwrite((entry) =>
-    entry.builtin && entry.options ? { ...entry, options: withoutUnits(entry.options) } : entry
-  );
-}
-
-/** The built-in servers of the third release, which may run again after a rollback, take only bare numbers. */
-function withoutUnits(options: Record<string, unknown>): Record<string, unknown> {
-  return Object.fromEntries(
-    Object.entries(options).map(([name, value]) => {
-      const hasUnit = typeof value === "string" && /\D/.test(value);
-      return [name, hasUnit && parseNamedAmount(name, value) || value];
-    }),
   );
 }
 

@@ -4,7 +4,7 @@ import { NineError, reasonOf } from "../../../os/mod.ts";
 import type { VolumeStore } from "../../../state/volume/mod.ts";
 import type { Backup } from "../backup/backup.ts";
 import { backupName } from "../backup_file.ts";
-import { isSameLocation, nameOf, shareOf, type VaultLocation } from "../locations.ts";
+import { isSameLocation, nameOf, type VaultLocation } from "../locations.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import { type Destination, Evictor } from "./evictor.ts";
 import { checkKeepsSyncing } from "./check_keeps_syncing.ts";
@@ -89,7 +89,7 @@ export class Caches {
   ): Promise<BoundPlan> {
     const { evictor, evictor: { store }, turn } = await this.#watch(volume);
     return await turn.run(async () => {
-      await this.#checkFormat(store);
+      this.#checkNotThin(store);
       const before = this.#claimedFor(volume, store);
       const backup = place === undefined && before ? before : this.#vaultFor(volume, place);
       if (backup === undefined && !this.host.copyOf(volume)) {
@@ -98,7 +98,6 @@ export class Caches {
           `The contents of ${volume} have nowhere to go: run lux9 vault add ${volume} VAULT, or share it with a node that keeps all of it`,
         );
       }
-      if (backup) this.#checkMembers(backup);
       // An existing bound can always be changed, since that may be the way out.
       if (!store.cache.isBounded) {
         checkKeepsSyncing(volume, backup !== undefined, await this.host.copyOf(volume)?.otherCopies() ?? []);
@@ -330,7 +329,7 @@ export class Caches {
     );
   }
 
-  async #checkFormat(store: VolumeStore): Promise<void> {
+  #checkNotThin(store: VolumeStore): void {
     if (store.thin.isOn) {
       throw new NineError(
         "EINVAL",
@@ -338,31 +337,6 @@ export class Caches {
           "To limit its history, use lux9 volume retention",
       );
     }
-    // The Worker migrates a volume that has rested since the update.
-    if (!store.takesWholeFiles) await store.collect();
-    if (store.takesWholeFiles) return;
-    throw new NineError(
-      "EBUSY",
-      "An update is on trial, and the version before it cannot read evicted contents: try again after lux9 update status shows it confirmed",
-    );
-  }
-
-  /** The holders of a volume use a vault node by themselves, also those that have never written to it. */
-  #checkMembers({ name, file: { volume, place } }: Backup): void {
-    const mesh = this.host.mesh();
-    if (!("node" in place) || mesh === undefined) return;
-    const holders = shareOf(mesh, volume)?.holders;
-    const older = mesh.kept.members.filter(({ key }) => {
-      const abilities = key === place.node || holders?.has(key) ? mesh.about(key)?.abilities : undefined;
-      return abilities?.includes("vault") && !abilities.includes("claims");
-    });
-    if (older.length === 0) return;
-    throw new NineError(
-      "EPROTO",
-      `An older lux9 on ${
-        older.map(({ name }) => name).join(", ")
-      } uses ${name}, and cannot open a vault that has a claim: upgrade it first`,
-    );
   }
 
   async #choose(volume: string, store: VolumeStore, contents: "whole" | "on-demand"): Promise<void> {

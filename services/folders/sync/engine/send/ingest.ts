@@ -153,7 +153,7 @@ async function bySpools(
   }
 }
 
-/** For format 7, and for a disk that is nearly full. Blocks of zeros become holes. */
+/** For a disk that is nearly full. Blocks of zeros become holes. */
 async function byWrites(
   { options: { tree, longPath } }: Pass,
   part: string,
