@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
+import { base32nopad } from "@scure/base";
 import { z } from "zod";
-import { fromDigits, toDigits } from "./base32.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { bytes, KEY, OPERATION_ID, pack, TIME, unpack } from "./fields.ts";
@@ -20,8 +20,7 @@ export interface InvitationLine {
   readonly secret: Uint8Array;
 }
 
-/** Letters and digits only, so that a double click selects the whole line. Without `9`, the prefix cannot occur again. */
-const ALPHABET = "abcdefghijklmnopqrstuvwxyz234567";
+/** Base32 has no `9`, so the prefix cannot occur again. A double click selects a whole line of letters and digits. */
 const BEGINNING = "lux9";
 const FORMAT = 1;
 const SECRET_BYTES = 16;
@@ -49,7 +48,7 @@ export function invitationLine({ mesh, inviter, addresses, expires, secret }: In
   }
   const payload = pack(encoded.data);
   const header = new Uint8Array([FORMAT, payload.length >> 8, payload.length & 255]);
-  return BEGINNING + toDigits(concatenate([header, checksumOf(payload), payload]), ALPHABET);
+  return BEGINNING + base32nopad.encode(concatenate([header, checksumOf(payload), payload])).toLowerCase();
 }
 
 /**
@@ -58,7 +57,7 @@ export function invitationLine({ mesh, inviter, addresses, expires, secret }: In
  */
 export function parseInvitation(text: string, now: number): InvitationLine {
   const digits = digitsIn(text);
-  const header = fromDigits(digits.slice(0, Math.ceil(HEADER_BYTES * 8 / 5)), ALPHABET);
+  const header = bytesOf(digits.slice(0, Math.ceil(HEADER_BYTES * 8 / 5)));
   const [format, high, low] = header;
   if (format !== undefined && format !== FORMAT) {
     throw new NineError(
@@ -77,9 +76,9 @@ export function parseInvitation(text: string, now: number): InvitationLine {
       }${whole} characters are here. Copy all of it`,
     );
   }
-  const all = fromDigits(digits.slice(0, digitCount), ALPHABET);
+  const all = bytesOf(digits.slice(0, digitCount));
   const payload = all.slice(HEADER_BYTES, HEADER_BYTES + length);
-  if (toDigits(checksumOf(payload), ALPHABET) !== toDigits(all.slice(3, HEADER_BYTES), ALPHABET)) {
+  if (checksumOf(payload).toHex() !== all.slice(3, HEADER_BYTES).toHex()) {
     throw new NineError("EINVAL", "This invitation is mistyped: its checksum does not fit. Copy it again");
   }
   const [mesh, inviter, secret, expires, addresses] = payloadOf(payload);
@@ -93,6 +92,12 @@ export function parseInvitation(text: string, now: number): InvitationLine {
     );
   }
   return { mesh, inviter, addresses, expires, secret };
+}
+
+/** The whole bytes in these digits. The decoder refuses leftover bits, so zeros fill the last group of eight digits. */
+function bytesOf(digits: string): Uint8Array {
+  const filled = digits.toUpperCase().padEnd(Math.ceil(digits.length / 8) * 8, "A");
+  return base32nopad.decode(filled).slice(0, Math.floor(digits.length * 5 / 8));
 }
 
 function payloadOf(payload: Uint8Array): z.output<typeof PAYLOAD> {

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { fromDigits, toDigits } from "./base32.ts";
+import { base32crockford } from "@scure/base";
 import { NineError } from "../../os/mod.ts";
 import { type Signer, signerOf } from "./key.ts";
 
@@ -15,7 +15,7 @@ export function recoveryText(secret: Uint8Array): string {
   if (secret.length !== SECRET_BYTES) {
     throw new RangeError(`A recovery key has ${SECRET_BYTES} bytes, not ${secret.length}`);
   }
-  const digits = toDigits(new Uint8Array([...secret, checksumOf(secret)]), ALPHABET);
+  const digits = base32crockford.encode(new Uint8Array([...secret, checksumOf(secret)]));
   return Array.from({ length: GROUPS }, (_, i) => {
     const group = digits.slice(i * DIGITS, (i + 1) * DIGITS);
     return group + checkDigit(group, i);
@@ -42,7 +42,8 @@ export function recoverySigner(text: string): Signer {
     }
     digits += group;
   }
-  const bytes = fromDigits(digits, ALPHABET);
+  // Zeros fill the last group of eight digits, since the decoder refuses leftover bits.
+  const bytes = base32crockford.decode(`${digits}0000`);
   const secret = bytes.slice(0, SECRET_BYTES);
   if (bytes[SECRET_BYTES] !== checksumOf(secret)) {
     throw new NineError("EINVAL", "The recovery key is mistyped: its checksum does not fit");
