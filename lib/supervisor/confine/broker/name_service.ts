@@ -7,7 +7,10 @@ import { Buffer } from "node:buffer";
 import { lookup } from "node:dns/promises";
 import { within } from "../../../async/pause.ts";
 import { writeAll } from "../../../io/write_all.ts";
-import { type DnsQuestion, questionOf, RCODE, replyTo } from "./dns_messages.ts";
+import type * as Messages from "./dns_messages.ts";
+
+/** Its package is slow to load, and most servers look up no name. */
+const loadMessages = (): Promise<typeof Messages> => import(import.meta.resolve("./dns_messages.ts"));
 
 /** A stream of messages, each after its length of two bytes: RFC 1035, section 4.2.2. */
 export interface DnsStream {
@@ -30,6 +33,8 @@ const FORWARD_MS = 5000;
 
 /** Serves one connection of a server until that ends. */
 export async function serveNames(stream: DnsStream, resolver: Resolver): Promise<void> {
+  const messages = await loadMessages();
+  const { questionOf, RCODE, replyTo } = messages;
   // glibc asks for both kinds of address at once, and one lookup finds both.
   let last: { readonly name: string; readonly addresses: Promise<string[]> } | undefined;
   try {
@@ -43,10 +48,10 @@ export async function serveNames(stream: DnsStream, resolver: Resolver): Promise
       }
       const addresses = last?.name === hostName ? last.addresses : resolver.addresses(hostName);
       last = last?.name === hostName ? undefined : { name: hostName, addresses };
-      await writeMessage(stream, await addressReply(question, addresses));
+      await writeMessage(stream, await await addressReply(messages, question, addresses));
     }
   } catch {
-    // The server has closed the connection before its answer.
+    // The server has sent a damaged query, or closed the connection before its answer.
   } finally {
     stream.close();
   }
@@ -58,7 +63,11 @@ export async function addressesOf(name: string): Promise<string[]> {
   return (await lookup(name, { all: true, order: "verbatim" })).map(({ address }) => address);
 }
 
-async function addressReply(question: DnsQuestion, addresses: Promise<string[]>): Promise<Uint8Array> {
+async function addressReply(
+  { RCODE, replyTo }: typeof Messages,
+  question: Messages.DnsQuestion,
+  addresses: Promise<string[]>,
+): Promise<Uint8Array> {
   try {
     return replyTo(question, RCODE.NOERROR, await addresses);
   } catch (thrown) {

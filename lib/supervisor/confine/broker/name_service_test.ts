@@ -35,10 +35,10 @@ Deno.test("serveNames: a reply has the addresses of the kind that was asked for"
   const question = query("far.test", TYPE.A);
   assert.equal(
     (await ask(question, { addresses }))!.toString("hex"),
-    `abcd81800001000100000000${question.toString("hex", 12)}c00c00010001000000000004c0000207`,
+    `abcd81800001000100000000${question.toString("hex", 12).repeat(2)}000000000004c0000207`,
   );
   const six = (await ask(query("far.test", TYPE.AAAA), { addresses }))!.toString("hex");
-  assert.match(six, /^abcd818000010001.*c00c001c000100000000001020010db8000000000000000000000007$/);
+  assert.match(six, /^abcd818000010001.*001c000100000000001020010db8000000000000000000000007$/);
 });
 
 Deno.test("serveNames: a missing host differs from a name server that fails", async () => {
