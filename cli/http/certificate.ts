@@ -37,7 +37,7 @@ async function certificate(
     if (json) return printJson({ name: authority.name, fingerprint, certificate: authority.cert });
     return print(`${authority.name}\nSHA-256 ${fingerprint}\n${authority.cert.trim()}`);
   }
-  const { cert, key } = issue(authority, names.map((name) => name.toLowerCase()));
+  const { cert, key } = await issue(authority, names.map((name) => name.toLowerCase()));
   const file = `${names[0]}.pem`;
   await Deno.writeTextFile(file, cert + key, { mode: 0o600, createNew: true });
   if (json) return printJson({ file });

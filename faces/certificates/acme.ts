@@ -5,7 +5,8 @@ import { isIPv4 } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { backOffMs } from "../../os/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import { type CertifiedKey, newKey, signingRequest } from "./x509.ts";
+import { type CertifiedKey, loadSigning, newKey } from "./x509.ts";
+import { readAtMost } from "../../lib/io/read_at_most.ts";
 
 export interface AcmeOrder {
   readonly directory: string;
@@ -72,7 +73,8 @@ export async function orderCertificate(
   for (const url of authorizations) await authorize(account, url, answers);
   await account.until("ready", order.location);
   const key = newKey();
-  await account.post(finalize, { csr: signingRequest(key, names).toString("base64url") });
+  const { signingRequest } = await loadSigning();
+  await account.post(finalize, { csr: await signingRequest(key, names) });
   const { certificate } = await account.until("valid", order.location);
   return { key, cert: (await account.post(certificate!)).text };
 }
@@ -171,16 +173,9 @@ async function withRetries(url: string, send: () => Promise<Answer>): Promise<An
 
 async function request(url: string, init: RequestInit): Promise<Answer> {
   const { status, headers, body } = await fetch(url, init);
-  const parts: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const part of body ?? []) {
-    bytes += part.byteLength;
-    if (bytes > ANSWER_BYTES_MAX) {
-      throw new AcmeError("EPROTO", `${url} answered more than ${ANSWER_BYTES_MAX} bytes`);
-    }
-    parts.push(part);
-  }
-  return { status, headers, text: Buffer.concat(parts).toString(), retryAfterMs: retryAfterMsOf(headers) };
+  const bytes = await readAtMost(body, ANSWER_BYTES_MAX);
+  if (!bytes) throw new AcmeError("EPROTO", `${url} answered more than ${ANSWER_BYTES_MAX} bytes`);
+  return { status, headers, text: new TextDecoder().decode(bytes), retryAfterMs: retryAfterMsOf(headers) };
 }
 
 /** `Retry-After` has seconds or a date (RFC 9110, 10.2.3). A date counts by the authority's clock. */

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { isIPv4 } from "node:net";
 import { NineError } from "../../os/mod.ts";
-import { type CertifiedKey, newKey, rootCertificate, serverCertificate } from "./x509.ts";
+import { type CertifiedKey, loadSigning, newKey } from "./x509.ts";
 
 export interface Authority extends CertifiedKey {
   readonly name: string;
@@ -26,20 +26,20 @@ const ROOT_DAYS = 20 * 365;
 const SERVER_DAYS = 730;
 
 /** An authority for private names and addresses, and for `names`. */
-export function newAuthority(names: readonly string[]): Authority {
+export function newAuthority(names: readonly string[]): Promise<Authority> {
   const root = { name: `Lux9 authority ${crypto.randomUUID().slice(0, 8)}`, key: newKey() };
   const others = names.filter((name) => !isPermitted(name)).map((name) => isIPv4(name) ? `${name}/32` : name);
-  const permitted = [...PRIVATE, ...others];
-  return { ...root, permitted, cert: rootCertificate(root, permitted, ROOT_DAYS) };
+  return renewAuthority({ ...root, permitted: [...PRIVATE, ...others] });
 }
 
 /** The same authority with a certificate that is valid from now. Its name and key stay, so clients that trust it go on doing so. */
-export function renewAuthority(authority: Authority): Authority {
-  return { ...authority, cert: rootCertificate(authority, authority.permitted, ROOT_DAYS) };
+export async function renewAuthority(authority: Omit<Authority, "cert">): Promise<Authority> {
+  const { rootCertificate } = await loadSigning();
+  return { ...authority, cert: await rootCertificate(authority, authority.permitted, ROOT_DAYS) };
 }
 
 /** A new key and its certificate. EINVAL for a name that clients would refuse from this authority. */
-export function issue(authority: Authority, names: readonly string[]): CertifiedKey {
+export async function issue(authority: Authority, names: readonly string[]): Promise<CertifiedKey> {
   const foreign = names.find((name) => !isPermitted(name, authority.permitted));
   if (foreign !== undefined) {
     throw new NineError(
@@ -50,7 +50,8 @@ export function issue(authority: Authority, names: readonly string[]): Certified
     );
   }
   const key = newKey();
-  return { key, cert: serverCertificate(key, names, authority, SERVER_DAYS) };
+  const { serverCertificate } = await loadSigning();
+  return { key, cert: await serverCertificate(key, names, authority, SERVER_DAYS) };
 }
 
 /** SHA-256, as phones show it. */

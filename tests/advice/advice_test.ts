@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { Errno, errnoOf, Tree } from "../../9p/mod.ts";
 import { issue, newAuthority, newKey } from "../../faces/certificates/mod.ts";
-import { serverCertificate } from "../../faces/certificates/x509.ts";
+import { serverCertificate } from "../../faces/certificates/signing.ts";
 import { readAdvice } from "../../faces/client/advice/mod.ts";
 import { findTool } from "../../cli/system_tools.ts";
 import { asObserver } from "../../services/advice/observer_session.ts";
@@ -182,8 +182,8 @@ Deno.test(
         "-out",
         cert,
       );
-      const authority = newAuthority([]);
-      const good = issue(authority, ["beta.local"]);
+      const authority = await newAuthority([]);
+      const good = await issue(authority, ["beta.local"]);
       await Deno.writeTextFile(signed, good.cert + good.key);
       const bought = `${folder}/bought.pem`;
       const request = `${folder}/request.pem`;
@@ -241,7 +241,10 @@ Deno.test(
       await gone(client, due.id);
 
       const oldKey = newKey();
-      await Deno.writeTextFile(signed, serverCertificate(oldKey, ["beta.local"], authority, 0) + oldKey);
+      await Deno.writeTextFile(
+        signed,
+        await serverCertificate(oldKey, ["beta.local"], authority, 0) + oldKey,
+      );
       const { id, severity, remedy: { argv } } = await found(client, "certificate-expiring:127.0.0.2:0");
       assert.equal(severity, "urgent");
       await keep(`${home}/http/authority.json`, authority);

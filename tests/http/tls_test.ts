@@ -73,8 +73,8 @@ Deno.test("one authority serves two nodes, and a replaced certificate is taken u
     await says("beta.lan", /"pid"/);
 
     const authority = JSON.parse(await Deno.readTextFile(`${alpha.node.home}/http/authority.json`));
-    assert.throws(() => issue(authority, ["bank.test"]), /cannot sign/);
-    const { cert, key } = issue({ ...authority, permitted: ["test"] }, ["bank.test"]);
+    await assert.rejects(issue(authority, ["bank.test"]), /cannot sign/);
+    const { cert, key } = await issue({ ...authority, permitted: ["test"] }, ["bank.test"]);
     await Deno.writeTextFile(pem, key + cert);
     await says("bank.test", /permitted subtree violation/);
   }));
@@ -83,7 +83,7 @@ Deno.test("ACME: a certificate is ordered, renewed, and kept while the authority
   inFolder(async (folder) => {
     if (!skipUnless(name, program("pebble")) || !skipUnless(name, program("curl"))) return;
     const [acme, management, httpPort, dns, dnsControl] = Array.from({ length: 5 }, freePort);
-    const own = newAuthority([]);
+    const own = await newAuthority([]);
     const pebble = {
       listenAddress: `127.0.0.1:${acme}`,
       managementListenAddress: `127.0.0.1:${management}`,
@@ -91,7 +91,7 @@ Deno.test("ACME: a certificate is ordered, renewed, and kept while the authority
       privateKey: `${folder}/key`,
       httpPort,
     };
-    const files = { ...issue(own, ["127.0.0.1"]), own: own.cert, config: JSON.stringify({ pebble }) };
+    const files = { ...await issue(own, ["127.0.0.1"]), own: own.cert, config: JSON.stringify({ pebble }) };
     for (const [file, text] of Object.entries(files)) await Deno.writeTextFile(`${folder}/${file}`, text);
     await using servers = new AsyncDisposableStack();
     const off = ["-http01=", "-https01=", "-tlsalpn01=", "-defaultIPv6="];

@@ -21,7 +21,7 @@ Deno.test("outbound: gives a running node a proxy and certificates", (t) =>
         stack.use(Deno.serve({ ...LOOPBACK, cert, key }, () => new Response())).addr.port
       }`;
     const system = `${home}/system.pem`;
-    await Deno.writeTextFile(system, newAuthority([]).cert);
+    await Deno.writeTextFile(system, (await newAuthority([])).cert);
     stack.use(await TestNode.start({ home, env: { SSL_CERT_FILE: system, DENO_TLS_CA_STORE: "system" } }));
     const testNotify = async () => (await lux9("notify", "test", "--home", home)).out;
     async function apply(config: object): Promise<string> {
@@ -32,9 +32,9 @@ Deno.test("outbound: gives a running node a proxy and certificates", (t) =>
     await t.step(
       "a certificate holds for its endpoint alone, and a new authority needs no restart",
       async () => {
-        const authority = newAuthority([]);
-        const url = serveTls(issue(authority, ["127.0.0.1"]));
-        const heartbeat = serveTls(issue(authority, ["127.0.0.1"]));
+        const authority = await newAuthority([]);
+        const url = serveTls(await issue(authority, ["127.0.0.1"]));
+        const heartbeat = serveTls(await issue(authority, ["127.0.0.1"]));
         const config = {
           notify: { url, heartbeat },
           outbound: { certificates: [{ endpoint: url, file: "nas.pem" }] },

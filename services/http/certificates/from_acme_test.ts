@@ -3,9 +3,10 @@ import { issue, newAuthority } from "../../../faces/certificates/mod.ts";
 import { inFolder } from "../../../tests/support/lux9_command.ts";
 import { fromAcme } from "./from_acme.ts";
 
+const { cert } = await issue(await newAuthority([]), ["localhost"]);
+
 /** An authority that answers orders with `refusals`, and then issues. */
 function authority(refusals: ResponseInit[]) {
-  const { cert } = issue(newAuthority([]), ["localhost"]);
   const asked = { orders: 0 };
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, ({ url }) => {
     const { origin, pathname } = new URL(url);

@@ -15,7 +15,7 @@ export function authorityIn(folder: string): Promise<Authority | undefined> {
 export async function ensureAuthority(folder: string, names: readonly string[]): Promise<Authority> {
   const found = await authorityIn(folder);
   if (found && !isOutOfDate(found.cert)) return found;
-  return await keep(`${folder}/authority.json`, found ? renewAuthority(found) : newAuthority(names));
+  return await keep(`${folder}/authority.json`, await (found ? renewAuthority(found) : newAuthority(names)));
 }
 
 export async function kept<T>(file: string): Promise<T | undefined> {

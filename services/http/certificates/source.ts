@@ -59,7 +59,7 @@ function fromAuthority(given: readonly string[], hostname: string, folder: strin
     if (last && names.every((name) => last!.names.includes(name)) && !needsRenewal(last.cert)) {
       return last;
     }
-    return last = { ...issue(await ensureAuthority(folder, given), names), names };
+    return last = { ...await issue(await ensureAuthority(folder, given), names), names };
   };
 }
 
