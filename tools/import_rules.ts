@@ -75,7 +75,7 @@ export const SIDE_DOORS: readonly string[] = `
   lib/saves/removals.ts policies/text/withdrawn.ts
   9p/client_only.ts 9p/name_bytes.ts 9p/qid.ts servers/computed/xattrs.ts servers/host/mounts/mount_table.ts
   lib/supervisor/confine/for_sandbox.ts lib/supervisor/confine/schema.ts lib/supervisor/swap_step.ts os/libc/libc.ts os/libc/cached_inode.ts os/libc/file_use.ts
-  os/libc/disk_space.ts
+  os/libc/disk_space.ts faces/mcp/http.ts faces/mcp/stdio.ts
   9p/client/copy/keep.ts 9p/client/copy/side.ts services/vaults/archive/entry.ts services/vaults/archive/parts.ts services/vaults/buckets.ts
   services/vaults/archive/restore_shortage.ts services/vaults/other_keys.ts state/volume/copies/cloning_folder.ts state/store/noted_purges.ts
   services/vaults/archive/restored_entry.ts services/vaults/archive/save_rights.ts

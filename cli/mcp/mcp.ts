@@ -1,14 +1,6 @@
 import type { Command } from "../command_line/command.ts";
 import { Errno, errnoOf, NineError, type Scope } from "../../9p/mod.ts";
-import {
-  changedPaths,
-  Journal,
-  newSession,
-  previewUndo,
-  serveStdio,
-  type Session,
-  undo,
-} from "../../faces/mcp/mod.ts";
+import { changedPaths, Journal, newSession, previewUndo, type Session, undo } from "../../faces/mcp/mod.ts";
 import { Exit } from "../exit.ts";
 import { momentText } from "../text/field_text.ts";
 import { checkHome, homeOf } from "../home.ts";
@@ -77,6 +69,9 @@ async function serve({ scope: scopes = USUAL_SCOPES, ...options }: Options): Pro
   if (Deno.stdin.isTerminal()) {
     note("Waiting for MCP messages. An agent starts this command: see lux9 help mcp");
   }
+  const { serveStdio }: typeof import("../../faces/mcp/stdio.ts") = await import(
+    import.meta.resolve("../../faces/mcp/stdio.ts")
+  );
   let session: Session | undefined;
   await serveStdio(Deno.stdin.readable, printJsonLine, {
     version: VERSION,

@@ -1,20 +1,18 @@
 /** The transport Streamable HTTP. Each request gets one JSON answer; the server sends nothing by itself. */
+import {
+  createMcpHandler,
+  isInitializeRequest,
+  isLegacyRequest,
+  type JSONRPCRequest,
+  type Server,
+  WebStandardStreamableHTTPServerTransport,
+} from "@modelcontextprotocol/server";
 import type { Hono } from "hono";
 import { type Caller, faceApp, type FaceEnv, type FaceNode, HttpError, readBody } from "../http/mod.ts";
-import { Journal, newSession } from "./journal.ts";
-import {
-  answer,
-  clientOf,
-  Code,
-  failure,
-  HANDSHAKE_REVISIONS,
-  lackingMeta,
-  type Message,
-  MESSAGE_BYTES_MAX,
-  parseMessage,
-  revisionOf,
-  STATELESS_REVISION,
-} from "./protocol.ts";
+import { Journal, newSession, type Session } from "./journal.ts";
+import { failure, MESSAGE_BYTES_MAX, parseMessage } from "./message.ts";
+import { clientName, toolServer } from "./tool_server.ts";
+import { orAborted } from "../../lib/async/or_aborted.ts";
 
 /** Revision 2026-07-28 has no sessions, so the requests of one token and client count as one session until this long a pause. */
 const PAUSE_MS = 30 * 60 * 1000;
@@ -34,63 +32,53 @@ async function post(request: Request, caller: Caller, journal: Journal, version:
   const { user, scopes, tokenId, files } = caller;
   const message = parseMessage(await readBody(request, MESSAGE_BYTES_MAX));
   if (!("method" in message)) return Response.json(message, { status: 400 });
-  if (message.id === undefined) return new Response(null, { status: 202 });
-  const isNewest = request.headers.get("MCP-Protocol-Version") === STATELESS_REVISION &&
-    message.method !== "initialize";
-  const malformed = isNewest && lackingMeta(message);
-  if (malformed) return Response.json(malformed, { status: 400 });
-  const header = mismatchedHeader(request.headers, message);
-  if (header) {
-    return Response.json(
-      failure(message.id, Code.HEADER_MISMATCH, `The header ${header} does not fit the body`),
-      { status: 400 },
-    );
-  }
+  if (!("id" in message)) return new Response(null, { status: 202 });
 
-  const client = clientOf(message);
-  const start = () => journal.start(newSession({ user, scopes, tokenId, client }));
-  const isStateless = revisionOf(message) !== undefined;
-  const id = isStateless ? null : request.headers.get("Mcp-Session-Id");
-  const session = message.method === "initialize" ? start() : id ? journal.find(id) : undefined;
-  if (id && session?.tokenId !== tokenId) {
-    return Response.json(failure(message.id, Code.INVALID_REQUEST, "No such session: initialize again"), {
-      status: 404,
+  const start = (client: string) => journal.start(newSession({ user, scopes, tokenId, client }));
+  const serverFor = (session?: Session) =>
+    toolServer({
+      version,
+      scopes,
+      agent: (client) => ({
+        files,
+        journal,
+        session: session ?? journal.recent(tokenId, client, Date.now() - PAUSE_MS) ?? start(client),
+      }),
+    });
+  const plain = withJsonTypes(request);
+  if (!await isLegacyRequest(plain, message)) {
+    return await createMcpHandler(() => serverFor(), { maxSubscriptions: 0 }).fetch(plain, {
+      parsedBody: message,
     });
   }
-  const agent = () => ({
-    files,
-    journal,
-    session: session ?? journal.recent(tokenId, client, Date.now() - PAUSE_MS) ?? start(),
-  });
-  const reply = await answer(message, { version, scopes, agent }, request.signal);
-  const code = isStateless ? reply.error?.code : undefined;
-  return Response.json(reply, {
-    status: code === Code.METHOD_NOT_FOUND ? 404 : code === Code.UNSUPPORTED_REVISION ? 400 : 200,
-    headers: session && { "Mcp-Session-Id": session.id },
-  });
+
+  // The journal keeps the sessions, since those of the SDK would end with the node's process.
+  const id = request.headers.get("Mcp-Session-Id");
+  let session = id ? journal.find(id) : undefined;
+  if (isInitializeRequest(message)) session = start(clientName(message.params.clientInfo));
+  if (id && session?.tokenId !== tokenId) {
+    return Response.json(failure(message.id, "No such session: initialize again"), { status: 404 });
+  }
+  const response = await answerOnce(serverFor(session), plain, message);
+  if (session) response.headers.set("Mcp-Session-Id", session.id);
+  return response;
 }
 
-/** Gateways decide by these headers, so they must say what the body does. */
-function mismatchedHeader(headers: Headers, message: Message): string | undefined {
-  const revision = revisionOf(message);
-  const said = headers.get("MCP-Protocol-Version");
-  if (revision === undefined) {
-    const isKnown = said === null || message.method === "initialize" || HANDSHAKE_REVISIONS.includes(said);
-    return isKnown ? undefined : "MCP-Protocol-Version";
-  }
-  if (said !== revision) return "MCP-Protocol-Version";
-  if (headers.get("Mcp-Method") !== message.method) return "Mcp-Method";
-  if (message.method === "tools/call" && decoded(headers.get("Mcp-Name")) !== message.params.name) {
-    return "Mcp-Name";
-  }
+/** The request without its body. The SDK insists on these two headers, which a script with curl seldom sends. */
+function withJsonTypes({ url, method, headers, signal }: Request): Request {
+  const request = new Request(url, { method, headers, signal });
+  request.headers.set("Accept", "application/json, text/event-stream");
+  request.headers.set("Content-Type", "application/json");
+  return request;
 }
 
-/** A value may be sent as `=?base64?…?=`. Null if that is not base64. */
-function decoded(value: string | null): string | null {
-  const [, base64] = /^=\?base64\?(.*)\?=$/.exec(value ?? "") ?? [];
+/** For the revisions with a handshake, which `createMcpHandler` would answer with a stream of events. */
+async function answerOnce(server: Server, request: Request, parsedBody: JSONRPCRequest): Promise<Response> {
+  const transport = new WebStandardStreamableHTTPServerTransport({ enableJsonResponse: true });
+  await server.connect(transport);
   try {
-    return base64 === undefined ? value : new TextDecoder().decode(Uint8Array.fromBase64(base64));
-  } catch {
-    return null;
+    return await orAborted(transport.handleRequest(request, { parsedBody }), request.signal);
+  } finally {
+    await server.close();
   }
 }

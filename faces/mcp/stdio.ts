@@ -1,61 +1,64 @@
-/** The transport stdio: one message a line. A process is one session. */
-import type { Agent } from "./change.ts";
+/**
+ * The transport stdio: one message a line. A process is one session. The SDK's own transport would drop the requests that are
+ * under way when the input ends, as after `printf … | lux9 mcp`, and would end at a line that is too long.
+ */
+import type { Transport } from "@modelcontextprotocol/server";
+import { serveStdio as serveTransport } from "@modelcontextprotocol/server/stdio";
 import { concatenate } from "../../lib/concatenate.ts";
-import { Slots } from "../../lib/async/slots.ts";
+import { failure, MESSAGE_BYTES_MAX, parseMessage } from "./message.ts";
 import { Outline } from "./outline.ts";
-import {
-  answer,
-  clientOf,
-  Code,
-  failure,
-  type Message,
-  MESSAGE_BYTES_MAX,
-  parseMessage,
-  type Reply,
-  type Server,
-} from "./protocol.ts";
+import { type ServerOptions, toolServer } from "./tool_server.ts";
 
 const REQUESTS_MAX = 32;
 const NEWLINE = 0x0a;
 
-export interface StdioServer extends Omit<Server, "agent"> {
-  /** Called for each use of a tool, with the name that the client gave itself. */
-  agent(client: string): Promise<Agent>;
-}
-
 /** Resolves when the input has ended and all its requests are answered. */
 export async function serveStdio(
   input: AsyncIterable<Uint8Array>,
-  send: (reply: Reply) => void,
-  server: StdioServer,
+  send: (reply: object) => void,
+  options: ServerOptions,
 ): Promise<void> {
-  const slots = new Slots(REQUESTS_MAX);
-  const running = new Map<Message["id"], AbortController>();
-  let client: string | undefined;
-
-  async function run(message: Message): Promise<void> {
-    if (message.method === "initialize") client = clientOf(message);
-    const cancel = new AbortController();
-    running.set(message.id, cancel);
-    const agent = () => server.agent(client ?? clientOf(message));
-    const reply = await answer(message, { ...server, agent }, cancel.signal);
-    running.delete(message.id);
-    if (!cancel.signal.aborted) send(reply);
+  const unanswered = new Set<unknown>();
+  let onEnded = () => {};
+  function end(id: unknown): void {
+    unanswered.delete(id);
+    onEnded();
   }
+  async function until(isDue: () => boolean): Promise<void> {
+    while (!isDue()) await new Promise<void>((wake) => onEnded = wake);
+  }
+  const transport: Transport = {
+    start: () => Promise.resolve(),
+    close: () => Promise.resolve(),
+    send(reply) {
+      send(reply);
+      if ("id" in reply) end(reply.id);
+      return Promise.resolve();
+    },
+  };
+  let calls: Promise<unknown> = Promise.resolve();
+  const onCall = (running: Promise<unknown>) => calls = calls.then(() => running);
+  const served = serveTransport(() => toolServer({ ...options, onCall }), { transport, maxSubscriptions: 0 });
 
   for await (const line of lines(input)) {
     if (line instanceof Uint8Array && line.every((byte) => byte <= 0x20)) continue;
     const message = line instanceof Outline
-      ? failure(line.id, Code.INVALID_REQUEST, `A message may have ${MESSAGE_BYTES_MAX} bytes`)
+      ? failure(line.id, `A message may have ${MESSAGE_BYTES_MAX} bytes`)
       : parseMessage(line);
-    if (!("method" in message)) send(message);
-    else if (message.method === "notifications/cancelled") running.get(message.params.requestId)?.abort();
-    else if (message.id !== undefined) {
-      const free = await slots.take();
-      run(message).finally(free);
+    if (!("method" in message)) {
+      send(message);
+      continue;
     }
+    if ("id" in message) {
+      // A script may give all its requests the same id.
+      await until(() => unanswered.size < REQUESTS_MAX && !unanswered.has(message.id));
+      unanswered.add(message.id);
+    } else if (message.method === "notifications/cancelled") end(message.params?.requestId);
+    transport.onmessage!(message);
   }
-  for (let taken = 0; taken < REQUESTS_MAX; taken++) await slots.take();
+  await until(() => unanswered.size === 0);
+  await served.close();
+  await calls;
 }
 
 /** Of a line that is too long only the outline is kept in memory. */

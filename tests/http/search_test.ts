@@ -38,7 +38,16 @@ Deno.test("search by the API and by MCP", async (t) => {
       const token = await rig.newToken(grant);
       assert.deepEqual(await found("walrus", token), ["/data/open/a.txt: it's a walrus"]);
       const params = { name: "search", arguments: { path: "/", words: "it's walrus" } };
-      const json = { jsonrpc: "2.0", id: 1, method: "initialize", params: { protocolVersion: "2025-06-18" } };
+      const json = {
+        jsonrpc: "2.0",
+        id: 1,
+        method: "initialize",
+        params: {
+          protocolVersion: "2025-06-18",
+          capabilities: {},
+          clientInfo: { name: "test", version: "1" },
+        },
+      };
       const begun = await rig.fetch("/mcp", { token, json });
       await expect(200, begun);
       const headers = { "mcp-session-id": begun.headers.get("mcp-session-id")! };

@@ -13,7 +13,11 @@ const request = (method: string, params: object, id = 1) => ({ jsonrpc: "2.0", i
 
 /** `call` returns the texts of a result, and throws a tool's error. */
 async function startSession(rig: HttpRig, token = rig.token) {
-  const json = request("initialize", { protocolVersion: "2025-06-18", clientInfo: { name: "agent\x1b[2J" } });
+  const json = request("initialize", {
+    protocolVersion: "2025-06-18",
+    capabilities: {},
+    clientInfo: { name: "agent\x1b[2J", version: "1" },
+  });
   const started = await rig.fetch("/mcp", { token, json });
   await started.body?.cancel();
   const id = started.headers.get("Mcp-Session-Id")!;

@@ -10,7 +10,7 @@ import { parseReference } from "../../../cli/exec/oci/reference.ts";
 import { readSocksRequest } from "../../../cli/net/socks.ts";
 import { decodePax, encodePax } from "../../../cli/tar/pax.ts";
 import { parseScope } from "../../../faces/access/scope.ts";
-import { parseMessage } from "../../../faces/mcp/protocol.ts";
+import { parseMessage } from "../../../faces/mcp/message.ts";
 import { parseIf } from "../../../faces/webdav/if_header.ts";
 import { davDocument, elementsOf, formatXml, parseXml } from "../../../faces/webdav/xml.ts";
 import { parseDuration, parseSize } from "../../../lib/amounts.ts";
