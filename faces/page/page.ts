@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { stripTypeScriptTypes } from "node:module";
-import { extname } from "node:path";
+import { dirname, extname, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Context, Hono } from "hono";
 import { faceApp, type FaceEnv, HttpError } from "../http/mod.ts";
@@ -11,6 +11,7 @@ import { startFailure, STYLE_SOURCE } from "./start_failure.ts";
 const APP = fileURLToPath(new URL("app/", import.meta.url));
 const TYPES: Record<string, string> = {
   ".ts": "text/javascript; charset=utf-8",
+  ".js": "text/javascript; charset=utf-8",
   ".css": "text/css; charset=utf-8",
   ".html": "text/html; charset=utf-8",
   ".svg": "image/svg+xml",
@@ -18,11 +19,21 @@ const TYPES: Record<string, string> = {
   ".webmanifest": "application/manifest+json",
 };
 
+/** The one module of a package that the page imports. A browser knows no package names, so it gets a path in its place. */
+const DIFF = "diff/lib/diff/array.js";
+/** That module and its imports, by their names below /app/, and relative to that module. */
+const DIFF_FILES: Readonly<Record<string, string>> = {
+  [DIFF]: "array.js",
+  "diff/lib/diff/base.js": "base.js",
+  "diff/lib/util/yield.js": "../util/yield.js",
+};
+
 /** The page's own files, without the tree: they need no sign-in. Types are stripped here, so there is no build step. */
 export function page(): Hono<FaceEnv> {
-  const names = readdirSync(APP, { recursive: true, encoding: "utf8" }).filter((name) =>
+  const own = readdirSync(APP, { recursive: true, encoding: "utf8" }).filter((name) =>
     extname(name) in TYPES
   );
+  const names = [...own, ...Object.keys(DIFF_FILES)];
   const pathOf = (name: string) => name === "index.html" ? "/" : `/app/${name}`;
   const app = faceApp();
   app.get("/app/files.json", (c) => c.json(names.map((name) => c.env.base + pathOf(name))));
@@ -32,7 +43,11 @@ export function page(): Hono<FaceEnv> {
     return send(c, { type: TYPES[".html"], etag: etagOf(body), read: () => body });
   });
   for (const name of names.filter((name) => name !== "index.html")) {
-    const stored = readFileSync(APP + name);
+    const stored = readFileSync(
+      name in DIFF_FILES
+        ? new URL(DIFF_FILES[name], import.meta.resolve("diff/lib/diff/array.js"))
+        : APP + name,
+    );
     // The first view needs few of the files, and should not wait for the others.
     let file: OfflineFile | undefined;
     app.get(pathOf(name), (c) => send(c, file ??= prepared(name, new Uint8Array(stored))));
@@ -52,7 +67,12 @@ export function page(): Hono<FaceEnv> {
 }
 
 function prepared(name: string, stored: Uint8Array<ArrayBuffer>): OfflineFile {
-  const body = name.endsWith(".ts") ? stripTypeScriptTypes(new TextDecoder().decode(stored)) : stored;
+  const body = name.endsWith(".ts")
+    ? stripTypeScriptTypes(new TextDecoder().decode(stored)).replace(
+      `"${DIFF}"`,
+      `"./${relative(dirname(name), DIFF)}"`,
+    )
+    : stored;
   return { type: TYPES[extname(name)], etag: etagOf(body), read: () => body };
 }
 
