@@ -3,6 +3,7 @@ import { describeIntents, type Model } from "../../faces/ask/mod.ts";
 import { throughProxy, webFetch } from "../../lib/io/http_client.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
+import { readAtMost } from "../../lib/io/read_at_most.ts";
 
 /** The score for the model's first, second and third choice. A verb with its object still outweighs a small model's guess. */
 const BONUSES = [3, 1.5, 0.75];
@@ -66,11 +67,7 @@ export function endpointModel(endpoint: string, model: string): Model {
 }
 
 async function textOf({ body }: Response): Promise<string> {
-  let text = "";
-  for await (const piece of body?.pipeThrough(new TextDecoderStream()) ?? []) {
-    if ((text += piece).length > ANSWER_BYTES_MAX) {
-      throw new Error(`its answer has more than ${ANSWER_BYTES_MAX} bytes`);
-    }
-  }
-  return text;
+  const bytes = await readAtMost(body, ANSWER_BYTES_MAX);
+  if (!bytes) throw new Error(`its answer has more than ${ANSWER_BYTES_MAX} bytes`);
+  return new TextDecoder().decode(bytes);
 }

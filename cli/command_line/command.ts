@@ -1,6 +1,7 @@
 import { Command as Commander, Help, type Option } from "commander";
 import process from "node:process";
 import { styled, styledError } from "../terminal/style.ts";
+import { wrapped } from "../terminal/wrap.ts";
 import { warnOfDroppedValues } from "./dropped_values.ts";
 
 const COLUMNS_MAX = 80;
@@ -78,28 +79,16 @@ export function fitted(text: string, columns = COLUMNS_MAX): string {
   for (const line of text.split("\n")) {
     const isExample = /^\s/.test(line);
     if (paragraph !== "" && (isExample || line === "")) {
-      lines.push(...broken(paragraph, columns));
+      lines.push(...wrapped(paragraph, columns));
       paragraph = "";
     }
     if (isExample || line === "") lines.push(line);
     else if (line.length > columns) paragraph += paragraph === "" ? line : ` ${line}`;
     else {
-      lines.push(...broken(paragraph === "" ? line : `${paragraph} ${line}`, columns));
+      lines.push(...wrapped(paragraph === "" ? line : `${paragraph} ${line}`, columns));
       paragraph = "";
     }
   }
-  if (paragraph !== "") lines.push(...broken(paragraph, columns));
+  if (paragraph !== "") lines.push(...wrapped(paragraph, columns));
   return lines.map((line) => line === "Examples:" ? styled("bold", line) : line).join("\n");
-}
-
-function broken(text: string, columns: number): string[] {
-  const lines: string[] = [];
-  let line = "";
-  for (const word of text.split(" ")) {
-    if (line !== "" && line.length + 1 + word.length > columns) {
-      lines.push(line);
-      line = word;
-    } else line += line === "" ? word : ` ${word}`;
-  }
-  return [...lines, line];
 }

@@ -3,6 +3,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { basicCredentials, withoutCredentials } from "../../lib/registries/mod.ts";
 import { NineError, statIfThere } from "../../os/mod.ts";
 import { messageOf } from "./run_deno.ts";
+import { readAtMost } from "../../lib/io/read_at_most.ts";
 
 const PAGE_BYTES_MAX = 16 * 1024 * 1024;
 const WHEEL_BYTES_MAX = 128 * 1024 * 1024;
@@ -52,18 +53,12 @@ async function download(url: URL, listing: URL, bytesMax: number): Promise<{ byt
       await response.body?.cancel();
       throw new NineError("EIO", `${url.host} answered with status ${response.status}`);
     }
-    const pieces: Uint8Array[] = [];
-    let size = 0;
-    for await (const piece of response.body ?? []) {
+    const bytes = await readAtMost(response.body, bytesMax, () => {
       clearTimeout(timer);
       timer = setTimeout(giveUp, SILENCE_MS_MAX);
-      size += piece.length;
-      if (size > bytesMax) {
-        throw new NineError("EFBIG", `${url.host} sent more than the ${bytesMax} bytes allowed`);
-      }
-      pieces.push(piece);
-    }
-    return { bytes: Buffer.concat(pieces), url: response.url };
+    });
+    if (!bytes) throw new NineError("EFBIG", `${url.host} sent more than the ${bytesMax} bytes allowed`);
+    return { bytes: Buffer.from(bytes.buffer), url: response.url };
   } finally {
     clearTimeout(timer);
   }

@@ -1,5 +1,5 @@
+import prettyBytes from "pretty-bytes";
 import { html } from "hono/html";
-import { roundBytesText } from "../../lib/text/bytes_text.ts";
 import type { FileInfo } from "../files/mod.ts";
 import { plainPage, urlPath } from "../http/mod.ts";
 import { gallery, isPhoto } from "./gallery.ts";
@@ -32,7 +32,7 @@ export function listingPage({ top, name, below, entries, next, expires }: Listin
     // deno-fmt-ignore
     return type === "directory"
       ? html`<li><a href="${url}/">${name}/</a></li>`
-      : html`<li><a href="${url}">${name}</a> <span>${roundBytesText(size)}</span>
+      : html`<li><a href="${url}">${name}</a> <span>${prettyBytes(size)}</span>
         <a href="${url}?download" aria-label="Download ${name}">Download</a></li>`;
   });
   // deno-fmt-ignore

@@ -6,12 +6,6 @@ export function bytesText(bytes: number): string {
   return `${power === 0 ? count : count.toFixed(1)} ${UNITS[power]}`;
 }
 
-/** With at most three digits: `1.23 MB`, `5 kB`. */
-export function roundBytesText(bytes: number): string {
-  const [count, power] = scaled(bytes, 1000);
-  return `${Number(count.toPrecision(3))} ${UNITS[power]}`;
-}
-
 /** A size as `ls -h` writes it: `340`, `1.2K`, `45M`. Units are of 1,024, rounded up. */
 export function shortSize(bytes: number): string {
   const [count, power] = scaled(bytes, 1024);

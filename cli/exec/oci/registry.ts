@@ -2,6 +2,7 @@
 import { pause } from "../../../lib/async/pause.ts";
 import { throughProxy, webFetch } from "../../../lib/io/http_client.ts";
 import { backOffMs, NineError, reasonOf } from "../../../os/mod.ts";
+import { readAtMost } from "../../../lib/io/read_at_most.ts";
 
 export const MANIFEST_TYPES = [
   "application/vnd.oci.image.manifest.v1+json",
@@ -112,11 +113,7 @@ async function anonymousToken(challenge: string, protocol: string, signal: Abort
 }
 
 async function textOf({ body }: Response): Promise<string> {
-  let text = "";
-  for await (const piece of body?.pipeThrough(new TextDecoderStream()) ?? []) {
-    if ((text += piece).length > ANSWER_BYTES_MAX) {
-      throw new Refusal(`its answer has more than ${ANSWER_BYTES_MAX} bytes`);
-    }
-  }
-  return text;
+  const bytes = await readAtMost(body, ANSWER_BYTES_MAX);
+  if (!bytes) throw new Refusal(`its answer has more than ${ANSWER_BYTES_MAX} bytes`);
+  return new TextDecoder().decode(bytes);
 }

@@ -6,6 +6,7 @@ import { Exit } from "../../exit.ts";
 import { progress } from "../../terminal/mod.ts";
 import { readSecret } from "../../terminal/read_secret.ts";
 import type { Secret, SecretSource } from "./key_file.ts";
+import { readAtMost } from "../../../lib/io/read_at_most.ts";
 
 const SECRET_BYTES_MAX = 64 * 1024;
 const NEW_SECRET_BYTES_MIN = 8;
@@ -86,10 +87,7 @@ async function outputOf(command: string): Promise<Uint8Array> {
 }
 
 async function bytesOf(stream: ReadableStream<Uint8Array>): Promise<Uint8Array> {
-  let bytes = Buffer.alloc(0);
-  for await (const piece of stream) {
-    if (bytes.byteLength + piece.byteLength > SECRET_BYTES_MAX) throw new Exit("failed", TOO_LONG);
-    bytes = Buffer.concat([bytes, piece]);
-  }
-  return Buffer.from(bytes.toString("latin1").replace(/\r?\n$/, ""), "latin1");
+  const bytes = await readAtMost(stream, SECRET_BYTES_MAX);
+  if (!bytes) throw new Exit("failed", TOO_LONG);
+  return Buffer.from(Buffer.from(bytes).toString("latin1").replace(/\r?\n$/, ""), "latin1");
 }

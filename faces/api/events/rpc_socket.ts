@@ -1,5 +1,5 @@
 /** JSON-RPC 2.0 on a WebSocket. A call becomes a request to the API's own route. */
-import { concatenate } from "../../../lib/concatenate.ts";
+import { readAtMost } from "../../../lib/io/read_at_most.ts";
 import { escapeJson } from "../../../lib/text/escape.ts";
 import { NineError } from "../../../os/mod.ts";
 import { Tokens } from "../../access/mod.ts";
@@ -163,17 +163,13 @@ async function resultOf({ givesBytes }: Method, response: Response, signal: Abor
   const { body, headers, status } = response;
   if (status === 304 || status === 204) return null;
   if (!givesBytes) return await response.json();
-  const parts: Uint8Array[] = [];
-  let length = 0;
-  for await (const piece of body?.pipeThrough(copying(), { signal }) ?? []) {
-    if ((length += piece.length) > BYTES_MAX) {
-      throw new NineError("EFBIG", `An answer has at most ${BYTES_MAX} bytes: ask for a Range, or use HTTP`);
-    }
-    parts.push(piece);
+  const bytes = await readAtMost(body && body.pipeThrough(copying(), { signal }), BYTES_MAX);
+  if (!bytes) {
+    throw new NineError("EFBIG", `An answer has at most ${BYTES_MAX} bytes: ask for a Range, or use HTTP`);
   }
   const type = headers.get("content-type") ?? undefined;
   const etag = headers.get("etag") ?? undefined;
-  return { base64: concatenate(parts).toBase64(), type, etag };
+  return { base64: bytes.toBase64(), type, etag };
 }
 
 /** A file's stream uses its buffers again. */
