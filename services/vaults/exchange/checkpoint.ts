@@ -15,7 +15,7 @@ import { CheckpointChunks } from "./checkpoint_chunks.ts";
 import { claimsAfterCheckpoint } from "./claims.ts";
 import type { Piece } from "../../../state/sync/mod.ts";
 import { FULL_BYTES, type OpenVault, type StoredChunks } from "../objects/mod.ts";
-import type { Archiver } from "./archiver.ts";
+import type { Archiver } from "./archiver/archiver.ts";
 import { ExternalReaderOfVolume } from "../../../state/external/mod.ts";
 import { collectGarbage } from "../../../lib/collect_garbage.ts";
 

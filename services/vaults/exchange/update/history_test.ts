@@ -3,7 +3,7 @@ import { decodeDescriptor } from "../../../../state/chunks/mod.ts";
 import { ROOT_INO } from "../../../../state/store/mod.ts";
 import { until } from "../../../../tests/support/slowness.ts";
 import { Objects, OpenVault } from "../../objects/mod.ts";
-import { Archiver } from "../archiver.ts";
+import { Archiver } from "../archiver/archiver.ts";
 import { type Copy, World } from "../testing/vaults.ts";
 
 const nowSec = () => Math.floor(Date.now() / 1000);

@@ -1,7 +1,7 @@
 import { NineError, reasonOf } from "../../../../os/mod.ts";
 import { type Head, unreadyNodes } from "../../head/mod.ts";
 import { hasObjects, type OpenVault } from "../../objects/mod.ts";
-import { Archiver } from "../archiver.ts";
+import { Archiver } from "../archiver/archiver.ts";
 import { withFormat } from "./head_settings.ts";
 import { UNTRUSTED } from "./starting_head.ts";
 import type { UpdateState } from "./update_state.ts";

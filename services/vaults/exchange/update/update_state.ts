@@ -2,7 +2,7 @@ import { fetchesByItself } from "../../../../lib/contents/mod.ts";
 import { signingKey } from "../../../../lib/signing/mod.ts";
 import { type Claim, claimOf, type Head, type Memory, paperSuspects } from "../../head/mod.ts";
 import { Objects, type OpenVault } from "../../objects/mod.ts";
-import type { Archiver } from "../archiver.ts";
+import type { Archiver } from "../archiver/archiver.ts";
 import type { UpdateHost, UpdateJob } from "./update_job.ts";
 
 /** The facts and open resources that the steps of one update share. */
