@@ -7,7 +7,7 @@ import {
   isSuperseded,
   preferWholeVersion,
   showWinnersJournal,
-} from "./rollback_journal.ts";
+} from "./rollback_journal/mod.ts";
 
 /** The SQLite databases that these changed nodes may belong to, according to the index before the change. */
 export function databasesAmong(options: DatabaseOptions, nodes: Iterable<NodeId>): SqliteDatabase[] {
@@ -51,7 +51,7 @@ export function databasesAmong(options: DatabaseOptions, nodes: Iterable<NodeId>
  *     Merging file by file would pair A's app.db-wal with B's app.db, and corrupt it.
  *     Instead A's two files keep their names, and B's app.db becomes a conflict file.
  *
- * The repair uses ordinary renames, which replicas of every release understand. Afterwards:
+ * The repair uses ordinary renames, which replicate like any other. Afterwards:
  *
  * 1. No hot journal or WAL is beside a database that was written concurrently with it.
  * 2. The files of a database stay together if a local program has locked it, or if its journal or WAL
@@ -60,7 +60,7 @@ export function databasesAmong(options: DatabaseOptions, nodes: Iterable<NodeId>
  *    journal or WAL is shown there. Every replica decides this from the same tree, so at most one of
  *    them claims the names.
  * 3. No journal or WAL that this replica began is left beside a database that the merge changed.
- * 4. Half a transaction is kept with its rollback journal, as `rollback_journal.ts` describes.
+ * 4. Half a transaction is kept with its rollback journal, as `rollback_journal/mod.ts` describes.
  */
 export class SqliteDatabase {
   readonly #options: DatabaseOptions;
