@@ -60,12 +60,11 @@ function unixAddress(path: string, text: string): Address {
 
 /**
  * `lux9 mount` adds this to the aname of its 9pfuse, which has no other way to say that it runs with the mount option max_read.
- * Older nodes take it for the same path.
+ * As a path, it changes nothing.
  */
 export const MAX_READ_SUFFIX = "/././.";
 
 /**
- * `lux9 mount --allow-stale` adds this to its aname, before `MAX_READ_SUFFIX`. Older nodes take it for the same path, and go on
- * asking the other node.
+ * `lux9 mount --allow-stale` adds this to its aname, before `MAX_READ_SUFFIX`. As a path, it changes nothing.
  */
 export const ALLOW_STALE_SUFFIX = "/.//.//.";

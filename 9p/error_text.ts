@@ -2,7 +2,7 @@
  * The text of an Rerror in 9P2000, which has no error numbers. Each client reads the text in its own way:
  *
  * - Linux looks the whole text up in a table (net/9p/error.c), and gives ESERVERFAULT for any other.
- * - 9pfuse (src/cmd/9pfuse/errstr.c) and Lux9 up to 7e362c35 look for words, in any case.
+ * - 9pfuse (src/cmd/9pfuse/errstr.c) looks for words, in any case.
  * - On Plan 9, Go (syscall/syscall_plan9.go) and APE, the POSIX library (ap/plan9/_errno.c), look for lower-case phrases.
  */
 import { Errno } from "../os/mod.ts";

@@ -24,7 +24,7 @@ type Listener = (event: ChangeEvent, view: View) => void;
 /** `origin` is the session that made the change, which needs no invalidation. */
 type CacheListener = (invalidation: Invalidation, origin: object | undefined) => void;
 
-/** It names a file that does not exist, or a mount of an earlier release would forget everything. */
+/** It names a file that does not exist, since an invalidation without a file stands for everything. */
 const BORROWED: Invalidation = { file: 0, isBorrowed: true };
 
 /** Delivers change events and invalidations. Costs nothing without listeners. */

@@ -23,7 +23,7 @@ export const NOFID = 0xffffffff;
 export const IOHDRSZ = 24;
 /** 9P2000.L with the messages of page exchange. A server without pages answers it with 9P2000.L. */
 export const PAGED_VERSION = "9P2000.L.pages";
-/** 9P2000.L with the messages of leases. Older nodes and other servers answer it with 9P2000.L. */
+/** 9P2000.L with the messages of leases. A server without leases answers it with 9P2000.L. */
 export const LEASES_VERSION = "9P2000.L.leases";
 
 /** A client asks for the reasons of errors by a Tflush of this tag, which none of its requests has. Other servers just answer Rflush. */

@@ -5,7 +5,7 @@ export interface FolderFacts {
   readonly direction?: "both" | "receive-only" | "send-only";
   readonly state: "syncing" | "synced" | "incomplete" | "held" | "missing" | "failing" | "paused" | "unknown";
   readonly reason?: string;
-  /** The names that could not be copied, without those that a rule skips. Older nodes do not tell them apart. */
+  /** The names that could not be copied, without those that a rule skips. */
   readonly failures?: number;
   /** As in `FolderProgress`; absent unless the folder runs and has answered. */
   readonly nowMs?: number;

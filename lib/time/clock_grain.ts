@@ -10,8 +10,3 @@ export function ageMs(
 ): number {
   return nowMs - Math.max(mtimeSec * 1000 + mtimeNsec / 1e6, ctimeSec * 1000 + ctimeNsec / 1e6);
 }
-
-/** A released export, which is right only for file systems with fine times. Lux9 itself uses `racyMs` of racy_times.ts. */
-export function isRacy(ageMs: number): boolean {
-  return ageMs < GRAIN_MS;
-}

@@ -2,7 +2,7 @@ import { BORROW_KEYS_MAX, type MountAnswer, type MountQuestion } from "../../9p/
 import { NineError, type RequestContext } from "../../9p/mod.ts";
 import type { Events } from "../events.ts";
 
-/** How long a mount has to say whose request it is. One of an earlier release never does. */
+/** How long a mount has to say whose request it is. One that hangs must not hold the request for ever. */
 const ANSWER_MS = 5000;
 const UNANSWERED: Omit<MountAnswer, "tag"> = { keys: [], waits: true };
 

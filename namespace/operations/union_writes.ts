@@ -159,7 +159,7 @@ function hasName(mount: Mount, name: string, signal: AbortSignal): MaybePromise<
 
 /**
  * Throws EACCES if the member is another node's directory that only leads to exports. That node reports all other names in it as
- * missing. Nodes of every release refuse a readlink there, whereas a readable directory gives EINVAL. A node's root is always of
+ * missing. It refuses a readlink there, whereas a readable directory gives EINVAL. A node's root is always of
  * that kind, so nothing was withdrawn there.
  */
 function checkShowsAllNames({ source, server, root }: Mount, call: RequestContext): MaybePromise<void> {

@@ -22,7 +22,7 @@ export interface Expectation extends Request {
 export interface PolicyFile {
   readonly rules: readonly Rule[];
   readonly expectations: readonly Expectation[];
-  /** It has the word `borrow`, so that a node of an earlier release cannot read it. */
+  /** It has the word `borrow`, which the first rule set of `/agreed` lacks. */
   readonly namesBorrow?: boolean;
 }
 
@@ -90,7 +90,7 @@ function schemasOf(known: readonly Action[], who: z.ZodString) {
 
 const LOCAL = schemasOf(ACTIONS, localWho);
 const AGREED = schemasOf(ACTIONS, agreedWho);
-/** As earlier releases have it. A refusal is part of the state of `/agreed`, so its messages must never change. */
+/** The first rule set, by which the stored history of `/agreed` is replayed. A refusal is part of that state, so its messages must never change. */
 const FIRST_AGREED = schemasOf(ACTIONS.filter((action) => action !== "borrow"), agreedWho);
 
 /** Whether a file of that name holds a policy. Editors keep other files beside it. */

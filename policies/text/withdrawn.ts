@@ -1,6 +1,5 @@
 /**
- * `lux9 rm` saves this text before it removes a policy. It is a valid replacement, so the policy's deny rules end at once, on
- * nodes of every release.
+ * `lux9 rm` saves this text before it removes a policy. It is a valid replacement, so the policy's deny rules end at once.
  */
 export const WITHDRAWN_POLICY =
   "# lux9 rm has withdrawn this policy, and removes this file next.\nrules: []\n";

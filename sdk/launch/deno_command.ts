@@ -82,7 +82,10 @@ function certificatesEnv(): Record<string, string> {
   return bundle ? { DENO_TLS_CA_STORE: "system,mozilla", SSL_CERT_FILE: bundle } : {};
 }
 
-/** Lux9 0.3.0 kept a version's packages below the name of the installation's registry. A password in its URL is not for the server. */
+/**
+ * For stored data: the packages of a server that Lux9 0.3.0 added lie below the name of the installation's registry.
+ * A password in its URL is not for the server.
+ */
 function registryEnv(): Record<string, string> {
   const registry = URL.parse(Deno.env.get("NPM_CONFIG_REGISTRY") ?? "");
   return registry ? { NPM_CONFIG_REGISTRY: registry.origin + registry.pathname } : {};

@@ -53,7 +53,7 @@ export async function keepPackages(packages: readonly NpmPackage[], folders: Den
   });
 }
 
-/** Takes over the packages that Lux9 0.3.0 has downloaded, so that the first swap after an upgrade needs no network. */
+/** Takes over the packages that Lux9 0.3.0 has stored in the home, so that the first swap after an upgrade needs no network. */
 export async function inheritDownloads(packages: string, downloads: string): Promise<void> {
   const old = join(packages, "npm");
   if (exists(old)) await makeWhole(join(downloads, "npm"), (draft) => linkTree(old, draft));

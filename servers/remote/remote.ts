@@ -201,7 +201,7 @@ export function remote(to: Address | string | Client | Connect, options: RemoteO
       }
       const { root } = await link.first(signal);
       known ??= new Dentries(link, root.qid);
-      // An older node refuses this to a session with scopes, which may only pass the root.
+      // A server may refuse this to a session that may only pass its root.
       reportsIdentities ??= await ignoreErrno(["EACCES"], identity(root, signal)) !== undefined;
       rootAttr ??= await root.getattr(signal);
       return known.root;

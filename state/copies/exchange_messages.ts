@@ -120,7 +120,7 @@ export type ExchangeEvent =
     readonly peer: string | undefined;
     readonly ended: Ending | undefined;
     readonly summary: Summary;
-    /** The paths of up to a thousand texts that the session merged here. Older releases leave this out. */
+    /** The paths of up to a thousand texts that the session merged here. */
     readonly merged?: readonly string[];
     /** The next step, regardless of the other side's report. */
     readonly next?: Next;
@@ -135,7 +135,6 @@ export type ExchangeEvent =
   /** The peer's state was merged: the bytes received, and the number of contents that neither side has. */
   | { readonly rejoined: { readonly bytes: number; readonly absent: number } }
   | { readonly chosen: ContentsChoice }
-  /** Older releases give no `errorKind`. */
   | { readonly failed: string; readonly errorKind?: ErrorKind };
 
 /**

@@ -135,7 +135,7 @@ export class ConflictFiles {
       // The latest commits of an SQLite database are in its log.
       const log = this.#index.edge(folder, `${name}-wal`)?.ino;
       const ino = log !== undefined && this.#index.node(log)?.size ? log : file;
-      // Rows of older releases have no author.
+      // Rows that older releases stored have no author.
       const { node, version } = parseFileId(this.#index.id(ino) ?? "") ?? {};
       const stamp = version ? parseVersionId(version) : node && this.#tree.node(node)?.content?.stamp;
       return names.get(this.#index.node(ino)?.author ?? stamp?.author ?? "");

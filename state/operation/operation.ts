@@ -149,7 +149,7 @@ export interface Restore extends Of<"restore"> {
   readonly snapshot: string;
   /** The path from the root, with slashes between names. Empty for the whole volume. */
   readonly path: string;
-  /** The path in the snapshot, if a rename has changed it since. It is last in the record, where 0.2.0 ignores it. */
+  /** The path in the snapshot, if a rename has changed it since. It is last in the record, since stored records may lack it. */
   readonly source?: string;
   /** The files that clients have open. Any that loses its last name stays as an orphan until `Forget`. */
   readonly held: readonly number[];

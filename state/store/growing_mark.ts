@@ -4,7 +4,7 @@
  */
 import { versionTag } from "./unfinished_copies.ts";
 
-/** The attribute that holds the mark. Earlier releases copy it like any other. */
+/** The attribute that holds the mark. */
 export const GROWING_XATTR = "user.lux9.growing";
 
 type Version = NonNullable<Parameters<typeof versionTag>[0]>;
@@ -16,7 +16,7 @@ export function packGrowingMark(file: Version, writer: string): Uint8Array {
 
 /**
  * Returns the writer in a file's mark, or undefined if the file is not marked. A mark holds only for the size and time that it
- * names, because a write through a mount or by an earlier release leaves the attribute in place.
+ * names, because a write through a mount leaves the attribute in place.
  */
 export function growingWriterOf(file: Version, value: Uint8Array | undefined): string | undefined {
   if (value === undefined) return undefined;

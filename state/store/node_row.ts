@@ -32,7 +32,7 @@ export interface NodeRow {
   readonly btime: Timestamp;
   /** The descriptor of a regular file's settled contents, or null if it has none. */
   content: Uint8Array | null;
-  /** The incarnation of the replica that wrote the contents. Rows from older releases lack it. */
+  /** The incarnation of the replica that wrote the contents. Rows that older releases stored lack it. */
   author?: string;
 }
 
@@ -83,7 +83,7 @@ export function packNode(row: NodeRow): Uint8Array {
     .integer(row.folders).integer(row.rdev).integer(row.version)
     .time(row.atime).time(row.mtime).time(row.ctime).time(row.btime)
     .text(row.uid).text(row.gid).text(row.muid).text(row.target).bytes(row.content);
-  // Last, because older releases read the rows that a clone sends, and ignore anything after the contents.
+  // Last, because stored rows without an author end after the contents.
   if (row.author !== undefined) packer.text(row.author);
   return packer.sealed();
 }

@@ -8,7 +8,7 @@ export { THIN_FORMAT };
 
 /** Files up to this size are stored in the volume, even if they are in a thin folder. */
 export const STORED_BYTES_MAX = 1 << 20;
-/** In a thin folder, this directory holds old versions that do not fit beside the volume. No release syncs such a name. */
+/** In a thin folder, this directory holds old versions that do not fit beside the volume. Such a name is never synced. */
 export const KEPT_DIRECTORY = ".lux9-00000000";
 /** The number that stands for the volume's own directory, which holds old versions that are on the same file system. */
 export const OWN_ROOT = 0;

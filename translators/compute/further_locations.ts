@@ -38,6 +38,6 @@ export async function furtherLocations(
   const places = found.map(({ node, path, name }) => (
     { node, path, label: [key, ...partsOf(name).slice(depth)].join("/") }
   ));
-  // Translators that were written for 0.3.0 expect a pattern's only match on their standard input.
+  // Stored translators that were built for 0.3.0 expect a pattern's only match on their standard input.
   return !hasFolders && found.length === 1 ? [...places, { ...found[0], label: key }] : places;
 }

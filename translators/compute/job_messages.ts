@@ -23,7 +23,7 @@ const address = z.object({
 });
 export type Address = z.infer<typeof address>;
 
-/** 0.3.0 accepts only a key, and so declines a job with a folder. */
+/** The key of a further input, followed by the file's path if that input is a folder or a pattern. */
 const furtherLabel = z.string().max(4096).refine((label) => KEY.safeParse(label.split("/")[0]).success);
 
 const count = z.int().min(0);
@@ -32,7 +32,6 @@ export interface Question {
   readonly stages: readonly (Stage & { readonly tree?: object })[];
   /** See `fingerprintOf`. */
   readonly fingerprint: string;
-  /** An older node ignores them. Where they matter, it then finds another fingerprint, and declines. */
   readonly labels?: Labels;
   /** Stored files, results of other jobs, or null for an empty input. */
   readonly inputs: readonly (Address | Question | null)[];

@@ -3,7 +3,7 @@
  *
  * 1. `lux9.python`: a `PythonScript` as JSON, which a run gets in the variable LUX9_SCRIPT
  * 2. `lux9.interpreter`: the component that runs it, compressed with gzip
- * 3. `lux9.files`: the script, its data and its packages, as packed_files.ts describes. 0.3.0 had them in the first section
+ * 3. `lux9.files`: the script, its data and its packages, as packed_files.ts describes. Stored modules of 0.3.0 have them in the first section
  *
  * The engine compiles the interpreter under the hash of that section, so only once for all scripts and their edits. The
  * interpreter travels with the script because no two builds of it are equal: each has its own seed for hashes, which decides
@@ -35,7 +35,7 @@ export function pythonModule(script: PythonScript, interpreter: Uint8Array, file
     section(0, SCRIPT, checkedScript(ENCODER.encode(JSON.stringify(script)))),
     section(0, INTERPRETER, interpreter),
     section(0, FILES, files),
-    ...refusal("This translator is in Python, and needs a Lux9 newer than 0.3.0"),
+    ...refusal("This translator is in Python, and only Lux9 can run it"),
   ]);
 }
 

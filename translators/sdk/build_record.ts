@@ -156,13 +156,13 @@ export async function whyStale(folder: string): Promise<string | undefined> {
   const changed = await changedSource(folder);
   if (changed === undefined) return undefined;
   const record = await recordOf(folder);
-  // Records up to 0.5.0 have no time, and fewer kinds of sources.
+  // Records stored by 0.5.0 or older have no time, and fewer kinds of sources.
   return record?.hashedMs === 0 && !Object.hasOwn(record.sources, changed)
     ? `An earlier version of Lux9 made the last build, and did not record ${join(folder, changed)}`
     : `${join(folder, changed)} has changed since the last build`;
 }
 
-/** Whether Lux9 0.5.0 or older has built module.wasm. */
+/** Whether the stored record of the build is from Lux9 0.5.0 or older. */
 export async function isOldBuild(folder: string): Promise<boolean> {
   return (await recordOf(folder))?.hashedMs === 0;
 }

@@ -24,7 +24,7 @@ export interface Note {
   readonly dropped?: readonly Slot[];
   /** The change replaces a mixed text with its whole text as of this save. */
   readonly repair?: { readonly text: string; readonly save: string };
-  /** Missing in the notes of version 0.4.0, whose saves also ended the conflicts that they overwrote. */
+  /** Missing in the stored notes of version 0.4.0, whose saves also ended the conflicts that they overwrote. */
   readonly format?: number;
 }
 
@@ -61,7 +61,7 @@ export function noteOf(change: { readonly message: string | null } | null): Note
   }
 }
 
-/** Whether a node of version 0.4.0 has made this change from a file. */
+/** Whether this stored change is a save of a file by version 0.4.0. */
 export function isOldSave(change: { readonly message: string | null }): boolean {
   const note = noteOf(change);
   return note !== undefined && !note.format;

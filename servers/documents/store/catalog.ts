@@ -29,7 +29,7 @@ const TABLES = `
   CREATE INDEX needing ON documents (id) WHERE needsUser;
   CREATE TABLE names (name TEXT PRIMARY KEY, id TEXT NOT NULL, scan INTEGER) WITHOUT ROWID;
   CREATE INDEX byId ON names (id);`;
-/** These are no migration, so that version 0.4.0 can still open the file. */
+/** A stored catalog may lack these tables, whatever its format number, so opening it adds them. */
 const ADDED_TABLES = [
   "CREATE TABLE IF NOT EXISTS unsynced (id TEXT PRIMARY KEY, heads TEXT NOT NULL, reason TEXT NOT NULL)",
   "CREATE TABLE IF NOT EXISTS storage AS SELECT lower(hex(randomblob(16))) AS id",

@@ -213,7 +213,7 @@ export class Documents {
   }
 }
 
-/** It differs from the hash of version 0.4.0, whose summaries count other conflicts. */
+/** It differs from the hash that version 0.4.0 stored, so that those summaries, which count other conflicts, are made again. */
 function listingHash(names: readonly string[]): string {
   return hashOf(`2 ${names}`);
 }

@@ -25,7 +25,7 @@ export class RememberedNames {
     this.#walks.delete(dentry);
   }
 
-  /** Whether the other node reports a move of the dentry. An older node never does. */
+  /** Whether the other node reports a move of the dentry. It does so only under a lease. */
   wasLeased(dentry: Dentry): boolean {
     return this.#walks.get(dentry)?.isLeased === true;
   }

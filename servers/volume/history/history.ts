@@ -45,8 +45,7 @@ export interface FileVersion {
   readonly time: string;
   readonly by: string;
   /**
-   * The node that wrote it, if the volume has other replicas. Unknown for versions that an older release
-   * stored.
+   * The node that wrote it, if the volume has other replicas. Unknown if the stored version has no author.
    */
   readonly node?: string;
   readonly size: number;

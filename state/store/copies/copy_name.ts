@@ -1,4 +1,4 @@
-/** A session's hello has no field for the choice of contents, so the name carries it. Older versions show it as it is. */
+/** A session's hello has no field for the choice of contents, so the name carries it. */
 const ON_DEMAND = " (on demand)";
 
 /** The name that an on-demand replica gives itself outside a mesh. */

@@ -142,7 +142,7 @@ export class ThinVolume {
   }
 
   async detach(root: number | undefined, signal: AbortSignal): Promise<void> {
-    // Older versions must find no operation of a thin folder in the log.
+    // No operation that refers to the folder may be left in the log.
     if (!await this.#options.collections.catchUp()) {
       throw new NineError("EAGAIN", "The volume cannot apply its latest changes: see lux9 status");
     }

@@ -5,7 +5,7 @@
 import { Buffer } from "node:buffer";
 import type { Location, Message } from "esbuild";
 
-/** tools/gallery/quickjs_patches.ts gives it its meaning. Releases up to 0.5.0 ignore it. */
+/** tools/gallery/quickjs_patches.ts gives it its meaning. */
 const DIRECTIVE = '"lux9 sloppy";';
 /** The function that esbuild puts around a CommonJS file, below a comment with the input's name. */
 const WRAPPER = /^\/\/ (.+)\nvar [\w$]+ = __commonJS\w*\(\{\n {2}["'`].*\) \{$/gm;

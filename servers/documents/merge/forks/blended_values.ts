@@ -90,7 +90,7 @@ export function* blendedWords(doc: Backend, fork: Fork): Generator<void, Conflic
   return conflicts;
 }
 
-/** Leaves out the saves of version 0.4.0, so that an upgrade does not list old merges. */
+/** Leaves out the saves that version 0.4.0 stored, so that an upgrade does not list old merges. */
 function savesIn({ changes }: Fork): Set<string> {
   return new Set(changes.filter((change) => noteOf(change)?.format).map(({ hash }) => hash));
 }

@@ -32,7 +32,7 @@ export class ConflictFinder {
   readonly #undoneRemovals = new Map<string, Conflict>();
   /** By the id of a mixed text: the saves whose whole texts have replaced it. */
   readonly #repairs = new Map<string, Set<string>>();
-  /** The saves of version 0.4.0, and whether `#overwrittenByOldSaves` covers them. */
+  /** The saves that version 0.4.0 stored, and whether `#overwrittenByOldSaves` covers them. */
   readonly #oldSaves = new Map<string, boolean>();
   readonly #overwrittenByOldSaves = new Set<string>();
 
@@ -102,7 +102,7 @@ export class ConflictFinder {
     if (!note.format && change.maxOp >= change.startOp) this.#oldSaves.getOrInsert(change.hash, false);
   }
 
-  /** In version 0.4.0, a save also ended a conflict by overwriting or removing its place. Those conflicts must not come back. */
+  /** A save that version 0.4.0 stored also ended a conflict by overwriting or removing its place. Those conflicts must not come back. */
   *#withoutEndedByOldSaves(doc: Backend, library: Library, past: Contest[]): Generator<void, Conflict[]> {
     if (past.length === 0) return [];
     const unread = [...this.#oldSaves].filter(([, isRead]) => !isRead).map(([hash]) => hash);

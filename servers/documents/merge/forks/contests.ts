@@ -9,7 +9,7 @@ import { type Operation, unseenBy } from "./operations.ts";
 /** A conflict over one key or list item. Automerge forgets it at the next write there, or when an enclosing object moves. */
 export interface Contest {
   readonly conflict: Conflict;
-  /** The ids of its value and of the objects around it. A save of version 0.4.0 that overwrites one of them ends the conflict. */
+  /** The ids of its value and of the objects around it. A stored save of version 0.4.0 that overwrites one of them ends the conflict. */
   readonly holders: readonly string[];
 }
 
