@@ -3,8 +3,9 @@ import { checkMeshPage } from "./mesh_page.ts";
 
 const chapters = (...names: string[]) => names.map((name) => `docs/guide/${name}.md`);
 
-Deno.test("the guide on several machines: every command prints what it shows", (t) =>
-  // Recovery comes last, because it removes beta from the mesh.
-  checkMeshPage(t, chapters("sync", "conflicts", "backup", "machines", "recovery"), {}, {
-    hasUserFolders: true,
-  }));
+Deno.test("the guide from syncing to recovery: every command prints what it shows", (t) =>
+  checkMeshPage(t, chapters("sync", "conflicts", "backup", "recovery"), {}, { hasUserFolders: true }));
+
+// This chapter needs beta, which recovery removes from the mesh.
+Deno.test("the guide on managing machines: every command prints what it shows", (t) =>
+  checkMeshPage(t, chapters("sync", "machines"), {}, { hasUserFolders: true }));
