@@ -3,7 +3,7 @@
  * and these rules make up for that. The handlers reach them only through `Session.ninePFuse`, which is
  * undefined for every other client.
  *
- * Some of the rules guess what a program means. Add no further guess: refuse a new case, or list it as a known limitation.
+ * Some of the rules guess what a program means. Add no further guess: refuse a new case, or list it in docs/reference/mounting.md.
  */
 import { recover } from "../../../../lib/async/maybe_promise.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../../../os/mod.ts";
