@@ -86,8 +86,3 @@ export function table(rows: readonly (readonly string[])[], right: readonly numb
 export function printTable(rows: readonly (readonly string[])[], right?: readonly number[]): void {
   printLines(table(rows, right));
 }
-
-/** `1 record`, `2 records` */
-export function plural(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? "" : "s"}`;
-}

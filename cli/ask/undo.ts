@@ -9,7 +9,8 @@ import { changesIn, generationOf } from "./run_plan.ts";
 import { runAttached } from "../command_line/attached.ts";
 import { Exit } from "../exit.ts";
 import { homeOf, USUAL_HOME } from "../home.ts";
-import { plural, print, printJson, printLines, printTable } from "../output.ts";
+import { print, printJson, printLines, printTable } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { connectToNode } from "../connect.ts";
 import { momentText } from "../text/field_text.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
@@ -61,7 +62,7 @@ async function undo(number: string | undefined, options: Options): Promise<void>
   if (options.forget) {
     if (options.dryRun) return would(chosen.map(({ command }) => `forget the plan ${command}`));
     for (const run of chosen) await journal.remove(run, tree);
-    return print(`Forgot ${plural(runs.length, "plan")}`);
+    return print(`Forgot ${counted(runs.length, "plan")}`);
   }
 
   const [run] = chosen;

@@ -1,7 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import { printAnswer } from "./print_answer.ts";
 import { request } from "./request.ts";
-import { plural } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
 
 export function define(command: Command): void {
@@ -28,7 +28,7 @@ export async function plan(
   const answer = await request(options, ["plan"], file);
   const { changes: { length }, isRunning } = answer;
   printAnswer(answer, json, [
-    length === 0 ? "No changes" : `lux9 apply would make ${plural(length, "change")}`,
+    length === 0 ? "No changes" : `lux9 apply would make ${counted(length, "change")}`,
     ...isRunning ? [] : ["No node runs: only the syntax and the host folders were checked"],
   ]);
 }

@@ -1,4 +1,5 @@
-import { plural, print, printJson, printLines, warn } from "../output.ts";
+import { print, printJson, printLines, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import type { Answer } from "../../services/configuration/requests.ts";
 import { changeLines } from "../../services/configuration/descriptions.ts";
 
@@ -23,7 +24,7 @@ export function summaryOf({ generation, changes, snapshot, trial, isEdited, isRu
   return [
     ...snapshot === undefined ? [] : [`The volumes have the snapshot ${snapshot}`],
     `${changes.length === 0 ? "No changes. " : ""}Configuration ${state}`,
-    ...waiting === 0 ? [] : [`A restart is needed for ${plural(waiting, "change")}: ${restart}`],
+    ...waiting === 0 ? [] : [`A restart is needed for ${counted(waiting, "change")}: ${restart}`],
     ...isEdited ? ["lux9.yaml has other edits that are not applied: see lux9 plan"] : [],
   ];
 }

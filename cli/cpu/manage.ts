@@ -1,7 +1,8 @@
 /** `--jobs`, `--attach` and `--kill`. */
 import { z } from "zod";
 import type { Tree } from "../../9p/mod.ts";
-import { plural, printJson, printTable, shellWord, visible, warn } from "../output.ts";
+import { printJson, printTable, shellWord, visible, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { momentText } from "../text/field_text.ts";
 import { attend } from "./attend.ts";
 import { inCpuOf, RemoteJob, withdrawOffers } from "./remote_job.ts";
@@ -42,7 +43,7 @@ export async function comeBack(tree: Tree, node: string, id: number, stdin: bool
   const job = await RemoteJob.existing(tree, node, id);
   await job.order("attach");
   const { hasTerminal, lostBytes } = JOB.parse(await job.status());
-  if (lostBytes > 0) warn(`Job ${id} has written more than is kept: ${plural(lostBytes, "byte")} are lost`);
+  if (lostBytes > 0) warn(`Job ${id} has written more than is kept: ${counted(lostBytes, "byte")} are lost`);
   return await attend(job, { hasTerminal, readsInput: stdin && hasTerminal, isBack: true });
 }
 

@@ -11,7 +11,8 @@ import { runTool } from "../machine/tools.ts";
 import { absolute, temporaryFolder } from "../machine_paths.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
-import { note, plural, print, printJson, visible } from "../output.ts";
+import { note, print, printJson, visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import { findTool } from "../system_tools.ts";
 import { progress } from "../terminal/mod.ts";
@@ -108,7 +109,7 @@ async function deploy(target: string, { name, role, config, json, ...options }: 
   }
   const failed = outcomes.filter(({ error }) => error !== undefined).length;
   if (failed > 0) {
-    throw new Exit("failed", `${failed} of ${plural(hosts.length, "host")} failed. Another run resumes`);
+    throw new Exit("failed", `${failed} of ${counted(hosts.length, "host")} failed. Another run resumes`);
   }
   if (!json && !changed) print("Nothing was changed");
 }

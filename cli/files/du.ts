@@ -2,7 +2,8 @@ import type { Command } from "../command_line/command.ts";
 import { usageOf, volumesOf } from "../../faces/client/control/mod.ts";
 import type { Usage, UsageReport } from "../../state/volume/mod.ts";
 import { locate } from "../paths/locate.ts";
-import { note, plural, printJson, printTable, visible } from "../output.ts";
+import { note, printJson, printTable, visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { inVolume } from "../../services/jobs/volume_path.ts";
@@ -57,7 +58,7 @@ function rowsOf({ path, entries, more, absent, ...total }: Shown, columns: numbe
     ...entries.map((one) =>
       row(one, `${folder}/${visible(one.name)}${one.isFolder ? "/" : ""}${one.isRemoved ? " (removed)" : ""}`)
     ),
-    ...more > 0 ? [[...Array(columns).fill(""), `and ${plural(more, "smaller name")}`]] : [],
+    ...more > 0 ? [[...Array(columns).fill(""), `and ${counted(more, "smaller name")}`]] : [],
     row(total, visible(path)),
     ...absent ? [row(absent, `${visible(path)} (not on this node)`)] : [],
   ];

@@ -4,7 +4,8 @@ import { whereWords } from "../../services/jobs/where_words.ts";
 import { insideOf, restoreSnapshot, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { Exit } from "../exit.ts";
 import { momentText } from "../text/field_text.ts";
-import { plural, print, printedWord, printLines, visible } from "../output.ts";
+import { print, printedWord, printLines, visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";
 import { treePath } from "../paths/locate.ts";
@@ -63,7 +64,7 @@ async function restore(
     );
     print(
       visible(
-        `Would restore ${inside} of ${volume} from ${name}, and take back ${plural(later.length, "change")}`,
+        `Would restore ${inside} of ${volume} from ${name}, and take back ${counted(later.length, "change")}`,
       ),
     );
     return printLines(later.map(lineOf));

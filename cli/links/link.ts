@@ -10,7 +10,8 @@ import { ignoreErrno, isWithin, NineError, resolvePath } from "../../os/mod.ts";
 import { addSubcommands, subcommand } from "../command_line/subcommands.ts";
 import { Exit } from "../exit.ts";
 import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
-import { note, plural, print, printJson, printLines, printTable, visible } from "../output.ts";
+import { note, print, printJson, printLines, printTable, visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
@@ -92,7 +93,7 @@ async function add(files: string[], options: Options): Promise<void> {
     if (json) continue;
     print(visible(`Linked ${link.file} to ${link.source}${link.trusted ? ", trusted" : ""}`));
     if (link.replaced) {
-      print(visible(`  replaced ${plural(link.replaced.files, "file")}, kept in ${link.replaced.at}`));
+      print(visible(`  replaced ${counted(link.replaced.files, "file")}, kept in ${link.replaced.at}`));
     }
     if (link.reason) print(visible(`  ${link.reason}`));
   }
@@ -157,7 +158,7 @@ async function approve(files: string[], options: Options): Promise<void> {
   const reviews = await reviewsOf(tree, files, options);
   if (options.dryRun) {
     return would(
-      reviews.map(({ file, changes }) => `let ${plural(changes.length, "change")} of ${file} through`),
+      reviews.map(({ file, changes }) => `let ${counted(changes.length, "change")} of ${file} through`),
       options.json,
     );
   }
@@ -173,7 +174,7 @@ async function approve(files: string[], options: Options): Promise<void> {
     approved.push(link);
     if (options.json) continue;
     const rest = link.reason === undefined ? "" : `; ${link.reason}`;
-    print(visible(`Approved ${plural(review.changes.length, "change")} of ${review.file}${rest}`));
+    print(visible(`Approved ${counted(review.changes.length, "change")} of ${review.file}${rest}`));
   }
   if (options.json) printJson(approved);
 }
@@ -220,7 +221,7 @@ function printReview({ changes, more }: Review): void {
   for (const { file, diff } of changes) {
     printLines([visible(`=== ${file}`), ...diff.map((line) => line.split("\t").map(escapeText).join("\t"))]);
   }
-  if (more > 0) print(`${plural(more, "more change")} will be shown after these`);
+  if (more > 0) print(`${counted(more, "more change")} will be shown after these`);
 }
 
 /** Another node expands `~` itself. */

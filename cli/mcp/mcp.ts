@@ -5,7 +5,8 @@ import { Exit } from "../exit.ts";
 import { momentText } from "../text/field_text.ts";
 import { checkHome, homeOf } from "../home.ts";
 import { addScope } from "../http/token.ts";
-import { note, plural, print, printJson, printJsonLine, printLines, table, visible } from "../output.ts";
+import { note, print, printJson, printJsonLine, printLines, table, visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { progress } from "../terminal/mod.ts";
 import { VERSION } from "../version.ts";
 import { subcommand } from "../command_line/subcommands.ts";
@@ -134,7 +135,7 @@ async function takeBack(id: string, options: Options): Promise<void> {
     printLines(kept.map(({ path, reason }) => `kept    ${visible(`${path}: ${reason}`)}`));
     if (own) note(`To take this undo back: lux9 mcp undo ${own}`);
   }
-  if (kept.length > 0) throw new Exit("failed", `${plural(kept.length, "path")} could not be undone`);
+  if (kept.length > 0) throw new Exit("failed", `${counted(kept.length, "path")} could not be undone`);
 }
 
 function journalOf(options: Options): Journal {

@@ -1,6 +1,7 @@
 import { startingPlaces } from "../../faces/client/places/mod.ts";
 import { isWithin } from "../../os/mod.ts";
-import { note, plural, visible } from "../output.ts";
+import { note, visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { connectToNode } from "../connect.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
 
@@ -15,7 +16,9 @@ export async function reportUnreachedFolders(home: string): Promise<string | und
   if (outside.length === 0) return undefined;
   const options = listed.map(({ path }) => `--scope ${shellWord(`${path}:write`)}`).join(" ");
   note(`The agent reaches only /data. To give it all your folders, use: lux9 mcp ${visible(options)}`);
-  return `The user has ${plural(outside.length, "folder")} outside /data, which this session may not read. ` +
+  return `The user has ${
+    counted(outside.length, "folder")
+  } outside /data, which this session may not read. ` +
     "If files seem to be missing, tell the user to add --scope PATH:read or --scope PATH:write to the arguments " +
     "of lux9 mcp. In a terminal, lux9 mcp prints these options for all folders.";
 }

@@ -1,5 +1,6 @@
 import { Option } from "commander";
-import { plural, table, visible } from "../output.ts";
+import { table, visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import type { Attestation, MeshStatus } from "../../services/mesh/mod.ts";
 
 /** As many as a server's version has. `--json` has all. */
@@ -61,7 +62,7 @@ export function attestationLines(found: Attestation): string[] {
       ...release.reason === undefined ? [] : [`${release.reason}.`],
       ...release.differing?.map((path) => `Differs: ${path}`) ?? [],
       ...release.changedSinceStart > 0
-        ? [`${plural(release.changedSinceStart, "file")} of its program changed after it started.`]
+        ? [`${counted(release.changedSinceStart, "file")} of its program changed after it started.`]
         : [],
       ...tpmLines(found),
       ...proofLines(found),

@@ -6,7 +6,8 @@ import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "./with_mesh.ts";
 import { withVaultWarnings } from "./with_vault_warnings.ts";
 import { momentText } from "../text/field_text.ts";
-import { note, plural, print, printJson } from "../output.ts";
+import { note, print, printJson } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
 import { checkAdmin } from "./check_admin.ts";
@@ -116,7 +117,7 @@ async function invite(
   // Capital letters make a smaller picture, and mean the same.
   print(renderUnicodeCompact(line.toUpperCase(), { border: 2 }));
   print(
-    `\nFor ${plural(uses, "node")}, until ${
+    `\nFor ${counted(uses, "node")}, until ${
       momentText(new Date(until * 1000).toISOString())
     }. On the new machine:\n`,
   );

@@ -1,6 +1,7 @@
 /** `lux9 invite --list` and `--cancel`. */
 import type { Tree } from "../../9p/mod.ts";
-import { plural, print, printJson, printLines, table, visible, warn } from "../output.ts";
+import { print, printJson, printLines, table, visible, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { momentText } from "../text/field_text.ts";
 import { meshStatusOf, orderMesh, readMesh } from "../../services/jobs/mesh/order_mesh.ts";
 
@@ -14,7 +15,7 @@ export async function listInvitations(tree: Tree, json: boolean | undefined): Pr
       id,
       `${role}${only ? ` of ${only}` : ""}${replaces ? `, replaces ${replaces}` : ""}`,
       `from ${by}`,
-      `${plural(usesLeft, "use")} left`,
+      `${counted(usesLeft, "use")} left`,
       `expires ${momentText(expires)}`,
     ].map(visible)
   )));

@@ -1,7 +1,8 @@
 /** What `mesh revoke` and `invite --replace` tell the owner about a removal. */
 import type { Tree } from "../../9p/mod.ts";
 import type { VotersStatus } from "../../mesh/consensus/agreed/mod.ts";
-import { plural, visible, warn } from "../output.ts";
+import { visible, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { momentText } from "../text/field_text.ts";
 import { meshStatusOf, readMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { askPublishers } from "../../faces/client/modules/mod.ts";
@@ -67,7 +68,7 @@ export async function warnAfterRevocation(
     if (replaces === node) continue;
     const until = momentText(new Date(expires * 1000).toISOString());
     warn(
-      `An invitation as ${role} has ${plural(usesLeft, "use")} left until ${until}. ` +
+      `An invitation as ${role} has ${counted(usesLeft, "use")} left until ${until}. ` +
         `If ${node} has it, it can join again: lux9 invite --cancel ${id} ends it`,
     );
   }

@@ -1,5 +1,6 @@
 import { gapText, needsAttention, needsVault } from "../../lib/stages/mod.ts";
-import { plural, visible } from "../output.ts";
+import { visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
 
@@ -56,7 +57,7 @@ function hereText(here: Here): string {
       `synced folders on ${node} are unknown (older version), and it can lose conflict files and damage databases: upgrade it`
     ),
     ...hasLocalFiles ? ["local folders are on this node only"] : [],
-    ...conflicts > 0 ? [`${plural(conflicts, "conflict")}: lux9 conflicts ls`] : [],
+    ...conflicts > 0 ? [`${counted(conflicts, "conflict")}: lux9 conflicts ls`] : [],
   ];
   return `${at.join(" ")} ${[...how, ...notes].join(", ")}${why}`;
 }
@@ -67,7 +68,7 @@ export function shortfalls(here: Here): string[] {
   const connected = copies.filter(({ state }) => state !== "away");
   const unchecked = copies.filter(({ state }) => state === "unchecked");
   const absent = copies.filter(({ state, lacks, isPaused }) => state === "away" && lacks?.files && !isPaused);
-  const counted = absent.length > NAMED_MAX ? absent : [];
+  const unnamed = absent.length > NAMED_MAX ? absent : [];
   const isKept = connected.some(({ node }) => complete.includes(node));
   // A peer counts as complete if it has the files that this node knows of.
   const isBehind = gaps.length > 0 || connected.some(({ behind = 0, unsent }) => behind < 0 || unsent?.files);
@@ -79,10 +80,10 @@ export function shortfalls(here: Here): string[] {
     ...copies.length === 0 ? ["no other node has a replica"] : [],
     ...!isPaused && copies.length > 0 && connected.length === 0 ? ["no other replica is connected"] : [],
     ...unsent?.files ? [`${amountText(unsent)} not sent yet`] : [],
-    ...copies.filter((copy) => !counted.includes(copy)).flatMap((copy) =>
+    ...copies.filter((copy) => !unnamed.includes(copy)).flatMap((copy) =>
       copyShortfalls(copy, isKept, isPaused)
     ),
-    ...counted.length > 0 ? [absentText(counted, isPaused)] : [],
+    ...unnamed.length > 0 ? [absentText(unnamed, isPaused)] : [],
     ...unchecked.length === 1 ? [`${unchecked[0].node} has not answered yet`] : [],
     ...unchecked.length > 1 ? [`${unchecked.length} replicas have not answered yet`] : [],
     ...missing?.files && !isKept ? [`the contents of ${amountText(missing)} are not here`] : [],
@@ -100,8 +101,8 @@ function copyShortfalls(copy: Copy, isKept: boolean, isPausedHere = false): stri
   if (isPausedHere) return mayLack ? [`${node} ${mayLack}`] : [];
   if (state === "away") return mayLack ? [`${node} is away and ${mayLack}`] : [];
   const found = [
-    ...behind > 0 ? [`${node} is ${plural(behind, "record")} behind${lacking}`] : [],
-    ...behind < 0 ? [`${plural(-behind, "record")} behind ${node}`] : [],
+    ...behind > 0 ? [`${node} is ${counted(behind, "record")} behind${lacking}`] : [],
+    ...behind < 0 ? [`${counted(-behind, "record")} behind ${node}`] : [],
     ...behind === 0 && state === "differs" && !hasSameRecords ? [`differs from ${node}`] : [],
     ...behind === 0 && (state === "exchanging" || state === "failed") ? [`${state} with ${node}`] : [],
     ...unsent?.files ? [`${node} has not sent ${amountText(unsent)}`] : [],
@@ -132,5 +133,5 @@ function completeText({ complete = [] }: Here): string {
 }
 
 export function amountText({ files, bytes }: Amount): string {
-  return `${plural(files, "file")} (${bytesText(bytes)})`;
+  return `${counted(files, "file")} (${bytesText(bytes)})`;
 }

@@ -15,7 +15,8 @@ import { isOurs } from "./mounts.ts";
 import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { homePath } from "../home.ts";
-import { note, plural, print, shellWord, warn } from "../output.ts";
+import { note, print, shellWord, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { findTool } from "../system_tools.ts";
 import { addressOf, connectToNode } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
@@ -170,7 +171,7 @@ export function checkFolder(folder: string, { home }: MountOptions): void {
   if (entries > 0) {
     warn(
       `${folder} is not empty: its contents (${
-        plural(entries, "name")
+        counted(entries, "name")
       }) are hidden while the tree is mounted`,
     );
   }

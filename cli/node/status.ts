@@ -5,7 +5,8 @@ import { socketOf } from "../../node/home/folder.ts";
 import { homeOf } from "../home.ts";
 import { Exit } from "../exit.ts";
 import { reasonOf } from "../../os/mod.ts";
-import { note, plural, print, printJson, printTable, shellWord } from "../output.ts";
+import { note, print, printJson, printTable, shellWord } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { addressOf, type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { VERSION } from "../version.ts";
 
@@ -52,7 +53,7 @@ async function status({ json, short, check, wait, ...options }: Options): Promis
     ...fields,
     ...options.addr === undefined && fields.version !== VERSION &&
       { command: `${VERSION}, which is not the node's version` },
-    ...advice && { advice: `${plural(advice, "finding")}: see lux9 advise` },
+    ...advice && { advice: `${counted(advice, "finding")}: see lux9 advise` },
   }).map(([key, value]) => [key, fieldText(key, value)]);
   printTable(rows);
   if (!Deno.stdout.isTerminal() || address.net === "tcp") return;

@@ -5,7 +5,8 @@ import { auditFolder } from "../../node/home/mod.ts";
 import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { onPath } from "../on_path.ts";
-import { plural, print, printJson, warn } from "../output.ts";
+import { print, printJson, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 
 const AUDIT = "/log/audit";
@@ -45,10 +46,10 @@ async function verify(files: string[], { head, json, ...options }: Options): Pro
   const found = await verifyChain(files.length > 0 ? ofFiles(files) : ofNode(options), head);
   if (json) return printJson(found);
   if (found.head === null) return print("The audit log is empty");
-  print(`intact: ${plural(found.records, "record")} in batches ${found.firstBatch} to ${found.lastBatch}`);
+  print(`intact: ${counted(found.records, "record")} in batches ${found.firstBatch} to ${found.lastBatch}`);
   print(`head: ${found.head}`);
   if (found.gaps > 0) {
-    warn(`The log tells of ${plural(found.gaps, "gap")}: look for lostRecords and lostBytes in it`);
+    warn(`The log tells of ${counted(found.gaps, "gap")}: look for lostRecords and lostBytes in it`);
   }
 }
 

@@ -1,7 +1,8 @@
 import type { Command } from "../command_line/command.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { Exit } from "../exit.ts";
-import { plural, print, printJson, printTable, warn } from "../output.ts";
+import { print, printJson, printTable, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectOptions, withConnectOptions } from "../connect.ts";
 import { locate } from "../paths/locate.ts";
 import { cleanPath } from "../tree_paths.ts";
@@ -85,8 +86,8 @@ async function test(files: string[], options: Options): Promise<void> {
     for (const warning of warnings) print(`warning: ${escapeText(warning)}`);
     for (const failure of failures) print(`failed: ${escapeText(failure)}`);
     print(
-      `${plural(rules, "rule")} in ${plural(report.files, "file")}, ${
-        plural(expectations, "expectation")
+      `${counted(rules, "rule")} in ${counted(report.files, "file")}, ${
+        counted(expectations, "expectation")
       }, ${failures.length} failed`,
     );
   }

@@ -5,7 +5,8 @@ import { publishRelease, releasesIn, withdrawRelease } from "../../node/releases
 import { compareVersions, describeRelease, type ReleaseManifest } from "../../node/releases/manifest/mod.ts";
 import { editedSources } from "../../node/releases/program/mod.ts";
 import { interruptible } from "../interrupt.ts";
-import { plural, print, printJson, visible, warn } from "../output.ts";
+import { print, printJson, visible, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../signing/mod.ts";
 import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
@@ -67,7 +68,7 @@ function publish(bundles: string[], options: PublishOptions): Promise<void> {
       published.push({ ...release, files, newBytes });
       if (!options.json) {
         print(
-          `Published ${version} for ${arch}: ${plural(files, "file")}, ${bytesText(bytes)}, ${
+          `Published ${version} for ${arch}: ${counted(files, "file")}, ${bytesText(bytes)}, ${
             bytesText(newBytes)
           } new`,
         );

@@ -14,7 +14,8 @@ import {
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
-import { note, plural, printedWord, visible, warn } from "../output.ts";
+import { note, printedWord, visible, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import type { ConnectOptions } from "../connect.ts";
 import { momentText } from "../text/field_text.ts";
 
@@ -150,7 +151,7 @@ async function explainFolder(
         printedWord(past.path + left[0])
       }`;
     warn(visible(
-      `That leaves out ${plural(left.length, "name")} removed earlier (${names.join(", ")}). ${advice}${
+      `That leaves out ${counted(left.length, "name")} removed earlier (${names.join(", ")}). ${advice}${
         whereWords(options)
       }`,
     ));

@@ -8,7 +8,8 @@ import { transfer } from "../copy/transfer.ts";
 import { Exit } from "../exit.ts";
 import { TIMES_HELP } from "../history/moment.ts";
 import { interruptible } from "../interrupt.ts";
-import { note, plural, print, printedWord, printJson, printLines, visible } from "../output.ts";
+import { note, print, printedWord, printJson, printLines, visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { locate, treePath } from "../paths/locate.ts";
 import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { confirmed } from "../terminal/confirmed.ts";
@@ -170,7 +171,7 @@ async function inPlace(
   if (options.dryRun || changes.length === 0) return { path, changes };
   await job.check(plan);
   if (lost.length > 1) {
-    const effect = `${isExact ? "replaces or removes" : "replaces"} ${plural(lost.length, "file")} in ${
+    const effect = `${isExact ? "replaces or removes" : "replaces"} ${counted(lost.length, "file")} in ${
       visible(path)
     }`;
     confirmed(`This ${effect}. Go on?`, options.yes, `Nothing was restored, as it ${effect}`);

@@ -3,7 +3,8 @@ import { O, type Tree } from "../../9p/client_only.ts";
 import { type Hit, type Hits, HITS_MAX, search } from "../../faces/client/search/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { Exit } from "../exit.ts";
-import { note, plural, print, printJson, visible, warn } from "../output.ts";
+import { note, print, printJson, visible, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { progress, styled } from "../terminal/mod.ts";
 import { cleanPath } from "../tree_paths.ts";
@@ -63,12 +64,12 @@ async function run(words: readonly string[], options: Options): Promise<void> {
   if (absent && !options.json) {
     note(
       `Skipped the contents of ${
-        plural(absent, "file")
+        counted(absent, "file")
       }, which are not on this node: lux9 volume pin PATH fetches them`,
     );
   }
   if (cut && !options.json) {
-    note(`Searched only the first 4 MiB of ${plural(cut, "long file")}: use grep for the rest`);
+    note(`Searched only the first 4 MiB of ${counted(cut, "long file")}: use grep for the rest`);
   }
   if (more && !options.json) note("There are more: add words, or raise --limit");
   if (hits.length === 0 && !options.json) note("Nothing was found");

@@ -17,7 +17,8 @@ import { orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { takeUpFolder, takeUpVolume } from "./placements/take_up.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
-import { plural, print, visible } from "../output.ts";
+import { print, visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { connectToNode, withConnectOptions } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
@@ -124,7 +125,7 @@ async function switchContents(tree: Tree, volume: string, contents: string, { ye
   await watch(TERMINAL, tree, volume, onDemandAdvice(volume), ({ missing, copies, isPaused }) => {
     if (missing?.files === 0) return true;
     if (isPaused && missing !== undefined) throw pausedError(volume);
-    const now = missing && `${plural(missing.files, "file")} (${bytesText(missing.bytes)})` || "some files";
+    const now = missing && `${counted(missing.files, "file")} (${bytesText(missing.bytes)})` || "some files";
     if (now !== left || copies.some(({ state }) => state === "exchanging")) movedMs = performance.now();
     progress.tell(`${left = now} to fetch`);
     const isOffered = copies.some((copy) => copy.state !== "away" && !copy.missing?.files);

@@ -1,6 +1,7 @@
 import { Option } from "commander";
 import type { Command } from "../command_line/command.ts";
-import { plural, print, printJsonLine, visible, warn } from "../output.ts";
+import { print, printJsonLine, visible, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { type ConnectOptions, withConnectOptions } from "../connect.ts";
@@ -178,7 +179,7 @@ async function one(
   if ("dry" in event) {
     const { toSend, toReceive } = event.dry;
     if (json) printJsonLine({ volume, toSend, toReceive });
-    else print(`${visible(volume)}: ${plural(toSend, "record")} to send, ${toReceive} to receive`);
+    else print(`${visible(volume)}: ${counted(toSend, "record")} to send, ${toReceive} to receive`);
     return true;
   }
   if (!("ended" in event)) return false;

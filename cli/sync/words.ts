@@ -1,6 +1,7 @@
 import type { Ending, Summary } from "../../state/sync/mod.ts";
 import type { ExchangeEvent, LackingFiles } from "../../state/worker/mod.ts";
-import { plural, visible } from "../output.ts";
+import { visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 
 const NONE = { records: 0, recordBytes: 0, chunks: 0, chunkBytes: 0, messages: 0, bytes: 0 };
@@ -21,7 +22,7 @@ export const NOTHING_TO_SEND = "0 records to send, 0 to receive";
 export function movedText({ sent, received }: Summary): string {
   if (sent.records + received.records + sent.chunks + received.chunks === 0) return "nothing to exchange";
   const text = ({ records, chunks, recordBytes, chunkBytes }: Summary["sent"]) =>
-    `${plural(records, "record")} and ${plural(chunks, "chunk")} (${bytesText(recordBytes + chunkBytes)})`;
+    `${counted(records, "record")} and ${counted(chunks, "chunk")} (${bytesText(recordBytes + chunkBytes)})`;
   return `${text(sent)} sent, ${text(received)} received`;
 }
 
@@ -32,7 +33,7 @@ export function progressText(progress: Extract<ExchangeEvent, { progress: unknow
 
 /** Describes the contents that are still missing after an exchange. */
 export function absentText({ absent }: Summary): string {
-  return `${plural(absent, "piece")} of contents ${
+  return `${counted(absent, "piece")} of contents ${
     absent === 1 ? "is" : "are"
   } missing here and on the other replica: ` +
     "sync with a replica that has them. Until then, files that need them cannot be read in full";
@@ -41,9 +42,9 @@ export function absentText({ absent }: Summary): string {
 /** Describes the contents that a clone lacks because its source did not have them. */
 export function lackingText({ count, paths }: LackingFiles, damaged: number): string {
   const names = paths.map(visible).join(", ") + (count > paths.length ? ", …" : "");
-  const why = damaged > 0 ? ` (${plural(damaged, "chunk")} arrived damaged)` : "";
+  const why = damaged > 0 ? ` (${counted(damaged, "chunk")} arrived damaged)` : "";
   return `The other replica could not send all contents of ${
-    plural(count, "file")
+    counted(count, "file")
   }${why}: ${names}. The new replica has everything else. To get the rest, run lux9 sync with a replica that has it, or lux9 vault add with the vault of one with a cache limit`;
 }
 

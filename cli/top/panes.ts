@@ -2,7 +2,8 @@ import { findingLines } from "../advice/finding_lines.ts";
 import { peerRow } from "../mesh/peer_row.ts";
 import { transferRows } from "../mesh/transfer_rows.ts";
 import { volumeRow } from "../mesh/volume_row.ts";
-import { plural, table, visible } from "../output.ts";
+import { table, visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { timeText } from "../text/file_text.ts";
 import type { Readings } from "./watch.ts";
@@ -46,7 +47,7 @@ function nodes(members: readonly MemberStatus[]): Contents {
   return {
     note: others.length === 0
       ? "no others: lux9 invite lets one in"
-      : `${there.length} of ${plural(others.length, "other")} in reach`,
+      : `${there.length} of ${counted(others.length, "other")} in reach`,
     lines: table([...away, ...there].map(peerRow)),
   };
 }
@@ -66,7 +67,7 @@ function servers(processes: NonNullable<Readings["processes"]>): Contents {
   const rows = [...troubled, ...well].map((row) => {
     const { name, kind, state, restarts, trouble, at, command } = row;
     const memory = row.rssBytes ?? row.heapBytes;
-    const remark = trouble ?? (restarts > 0 ? plural(restarts, "restart") : at ?? command ?? "");
+    const remark = trouble ?? (restarts > 0 ? counted(restarts, "restart") : at ?? command ?? "");
     return [name, kind, state, memory === undefined ? "-" : bytesText(memory), remark].map(visible);
   });
   const note = shown.length === 0 ? "none" : `${shown.length}`;
@@ -102,9 +103,9 @@ function findings(
   columns: number,
 ): Contents {
   const notes = [
-    findings.length === 0 ? "none" : plural(findings.length, "finding"),
+    findings.length === 0 ? "none" : counted(findings.length, "finding"),
     ...muted.length > 0 ? [`${muted.length} muted`] : [],
-    ...unchecked.length > 0 ? [`${plural(unchecked.length, "check")} failed`] : [],
+    ...unchecked.length > 0 ? [`${counted(unchecked.length, "check")} failed`] : [],
   ];
   return {
     note: notes.join(", "),

@@ -1,4 +1,5 @@
-import { plural, visible } from "../output.ts";
+import { visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { styled, widthOf } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { type Pane, panesOf } from "./panes.ts";
@@ -46,7 +47,7 @@ function headOf({ status, mesh, health, troubles }: Readings): string {
     [
       mesh ? `${mesh.node} in ${mesh.mesh}${mesh.state === "running" ? "" : ` (${mesh.state})`}` : "lux9",
       status.version,
-      plural(status.connections ?? 0, "client"),
+      counted(status.connections ?? 0, "client"),
       status.rssBytes && `memory ${bytesText(status.rssBytes)}`,
       health && `disk ${bytesText(health.disk.freeBytes)} free`,
     ].filter(Boolean).join("   "),

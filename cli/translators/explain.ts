@@ -6,7 +6,8 @@ import { escapeLines } from "../../lib/text/escape.ts";
 import { type Explanation, explanationOf } from "../text/explanation.ts";
 import { type Level, withLevel } from "../command_line/level.ts";
 import { locate, treePath } from "../paths/locate.ts";
-import { plural, print, printJson, printTable, table, visible } from "../output.ts";
+import { print, printJson, printTable, table, visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { durationText } from "../trace/latencies.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
@@ -87,7 +88,7 @@ async function explain(
 
 function sentenceOf(path: string, { inputs, stages, failure, node }: Explanation): string {
   if (failure !== undefined) return `${visible(path)}: ${escapeLines(failure.split("\n")[0])}`;
-  const from = inputs.length === 1 ? inputs[0].path : plural(inputs.length, "input");
+  const from = inputs.length === 1 ? inputs[0].path : counted(inputs.length, "input");
   const by = stages.length === 0 ? "" : ` by ${stages.map(({ name }) => name).join(", then ")}`;
   return visible(`${path}: computed${onNode(node)} from ${from}${by}`);
 }

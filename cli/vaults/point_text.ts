@@ -1,5 +1,5 @@
 import type { Point, RetentionDays } from "../../services/vaults/head/mod.ts";
-import { plural } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import type { PointGap } from "../../lib/stages/mod.ts";
 
 const GAP_MARKS: Record<PointGap["kind"], string> = {
@@ -61,6 +61,6 @@ export function marksOf(
 
 export function retentionText({ everything, hourly, daily }: RetentionDays): string {
   return `every restore point for ${
-    plural(everything, "day")
+    counted(everything, "day")
   }, the last of each hour for ${hourly}, and the last of each day for ${daily}`;
 }

@@ -3,7 +3,8 @@ import type { Command } from "../command_line/command.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { plural, print, printJson, visible } from "../output.ts";
+import { print, printJson, visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
 import { askVaults, loadFormat, vaultArgument } from "../../services/jobs/vaults/client.ts";
 import { KEY_HELP, readPaperKey } from "./client.ts";
@@ -58,7 +59,7 @@ async function prune(volume: string, name: string, options: Options): Promise<vo
     if (connectOptions.dryRun) {
       const command = { do: "preview-prune", volume, vault: vaultArgument(name), shortens: shorten, points };
       const deleted = await askVaults<Point[]>(TERMINAL, tree, command);
-      effects.push(`delete ${plural(deleted.length, "restore point")} of ${volume} in ${name}`);
+      effects.push(`delete ${counted(deleted.length, "restore point")} of ${volume} in ${name}`);
       return would([...effects, ...deleted.map(deletionText)], json);
     }
     effects.push(...points.map((id) => `delete the restore point ${id}`));
@@ -81,6 +82,6 @@ async function prune(volume: string, name: string, options: Options): Promise<vo
 
 function deletionText(point: Point): string {
   const row = pointRow(point);
-  const facts = [momentText(row.time), row.node, plural(row.files, "file"), marksOf(row)];
+  const facts = [momentText(row.time), row.node, counted(row.files, "file"), marksOf(row)];
   return `delete the restore point ${row.id} (${facts.filter(Boolean).join(", ")})`;
 }

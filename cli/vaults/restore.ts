@@ -4,7 +4,8 @@ import { gapText } from "../../lib/stages/mod.ts";
 import { vaultGap } from "../../services/vaults/vault_verdict.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { plural, print, printJson, shellWord, visible, warn } from "../output.ts";
+import { print, printJson, shellWord, visible, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
 import { momentText } from "../text/field_text.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
@@ -147,7 +148,7 @@ async function restore(
     }
     return [
       `restored at ${at.join(" ")}`,
-      ...retention ? [`It has the vault's retention, of up to ${plural(retention.daily, "day")}`] : [],
+      ...retention ? [`It has the vault's retention, of up to ${counted(retention.daily, "day")}`] : [],
       bytes
         ? "Its contents stay in the vault until they are read. An older lux9 cannot open that vault now"
         : `To continue backing it up: ${next}`,
@@ -224,7 +225,7 @@ function report(
     const { volume, vault, time, files = 0, bytes = 0, fileBytes = bytes, problems, incidents = [] } = row;
     const about = `${volume} in ${vault}`;
     const text = time &&
-      `${about}: the state of ${momentText(time)}, ${plural(files, "file")}, ${bytesText(fileBytes)}, ${
+      `${about}: the state of ${momentText(time)}, ${counted(files, "file")}, ${bytesText(fileBytes)}, ${
         verdict(row)
       }`;
     for (const line of text?.split("\n") ?? []) print(visible(line));

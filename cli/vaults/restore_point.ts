@@ -21,7 +21,8 @@ import { would } from "../command_line/dry_run.ts";
 import { machineSide } from "../copy/machine_side.ts";
 import { Exit } from "../exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { plural, print, printJson, visible, warn } from "../output.ts";
+import { print, printJson, visible, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { progress } from "../terminal/mod.ts";
 import { Pace } from "../../services/jobs/pace.ts";
 import { momentText } from "../text/field_text.ts";
@@ -230,7 +231,7 @@ function report(
     point.isRemnant &&
     "This restore point has expired, and only has the last complete versions of some files",
     ...warnings,
-    ...Array.from(lost, ([what, count]) => `A file could not keep ${what} (${plural(count, "time")})`),
+    ...Array.from(lost, ([what, count]) => `A file could not keep ${what} (${counted(count, "time")})`),
     untrusted &&
     `The vault also has ${
       describe(untrusted)
@@ -245,11 +246,11 @@ function report(
         "Another restore point may have such a file: list them with lux9 vault history, and choose one with --at",
       );
     }
-    const left = failures.length > 0 ? `; ${plural(failures.length, "name")} could not be restored` : "";
-    const outdated = older.length > 0 ? `; ${plural(older.length, "file")} in an older version` : "";
+    const left = failures.length > 0 ? `; ${counted(failures.length, "name")} could not be restored` : "";
+    const outdated = older.length > 0 ? `; ${counted(older.length, "file")} in an older version` : "";
     print(
       visible(
-        `${volume} in ${vault}: ${describe(point)}, ${plural(files, "file")}, ${
+        `${volume} in ${vault}: ${describe(point)}, ${counted(files, "file")}, ${
           bytesText(bytes)
         }, restored to ${folder}${left}${outdated}`,
       ),

@@ -5,13 +5,13 @@ import type { Trust } from "../../services/vaults/archive/restored_entry.ts";
 import { saveRights } from "../../services/vaults/archive/save_rights.ts";
 import type { Extracted } from "../../services/vaults/points/mod.ts";
 import { homeOf } from "../home.ts";
-import { plural } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import type { ConnectOptions } from "../connect.ts";
 
 export function rightsWarnings({ unknownRights, hasKeptTop }: Extracted, folder: string): string[] {
   return [
     unknownRights > 0 &&
-    `This point does not record the original owners and ACLs of ${plural(unknownRights, "name")}. ` +
+    `This point does not record the original owners and ACLs of ${counted(unknownRights, "name")}. ` +
       "To be safe, their groups got no more access than other users",
     hasKeptTop &&
     `${folder} has other files too, so it did not get the owner, mode and ACLs of the backed-up folder`,

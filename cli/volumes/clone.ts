@@ -5,7 +5,8 @@ import { Exit } from "../exit.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { homeOf, USUAL_HOME } from "../home.ts";
 import { keyFileOf, prepareHome, volumeFolder } from "../../node/home/mod.ts";
-import { plural, print, printJson, shellWord, visible } from "../output.ts";
+import { print, printJson, shellWord, visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import type { ContentsChoice } from "../../state/worker/mod.ts";
 import { withEnds } from "../sync/with_ends.ts";
 import { carry } from "../sync/carry.ts";
@@ -116,7 +117,7 @@ async function clone(
     else {
       const where = places.length > 0 ? `at ${places.map(visible).join(" ")}` : `in ${visible(home)}`;
       const what = contents === "on-demand" ? "contents on demand," : bytesText(bytes);
-      print(`${visible(as)}: ${plural(files, "file")}, ${what} ${where}`);
+      print(`${visible(as)}: ${counted(files, "file")}, ${what} ${where}`);
       if (!isOne) print(`lux9 sync ${shellWord(other)}${on} --volume ${as} exchanges later changes`);
     }
     if (lacking !== undefined && lacking.count > 0) throw new Exit("failed", lackingText(lacking, damaged));

@@ -3,7 +3,8 @@ import { checkSnapshot, order, volumeOf } from "../../faces/client/control/mod.t
 import { reasonOf } from "../../os/mod.ts";
 import { Exit } from "../exit.ts";
 import { machinePrincipals } from "../../node/users/mod.ts";
-import { note, plural, visible, warn, writeOutput } from "../output.ts";
+import { note, visible, warn, writeOutput } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { TarWriter } from "../tar/mod.ts";
 import { progress } from "../terminal/mod.ts";
@@ -65,7 +66,7 @@ async function run(name: string, { snapshot, ...options }: Options): Promise<voi
         warn(`${visible(path)}: ${reason}`);
       },
     });
-    note(`${plural(files, "file")}, ${bytesText(bytes)}`);
+    note(`${counted(files, "file")}, ${bytesText(bytes)}`);
   }).finally(async () => {
     if (snapshot === undefined) {
       await order(tree, ["snapshot", "rm", name, moment], "/ctl").catch((thrown) =>

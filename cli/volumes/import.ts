@@ -6,7 +6,8 @@ import { NineError, reasonOf } from "../../os/mod.ts";
 import { inputIdentity } from "../copy/standard_streams.ts";
 import { Exit } from "../exit.ts";
 import { machinePrincipals } from "../../node/users/mod.ts";
-import { note, plural, visible, warn } from "../output.ts";
+import { note, visible, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { decompressed, TarReader } from "../tar/mod.ts";
 import { progress } from "../terminal/mod.ts";
@@ -111,7 +112,7 @@ async function run(name: string, { over, encoding, ...options }: Options): Promi
       },
     });
     await root.fsync();
-    note(`${plural(files, "file")}, ${bytesText(bytes)}`);
+    note(`${counted(files, "file")}, ${bytesText(bytes)}`);
     if (failed > 0) throw new Exit("failed", "");
   });
 }

@@ -1,6 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import { fieldText, momentText } from "../text/field_text.ts";
-import { plural, printJson, printTable, visible } from "../output.ts";
+import { printJson, printTable, visible } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import type { CopySeen } from "../../state/store/mod.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
@@ -33,6 +34,6 @@ function wordsOf({ name, isThis, seen, behind, isLeftOut }: CopySeen): string {
   if (isThis) return "this replica";
   const has = behind === undefined
     ? `added ${momentText(seen)}, not seen since`
-    : `${behind === 0 ? "up to date" : `${plural(behind, "record")} behind`} on ${momentText(seen)}`;
+    : `${behind === 0 ? "up to date" : `${counted(behind, "record")} behind`} on ${momentText(seen)}`;
   return [name ? visible(name) : "", has, isLeftOut ? "inactive" : ""].filter(Boolean).join(", ");
 }

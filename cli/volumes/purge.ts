@@ -4,7 +4,8 @@ import { order, purgeOf, volumeOf, volumesOf, type VolumeStatus } from "../../fa
 import type { PurgeReport } from "../../state/volume/mod.ts";
 import { Exit } from "../exit.ts";
 import { locate } from "../paths/locate.ts";
-import { plural, print, printJson, shellWord, visible, warn } from "../output.ts";
+import { print, printJson, shellWord, visible, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { inVolume } from "../../services/jobs/volume_path.ts";
@@ -52,7 +53,7 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
   // A vault keeps evicted contents only as long as this copy needs them.
   const evicted = volume.cache?.bytesMax && report.absentBytes || 0;
   const bytes = report.bytes + evicted;
-  const what = `${plural(versions, "version")} of ${visible(path)}`;
+  const what = `${counted(versions, "version")} of ${visible(path)}`;
   // A vault may have far more versions of the path than this node.
   const withPoints = isKnown || report.isBehind ? await vaultsWithPoints(tree, volume.name) : [];
   const vaults = withPoints.filter(({ isGuest }) => !isGuest).map(({ vault }) => vault).join(", ");
@@ -61,7 +62,7 @@ async function purge(given: string, { yes, json, ...options }: Options): Promise
     if (!isKnown && !report.isBehind) {
       refuse(`${path} is not in the volume ${volume.name}, nor in its history`);
     }
-    return would([`purge ${plural(versions, "version")} of ${path}: ${bytesText(bytes)}${inVaults}`], json);
+    return would([`purge ${counted(versions, "version")} of ${path}: ${bytesText(bytes)}${inVaults}`], json);
   }
   if ((bytes > 0 || report.isBehind || vaults) && !yes) {
     const others = volume.copies.length > 1 ? ", and other replicas may not have them" : "";
@@ -174,9 +175,9 @@ function unreachedBy(
     }
   }
   return [
-    currentFiles > 0 && `${plural(currentFiles, "current file")}: ${current}`,
+    currentFiles > 0 && `${counted(currentFiles, "current file")}: ${current}`,
     openFiles > 0 &&
-    `${plural(openFiles, "removed file")} that a program has open: purge again when it has ended`,
+    `${counted(openFiles, "removed file")} that a program has open: purge again when it has ended`,
     ...snapshots.map((snapshot) =>
       `the snapshot ${snapshot}: only to give up all of it, run lux9 snapshot rm ${name} ${
         shellWord(snapshot)
@@ -193,7 +194,7 @@ function unreachedBy(
 }
 
 function strayLine(count: number, paths: readonly string[]): string {
-  const versions = `${plural(count, "old version")} that an earlier data directory left in a thin folder`;
+  const versions = `${counted(count, "old version")} that an earlier data directory left in a thin folder`;
   const rest = count > paths.length ? ", and purge again to see the rest" : "";
   return `${versions}: only to give that up, run rm ${paths.map((path) => shellWord(path)).join(" ")}${rest}`;
 }

@@ -1,6 +1,7 @@
 import type { Command } from "../command_line/command.ts";
 import { order, volumeOf } from "../../faces/client/control/mod.ts";
-import { note, plural, printJson, printTable } from "../output.ts";
+import { note, printJson, printTable } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
@@ -73,6 +74,6 @@ async function retention(name: string, options: Options): Promise<void> {
 }
 
 function rowOf(key: string, value: number | null | undefined): string[] {
-  if (key !== "bytesMax") return [key, plural(value!, "day")];
+  if (key !== "bytesMax") return [key, counted(value!, "day")];
   return ["size", typeof value === "number" ? bytesText(value) : "none"];
 }

@@ -2,7 +2,8 @@ import type { Command } from "../command_line/command.ts";
 import { Exit } from "../exit.ts";
 import { homeOf, USUAL_HOME } from "../home.ts";
 import { volumeFolder } from "../../node/home/mod.ts";
-import { plural, print, printJson, visible, warn } from "../output.ts";
+import { print, printJson, visible, warn } from "../output.ts";
+import { counted } from "../../lib/text/counted.ts";
 import { progress } from "../terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { reasonOf } from "../../os/mod.ts";
@@ -34,14 +35,14 @@ async function check(name: string, { home, json }: Options): Promise<void> {
   const { verify } = await import("../../state/worker/mod.ts");
   const found = verify(
     volumeFolder(homeOf(home), name),
-    ({ files, bytes }) => progress.tell(`${plural(files, "file")}, ${bytesText(bytes)}`),
+    ({ files, bytes }) => progress.tell(`${counted(files, "file")}, ${bytesText(bytes)}`),
   );
   await remember(volumeFolder(homeOf(home), name), found);
   if (json) printJson(found);
   else {
     const { files, names, chunks, bytes, absent, olderFormat } = found;
     print(
-      `${plural(files, "file")}, ${plural(names, "name")}, ${plural(chunks, "chunk")} with ${
+      `${counted(files, "file")}, ${counted(names, "name")}, ${counted(chunks, "chunk")} with ${
         bytesText(bytes)
       }`,
     );
@@ -51,7 +52,7 @@ async function check(name: string, { home, json }: Options): Promise<void> {
       const isBounded = hasBound(volumeFolder(homeOf(home), name));
       const [are, them] = absent === 1 ? ["is", "it"] : ["are", "them"];
       print(
-        `${plural(absent, "chunk")} ${are} not stored here: ${
+        `${counted(absent, "chunk")} ${are} not stored here: ${
           isBounded
             ? `the volume has a cache limit, and lux9 vault check, or this command on a whole replica, checks ${them}`
             : `run lux9 sync with a replica that has ${them}`
@@ -68,7 +69,7 @@ async function check(name: string, { home, json }: Options): Promise<void> {
     print(
       found.problems.length === 0
         ? olderFormat === undefined ? "No problems found" : "No damage found in what was checked"
-        : plural(found.problems.length, "problem"),
+        : counted(found.problems.length, "problem"),
     );
   }
   if (found.problems.length > 0) throw new Exit("failed", "");
@@ -88,14 +89,14 @@ function explainThin(ofCurrent: number, absent: number, hasProblems: boolean): v
   if (ofCurrent > 0) {
     print(
       `The volume and its thin folder lack ${
-        plural(ofCurrent, "chunk")
+        counted(ofCurrent, "chunk")
       } of current files: see lux9 folder ls`,
     );
   }
   if (absent > ofCurrent) {
     print(
       `This node does not keep ${
-        plural(absent - ofCurrent, "chunk")
+        counted(absent - ofCurrent, "chunk")
       } of earlier versions, which is normal with a thin folder. ` +
         "lux9 history marks those versions",
     );

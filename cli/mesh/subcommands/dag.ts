@@ -4,7 +4,8 @@ import type { DrawnBlock } from "../../../mesh/consensus/agreed/mod.ts";
 import { dagSvg } from "../dag_svg.ts";
 import { readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
-import { plural, print, printJson, table, visible } from "../../output.ts";
+import { print, printJson, table, visible } from "../../output.ts";
+import { counted } from "../../../lib/text/counted.ts";
 import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
 
 interface Options extends ConnectOptions {
@@ -36,7 +37,7 @@ async function dag({ json, svg, ...options }: Options): Promise<void> {
     `${author} ${number}`,
     colour,
     height === undefined ? "provisional" : `final ${height}`,
-    plural(changes, "change"),
+    counted(changes, "change"),
   ]);
   for (const line of table(rows)) print(visible(line));
 }

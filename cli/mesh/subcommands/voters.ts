@@ -6,7 +6,8 @@ import { orderMesh, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { recoveryWords } from "../recovery_key.ts";
 import { settledVoters } from "../settled_voters.ts";
 import { withMesh } from "../with_mesh.ts";
-import { plural, print, printJson, table, visible } from "../../output.ts";
+import { print, printJson, table, visible } from "../../output.ts";
+import { counted } from "../../../lib/text/counted.ts";
 import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
 import { DRY_RUN, dryRunNeeds, refuse, would } from "../../command_line/dry_run.ts";
 import { checkAdmin } from "../check_admin.ts";
@@ -80,7 +81,7 @@ function votersLines(
   return [
     ...table(voters.map(({ name, isReached }) => [name, isReached ? "in reach" : "missing"])),
     `${quorum} of ${
-      plural(voters.length, "voter")
+      counted(voters.length, "voter")
     } must agree: ${away} may be away, ${lying} may lie or have forgotten`,
     `Era ${era}, final up to height ${height}`,
     ...trouble ? [trouble] : [],

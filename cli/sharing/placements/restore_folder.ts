@@ -5,7 +5,8 @@ import { unmount } from "../../mount/unmount.ts";
 import { machineSide } from "../../copy/machine_side.ts";
 import { Exit } from "../../exit.ts";
 import { meshStatusOf } from "../../../services/jobs/mesh/order_mesh.ts";
-import { plural, print, visible, warn } from "../../output.ts";
+import { print, visible, warn } from "../../output.ts";
+import { counted } from "../../../lib/text/counted.ts";
 import { run } from "../../system_tools.ts";
 import { transfer } from "../../copy/transfer.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
@@ -72,7 +73,7 @@ async function copyOut(tree: Tree, placement: Placement): Promise<void> {
     const lost = new Map<string, number>();
     const onLost = (_path: string, what: string) => void lost.set(what, (lost.get(what) ?? 0) + 1);
     await transfer(source, { side: machine, path }, { archive: true, onLost });
-    for (const [what, count] of lost) warn(`${plural(count, "file")} copied, each without ${visible(what)}`);
+    for (const [what, count] of lost) warn(`${counted(count, "file")} copied, each without ${visible(what)}`);
     const { code, text } = await run("sync", ["-f", path]);
     if (code !== 0) throw new Exit("failed", text);
     // The kernel replaces only an empty folder.

@@ -2,7 +2,8 @@
 import { type CopyLocation, remoteSide, type Tree } from "../../../9p/mod.ts";
 import { volumeOf, volumesOf } from "../../../faces/client/control/mod.ts";
 import { adoptFolder, pathOfVolume, placementOf, whileUnmounted } from "./mod.ts";
-import { plural, print, visible, warn } from "../../output.ts";
+import { print, visible, warn } from "../../output.ts";
+import { counted } from "../../../lib/text/counted.ts";
 import { mergeInto } from "../../mesh/merge_volumes.ts";
 import { meshStatusOf, orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { exactName } from "../../../lib/text/mesh_names.ts";
@@ -57,6 +58,6 @@ async function addFiles(tree: Tree, source: CopyLocation, name: string, remark =
   const { added, beside } = await mergeInto(source, { side: remoteSide(tree), path }, BEFORE);
   await using root = await tree.walk(path);
   await root.fsync();
-  print(`${plural(added, "file")} of this node added${remark}`);
+  print(`${counted(added, "file")} of this node added${remark}`);
   for (const each of beside) print(`  differs: ${visible(each)}`);
 }

@@ -3,7 +3,8 @@ import { mapConcurrently } from "../../../lib/async/slots.ts";
 import { escapeLines } from "../../../lib/text/escape.ts";
 import { isWithin, reasonOf } from "../../../os/mod.ts";
 import { loggedReason, onPath } from "../../on_path.ts";
-import { plural, visible } from "../../output.ts";
+import { visible } from "../../output.ts";
+import { counted } from "../../../lib/text/counted.ts";
 import { progress } from "../../terminal/mod.ts";
 import { findOutputs, type FoundOutputs } from "./find_outputs.ts";
 import { type Made, makeOutput } from "./make_output.ts";
@@ -210,7 +211,7 @@ export function summaryOf({ outputs, computed, cached, nodes, failed, mirror }: 
     ", ",
   );
   const copies = mirror ? `; ${mirror.written} written, ${mirror.removed} removed` : "";
-  return `${plural(outputs, "output")}: ${computed} computed${
+  return `${counted(outputs, "output")}: ${computed} computed${
     where && ` (${where})`
   }, ${cached} cached, ${failed.length} failed${copies}`;
 }

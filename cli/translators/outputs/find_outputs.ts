@@ -10,7 +10,7 @@ import {
   recipeName,
   SOURCES_XATTR,
 } from "../../../servers/computed/mod.ts";
-import { plural } from "../../output.ts";
+import { counted } from "../../../lib/text/counted.ts";
 import { progress } from "../../terminal/mod.ts";
 import { hidingWarning } from "../../text/hidden_output.ts";
 
@@ -87,7 +87,7 @@ export async function findOutputs(
         await onFailure(path, thrown);
       }
     }
-    progress.tell(`${plural(found.members.length + found.singles.length, "output")} found`);
+    progress.tell(`${counted(found.members.length + found.singles.length, "output")} found`);
   }
 
   const [, prefix, original] = /^(\/x\/[^/]+)(\/.+)$/.exec(top) ?? [];

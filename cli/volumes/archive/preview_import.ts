@@ -2,7 +2,8 @@ import { NineError, reasonOf, type RemoteFile } from "../../../9p/mod.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
 import { would } from "../../command_line/dry_run.ts";
 import { Exit } from "../../exit.ts";
-import { plural, visible, warn } from "../../output.ts";
+import { visible, warn } from "../../output.ts";
+import { counted } from "../../../lib/text/counted.ts";
 import type { TarReader } from "../../tar/mod.ts";
 import { namesOf } from "./volume_import.ts";
 
@@ -22,6 +23,6 @@ export async function previewImport(volume: string, reader: TarReader, root?: Re
       warn(`${visible(entry.path.slice(0, 300))}: ${reasonOf(thrown)}`);
     }
   }
-  would([`add ${plural(added, "file")} to the ${root ? "" : "new "}volume ${volume}`]);
+  would([`add ${counted(added, "file")} to the ${root ? "" : "new "}volume ${volume}`]);
   if (hasFailed) throw new Exit("failed", "");
 }
