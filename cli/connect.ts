@@ -10,13 +10,14 @@ import {
 } from "../9p/client_only.ts";
 import type { Address } from "../9p/mod.ts";
 import { exists, joinPath, reasonOf } from "../os/mod.ts";
-import { asUsage, Exit } from "./exit.ts";
+import { asUsage, Exit, EXITS } from "./exit.ts";
 import { homeOf, USUAL_HOME } from "./home.ts";
 import { adminSocketOf, socketOf, versionsFolder } from "../node/home/folder.ts";
 import { processClaim } from "../node/users/process_user.ts";
 import { withUserFolder } from "../node/users/user_folder.ts";
 import { machinePrincipals } from "../node/users/users.ts";
 import { explainErrors } from "./on_path.ts";
+import { refuseOldNode } from "./refuse_old_node.ts";
 
 /** Which node a command is for. */
 export interface ConnectOptions {
@@ -60,10 +61,36 @@ export function addressOf({ addr, home }: ConnectOptions): Address {
 }
 
 /**
- * Connects to the node, or exits with code 3. Closing the tree closes the connection. An abort of `stop` throws its
- * reason.
+ * Connects to the node, or exits with code 3. Refuses a node that is older than the previous release. Closing the tree
+ * closes the connection. An abort of `stop` throws its reason.
  */
 export async function connectToNode(options: ConnectOptions, stop?: AbortSignal): Promise<Tree> {
+  const tree = await connectToAnyVersion(options, stop);
+  // An address may name any 9P server, and a tree's name any folder.
+  if (options.addr !== undefined || options.aname !== undefined) return tree;
+  try {
+    await refuseOldNode(tree, stop);
+    return tree;
+  } catch (thrown) {
+    await tree[Symbol.asyncDispose]();
+    throw thrown;
+  }
+}
+
+/** Like `connectToNode`, but undefined if no node answers. */
+export function connectIfRunning(options: ConnectOptions): Promise<Tree | undefined> {
+  return connectToNode(options).catch((thrown) => {
+    if (!isUnreachable(thrown)) throw thrown;
+    return undefined;
+  });
+}
+
+export function isUnreachable(thrown: unknown): boolean {
+  return thrown instanceof Exit && thrown.code === EXITS.unreachable.code;
+}
+
+/** Like `connectToNode`, also for a node that is too old, as when it is to be stopped. */
+export async function connectToAnyVersion(options: ConnectOptions, stop?: AbortSignal): Promise<Tree> {
   const address = addressOf(options);
   const node = nodeIn(options.addr);
   if (node !== undefined) {

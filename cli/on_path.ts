@@ -59,7 +59,7 @@ export async function failureOn(path: string, thrown: unknown, shown = path): Pr
   return errnoOf(thrown) === Errno.ENOENT ? `${text}: ${visible(await stepForMissing(tree, path))}` : text;
 }
 
-/** The reason that the message lacks, by its path in the node's log. Older nodes have no other way to tell it. */
+/** The reason that the message lacks, by its path in the node's log. */
 export async function loggedReason(tree: Tree, path: string, thrown: unknown): Promise<string | undefined> {
   if (reasonOf(thrown).includes(REASON_LINE)) return undefined;
   const clean = pathOf(namesOf(path));

@@ -58,7 +58,7 @@ async function ask(
 ): Promise<Answer> {
   await using file = await tree.open(CTL, O.RDWR).catch((thrown) => {
     const why = errnoOf(thrown) === Errno.ENOENT
-      ? "the node is of an older version and needs a restart, or a mount hides /configuration: after lux9 down, this command works on lux9.yaml"
+      ? "a mount hides /configuration: after lux9 down, this command works on lux9.yaml"
       : "only the node's owner may see and change its configuration";
     throw new NineError(errnoOf(thrown), `${CTL} cannot be opened (${reasonOf(thrown)}): ${why}`);
   });

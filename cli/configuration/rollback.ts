@@ -6,7 +6,7 @@ import { request, requestWith } from "./request.ts";
 import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { printJson, printLines } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { type ConnectOptions, connectToNode, isUnreachable, withConnectOptions } from "../connect.ts";
 import {
   changeLines,
   generationLines,
@@ -80,6 +80,6 @@ async function contentsOf(options: ConnectOptions, generation: number): Promise<
 
 async function connectIfRunning(options: ConnectOptions): Promise<Tree | undefined> {
   return await connectToNode(options).catch((thrown) => {
-    if (options.addr !== undefined) throw thrown;
+    if (options.addr !== undefined || !isUnreachable(thrown)) throw thrown;
   }) ?? undefined;
 }

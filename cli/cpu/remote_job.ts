@@ -70,15 +70,7 @@ export class RemoteJob {
   }
 
   async start(request: JobRequest): Promise<void> {
-    const umask = Deno.umask().toString(8);
-    await this.order(`umask ${umask}`).catch((thrown) => {
-      if (errnoOf(thrown) !== Errno.EINVAL) throw thrown;
-      // An older release lacks that line.
-      request = {
-        ...request,
-        command: ["/bin/sh", "-c", `umask ${umask}; exec "$@"`, "sh", ...request.command],
-      };
-    });
+    await this.order(`umask ${Deno.umask().toString(8)}`);
     this.mayHaveStarted = true;
     try {
       await this.order(`start ${JSON.stringify(request)}`);

@@ -4,7 +4,7 @@ import { Exit } from "../exit.ts";
 import { visible, warn } from "../output.ts";
 import { saysYes } from "../terminal/confirmed.ts";
 
-/** Warns before a change ends a folder's sync, and asks at a terminal. A script goes on, as it did in earlier releases. */
+/** Warns before a change ends a folder's sync, and asks at a terminal. A script goes on. */
 export async function confirmEndOfSync(
   tree: Tree,
   path: string,

@@ -39,8 +39,7 @@ async function store(name: string, { rm, ...options }: ConnectOptions & { rm?: b
     ? null
     : await readSecret({ prompt: "Value: ", bytesMax: SECRET_BYTES_MAX, tooLong: TOO_LONG });
   if (value === "") throw new Exit("usage", "The secret is empty: give it on the standard input");
-  // An older node names no servers.
-  const { running = [], granted = [] } = await askServers<{ running?: string[]; granted?: string[] }>(tree, [
+  const { running, granted } = await askServers<{ running: string[]; granted: string[] }>(tree, [
     "secret",
     name,
     JSON.stringify(value),

@@ -1,6 +1,5 @@
 import type { Tree } from "../../9p/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
-import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 
 /** The node's HTTP listeners, as `/status.json` has them. */
 export interface HttpListeners {
@@ -14,12 +13,8 @@ export async function listenersOf(tree: Tree): Promise<HttpListeners> {
 }
 
 /** Makes the node serve HTTP on loopback until it stops. Only its owner may ask for that. */
-export async function startLoopbackListener(tree: Tree, home: string): Promise<void> {
-  await order(tree, ["http", "loopback"], "/ctl").catch((thrown) => {
-    // Nodes up to 0.5.0 do not know the line.
-    if (errnoOf(thrown) !== Errno.EINVAL) throw thrown;
-    throw new NineError("ENOENT", `The node serves no HTTP: ${lastingListenerStep(home)}`);
-  });
+export function startLoopbackListener(tree: Tree): Promise<void> {
+  return order(tree, ["http", "loopback"], "/ctl");
 }
 
 /** Unlike a flag of `lux9 up`, this works while the node runs. */

@@ -36,8 +36,8 @@ Examples:
 async function open(options: Options): Promise<void> {
   await using tree = await connectToNode(options);
   const home = homeOf(options.home);
-  const url = await webAddress(tree, home);
-  // Another program may have the port now, and would get the ticket. Older nodes have no such file.
+  const url = await webAddress(tree);
+  // Another program may have the port now, and would get the ticket. A mount of the user's may hide this file.
   const row = await tree.readFile("/proc/http/status.json")
     .then((bytes): ProcStatus => JSON.parse(new TextDecoder().decode(bytes))).catch(() => undefined);
   if (row?.trouble && row.state !== "running") {
@@ -63,10 +63,10 @@ async function open(options: Options): Promise<void> {
   } else note("Open this link in a browser within two minutes");
 }
 
-async function webAddress(tree: Tree, home: string): Promise<string> {
+async function webAddress(tree: Tree): Promise<string> {
   const { http = [] } = await listenersOf(tree);
   if (http.length > 0) return http.find((url) => url.startsWith("http:")) ?? http[0];
-  await startLoopbackListener(tree, home);
+  await startLoopbackListener(tree);
   const { httpUntilStop } = await listenersOf(tree);
   if (httpUntilStop === undefined) {
     throw new NineError("ECONNREFUSED", "The node's HTTP listener did not start: see lux9 status");

@@ -9,7 +9,7 @@ import { subcommand } from "../command_line/subcommands.ts";
 import { homeOf } from "../home.ts";
 import { secondsOf } from "../command_line/option_values.ts";
 import { note, print, printJson, printLines, table, visible } from "../output.ts";
-import { connectToNode } from "../connect.ts";
+import { connectIfRunning, connectToNode } from "../connect.ts";
 import { cleanPath } from "../tree_paths.ts";
 import { lastingListenerStep, listenersOf } from "./listeners.ts";
 import { ofPresentUsers } from "./present_users.ts";
@@ -59,7 +59,7 @@ async function create(given: string, options: Options): Promise<void> {
   const path = await treePath(given, options, { changes: true, mustExist: true });
   await using tree = await connectToNode(options);
   const { http = [], httpUntilStop } = await listenersOf(tree);
-  // Older nodes have no such file.
+  // Only the owner may read that file.
   const reachable = reachableSite(await tree.readText("/http.outer").then(JSON.parse).catch(() => http));
   const site = reachable ?? http.find((url) => url.startsWith("https:")) ?? http[0];
   if (site === undefined) {
@@ -99,7 +99,7 @@ async function create(given: string, options: Options): Promise<void> {
 async function list(options: Options): Promise<void> {
   const stored = await ofPresentUsers(homeOf(options.home), linksOf(options).list());
   // Links can be listed without a node, but their paths cannot be checked then.
-  await using tree = stored.length > 0 ? await connectToNode(options).catch(() => undefined) : undefined;
+  await using tree = stored.length > 0 ? await connectIfRunning(options) : undefined;
   const links = tree ? await markMissing(tree, stored) : stored;
   if (options.json) return printJson(links);
   if (links.length === 0) return note("There are no links: lux9 share-link create PATH makes one");

@@ -11,7 +11,7 @@ import { isCommitted, readPlacements, restoreCommand } from "../sharing/placemen
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { print, shellWord, table, visible } from "../output.ts";
 import { findTool, run } from "../system_tools.ts";
-import { connectToNode } from "../connect.ts";
+import { connectToAnyVersion } from "../connect.ts";
 import { isWithin, PROGRAM_ROOT } from "../../os/mod.ts";
 import { DRY_RUN, would } from "../command_line/dry_run.ts";
 
@@ -108,7 +108,7 @@ async function obstaclesTo(home: string, removed: readonly Item[]): Promise<stri
   const obstacles = readPlacements(home).filter(isCommitted).map((placement) =>
     `${placement.folder} needs Lux9: first run ${restoreCommand(placement)}`
   );
-  await using tree = await connectToNode({ home }).catch(() => undefined);
+  await using tree = await connectToAnyVersion({ home }).catch(() => undefined);
   if (tree) obstacles.push(`A node runs on ${home}: stop it first`);
   if (PROGRAM_ROOT === "/usr/lib/lux9" && existsSync("/var/lib/dpkg/info/lux9.list")) {
     obstacles.push("dpkg installed Lux9: run sudo apt-get remove lux9 instead");

@@ -232,7 +232,7 @@ function pathOf(file: string, { addr }: Options): string {
 async function statusesOf(tree: Tree): Promise<LinkStatus[]> {
   const text = await ignoreErrno(["ENOENT"], tree.readText("/links.json"));
   if (text === undefined) {
-    throw new Exit("failed", "This tree has no /links.json: the node is of an older version");
+    throw new Exit("failed", "This tree has no /links.json: it is not a node's root");
   }
   return JSON.parse(text);
 }

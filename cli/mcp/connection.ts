@@ -4,7 +4,7 @@ import { Files } from "../../faces/files/mod.ts";
 import { readConfig } from "../../node/config/mod.ts";
 import { delegatedUname, loadUsers, type Users } from "../../node/users/mod.ts";
 import { Exit } from "../exit.ts";
-import { addressOf, joinBorrows } from "../connect.ts";
+import { addressOf, connectToNode, joinBorrows } from "../connect.ts";
 
 const ANSWER_MS_MAX = 10_000;
 
@@ -42,12 +42,8 @@ export class Connection implements AsyncDisposable {
     }).catch((thrown) => {
       throw new Exit("unreachable", reasonOf(thrown));
     });
-    // A node that has been running since before an upgrade ignores scopes.
-    const hidesCtl = scopes?.every(({ path }) => path !== "/" && path !== "/ctl");
-    if (hidesCtl && await tree.stat("/ctl").catch(() => undefined)) {
-      await tree[Symbol.asyncDispose]();
-      throw new Exit("failed", "The running node is too old to enforce scopes: restart it");
-    }
+    // The tree of a grant may lack the node's status, and an old node would ignore its scopes.
+    await (await connectToNode({ home: this.home }))[Symbol.asyncDispose]();
     await joinBorrows(tree, AbortSignal.timeout(ANSWER_MS_MAX));
     return new Files(tree);
   }

@@ -58,8 +58,7 @@ A vault is a relay that also stores volumes, encrypted: see lux9 help vault.
 
 A member or reader can subscribe to every volume that is shared without --with.
 For another person, use --only; with --role reader, that guest cannot write.
---only and --cancel need every member upgraded, and from then on the mesh
-refuses older versions.
+The first --only or --cancel in a mesh needs every member to have been online.
 
 Examples:
   lux9 invite

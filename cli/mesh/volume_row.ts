@@ -52,10 +52,6 @@ function hereText(here: Here): string {
     ...copies.filter(({ isReceiveOnly }) => isReceiveOnly).map(({ node }) => `receive-only on ${node}`),
     ...isEqual ? copies.filter(({ isPaused }) => isPaused).map(({ node }) => `paused on ${node}`) : [],
     ...isEqual && [here, ...copies].some(({ missing }) => missing?.files) ? [completeText(here)] : [],
-    ...isEqual ? copies.filter(({ isOutdated }) => isOutdated).map(outdatedText) : [],
-    ...copies.filter(({ hasUnknownFolders }) => hasUnknownFolders).map(({ node }) =>
-      `synced folders on ${node} are unknown (older version), and it can lose conflict files and damage databases: upgrade it`
-    ),
     ...hasLocalFiles ? ["local folders are on this node only"] : [],
     ...conflicts > 0 ? [`${counted(conflicts, "conflict")}: lux9 conflicts ls`] : [],
   ];
@@ -92,7 +88,7 @@ export function shortfalls(here: Here): string[] {
 }
 
 function copyShortfalls(copy: Copy, isKept: boolean, isPausedHere = false): string[] {
-  const { node, state, behind = 0, lacks, unsent, missing, reason, isOutdated, hasSameRecords } = copy;
+  const { node, state, behind = 0, lacks, unsent, missing, reason, hasSameRecords } = copy;
   const lacking = lacks?.files ? ` and lacks ${amountText(lacks)}` : "";
   // A copy that is not connected may have got the files from other copies since its last news.
   const mayLack = lacks?.files ? `may lack ${amountText(lacks)}` : "";
@@ -107,7 +103,6 @@ function copyShortfalls(copy: Copy, isKept: boolean, isPausedHere = false): stri
     ...behind === 0 && (state === "exchanging" || state === "failed") ? [`${state} with ${node}`] : [],
     ...unsent?.files ? [`${node} has not sent ${amountText(unsent)}`] : [],
     ...missing?.files && !isKept ? [`${node} lacks the contents of ${amountText(missing)}`] : [],
-    ...isOutdated ? [outdatedText(copy)] : [],
   ];
   if (found.length === 0 && missing === undefined) found.push(`${node} has not confirmed its contents`);
   if (reason !== undefined && found.length > 0) found[0] += ` (${reason})`;
@@ -118,10 +113,6 @@ function absentText(copies: readonly Copy[], isPausedHere = false): string {
   const most = (of: keyof Amount) => Math.max(...copies.map(({ lacks }) => lacks![of]));
   const amount = amountText({ files: most("files"), bytes: most("bytes") });
   return `${copies.length} replicas ${isPausedHere ? "" : "are away and "}may lack up to ${amount}`;
-}
-
-function outdatedText({ node }: Copy): string {
-  return `${node} runs an older version, which does not tell its contents or protect open files and databases: upgrade it`;
 }
 
 function completeText({ complete = [] }: Here): string {

@@ -3,10 +3,9 @@ import { pollUntil } from "../../lib/async/poll.ts";
 import { Errno, errnoOf, Tree } from "../../9p/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { machinePrincipals, processClaim } from "../../node/users/mod.ts";
-import { Exit } from "../exit.ts";
 import { homeOf } from "../home.ts";
 import { note } from "../output.ts";
-import { type ConnectOptions, connectToNode } from "../connect.ts";
+import { type ConnectOptions, connectToNode, isUnreachable } from "../connect.ts";
 import { VERSION } from "../version.ts";
 import { meshStatusOf, readMesh } from "../../services/jobs/mesh/order_mesh.ts";
 
@@ -27,7 +26,7 @@ export async function withNode<T>(
 ): Promise<T> {
   await using stack = new AsyncDisposableStack();
   const tree = await connectToNode(options).then((tree) => stack.use(tree), async (thrown) => {
-    const isDown = thrown instanceof Exit && options.addr === undefined && mayStart(homeOf(options.home));
+    const isDown = isUnreachable(thrown) && options.addr === undefined && mayStart(homeOf(options.home));
     if (!isDown || options.dryRun) throw thrown;
     return await startTemporary(homeOf(options.home), stack).catch((failure) => {
       // A node has taken the home meanwhile.

@@ -2,7 +2,6 @@
 import { posix } from "node:path";
 import type { Tree } from "../../9p/mod.ts";
 import { retry } from "../../lib/async/poll.ts";
-import { compareVersions } from "../../node/releases/manifest/mod.ts";
 import { Errno, errnoOf, ignoreErrno } from "../../os/mod.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { connectToNode } from "../connect.ts";
@@ -20,8 +19,6 @@ export interface NodeFolder {
 
 /** A node that has just started or joined needs a moment to reach the others. */
 const REACH = { timeoutMs: 10_000, intervalMs: 250 };
-/** From this version on, a node takes the locks of its clients in its machine's kernel too. */
-const SHARED_LOCKS_VERSION = "0.6.0";
 
 /** Finds the folder that `source` names. Throws with the next step if the other node does not show it. */
 export async function findNodeFolder(source: string, options: MountOptions): Promise<NodeFolder> {
@@ -52,17 +49,7 @@ export async function findNodeFolder(source: string, options: MountOptions): Pro
   }
   if (!folder.isDirectory) throw new Exit("failed", `${visible(source)} is a file: mount its folder`);
   if (options.readOnly) return { aname };
-  return { aname, warning: await writeRefusal(tree, aname, source) ?? await lockWarning(tree, node) };
-}
-
-/** The node's version is known only once it has been reached, so the status is read again. */
-async function lockWarning(tree: Tree, node: string): Promise<string | undefined> {
-  const { version } = (await meshStatusOf(tree)).members.find(({ name }) => name === node) ?? {};
-  if (version === undefined || compareVersions(version, SHARED_LOCKS_VERSION) >= 0) return undefined;
-  return visible(
-    `${node} runs Lux9 ${version}, so locks in this mount do not exclude programs on ${node} itself. ` +
-      `Using a database on both machines at once can damage it: upgrade ${node} first`,
-  );
+  return { aname, warning: await writeRefusal(tree, aname, source) };
 }
 
 /** As with sshfs, the path may be empty or lack its first slash. It cannot lead out of the node's tree. */

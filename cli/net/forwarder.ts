@@ -50,10 +50,8 @@ export class Forwarder {
         this.#carrier = undefined;
       } else if (net) return net;
       net = await RemoteNet.of(this.#tree, this.node);
-      // An older node has a lower limit, and hands over no sockets.
-      const handsOver = await net.limit().catch(() => 0) > CONNECTIONS_MAX;
-      if (handsOver) this.#carrier ??= await NodeCarrier.of(this.#tree, this.home, this.node);
-      this.#limit = handsOver && this.#carrier ? CONNECTIONS_MAX : COPIED_MAX;
+      this.#carrier ??= await NodeCarrier.of(this.#tree, this.home, this.node);
+      this.#limit = this.#carrier ? CONNECTIONS_MAX : COPIED_MAX;
       return net;
     });
     this.#net = next.catch(() => undefined);

@@ -21,7 +21,7 @@ let spareRequests = 96;
 /** So many of them are left to bulk transfers. */
 const SPARE_FOR_BULK = 64;
 
-/** The connections that this process carries itself. Each has requests that wait, and an older node allows 256 conversations. */
+/** The connections that this process carries itself. Each has requests that wait, of which a node allows only so many. */
 export const COPIED_MAX = 240;
 const copying = new Slots(COPIED_MAX);
 

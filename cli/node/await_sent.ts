@@ -4,17 +4,15 @@ import { ask, order } from "../../faces/client/control/mod.ts";
 import { pollUntil } from "../../lib/async/poll.ts";
 import { awaitStage, gapText, STALL_MS } from "../../lib/stages/mod.ts";
 import { realClock } from "../../lib/time/real_clock.ts";
-import { ignoreErrno, reasonOf } from "../../os/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import {
   CopyTracker,
-  isAway,
   lineKey,
   linesOf,
   type Overview,
   readOverview,
   vaultLineName,
   type WaitResult,
-  withHiddenProblems,
 } from "../../services/overview/mod.ts";
 import type { VaultRow } from "../../services/vaults/mod.ts";
 import { syncResult } from "../../services/vaults/vault_verdict.ts";
@@ -30,20 +28,13 @@ export async function awaitSent(tree: Tree): Promise<{ overview: Overview; waite
   // A vault that was current at the last contact is asked too, since it may have lost objects since.
   const vaults = await syncVaults(tree, await readOverview(tree));
   const waited = { done: new Set([...folders, ...copies, ...vaults.done]), failed: vaults.failed };
-  let overview = await pollUntil(
+  const overview = await pollUntil(
     ANSWER,
     () => readOverview(tree),
     (read) =>
       !linesOf(read, "folder", "vault").some((line) => line.level === "unknown") ||
       read.level === "attention",
   );
-  if (overview.lines.some(({ level }) => level === "working")) {
-    const read = (path: string) => ignoreErrno(["ENOENT"], tree.readText(path).then(JSON.parse));
-    overview = withHiddenProblems(overview, {
-      folders: await read("/folders.json"),
-      vaults: (await read("/vaults.json"))?.vaults,
-    });
-  }
   return { overview, waited };
 }
 
@@ -75,7 +66,7 @@ async function awaitCopies(tree: Tree): Promise<ReadonlySet<string>> {
     const awaited = tracker.awaited(await readOverview(tree));
     for (const line of awaited) {
       const { name, level, text, progress } = line;
-      if (!isAway(line)) {
+      if (!line.isAway) {
         if (progress) states.add(JSON.stringify([name, progress]));
         if (level !== "attention") states.add(JSON.stringify([name, text]));
       } else if (!announced.has(name)) {

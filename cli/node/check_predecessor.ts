@@ -1,10 +1,10 @@
-import { compareVersions, PREVIOUS_VERSION } from "../../node/releases/manifest/mod.ts";
+import { isTooOld, PREVIOUS_VERSION } from "../../lib/previous_release.ts";
 import { Exit } from "../exit.ts";
 import { VERSION } from "../version.ts";
 
 /** Refuses an update that skips a release. The keeper reports the message, and cuts it at 300 characters. */
 export function checkPredecessor(running: string | undefined): void {
-  if (running === undefined || compareVersions(running, PREVIOUS_VERSION) >= 0) return;
+  if (running === undefined || !isTooOld(running)) return;
   throw new Exit(
     "failed",
     `${VERSION} updates only nodes of ${PREVIOUS_VERSION} or later, and this node runs ${running}. ` +

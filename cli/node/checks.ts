@@ -17,7 +17,7 @@ import { adviceFor, isMounted, readPlacements } from "../sharing/placements/mod.
 import { readModuleFiles } from "../translators/modules/module_files.ts";
 import { visible } from "../output.ts";
 import { findFusermount, fuseMissing } from "../mount/fuse_missing.ts";
-import { addressOf, type ConnectOptions, connectToNode } from "../connect.ts";
+import { addressOf, type ConnectOptions, connectToNode, isUnreachable } from "../connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { VERSION } from "../version.ts";
 import { grantedPaths } from "./granted_paths_check.ts";
@@ -246,6 +246,7 @@ async function node(options: ConnectOptions): Promise<Check> {
     if (!(thrown instanceof Exit)) {
       return failure(name, reasonOf(thrown), "See lux9 why /");
     }
+    if (!isUnreachable(thrown)) return failure(name, thrown.message, "Run lux9 down && lux9 up --detach");
     return warning(name, thrown.message, "Start one with lux9 up");
   }
 }

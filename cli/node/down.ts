@@ -9,7 +9,7 @@ import { managedUnit, systemctl } from "../init/unit.ts";
 import { mountsOfSocket } from "../mount/mounts_of_socket.ts";
 import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { note, print, shellWord, visible, warn } from "../output.ts";
-import { connectToNode } from "../connect.ts";
+import { connectToAnyVersion } from "../connect.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 
 const POLL_MS = 20;
@@ -60,7 +60,7 @@ async function hasFileLocks(home: string): Promise<boolean> {
   if (!existsSync(socketOf(home))) return false;
   const signal = AbortSignal.timeout(ANSWER_MS);
   try {
-    await using tree = await connectToNode({ home }, signal);
+    await using tree = await connectToAnyVersion({ home }, signal);
     return JSON.parse(await tree.readText("/status.json", undefined, signal)).hasFileLocks === true;
   } catch {
     return false;
@@ -123,7 +123,7 @@ async function stop(home: string, pid: number): Promise<void> {
 }
 
 async function reportedPid(home: string): Promise<number> {
-  await using tree = await connectToNode({ home });
+  await using tree = await connectToAnyVersion({ home });
   const { pid } = JSON.parse(await tree.readText("/status.json"));
   if (isHeldBy(home, pid)) return pid;
   throw new Exit("failed", `The node of ${home} runs in another container: run lux9 down there`);

@@ -23,7 +23,7 @@ async function ps({ json, ...options }: ConnectAndJsonOptions): Promise<void> {
   await using tree = await connectToNode(options);
   const bytes = await tree.readFile("/proc.json").catch((thrown) => {
     if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
-    throw new NineError("ENOENT", "This server has no /proc.json: it is an older node, or a part of a tree");
+    throw new NineError("ENOENT", "This server has no /proc.json: it is not a node's root");
   });
   if (json) return printBytes(bytes);
   const rows = (JSON.parse(new TextDecoder().decode(bytes)) as ProcStatus[]).map((row) => {

@@ -1,7 +1,6 @@
 import { hostname } from "node:os";
 import type { Command } from "../command_line/command.ts";
 import { temporaryFolder } from "../machine_paths.ts";
-import { portableManifest } from "../../translators/library/mod.ts";
 import { exists, isWithin, NineError } from "../../os/mod.ts";
 import { hashFile, listFiles } from "../../node/releases/manifest/mod.ts";
 import {
@@ -14,7 +13,7 @@ import { resolveCode, writeCode } from "../../sdk/launch/mod.ts";
 import { checkedYaml } from "../../lib/yaml/mod.ts";
 import { checkForInstall } from "../translators/modules/installed.ts";
 import { currentModule } from "../translators/modules/current_module.ts";
-import { MANIFEST, readModuleFiles, WASM } from "../translators/modules/module_files.ts";
+import { MANIFEST, WASM } from "../translators/modules/module_files.ts";
 import { print, printJson } from "../output.ts";
 import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../signing/mod.ts";
 import { REGISTRY } from "./registries.ts";
@@ -47,7 +46,7 @@ Examples:
         const source = await Deno.realPath(given);
         const { folder, paths, ...facts } = exists(`${source}/${DESCRIPTOR}`)
           ? await serverAt(source, held)
-          : await translatorAt(await portableTranslator(source, held));
+          : await translatorAt(source);
         const files = await Promise.all(
           paths.sort().map(async (path) => {
             const found = await hashFile(`${folder}/${path}`);
@@ -85,20 +84,9 @@ export function defineWithdraw(command: Command): void {
 
 type Described = Omit<Package, "files" | "publisher"> & { folder: string; paths: string[] };
 
-/** The folder, or a temporary copy if older nodes could not read its manifest. */
-async function portableTranslator(folder: string, held: DisposableStack): Promise<string> {
-  await using engine = localEngine(homeOf(undefined));
-  const { manifestText = "", bytes } = await currentModule(folder, engine);
-  if (portableManifest(manifestText) === manifestText) return folder;
-  const copy = await Deno.makeTempDir({ dir: temporaryFolder(), prefix: "lux9-" });
-  held.defer(() => Deno.removeSync(copy, { recursive: true }));
-  await Deno.writeTextFile(`${copy}/${MANIFEST}`, portableManifest(manifestText));
-  await Deno.writeFile(`${copy}/${WASM}`, bytes);
-  return copy;
-}
-
 async function translatorAt(folder: string): Promise<Described> {
-  const files = await readModuleFiles(folder);
+  await using engine = localEngine(homeOf(undefined));
+  const files = await currentModule(folder, engine);
   await checkForInstall(files, files.name);
   const { name, version, description } = files.manifest;
   return {

@@ -67,8 +67,7 @@ async function explain(who: string, may: string, given: string, options: Options
 async function diff(files: string[], options: Options): Promise<void> {
   const drafts = draftsOf(files, options);
   const found = await ask<Difference[]>({ diff: drafts }, options);
-  // An older node does not know this question.
-  const losses = await ask<string[]>({ losses: drafts }, options).catch(() => []);
+  const losses = await ask<string[]>({ losses: drafts }, options);
   for (const loss of losses) warn(`warning: ${escapeText(loss)}`);
   if (options.json) return printJson(found);
   if (found.length === 0) return print("No decision changes");

@@ -133,10 +133,8 @@ async function readAll(tree: Tree, kind: Kind): Promise<Quota[]> {
 
 async function read(tree: Tree, kind: Kind, name: string): Promise<Quota> {
   const folder = `/quota/${kind}/${name}`;
-  // A node of an earlier release has only bytes and files.
-  const present = (await Array.fromAsync(tree.list(folder))).map(({ name }) => name);
   const quota: Record<string, unknown> = {};
-  for (const setting of SETTINGS[kind].filter((one) => present.includes(one))) {
+  for (const setting of SETTINGS[kind]) {
     const value = JSON.parse(new TextDecoder().decode(await tree.readFile(`${folder}/${setting}.json`)));
     quota[setting] = setting === "priority" ? value.priority : value;
   }

@@ -103,7 +103,7 @@ async function read(tree: Tree, source: Source, readings: Readings): Promise<boo
     readings.troubles[source] = errnoOf(thrown) === Errno.EACCES
       ? "only for the node's owner"
       : errnoOf(thrown) === Errno.ENOENT
-      ? "not shown by an older node, or by a part of a tree"
+      ? "not shown by a part of a tree"
       : reasonOf(thrown);
     return false;
   }

@@ -11,7 +11,13 @@ import {
   volumesIn,
 } from "../../node/home/mod.ts";
 import { note, print, visible, warn } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import {
+  connectIfRunning,
+  type ConnectOptions,
+  connectToNode,
+  isUnreachable,
+  withConnectOptions,
+} from "../connect.ts";
 import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { hasBound } from "./has_bound.ts";
@@ -62,7 +68,7 @@ async function remove(name: string, { yes, ...options }: Options): Promise<void>
 /** Warns if other nodes depend on this copy of the volume. */
 async function announce(volume: string, options: ConnectOptions): Promise<void> {
   // The steps that follow report a node that should be there.
-  await using tree = await connectToNode(options).catch(() => undefined);
+  await using tree = await connectIfRunning(options);
   // The removal itself reports a missing right.
   const open = tree &&
     (await ignoreErrno(["ENOENT", "EACCES"], volumesOf(tree)))?.find(({ name }) => name === volume);
@@ -88,7 +94,7 @@ async function announce(volume: string, options: ConnectOptions): Promise<void> 
 async function preview(name: string, options: ConnectOptions): Promise<void> {
   if (options.addr === undefined) checkHome(homeOf(options.home));
   await using tree = await connectToNode(options).catch((thrown) => {
-    if (options.addr !== undefined) throw thrown;
+    if (options.addr !== undefined || !isUnreachable(thrown)) throw thrown;
     return undefined;
   });
   const open = tree && (await volumesOf(tree)).find((one) => one.name === name);

@@ -61,7 +61,7 @@ export class Devices {
     return token && isLive(token, Date.now()) ? token.id : undefined;
   }
 
-  /** Counts the links that a session may have made under 0.3.0 or earlier, which recorded neither browsers nor makers. */
+  /** Counts the links that a session may have made: those in the stored format of 0.3.0, which records neither browsers nor makers. */
   untracedLinks(id: string): number {
     const session = this.#all.find((one) => one.id === id);
     if (session?.kind !== "session" || session.browser !== undefined) return 0;

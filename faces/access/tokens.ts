@@ -51,13 +51,12 @@ export interface Token extends NewToken {
 
 /** Finds a token in a text. The group is its id. */
 export const TOKEN_TEXT = /lux9_([0-9a-f]{12})[0-9a-f]{48}/;
-/** Part of the hashed text of a link for Automerge clients. So no route for share links takes its secret, not even in 0.3.0. */
+/** Part of the hashed text of a link for Automerge clients. So no route for share links takes its secret. */
 export const AUTOMERGE_SUFFIX = " automerge";
 const ID = /^[0-9a-f]{12}$/;
 
 /**
- * The folders that hold tokens. Tickets that a device made have their own, since 0.3.0 would trade them for sessions that
- * outlast their parent.
+ * The folders that hold tokens. Tickets that a device made have their own.
  */
 const SHELVES = ["tokens", "links", "tickets", "invitations"] as const;
 /** The longest chain of sessions that each made the next. */
@@ -189,7 +188,7 @@ export class Tokens {
     }
     Deno.removeSync(this.#file(id));
     const changed = new Set([this.#folder]);
-    // Its dependents are refused already. They are removed too, because 0.3.0 does not know `madeBy`.
+    // Its dependents are refused already. They are removed too, so that no list shows them.
     const isMaker = token.kind === "token" || token.kind === "session";
     for (const dependent of isMaker ? dependentsOf(id, this.ofAllShelves()) : []) {
       // This record stays until the mesh has cancelled the invitation.

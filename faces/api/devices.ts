@@ -32,7 +32,7 @@ const Device = z.object({
     "The id of the token that it signed in with, which does not end with it",
   ),
   untracedLinks: z.int().describe(
-    "Links that it may have made under 0.3.0 or earlier. They do not end with it",
+    "Stored links without a recorded maker, which it may have made. They do not end with it",
   ),
 }).openapi("Device");
 

@@ -147,7 +147,7 @@ export function fileRoutes(api: Api): void {
   });
   for (const verb of ["move", "copy"] as const) {
     api.openapi(transfer(verb), async (c) => {
-      // Scripts of earlier releases do not know `force`.
+      // As documented, only a browser has to say `force`.
       const { from, to, overwrite, etag, force = c.env.caller.token.kind !== "session" } = c.req.valid(
         "json",
       );

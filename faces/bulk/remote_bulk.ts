@@ -28,8 +28,8 @@ interface Asked {
 }
 
 /**
- * A `Bulk` on a directory of a node, as the directory's user. Undefined if the server offers none: it is an older node or
- * another server, or the session belongs to a peer or a token.
+ * A `Bulk` on a directory of a node, as the directory's user. Undefined if the server offers none: it is another
+ * server, or the session belongs to a peer or a token.
  */
 export async function openBulk(dir: RemoteFile): Promise<RemoteBulk | undefined> {
   const { client } = dir;

@@ -51,7 +51,7 @@ async function put(c: Context<FaceEnv>, path: string): Promise<Response> {
 }
 
 async function remove(c: Context<FaceEnv>, path: string): Promise<Response> {
-  // Scripts of earlier releases do not know `force`.
+  // As documented, only a browser has to say `force`.
   const force = c.req.query("force") === undefined ? c.env.caller.token.kind !== "session" : flag(c, "force");
   if (!force) {
     await checkKeepsSync(c.env.caller.files.tree, path, "Deleting", "To do it anyway, add force=true");

@@ -57,7 +57,7 @@ async function serialOf(server: FileServer<object>, node: object): Promise<Seria
   try {
     return Serial.open(new TextDecoder().decode(await server.getxattr!(node, SERIAL_XATTR, UNINTERRUPTED)));
   } catch {
-    // Nodes up to 0.5.0 publish none. A lost connection is noticed by the first read.
+    // Another 9P server publishes none. A lost connection is noticed by the first read.
     return undefined;
   }
 }

@@ -15,7 +15,7 @@ export const HISTORY_TOOL: Tool = tool(
   { path: TreePath },
   async ({ path }, { files: { tree } }) => {
     const { type, versions, more, dropped, moreDropped } = await fullHistoryOf(tree, path);
-    // An older node does not list actions.
+    // The grant may not reach the list of actions.
     const page = type === "directory"
       ? await ignoreErrno(["ENOENT", "EACCES"], actionsOf(tree, path, { deleted: true }))
       : undefined;

@@ -89,9 +89,9 @@ export async function resolveMoments(
   return moments;
 }
 
-/** Undefined for a node of 0.2.0 or older, and for any user but the owner. Renames are not followed then. */
+/** Undefined for any user but the owner. Renames are not followed then. */
 async function query<Answer>(tree: Tree, words: readonly string[]): Promise<Answer | undefined> {
-  const text = await ignoreErrno(["EINVAL", "ENOENT", "EACCES"], ask(tree, words, "/volumes.query"));
+  const text = await ignoreErrno(["ENOENT", "EACCES"], ask(tree, words, "/volumes.query"));
   return text === undefined ? undefined : JSON.parse(text);
 }
 

@@ -5,4 +5,3 @@
  */
 export { type Checked, checkedYaml } from "./checked.ts";
 export { yamlText } from "./text.ts";
-export { replaceScalars } from "./replace_scalars.ts";

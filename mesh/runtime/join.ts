@@ -8,7 +8,6 @@ import {
 } from "../membership/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Duplex } from "../../9p/mod.ts";
-import { orAborted } from "../../lib/async/or_aborted.ts";
 import type { Net, PeerStream } from "../network/connections/mod.ts";
 import { REFUSAL, tellWhyRefused } from "./refusal.ts";
 import { FrameStream } from "../network/frame_stream.ts";
@@ -16,16 +15,14 @@ import type { StoredMembership } from "./stored_membership.ts";
 import { MESSAGE_BYTES_MAX } from "./member_protocol.ts";
 
 /**
- * The frames of a `join` stream: a request, then the operations and an end, or a refusal. Before them the inviter may ask with
- * `knowsBorrow`, which a node answers with the same frame, and one of an earlier release ignores.
+ * The frames of a `join` stream: a request, then the operations and an end, or a refusal. Before them an inviter of
+ * 0.6.0 may ask with `knowsBorrow`, and admits only a node that answers with the same frame.
  */
 const JOIN = { request: 1, operations: 2, end: 3, refused: 4, knowsBorrow: 5 } as const;
 /** Enough for a request, and for one message of operations. */
 const REQUEST_BYTES_MAX = 64 * 1024;
 /** How long a joining node may take to send its request. */
 const REQUEST_MS = 10_000;
-/** How long a joining node may take to answer a question. */
-const ANSWER_MS = 5000;
 /** How long a join may take, with the transfer of all operations. */
 const JOIN_MS = 60_000;
 /** The inviter hangs up on a handshake that takes too long, as the first one does on a slow machine that is still loading. */
@@ -78,12 +75,11 @@ async function reached(net: Net, line: InvitationLine, signal: AbortSignal, atte
 
 /**
  * Admits a node with a valid invitation and sends it all operations, or sends the refusal. A node that considers itself a
- * member may use the stream to ask why it is refused. `borrowPolicy` is an agreed policy with the action `borrow`, if there is one.
+ * member may use the stream to ask why it is refused.
  */
 export async function serveJoin(
   { key, duplex }: PeerStream,
   kept: StoredMembership,
-  borrowPolicy?: string,
   onAdmitted?: (ruleSet: number) => void,
 ): Promise<void> {
   const stream = new FrameStream(duplex, REQUEST_BYTES_MAX);
@@ -94,14 +90,10 @@ export async function serveJoin(
     if (kind !== JOIN.request) throw new NineError("EPROTO", "No request to join");
     try {
       // A node that lost the answer asks again.
-      const admission = () => admit(payload, key, kept.membership, Math.floor(Date.now() / 1000));
-      // The invitation is checked first, so that a stranger learns nothing, and again after the wait.
-      if (borrowPolicy !== undefined && !isIn(kept, key) && admission()) {
-        await checkKnowsBorrow(stream, borrowPolicy);
-      }
       if (!isIn(kept, key)) {
+        const admission = admit(payload, key, kept.membership, Math.floor(Date.now() / 1000));
         // The inviter is an admin. Another member can admit too, but not assign names.
-        kept.writeAll(kept.self!.role === "admin" ? admitting(kept.membership, admission()) : [admission()]);
+        kept.writeAll(kept.self!.role === "admin" ? admitting(kept.membership, admission) : [admission]);
         onAdmitted?.(ruleSetOfRequest(payload));
       }
     } catch (thrown) {
@@ -117,19 +109,6 @@ export async function serveJoin(
   } finally {
     stream.close();
   }
-}
-
-/** A node that cannot read one agreed policy would enforce none of them. */
-async function checkKnowsBorrow(stream: FrameStream, policy: string): Promise<void> {
-  await stream.send(JOIN.knowsBorrow, new Uint8Array());
-  // The signal of `next` closes the stream, which must stay open for the refusal.
-  const answer = await orAborted(stream.next(new AbortController().signal), AbortSignal.timeout(ANSWER_MS))
-    .catch(() => undefined);
-  if (answer?.kind === JOIN.knowsBorrow) return;
-  throw new NineError(
-    "EACCES",
-    `The mesh's policy ${policy} has the action borrow, which this version of lux9 does not know: upgrade it, and join again`,
-  );
 }
 
 function isIn({ membership }: StoredMembership, key: string): boolean {

@@ -1,6 +1,6 @@
 import type { Key, Member } from "../membership/mod.ts";
 import type { Peer } from "../network/connections/mod.ts";
-import { OUTDATED, type VersionGate } from "./version_gate.ts";
+import type { VersionGate } from "./version_gate.ts";
 
 /** Notices when a member's name or the verdict on its version changes, since a session acts under those with which it began. */
 export class MemberChanges {
@@ -30,7 +30,7 @@ export class MemberChanges {
       const isAdmitted = this.#versions.admits(key);
       this.#known.set(key, { name, isAdmitted });
       const isNewlyRefused = isAdmitted === false && former?.isAdmitted !== false;
-      if (isNewlyRefused) this.#onRefused(name, OUTDATED);
+      if (isNewlyRefused) this.#onRefused(name, this.#versions.refusalOf(key));
       if (isNewlyRefused || former && former.name !== name) cut.add(key);
       if (isAdmitted && former?.isAdmitted === false) upgraded.push(member);
     }
@@ -40,6 +40,7 @@ export class MemberChanges {
   /** A member with an older version stays linked, so that its upgrade is noticed. For all parts of the node it is away. */
   shown(peer: Peer): Peer {
     if (this.#known.get(peer.key)?.isAdmitted !== false) return peer;
-    return { ...peer, way: "away", isNeighbour: false, isUnchecked: undefined, reason: OUTDATED };
+    const reason = this.#versions.refusalOf(peer.key);
+    return { ...peer, way: "away", isNeighbour: false, isUnchecked: undefined, reason };
   }
 }

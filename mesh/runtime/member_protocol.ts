@@ -16,8 +16,8 @@ export const MEMBER = {
 export const MESSAGE_BYTES_MAX = 1024 * 1024;
 
 /**
- * Rules and messages that this version knows beyond the first protocol. A node uses one only with members that name it, so versions mix without a
- * new protocol number.
+ * Rules and messages that this version knows. A node uses a new one only with members that name it, so two releases mix without
+ * a new protocol number. A node of 0.6.0 looks for each of the first nine.
  */
 export const ABILITIES = [
   "attest",
@@ -41,14 +41,14 @@ export function presentAbilities(): string[] {
 }
 
 export const aboutSchema = z.object({
-  /** The rule set that the sender's mesh uses. An older node that reads a higher one tells its owner to upgrade. */
+  /** The rule set that the sender's mesh uses. A node that reads a higher one than it knows tells its owner to upgrade. */
   protocol: z.number().int().min(1),
   /** The version of lux9. */
   version: z.string().max(64),
   /** The sender's addresses, best first. */
   addresses: z.array(z.string().max(300)).max(32),
-  /** The sender's `ABILITIES`; absent from nodes of the first mesh release. Unknown names are ignored. */
-  abilities: z.array(z.string().max(64)).max(256).optional(),
+  /** The sender's `ABILITIES`. Unknown names are ignored. */
+  abilities: z.array(z.string().max(64)).max(256).default([]),
 });
 
 export type About = z.infer<typeof aboutSchema>;

@@ -81,7 +81,7 @@ export class MeshFolder {
     return machine === "" || machine === machineHash() ? undefined : "disk";
   }
 
-  /** For a new key, or one of an earlier release. */
+  /** For a new key, or a stored one that has no mark yet. */
   notePlace(): void {
     try {
       if (this.#read(PLACE) === undefined) this.#writePlace();

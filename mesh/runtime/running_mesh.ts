@@ -4,10 +4,9 @@ import {
   type ConnectOptions,
   type Gossip,
   type Kind,
-  type Net,
+  Net,
   type NetCheck,
   type Peer,
-  startNet,
   tcpAddresses,
   Topics,
 } from "../network/connections/mod.ts";
@@ -17,13 +16,14 @@ import { Serial } from "../../lib/async/serial.ts";
 import { joinBy } from "./join.ts";
 import type { StoredMembership } from "./stored_membership.ts";
 import { LastSeen } from "./last_seen.ts";
+import { stretched } from "../../lib/time/slowdown.ts";
 import { isOnLan } from "../../lib/io/lan.ts";
 import { INTRODUCED_MAX, type LocalSettings } from "./local_settings.ts";
 import { type About, aboutSchema, presentAbilities } from "./member_protocol.ts";
 import { HeldStreams, type StreamNeeds } from "./streams/held_streams.ts";
 import { MemberStreams, type MemberStreamsOptions } from "./streams/member_streams.ts";
 import type { MeshFolder } from "./mesh_folder.ts";
-import { OUTDATED, VersionGate } from "./version_gate.ts";
+import { VersionGate } from "./version_gate.ts";
 import type { MeshPart } from "./mesh_part.ts";
 import { type MeshConfig, pinOf } from "./mesh_config.ts";
 import { RefusalPoller } from "./refusal_poller.ts";
@@ -40,9 +40,9 @@ const KEY_DIGITS = 8;
 /** The interval at which addresses are saved, and versions and refusals are checked. */
 const LOOK_MS = 1000;
 
-/** How long a stream waits to learn its member's version, in a mesh that uses new rules. */
+/** How long a stream waits to learn its member's version. */
 const VERSION_MS = 10_000;
-const VERSION_LOOK_MS = 50;
+const VERSION_LOOK_MS = 20;
 
 /** How long a status waits for the check of routes, which goes on after that. */
 const CHECK_MS = 500;
@@ -60,8 +60,6 @@ export interface RunningMeshOptions extends Pick<MemberStreamsOptions, "onStream
   readonly streams?: ReadonlyMap<string, RegExp>;
   /** The version of lux9. */
   readonly version: string;
-  /** The name of an agreed policy with the action `borrow`, which a newcomer has to know. */
-  borrowPolicy?(): string | undefined;
   /** Called for each entry of `/mesh/events`. */
   onEvent(event: MeshEvent): void;
   /** Called for a failure in the background. `about` is a member's name, or "mesh". */
@@ -129,7 +127,6 @@ export class RunningMesh {
       isOutdated: (key) => this.versions.admits(key) === false,
       kept,
       gossip: this.gossip,
-      isLegacy: (key) => this.peer(key)?.isLegacy === true,
       onStream: options.onStream,
       onAgreed: options.onAgreed,
       about: () => this.#about(),
@@ -150,7 +147,6 @@ export class RunningMesh {
       parts: this.#parts,
       memberOf: (key) => this.#member(key),
       checkVersion: (key) => this.#checkVersion(key),
-      borrowPolicy: () => options.borrowPolicy?.(),
       isClosed: () => this.#isClosed,
       onError: (key, reason) => options.onError(this.nameOf(key), reason),
     });
@@ -277,7 +273,7 @@ export class RunningMesh {
   /** Joins by an invitation. If that throws, the node is in no mesh. */
   async join(line: InvitationLine, name: string): Promise<void> {
     const tpm = await pinOf(this.#config);
-    await this.#open(line.mesh);
+    this.#open(line.mesh);
     await joinBy(line, name, this.kept, this.#net!, tpm);
     this.#stored.noteAddresses(line.inviter, line.addresses);
     this.#stored.saveAddresses();
@@ -306,27 +302,37 @@ export class RunningMesh {
     await this.#reopen();
   }
 
-  /** Opens a stream to a member. Throws EHOSTUNREACH while it is away. */
+  /** Opens a stream to a member. Throws EHOSTUNREACH while it is away, and EPROTO if its version is refused. */
   async connect(key: Key, kind: Kind, signal?: AbortSignal): Promise<Duplex> {
-    if (kind !== "join" && !this.versions.admits(key)) await this.#checkVersion(key, signal);
-    const about = this.about(key);
-    const isOlder = this.peer(key)?.isLegacy || about && !about.abilities?.includes("resume");
-    return isOlder ? this.#connectPlain(key, kind, signal) : this.#resumable.open(key, kind, signal);
+    if (kind === "join") return await this.#resumable.open(key, kind, signal);
+    this.#refuseIfOld(key);
+    // The attempt comes before the wait for the version, since it gives the reason if the member cannot be reached.
+    const duplex = await this.#resumable.open(key, kind, signal);
+    try {
+      await this.#checkVersion(key, signal);
+      return duplex;
+    } catch (thrown) {
+      duplex.close();
+      throw thrown;
+    }
   }
 
-  /** Throws unless the member knows the mesh's rules. Its version arrives a moment after its first connection. */
+  /** Throws unless a member that has just answered is admitted. Its version arrives a moment after its first connection. */
   async #checkVersion(key: Key, signal?: AbortSignal): Promise<void> {
-    const untilMs = performance.now() + VERSION_MS;
-    const isOnline = () => (this.#net?.peer(key)?.way ?? "away") !== "away";
-    while (this.versions.admits(key) === undefined && isOnline() && performance.now() < untilMs) {
+    const untilMs = performance.now() + stretched(VERSION_MS);
+    while (this.versions.admits(key) === undefined) {
+      if (this.#net === undefined || performance.now() > untilMs) {
+        throw new NineError("EHOSTUNREACH", `${this.nameOf(key)} is away: lux9 mesh peers says why`);
+      }
       await pause(VERSION_LOOK_MS, signal);
       signal?.throwIfAborted();
     }
-    const isAdmitted = this.versions.admits(key);
-    // Without a network, the attempt to connect gives the better reason.
-    if (isAdmitted || this.#net === undefined) return;
-    if (isAdmitted === false) throw new NineError("EPROTO", `${this.nameOf(key)}: ${OUTDATED}`);
-    throw new NineError("EHOSTUNREACH", `${this.nameOf(key)} is away: lux9 mesh peers says why`);
+    this.#refuseIfOld(key);
+  }
+
+  #refuseIfOld(key: Key): void {
+    if (this.versions.admits(key) !== false) return;
+    throw new NineError("EPROTO", `${this.nameOf(key)} is refused. ${this.versions.refusalOf(key)}`);
   }
 
   async #connectPlain(key: Key, kind: Kind, signal?: AbortSignal, options?: ConnectOptions): Promise<Duplex> {
@@ -338,7 +344,7 @@ export class RunningMesh {
   /** The round-trip time to a member, ms. */
   async ping(name: string): Promise<number> {
     const { key } = this.kept.named(name);
-    await this.#checkVersion(key);
+    this.#refuseIfOld(key);
     await this.#held.open(key);
     return await this.#streams.ping(key, name);
   }
@@ -371,15 +377,15 @@ export class RunningMesh {
         await this.#closeNet();
         this.#renew();
       }
-      if (!this.isPaused && !this.#isClosed) await this.#open(this.kept.membership.id);
+      if (!this.isPaused && !this.#isClosed) this.#open(this.kept.membership.id);
       this.#renew();
     });
   }
 
-  async #open(mesh: string): Promise<void> {
+  #open(mesh: string): void {
     const { onError } = this.#options;
     const config = this.#config;
-    const net = await startNet({
+    const net = new Net({
       secret: this.kept.secret,
       mesh,
       listen: config.listen,
@@ -407,8 +413,6 @@ export class RunningMesh {
       onAddresses: (key, addresses) => this.#stored.noteAddresses(key, addresses),
       onReport: ({ message, key }) => onError(key === undefined ? "mesh" : this.nameOf(key), message),
     });
-    // The node may have stopped meanwhile.
-    if (this.#isClosed) return await net.close();
     this.#net = net;
     net.relinked.subscribe((key) => this.#held.move(key));
     net.betterRoute.subscribe((key) => this.#resumable.move(key));
@@ -431,10 +435,8 @@ export class RunningMesh {
     const version = JSON.stringify(this.#version());
     if (version !== this.#announcedVersion) this.#net?.aboutChanged();
     this.#announcedVersion = version;
-    if (this.versions.ruleSet === 1) return this.versions.noteVersions();
-    if (this.#memberChanges.isStale) {
-      this.#renew();
-    }
+    if (this.versions.ruleSet === 1) this.versions.noteVersions();
+    if (this.#memberChanges.isStale) this.#renew();
   }
 
   async #closeNet(): Promise<void> {
@@ -459,7 +461,7 @@ export class RunningMesh {
     if (way === "away") {
       this.#streams.end(key);
       // It may come back with an older version.
-      if (this.versions.ruleSet > 1 && this.versions.admits(key)) this.#abouts.delete(key);
+      if (this.versions.admits(key)) this.#abouts.delete(key);
       for (const part of this.#parts) part.lost?.(member);
       return;
     }
@@ -475,7 +477,7 @@ export class RunningMesh {
 
   #heard(key: Key, about: About): void {
     this.#abouts.set(key, about);
-    if (this.versions.ruleSet > 1) this.#followVersions();
+    this.#followVersions();
     this.#net?.learn(key, about.addresses);
     this.#stored.noteAddresses(key, about.addresses);
     // A node that has only just joined may be killed before the next interval, and must find its way back.

@@ -1,21 +1,23 @@
+import { isTooOld, PREVIOUS_VERSION } from "../../lib/previous_release.ts";
 import { NineError } from "../../os/mod.ts";
 import { type Key, RULE_SET } from "../membership/mod.ts";
 import { type About, presentAbilities } from "./member_protocol.ts";
 import type { StoredMembership } from "./stored_membership.ts";
 
-/** Why a member is refused, as `lux9 mesh peers` shows it. */
-export const OUTDATED =
-  "It runs an older lux9, which does not know rules that this mesh uses, such as guests or renamed nodes. It is refused until you upgrade lux9 there";
-
 export interface VersionGateOptions {
   readonly kept: StoredMembership;
-  about(key: Key): Pick<About, "abilities"> | undefined;
+  about(key: Key): Pick<About, "abilities" | "version"> | undefined;
   /** The rule set that each member was ready for when it was last seen. It outlasts a restart. */
   remembered(): Readonly<Record<Key, number>>;
   remember(ruleSets: Record<Key, number>): void;
 }
 
-/** Lets a mesh use new rules only when all members know them, and from then on tells which members do not. */
+/**
+ * Keeps a mesh to this release and the previous one, and lets it use new rules only when all members know them.
+ *
+ * No other code allows for older peers. A refused node stays a member, and exchanges only the membership, so that a
+ * revocation still reaches it. After its upgrade it sends the changes that it has made meanwhile.
+ */
 export class VersionGate {
   readonly #options: VersionGateOptions;
 
@@ -28,11 +30,18 @@ export class VersionGate {
     return kept.operations.size === 0 ? 1 : kept.membership.ruleSet;
   }
 
-  /** Whether a member knows the rules in use; undefined until it has told its version. */
+  /** Whether a member's version is new enough; undefined until it has told its version. */
   admits(key: Key): boolean | undefined {
-    if (this.ruleSet === 1) return true;
     const about = this.#options.about(key);
-    return about && (about.abilities?.includes("rules2") ?? false);
+    return about && !isTooOld(about.version);
+  }
+
+  /** Why a member that is not admitted is refused, and the remedy. */
+  refusalOf(key: Key): string {
+    return `It runs Lux9 ${
+      this.#options.about(key)?.version
+    }, and this node needs ${PREVIOUS_VERSION} or later. ` +
+      "Install the new version over it: it keeps its membership and its unsent changes";
   }
 
   /** Remembers the versions of the members that are online, so that an upgraded laptop need not be awake for a command. */
@@ -58,10 +67,12 @@ export class VersionGate {
     const obstacles = kept.members.flatMap(({ key, name }) => {
       const abilities = key === kept.key ? presentAbilities() : about(key)?.abilities;
       if (isReady(abilities) || remembered()[key] >= RULE_SET) return [];
-      if (abilities?.includes("rules2")) return [`${name} has an update on trial`];
+      if (abilities) {
+        return [`${name} ${this.admits(key) === false ? "runs an older version" : "has an update on trial"}`];
+      }
       return [
         key in remembered()
-          ? `${name} runs an older version`
+          ? `${name} was not ready for that when it was last online`
           : `${name} has not been online since this node was upgraded or joined`,
       ];
     });
@@ -76,5 +87,5 @@ export class VersionGate {
 }
 
 function isReady(abilities: readonly string[] = []): boolean {
-  return abilities.includes("rules2") && abilities.includes("settled");
+  return abilities.includes("settled");
 }

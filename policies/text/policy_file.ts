@@ -22,8 +22,6 @@ export interface Expectation extends Request {
 export interface PolicyFile {
   readonly rules: readonly Rule[];
   readonly expectations: readonly Expectation[];
-  /** It has the word `borrow`, which the first rule set of `/agreed` lacks. */
-  readonly namesBorrow?: boolean;
 }
 
 const WHO =
@@ -121,8 +119,6 @@ export function parsePolicy(
       isAgreed,
       place: place(["rules", i]),
     })),
-    namesBorrow: rules.some(({ allow, deny }) => (allow ?? deny)?.includes("borrow")) ||
-      value.expect.some(({ may }) => may === "borrow"),
     expectations: value.expect.map((one, i) => ({ ...one, place: place(["expect", i]) })),
   };
 }

@@ -29,14 +29,7 @@ import {
   type Resolvable,
   UNKNOWN,
 } from "./computed.ts";
-import {
-  EXPLAIN_XATTR,
-  HIDING_XATTR,
-  MAKE_XATTR,
-  NOTES_XATTR,
-  RESULT_XATTR,
-  SOURCES_XATTR,
-} from "./xattrs.ts";
+import { EXPLAIN_XATTR, HIDING_XATTR, MAKE_XATTR, NOTES_XATTR, SOURCES_XATTR } from "./xattrs.ts";
 import { Arriving } from "./arriving.ts";
 import { Children } from "../../lib/children.ts";
 import { filteredPage } from "../../lib/pages/filtered_page.ts";
@@ -427,8 +420,8 @@ export async function explained(
     return utf8.encode(JSON.stringify(await computed.sources(call)));
   }
   const [, stem = attribute, from = "0"] = /^(.*):(\d{1,9})$/.exec(attribute) ?? [];
-  if ((stem === MAKE_XATTR || stem === RESULT_XATTR) && computed.make) {
-    const options = { from: Number(from), withContents: stem === RESULT_XATTR };
+  if (stem === MAKE_XATTR && computed.make) {
+    const options = { from: Number(from), withContents: false };
     return utf8.encode(JSON.stringify(await computed.make(call, options)));
   }
   const batch = /^(.*):(\d{1,9}):(\d{1,3})(:contents)?$/.exec(attribute);

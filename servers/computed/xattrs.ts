@@ -10,7 +10,5 @@ export const MAKE_XATTR = "user.lux9.make";
 export const STAT_XATTR = "user.lux9.stat";
 /** The path of the stored file or folder that hides a recipe's output: this file itself, or a folder above it. Empty if there is none. */
 export const HIDING_XATTR = "user.lux9.hiding";
-/** Like `MAKE_XATTR`. The owner also gets the contents of a short file, which saves a second evaluation to read it. */
-export const RESULT_XATTR = "user.lux9.result";
 /** Set on `/x`: paths, each ended by NUL, that wildcards pass over for the rest of this connection. */
 export const COPIES_XATTR = "user.lux9.copies";

@@ -13,8 +13,8 @@ export async function announceLosses(ui: FrontEnd, tree: Tree, change: HolderCha
   let answer = "[]";
   try {
     const preview = ask(tree, [JSON.stringify({ do: "losses", change })], "/vaults.ctl");
-    // An older node has no preview, and only the owner may ask for one.
-    answer = await ignoreErrno(["ENOENT", "EINVAL", "EACCES", "EPERM", "EROFS"], preview) ?? answer;
+    // Only the owner may ask for a preview.
+    answer = await ignoreErrno(["ENOENT", "EACCES", "EPERM", "EROFS"], preview) ?? answer;
   } catch (thrown) {
     // The node checks the change itself in any case.
     ui.warn(visible(`It is unknown whether this makes data unreachable: ${reasonOf(thrown)}`));

@@ -276,7 +276,6 @@ export class NodeMesh {
       config: this.#node.config.mesh,
       streams: this.#node.declared.streams,
       version: String(this.#node.status().version),
-      borrowPolicy: () => [...this.#node.policies.agreed].find(([, file]) => file.namesBorrow)?.[0],
       onStream: (key) => this.#parts.agreed.loaded?.links?.renew(key),
       onAgreed: (key, bytes) => this.#parts.agreed.receive(key, bytes),
       onEvent: (event) => this.#events.push(() => ({ time: new Date().toISOString(), ...event })),

@@ -11,7 +11,7 @@ import { FrameStream, type MeshPart, type RunningMesh } from "../../mesh/runtime
 import type { PeerStream } from "../../mesh/network/connections/mod.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 import { recipeName } from "../../servers/computed/mod.ts";
-import { type Module, MODULE_BYTES_MAX, portableManifest } from "../../translators/library/mod.ts";
+import { type Module, MODULE_BYTES_MAX } from "../../translators/library/mod.ts";
 import { NAME } from "../../translators/manifest/mod.ts";
 import { parseRecipe, RECIPE_BYTES_MAX } from "../../translators/recipe/mod.ts";
 import type { Offer } from "../translators/missing_modules.ts";
@@ -68,7 +68,7 @@ export class SharedModules implements MeshPart {
       // Nodes without libp2p know no such stream.
       const holders = [...new Set([shared.sharer, ...shared.holders])].filter((key) => {
         const peer = this.mesh.peer(key);
-        return peer !== undefined && peer.way !== "away" && !peer.isLegacy;
+        return peer !== undefined && peer.way !== "away";
       }).slice(0, ASKED_MAX);
       while (holders.length > 0) {
         const round = await Promise.allSettled(
@@ -136,7 +136,7 @@ export class SharedModules implements MeshPart {
     const manifest = await ignoreErrno(["ENOENT"], Deno.readTextFile(join(dirname(path), "manifest.yaml")));
     await stream.send(
       FRAME.offer,
-      jsonBytes({ hash, size, manifest: manifest && portableManifest(manifest) }),
+      jsonBytes({ hash, size, manifest }),
     );
     if (!wantsBytes) return;
     const bytes = await Deno.readFile(path);

@@ -8,7 +8,6 @@ import { reportSynced } from "../jobs/vaults/report_synced.ts";
 import { withGaps } from "../vaults/vault_row.ts";
 import { isSecondCopy, vaultGap } from "../vaults/vault_verdict.ts";
 import { CopyTracker } from "./copy_tracker.ts";
-import { withHiddenProblems } from "./older_node.ts";
 import { lineKey, passesCheck, unsentStages } from "./outcomes.ts";
 import { overviewOf } from "./overview_of.ts";
 import { problemsOf } from "./problems.ts";
@@ -60,7 +59,6 @@ const volumeTroubles = rarely(
   { conflicts: 1 },
 );
 const copyTroubles = rarely(
-  { hasUnknownFolders: true },
   { state: "failed" },
   { isPaused: true },
   { state: "unchecked", hasSameRecords: false },
@@ -259,14 +257,4 @@ Deno.test("each standing problem is announced by itself, and ends although a log
   const ended = (folder, vault) => present.map(({ id }) => problems(folder, vault).hasEnded(id));
   assert.deepEqual(ended({}, { isKeepingUp: true }), [true, true, true]);
   assert.deepEqual(ended({ isStarting: true }, {}), [false, false, false]);
-});
-
-Deno.test("the problems that an older node hides behind a pending change are added from its rows", () => {
-  const mount = { state: "incomplete", problems: ONE, skippedMounts: ["disk"] };
-  const hiding = overviewOf(factsOf([[HEALTHY, LOG]], true), NOW);
-  const facts = factsOf([[{ ...HEALTHY, folder: mount, vaults: [{ damagedObjects: 1 }] }, LOG]], true);
-  const kindsOf = ({ lines }) => lines.flatMap(({ problem }) => problem ?? []);
-  assert.deepEqual(kindsOf(withHiddenProblems(hiding, facts)), ["skipped-mount", "damaged-objects"]);
-  const todays = overviewOf(facts, NOW);
-  assert.equal(withHiddenProblems(todays, facts), todays);
 });

@@ -1,5 +1,5 @@
 import type { Delivery, Line, Overview } from "./line.ts";
-import { isAway, lineKey, linesOf } from "./outcomes.ts";
+import { lineKey, linesOf } from "./outcomes.ts";
 
 /** Follows the changes from before a wait to the other nodes. A node that has had them once is done, although programs go on writing. */
 export class CopyTracker {
@@ -21,7 +21,7 @@ export class CopyTracker {
       );
     return copies.filter((line) =>
       (line.level === "working" || line.isPending) && !this.done.has(lineKey(line)) ||
-      isAway(line) && isVaultBehind(line.name)
+      line.isAway && isVaultBehind(line.name)
     );
   }
 

@@ -7,8 +7,6 @@ import type { Line } from "./line.ts";
 
 /** A node's reports. */
 export interface Facts {
-  /** The node's version does not follow a change through the stages. */
-  readonly isOutdated?: boolean;
   readonly volumes?: readonly string[];
   /** The volumes of the home that are not mounted, and the served folders of the machine. */
   readonly unmounted?: readonly string[];

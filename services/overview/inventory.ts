@@ -93,7 +93,7 @@ function ownBackup(name: string, facts: Facts, sound: readonly VaultRow[]): Back
   const isBackup = ({ volume, sameAs, takesEvicted }: VaultRow) =>
     volume === name && !sameAs && (!takesEvicted || measured?.hasAllInFolders);
   if (!facts.vaults?.some(isBackup)) return NONE;
-  if (facts.isOutdated || measured?.hasStuckWrites || measured?.isBlocked) return UNCONFIRMED;
+  if (measured?.hasStuckWrites || measured?.isBlocked) return UNCONFIRMED;
   const [latest] = sound.filter(isBackup).map(({ vault, time }): Evidence => ({ vault, time: time! }))
     .sort((a, b) => b.time.localeCompare(a.time));
   return latest ? { backup: "confirmed", evidence: latest } : UNCONFIRMED;

@@ -9,8 +9,8 @@ export interface Overview {
   readonly level: Level;
   readonly verdict: string;
   readonly lines: readonly Line[];
-  /** The inventory behind the verdict. Nodes up to 0.4.0 do not send it. */
-  readonly items?: readonly Item[];
+  /** The inventory behind the verdict. */
+  readonly items: readonly Item[];
 }
 
 /** Something that holds users' data. */

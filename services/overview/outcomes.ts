@@ -1,7 +1,4 @@
-/**
- * The exit codes that commands take from an overview. They run in the command, and need only released fields, so they also
- * work with an older node.
- */
+/** The exit codes that commands take from an overview. */
 import type { Line, Overview } from "./line.ts";
 
 /** Which stages received the changes that were made before a wait began. Each stage is named by its `lineKey`. */
@@ -34,11 +31,6 @@ export function unsentStages(overview: Overview, { done, failed }: WaitResult): 
 
 export function lineKey({ kind, name }: Pick<Line, "kind" | "name">): string {
   return `${kind} ${name}`;
-}
-
-/** Nodes up to 0.2.0 send only `awaySince`. */
-export function isAway(line: Line): boolean {
-  return line.isAway ?? line.awaySince !== undefined;
 }
 
 export function linesOf({ lines }: Overview, ...kinds: Line["kind"][]): Line[] {

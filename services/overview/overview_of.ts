@@ -14,14 +14,6 @@ import { waitingLines, warningLines } from "./lines/warning_lines.ts";
 import { withoutConsequences } from "./problems.ts";
 import { verdictsOf } from "./verdicts.ts";
 
-const OUTDATED: Line = {
-  kind: "check",
-  name: "this node",
-  level: "unknown",
-  command: "lux9 down && lux9 up --detach",
-  text: "runs an older version, which cannot confirm that changes have arrived, and lists no public links",
-};
-
 /** The one place that decides what is safe. Commands, the web UI, metrics and notifications present its result. */
 export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
   const { health, folders = [], vaults = [], links = [], mesh } = facts;
@@ -53,16 +45,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
       )
       : [],
     ...Array.from(verdicts.vaults, ([row, verdict]) => vaultLines(row, verdict, facts)).flat(),
-  ].map((line): Line =>
-    facts.isOutdated && line.level === "ok"
-      ? {
-        ...line,
-        level: "unknown",
-        text: line.isAway ? "away" : "reports no problem",
-        succeeded: undefined,
-      }
-      : { ...line, succeeded: line.succeeded ?? facts.succeeded?.get(line.name) }
-  );
+  ].map((line): Line => ({ ...line, succeeded: line.succeeded ?? facts.succeeded?.get(line.name) }));
   const all = [
     ...stages,
     ...backups,
@@ -81,7 +64,6 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
     ...mesh ? membershipLines(mesh) : [],
     ...findingLines(facts, backups),
     ...facts.failures,
-    ...facts.isOutdated ? [OUTDATED] : [],
   ];
   const lines = withoutConsequences(all, facts);
   const level = worst(lines.map(({ level }) => level));

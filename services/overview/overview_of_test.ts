@@ -44,10 +44,8 @@ Deno.test("overviewOf: all is safe only if each stage has confirmed it", () => {
     ok: [{ vaults: [] }, { vaults: [], mesh: undefined }],
     unknown: [
       vault({ gaps: [{ stage: "folder", state: "held" }] }),
-      { isOutdated: true },
       copy({ state: "away" }),
       copy({ state: "unchecked" }),
-      copy({ hasUnknownFolders: true }),
     ],
     working: [copy({ state: "differs" }), vault({ hasChanges: true }), vault({ time: undefined })],
     attention: [
@@ -137,14 +135,6 @@ Deno.test("overviewOf: a name that has arrived without its contents is no succes
     [node.text, node.succeeded, stored.succeeded],
     ["data lacks 1 file (12 B) and the contents of 2 files (40.0 MB)", undefined, undefined],
   );
-});
-
-Deno.test("overviewOf: the line of an old node says what it can lose, whatever its state", () => {
-  const textOf = (status: object) => overviewOf({ failures: [], ...copy(status) }).lines[0].text;
-  assert.doesNotMatch(textOf({}), /conflict files/);
-  for (const state of ["equal", "differs"]) {
-    assert.match(textOf({ state, hasUnknownFolders: true }), /lose conflict files/);
-  }
 });
 
 Deno.test("overviewOf: a node whose key two homes use needs attention, since only one of them has answered", () => {

@@ -10,7 +10,7 @@ const BYTES_MAX = 256_000;
 const ROUTES = z.array(z.object({ to: z.string().max(200), way: z.enum(["direct", "relayed", "away"]) }));
 type Routes = z.infer<typeof ROUTES>;
 
-/** Leaves out the members that do not answer, as those of older versions. */
+/** Leaves out the members that do not answer. */
 export async function askRoutes(
   mesh: RunningMesh | undefined,
   dial: (name: string, signal: AbortSignal) => Promise<Duplex>,

@@ -162,7 +162,7 @@ export class MeshTranslators {
         publisher: mesh.kept.self!.name,
         node,
         name,
-        ...isTooOld(outcome) ? { state: "old" } : outcome,
+        ...outcome,
       };
     });
   }
@@ -172,9 +172,4 @@ export class MeshTranslators {
     if (!mesh?.kept.self || mesh.kept.self.removed) throw inNoMesh();
     return mesh;
   }
-}
-
-/** An older node has no code for this case. It only complains of a key in the manifest, which this node has found valid. */
-function isTooOld({ state, reason = "" }: Outcome): boolean {
-  return state === "failed" && /^manifest\.yaml:\d+.*(unknown key|requires)/is.test(reason);
 }

@@ -12,7 +12,7 @@ import {
   verifyRepository,
 } from "../../node/releases/repository/mod.ts";
 import { exists, ignoreErrno, NineError, replaceFile } from "../../os/mod.ts";
-import { type Module, portableManifest } from "../../translators/library/mod.ts";
+import type { Module } from "../../translators/library/mod.ts";
 import { type Package, publishPackage } from "../packages/registry/mod.ts";
 import { NAMES_MAX } from "./wire.ts";
 
@@ -49,7 +49,7 @@ export async function publish(folder: string, node: string, { name, path, manife
   const stage = `${folder}/outgoing`;
   await Deno.mkdir(stage, { recursive: true });
   const text = await ignoreErrno(["ENOENT"], Deno.readTextFile(`${dirname(path)}/manifest.yaml`));
-  await Deno.writeTextFile(`${stage}/manifest.yaml`, portableManifest(text ?? `name: "${name}"\n`));
+  await Deno.writeTextFile(`${stage}/manifest.yaml`, text ?? `name: "${name}"\n`);
   await Deno.copyFile(path, `${stage}/module.wasm`);
   await publishPackage(publisher, stage, {
     name,

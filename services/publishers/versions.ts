@@ -38,7 +38,7 @@ export async function versionsHere(
   return versions;
 }
 
-/** Leaves out the members that do not answer, as those of older releases. */
+/** Leaves out the members that do not answer. */
 export async function differencesOf(
   host: Host,
   received: ReceivedModules,

@@ -36,7 +36,7 @@ async function answer(connection: Deno.Conn, rights: SetupRights): Promise<void>
   await connection.write(Uint8Array.of(1));
 }
 
-/** Returns whether the node has granted the right. Nodes up to 0.3.0 have no such socket. */
+/** Returns whether the node has granted the right. */
 export async function requestGrant(home: string, ticketHash: string): Promise<boolean> {
   try {
     using connection = await Deno.connect(socketIn(home));

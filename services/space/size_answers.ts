@@ -69,7 +69,7 @@ async function askHolders(
       await send(stream, question);
       return ANSWER.parse(await receive(stream, signal));
     } catch {
-      // The holder is of an earlier release, refuses, or has gone. The first copy reports the last two.
+      // The holder refuses, or has gone. The first copy reports both.
     } finally {
       stream?.close();
     }

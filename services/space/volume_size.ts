@@ -52,7 +52,7 @@ export interface SizeQuestion {
   readonly isTotalEnough?: boolean;
 }
 
-/** Undefined if no node tells, as when the holders are away or of an earlier release. */
+/** Undefined if no node tells, as when the holders are away. */
 export async function askSize(
   tree: Tree,
   { of, volume, path, isExact, isTotalEnough }: SizeQuestion,

@@ -117,10 +117,7 @@ export class MeshPeers implements Peers {
         file = await server.walk(file, name, call);
       } catch (thrown) {
         if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
-        throw new NineError(
-          "ENOENT",
-          name === "x" ? "It does not allow --compute to this node" : "It runs an older release",
-        );
+        throw new NineError("ENOENT", "It does not allow --compute to this node");
       }
       server.hold?.(file);
       held.adopt(file, (file) => server.drop?.(file));

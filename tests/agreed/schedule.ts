@@ -32,7 +32,6 @@ export function runSparseSchedule(seed: number): Lived {
   for (const { name } of world.nodes.slice(voters + 1)) {
     if (world.random.chance(0.2)) world.setRole(name, "relay");
   }
-  for (const node of world.nodes) if (world.random.chance(0.1)) graph.legacy.add(node);
   world.relink();
   return new Schedule(world, voters).run(0);
 }

@@ -7,8 +7,6 @@ import type { SimulatedNode, World } from "./world.ts";
 const DEGREE = 2;
 
 export class SparseGraph {
-  /** Nodes that behave as the release without gossip does: they have a stream with everybody. */
-  readonly legacy = new Set<SimulatedNode>();
   /** How many messages of gossip get lost, beside `World.loss`. */
   gossipLoss = 0;
   /** How many messages the nodes have published. */
@@ -24,10 +22,9 @@ export class SparseGraph {
     this.#neighbours = new Map();
     this.#placements = new Map();
     for (const node of nodes) {
-      if (!node.replica || this.legacy.has(node)) continue;
+      if (!node.replica) continue;
       const there = nodes.filter((other) => node.canReach(other));
-      const gossiping = there.filter((other) => !this.legacy.has(other)).map(({ name }) => name);
-      const neighbours = neighboursOf(node.name, gossiping, DEGREE);
+      const neighbours = neighboursOf(node.name, there.map(({ name }) => name), DEGREE);
       this.#neighbours.set(node, neighbours);
       if (!this.#keeps(node)) continue;
       const placement = placementOf({
@@ -35,7 +32,6 @@ export class SparseGraph {
         keepers: nodes.filter((other) => other !== node && this.#keeps(other)).map(({ name }) => name),
         present: there.filter((other) => this.#keeps(other)).map((other) => ({
           key: other.name,
-          isLegacy: this.legacy.has(other),
           isNeighbour: neighbours.includes(other.name),
         })),
         voters: node.replica.final.ledger.voters.map(({ member }) => member),
@@ -48,7 +44,7 @@ export class SparseGraph {
 
   hasStream(a: SimulatedNode, b: SimulatedNode): boolean {
     const needs = (from: SimulatedNode, to: SimulatedNode) =>
-      this.legacy.has(from) || this.#neighbours.get(from)?.includes(to.name) ||
+      this.#neighbours.get(from)?.includes(to.name) ||
       this.#placements.get(from)?.streams.has(to.name);
     return this.#keeps(a) && this.#keeps(b) && Boolean(needs(a, b) || needs(b, a));
   }

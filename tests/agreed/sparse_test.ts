@@ -60,16 +60,6 @@ Deno.test("sparse: streams bypass the relays that cut gossip, and relays get not
   assert.deepEqual([f.links.size, f.replica!.final.height], [0, height]);
 });
 
-Deno.test("sparse: one node publishes for a node without gossip, also if that leads the voters", () => {
-  const [world, graph] = ring((world, graph) =>
-    [0, 1, 2, 9].forEach((at) => graph.legacy.add(world.nodes[at]))
-  );
-  const before = graph.published;
-  assert.ok(spreadMs(world.nodes[9], TAKE) < PROMPT_MS);
-  world.run(PROMPT_MS);
-  assert.equal(graph.published - before, 2);
-});
-
 Deno.test("sparse: a far node becomes a voter, and knows the rule sets of members that it never met", () => {
   const [world] = ring();
   const far = world.nodes[9];

@@ -1,7 +1,5 @@
 import assert from "node:assert/strict";
 import { KEYS, parseConfig } from "../../node/config/mod.ts";
-import { portableManifest } from "../../translators/library/mod.ts";
-import { parseManifest } from "../../translators/manifest/mod.ts";
 import { declaredLimits } from "../../services/quotas/declared.ts";
 import { UPDATE } from "../../services/update/settings.ts";
 
@@ -38,10 +36,4 @@ Deno.test("keys take every spelling of an amount", () => {
     /bytesMax:? must be a number or a size.*"5s"$/,
   );
   assert.throws(() => parse("audit: {fileBytes: 1k}"), /at least 4096/);
-});
-
-Deno.test("a manifest keeps its limits in the spellings of the third release", () => {
-  const text = "name: a\nlimits: {memory: 64MB, time: 0.5m, output: 1GiB}";
-  assert.equal(portableManifest(text), "name: a\nlimits: {memory: 64000000, time: 30000ms, output: 1GiB}");
-  assert.deepEqual(parseManifest(portableManifest(text)), parseManifest(text));
 });

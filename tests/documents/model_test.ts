@@ -8,7 +8,7 @@ import { seeded } from "../../state/disk/random.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { releaseMissing, THIN_RELEASE, unpackRelease } from "../released/program.ts";
+import { PREVIOUS_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
 import { seeds } from "../support/seeds.ts";
 import { until } from "../support/slowness.ts";
 import { Client } from "./client.ts";
@@ -26,13 +26,13 @@ net.createServer((near) => {
 }).listen(Deno.args[0], () => console.log("ready"));`;
 
 interopTest(
-  "file edits keep what applications wrote, on real nodes and next to one of 0.4.0",
-  await networkMissing() ?? await releaseMissing(THIN_RELEASE),
+  "file edits keep what applications wrote, on real nodes and next to one of the previous release",
+  await networkMissing() ?? await releaseMissing(PREVIOUS_RELEASE),
   async () => {
     await using lab = await Lab.meshed(["alpha", "beta"], { yaml: `http: ["127.0.0.1:${PORT}"]\n` });
     const { network } = lab;
     await network.add("old");
-    const old = await lab.add("old", { launcher: await unpackRelease(THIN_RELEASE, network.folder) });
+    const old = await lab.add("old", { launcher: await unpackRelease(PREVIOUS_RELEASE, network.folder) });
     await old.run("join", (await lab.nodes[0].run("invite")).trim(), "--name", "old");
     await lab.subscribe(old);
     for (const node of lab.nodes) {
@@ -72,7 +72,7 @@ interopTest(
         }
         const file = writer === "editor" ? editors[i] : await read(i);
         if (writer === "editor") editors[i] = await read(i);
-        await model.editAndSave(file, save(i), i === OLD);
+        await model.editAndSave(file, save(i));
       };
       const editAtOnce = async (rounds: number) => {
         for (let n = 0; n < rounds; n++) await Promise.all(trees.map((_, i) => edit(i)));

@@ -12,7 +12,6 @@ import { until } from "../support/slowness.ts";
 import { digestOf, digestsIn, FolderUser } from "./folder_user.ts";
 
 const VOLUME = "docs";
-const STUCK_MS = 30_000;
 const CONVERGE_MS = 90_000;
 
 export class SharedFolders {
@@ -65,15 +64,10 @@ export class SharedFolders {
   }
 
   /** With all faults ended: the folders and trees must become equal, and have lost nothing. Returns the number of contents checked. */
-  async check(whenStuck?: () => Promise<void>): Promise<number> {
-    let stuckAt = performance.now() + STUCK_MS;
+  async check(): Promise<number> {
     let states = "";
     await until("all folders are equal", async () => {
       await sleep(200);
-      if (performance.now() > stuckAt) {
-        stuckAt = Infinity;
-        await whenStuck?.();
-      }
       const areSynced = await Promise.all(this.nodes.map((node) => this.rest(node)));
       const copies = await Promise.all(this.nodes.map(async (node) => {
         const { here } = (await node.status()).volumes.find(({ name }) => name === VOLUME)!;

@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { isEvicted } from "../../faces/files/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { contentsOf, digestOf } from "../nemesis/contents.ts";
-import { releaseMissing, unpackRelease, VAULT_RELEASE } from "../released/program.ts";
 import { until } from "../support/slowness.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import { networkMissing } from "./network.ts";
@@ -122,64 +121,36 @@ interopTest("bounded copies beside a whole one", await networkMissing(), async (
 });
 
 interopTest(
-  "a bound on a vault node, and the last release",
-  await networkMissing() ?? await releaseMissing(VAULT_RELEASE),
+  "a bound on a vault node",
+  await networkMissing(),
   async (t) => {
-    await using lab = await Lab.start(["alpha", "attic"]);
-    const [alpha, attic] = lab.nodes;
-    const launcher = await unpackRelease(VAULT_RELEASE, lab.network.folder);
-    const [nas, usb] = ["nas", "usb"].map((name) => `${lab.network.folder}/${name}`);
-    await lab.network.add("old");
-    const old = await lab.add("old", { launcher });
+    await using lab = await Lab.start(["alpha", "attic", "beta"]);
+    const [alpha, attic, beta] = lab.nodes;
+    const usb = `${lab.network.folder}/usb`;
     await alpha.run("mesh", "init", "lab", "--name", "alpha");
     await alpha.run("share", "data");
-    for (const [node, role] of [[old, "member"], [attic, "vault"]] as const) {
+    for (const [node, role] of [[beta, "member"], [attic, "vault"]] as const) {
       await node.run("join", (await alpha.run("invite", "--role", role)).trim(), "--name", node.name);
     }
-    await lab.subscribe(old);
+    await lab.subscribe(beta);
     await lab.allMeet(WAIT_MS);
     await put(alpha, "first");
     const key = await addFirstVault(alpha, "attic");
 
-    await t.step(
-      "is refused while that release uses the vault node or the folder, also when it is away",
-      async () => {
-        await refuses(alpha, /older lux9/, ...BOUND);
-        await alpha.run("vault", "add", "data", nas);
-        await old.run("vault", "add", "data", nas, ...key);
-        await refuses(alpha, /older lux9/, ...BOUND, "--vault", nas);
-        await old.run("vault", "sync");
-        await old.stop();
-        await alpha.stop();
-        await alpha.start();
-        await until("alpha meets attic", async () => await alpha.wayTo("attic") !== "away", WAIT_MS);
-        await refuses(alpha, /older lux9/, ...BOUND);
-      },
-    );
-
-    await t.step("is set after the upgrade, and the vault answers while the writer is away", async () => {
-      await old.stop();
-      old.launcher = alpha.launcher;
-      await old.start();
-      await lab.allMeet(WAIT_MS);
-      await old.run("vault", "sync");
-      for (const node of [alpha, old]) await node.run("vault", "rm", "data", nas);
+    await t.step("the vault answers while the writer is away", async () => {
       assert.match(await alpha.run(...BOUND), /the rest in attic/);
-      await put(old, "second");
-      await old.run("vault", "sync");
-      await old.stop();
+      await put(beta, "second");
+      await beta.run("vault", "add", "data", "attic", ...key);
+      await beta.run("vault", "sync");
+      await beta.stop();
       await put(alpha, "third");
       for (const name of ["first", "second", "third"]) await reads(alpha, name);
       assert.ok(await hasEvicted(alpha, "first"));
     });
 
-    await t.step("a second vault, which the bounded node fills, restores only after an upgrade", async () => {
+    await t.step("a second vault, which the bounded node fills, has the evicted files too", async () => {
       await alpha.run("vault", "add", "data", usb);
-      const rescuer = await lab.add("rescuer", { launcher, host: "old" });
-      await refuses(rescuer, /format 4.*upgrade lux9/, "vault", "restore", usb, "--as", "restored", ...key);
-      await rescuer.stop();
-      rescuer.launcher = alpha.launcher;
-      await rescuer.start();
+      const rescuer = await lab.add("rescuer", { host: "beta" });
       await rescuer.run("vault", "restore", usb, "--as", "restored", ...key);
       for (const name of ["first", "second", "third"]) await reads(rescuer, name, "/vol/restored");
     });

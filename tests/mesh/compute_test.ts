@@ -4,7 +4,6 @@ import { createHash, randomBytes } from "node:crypto";
 import { ABSENT_XATTR, O, type Tree } from "../../9p/mod.ts";
 import { mustRun } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { releaseMissing, unpackRelease, VAULT_RELEASE } from "../released/program.ts";
 import { until } from "../support/slowness.ts";
 import { install, whyNot } from "../translators/computing_node.ts";
 import { Lab, type LabNode } from "./lab.ts";
@@ -250,28 +249,3 @@ interopTest("translators run where the contents are", missing, async (t) => {
     await assert.rejects(read(laptop, "/x/wc/data/a"), { code: "EIO" });
   });
 });
-
-interopTest(
-  "beside an older node, translators run here",
-  missing ?? await releaseMissing(VAULT_RELEASE),
-  async () => {
-    await using lab = await Lab.start([]);
-    for (const host of ["old", "laptop"]) await lab.network.add(host);
-    const old = await lab.add("old", { launcher: await unpackRelease(VAULT_RELEASE, lab.network.folder) });
-    const laptop = await lab.add("laptop");
-    await old.run("mesh", "init", "lab", "--name", "old");
-    await laptop.run("join", (await old.run("invite")).trim(), "--name", "laptop");
-    await old.run("share", "data");
-    await old.run("mesh", "allow", "laptop", "/data", "--compute");
-    await lab.subscribe(laptop);
-    await laptop.run("subscribe", "data", "--contents", "on-demand");
-    const hash = await put(lab, "/data/a");
-    assert.match(await laptop.run("explain", "/x/sha256/data/a"), /Not run on old: It runs an older release/);
-    for (const top of ["", "/n/old"]) assert.equal(await read(laptop, `/x/sha256${top}/data/a`), hash);
-    await put(lab, "/data/sum.fn", "from: a\npipe: sha256\n");
-    assert.match(await laptop.run("compute", "/n/old/data"), /^1 output: .* 0 failed/);
-    await put(lab, "/data/sums.fn", "each: '?'\npipe: sha256\n");
-    await laptop.run("mesh", "allow", "old", "/data", "--compute");
-    assert.equal(await read(old, "/n/laptop/data/sums/a"), hash);
-  },
-);

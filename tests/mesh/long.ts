@@ -15,7 +15,6 @@ import { NEIGHBOURS } from "./links/neighbours.ts";
 import { networkMissing } from "./network.ts";
 import { REVOCATION } from "./membership/revocation.ts";
 import { SPARSE_AGREED } from "./agreed/sparse_agreed.ts";
-import { DOWNGRADE, UPGRADES } from "./upgrade.ts";
 
 const missing = await networkMissing({ delay: true });
 if (missing !== undefined) {
@@ -32,8 +31,6 @@ const wanted = [
   ...AGREED,
   AGREED_AT_RANDOM,
   SPARSE_AGREED,
-  ...UPGRADES,
-  DOWNGRADE,
 ]
   .filter((
     { name },

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { fuseMissing } from "../../cli/mount/fuse_missing.ts";
 import { run } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
-import { MESH_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
 import { until } from "../support/slowness.ts";
 import { Lab, type LabNode } from "./lab.ts";
 import { networkMissing } from "./network.ts";
@@ -132,23 +131,17 @@ interopTest(
 );
 
 interopTest(
-  "to the last release a vault is a relay, and a reader only fetches from it",
-  await networkMissing() ?? await releaseMissing(MESH_RELEASE),
+  "a reader only fetches from a vault node",
+  await networkMissing(),
   async () => {
     await using lab = await Lab.start(["alpha", "attic", "guest"]);
     const [alpha, attic, guest] = lab.nodes;
-    await lab.network.add("old");
-    const old = await lab.add("old", { launcher: await unpackRelease(MESH_RELEASE, lab.network.folder) });
     await alpha.run("mesh", "init", "lab", "--name", "alpha");
-    for (const [node, role] of [[old, "member"], [attic, "vault"], [guest, "reader"]] as const) {
+    for (const [node, role] of [[attic, "vault"], [guest, "reader"]] as const) {
       await node.run("join", (await alpha.run("invite", "--role", role)).trim(), "--name", node.name);
     }
     await alpha.run("mkdir", "/data/folder");
     await alpha.run("share", "data");
-    await until("the old node accepts the operations after the vault's", async () => {
-      const { members, volumes } = await old.status();
-      return volumes.length > 0 && members.some(({ name, role }) => name === "attic" && role === "relay");
-    }, WAIT_MS);
     await until("attic hears of the volume", async () => (await attic.status()).volumes.length > 0, WAIT_MS);
     await alpha.run("vault", "add", "data", "attic");
     await alpha.stop();

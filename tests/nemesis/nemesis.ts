@@ -138,9 +138,7 @@ class Nemesis {
     this.#users = machines.map((machine) =>
       new User(machine, new Random(random.below(2 ** 31)), (line) => this.#tell(line))
     );
-    // Early releases did not keep the promises for git and SQLite in folders.
-    const current = machines.filter(({ node }) => node.options.launcher === undefined);
-    this.projects = new Projects(current, vault, new Random(random.below(2 ** 31)), {
+    this.projects = new Projects(machines, vault, new Random(random.below(2 ** 31)), {
       tell: (line) => this.#tell(line),
       count: (name) => this.#count(name),
     });
@@ -175,13 +173,7 @@ class Nemesis {
     // With logs and databases still open. The round before is checked again, now that its files are closed.
     const ms = await checkConverged(this.machines, this.#rounds.map(({ ledger }) => ledger));
     await this.server.check();
-    await this.folders.check(async () => {
-      // A folder of 16372cea can miss a change of its volume until a restart (docs/how-to/upgrade-steps.md).
-      const old = this.machines.find(({ node }) => node.options.launcher !== undefined);
-      if (old) console.log(`${old.name} is restarted, as the folders differ`);
-      await old?.stop("SIGTERM");
-      await old?.start();
-    });
+    await this.folders.check();
     await this.vault.check(this.#rounds.map(({ ledger }) => ledger));
     await this.projects.check();
     await this.archive.check();

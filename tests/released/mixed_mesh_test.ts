@@ -1,69 +1,35 @@
-/** A node of today and nodes of two releases, each with its own commands. */
+/** A node of today and one of the previous release, each with its own commands. */
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import * as Automerge from "@automerge/automerge";
 import { largeText } from "../../state/testing/released_homes.ts";
 import { Client, idOf } from "../documents/client.ts";
-import { amount } from "../support/amount.ts";
+import { mustRun } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Files } from "../mesh/files.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
 import { eventually, until } from "../support/slowness.ts";
-import {
-  BUCKET_RELEASE,
-  GUEST_RELEASE,
-  MESH_RELEASE,
-  PREPARE_RELEASE,
-  releaseMissing,
-  THIN_RELEASE,
-  unpackRelease,
-  VAULT_RELEASE,
-} from "./program.ts";
+import { PREVIOUS_RELEASE, releaseMissing, unpackRelease } from "./program.ts";
+import { rigMissing } from "../interop/fuse/rig.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 
 const WAIT_MS = 30_000;
 
-interface Mix {
-  readonly oldRelease: string;
-  readonly lastRelease: string;
-  /** The storage format of `lastRelease`. */
-  readonly format: number;
-  /** Whether `lastRelease` has thin folders, backup folders and documents. */
-  readonly knowsThin?: boolean;
-}
+interopTest(
+  `a node of ${PREVIOUS_RELEASE} in today's mesh`,
+  await releaseMissing(PREVIOUS_RELEASE) ?? await networkMissing(),
+  checkMesh,
+);
 
-/** The first always runs, and the others only with `--all`. */
-const MIXES: readonly Mix[] = [
-  { oldRelease: THIN_RELEASE, lastRelease: PREPARE_RELEASE, format: 8, knowsThin: true },
-  { oldRelease: GUEST_RELEASE, lastRelease: THIN_RELEASE, format: 8, knowsThin: true },
-  { oldRelease: BUCKET_RELEASE, lastRelease: GUEST_RELEASE, format: 8 },
-  { oldRelease: VAULT_RELEASE, lastRelease: BUCKET_RELEASE, format: 8 },
-  { oldRelease: MESH_RELEASE, lastRelease: VAULT_RELEASE, format: 7 },
-];
-
-for (const mix of MIXES.slice(0, amount(1, MIXES.length))) {
-  const missing = await releaseMissing(mix.oldRelease) ?? await releaseMissing(mix.lastRelease) ??
-    await networkMissing();
-  interopTest(
-    `nodes of ${mix.oldRelease} and ${mix.lastRelease} in today's mesh`,
-    missing,
-    (test) => checkMesh(test, mix),
-  );
-}
-
-async function checkMesh(test: Deno.TestContext, mix: Mix): Promise<void> {
-  const { oldRelease, lastRelease, format, knowsThin } = mix;
+async function checkMesh(test: Deno.TestContext): Promise<void> {
   await using lab = await Lab.start(["today"]);
-  await lab.network.add("old");
   const today = lab.node("today");
-  const old = await lab.add("old", { launcher: await unpackRelease(oldRelease, lab.network.folder) });
   await today.run("mesh", "init", "lab", "--name", "today");
-  await old.run("join", (await today.run("invite")).trim(), "--name", "old");
   await lab.network.add("last");
-  const last = await lab.add("last", { launcher: await unpackRelease(lastRelease, lab.network.folder) });
+  const last = await lab.add("last", { launcher: await unpackRelease(PREVIOUS_RELEASE, lab.network.folder) });
   await last.run("join", (await today.run("invite")).trim(), "--name", "last");
-  const pairs = [[today, old], [old, last], [last, today]];
+  const pairs = [[today, last], [last, today]];
 
   await test.step("each makes a first copy of the others' volumes", async () => {
     for (const sharer of lab.nodes) {
@@ -90,7 +56,7 @@ async function checkMesh(test: Deno.TestContext, mix: Mix): Promise<void> {
 
   await test.step("all show the same conflict after a partition", async () => {
     await today.run("mesh", "pause");
-    for (const node of [today, old]) {
+    for (const node of [today, last]) {
       using files = await Files.of(node, ["vol", "today"]);
       await files.write("before/small", `edited on ${node.name}`);
     }
@@ -106,15 +72,27 @@ async function checkMesh(test: Deno.TestContext, mix: Mix): Promise<void> {
     }
   });
 
-  await test.step("mounting an older node's folder warns that locks end at its disk", async () => {
-    await last.run("mesh", "allow", "today", "/data", "--write");
-    const mount = ["mount", "--dry-run", "last:/data", lab.network.folder];
-    await until(
-      "the warning",
-      async () => /last runs Lux9 0\.[1-5]\.0, so locks/.test((await today.try(...mount)).err),
-      WAIT_MS,
-    );
-    assert.doesNotMatch((await today.try(...mount, "--read-only")).err, /locks/);
+  await test.step({
+    name: "each mounts a folder that the other serves",
+    ignore: rigMissing() !== undefined,
+    async fn() {
+      for (const [server, client] of pairs) {
+        const [served, mounted] = ["served", "mounted"].map((name) => `${server.home}-${name}`);
+        for (const folder of [served, mounted]) await Deno.mkdir(folder);
+        await Deno.writeTextFile(`${served}/there`, server.name);
+        await server.run("serve", served, "/project", "--allow", client.name, "--write");
+        await eventually(async () => (await client.try("ls", `/n/${server.name}/project`)).code === 0);
+        // Outside the client's network namespace, which has its own mounts.
+        await mustRun(client.launcher, ["mount", "--home", client.home, `${server.name}:/project`, mounted]);
+        try {
+          assert.equal(await Deno.readTextFile(`${mounted}/there`), server.name);
+          await Deno.writeTextFile(`${mounted}/here`, client.name);
+          assert.equal(await Deno.readTextFile(`${served}/here`), client.name);
+        } finally {
+          await mustRun(client.launcher, ["umount", mounted]);
+        }
+      }
+    },
   });
 
   await test.step("a job that ran on one does not run on the other", async () => {
@@ -124,22 +102,18 @@ async function checkMesh(test: Deno.TestContext, mix: Mix): Promise<void> {
     }
   });
 
-  if (knowsThin) {
-    await test.step("thin folders exchange large files both ways", () => exchangeThin(last, today));
-  }
+  await test.step("thin folders exchange large files both ways", () => exchangeThin(last, today));
 
-  await test.step(`the folders and vaults of ${lastRelease} go on in an update on trial, and after its rollback`, async () => {
+  await test.step("its folders and vaults go on in an update on trial, and after a rollback", async () => {
     const [folder, vault, key] = ["plans", "usb", "key"].map((name) => `${lab.network.folder}/${name}`);
     await Deno.mkdir(folder);
     for (const name of ["edited", "gone-0", "gone-1"]) await Deno.writeTextFile(`${folder}/${name}`, name);
     await last.run("folder", "add", folder, "/vol/last/plans");
     await Deno.writeTextFile(key, /AGE-SECRET\S+/.exec(await last.run("vault", "add", "last", vault))![0]);
     const [work, safe, out] = ["work", "safe", "out"].map((name) => `${lab.network.folder}/${name}`);
-    if (knowsThin) {
-      await Deno.mkdir(work);
-      await Deno.writeTextFile(`${work}/before`, largeText("before"));
-      await last.run("vault", "add", work, safe);
-    }
+    await Deno.mkdir(work);
+    await Deno.writeTextFile(`${work}/before`, largeText("before"));
+    await last.run("vault", "add", work, safe);
     for (const [round, launcher] of [LAUNCHER, last.launcher].entries()) {
       await last.stop("SIGKILL");
       // Without its index, the folder would get the removed file back, and a conflict for the edit.
@@ -147,12 +121,12 @@ async function checkMesh(test: Deno.TestContext, mix: Mix): Promise<void> {
       await Deno.writeTextFile(`${folder}/edited`, `round ${round}`);
       // The release has to understand the base that the trial made for a large file.
       await Deno.writeTextFile(`${folder}/large`, `${round}`.padEnd(1_200_000, "abc"));
-      for (const other of knowsThin ? [thinFolder(last), work] : []) {
+      for (const other of [thinFolder(last), work]) {
         await Deno.writeTextFile(`${other}/round-${round}`, largeText(`round-${round}`));
       }
-      if (knowsThin) await Deno.remove(`${thinFolder(last)}/${["sea", "sky"][round]}`);
+      await Deno.remove(`${thinFolder(last)}/${["sea", "sky"][round]}`);
       last.launcher = launcher;
-      await last.start(["env", `LUX9_HELD_FORMAT=${format}`]);
+      await last.start(["env", "LUX9_HELD_FORMAT=8"]);
       await last.run("folder", "scan", folder);
       assert.equal(
         await last.run("ls", "/vol/last/plans"),
@@ -160,27 +134,25 @@ async function checkMesh(test: Deno.TestContext, mix: Mix): Promise<void> {
       );
       await last.run("vault", "sync");
       await sameTree(lab, "last", (tree) => tree.some((line) => line.includes(`round ${round}`)));
-      if (knowsThin) await holdsLarge(thinFolder(today), ["round-0", round === 0 ? "sky" : "round-1"]);
+      await holdsLarge(thinFolder(today), ["round-0", round === 0 ? "sky" : "round-1"]);
     }
     await last.run("vault", "restore", vault, "--as", "again", "--key", key);
     assert.equal(await last.run("cat", "/vol/again/plans/edited"), "round 1");
-    if (!knowsThin) return;
     await last.run("vault", "restore", safe, "--to", out, "--key", key);
     await holdsLarge(out, ["before", "round-0", "round-1"]);
   });
 
-  if (knowsThin) await test.step("a document merges the edits of both", () => exchangeDocument(last, today));
+  await test.step("a document merges the edits of both", () => exchangeDocument(last, today));
 
-  await test.step("after its upgrade, the old node has all its files and goes on exchanging", async () => {
-    await old.stop();
-    old.launcher = LAUNCHER;
-    await old.start();
-    await fill(old, "old", "upgraded");
-    await sameTree(lab, "old", (tree) => tree.length === 16);
-    await sameTree(lab, "today", (tree) => tree.length === 13);
-    await old.run("lock", "--wait", "60s", "door", "--", "true");
+  await test.step("after its upgrade, the node has all its files and goes on exchanging", async () => {
+    await last.stop();
+    last.launcher = LAUNCHER;
+    await last.start();
+    await fill(last, "today", "upgraded");
+    await sameTree(lab, "today", (tree) => tree.length === 17);
+    await last.run("lock", "--wait", "60s", "door", "--", "true");
     for (const node of lab.nodes) {
-      for (const volume of ["today", "old"]) await node.run("volume", "verify", volume);
+      for (const volume of ["today", "last"]) await node.run("volume", "verify", volume);
     }
   });
 }

@@ -4,7 +4,7 @@ import { interopTest } from "../interop/interop_test_case.ts";
 import { playSeed } from "./model.ts";
 import type { TODAY } from "./world.ts";
 import { seeds } from "../support/seeds.ts";
-import { PREPARE_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
+import { PREVIOUS_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
 
 const MODULES = [
   "9p/mod.ts",
@@ -17,13 +17,13 @@ const MODULES = [
 ];
 
 interopTest(
-  `--allow-stale keeps its rule with the files of a node of ${PREPARE_RELEASE}`,
-  await releaseMissing(PREPARE_RELEASE),
+  `--allow-stale keeps its rule with the files of a node of ${PREVIOUS_RELEASE}`,
+  await releaseMissing(PREVIOUS_RELEASE),
   async () => {
     await using stack = new AsyncDisposableStack();
     const folder = await Deno.makeTempDir({ prefix: "lux9-released-" });
     stack.defer(() => Deno.remove(folder, { recursive: true }));
-    const root = dirname(await unpackRelease(PREPARE_RELEASE, folder));
+    const root = dirname(await unpackRelease(PREVIOUS_RELEASE, folder));
     const modules = await Promise.all(MODULES.map((path) => import(`${root}/${path}`)));
     const farCode: typeof TODAY = Object.assign({}, ...modules);
     for (const seed of seeds(2, 100)) await playSeed(seed, { allowsStale: true, farCode });

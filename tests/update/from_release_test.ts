@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { bundleModules } from "../../cli/bundler/mod.ts";
 import { VERSION } from "../../cli/version.ts";
-import { PREVIOUS_VERSION } from "../../node/releases/manifest/mod.ts";
+import { PREVIOUS_VERSION } from "../../lib/previous_release.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 import { mustRun, which } from "../interop/command.ts";
 import { PREVIOUS_RELEASE, releaseMissing, unpackRelease, VAULT_RELEASE } from "../released/program.ts";

@@ -1,6 +1,7 @@
 /** A home whose installed program, and so whose keeper, is a real release. */
 import { dirname } from "node:path";
-import { PREVIOUS_VERSION, releaseFacts } from "../../node/releases/manifest/mod.ts";
+import { PREVIOUS_VERSION } from "../../lib/previous_release.ts";
+import { releaseFacts } from "../../node/releases/manifest/mod.ts";
 import type { LaunchCommand } from "../../node/releases/versions/launch_command.ts";
 import { VersionsFolder } from "../../node/releases/versions/mod.ts";
 import type { UpdateStatus } from "../../services/update/roll/mod.ts";

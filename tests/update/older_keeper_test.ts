@@ -1,7 +1,8 @@
 /** Real older releases as the installed program: they keep today's node, but do not update straight to it or come back. */
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
-import { PREVIOUS_VERSION, releaseFacts } from "../../node/releases/manifest/mod.ts";
+import { PREVIOUS_VERSION } from "../../lib/previous_release.ts";
+import { releaseFacts } from "../../node/releases/manifest/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import {
   BUCKET_RELEASE,

@@ -7,4 +7,3 @@ export { Grants } from "./grants.ts";
 export { Blocked, Health, type Outcome } from "./health.ts";
 export { Library, MODULE_BYTES_MAX } from "./library.ts";
 export type { Module } from "./module.ts";
-export { portableManifest } from "./portable_manifest.ts";

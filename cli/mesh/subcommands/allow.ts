@@ -101,7 +101,6 @@ export async function allow(
   let isMissing = false;
   let exposed: string[] = [];
   const unattested = await withMesh(options, async (tree) => {
-    if (path === undefined) await requireGrants(tree);
     await orderMesh(tree, [...words, ...rights]);
     if (path !== undefined) {
       // The entry is saved, so a node that cannot answer must not fail the command.
@@ -188,7 +187,6 @@ async function deny(node: string, typed: string | undefined, options: Options): 
   const words = path === undefined ? ["withdraw", node, ...grants] : ["deny", node, path];
   let noEntry: unknown;
   const all: AllowedNode[] = await withMesh(options, async (tree) => {
-    if (path === undefined) await requireGrants(tree);
     await (options.dryRun ? checkDeny(tree, node, path, options) : orderMesh(tree, words)).catch((thrown) => {
       if (errnoOf(thrown) !== Errno.ENOENT) throw thrown;
       noEntry = thrown;
@@ -275,7 +273,6 @@ export function defineAllowed(command: Command): void {
     .details("\nExamples:\n  lux9 mesh allowed")
     .action(async ({ json, ...options }: ConnectAndJsonOptions) => {
       const nodes: AllowedNode[] = await withMesh(options, async (tree) => {
-        await requireGrants(tree);
         const nodes = JSON.parse(await readMesh(tree, "allowed.json"));
         await noteClosedServers(tree, nodes);
         return nodes;
@@ -307,16 +304,6 @@ async function noteClosedServers(tree: Tree, nodes: readonly AllowedNode[]): Pro
       );
     }
   }
-}
-
-/** A node that was started before an upgrade would answer with its list of known lines. */
-async function requireGrants(tree: Tree): Promise<void> {
-  const has = async (path: string) => await ignoreErrno(["ENOENT"], tree.stat(path)) !== undefined;
-  if (await has("/mesh/allowed.json") || !await has("/mesh/status.json")) return;
-  throw new Exit(
-    "failed",
-    "The running node is an older Lux9, which lacks this: run lux9 down, then lux9 up",
-  );
 }
 
 function sentences({ node, paths, ...allowance }: AllowedNode): string[] {

@@ -13,7 +13,7 @@ Admins may do this. The node keeps its rights, including those that lux9.yaml
 and policies give to its former name, and no other node can take that name.
 Its tree moves to /n/NAME, and its jobs and open files on other nodes end.
 
-Every member must be upgraded first. Afterwards, older versions are refused.
+The first rename in a mesh needs every member to have been online.
 
 Examples:
   lux9 mesh rename pi-2 garage`)

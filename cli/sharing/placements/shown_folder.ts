@@ -1,6 +1,6 @@
 import type { Tree } from "../../../9p/mod.ts";
 import { unmount } from "../../mount/unmount.ts";
-import { type ConnectOptions, connectToNode } from "../../connect.ts";
+import { connectIfRunning, type ConnectOptions } from "../../connect.ts";
 import { homeOf } from "../../home.ts";
 import { Exit } from "../../exit.ts";
 import { isMounted, mountPlacement } from "./mounting.ts";
@@ -57,7 +57,7 @@ export async function removeShownFolder(home: string, placement: Placement): Pro
 
 /** A node that runs for one command serves no mounts. */
 async function isUp(home: string): Promise<boolean> {
-  await using tree = await connectToNode({ home }).catch(() => undefined);
+  await using tree = await connectIfRunning({ home });
   return tree !== undefined;
 }
 

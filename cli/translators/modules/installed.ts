@@ -1,5 +1,4 @@
 import { parseDocument } from "yaml";
-import { portableManifest } from "../../../translators/library/mod.ts";
 import { Errno, errnoName, errnoOf, NineError, reasonOf, type Tree } from "../../../9p/mod.ts";
 import { type Manifest, parseManifest } from "../../../translators/manifest/mod.ts";
 import {
@@ -49,7 +48,7 @@ export async function checkForInstall(files: ModuleFiles, name: string): Promise
   return text;
 }
 
-/** The features that the module needs and an older Lux9 lacks. Such a node refuses the manifest, and keeps the version that it has. */
+/** The features that the module needs. A node that lacks one refuses the manifest, and keeps the version that it has. */
 function featuresOf(wasm: Uint8Array): Manifest["requires"] {
   if (isPythonModule(wasm) && pythonPartsOf(wasm).files) return ["components", "files"];
   if (isComponent(wasm) || isPythonModule(wasm)) return ["components"];
@@ -78,7 +77,7 @@ export async function install(
   if (await exists(tree, `${folder}/${PUBLISHER_FILE}`)) await tree.remove(`${folder}/${PUBLISHER_FILE}`);
   // The manifest first: without a module it has no effect.
   if (manifest !== undefined) {
-    await put(tree, `${folder}/${MANIFEST}`, new TextEncoder().encode(portableManifest(manifest)));
+    await put(tree, `${folder}/${MANIFEST}`, new TextEncoder().encode(manifest));
   }
   await put(tree, `${folder}/${WASM}`, bytes);
   if (manifest === undefined) await ignoreErrno(["ENOENT"], tree.remove(`${folder}/${MANIFEST}`));

@@ -23,7 +23,7 @@ interface BatchOptions {
   isMissing(path: string): boolean;
 }
 
-/** Has the node compute the members of directories in batches. It may leave any out, and an older node leaves all out. */
+/** Has the node compute the members of directories in batches. It may leave any out. */
 export async function* madeInBatches(
   tree: Tree,
   members: readonly string[],

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { BATCH_XATTR, type Tree } from "../../../9p/client_only.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { errnoName, errnoOf, ignoreErrno, reasonOf } from "../../../os/mod.ts";
-import { MAKE_XATTR, RESULT_XATTR } from "../../../servers/computed/xattrs.ts";
+import { MAKE_XATTR } from "../../../servers/computed/xattrs.ts";
 import { explanationOf } from "../../text/explanation.ts";
 
 /** The queue may be full, and an input may change while it is read. */
@@ -43,12 +43,9 @@ async function make(tree: Tree, path: string, withContents: boolean): Promise<Ma
   try {
     await using file = await tree.walk(path, { follow: true });
     const ask = (name: string) => ignoreErrno(["ENODATA", "EOPNOTSUPP"], file.getxattr(name));
-    // Only newer nodes answer the first, and an older node that relays the answer may refuse its length.
-    const askWithContents = async () =>
-      await ignoreErrno(["E2BIG"], ask(`${BATCH_XATTR}:0:1:contents`)) ?? await ask(RESULT_XATTR);
-    const bytes = withContents && await askWithContents() || await ask(MAKE_XATTR);
+    const bytes = withContents && await ask(`${BATCH_XATTR}:0:1:contents`) || await ask(MAKE_XATTR);
     if (bytes) return MADE.parse(JSON.parse(new TextDecoder().decode(bytes)));
-    // An older node computes a file in order to explain it.
+    // The explanation says what else the file is, or computes it where the attribute is closed to this user.
     const found = await explanationOf(tree, path);
     if (!found.computed) return { failure: `It is ${found.what}` };
     const { size, failure, stages } = found.explanation;

@@ -17,5 +17,5 @@ function explain(thrown: unknown): never {
   const errno = errnoOf(thrown);
   if (errno === Errno.EACCES) throw new NineError(errno, "Only the node's owner may read its advice");
   if (errno !== Errno.ENOENT) throw thrown;
-  throw new NineError(errno, "This tree has no /advice.json: it is an older node, or a part of a tree");
+  throw new NineError(errno, "This tree has no /advice.json: it is not a node's root");
 }

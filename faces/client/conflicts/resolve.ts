@@ -26,7 +26,7 @@ export async function replaceWith(tree: Tree, path: string, to: string): Promise
 /** A program that has the file open would go on writing without an error, into a file that has no name. */
 export async function checkRemovable(tree: Tree, path: string): Promise<void> {
   await using file = await ignoreErrno(["ENOENT"], tree.walk(path));
-  // Nodes before 0.2.0 do not know the attribute.
+  // Only a file that is open for writing has the attribute.
   if (await file?.getxattr(WRITING_XATTR).catch(() => undefined) === undefined) return;
   throw new NineError(
     "EBUSY",

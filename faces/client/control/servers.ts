@@ -24,7 +24,7 @@ export async function askServers<Answer = ServerRow>(tree: Tree, words: readonly
     const errno = errnoOf(thrown);
     if (errno === Errno.EACCES) throw new NineError(errno, "Only the node's owner may command servers");
     if (errno !== Errno.ENOENT) throw thrown;
-    throw new NineError(errno, `This tree has no ${CTL}: it is an older node, or a part of a tree`);
+    throw new NineError(errno, `This tree has no ${CTL}: it is not a node's root`);
   });
   return JSON.parse(await ask(tree, words, CTL));
 }

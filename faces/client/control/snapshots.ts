@@ -15,7 +15,7 @@ export type Snapshot = VolumeStatus["snapshots"][number] & {
   readonly lacking?: { readonly files: number; readonly paths: string[] };
 };
 
-/** The snapshots of a volume, oldest first. Only the owner learns which are incomplete, and nodes up to 0.4.0 do not say. */
+/** The snapshots of a volume, oldest first. Only the owner learns which are incomplete. */
 export async function snapshotsOf(tree: Tree, volume: string): Promise<Snapshot[]> {
   const { snapshots } = await volumeOf(tree, volume);
   if (snapshots.length === 0) return [];

@@ -21,7 +21,7 @@ export interface Place {
 
 const BYTES_MAX = 4 * 1024 * 1024;
 
-/** Empty for an older node or another server, and where a user's own file has that name. */
+/** Empty for another server, and where a user's own file has that name. */
 export async function readPlaces(tree: Tree): Promise<Place[]> {
   const bytes = await ignoreErrno(
     ["ENOENT", "EACCES", "EISDIR", "EFBIG"],

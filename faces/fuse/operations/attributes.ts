@@ -159,7 +159,7 @@ export function attributeOperations(fs: FileSystem, isAway?: () => boolean): Ope
     async ACCESS(request, inode) {
       const { mask } = request.take(abi.access_in);
       if (mask === 0) return;
-      // The node may have come back as an older version, or with this user as its owner. It still checks each open.
+      // The node may have come back with this user as its owner. It still checks each open.
       const value = await ignoreErrno(["ENODATA", "EPERM"], getxattr(request, inode, ACCESS_XATTR));
       if (value && mask & ~Number(new TextDecoder().decode(value))) {
         throw new NineError("EACCES", "A policy or the permission bits deny this access");

@@ -76,8 +76,8 @@ export class Broadcast {
 
   /** A node with a bypass publishes all news, as the author's gossip may end at relays. */
   #publishes(author: string, name: string | number): boolean {
-    const { spokenFor, bypasses } = this.placement;
-    if (!this.isSparse || !spokenFor.has(author) && bypasses.size === 0) return false;
+    const { bypasses } = this.placement;
+    if (!this.isSparse || author !== this.#host.identity.key && bypasses.size === 0) return false;
     if (this.#forwarded.has(name)) return false;
     this.#note(name);
     return true;

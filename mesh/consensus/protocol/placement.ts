@@ -1,8 +1,6 @@
 /** A member that keeps `/agreed` and is there, as this node's network sees it. */
 export interface Present {
   readonly key: string;
-  /** It runs a release without gossip, and has a stream with every member. */
-  readonly isLegacy: boolean;
   /** This node has a connection with it that carries gossip. */
   readonly isNeighbour: boolean;
 }
@@ -21,12 +19,10 @@ export interface Surroundings {
 export interface Placement {
   readonly keepers: readonly string[];
   readonly present: ReadonlySet<string>;
-  /** The members to keep a stream with, beside neighbours and nodes without gossip. */
+  /** The members to keep a stream with, beside neighbours. */
   readonly streams: ReadonlyMap<string, "votes" | "blocks">;
   /** The members with which a stream stands in for gossip. */
   readonly bypasses: ReadonlySet<string>;
-  /** The members whose blocks and checkpoints this node publishes. */
-  readonly spokenFor: ReadonlySet<string>;
 }
 
 /** For a node that has all members as its peers. */
@@ -35,7 +31,6 @@ export const AMONG_ALL: Placement = {
   present: new Set(),
   streams: new Map(),
   bypasses: new Set(),
-  spokenFor: new Set(),
 };
 
 /**
@@ -44,22 +39,16 @@ export const AMONG_ALL: Placement = {
  * 1. Voters have a stream with each other.
  * 2. Relays carry nothing of `/agreed`, and could cut a member off. So the keepers form a connected graph of their own. Its
  *    edges that carry no gossip are bypasses.
- * 3. A node without gossip is spoken for by one node: the next in the order of keys.
  */
 export function placementOf({ own, keepers, present, voters, neighboursAmong }: Surroundings): Placement {
-  const gossiping = present.filter(({ isLegacy }) => !isLegacy).map(({ key }) => key);
   const linked = new Set(present.filter(({ isNeighbour }) => isNeighbour).map(({ key }) => key));
-  const bypasses = new Set(neighboursAmong(gossiping).filter((key) => !linked.has(key)));
+  const bypasses = new Set(neighboursAmong(present.map(({ key }) => key)).filter((key) => !linked.has(key)));
   const streams = new Map<string, "votes" | "blocks">([...bypasses].map((key) => [key, "blocks"]));
   if (voters.includes(own)) { for (const key of voters) if (key !== own) streams.set(key, "votes"); }
-  const speakers = [own, ...gossiping].sort();
-  const speakerOf = (key: string) => speakers.find((speaker) => speaker > key) ?? speakers[0];
-  const spokenFor = present.filter(({ key, isLegacy }) => isLegacy && speakerOf(key) === own);
   return {
     keepers,
     present: new Set(present.map(({ key }) => key)),
     streams,
     bypasses,
-    spokenFor: new Set([own, ...spokenFor.map(({ key }) => key)]),
   };
 }

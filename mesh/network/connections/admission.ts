@@ -1,6 +1,5 @@
 import { type MemberStream, type Refusal, splice } from "../tls/mod.ts";
 import { NineError, reasonOf } from "../../../os/mod.ts";
-import type { OldMembers } from "../legacy/mod.ts";
 import type { CallBacks } from "./call_back.ts";
 import type { Comparisons } from "./presence/comparisons.ts";
 import type { Contact } from "./presence/contact.ts";
@@ -15,7 +14,6 @@ export interface AdmissionOptions extends Pick<NetOptions, "streams" | "isOutdat
   readonly contacts: ReadonlyMap<Key, Contact>;
   readonly callBacks: CallBacks;
   readonly closing: AbortSignal;
-  readonly old: OldMembers;
   readonly routes: Routes;
   readonly requests: Requests;
   readonly comparisons: Comparisons;
@@ -35,7 +33,7 @@ const JOIN = "join ";
 const JOINS = "joins ";
 
 /** The kinds by which nodes find each other and exchange the membership. They carry no files. */
-const OF_EVERY_VERSION = /^(?:member|records|hold|libp2p|try|call|check|back .*)$/;
+const OF_EVERY_VERSION = /^(?:member|records|try|call|check|back .*)$/;
 
 /** Decides which key may open which kind of stream, and dispatches the streams. The other end's key is already proven. */
 export class Admission {
@@ -55,7 +53,7 @@ export class Admission {
     const contact = contacts.get(key);
     if (!contact) return "no member";
     if (!OF_EVERY_VERSION.test(kind) && this.options.isOutdated?.(key)) return "another version";
-    if (!isKnownKind(kind, streams) || (kind === "libp2p" && !relays)) return "no such kind";
+    if (!isKnownKind(kind, streams)) return "no such kind";
     if (kind.startsWith(BACK) && !callBacks.isAwaited(key, kind.slice(BACK.length))) return "no such kind";
     if (contact.streams.size >= STREAMS_MAX || (isFull && kind.startsWith(JOINS))) return "too many streams";
   }
@@ -68,9 +66,8 @@ export class Admission {
 
   /** Dispatches an incoming stream. */
   take(key: Key, kind: Kind, stream: MemberStream): void {
-    const { contacts, callBacks, closing, old, requests, comparisons, report } = this.options;
+    const { contacts, callBacks, closing, requests, comparisons, report } = this.options;
     if (closing.aborted) return stream.close();
-    if (old.take(key, kind, stream, () => this.hold(key, kind, stream))) return;
     if (kind.startsWith(BACK)) return callBacks.answer(key, kind.slice(BACK.length), stream);
     // These end with their link, and are no sign that a direct stream works.
     if (kind === "records") {

@@ -1,9 +1,8 @@
 import { stretched } from "../../../lib/time/slowdown.ts";
-import type { OldMembers } from "../legacy/mod.ts";
 import type { P2p } from "../libp2p/mod.ts";
 import type { AddressBook } from "./address_book.ts";
 import type { Contact } from "./presence/contact.ts";
-import type { Key, NetOptions, NetReport } from "./types.ts";
+import type { Key, NetOptions } from "./types.ts";
 
 /**
  * The interval, in beats, at which absent members are looked for by multicast DNS, with up to `ASK_MEMBERS` that are there.
@@ -17,19 +16,14 @@ const FIRST_ASK_BEATS = 3;
 const STRANGERS_MAX = 64;
 
 export interface DiscoveryOptions {
-  readonly config: Pick<NetOptions, "mdns" | "mesh" | "members">;
-  readonly own: Key;
+  readonly config: Pick<NetOptions, "mdns" | "members">;
   readonly p2p: Pick<P2p, "lookAround">;
-  readonly old: Pick<OldMembers, "discover" | "lookAround">;
   readonly book: Pick<AddressBook, "size">;
   readonly contacts: ReadonlyMap<Key, Contact>;
   readonly closing: AbortSignal;
   /** The number of heartbeats so far, which is the clock of the queries. */
   beats(): number;
-  /** This node's addresses. */
-  addresses(): string[];
   learn(key: Key, addresses: readonly string[]): void;
-  report(report: NetReport): void;
 }
 
 /** Finds members in the local network by multicast DNS: decides when to query, and which answers to keep. */
@@ -41,28 +35,17 @@ export class Discovery {
     this.#options = options;
   }
 
-  async start(): Promise<void> {
-    const { config, own, old, addresses, report } = this.#options;
-    const { mdns = true, mesh } = config;
-    if (!mdns) return;
-    await old.discover({
-      key: own,
-      mesh,
-      on: mdns === true ? undefined : mdns,
-      addresses,
-      onFound: (key, addresses) => this.found(key, addresses),
-      report: (message) => report({ message }),
-    });
-    if ((config.members ?? 0) <= ASK_MEMBERS) this.query();
+  /** Asks at once, unless the mesh is large. */
+  start(): void {
+    if ((this.#options.config.members ?? 0) <= ASK_MEMBERS) this.query();
   }
 
   /** Asks the local network for members now. */
   query(): void {
-    const { config, closing, p2p, old, beats } = this.#options;
+    const { config, closing, p2p, beats } = this.#options;
     if (config.mdns === false || closing.aborted) return;
     this.#askedBeat = beats();
     p2p.lookAround();
-    old.lookAround();
   }
 
   /** Brings the next query forward, for a node that is linked to none of its `members` other members. */

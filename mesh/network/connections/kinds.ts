@@ -7,7 +7,6 @@ import type { Kind, NetOptions } from "./types.ts";
  * - `resume ID KIND`, `resume ID`: the first and the later connections of a resumable stream (mesh/network/resumable).
  * - `records`: compares presence records (comparisons.ts).
  * - `call`, `check`, `punch`: requests on a link (requests.ts).
- * - `hold`, `libp2p`: the held link with an old member, and libp2p carried for it (mesh/network/legacy).
  * - `try`: tests whether a member is reachable at an address.
  * - `back ID`: dials back for a member that cannot dial (call_back.ts).
  * - `join KEY`: a stranger asks a relay for its inviter.
@@ -15,7 +14,7 @@ import type { Kind, NetOptions } from "./types.ts";
  *   signs it with the invitation.
  */
 const OWN_KINDS =
-  /^(?:9p|member|join|records|call|check|punch|hold|libp2p|try|back [0-9a-f]{32}|joins? [0-9a-f]{64}|sync [!-~]{1,100})$/;
+  /^(?:9p|member|join|records|call|check|punch|try|back [0-9a-f]{32}|joins? [0-9a-f]{64}|sync [!-~]{1,100})$/;
 
 /** Whether this is one of the mesh's own kinds, or a declared word with an argument of its form. */
 export function isKnownKind(kind: Kind, declared: NetOptions["streams"]): boolean {

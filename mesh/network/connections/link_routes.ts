@@ -1,7 +1,6 @@
 import { stretched } from "../../../lib/time/slowdown.ts";
 import { firstOf } from "../../../lib/async/first_of.ts";
 import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
-import type { OldMembers } from "../legacy/mod.ts";
 import type { P2p } from "../libp2p/mod.ts";
 import type { LinkStates } from "../overlay/mod.ts";
 import type { AddressBook } from "./address_book.ts";
@@ -10,7 +9,6 @@ import type { Key } from "./types.ts";
 
 export interface LinkRoutesOptions {
   readonly p2p: Pick<P2p, "dial" | "dialThrough" | "links">;
-  readonly old: OldMembers;
   readonly book: AddressBook;
   readonly states: LinkStates<PresenceRecord>;
   isThere(key: Key): boolean;
@@ -36,23 +34,16 @@ export class LinkRoutes {
   /** Throws EHOSTUNREACH if no route works, EACCES if the member refuses this node, or the reason of `signal`. */
   async dial(key: Key, signal: AbortSignal, onlyDirect: boolean): Promise<void> {
     const direct = (signal: AbortSignal) => this.#direct(key, signal).then(() => LINKED);
-    const through = async (signal: AbortSignal) => {
-      const { p2p, old } = this.options;
-      await this.through(key, signal);
-      const link = p2p.links.get(key);
-      if (link?.speaks === "old") await old.dial(key, signal, true);
-      return LINKED;
-    };
+    const through = (signal: AbortSignal) => this.through(key, signal).then(() => LINKED);
     await firstOf(onlyDirect ? [direct] : [direct, through], stretched(OTHER_WAY_MS), signal);
   }
 
   /** Makes a link through a relay, unless there is a link. */
   async through(key: Key, signal: AbortSignal): Promise<void> {
-    const { p2p, old, onUse } = this.options;
+    const { p2p, onUse } = this.options;
     if (p2p.links.has(key)) return onUse(key);
     const attempts = this.#relaysOf(key).map((relay) => async (signal: AbortSignal) => {
-      if (old.link(relay)) await old.relays.carry(relay);
-      else if (!this.#isLinked(relay)) await this.#direct(relay, signal);
+      if (!this.#isLinked(relay)) await this.#direct(relay, signal);
       onUse(relay);
       await p2p.dialThrough(key, relay, signal);
       return LINKED;
@@ -68,13 +59,12 @@ export class LinkRoutes {
   }
 
   async #direct(key: Key, signal: AbortSignal): Promise<void> {
-    const { p2p, old, book, probe } = this.options;
+    const { p2p, book, probe } = this.options;
     if (!book.has(key)) throw new NineError("EHOSTUNREACH", `No address of ${key.slice(0, 8)} is known`);
     try {
       const { isDialler, relay, address } = await p2p.dial(key, book.textsOf(key), signal);
       if (isDialler && relay === undefined) book.worked(key, address);
     } catch (thrown) {
-      if (errnoOf(thrown) === Errno.EPROTO) return await old.dial(key, signal);
       if (errnoOf(thrown) !== Errno.EACCES) throw thrown;
       // libp2p only hangs up. A direct stream gets the reason.
       await probe(key, signal);
@@ -84,13 +74,11 @@ export class LinkRoutes {
 
   /** Those that this node is linked with come first, then the public ones. */
   #relaysOf(key: Key): Key[] {
-    const { old, states, isThere } = this.options;
+    const { states, isThere } = this.options;
     // The last record of an absent member still names its relays, which are not worth a link.
-    const confirms = (relay: Key) =>
-      Object.hasOwn(old.link(relay)?.about?.others ?? {}, key) || states.get(relay)?.links.includes(key);
-    const named = [...states.get(key)?.through.filter(confirms) ?? [], ...old.relays.to(key)];
-    const rank = (relay: Key) =>
-      this.#isLinked(relay) || old.link(relay) ? 0 : states.get(relay)?.isOpenRelay ? 1 : 2;
+    const confirms = (relay: Key) => states.get(relay)?.links.includes(key);
+    const named = states.get(key)?.through.filter(confirms) ?? [];
+    const rank = (relay: Key) => this.#isLinked(relay) ? 0 : states.get(relay)?.isOpenRelay ? 1 : 2;
     return [...new Set(named)].filter(isThere).sort((a, b) => rank(a) - rank(b)).slice(0, RELAYS_MAX);
   }
 

@@ -32,7 +32,7 @@ Deno.test("Listeners: both families by default, however the kernel treats IPv6",
 Deno.test("a port that is taken is reported once, and listened at when it is free", async () => {
   const other = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const address = `tcp!127.0.0.1!${other.addr.port}`;
-  await using a = await testNet({ beatMs: 20, listen: [address] });
+  await using a = testNet({ beatMs: 20, listen: [address] });
   const failure = `Cannot listen for members at ${address}: another program uses that port`;
   assert.deepEqual([a.net.listenFailure, a.net.addresses()], [failure, []]);
   other.close();

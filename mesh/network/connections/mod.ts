@@ -6,7 +6,7 @@
  */
 export { degree } from "./presence/degree.ts";
 export { isOpen } from "./entrances.ts";
-export { type Net, startNet } from "./net.ts";
+export { Net } from "./net.ts";
 export { isPublic, isYggdrasil } from "./own_addresses.ts";
 export { Topics } from "./topics.ts";
 export type {

@@ -1,6 +1,5 @@
 import { slowdown } from "../../../lib/time/slowdown.ts";
 import { type Duplex, formatAddress, reasonOf } from "../../../9p/mod.ts";
-import { OldMembers } from "../legacy/mod.ts";
 import type { Link } from "../libp2p/mod.ts";
 import { Identity, type Incoming, isKey } from "../tls/mod.ts";
 import { Subscribers } from "../../../os/mod.ts";
@@ -27,22 +26,10 @@ const LISTEN_BEATS = 2;
 /** If the wall clock has run this far ahead of the monotonic one, the machine has slept. */
 const SLEPT_MS = 5000;
 
-/** Listens, and connects to the members that are allowed. Throws EINVAL for an invalid address. */
-export async function startNet(options: NetOptions): Promise<Net> {
-  const net = new Net(options);
-  try {
-    await net.discover();
-    return net;
-  } catch (thrown) {
-    await net.close();
-    throw thrown;
-  }
-}
-
 /**
  * This node's connections to the members of a mesh. It joins five layers, which are built in this order:
  *
- * 1. `Transports`, `Requests` and `OldMembers` (for releases without libp2p) exchange bytes with proven keys.
+ * 1. `Transports` and `Requests` exchange bytes with proven keys.
  * 2. `Presence` and `Discovery` know which members are online, and where.
  * 3. `Routes` opens outgoing streams: directly, by `LinkRoutes` or by `PunchedPaths`.
  * 4. `Admission` accepts or refuses incoming streams.
@@ -65,7 +52,6 @@ export class Net implements AsyncDisposable {
   readonly #transports: Transports;
   readonly #book = new AddressBook();
   readonly #callBacks = new CallBacks();
-  readonly #old: OldMembers;
   readonly #presence: Presence;
   readonly #discovery: Discovery;
   readonly #links: LinkRoutes;
@@ -90,6 +76,7 @@ export class Net implements AsyncDisposable {
     report: this.#report,
   };
 
+  /** Listens, and connects to the members that are allowed. Throws EINVAL for an invalid address. */
   constructor(readonly options: NetOptions) {
     this.#identity = new Identity(options.secret);
     this.#relays = options.relay !== false;
@@ -98,7 +85,6 @@ export class Net implements AsyncDisposable {
     this.#transports = this.#newTransports();
     this.gossip = this.#transports.gossip;
     this.#requests = this.#newRequests();
-    this.#old = this.#newOldMembers();
 
     this.#presence = this.#newPresence();
     this.#discovery = this.#newDiscovery();
@@ -114,6 +100,7 @@ export class Net implements AsyncDisposable {
 
     this.#transports.listeners.open();
     this.#announce();
+    this.#discovery.start();
     this.#beating = setInterval(() => this.#beat(), this.#beatMs);
   }
 
@@ -138,11 +125,6 @@ export class Net implements AsyncDisposable {
   /** Keys that two processes use at once, as this node or a member that is there sees it. This node's key may be among them. */
   twins(): Set<Key> {
     return new Set([...this.#presence.twinsSeen, ...this.#presence.twinsTold]);
-  }
-
-  /** Starts multicast DNS, unless it is turned off. */
-  discover(): Promise<void> {
-    return this.#discovery.start();
   }
 
   /**
@@ -193,12 +175,10 @@ export class Net implements AsyncDisposable {
     return performance.now() - (this.#contacts.get(key)?.streams.heardAt ?? -Infinity);
   }
 
-  /** `NetOptions.about` of a member that is there and runs libp2p, as it came. */
+  /** `NetOptions.about` of a member that is there, as it came. */
   about(key: Key): unknown {
     const peer = this.peer(key);
-    return peer && peer.way !== "away" && !peer.isLegacy
-      ? this.#presence.records.states.get(key)?.about
-      : undefined;
+    return peer && peer.way !== "away" ? this.#presence.records.states.get(key)?.about : undefined;
   }
 
   /** Tries a direct stream to the members that are there and `isUnchecked`. Never throws. */
@@ -218,10 +198,7 @@ export class Net implements AsyncDisposable {
   entrances(): string[] {
     if (isOpenToAll(this.addresses())) return [];
     const { members, records: { states } } = this.#presence;
-    return entrancesBy([
-      ...members.direct.map(({ key }) => [key, states.get(key)] as const),
-      ...[...this.#old.direct].map(([key, { about }]) => [key, about] as const),
-    ]);
+    return entrancesBy(members.direct.map(({ key }) => [key, states.get(key)]));
   }
 
   /** Adds addresses of `key` to the known ones. The one that last worked is tried first. */
@@ -250,7 +227,6 @@ export class Net implements AsyncDisposable {
     const listeners = this.#transports.stopListening();
     this.#admission.close();
     this.#presence.close();
-    this.#old.close();
     await Promise.all([listeners, this.#transports.p2p.close()]);
   }
 
@@ -280,7 +256,6 @@ export class Net implements AsyncDisposable {
       }
       const contacts = [...this.#contacts.values()];
       if (hasMoved) { for (const { redialler } of contacts) redialler.retry(); }
-      this.#old.beat();
       this.#presence.beat();
       this.#punched.beat();
       if (hasMoved) this.#discovery.query();
@@ -332,34 +307,6 @@ export class Net implements AsyncDisposable {
     });
   }
 
-  #newOldMembers(): OldMembers {
-    return new OldMembers({
-      own: this.key,
-      run: this.#run,
-      beatMs: this.#beatMs,
-      relays: this.#relays,
-      p2p: this.#transports.p2p,
-      addresses: () => this.addresses(),
-      onTry: (key, addresses) => this.#reachability.try(key, addresses),
-      onCall: (key, id, kind) => this.#admission.callBack(key, id, kind),
-      linked: () => this.#presence.members.direct.map(({ key }) => key),
-      addressesOf: (key) => this.#book.textsOf(key),
-      twins: () => this.#presence.twinsSeen,
-      lacks: (key) => this.#contacts.get(key)?.lacksDirectWay ?? false,
-      streamsOf: (key) => this.#contacts.get(key)?.streams,
-      openDirect: (key, kind, signal) => this.#routes.openDirect(key, kind, signal),
-      openCarrier: async (relay) => {
-        const stream = await this.#routes.openDirect(relay, "libp2p");
-        this.#admission.hold(relay, "libp2p", stream);
-        return stream;
-      },
-      learn: (key, addresses) => this.#presence.learn(key, addresses),
-      onDecline: (key, id, reason) => this.#callBacks.decline(key, id, reason),
-      onLink: (key, reason) => this.#contacts.get(key)?.heldChanged(reason),
-      onChange: () => this.#presence.changed(),
-    });
-  }
-
   #newPresence(): Presence {
     return new Presence({
       ...this.options,
@@ -369,7 +316,6 @@ export class Net implements AsyncDisposable {
       beatMs: this.#beatMs,
       p2p: this.#transports.p2p,
       gossip: this.gossip,
-      old: this.#old,
       book: this.#book,
       addresses: () => this.addresses(),
       report: this.#report,
@@ -380,7 +326,6 @@ export class Net implements AsyncDisposable {
       ways: (key) => ({
         dial: (signal, onlyDirect) => this.#links.dial(key, signal, onlyDirect),
         probe: () => this.#probe(key),
-        held: () => this.#old.link(key),
       }),
     });
   }
@@ -388,14 +333,10 @@ export class Net implements AsyncDisposable {
   #newDiscovery(): Discovery {
     return new Discovery({
       config: this.options,
-      own: this.key,
       p2p: this.#transports.p2p,
-      old: this.#old,
       book: this.#book,
       contacts: this.#contacts,
       closing: this.#closing.signal,
-      addresses: () => this.addresses(),
-      report: this.#report,
       beats: () => this.#beats,
       learn: (key, addresses) => this.learn(key, addresses),
     });
@@ -405,7 +346,6 @@ export class Net implements AsyncDisposable {
     const { members, records } = this.#presence;
     return new LinkRoutes({
       p2p: this.#transports.p2p,
-      old: this.#old,
       book: this.#book,
       probe: this.#probe,
       states: records.states,
@@ -435,7 +375,6 @@ export class Net implements AsyncDisposable {
       callBacks: this.#callBacks,
       closing: this.#closing.signal,
       p2p: this.#transports.p2p,
-      old: this.#old,
       links: this.#links,
       requests: this.#requests,
       punched: this.#punched,
@@ -450,7 +389,6 @@ export class Net implements AsyncDisposable {
       relays: this.#relays,
       callBacks: this.#callBacks,
       closing: this.#closing.signal,
-      old: this.#old,
       requests: this.#requests,
       report: this.#report,
       contacts: this.#contacts,
@@ -466,7 +404,6 @@ export class Net implements AsyncDisposable {
     const witnesses = new Witnesses({
       presence: this.#presence,
       requests: this.#requests,
-      old: this.#old,
       book: this.#book,
       p2p: this.#transports.p2p,
       links: this.#links,

@@ -13,8 +13,8 @@ async function read({ duplex }: Pick<PeerStream, "duplex">): Promise<string | nu
 }
 
 Deno.test("connect: each end knows who the other one is, and bytes go both ways", async () => {
-  await using a = await testNet();
-  await using b = await testNet();
+  await using a = testNet();
+  await using b = testNet();
   introduce(a.net, b.net);
   const duplex = await a.net.connect(b.net.key, "sync 7f");
   const [stream] = b.streams;
@@ -31,8 +31,8 @@ Deno.test("connect: each end knows who the other one is, and bytes go both ways"
 });
 
 Deno.test("connect: replies in two writes do not wait for each other", async () => {
-  await using a = await testNet();
-  await using b = await testNet({
+  await using a = testNet();
+  await using b = testNet({
     async onStream({ duplex }) {
       const bytes = new Uint8Array(2);
       while (await duplex.read(bytes) !== null) {
@@ -56,11 +56,11 @@ Deno.test("connect: replies in two writes do not wait for each other", async () 
 });
 
 Deno.test("connect: refuses an address at which another key answers", async () => {
-  await using a = await testNet();
-  await using b = await testNet();
-  await using mallory = await testNet();
+  await using a = testNet();
+  await using b = testNet();
+  await using mallory = testNet();
   introduce(a.net, b.net, mallory.net);
-  await using c = await testNet();
+  await using c = testNet();
   c.net.allow([b.net.key]);
   c.net.learn(b.net.key, mallory.net.addresses());
   await assert.rejects(c.net.connect(b.net.key, "9p"), errno("EACCES"));
@@ -72,8 +72,8 @@ Deno.test("connect: refuses an address at which another key answers", async () =
 });
 
 Deno.test("connect: a stranger may join, and nothing else", async () => {
-  await using a = await testNet();
-  await using stranger = await testNet();
+  await using a = testNet();
+  await using stranger = testNet();
   stranger.net.allow([a.net.key]);
   stranger.net.learn(a.net.key, a.net.addresses());
   await assert.rejects(stranger.net.connect(a.net.key, "9p"), (thrown: Error) => {
@@ -90,9 +90,9 @@ Deno.test("connect: a stranger may join, and nothing else", async () => {
 });
 
 Deno.test("allow: a removed member loses its open streams, at once and on both ends", async () => {
-  await using a = await testNet();
-  await using b = await testNet();
-  await using c = await testNet();
+  await using a = testNet();
+  await using b = testNet();
+  await using c = testNet();
   introduce(a.net, b.net, c.net);
   const fromB = await b.net.connect(a.net.key, "9p");
   const fromC = await c.net.connect(a.net.key, "9p");
@@ -110,8 +110,8 @@ Deno.test("allow: a removed member loses its open streams, at once and on both e
 });
 
 Deno.test("connect: says why it fails, and gives up when told to", async () => {
-  await using a = await testNet();
-  await using b = await testNet();
+  await using a = testNet();
+  await using b = testNet();
   a.net.allow([b.net.key]);
   await assert.rejects(a.net.connect(b.net.key, "9p"), errno("EHOSTUNREACH"));
   const silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
@@ -129,8 +129,8 @@ Deno.test("connect: says why it fails, and gives up when told to", async () => {
 });
 
 Deno.test("connect: reaches a member that can only dial out, and gets its reason for declining", async () => {
-  await using a = await testNet();
-  await using behind = await testNet({ listen: [], onStream: echo });
+  await using a = testNet();
+  await using behind = testNet({ listen: [], onStream: echo });
   for (const { net } of [a, behind]) net.allow([a.net.key, behind.net.key]);
   behind.net.learn(a.net.key, a.net.addresses());
   await until("they are connected", () => a.net.peers()[0].way === "direct", 15_000);

@@ -22,7 +22,7 @@ Deno.test("a ring of five", async (t) => {
   for (let i = 0; i < 5; i++) {
     const onPeer = (peer: Peer) => events.push({ ...peer, at: node.net.key });
     const node: TestNet = stack.use(
-      await testNet({ degree: 2, beatMs: RING_BEAT_MS, about: { version: "7" }, onStream: echo, onPeer }),
+      testNet({ degree: 2, beatMs: RING_BEAT_MS, about: { version: "7" }, onStream: echo, onPeer }),
     );
     nodes.push(node);
   }
@@ -85,7 +85,7 @@ Deno.test("links that are not needed end, also while other members are away", as
   await using stack = new AsyncDisposableStack();
   const nets: Net[] = [];
   for (let i = 0; i < 5; i++) {
-    nets.push(stack.use(await testNet({ degree: 2, beatMs: 300, relay: true })).net);
+    nets.push(stack.use(testNet({ degree: 2, beatMs: 300, relay: true })).net);
   }
   const absent = Array.from({ length: 12 }, () => new Identity(newSecretKey()).key);
   for (const net of nets) net.allow([...nets.map(({ key }) => key), ...absent]);
@@ -98,8 +98,8 @@ Deno.test("links that are not needed end, also while other members are away", as
 
 Deno.test("two members", async (t) => {
   const secret = newSecretKey();
-  await using a = await testNet({ listen: [] });
-  let b = await testNet({ secret });
+  await using a = testNet({ listen: [] });
+  let b = testNet({ secret });
   await using _b = { [Symbol.asyncDispose]: () => b.net.close() };
   const { key } = b.net;
   const port = portOf(b.net);
@@ -110,7 +110,7 @@ Deno.test("two members", async (t) => {
   await t.step("a member that has restarted is found at its address, and is no twin", async () => {
     await b.net.close();
     await comesTo("away");
-    b = await testNet({ secret, listen: [`tcp!127.0.0.1!${port}`] });
+    b = testNet({ secret, listen: [`tcp!127.0.0.1!${port}`] });
     b.net.allow([a.net.key]);
     await comesTo("direct");
     assert.equal(a.net.twins().size, 0);
@@ -118,7 +118,7 @@ Deno.test("two members", async (t) => {
 
   await t.step("a connection that hangs ends all streams, and comes back", async () => {
     await using proxy = new Proxy(portOf(b.net));
-    await using c = await testNet({ listen: [] });
+    await using c = testNet({ listen: [] });
     b.net.allow([a.net.key, c.net.key]);
     c.net.allow([key]);
     c.net.learn(key, [proxy.address]);
@@ -131,8 +131,8 @@ Deno.test("two members", async (t) => {
   });
 
   await t.step("two processes with one key are reported to both, and to the others", async () => {
-    await using copy = await testNet({ secret });
-    await using c = await testNet();
+    await using copy = testNet({ secret });
+    await using c = testNet();
     for (const { net } of [a, b, c, copy]) net.allow([a.net.key, key, c.net.key]);
     for (const { net } of [a, copy]) net.learn(c.net.key, c.net.addresses());
     await until("all know", () => [a, b, c, copy].every(({ net }) => net.twins().has(key)), 30_000);

@@ -11,9 +11,9 @@ const START_MS = 15_000;
 
 Deno.test("connect: goes through a member that both are connected with, and ends with it", async () => {
   const quiet = { listen: [] };
-  await using relay = await testNet({ relay: true });
-  await using a = await testNet(quiet);
-  await using b = await testNet({ ...quiet, onStream: echo });
+  await using relay = testNet({ relay: true });
+  await using a = testNet(quiet);
+  await using b = testNet({ ...quiet, onStream: echo });
   for (const { net } of [a, b, relay]) net.allow([a.net.key, b.net.key, relay.net.key]);
   for (const { net } of [a, b]) net.learn(relay.net.key, relay.net.addresses());
   const toB = () => a.net.peers().find(({ key }) => key === b.net.key)!;
@@ -34,8 +34,8 @@ Deno.test("connect: goes through a member that both are connected with, and ends
 });
 
 Deno.test("netcheck: says at which addresses members reach this node, and which port they miss", async () => {
-  await using a = await testNet({ announce: ["tcp!127.0.0.1!1"] });
-  await using b = await testNet();
+  await using a = testNet({ announce: ["tcp!127.0.0.1!1"] });
+  await using b = testNet();
   const alone = await a.net.netcheck();
   assert.deepEqual([alone.reachable, alone.relays], [[], []]);
   const [address] = a.net.addresses();
@@ -49,7 +49,7 @@ Deno.test("netcheck: says at which addresses members reach this node, and which 
 });
 
 Deno.test("a call-back that comes too late is refused, and is no offence", async () => {
-  await using a = await testNet();
+  await using a = testNet();
   const caller = new Identity(newSecretKey());
   a.net.allow([caller.key]);
   const [address] = tcpAddresses(a.net.addresses());
@@ -61,12 +61,12 @@ Deno.test("a call-back that comes too late is refused, and is no offence", async
 });
 
 Deno.test("connect: a node whose inviter cannot be dialled joins through a relay", async () => {
-  await using relay = await testNet({ relay: true });
-  await using inviter = await testNet({ listen: [], onStream: echo });
+  await using relay = testNet({ relay: true });
+  await using inviter = testNet({ listen: [], onStream: echo });
   for (const { net } of [relay, inviter]) net.allow([relay.net.key, inviter.net.key]);
   inviter.net.learn(relay.net.key, relay.net.addresses());
   await until("they are connected", () => relay.net.peers()[0].way === "direct", START_MS);
-  await using stranger = await testNet({ listen: [] });
+  await using stranger = testNet({ listen: [] });
   const [address] = relay.net.addresses();
   stranger.net.learn(inviter.net.key, ["tcp!127.0.0.1!1", `${address}!${relay.net.key}`]);
   const duplex = await stranger.net.connect(inviter.net.key, "join");
@@ -80,7 +80,7 @@ Deno.test("connect: a node whose inviter cannot be dialled joins through a relay
 });
 
 Deno.test("netcheck: without a member to try, a public address needs no forwarded port", async () => {
-  await using a = await testNet({ announce: ["tcp!vps.example.org!5641"] });
+  await using a = testNet({ announce: ["tcp!vps.example.org!5641"] });
   const { forward, untried } = await a.net.netcheck();
   assert.deepEqual([forward, untried], [undefined, true]);
 });

@@ -3,7 +3,6 @@ import { Errno, errnoOf, formatAddress, NineError, reasonOf } from "../../../9p/
 import { dialDirect, type Identity, type MemberStream, type TcpAddress } from "../tls/mod.ts";
 import { firstOf } from "../../../lib/async/first_of.ts";
 import { pause } from "../../../lib/async/pause.ts";
-import type { OldMembers } from "../legacy/mod.ts";
 import type { P2p } from "../libp2p/mod.ts";
 import type { AddressBook } from "./address_book.ts";
 import type { CallBacks } from "./call_back.ts";
@@ -21,7 +20,6 @@ export interface RouteOptions {
   readonly p2p: Pick<P2p, "open" | "links">;
   readonly links: LinkRoutes;
   readonly punched: PunchedPaths;
-  readonly old: OldMembers;
   readonly callBacks: CallBacks;
   readonly requests: Requests;
   /** Ends all attempts. */
@@ -52,7 +50,7 @@ export class Routes {
   async open(key: Key, kind: Kind, signal?: AbortSignal, options?: ConnectOptions): Promise<MemberStream> {
     this.#check(key, kind);
     if (kind === "join") return await this.#join(key, signal);
-    const { members, old, links, punched } = this.options;
+    const { members, links, punched } = this.options;
     const contact = members.contacts.get(key)!;
     const isCopy = kind.startsWith("sync ") && !options?.overLibp2p;
     if (isCopy && contact.route?.way === "relayed") await punched.awaitFirst(contact);
@@ -67,7 +65,7 @@ export class Routes {
       return await firstOf([back, onLink], stretched(OTHER_WAY_MS), signal);
     };
     // A member that dialled the link, and was never reached, may be behind NAT.
-    const hasDialled = link ? !link.isDialler && link.relay === undefined : old.callable(key) !== undefined;
+    const hasDialled = link !== undefined && !link.isDialler && link.relay === undefined;
     const isBehind = route?.isCalledBack || (hasDialled && !members.isDialable(key));
     let ways: Attempt[];
     if (options?.overLibp2p && contact.isEdge) ways = [onLink];
@@ -83,7 +81,7 @@ export class Routes {
         direct,
       ];
     } else if (route?.way === "relayed") ways = [onLink, direct];
-    else if (link || old.link(key)) ways = isBehind ? [back, direct, onLink] : [direct, back, onLink];
+    else if (link) ways = isBehind ? [back, direct, onLink] : [direct, back, onLink];
     else ways = isBehind ? [linkFirst, direct] : [direct, linkFirst];
     const stream = await this.#race(key, ways, signal);
     if (isCopy && stream.isRelayed) punched.moveCopy(contact, stream);
@@ -150,13 +148,11 @@ export class Routes {
   }
 
   async #callBack(key: Key, kind: Kind, signal: AbortSignal): Promise<MemberStream> {
-    const { callBacks, links, old, requests } = this.options;
+    const { callBacks, links, requests } = this.options;
     const late = this.#within(signal, AbortSignal.timeout(stretched(DIAL_MS)));
-    const held = old.callable(key);
-    if (!held && old.link(key)) throw new NineError("EHOSTUNREACH", `${key.slice(0, 8)} cannot call back`);
-    if (!held) await links.through(key, late);
+    await links.through(key, late);
     const call = async (id: string) => {
-      const reason = held ? held.call(id, kind) : await requests.call(key, id, kind);
+      const reason = await requests.call(key, id, kind);
       if (typeof reason === "string") callBacks.decline(key, id, reason);
     };
     const stream = await callBacks.ask(key, call, late);

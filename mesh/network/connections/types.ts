@@ -19,7 +19,7 @@ export interface PeerStream {
 export interface NetOptions {
   /** The member's secret: Ed25519, PKCS#8 as PEM. */
   readonly secret: string;
-  /** The id of the mesh. Discovery stays within it. */
+  /** The id of the mesh. */
   readonly mesh: string;
   /** Where members can connect: `tcp!host!port`, port 0 for any. None: this node only dials. Default: all addresses, any port */
   readonly listen?: readonly string[];
@@ -31,8 +31,8 @@ export interface NetOptions {
   mapped?(): readonly string[];
   /** Whether this node relays for members that cannot reach each other. Default: true */
   readonly relay?: boolean;
-  /** Whether to look for members in the local network by multicast DNS. Tests pass an interface and port. Default: true */
-  readonly mdns?: boolean | { readonly interface: string; readonly port: number };
+  /** Whether to look for members in the local network by multicast DNS. Default: true */
+  readonly mdns?: boolean;
   /** The heartbeat interval. A member that is silent for three beats is away. Default: 1000 */
   readonly beatMs?: number;
   /** The most neighbours. All nodes of a mesh need the same. Default: `degree()` */
@@ -47,7 +47,7 @@ export interface NetOptions {
   readonly streams?: ReadonlyMap<string, RegExp>;
   /** Takes incoming streams: those of members, and those of the kind `join`. */
   onStream(stream: PeerStream): void;
-  /** Called when a member has come or gone, when a neighbour is reached another way, and when `isLegacy` has changed. */
+  /** Called when a member has come or gone, and when a neighbour is reached another way. */
   onPeer?(peer: Peer): void;
   /** Called when `isNeighbour` has changed for some members. */
   onNeighbours?(): void;
@@ -80,10 +80,8 @@ export interface Peer {
   readonly reason?: string;
   /** It was reached, but does not consider this node a member. */
   readonly isRefused?: boolean;
-  /** It is there, runs libp2p, and is one of the few to which this node keeps a connection. The other end mostly agrees. */
+  /** It is there, and is one of the few to which this node keeps a connection. The other end mostly agrees. */
   readonly isNeighbour: boolean;
-  /** It is there and runs a release without libp2p, so it gets no gossip and expects held streams. It is no neighbour. */
-  readonly isLegacy: boolean;
 }
 
 /** `ignore` drops a message. `reject` also counts it against the member that passed it on. */
@@ -96,7 +94,7 @@ export interface Topic {
   admits?(key: Key): boolean;
 }
 
-/** Hints to all members that run libp2p. A message may be lost or come twice, and equal bytes count as one message. */
+/** Hints to all members. A message may be lost or come twice, and equal bytes count as one message. */
 export interface Gossip {
   /** Returns the function that unsubscribes. A subscription outlasts a pause and a restart of libp2p. */
   subscribe(name: string, topic: Topic): () => void;

@@ -1,9 +1,9 @@
-/** Links that die without a word, that two processes claim, or that run on another stream. */
+/** Links that die without a word, or that two processes claim. */
 import assert from "node:assert/strict";
 import { until } from "../../../tests/support/slowness.ts";
 import { readExactly } from "../tls/mod.ts";
 import { allowAll, testPeer } from "./testing/peers.ts";
-import { PortStream } from "./port_stream.ts";
+import { Proxy } from "../connections/testing/proxy.ts";
 
 Deno.test("P2p's links", async (t) => {
   await using a = testPeer({ beatMs: 1000 });
@@ -14,26 +14,15 @@ Deno.test("P2p's links", async (t) => {
     await using c = testPeer({ beatMs: 1000 });
     allowAll(a, b, c);
     await c.p2p.dial(a.key, [a.address]);
-    // A cable between two message channels.
-    let isPlugged = true;
-    const near = new MessageChannel();
-    const far = new MessageChannel();
-    near.port2.onmessage = ({ data }) => isPlugged && far.port2.postMessage(data);
-    far.port2.onmessage = ({ data }) => isPlugged && near.port2.postMessage(data);
-    a.p2p.carry(b.key, true, new PortStream(near.port1, "tcp!b!1"));
-    b.p2p.carry(a.key, false, new PortStream(far.port1, "tcp!a!1"));
-    await until(
-      "both have the link",
-      () => a.p2p.links.get(b.key)?.address === "tcp!b!1" && b.p2p.links.has(a.key),
-    );
-    isPlugged = false;
+    await using cable = new Proxy(Number(b.address.split("!")[2]));
+    await a.p2p.dial(b.key, [cable.address]);
+    await until("both have the link", () => b.p2p.links.has(a.key));
+    cable.pull();
     await until("both have noticed", () => a.unlinks.length + b.unlinks.length === 2, 20_000);
     const [{ reason }] = a.unlinks;
     assert.deepEqual(a.unlinks, [{ key: b.key, reason, isSilent: true }]);
     // A Worker on a loaded machine allows more beats.
     assert.ok(Number(/^It was silent for (\d+) ms$/.exec(reason)?.[1]) >= 3000, reason);
-    near.port2.close();
-    far.port2.close();
     assert.deepEqual(c.unlinks, []);
   });
 

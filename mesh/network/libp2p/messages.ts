@@ -10,7 +10,6 @@ export type ToWorker =
   | { type: "announce"; addresses: readonly Endpoint[] }
   | { type: "reserve"; relays: readonly string[] }
   | { type: "look" }
-  | { type: "carry"; key: string; isDialler: boolean; address: string; port: MessagePort }
   | { type: "hang up"; key: string; reason: string; onlyIdle: boolean }
   | { type: "publish"; topic: string; data: Uint8Array }
   | { type: "call"; call: CallMessage };

@@ -61,15 +61,15 @@ Deno.test("P2p", async (t) => {
   await t.step("a failed dial says why", async () => {
     await assert.rejects(a.p2p.dial(b.key, [c.address]), { errno: Errno.EACCES, message: /member's key/ });
     const incoming = { judge: () => undefined, take: () => {}, report: () => {} };
-    const old = new Listener("127.0.0.1", 0, {
+    const tlsOnly = new Listener("127.0.0.1", 0, {
       ...incoming,
       identity: b.identity,
       proofMs: 60_000,
       lobby: b.lobby,
     });
-    const address = `tcp!127.0.0.1!${old.port}`;
+    const address = `tcp!127.0.0.1!${tlsOnly.port}`;
     await assert.rejects(a.p2p.dial(b.key, [address]), { errno: Errno.EPROTO });
-    await old.close();
+    await tlsOnly.close();
     await assert.rejects(a.p2p.dial(b.key, [address, "no address"]), { errno: Errno.EHOSTUNREACH });
     await assert.rejects(a.p2p.open(b.key, "9p"), { errno: Errno.EHOSTUNREACH });
   });

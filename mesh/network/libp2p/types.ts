@@ -9,8 +9,8 @@ export interface P2pOptions extends Incoming {
   readonly run: string;
   /** Whether members may use this node as a circuit relay. */
   readonly relay: boolean;
-  /** Whether to use multicast DNS. Tests pass a port. */
-  readonly mdns: boolean | { readonly port: number };
+  /** Whether to use multicast DNS. */
+  readonly mdns: boolean;
   /** The heartbeat interval. A link that is silent for three beats has ended. */
   readonly beatMs: number;
   /** A link has begun, or has moved to another connection. */
@@ -34,10 +34,9 @@ export interface Link {
   readonly isDialler: boolean;
   /**
    * - `node`: a Lux9 node, with heartbeats and streams.
-   * - `old`: a node of the first release, with streams alone. Its connection is carried or relayed.
    * - `stock`: another libp2p program, with gossip at most.
    */
-  readonly speaks: "node" | "old" | "stock";
+  readonly speaks: "node" | "stock";
   /** The round-trip time of a recent heartbeat. It changes without an event. */
   readonly latencyMs?: number;
 }

@@ -1,6 +1,6 @@
 import { writeAll } from "../../../lib/io/write_all.ts";
 import { stretched } from "../../../lib/time/slowdown.ts";
-import { type Duplex, formatAddress, NineError, parseAddress, reasonOf } from "../../../9p/mod.ts";
+import { formatAddress, NineError, parseAddress, reasonOf } from "../../../9p/mod.ts";
 import { escapeText } from "../../../lib/text/escape.ts";
 import { onAbort, orAborted } from "../../../lib/async/or_aborted.ts";
 import { within } from "../../../lib/async/pause.ts";
@@ -13,7 +13,7 @@ import {
   WorkerThread,
 } from "../../../lib/supervisor/mod.ts";
 import type { Key } from "../../membership/mod.ts";
-import { answer, type MemberStream, readKind, requestKind, splice } from "../tls/mod.ts";
+import { answer, type MemberStream, readKind, requestKind } from "../tls/mod.ts";
 import type { Endpoint, FromWorker, MainCalls, StreamEnd, ToWorker, WorkerCalls } from "./messages.ts";
 import { Offences } from "./offences.ts";
 import { PortStream } from "./port_stream.ts";
@@ -78,26 +78,17 @@ export class P2p {
     await this.#call((worker) => worker.accept(fd, address)).catch(() => {});
   }
 
-  /** Runs libp2p on a proven stream with a node of the first release, until either ends. One of both ends is the dialler. */
-  carry(key: Key, isDialler: boolean, stream: Duplex & { readonly address?: string }): void {
-    if (this.#thread === undefined) return stream.close();
-    const { port1, port2 } = new MessageChannel();
-    const address = stream.address ?? "";
-    this.#thread.post({ type: "carry", key, isDialler, address, port: port2 }, [port2]);
-    splice(stream, this.#hold({ port: port1, address }));
-  }
-
   /**
    * Connects directly, racing the addresses (`tcp!host!port`), unless there is a direct link. It replaces a relayed one.
-   * Throws EACCES if another key answers or the member hangs up on this node, EPROTO if the port speaks no libp2p (as that
-   * of the first release), EHOSTUNREACH, or the reason of `signal`.
+   * Throws EACCES if another key answers or the member hangs up on this node, EPROTO if the port speaks no libp2p,
+   * EHOSTUNREACH, or the reason of `signal`.
    */
   async dial(key: Key, addresses: readonly string[], signal?: AbortSignal): Promise<Link> {
     await this.#call((worker) => worker.dial(key, endpointsOf(addresses), signal), signal);
     return this.#dialledLink(key);
   }
 
-  /** Connects through `relay`, unless there is a link. This node needs a direct or carried link with `relay`, and `key` a reservation there. */
+  /** Connects through `relay`, unless there is a link. This node needs a direct link with `relay`, and `key` a reservation there. */
   async dialThrough(key: Key, relay: Key, signal?: AbortSignal): Promise<Link> {
     await this.#call((worker) => worker.dialThrough(key, relay, signal), signal);
     return this.#dialledLink(key);
@@ -130,7 +121,7 @@ export class P2p {
     }
   }
 
-  /** Sets the relays through which others may reach this node. Each is asked whenever it has a direct or carried link. */
+  /** Sets the relays through which others may reach this node. Each is asked whenever it has a direct link. */
   reserve(relays: Iterable<Key>): void {
     this.#relays = [...relays];
     this.#thread?.post({ type: "reserve", relays: this.#relays });

@@ -187,7 +187,7 @@ export class ResumableStreams {
       // The answer to the hello may take as long as the dial.
       entry.restBeats = 2 + (performance.now() - startedMs) / BEAT_MS;
     } catch (thrown) {
-      // An older release runs there now.
+      // The other end has restarted, and no longer serves this kind of stream.
       if (errnoOf(thrown) === Errno.EOPNOTSUPP) stream.destroy();
       entry.restBeats = Math.min(stream.silentBeats / 32, REDIAL_MS_MAX / BEAT_MS);
     } finally {

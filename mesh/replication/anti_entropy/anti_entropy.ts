@@ -60,8 +60,6 @@ export interface OverlayOptions {
 /** How a stream came about. */
 export interface StreamOrigin {
   readonly isDialled?: boolean;
-  /** It runs exchanges from the start, and is not closed when idle. */
-  readonly isHeld?: boolean;
 }
 
 /**
@@ -303,12 +301,12 @@ export class AntiEntropy implements Disposable {
   #onHello(
     met: ConnectedPeer,
     connection: PeerConnection,
-    { hello, told, isDialled = false, ...origin }: StreamOrigin & { hello: PeerHello; told: string },
+    { hello, told, isDialled = false }: StreamOrigin & { hello: PeerHello; told: string },
   ): void {
     const { peer, opening, connections } = met;
     const { self, overlay } = this.#options;
     const nowMs = performance.now();
-    const isHeld = origin.isHeld === true || overlay === undefined || hello.has === undefined;
+    const isHeld = overlay === undefined || hello.has === undefined;
     this.#holders.dials.greeted(peer.key);
     if (hello.has !== undefined) {
       this.survey.choices.note(peer.key, hello.isOnDemand ? "on-demand" : "whole", hello);

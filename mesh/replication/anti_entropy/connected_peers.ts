@@ -111,8 +111,7 @@ export class ConnectedPeers {
           ...isExchanging && performance.now() - movedMs > STALL_MS && { isSilent: true },
           reason: reason ?? refused?.reason,
           equalMs,
-          holding: questions?.last,
-          isOutdated: !questions,
+          holding: questions.last,
         };
       });
   }

@@ -76,7 +76,6 @@ export class Stalls implements Disposable {
   #ask(met: ConnectedPeer): void {
     const connection = met.connections.at(-1)!;
     const { questions } = connection;
-    if (questions === undefined) return connection.tell({ has: this.#options.has(), told: [], lacks: false });
     if (questions.waitedMs < this.limitsFor(met.peer).silentMs) {
       questions.ask();
       return;

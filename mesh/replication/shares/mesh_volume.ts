@@ -15,7 +15,6 @@ import {
   volumeRights,
   workOf,
 } from "../anti_entropy/mod.ts";
-import { HeldCopies } from "../legacy/mod.ts";
 import type { RunningMesh } from "../../runtime/mod.ts";
 import { degree } from "../../network/connections/mod.ts";
 import { overlayOf } from "../../network/overlay/mod.ts";
@@ -54,7 +53,6 @@ export class MeshVolume {
   readonly store: VolumeStore;
   readonly #options: MeshVolumeOptions;
   readonly #antiEntropy: AntiEntropy;
-  readonly #heldCopies: HeldCopies;
   readonly #streams = new Map<Duplex, Key>();
   /** The heads at which a status last found each holder complete. */
   readonly #completeAt = new Map<Key, string>();
@@ -94,14 +92,6 @@ export class MeshVolume {
       },
       onError: (peer, reason) => onError(peer.name, reason),
     });
-    this.#heldCopies = new HeldCopies({
-      self: key,
-      hold: async (key, signal) => {
-        const peer = { key, name: mesh.nameOf(key) };
-        await this.#antiEntropy.meet(peer, await this.#connect(key, signal), { isHeld: true });
-      },
-      onError: (key, reason) => onError(mesh.nameOf(key), reason),
-    });
   }
 
   /** The holders that may read this replica's heads now. */
@@ -126,18 +116,17 @@ export class MeshVolume {
     }
     this.#allow();
     const allowed = there.filter(({ key }) => this.mayHave(key));
-    this.#heldCopies.only(allowed.flatMap(({ key, isLegacy }) => isLegacy ? [key] : []));
-    this.#dialled = new Set(allowed.flatMap(({ key, isLegacy }) => isLegacy ? [] : [key]));
+    this.#dialled = new Set(allowed.map(({ key }) => key));
     // A holder that this node's policies deny keeps its place, because the other holders count it.
-    const holders = there.flatMap(({ key, isLegacy }) => isLegacy ? [] : [{ key, name: mesh.nameOf(key) }]);
+    const holders = there.map(({ key }) => ({ key, name: mesh.nameOf(key) }));
     this.#antiEntropy.setHolders(holders, holders.flatMap(({ key }) => this.#dialled.has(key) ? [] : [key]));
   }
 
   /** Serves a stream that a member has opened, until it ends. */
   async meet({ key, name }: Member, stream: Duplex): Promise<void> {
-    const { mesh, isPaused } = this.#options;
+    const { isPaused } = this.#options;
     if (!this.mayHave(key)) {
-      const isTold = isPaused() && this.#isAllowed(key) && !mesh.peer(key)?.isLegacy;
+      const isTold = isPaused() && this.#isAllowed(key);
       return isTold ? await refuseAsPaused(stream, this.#antiEntropy.volume) : stream.close();
     }
     await this.#antiEntropy.meet({ key, name }, this.#tracked(key, stream));
@@ -223,19 +212,15 @@ export class MeshVolume {
 
   /** Asks the other holders which contents they keep. One that has never said so counts as whole, which is the default. */
   async otherCopies(): Promise<
-    { node: string; holds: Held; needsWholeCopy: boolean; hasUnknownBound: boolean }[]
+    { node: string; holds: Held; needsWholeCopy: boolean }[]
   > {
     await this.#antiEntropy.survey.run();
-    const peers = this.#antiEntropy.peers();
     const { choices } = this.#antiEntropy.survey;
     return this.#otherHolders().map(({ key, name }) => {
-      const holding = peers.find(({ peer }) => peer.key === key)?.holding;
       return {
         node: name,
         holds: choices.of(key) ?? "whole",
         needsWholeCopy: choices.needsWholeCopy(key),
-        // Versions up to 0.3.0 do not say where they evict to.
-        hasUnknownBound: holding?.isBounded === true && holding.needsWholeCopy === undefined,
       };
     });
   }
@@ -296,7 +281,6 @@ export class MeshVolume {
   }
 
   close(): void {
-    this.#heldCopies.close();
     this.#antiEntropy[Symbol.dispose]();
   }
 
@@ -379,7 +363,7 @@ function arrivalStatus(
 }
 
 function connectedStatus(
-  { state, behind, hasSameRecords, equalMs, reason, holding, isOutdated, isSilent }: PeerState,
+  { state, behind, hasSameRecords, equalMs, reason, holding, isSilent }: PeerState,
 ): Omit<CopyStatus, "node"> {
   return {
     state,
@@ -394,9 +378,7 @@ function connectedStatus(
     ...holding?.isBounded && { isBounded: true },
     ...holding?.hasAllInFolders && { hasAllInFolders: true },
     ...holding?.isReceiveOnly && { isReceiveOnly: true },
-    ...holding && !holding.folders && { hasUnknownFolders: true },
     ...holding?.folders?.sendingGaps.includes("behind") && { folderProgress: holding.folders.progress },
-    ...isOutdated && { isOutdated },
     ...isSilent && { isSilent },
   };
 }

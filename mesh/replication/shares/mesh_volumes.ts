@@ -17,7 +17,6 @@ import { copyKey } from "../../../state/record/mod.ts";
 import type { ContentsChoice } from "../../../state/worker/mod.ts";
 import { chooseContents, takenWork, workOf } from "../anti_entropy/mod.ts";
 import type { MeshPart, RunningMesh } from "../../runtime/mod.ts";
-import { checkAllEnforce } from "./check_all_enforce.ts";
 import { DeclaredShares } from "./declared_shares.ts";
 import { DeclaredSubscriptions, type Subscription } from "./declared_subscriptions.ts";
 import { isCopyHere, PendingVolume, type Wanted } from "./pending_volume.ts";
@@ -96,7 +95,6 @@ export class MeshVolumes implements MeshPart {
     const store = await this.#host.store(name);
     const volume = String(store.index.meta("volume"));
     const others = nodes?.map((node) => kept.named(node).key);
-    if (require) checkAllEnforce(this.#mesh, others);
     const before = this.#volumesHere.find(([, own]) => own.name === name)?.[0];
     const guest = kept.members.find(({ key, only }) =>
       only && only.share !== before && others?.includes(key)

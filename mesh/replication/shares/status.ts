@@ -26,10 +26,6 @@ export interface CopyStatus {
   readonly contents?: Holding["contents"];
   readonly unsent?: Amount;
   readonly missing?: Amount;
-  /** Its version reports none of the three, and may mix the writes of two nodes in a file that stays open. */
-  readonly isOutdated?: boolean;
-  /** Its version does not report its synced folders. */
-  readonly hasUnknownFolders?: boolean;
   /** Set while its folders are busy: the time by its clock, and the time up to which they have copied all changes. */
   readonly folderProgress?: { readonly nowMs: number; readonly copiedMs: number };
   /** That node has paused the volume, so its state is `away`. */

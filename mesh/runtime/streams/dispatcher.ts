@@ -17,14 +17,13 @@ export interface DispatcherOptions {
   memberOf(key: Key): Member | undefined;
   /** Waits to learn a member's version, and throws unless it is admitted. */
   checkVersion(key: Key): Promise<void>;
-  borrowPolicy(): string | undefined;
   isClosed(): boolean;
   onError(key: Key, reason: string): void;
 }
 
 /**
  * Hands each incoming stream to its handler: the join protocol, the member protocol, or the first part that
- * takes it. Parts only see streams from current members whose version knows the mesh's rules.
+ * takes it. Parts only see streams from current members whose version is admitted.
  */
 export class Dispatcher {
   readonly #options: DispatcherOptions;
@@ -34,14 +33,14 @@ export class Dispatcher {
   }
 
   dispatch(stream: PeerStream): void {
-    const { kept, versions, streams, parts, memberOf, checkVersion, borrowPolicy } = this.#options;
+    const { kept, versions, streams, parts, memberOf, checkVersion } = this.#options;
     const { key, kind, duplex } = stream;
     const failed = (thrown: unknown) => {
       if (!this.#options.isClosed()) this.#options.onError(key, reasonOf(thrown));
     };
     if (kind === "join") {
       const onAdmitted = (ruleSet: number) => versions.note([[key, ruleSet]]);
-      serveJoin(stream, kept, borrowPolicy(), onAdmitted).catch(failed);
+      serveJoin(stream, kept, onAdmitted).catch(failed);
       return;
     }
     if (memberOf(key) === undefined) return duplex.close();

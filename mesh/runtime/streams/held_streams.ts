@@ -25,7 +25,7 @@ export interface HeldStreamsOptions {
 }
 
 /**
- * Keeps member streams with the neighbours, the nodes without libp2p, and the members that `/agreed` needs.
+ * Keeps member streams with the neighbours, and with the members that `/agreed` needs.
  *
  * The member with the lower key dials. The other does if no stream comes, as a need may be known at one end only. Whichever end
  * has dialled closes the stream when it needs it no longer.
@@ -51,20 +51,19 @@ export class HeldStreams {
 
   /** To be called when `peers` has changed. */
   renew(): void {
-    const { own, streams, peers } = this.#options;
+    const { streams, peers } = this.#options;
     const before = this.#held;
     this.#held = new Map();
     this.#watched = [];
-    for (const { key, way, isLegacy, isNeighbour, isUnchecked } of peers()) {
-      const carrier = isLegacy ? "direct" : this.#needs.get(key) ?? (isNeighbour ? "libp2p" : undefined);
-      // A node without libp2p always dials if its key is the lower one.
-      if (way === "away" || carrier === undefined || isLegacy && key < own) continue;
+    for (const { key, way, isNeighbour, isUnchecked } of peers()) {
+      const carrier = this.#needs.get(key) ?? (isNeighbour ? "libp2p" : undefined);
+      if (way === "away" || carrier === undefined) continue;
       const isBest = carrier === "direct" ? way === "direct" || isUnchecked === true : isNeighbour;
       this.#held.set(key, { carrier, isBest });
       const last = before.get(key);
       // A stream that had to take another route moves as soon as its carrier is available.
       if (last?.carrier !== carrier || isBest && !last.isBest) this.#redial.stop(key);
-      if (!isLegacy && (carrier === "direct" || !isNeighbour)) this.#watched.push(key);
+      if (carrier === "direct" || !isNeighbour) this.#watched.push(key);
     }
     this.#redial.only([...this.#held.keys()]);
     if (this.#watched.length === 0) return this.#stopBeating();

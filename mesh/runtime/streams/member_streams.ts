@@ -14,16 +14,12 @@ import { type About, aboutSchema, MEMBER, MESSAGE_BYTES_MAX } from "../member_pr
 const COMPARE_MS = 200;
 /** The interval at which heads are sent without a cause, in case an operation was dropped. */
 const PERIOD_MS = 60_000;
-/** Of a node without gossip, a batch of up to this many operations counts as just written. A longer one is catching up. */
-const WRITTEN_MAX = 4;
 const PING_BYTES = 8;
 const PING_MS = 5000;
 
 export interface MemberStreamsOptions {
   readonly kept: StoredMembership;
   readonly gossip: Gossip;
-  /** Whether a member runs a release without gossip. */
-  isLegacy(key: Key): boolean;
   /** This node's `About`. */
   about(): About;
   onAbout(key: Key, about: About): void;
@@ -86,12 +82,9 @@ export class MemberStreams {
     const take = ({ kind, payload }: Frame) => {
       if (kind === MEMBER.about) this.#options.onAbout(key, parseAbout(payload));
       else if (kind === MEMBER.operations) {
-        const { replies, added, refused } = kept.receive(payload);
+        const { replies, refused } = kept.receive(payload);
         for (const reply of replies) send(MEMBER.operations, reply);
         if (refused.length > 0) onError(key, refused[0]);
-        if (added.length > 0 && added.length <= WRITTEN_MAX && this.#options.isLegacy(key)) {
-          this.#gossip.publish(added.filter(({ author }) => author === key));
-        }
       } else if (payload.length > 0 && this.#options.isOutdated?.(key)) return;
       else if (kind === MEMBER.ping) send(MEMBER.pong, payload.slice(0, PING_BYTES));
       else if (kind === MEMBER.pong) this.#pings.get(payload.toHex())?.end(true);
@@ -173,7 +166,7 @@ export class MemberStreams {
     for (const stream of [...this.#streams.values()]) stream.close();
   }
 
-  /** Gossip carries them too. The streams serve nodes without gossip, and `told`. */
+  /** Gossip carries them too. Only the streams let `told` know that they have arrived. */
   #tell(written: readonly Operation[]): void {
     for (const message of this.#options.kept.tell(written)) this.#sendAll(MEMBER.operations, message);
   }

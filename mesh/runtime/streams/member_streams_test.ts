@@ -21,7 +21,6 @@ function node(kept: StoredMembership): Node {
   const talks = new MemberStreams({
     kept,
     gossip: { subscribe: () => () => {}, publish() {} },
-    isLegacy: () => false,
     about: () => ({ protocol: 1, version: "1.2.3", addresses: [] }),
     onAbout: (key, { version }) => void versions.set(key, version),
     onError: (_, reason) => void errors.push(reason),

@@ -28,4 +28,4 @@ export {
   RELEASE_FACTS,
   type ReleaseManifest,
 } from "./manifest.ts";
-export { compareVersions, PREVIOUS_VERSION, VERSION_TEXT } from "./version.ts";
+export { compareVersions, VERSION_TEXT } from "./version.ts";

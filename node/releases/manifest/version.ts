@@ -8,9 +8,6 @@ export const VERSION_TEXT = z.string().max(64).regex(
   "must be a version such as 0.7.0 or 0.7.0-rc.1",
 );
 
-/** The release before this one. This program neither takes over from an older one in an update, nor goes back to one. */
-export const PREVIOUS_VERSION = "0.6.0";
-
 /** Negative if `a` is older than `b`, by semver's precedence: 0.9.0 < 0.10.0-rc.2 < 0.10.0-rc.10 < 0.10.0. */
 export function compareVersions(a: string, b: string): number {
   const [[coreA, preA], [coreB, preB]] = [a, b].map((version) => version.split(/-(.*)/));

@@ -1,6 +1,7 @@
 /** Leaving a confirmed version without its help: after a crash loop, or by `update rollback` with no node. */
 import { ignoreErrno, PROGRAM_ROOT, reasonOf } from "../../../os/mod.ts";
-import { compareVersions, PREVIOUS_VERSION, releaseFacts } from "../manifest/mod.ts";
+import { isTooOld, PREVIOUS_VERSION } from "../../../lib/previous_release.ts";
+import { releaseFacts } from "../manifest/mod.ts";
 import { whyOutgrown } from "./outgrown.ts";
 import { Starts } from "./starts.ts";
 import { afterRetreat, rollbackRefusal, type VersionsState } from "./state.ts";
@@ -27,7 +28,7 @@ async function wayBackAsSeenHere(versions: VersionsFolder, state: VersionsState)
   const refusal = rollbackRefusal(state);
   if (refusal !== undefined) return { refusal };
   const { version, storageFormat, folder: installed = PROGRAM_ROOT } = state.previous!;
-  if (compareVersions(version, PREVIOUS_VERSION) < 0) {
+  if (isTooOld(version)) {
     return {
       refusal: `${version} is older than ${PREVIOUS_VERSION}, the oldest release that it can go back to ` +
         `(install a newer release instead)`,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { writeRelease } from "../client/testing/releases.ts";
-import { PREVIOUS_VERSION } from "../manifest/mod.ts";
+import { PREVIOUS_VERSION } from "../../../lib/previous_release.ts";
 import { VersionsFolder } from "./versions_folder.ts";
 import { recordWayBack, wayBack } from "./way_back.ts";
 

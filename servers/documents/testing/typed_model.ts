@@ -76,9 +76,9 @@ export class TypedModel {
     return next;
   }
 
-  /** Edits a parsed `edit/NAME.json` and saves it. A node of version 0.4.0 gets only edits that keep types there. */
-  async editAndSave(file: Loose, save: (file: Loose) => Promise<void>, isOld = false): Promise<void> {
-    if (!isOld) this.checkFile(file);
+  /** Edits a parsed `edit/NAME.json` and saves it. */
+  async editAndSave(file: Loose, save: (file: Loose) => Promise<void>): Promise<void> {
+    this.checkFile(file);
     const before = structuredClone(contentsOf(file));
     const list = file[this.pick(["todo", "done"])];
     const i = this.random.below(list.length);
@@ -94,39 +94,33 @@ export class TypedModel {
       delete task[name];
     };
     const lostTask = file.$conflicts.find(({ value }: Loose) => value?.steps && value.id);
-    const inPlace: Choice[] = [
+    this.#doOne([
       [true, () => file.key = this.#editedKey(file.key)],
       [true, () => file.key = this.#editedKey(file.key)],
       [task, () => task[field("key")] = this.#editedKey(task[field("key")])],
       [task, retitle],
       [task, () => task[field("votes")]++],
-    ];
-    this.#doOne(
-      isOld ? inPlace : [
-        ...inPlace,
-        [task, () => list.sort((a: Loose, b: Loose) => (a.id * this.#count) % 7 - (b.id * this.#count) % 7)],
-        [task, () => list.reverse()],
-        [task, () => task.steps.reverse()],
-        [task, move],
-        [task, () => [move(), retitle(), task[field("votes")]++, task[field("body")] += ` ${this.#word()}`]],
-        [
-          task,
-          () => rename(field(this.pick(["votes", "due", "icon", "code", "size", "big", "body", "title"]))),
-        ],
-        [task, () => task[field("body")] = task[field("body")].replace("Hel", "Hell")],
-        [task, () => [file.todo, file.done] = [file.done, file.todo]],
-        [task && list.length < 4, () => list.push({ ...task, id: ++this.#count })],
-        [task, () => task.id = this.pick<Loose>(list).id],
-        [task, () => list.forEach((one: Loose, place: number) => one.id = place + 1)],
-        [task, () => [list.reverse(), renumber()]],
-        [task, () => [list.reverse(), retitle(), renumber()]],
-        [task && this.random.chance(0.3), () => [list.splice(i, 1), renumber()]],
-        [lostTask && list.length < 4, () => list.push(lostTask.value)],
-        [task && this.random.chance(0.3), () => list.splice(i, 1)],
+      [task, () => list.sort((a: Loose, b: Loose) => (a.id * this.#count) % 7 - (b.id * this.#count) % 7)],
+      [task, () => list.reverse()],
+      [task, () => task.steps.reverse()],
+      [task, move],
+      [task, () => [move(), retitle(), task[field("votes")]++, task[field("body")] += ` ${this.#word()}`]],
+      [
+        task,
+        () => rename(field(this.pick(["votes", "due", "icon", "code", "size", "big", "body", "title"]))),
       ],
-    );
-    // Version 0.4.0 also ends a conflict whose key is overwritten.
-    const resolved = isOld ? file.$conflicts : file.$conflicts.splice(0, +this.random.chance(0.1));
+      [task, () => task[field("body")] = task[field("body")].replace("Hel", "Hell")],
+      [task, () => [file.todo, file.done] = [file.done, file.todo]],
+      [task && list.length < 4, () => list.push({ ...task, id: ++this.#count })],
+      [task, () => task.id = this.pick<Loose>(list).id],
+      [task, () => list.forEach((one: Loose, place: number) => one.id = place + 1)],
+      [task, () => [list.reverse(), renumber()]],
+      [task, () => [list.reverse(), retitle(), renumber()]],
+      [task && this.random.chance(0.3), () => [list.splice(i, 1), renumber()]],
+      [lostTask && list.length < 4, () => list.push(lostTask.value)],
+      [task && this.random.chance(0.3), () => list.splice(i, 1)],
+    ]);
+    const resolved = file.$conflicts.splice(0, +this.random.chance(0.1));
     this.saves++;
     try {
       await save(file);

@@ -12,7 +12,7 @@ import { warnIfExposed } from "./privacy.ts";
 
 export type { FolderRow };
 
-/** A node of an earlier release has none. */
+/** A part of a tree, or another server, has none. */
 export async function foldersOf(tree: Tree): Promise<FolderRow[]> {
   return JSON.parse(await ignoreErrno(["ENOENT"], tree.readText("/folders.json")) ?? "[]");
 }

@@ -22,8 +22,6 @@ interface ArrivalOptions {
   readonly namesFirst?: boolean;
   /** For a disk that fills. */
   readonly advice?: string;
-  /** Called once, with the bytes that are yet to come. */
-  onSize?(bytes: number): Promise<void>;
 }
 
 /** Waits until the copy is complete or, with `namesFirst`, until it is open. */
@@ -31,16 +29,13 @@ export function arrived(
   ui: FrontEnd,
   tree: Tree,
   volume: string,
-  { namesFirst = false, advice = onDemandAdvice(volume), onSize }: ArrivalOptions,
+  { namesFirst = false, advice = onDemandAdvice(volume) }: ArrivalOptions,
 ): Promise<Here> {
   const told = new Set<string>();
   const pace = new Pace();
   const startMs = performance.now();
-  let isSizeKnown = false;
-  return watch(ui, tree, volume, advice, async (here) => {
+  return watch(ui, tree, volume, advice, (here) => {
     const { state, contents, bytes = 0, bytesAll = 0, reason, isPaused } = here;
-    if (bytesAll > 0 && !isSizeKnown) await onSize?.(bytesAll - bytes);
-    isSizeKnown ||= bytesAll > 0;
     const isOpen = contents !== undefined;
     if (state === "whole" || namesFirst && isOpen) return here;
     // A copy that is here already is `arriving` while it is being opened.

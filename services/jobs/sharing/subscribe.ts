@@ -1,4 +1,4 @@
-import { Errno, errnoOf, type Tree } from "../../../9p/mod.ts";
+import type { Tree } from "../../../9p/mod.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
 import { visible } from "../../../lib/text/escape.ts";
 import { meshStatusOf, orderMesh } from "../mesh/order_mesh.ts";
@@ -9,7 +9,7 @@ import { realFolder } from "../../../servers/host/mounts/mount_table.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { keepLocal } from "./keep_local.ts";
 import type { VolumeStatus } from "../../mesh/mod.ts";
-import { checkSubscription, warnOfLateSize } from "./subscription_space.ts";
+import { checkSubscription } from "./subscription_space.ts";
 import { checkSubfolder, splitSubfolder } from "./subfolder.ts";
 import { folderAdvice } from "../folders/full_disk_watch.ts";
 import { localHomeOf } from "../../space/copy_space.ts";
@@ -130,7 +130,8 @@ export async function subscribeOn(
       .flatMap(([key, value]) => value === undefined ? [] : [`${key}=${value}`]);
     if (receiveOnly) terms.push("receive-only");
     if (thin && namesFirst) terms.push("thin");
-    const order = () => orderCopy(tree, ["subscribe", volume, ...terms], namesFirst);
+    if (namesFirst) terms.push("names-first");
+    const order = () => orderMesh(tree, ["subscribe", volume, ...terms]);
     // Until the shared volume has arrived, the folder goes on showing its own.
     await (displaced === undefined ? order() : steps!.whileUnmounted(displaced, order));
   }
@@ -139,10 +140,7 @@ export async function subscribeOn(
   }
   await keepLocal(tree, name, local);
   if (contents !== undefined && goesOn && !copy) await orderMesh(tree, ["contents", volume, contents]);
-  const { at: places, state, bytesAll = 0 } = await arrived(ui, tree, volume, {
-    namesFirst,
-    onSize: (bytes) => warnOfLateSize(ui, tree, volume, bytes, { folder: synced, thin }),
-  });
+  const { at: places, state, bytesAll = 0 } = await arrived(ui, tree, volume, { namesFirst });
   const isAsBefore = !goesOn && copy?.contents === contents;
   if (contents !== undefined && copy && !isAsBefore) await steps!.switchContents(volume, contents);
   ui.print(`The volume ${visible(volume)} is at ${places.map(shellWord).join(" ")}`);
@@ -172,16 +170,6 @@ export async function subscribeOn(
       name,
       isWritable: shared?.access !== "read" && !isReceiveOnly,
     });
-  }
-}
-
-/** Nodes up to 0.2.0 refuse the word `names-first`. */
-async function orderCopy(tree: Tree, words: readonly string[], namesFirst: boolean): Promise<void> {
-  try {
-    await orderMesh(tree, namesFirst ? [...words, "names-first"] : words);
-  } catch (thrown) {
-    if (!namesFirst || errnoOf(thrown) !== Errno.EINVAL) throw thrown;
-    await orderMesh(tree, words);
   }
 }
 

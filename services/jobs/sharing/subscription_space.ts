@@ -1,14 +1,10 @@
 import type { Tree } from "../../../9p/mod.ts";
-import { localHomeOf, type PlannedCopy } from "../../space/copy_space.ts";
+import type { PlannedCopy } from "../../space/copy_space.ts";
 import { type NodeChoice, whereWords } from "../where_words.ts";
 import type { WantedFolder } from "../folders/folder_files.ts";
 import { shellWord } from "../../../lib/text/shell_word.ts";
 import { checkSpace } from "../folders/check_space.ts";
 import { checkFolder } from "../folders/folder_space.ts";
-import { diskAt } from "../../space/disk_space.ts";
-import { needOn, shortageOf } from "../../space/shortage.ts";
-import { askSize } from "../../space/volume_size.ts";
-import { reportShortage } from "../report_shortage.ts";
 import type { FrontEnd } from "../front_end.ts";
 
 interface Subscription extends Required<Pick<PlannedCopy, "volume" | "shared" | "inside" | "isOnDemand">> {
@@ -43,21 +39,4 @@ export async function checkSubscription(
   }
   if (adopted === undefined && (isOnDemand || isComplete)) return undefined;
   return await checkSpace(ui, tree, { ...plan, folder: adopted, direction: "once" }, { ways });
-}
-
-/** Nodes up to 0.3.0 tell a volume's size only with its first copy. Warns if those `bytes` may not fit. */
-export async function warnOfLateSize(
-  ui: FrontEnd,
-  tree: Tree,
-  volume: string,
-  bytes: number,
-  { folder, thin }: { folder?: string; thin?: boolean },
-): Promise<void> {
-  const home = await localHomeOf(tree);
-  if (home === undefined) return;
-  const needs = thin ? [] : [needOn(diskAt(`${home}/volumes`), bytes, 0)];
-  if (folder !== undefined) needs.push(needOn(diskAt(folder), bytes, 0));
-  const shortage = shortageOf(needs);
-  if (shortage === undefined || await askSize(tree, { of: "shared", volume, path: "/" })) return;
-  reportShortage(ui, shortage, [`To stop the copy: lux9 mesh pause ${shellWord(volume)}`]);
 }

@@ -26,7 +26,7 @@ export async function vaultsOf(tree: Tree): Promise<Vaults> {
     const errno = errnoOf(thrown);
     if (errno === Errno.EACCES) throw new NineError(errno, "Only the node's owner may use vaults");
     if (errno !== Errno.ENOENT) throw thrown;
-    throw new NineError(errno, "This tree has no /vaults.json: it is an older node, or a part of a tree");
+    throw new NineError(errno, "This tree has no /vaults.json: it is not a node's root");
   });
   return JSON.parse(new TextDecoder().decode(bytes));
 }

@@ -7,7 +7,7 @@ import type { FrontEnd } from "../front_end.ts";
 import { askVaults } from "./client.ts";
 import type { Synced } from "./report_synced.ts";
 
-/** Updates the vaults of one volume, or of all. The folders' problems are judged here, so that this works with an older node too. */
+/** Updates the vaults of one volume, or of all. */
 export async function syncVaults(
   ui: FrontEnd,
   tree: Tree,

@@ -3,7 +3,7 @@ import type { BackupExclusions } from "../../../lib/backup_exclusions.ts";
 import type { Tree } from "../../../9p/mod.ts";
 import { volumeOf } from "../../../faces/client/control/mod.ts";
 import { visible } from "../../../lib/text/escape.ts";
-import { Errno, errnoOf, Exit, ignoreErrno } from "../../../os/mod.ts";
+import { Exit, ignoreErrno } from "../../../os/mod.ts";
 import type { FoundBackup, FoundBackups, RestoreRow } from "../../vaults/mod.ts";
 import { checkFolder } from "../folders/folder_space.ts";
 import type { FrontEnd } from "../front_end.ts";
@@ -34,9 +34,6 @@ export async function findEarlierBackup(
     throw new Exit("usage", "--take-over needs the paper key to find the earlier backup: add --key -");
   }
   const found = await findBackups(ui, tree, { vault, paperKey });
-  if (found === undefined) {
-    throw new Exit("failed", "The node runs an older version: restart it with lux9 down && lux9 up --detach");
-  }
   const backup = chooseBackup(found, { folder, vault: vault.name });
   if (backup.isShared && !withoutMesh) {
     throw new Exit(
@@ -88,7 +85,7 @@ export async function recordedExclusions(
   where: VaultAndKey,
 ): Promise<BackupExclusions | undefined> {
   const found = await findBackups(ui, tree, where);
-  return found?.exclusions?.find((one) => one.volume === volume)?.exclusions;
+  return found.exclusions?.find((one) => one.volume === volume)?.exclusions;
 }
 
 /** A vault gets the volume's history too, and so the files that the folder had sent there before they were excluded. */
@@ -127,7 +124,7 @@ export async function warnOfEarlierBackup(
   // Without a bucket's settings, which the node has by now.
   const found = await findBackups(ui, tree, { vault: { name, path }, paperKey });
   const about = { folder: top!, vault: name, volume, isNew, hasKey: paperKey !== undefined };
-  const warning = found && (isStored ? otherBackupWarning : separateBackupWarning)(found, about);
+  const warning = (isStored ? otherBackupWarning : separateBackupWarning)(found, about);
   if (warning) ui.warn(warning);
 }
 
@@ -135,14 +132,8 @@ function exists(tree: Tree, path: string): Promise<boolean> {
   return ignoreErrno(["ENOENT", "ENOTDIR"], tree.stat(path)).then((found) => found !== undefined);
 }
 
-/** Undefined for a node up to 0.4.0, which lacks the command. */
-function findBackups(ui: FrontEnd, tree: Tree, where: VaultAndKey): Promise<FoundBackups | undefined> {
-  return askVaults<FoundBackups>(ui, tree, { do: "find", ...where }).catch(async (thrown) => {
-    if (errnoOf(thrown) !== Errno.EINVAL) throw thrown;
-    // Bad settings of a bucket have the same errno, and make this fail too.
-    if (where.vault.settings) await askVaults(ui, tree, { do: "read", vault: where.vault });
-    return undefined;
-  });
+function findBackups(ui: FrontEnd, tree: Tree, where: VaultAndKey): Promise<FoundBackups> {
+  return askVaults<FoundBackups>(ui, tree, { do: "find", ...where });
 }
 
 /** The volume of a thin folder may not fit the node's disk, so it gets only the names. */

@@ -96,10 +96,6 @@ export class Attester {
   async #ask({ key }: Member, asked: Challenge): Promise<Evidence> {
     const { mesh } = this.options;
     if (key === mesh.kept.key) return await this.#evidence(asked, true);
-    const about = mesh.about(key);
-    if (about && !about.abilities?.includes("attest")) {
-      throw new NineError("EOPNOTSUPP", "its version of lux9 has no attestation: upgrade it");
-    }
     const signal = AbortSignal.timeout(ANSWER_MS);
     return await challenge(await mesh.connect(key, "attest", signal), asked, signal);
   }

@@ -20,17 +20,17 @@ export function membershipLines(
         "is not final yet: whoever has that node's key can undo it, until you confirm it with the recovery key",
       command: commandOf("mesh", "revoke", name, "--recovery"),
     })),
-    ...members.filter(({ isOutdated }) => isOutdated).map(({ name }) => ({
+    ...members.filter(({ isOutdated }) => isOutdated).map(({ name, version }) => ({
       ...WARNING,
       name: `version of ${name}`,
-      text: "is too old for the rules that this mesh uses, so that node is refused: upgrade lux9 there",
+      text: `is ${version}, so that node is refused: install the new version over it`,
     })),
     ...reusedNames.map(({ name, holder }) => ({
       ...WARNING,
       name: `rights of ${name}`,
       text: holder === undefined
         ? "were given to an earlier node of that name, and the present one has none of them until you pass them on"
-        : `stay with the node that is called ${holder} now. Another node has its name, so write ${holder} in lux9.yaml and in policies. An older version of Lux9 would give the rights to the other node`,
+        : `stay with the node that is called ${holder} now. Another node has its name, so write ${holder} in lux9.yaml and in policies`,
       command: holder === undefined ? commandOf("mesh", "allow", name, "--inherit") : "lux9 mesh allowed",
     })),
   ];

@@ -10,9 +10,6 @@ type Copy = Here["copies"][number];
 type Judgement = Pick<Line, "level" | "text" | "isSent" | "isPending">;
 const command = "lux9 mesh status";
 const STALLED = `has made no progress for more than ${STALL_MS / 1000} s`;
-const OLD_VERSION_RISKS =
-  "until it is upgraded, that node can lose conflict files, damage SQLite databases in synced folders, " +
-  "call an outdated folder synced, and read ** in a recipe as *";
 
 /** A line for each other member, and for each shared volume that is not whole and running here. `backedUp` names the volumes with a current vault. */
 export function meshLines(
@@ -141,7 +138,6 @@ function nodeLine(
     text: [
       way === "away" && "away",
       ...texts,
-      copies.some(({ copy }) => copy.isOutdated || copy.hasUnknownFolders) && OLD_VERSION_RISKS,
       way === "relayed" && "reached through a relay",
       way !== "away" && trouble,
     ].filter(Boolean).join("; "),
@@ -218,17 +214,9 @@ function judge(copy: Copy, here: Here, isKept: boolean): Judgement {
       `lacks ${lackingText(copy)}, and gets evicted ones only from their vault: see lux9 status there`,
     );
   }
-  if (copy.isOutdated && isAtRest && state !== "equal") {
-    return { level: "unknown", text: "may lack contents: upgrade Lux9 there to have them confirmed" };
-  }
   if (state !== "equal" || contents === "whole" && missing?.files) {
     const lacking = lackingText(copy);
-    const isTooOld = copy.isOutdated || copy.hasUnknownFolders;
-    return pending(isTooOld ? "unknown" : "working", lacking ? `lacks ${lacking}` : "is catching up");
-  }
-  if (copy.isOutdated || copy.hasUnknownFolders) {
-    const text = "has arrived, but that node is too old to report its folders: upgrade Lux9 there";
-    return { level: "unknown", text, isSent: !copy.isOutdated };
+    return pending("working", lacking ? `lacks ${lacking}` : "is catching up");
   }
   if (copy.isThin) return { level: "ok", text: "is in sync, in a thin folder" };
   return {

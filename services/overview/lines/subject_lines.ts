@@ -3,7 +3,7 @@ import type { Line } from "../line.ts";
 
 /**
  * The lines of one folder or vault: one for its state, and one for each problem. The first is the worst and has the subject's
- * fields, since scripts and older commands may read only that one. Beside a problem, a state that is fine is left out,
+ * fields, since scripts may read only that one. Beside a problem, a state that is fine is left out,
  * unless its line `namesMore`.
  */
 export function subjectLines(

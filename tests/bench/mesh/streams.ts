@@ -16,7 +16,7 @@ import {
   Tree,
 } from "../../../9p/mod.ts";
 import { newSecretKey, signerOf } from "../../../mesh/membership/mod.ts";
-import { type Net, startNet } from "../../../mesh/network/connections/mod.ts";
+import { Net } from "../../../mesh/network/connections/mod.ts";
 import { mem } from "../../../servers/mem/mod.ts";
 import { median } from "../report.ts";
 
@@ -45,7 +45,7 @@ async function serve(start: Start): Promise<void> {
     strict: false,
   };
   const take = (duplex: Duplex) => void new Connection(engine, listener, duplex).run();
-  const net = await open(start, take);
+  const net = open(start, take);
   const tcp = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   console.log(JSON.stringify({ tcp: `tcp!127.0.0.1!${tcp.addr.port}`, addresses: net.addresses() }));
   for await (const conn of tcp) {
@@ -54,8 +54,8 @@ async function serve(start: Start): Promise<void> {
   }
 }
 
-async function open({ secret, members, listen, knows }: Start, take: (duplex: Duplex) => void): Promise<Net> {
-  const net = await startNet({ secret, mesh: "bench", listen, mdns: false, onStream: (s) => take(s.duplex) });
+function open({ secret, members, listen, knows }: Start, take: (duplex: Duplex) => void): Net {
+  const net = new Net({ secret, mesh: "bench", listen, mdns: false, onStream: (s) => take(s.duplex) });
   net.allow(members);
   for (const [key, addresses] of Object.entries(knows)) net.learn(key, addresses);
   return net;

@@ -1,5 +1,5 @@
 /**
- * The processor time of one run of a script, next to release 0.4.0: `./lux9 task bench-scripts [--rounds N] [--runs N]`.
+ * The processor time of one run of a script, next to the previous release: `./lux9 task bench-scripts [--rounds N] [--runs N]`.
  * Each side has its own engine and confined process, without a node. They take turns, and their outputs must be equal.
  */
 import assert from "node:assert/strict";
@@ -9,7 +9,7 @@ import { parseArgs } from "node:util";
 import { PROGRAM_ROOT } from "../../../os/mod.ts";
 import { cpuMsOf } from "../../../tools/test/surroundings.ts";
 import { LIMITS } from "../../../translators/engine/testing/fixture.ts";
-import { releaseMissing, THIN_RELEASE, unpackRelease } from "../../released/program.ts";
+import { PREVIOUS_RELEASE, releaseMissing, unpackRelease } from "../../released/program.ts";
 import { inFolder } from "../../support/lux9_command.ts";
 import { cpuName, median, table } from "../report.ts";
 import { confinedProcesses } from "./confined_processes.ts";
@@ -47,10 +47,10 @@ const templates = ["layout.html", "menu.html"].map((name) =>
   Deno.readTextFileSync(`${PROGRAM_ROOT}/docs/examples/blog/templates/${name}`)
 );
 
-assert.equal(await releaseMissing(THIN_RELEASE), undefined);
+assert.equal(await releaseMissing(PREVIOUS_RELEASE), undefined);
 // Each side then takes the wasmtime in its own folder.
 Deno.env.delete("LUX9_WASMTIME_INSTALLED");
-await using before = await sideOf(dirname(await unpackRelease(THIN_RELEASE, `${PROGRAM_ROOT}/.lux9`)));
+await using before = await sideOf(dirname(await unpackRelease(PREVIOUS_RELEASE, `${PROGRAM_ROOT}/.lux9`)));
 await using now = await sideOf(PROGRAM_ROOT);
 const lines: string[][] = [];
 for (const { name, script, today, target } of ROWS.filter(({ name }) => name.includes(values.only))) {

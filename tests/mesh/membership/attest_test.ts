@@ -1,23 +1,20 @@
 import assert from "node:assert/strict";
 import { interopTest } from "../../interop/interop_test_case.ts";
 import { startSwtpm, SWTPM_MISSING } from "../../interop/swtpm.ts";
-import { MESH_RELEASE, releaseMissing, unpackRelease } from "../../released/program.ts";
 import { until } from "../../support/slowness.ts";
 import { Lab, type LabNode } from "../lab.ts";
 import { networkMissing } from "../network.ts";
 
 const WAIT_MS = 45_000;
-const missing = SWTPM_MISSING ?? await releaseMissing(MESH_RELEASE) ?? await networkMissing();
+const missing = SWTPM_MISSING ?? await networkMissing();
 
 const reads = (node: LabNode, path: string) =>
   node.node.asOwner((client) => client.get(client.root, ...path.split("/"))).then(() => true, () => false);
 
-interopTest("required levels, in a mesh with a node of the first release", missing, async (t) => {
+interopTest("required levels", missing, async (t) => {
   await using lab = await Lab.start(["alpha", "beta"]);
   const [alpha, beta] = lab.nodes;
   const { folder } = lab.network;
-  await lab.network.add("old");
-  const old = await lab.add("old", { launcher: await unpackRelease(MESH_RELEASE, folder) });
   await using own = await startSwtpm(`${folder}/own-tpm`);
   await using other = await startSwtpm(`${folder}/other-tpm`);
   const useTpm = (path: string) => Deno.writeTextFile(`${beta.home}/lux9.yaml`, `mesh: {tpm: ${path}}\n`);
@@ -31,8 +28,7 @@ interopTest("required levels, in a mesh with a node of the first release", missi
     return err;
   };
   await alpha.run("mesh", "init", "lab", "--name", "alpha");
-  const line = (await alpha.run("invite", "--uses", "2")).trim();
-  await old.run("join", line, "--name", "old");
+  const line = (await alpha.run("invite")).trim();
 
   await t.step("a TPM that does not answer fails the join, and leaves the invitation", async () => {
     await useTpm(`${folder}/none`);
@@ -52,21 +48,13 @@ interopTest("required levels, in a mesh with a node of the first release", missi
     assert.match(await alpha.run("attest", "beta", "--pin"), /level TPM[^]*pinned by alpha/);
   });
 
-  await t.step("the old node cannot attest, and keeps a share from requiring a level", async () => {
-    assert.match(await refusal(alpha, "attest", "old"), /upgrade it/);
-    assert.match(
-      await refusal(alpha, "share", "data", "--require", "tpm"),
-      /old runs a version that ignores/,
-    );
+  await t.step("a member at the required level gets the share and the export", async () => {
     await put("first");
     await alpha.run("share", "data", "--require", "tpm", "--with", "beta");
     await alpha.run("mesh", "allow", "beta", "/data", "--require", "tpm");
     await lab.subscribe(beta);
     await until("beta has a copy", () => reads(beta, "data/first"), WAIT_MS);
     assert.ok(await reads(beta, "n/alpha/data/first"));
-    // The share comes after the pin, so the old node has accepted that.
-    await until("the old node follows", async () => (await old.status()).volumes.length === 1, WAIT_MS);
-    await lab.drop(old);
   });
 
   await t.step("the same home with another TPM gets nothing new, until that is pinned", async () => {

@@ -1,11 +1,9 @@
 /** Rights stay with their nodes through renames, partitions, guests and the founder's retirement. */
 import assert from "node:assert/strict";
 import { interopTest } from "../../interop/interop_test_case.ts";
-import { BUCKET_RELEASE, releaseMissing, unpackRelease } from "../../released/program.ts";
 import { until } from "../../support/slowness.ts";
 import { Lab, type LabNode } from "../lab.ts";
 import { networkMissing } from "../network.ts";
-import { LAUNCHER } from "../../../os/mod.ts";
 
 const WAIT_MS = 60_000;
 
@@ -42,14 +40,11 @@ function shows(node: LabNode, pattern: RegExp) {
 }
 
 interopTest(
-  "renames, guests and older nodes",
-  await networkMissing() ?? await releaseMissing(BUCKET_RELEASE),
+  "renames and guests",
+  await networkMissing(),
   async (test) => {
-    await using lab = await Lab.start(["desk", "friend"]);
-    const [desk, friend] = lab.nodes;
-    const oldLauncher = await unpackRelease(BUCKET_RELEASE, lab.network.folder);
-    await lab.network.add("pi");
-    const pi = await lab.add("pi", { launcher: oldLauncher });
+    await using lab = await Lab.start(["desk", "friend", "pi"]);
+    const [desk, friend, pi] = lab.nodes;
     await desk.run("mesh", "init", "lab", "--name", "desk");
     await join(pi, "pi", desk);
     for (const volume of ["photos", "dotfiles"]) {
@@ -68,25 +63,13 @@ interopTest(
     await desk.run("mesh", "allow", "pi", "--net", "127.0.0.1:9");
     await shows(pi, /dotfiles/);
     await pi.run("subscribe", "photos");
-    const operations = await Deno.readFile(`${pi.home}/mesh/operations`);
-    async function restartPi(launcher: string, meanwhile?: () => Promise<void>) {
+    async function restartPi(meanwhile: () => Promise<void>) {
       await pi.stop();
-      pi.launcher = launcher;
-      await meanwhile?.();
+      await meanwhile();
       await pi.start();
     }
 
-    await test.step("new rules wait for the upgrade", async () => {
-      for (const command of ["mesh rename pi garage", "invite --only photos", "share photos --owner pi"]) {
-        await refuses(desk, command, /pi runs an older version/);
-      }
-      await restartPi(LAUNCHER);
-      await until(
-        "the rename",
-        async () => (await desk.try("mesh", "rename", "pi", "garage")).code === 0,
-        WAIT_MS,
-      );
-    });
+    await desk.run("mesh", "rename", "pi", "garage");
 
     await test.step("rights and restrictions follow a renamed node", async () => {
       await reads(pi, "/n/desk/data/private", "salaries");
@@ -118,21 +101,6 @@ interopTest(
       await refuses(desk, "invite --replace pi-2", /--only/);
       assert.equal(await read(friend, "/n/desk/data/private"), undefined);
       assert.equal(await read(friend, "/agreed/secret"), undefined);
-    });
-
-    await test.step("an older version is refused until it is upgraded again", async () => {
-      await restartPi(oldLauncher, async () => {
-        await refuses(pi, "mesh status", /another version|no mesh/);
-        await Deno.writeFile(`${pi.home}/mesh/operations`, operations);
-        await put(desk, "/vol/photos/later", "later");
-      });
-      await shows(desk, /older lux9/);
-      await shows(pi, /update this node/);
-      await shows(pi, /"node":"garage"/);
-      assert.equal(await read(pi, "/n/desk/data/private"), undefined);
-      assert.equal(await read(pi, "/vol/photos/later"), undefined);
-      await restartPi(LAUNCHER);
-      await reads(pi, "/vol/photos/later", "later");
     });
 
     await test.step("the new owner of a share decides who has it", async () => {
@@ -167,7 +135,7 @@ interopTest(
       await pi.run("subscribe", "dotfiles");
       await pi.run("mesh", "ping", "desk", "-c", "1");
       await pi.run("mesh", "pause");
-      await restartPi(LAUNCHER, () => Deno.writeFile(`${pi.home}/mesh/operations`, snapshot));
+      await restartPi(() => Deno.writeFile(`${pi.home}/mesh/operations`, snapshot));
       await pi.run("share", "data");
       await pi.run("mesh", "resume");
       await shows(desk, /Two data directories/);

@@ -1,22 +1,18 @@
 import assert from "node:assert/strict";
 import { interopTest } from "../../interop/interop_test_case.ts";
-import { releaseMissing, unpackRelease } from "../../released/program.ts";
 import { until } from "../../support/slowness.ts";
 import { shellOn } from "../daemons.ts";
 import { Lab } from "../lab.ts";
 import { networkMissing } from "../network.ts";
 import { makePublic, moveBehind, route } from "./internet.ts";
-import { LAUNCHER } from "../../../os/mod.ts";
 
-/** The last release that does not punch holes. */
-const RELEASE = "16372cea";
 const WAIT_MS = 60_000;
 const FORWARD = `nft 'add chain nat pre { type nat hook prerouting priority -100; }'
   nft add rule nat pre iifname eth0 tcp dport "$0" dnat to 192.168.1.2`;
 
 interopTest(
-  "a home server that follows the advice of invite brings nodes in by its name, and relays for old and new ones",
-  await releaseMissing(RELEASE) ?? await networkMissing(),
+  "a home server that follows the advice of invite brings nodes in by its name, and relays for them",
+  await networkMissing(),
   async () => {
     await using lab = await Lab.start([]);
     const { network } = lab;
@@ -29,11 +25,7 @@ interopTest(
       await makePublic(network, `r${name}`, i + 1);
       await moveBehind(network, name, `r${name}`, i + 1);
       await route(network, `r${name}`);
-      await lab.add(
-        name,
-        name === "guest" ? { launcher: await unpackRelease(RELEASE, network.folder) } : {},
-        named,
-      );
+      await lab.add(name, {}, named);
     }
     const [server, laptop, guest] = lab.nodes;
     const apply = async (yaml: string) => {
@@ -63,13 +55,8 @@ interopTest(
     );
     await guest.run("join", (await laptop.run("invite")).trim(), "--name", "guest");
     await ping();
-    assert.match(await laptop.run("mesh", "netcheck"), /guest is not reached directly: its release/);
-    assert.doesNotMatch(await shellOn(network, "laptop", "ss -uan"), /:5641 /, "no punch, no UDP port");
 
     // The server's router forwards no UDP, so the two have to guess their outer ports.
-    await guest.stop();
-    guest.launcher = LAUNCHER;
-    await guest.start(named);
     await expect("direct");
 
     await apply(yaml.replace("{", "{relay: false, "));

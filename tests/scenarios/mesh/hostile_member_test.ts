@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { writeAll } from "../../../lib/io/write_all.ts";
 import { type Duplex, Errno, Tree } from "../../../9p/mod.ts";
 import { jsonBytes } from "../../../lib/json.ts";
-import { type Kind, startNet } from "../../../mesh/network/connections/mod.ts";
+import { type Kind, Net } from "../../../mesh/network/connections/mod.ts";
 import { packPeerFrame, PEER } from "../../../mesh/replication/anti_entropy/wire/peer_frames.ts";
 import { MEMBER } from "../../../mesh/runtime/member_protocol.ts";
 import { MeshFolder, StoredMembership } from "../../../mesh/runtime/mod.ts";
@@ -54,13 +54,13 @@ Deno.test("a hostile member costs a node's clients and other members nothing", (
     const { key, addresses, id: mesh }: MeshStatus = JSON.parse(await on(alpha, "mesh", "status", "--json"));
     const kept = new StoredMembership(MeshFolder.of(home));
     const [{ id, volume }] = kept.membership.volumes.values();
-    const netOf = async (secret: string) => {
-      const net = await startNet({ secret, mesh, listen: [], mdns: false, relay: false, onStream() {} });
+    const netOf = (secret: string) => {
+      const net = new Net({ secret, mesh, listen: [], mdns: false, relay: false, onStream() {} });
       net.allow([key]);
       net.learn(key, addresses);
       return net;
     };
-    await using net = await netOf(kept.secret);
+    await using net = netOf(kept.secret);
     await using here = await Tree.dial(alpha.socket);
     await using there = await Tree.dial(beta.socket);
     let changes = 0;
@@ -75,7 +75,7 @@ Deno.test("a hostile member costs a node's clients and other members nothing", (
     await changeArrives();
 
     await t.step("a stranger is refused and named", async () => {
-      await using stranger = await netOf(pemOf(newSecret()));
+      await using stranger = netOf(pemOf(newSecret()));
       await assert.rejects(stranger.connect(key, "9p"), { errno: Errno.EACCES });
       await until("lux9 why names it", () => isNamed("/mesh", /no member/), 10_000);
     });

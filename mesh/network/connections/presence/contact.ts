@@ -1,7 +1,6 @@
 import { stretched } from "../../../../lib/time/slowdown.ts";
 import { Errno, errnoOf, reasonOf } from "../../../../os/mod.ts";
 import type { Link } from "../../libp2p/mod.ts";
-import type { MemberStream } from "../../tls/mod.ts";
 import { OpenStreams } from "./open_streams.ts";
 import { Redialler, type RediallerOptions } from "./redialler.ts";
 import type { Key, Peer } from "../types.ts";
@@ -10,8 +9,6 @@ export interface ContactOptions extends Omit<RediallerOptions, "onFail"> {
   readonly beatMs: number;
   /** Resolves if the member's main isolate answers on a direct stream. */
   probe(): Promise<void>;
-  /** The held link, if the member is old. */
-  held(): { readonly stream: MemberStream; readonly latencyMs?: number } | undefined;
   /** The plan is to be made again. */
   onChange(): void;
 }
@@ -73,12 +70,12 @@ export class Contact {
   #address: string | undefined;
   #reason: string | undefined;
   #isRefused = false;
-  #state: Pick<Peer, "way" | "since" | "isNeighbour" | "isLegacy">;
+  #state: Pick<Peer, "way" | "since" | "isNeighbour">;
   #awayAt = performance.now();
 
   constructor(readonly key: Key, options: ContactOptions) {
     this.#options = options;
-    this.#state = { way: "away", since: Date.now(), isNeighbour: false, isLegacy: false };
+    this.#state = { way: "away", since: Date.now(), isNeighbour: false };
     this.redialler = new Redialler({ ...options, onFail: (thrown) => this.#dialFailed(thrown) });
   }
 
@@ -121,14 +118,13 @@ export class Contact {
       ...this.#state,
       ...isThere && (this.#route ? { way: this.#route.way } : { way: "relayed", isUnchecked: true }),
       address: this.#address,
-      latencyMs: (this.#link ?? this.#options.held())?.latencyMs,
+      latencyMs: this.#link?.latencyMs,
       reason: isThere ? undefined : this.#isStock ? STOCK : this.#reason,
       ...!isThere && this.#isRefused && { isRefused: true },
     };
   }
 
   linked(link: Link): void {
-    if (link.speaks === "old") return;
     this.#isStock = link.speaks === "stock";
     this.#link = this.#isStock ? undefined : link;
     this.#connected();
@@ -155,15 +151,6 @@ export class Contact {
     this.#connected();
   }
 
-  /** The held link has begun, been replaced, or ended for that reason. */
-  heldChanged(reason?: string): void {
-    if (reason !== undefined) {
-      this.#reason = reason;
-      this.#hasFailed = true;
-    }
-    this.#connected();
-  }
-
   /** The member has opened a stream. */
   heard(): void {
     this.#aliveAt = performance.now();
@@ -172,37 +159,34 @@ export class Contact {
   /** This node has opened a stream. */
   reached(route: Route): void {
     this.heard();
-    const isHeld = this.isNeighbour || this.#state.isLegacy;
-    if (this.isThere && !isHeld) this.#setRoute(route);
+    if (this.isThere && !this.isNeighbour) this.#setRoute(route);
   }
 
   /** The member's addresses have changed, so the last route says nothing any more. */
   moved(): void {
-    if (!this.isEdge && !this.#options.held()) this.#route = undefined;
+    if (!this.isEdge) this.#route = undefined;
   }
 
   /** Applies a new plan. Returns whether the member has come, gone, or is reached another way. */
   place({ isReached, isWanted }: OverlayPosition): boolean {
     const before = this.#state;
-    const isLegacy = !this.#link && this.#options.held() !== undefined;
-    const isLinked = this.isEdge || isLegacy;
+    const isLinked = this.isEdge;
     if (isLinked || !isReached || !isWanted) this.#hasFailed = !isLinked && !isReached;
     const isThere = isLinked || (isReached && !this.#hasFailed);
     if (!isThere || (!isLinked && this.#route?.isInbound)) this.#route = undefined;
     // Streams to a member that is no neighbour take one route or another, which is no news.
-    const isHeld = isLegacy || (this.isEdge && isWanted);
+    const isNeighbour = isLinked && isWanted;
     const way = !isThere
       ? "away"
-      : isHeld || before.way === "away"
+      : isNeighbour || before.way === "away"
       ? this.#route?.way ?? "direct"
       : before.way;
-    const isNews = way !== before.way || isLegacy !== before.isLegacy;
+    const isNews = way !== before.way;
     if (isNews && !isThere) this.#awayAt = performance.now();
     this.#state = {
       way,
       since: isNews ? Date.now() : before.since,
-      isNeighbour: this.isEdge && isWanted,
-      isLegacy,
+      isNeighbour,
     };
     if (isThere && isWanted && !this.#isWanted) {
       this.#patientUntil = performance.now() + SILENT_BEATS * this.#beatMs;
@@ -237,9 +221,7 @@ export class Contact {
   }
 
   get #linkWay(): Route["way"] | undefined {
-    if (this.#link) return this.#link.relay === undefined ? "direct" : "relayed";
-    const held = this.#options.held();
-    return held && (held.stream.isRelayed ? "relayed" : "direct");
+    return this.#link && (this.#link.relay === undefined ? "direct" : "relayed");
   }
 
   #connected(): void {
@@ -247,8 +229,8 @@ export class Contact {
     if (way) {
       this.#grace = undefined;
       this.#isRefused = false;
-      const { address } = this.#link ?? this.#options.held()!.stream;
-      this.#setRoute({ way, address, isInbound: way === "direct" && !this.#link?.isDialler });
+      const { address, isDialler } = this.#link!;
+      this.#setRoute({ way, address, isInbound: way === "direct" && !isDialler });
     }
     this.redialler.setLink(this.#isStock ? "direct" : way ?? "none");
     this.#options.onChange();

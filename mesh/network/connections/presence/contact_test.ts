@@ -15,7 +15,6 @@ function neighbour(answers: boolean, link: Link = DIRECT) {
   const contact: Contact = new Contact("b", {
     beatMs: BEAT_MS,
     isSecond: true,
-    held: () => undefined,
     onChange() {},
     dial: () => new Promise(() => {}),
     probe: () =>

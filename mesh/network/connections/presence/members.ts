@@ -15,7 +15,7 @@ export interface MembersOptions {
   readonly book: AddressBook;
   readonly states: LinkStates<PresenceRecord>;
   /** How a member is dialled and probed. */
-  ways(key: Key): Pick<ContactOptions, "dial" | "probe" | "held">;
+  ways(key: Key): Pick<ContactOptions, "dial" | "probe">;
   /** The plan is to be made again. */
   onChange(): void;
   onPeer(peer: Peer): void;
@@ -132,8 +132,8 @@ export class Members {
     return states.get(key)?.addresses.map(hostOf).includes(hostOf(link.address)) ?? false;
   }
 
-  /** Makes and applies a new plan. `old` are members that are to be dialled unless the graph reaches them. */
-  plan(isOpen: boolean, old: ReadonlySet<Key>): void {
+  /** Makes and applies a new plan. */
+  plan(isOpen: boolean): void {
     const { onPeer, onNeighbours } = this.#options;
     const now = performance.now();
     const contacts = [...this.contacts.values()];
@@ -146,7 +146,7 @@ export class Members {
     let hasNewNeighbours = false;
     for (const contact of contacts) {
       const { key, isNeighbour } = contact;
-      const isWanted = wanted.has(key) || (old.has(key) && !there.has(key));
+      const isWanted = wanted.has(key);
       if (contact.place({ isReached: there.has(key), isWanted })) news.push(contact);
       hasNewNeighbours ||= contact.isNeighbour !== isNeighbour;
     }

@@ -1,6 +1,5 @@
 import { stretched } from "../../../../lib/time/slowdown.ts";
 import { reasonOf } from "../../../../os/mod.ts";
-import type { OldMembers } from "../../legacy/mod.ts";
 import type { Signer } from "../../../membership/mod.ts";
 import type { Link, P2p } from "../../libp2p/mod.ts";
 import { recordDelayBeats } from "../../overlay/mod.ts";
@@ -22,7 +21,6 @@ export interface PresenceOptions
   readonly relays: boolean;
   readonly p2p: P2p;
   readonly gossip: Gossip;
-  readonly old: OldMembers;
   readonly book: AddressBook;
   addresses(): readonly string[];
   report(report: NetReport): void;
@@ -89,7 +87,7 @@ export class Presence {
     const now = performance.now();
     const linked = [...this.#twinAt].filter(([, at]) => now - at < TWIN_MS).map(([key]) => key);
     const own = this.records.hasTwin ? [this.#options.signer.key] : [];
-    return [...new Set([...own, ...linked, ...this.#options.old.twinsSeen])];
+    return [...new Set([...own, ...linked])];
   }
 
   /** The keys of which members that are there see twins. */
@@ -97,7 +95,7 @@ export class Presence {
     const there = [...this.records.states.values()].filter(({ key }) =>
       this.members.contacts.get(key)?.isThere
     );
-    return [...there.flatMap(({ twins }) => twins), ...this.#options.old.twinsTold];
+    return there.flatMap(({ twins }) => twins);
   }
 
   /** This node's host as a linked member sees it. */
@@ -107,11 +105,10 @@ export class Presence {
 
   /** Sets the other members. Returns whether they have changed. */
   allow(keys: ReadonlySet<Key>): boolean {
-    const { old, signer } = this.#options;
+    const { signer } = this.#options;
     const { contacts } = this.members;
     if (keys.size === contacts.size && keys.isSubsetOf(contacts)) return false;
     for (const key of this.members.allow(keys)) {
-      old.forget(key, "It is no member any more");
       this.comparisons.unlinked(key);
       this.#twinAt.delete(key);
       this.#hosts.delete(key);
@@ -128,7 +125,6 @@ export class Presence {
     if (!this.members.contacts.has(key)) return;
     this.members.linked(link);
     if (speaks !== "node") return;
-    this.#options.old.forget(key, "It runs libp2p now");
     this.comparisons.linked(key);
     if (relay === undefined) this.#noteHost(key, "from", hostOf(address));
   }
@@ -172,10 +168,9 @@ export class Presence {
   }
 
   #plan(): void {
-    const { addresses, old, beatMs } = this.#options;
+    const { addresses, beatMs } = this.#options;
     this.#planning = undefined;
-    const linked = [...this.members.edges].flatMap((key) => this.records.states.get(key)?.old ?? []);
-    this.members.plan(isDialableByAll(addresses()), new Set([...old.named, ...linked.map(({ key }) => key)]));
+    this.members.plan(isDialableByAll(addresses()));
     const { max, timesMembers } = RECORDS_A_BEAT;
     const rate = Math.max(1, Math.min(max, timesMembers / this.members.contacts.size));
     const restMs = this.#publishedAt + stretched(beatMs / rate) - performance.now();
@@ -220,7 +215,7 @@ export class Presence {
   }
 
   #fields(): OwnFields {
-    const { addresses, relays, old, book, about } = this.#options;
+    const { addresses, relays, about } = this.#options;
     const { members, records: { states } } = this;
     const isOpen = (key: Key) => Number(states.get(key)?.isOpenRelay);
     // A member that is wanted and not reached directly may have no other way here than a link that is not wanted.
@@ -235,10 +230,8 @@ export class Presence {
       links: [...members.edges].sort().slice(0, RECORD_MAX.links),
       relays,
       punches: true,
-      through: [...old.relays.carried, ...through].slice(0, RECORD_MAX.through),
+      through: through.slice(0, RECORD_MAX.through),
       twins: this.twinsSeen,
-      old: [...old.direct.keys()].filter((key) => book.has(key)).sort().slice(0, RECORD_MAX.old)
-        .map((key) => ({ key, addresses: book.textsOf(key).sort() })),
       // A copy, so that a later change shows as a difference.
       about: structuredClone(about),
     };
@@ -264,7 +257,6 @@ export class Presence {
       onAddresses?.(key, addresses);
     }
     this.learn(key, addresses);
-    for (const other of record.old) this.learn(other.key, other.addresses);
     if (!contact.link && record.through.join() !== before?.through.join()) contact.redialler.retry();
     this.comparisons.changed();
     this.changed();

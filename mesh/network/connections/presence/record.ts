@@ -12,7 +12,7 @@ const HEAD_BYTES = KEY_BYTES + 64;
 export const RECORD_BYTES_MAX = 96 * 1024;
 
 /** The longest lists in a record. */
-export const RECORD_MAX = { addresses: 16, links: 1024, through: 8, twins: 16, old: 2 } as const;
+export const RECORD_MAX = { addresses: 16, links: 1024, through: 8, twins: 16 } as const;
 
 const key = z.string().regex(/^[0-9a-f]{64}$/);
 const addresses = z.array(z.string().max(300)).max(RECORD_MAX.addresses);
@@ -30,14 +30,12 @@ const body = z.object({
   links: z.array(key).max(RECORD_MAX.links),
   /** Whether it relays. */
   relays: z.boolean(),
-  /** Whether it knows the request `punch`. */
+  /** Always true. A node of 0.6.0 punches no hole without it. */
   punches: z.boolean().optional(),
   /** The relays through which it can be reached. */
   through: z.array(key).max(RECORD_MAX.through),
   /** The keys that it sees two processes use. */
   twins: z.array(key).max(RECORD_MAX.twins),
-  /** Some members without libp2p that it is connected with, for nodes that those cannot dial. */
-  old: z.array(z.object({ key, addresses })).max(RECORD_MAX.old).default([]),
   /** Its version and abilities, which the network does not read. */
   about: z.unknown().optional(),
 });

@@ -4,7 +4,7 @@ import { newSecretKey, type Signer, signerOf } from "../../../membership/mod.ts"
 import { ownClock } from "./testing/streams.ts";
 import { type OwnFields, Records } from "./records.ts";
 
-const FIELDS: OwnFields = { addresses: [], links: [], relays: true, through: [], twins: [], old: [] };
+const FIELDS: OwnFields = { addresses: [], links: [], relays: true, through: [], twins: [] };
 const [one, other] = [newSecretKey(), newSecretKey()].map((secret) => signerOf(secret));
 
 function recordsOf(signer: Signer, run: string, mesh = "test"): Records {

@@ -23,9 +23,8 @@ export class WayChecks {
   }
 
   async #checkAll(): Promise<void> {
-    // The link of a neighbour or an old member looks for a direct route by itself.
-    const isInDoubt = ({ route, isWanted, peer }: Contact) =>
-      !route || (route.way === "relayed" && !isWanted && !peer.isLegacy);
+    // The link of a neighbour looks for a direct route by itself.
+    const isInDoubt = ({ route, isWanted }: Contact) => !route || (route.way === "relayed" && !isWanted);
     const isDue = (contact: Contact) =>
       contact.isThere && isInDoubt(contact) &&
       performance.now() - (this.#triedAt.get(contact) ?? -Infinity) > AGAIN_MS;

@@ -8,7 +8,6 @@ Deno.test("WayChecks: tries a direct route to a member that once came through a 
     const contact = new Contact("b", {
       beatMs: 1000,
       isSecond: true,
-      held: () => undefined,
       onChange() {},
       dial: () => Promise.resolve(),
       probe: () => Promise.resolve(),

@@ -89,7 +89,7 @@ export class PunchedPaths {
     );
     return relayed().map((contact) => ({
       key: contact.key,
-      reason: this.#obstacle(contact) ?? this.#attempts.get(contact)?.reason ??
+      reason: this.#obstacle() ?? this.#attempts.get(contact)?.reason ??
         "a direct path is tried at its next use",
     }));
   }
@@ -132,17 +132,14 @@ export class PunchedPaths {
     return isThere && route?.way === "relayed" && !this.to(key);
   }
 
-  #obstacle({ key }: Contact): string | undefined {
-    const { presence, listeners } = this.options;
-    if (!presence.records.states.get(key)?.punches) {
-      return "its release of Lux9 cannot punch holes: update it";
-    }
+  #obstacle(): string | undefined {
+    const { listeners } = this.options;
     return listeners.shared ? undefined : NO_PORT;
   }
 
   /** Never throws. */
   async #punch(contact: Contact): Promise<void> {
-    if (!this.#needsPath(contact) || !contact.link || this.#obstacle(contact)) return;
+    if (!this.#needsPath(contact) || !contact.link || this.#obstacle()) return;
     const attempts = this.#attempts.getOrInsert(contact, { failures: 0, dueAt: 0 });
     attempts.running ??= this.#load().then((puncher) => puncher.punch(contact.key))
       .catch((thrown) => `the two could not swap their addresses: ${reasonOf(thrown)}`)

@@ -84,9 +84,9 @@ export class Puncher {
 
   /** Null if the relay listens and gets no packet. */
   async #reflect(relay: Key): Promise<UdpAddress | null | undefined> {
-    const { presence: { members, records }, requests } = this.options;
+    const { presence: { members }, requests } = this.options;
     const name = hostOf(members.contacts.get(relay)?.link?.address ?? "");
-    if (name === "" || !records.states.get(relay)?.punches) return undefined;
+    if (name === "") return undefined;
     const { port } = await requests.punch(relay, { port: this.#port.port, addresses: [] }, offer);
     const signal = this.#within(REFLECT_MS);
     const { address: host } = await orAborted(lookup(name, { order: "ipv4first" }), signal);

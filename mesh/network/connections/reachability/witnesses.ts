@@ -1,4 +1,3 @@
-import type { OldMembers } from "../../legacy/mod.ts";
 import type { P2p } from "../../libp2p/mod.ts";
 import type { AddressBook } from "../address_book.ts";
 import type { LinkRoutes } from "../link_routes.ts";
@@ -10,7 +9,6 @@ import type { Peer } from "../types.ts";
 export interface WitnessesOptions {
   readonly presence: Pick<Presence, "members" | "seenBy">;
   readonly requests: Pick<Requests, "check">;
-  readonly old: Pick<OldMembers, "direct">;
   readonly book: Pick<AddressBook, "textsOf">;
   readonly p2p: Pick<P2p, "links">;
   readonly links: Pick<LinkRoutes, "dial">;
@@ -28,12 +26,11 @@ export class Witnesses {
 
   /** The members with a direct link. */
   linked(): Witness[] {
-    const { presence, requests, old } = this.#options;
-    const linked = presence.members.direct.map(({ key }): Witness => ({
+    const { presence, requests } = this.#options;
+    return presence.members.direct.map(({ key }): Witness => ({
       seen: presence.seenBy(key),
       askReached: (addresses, maxMs) => requests.check(key, addresses, maxMs),
     }));
-    return [...linked, ...old.direct.values()];
   }
 
   /** The other members that are online. Asking one makes a link. */
@@ -42,7 +39,7 @@ export class Witnesses {
     const { members } = presence;
     const witnesses = new Set(members.direct.map(({ key }) => key));
     return peers()
-      .filter(({ key, way, isLegacy }) => way !== "away" && !isLegacy && !witnesses.has(key))
+      .filter(({ key, way }) => way !== "away" && !witnesses.has(key))
       .map(({ key }) => ({
         addresses: book.textsOf(key),
         askReached: async (addresses, maxMs) => {

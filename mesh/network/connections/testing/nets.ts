@@ -1,5 +1,5 @@
 import { newSecretKey } from "../../../membership/mod.ts";
-import { type Net, type NetOptions, type PeerStream, startNet } from "../mod.ts";
+import { Net, type NetOptions, type PeerStream } from "../mod.ts";
 
 /** A test node on the loopback that collects its incoming streams. */
 export interface TestNet extends AsyncDisposable {
@@ -8,10 +8,10 @@ export interface TestNet extends AsyncDisposable {
   readonly reports: string[];
 }
 
-export async function testNet(options: Partial<NetOptions> = {}): Promise<TestNet> {
+export function testNet(options: Partial<NetOptions> = {}): TestNet {
   const streams: PeerStream[] = [];
   const reports: string[] = [];
-  const net = await startNet({
+  const net = new Net({
     secret: newSecretKey(),
     mesh: "test",
     listen: ["tcp!127.0.0.1!0"],

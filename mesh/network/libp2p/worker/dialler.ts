@@ -8,7 +8,6 @@ import { onAbort } from "../../../../lib/async/or_aborted.ts";
 import { c, F_DUPFD_CLOEXEC } from "../../../../os/libc/mod.ts";
 import { NineError, reasonOf } from "../../../../os/mod.ts";
 import type { Endpoint } from "../messages.ts";
-import { CarriedConnection } from "./carried_connection.ts";
 import type { Components } from "./components.ts";
 import type { Links } from "./links.ts";
 import { peerOf } from "./peer_ids.ts";
@@ -18,14 +17,12 @@ import { SocketConnection } from "./socket_connection.ts";
 const STAGGER_MS = 250;
 /** TCP retransmits after 1, 3 and 7 s, so beyond 3 s a new attempt finds a returning host sooner. */
 const CONNECT_MS = 3500;
-/** The time limit for the handshake of a carried connection. The other end may have to start its Worker first. */
-const CARRY_MS = 15_000;
 /** The first byte of multistream-select. */
 const MULTISTREAM = 19;
 /** libp2p needs an address for each connection, and dials none of them. */
 const NOWHERE = "/ip4/127.0.0.1/tcp/1";
 
-/** Turns sockets, circuits and carried streams into connections of libp2p. `Links` takes them from there. */
+/** Turns sockets and circuits into connections of libp2p. `Links` takes them from there. */
 export class Dialler {
   constructor(readonly components: Components, readonly links: Links) {}
 
@@ -68,19 +65,6 @@ export class Dialler {
     } catch (thrown) {
       throw new NineError("EHOSTUNREACH", `No way through ${relay.slice(0, 8)}: ${reasonOf(thrown)}`);
     }
-  }
-
-  /** TLS has proven both ends and encrypts the stream, so Noise is skipped. */
-  async carry(key: string, isDialler: boolean, address: string, port: MessagePort): Promise<void> {
-    const remotePeer = peerOf(key);
-    const init = this.#init(isDialler ? "outbound" : "inbound", `${NOWHERE}/p2p/${remotePeer}`);
-    const connection = new CarriedConnection(port, address, init);
-    const { upgrader } = this.components;
-    const options = { skipEncryption: true, remotePeer, signal: AbortSignal.timeout(CARRY_MS) } as const;
-    const upgrading = isDialler
-      ? upgrader.upgradeOutbound(connection, options)
-      : upgrader.upgradeInbound(connection, options);
-    await this.links.expect(key, upgrading.catch((thrown) => connection.abort(thrown)));
   }
 
   async #dialOne(key: string, { host, port }: Endpoint, signal: AbortSignal): Promise<{ close(): void }> {

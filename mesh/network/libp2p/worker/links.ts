@@ -14,8 +14,6 @@ const SPARE_BEATS = 6;
 const CHECK_BEATS = 5;
 /** The most connections with one member. A further one ends the oldest spare. */
 const CONNECTIONS_MAX = 8;
-/** How long an old node has to accept a stream. It sends no heartbeats, and a relay does not always tell that it has gone. */
-const OLD_STREAM_MS = 3000;
 
 /**
  * Makes one link of the connections with each member. Both ends choose the same one without a word: a direct before a relayed
@@ -27,8 +25,6 @@ export class Links {
   readonly #connections = new Map<string, PeerConnection[]>();
   readonly #best = new Map<string, PeerConnection>();
   readonly #known = new WeakMap<Connection, { peer: PeerConnection; greeting: Promise<void> }>();
-  /** Carried connections that are still in their handshake. */
-  readonly #expected = new Map<string, Promise<unknown>>();
   #beats = 0;
 
   private constructor(
@@ -67,27 +63,15 @@ export class Links {
     await orAborted(this.#known.get(connection)!.greeting, signal);
   }
 
-  /** Makes `settled` wait for a handshake. */
-  async expect(key: string, handshake: Promise<unknown>): Promise<void> {
-    this.#expected.set(key, handshake);
-    await handshake;
-    if (this.#expected.get(key) === handshake) this.#expected.delete(key);
-  }
-
   /** Waits for connections that are on their way to a direct link, unless there is one. */
   async settled(key: string, signal: AbortSignal): Promise<void> {
     if (this.best(key)?.isDirect) return;
-    await orAborted(Promise.resolve(this.#expected.get(key)), signal);
     await Promise.allSettled(this.#of(key).map(({ connection }) => this.greeted(connection, signal)));
   }
 
   async open(key: string, signal: AbortSignal): Promise<StreamEnd> {
     const peer = this.best(key);
     if (!peer) throw new NineError("EHOSTUNREACH", `There is no link with ${key.slice(0, 8)}`);
-    const isDoubtful = peer.speaks === "old" && !peer.isDirect;
-    using _timer = isDoubtful
-      ? setTimeout(() => peer.close("It did not answer", true), OLD_STREAM_MS)
-      : undefined;
     const stream = await peer.connection.newStream(STREAM_PROTOCOL, { signal });
     return { port: bridge(stream), address: peer.address };
   }
@@ -158,7 +142,7 @@ export class Links {
   }
 
   #connectGossip({ speaks, connection }: PeerConnection): void {
-    if (speaks !== "old") this.gossip.connect(connection, speaks === "node");
+    this.gossip.connect(connection, speaks === "node");
   }
 
   /** After a restart the old run's connection is dead. With a twin, both answer. */
@@ -176,8 +160,7 @@ export class Links {
       peer.beat(this.settings.beatMs, () => {
         if (this.best(key) === peer) this.post({ type: "latency", key, latencyMs: peer.latencyMs! });
       });
-      // An old node keeps its own count of the connections that it needs.
-      const isSpare = peer !== this.best(key) && peer.speaks !== undefined && peer.speaks !== "old" &&
+      const isSpare = peer !== this.best(key) && peer.speaks !== undefined &&
         !peer.isBusy;
       peer.spareBeats = isSpare ? peer.spareBeats + 1 : 0;
       if (peer.spareBeats >= SPARE_BEATS) peer.close("Another connection has replaced it");

@@ -40,11 +40,11 @@ export class LocalDiscovery {
     service.addEventListener("peer", ({ detail }) => this.#find(detail));
   }
 
-  static async start(components: Components, port: number | undefined, post: Post): Promise<LocalDiscovery> {
+  static async start(components: Components, post: Post): Promise<LocalDiscovery> {
     // The package lists the interfaces in a callback, where a failure would not name its cause.
     networkInterfaces();
     const { mdns } = await import("@libp2p/mdns");
-    const service = mdns({ port, interval: 2 ** 31 - 1 })(components) as Service;
+    const service = mdns({ interval: 2 ** 31 - 1 })(components) as Service;
     const discovery = new LocalDiscovery(service, post);
     await service.start();
     service.mdns.once("error", (thrown) => {

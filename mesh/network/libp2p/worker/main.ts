@@ -70,9 +70,6 @@ function obey(peer: Peer, message: Exclude<ToWorker, { type: "start" }>): void {
       return peer.reservations.want(message.relays);
     case "look":
       return peer.discovery?.ask();
-    case "carry":
-      peer.dialler.carry(message.key, message.isDialler, message.address, message.port);
-      return;
     case "hang up":
       return peer.links.hangUp(message.key, message.reason, message.onlyIdle);
     case "publish":

@@ -137,9 +137,7 @@ export class Peer {
     this.links = await Links.start(libp2p, settings, this.gossip, this.post);
     this.dialler = new Dialler(components, this.links);
     this.reservations = new Reservations(store, this.links, this.post);
-    if (settings.mdns === false) return;
-    const port = settings.mdns === true ? undefined : settings.mdns.port;
-    this.discovery = await LocalDiscovery.start(components, port, this.post);
+    if (settings.mdns) this.discovery = await LocalDiscovery.start(components, this.post);
   }
 
   #gater(): ConnectionGater {

@@ -22,11 +22,11 @@ const GREET_MS = 10_000;
  */
 const EMPTY_FRAME = Uint8Array.of(0, 0);
 /** A node has missed three heartbeats when a fourth beat begins. Other peers send none, and only answer pings. */
-const SILENT_BEATS = { node: 4, old: 30, stock: 30 };
+const SILENT_BEATS = { node: 4, stock: 30 };
 /** Four round trips are added to that, up to so many beats. */
 const SLOW_BEATS_MAX = 10;
 /** The interval, in beats, at which the round trip is measured. */
-const PING_BEATS = { node: 30, old: 10, stock: 10 };
+const PING_BEATS = { node: 30, stock: 10 };
 /** Heartbeats are not authenticated, so a link also ends when so many pings in a row are unanswered. */
 const PINGS_MAX = 3;
 const CLOSED_THERE = { reason: "It closed the connection", isSilent: false };
@@ -54,7 +54,6 @@ export class PeerConnection {
   readonly #inside: Inside;
   readonly #heard = Promise.withResolvers<void>();
   readonly #closed = new AbortController();
-  #outgoing: Stream | undefined;
   #beats = 0;
   #silentBeats = 0;
   #unansweredPings = 0;
@@ -115,12 +114,11 @@ export class PeerConnection {
       );
     }
     this.latencyMs = performance.now() - start;
-    const stream = await this.connection.newStream([LINK_PROTOCOL, STREAM_PROTOCOL]).catch((thrown) => {
+    const stream = await this.connection.newStream(LINK_PROTOCOL).catch((thrown) => {
       if (thrown.name !== "UnsupportedProtocolError") throw thrown;
     });
-    if (stream?.protocol !== LINK_PROTOCOL) {
-      stream?.abort(new Error("The stream was only a probe"));
-      this.speaks = stream ? "old" : "stock";
+    if (!stream) {
+      this.speaks = "stock";
       return;
     }
     await prepare();
@@ -128,7 +126,6 @@ export class PeerConnection {
     const greeting = new Uint8Array([...new Uint8Array(GREETING_HEAD_BYTES - 1), name.length, ...name]);
     new DataView(greeting.buffer).setFloat64(0, this.dialledAt);
     stream.send(greeting);
-    this.#outgoing = stream;
     await this.#heard.promise;
     this.speaks = "node";
   }
@@ -168,9 +165,7 @@ export class PeerConnection {
     // Bytes that still wait will do as well, and may end in the middle of a frame.
     if (maConn.status !== "open" || maConn.writeBufferLength > 0) return;
     if (maConn instanceof SocketConnection) maConn.socket.write(EMPTY_FRAME);
-    else if (!this.isDirect) maConn.send(EMPTY_FRAME);
-    // A carried connection has no Noise.
-    else if (this.#outgoing!.writeStatus === "writable") this.#outgoing!.send(EMPTY_FRAME);
+    else maConn.send(EMPTY_FRAME);
   }
 
   /** Says whether the other end answered. Yamux's ping needs no protocol, so every peer has it. */
@@ -193,7 +188,7 @@ export class PeerConnection {
   }
 }
 
-/** Sockets and carried streams know their address. All other connections are circuits. */
+/** Sockets know their address. All other connections are circuits. */
 export function addressOf(connection: MultiaddrConnection): string {
   return "address" in connection ? connection.address as string : RELAYED;
 }

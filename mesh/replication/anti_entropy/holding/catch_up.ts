@@ -26,7 +26,7 @@ export async function catchUp(replica: Replica, peer: PeerIdentity, clock: Clock
   const { met, holders } = replica;
   const { key, name: node } = peer;
   const ask = () =>
-    within(ANSWER_MS, holders.reach(key).then(() => met.find(key)?.connections.at(-1)?.questions?.askAnew()));
+    within(ANSWER_MS, holders.reach(key).then(() => met.find(key)?.connections.at(-1)?.questions.askAnew()));
   let holding = await ask();
   // Like a node that is away.
   if (holding === undefined && holders.dials.refusalOf(key) !== undefined) return [];
@@ -48,9 +48,7 @@ export async function catchUp(replica: Replica, peer: PeerIdentity, clock: Clock
 
   const gaps: Gap[] = [];
   if (holding?.folders === undefined) {
-    const isOld = holding !== undefined || met.facts().some((one) => one.peer.key === key && one.isOutdated);
-    const reason = isOld ? "its version does not report synced folders" : "it does not answer";
-    gaps.push({ stage: "copy", node, state: "unknown", reason });
+    gaps.push({ stage: "copy", node, state: "unknown", reason: "it does not answer" });
   } else {
     if (!await reaches(folderAt("lookedMs")) || !await reaches(folderAt("copiedMs"))) {
       gaps.push({ stage: "folder", node, state: "behind", reason: "it has stopped making progress" });

@@ -11,7 +11,7 @@ export interface HoldersOptions extends DialsOptions {
 export class Holders implements Disposable {
   readonly dials: Dials;
   readonly #options: HoldersOptions;
-  /** Those that may be dialled. Old nodes are not among them: their streams are held. */
+  /** Those that may be dialled. */
   #dialled = new Map<string, PeerIdentity>();
 
   constructor(options: HoldersOptions) {

@@ -10,7 +10,7 @@ type Kind = typeof KINDS[number];
 /** Whether each other holder is whole, thin or on demand. It is stored in the replica's folder, for holders that are away. */
 export class PeerChoices {
   readonly #choices: MemberFile<ContentsChoice>;
-  /** In a file of its own, so that 0.3.0 still reads the choices after a rollback. */
+  /** They are stored in a file of their own. */
   readonly #kinds: MemberFile<Kind>;
 
   constructor(folder: string) {

@@ -9,8 +9,6 @@ export interface PeerFacts {
   readonly has: string | undefined;
   /** Its latest answer, which may be for other heads. */
   readonly holding: Holding | undefined;
-  /** Its version answers no questions. */
-  readonly isOutdated: boolean;
   readonly isExchanging: boolean;
   /** The running exchange has carried no message for longer than a command waits. */
   readonly isSilent?: boolean;
@@ -37,7 +35,7 @@ export interface PeerState extends Omit<PeerFacts, "has" | "isExchanging"> {
  * 1. The peer has the same records as this replica.
  * 2. Neither side has writes that are in no record yet.
  * 3. A connected peer, this one or another, has said that it has these records and all their current contents.
- * 4. Neither side has a synced folder with a gap. A peer that can say so must have answered.
+ * 4. Neither side has a synced folder with a gap. So the peer must have answered.
  */
 export function peerStates(own: Holding, peers: readonly PeerFacts[]): PeerState[] {
   const isComplete = ({ has, holding }: PeerFacts) =>
@@ -46,7 +44,7 @@ export function peerStates(own: Holding, peers: readonly PeerFacts[]): PeerState
   return peers.map((facts) => {
     const { has, isExchanging, ...rest } = facts;
     const hasSameRecords = has === own.has;
-    const hasGap = !facts.holding && !facts.isOutdated ||
+    const hasGap = !facts.holding ||
       [own, facts.holding].some((side) => side?.folders?.gaps.length);
     const isEqual = hasSameRecords && isSafe && !hasGap && !facts.holding?.unsent.files;
     return {

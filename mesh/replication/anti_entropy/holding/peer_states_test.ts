@@ -13,7 +13,7 @@ const WHOLE: Holding = { has: "5-a", contents: "whole", unsent: NOTHING, missing
 const PARTIAL: Holding = { ...WHOLE, contents: "on-demand", missing: SOME, hasAll: false };
 
 function peer(holding: Holding | undefined, has = "5-a"): PeerFacts {
-  return { peer: { key: "", name: "" }, has, holding, isOutdated: false, isExchanging: false };
+  return { peer: { key: "", name: "" }, has, holding, isExchanging: false };
 }
 
 Deno.test("peerStates: equal only if this replica could be destroyed without a loss", () => {

@@ -91,7 +91,7 @@ export class Survey {
       met.facts().map((one) => {
         const { peer, has, holding } = one;
         if (isDenied() || !holding) return { ...one, holding: undefined };
-        const isLate = (met.find(peer.key)?.connections.at(-1)?.questions?.waitedMs ?? 0) > SURVEY_MS / 2;
+        const isLate = (met.find(peer.key)?.connections.at(-1)?.questions.waitedMs ?? 0) > SURVEY_MS / 2;
         if (!isLate && holding.has === has) return one;
         return {
           ...one,

@@ -117,13 +117,14 @@ export class PeerConnection {
   readonly #opens = Rate.perSecond({ rate: OPENS_PER_SEC, burst: OPENS_AT_ONCE });
   /** Channels that the peer has closed must end here too before its next `open` is handled. */
   #ending: Promise<unknown> = Promise.resolve();
-  #questions: HoldingQuestions | undefined;
+  readonly questions: HoldingQuestions;
   /** The number of messages of exchanges that have arrived. */
   messages = 0;
 
   constructor(options: PeerConnectionOptions) {
     this.#options = options;
     this.#last = options.isFirst ? -1 : 0;
+    this.questions = this.#newQuestions();
   }
 
   get isGone(): boolean {
@@ -132,11 +133,6 @@ export class PeerConnection {
 
   get hasChannels(): boolean {
     return this.#channels.size > 0;
-  }
-
-  /** Undefined if the peer's version answers no questions. */
-  get questions(): HoldingQuestions | undefined {
-    return this.#questions;
   }
 
   /** Handles the peer's frames until the stream ends. Throws EINVAL if the peer breaks the protocol. */
@@ -150,7 +146,6 @@ export class PeerConnection {
         else {
           const hello = parseHello(frame, volume);
           this.#isNew = hello.isNew;
-          if (hello.answers) this.#questions = this.#newQuestions();
           this.#options.onHello(hello);
           isGreeted = true;
         }
@@ -212,15 +207,15 @@ export class PeerConnection {
     if (kind === PEER.known) return this.#options.onKnown(parseJson(knownSchema, frame));
     if (kind === PEER.tree) return this.#options.onTree(parseJson(treeSchema, frame));
     if (kind === PEER.open) return this.#opened(channel, parseJson(openSchema, frame));
-    if (kind === PEER.question && this.#questions !== undefined) {
+    if (kind === PEER.question) {
       const question = parseJson(questionSchema, frame);
       this.#options.onHas(question);
-      this.#questions.heardQuestion(question).catch(() => this.close());
+      this.questions.heardQuestion(question).catch(() => this.close());
       return;
     }
-    if (kind === PEER.answer && this.#questions !== undefined) {
+    if (kind === PEER.answer) {
       const answer = parseJson(answerSchema, frame);
-      this.#questions.heardAnswer(answer);
+      this.questions.heardAnswer(answer);
       return this.#options.onHas(answer);
     }
     // A channel that has ended here may still have messages in flight.

@@ -50,7 +50,7 @@ const has = z.string().regex(/^[0-9]{1,15}-[0-9a-f]{32}$/);
 /** Key prefixes of the peers that have these heads, or will hear of them from the sender. */
 const told = z.array(z.string().regex(/^[0-9a-f]{16}$/)).max(TOLD_MAX).default([]);
 
-/** How a replica keeps its contents, beyond being whole or on demand. Versions up to 0.3.0 send none of this. */
+/** How a replica keeps its contents, beyond being whole or on demand. */
 const traits = z.object({
   /** It keeps all current files, the large ones in thin folders. Its `contents` are `on-demand`, so that no cache evicts to it. */
   isThin: z.boolean().optional(),
@@ -64,7 +64,7 @@ const helloSchema = z.object({
   volume: z.string().min(1).max(64),
   /** The sender has no replica yet, and wants a first copy. */
   isNew: z.boolean().default(false),
-  /** The sender knows the frames `question` and `answer`. */
+  /** Always true. A node of 0.6.0 asks no questions without it. */
   answers: z.boolean().default(false),
   /** The sender's heads. With them it says that its streams begin quiet, and that either side closes an idle one. */
   has: has.optional(),
@@ -85,7 +85,7 @@ export const knownSchema = z.object({
   pulls: z.boolean().optional(),
   /** Whether the sender wants every change of the receiver at once, although the tree has no branch between them. */
   follows: z.boolean().optional(),
-  /** A change is about to come, so the receiver should start its Worker. Older versions ignore this. */
+  /** A change is about to come, so the receiver should start its Worker. */
   wakes: z.boolean().optional(),
 });
 export const openSchema = z.discriminatedUnion("do", [
@@ -142,7 +142,7 @@ const holding = z.object({
   hasAllInFolders: z.boolean().optional(),
   /** It refuses local changes. */
   isReceiveOnly: z.boolean().optional(),
-  /** A `FolderSummary`. Older versions send none of these three. */
+  /** A `FolderSummary`. */
   folders: z.object({
     count,
     gaps: gapStates,
