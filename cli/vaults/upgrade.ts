@@ -13,7 +13,7 @@ export function defineUpgrade(command: Command): void {
     .option("--json", "as JSON")
     .details(`
 A vault gets the newest format by itself, once all nodes that use it or hold its volume are known to be upgraded.
-This command is for nodes that are gone, or whose version cannot be known. Afterwards lux9 0.3.0 and earlier refuse the vault.
+This command is for nodes that are gone, or whose version cannot be known. A lux9 that does not know the new format then refuses the vault.
 
 Examples:
   lux9 vault upgrade data /media/usb/backup`)

@@ -21,29 +21,20 @@ export function readinessOf(host: VaultsHost, volume: string, store: VolumeStore
   const members = mesh.kept.members.filter((member) =>
     member.key !== mesh.kept.key && accessTo(share, member)
   );
-  const others = members.map(({ key, name }) => {
-    const about = mesh.about(key);
-    return {
-      key,
-      name,
-      isHolder: share.holders.has(key),
-      format: about && highestFormat(about.abilities),
-    };
-  });
+  const others = members.map(({ key, name }) => ({
+    key,
+    name,
+    isHolder: share.holders.has(key),
+    isReady: mesh.about(key)?.abilities?.includes("vault4"),
+  }));
   return { isOnTrial, others };
-}
-
-function highestFormat(abilities: readonly string[] = []): number {
-  if (abilities.includes("vault4")) return 4;
-  return abilities.includes("points") ? 3 : 2;
 }
 
 /** For a vault of an earlier format: what it does not record, and the step that changes that. */
 export function upgradeAdvice(head: Head, readiness: Readiness, volume: string, vault: string): string {
-  // The command goes straight to the newest format, so the user must vouch for all nodes that may not read that.
-  const unknown = unreadyNodes(head, readiness, 4);
+  const unknown = unreadyNodes(head, readiness);
   const command = `lux9 vault upgrade ${shellWord(volume)} ${shellWord(vault)}`;
-  const step = upgradeRefusal(readiness, head.archive ? 4 : 3) ??
+  const step = upgradeRefusal(readiness) ??
     (unknown.length === 0
       ? `run ${command} on a node that may change the volume and has its contents`
       : `${

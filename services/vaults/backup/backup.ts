@@ -233,7 +233,7 @@ export class Backup {
 
   /** Raises the vault's format, also if the versions of some nodes are unknown. */
   async upgrade(): ReturnType<Backup["sync"]> {
-    const refusal = upgradeRefusal(readinessOf(this.host, this.file.volume, await this.#volume()), 3);
+    const refusal = upgradeRefusal(readinessOf(this.host, this.file.volume, await this.#volume()));
     if (refusal && !this.file.memory.head?.archive) {
       throw new NineError("EBUSY", `The vault keeps its format: ${refusal}`);
     }
@@ -260,7 +260,7 @@ export class Backup {
   async claiming(isRestored: boolean, act: () => Promise<void>): Promise<void> {
     if (this.isClaimed && this.#takesEvicted) return await act();
     try {
-      const claim = { name: this.#nodeName, isForced: isRestored };
+      const claim = { name: this.#nodeName };
       await this.#runForCommand({ claim, ...!isRestored && { audit: Infinity, checkpoints: "now" } });
       await act();
     } finally {

@@ -26,23 +26,6 @@ export function unitedCatalog(one: Head, other: Head): Head["catalog"] {
   return [...new Map([...one.catalog, ...other.catalog].map((ref) => [ref.name, ref])).values()];
 }
 
-/** The keys of the nodes that have written to the vault, can still open it, and may not read format 2. */
-export function olderWriters({ format, lineage, readers, upgraded = [] }: Head): string[] {
-  return format > 1
-    ? []
-    : lineage.map(([key]) => key).filter((key) => readers.includes(key) && !upgraded.includes(key));
-}
-
-export function checkNoOlderWriter(head: Head): void {
-  const [key] = olderWriters(head).map((key) => key.slice(0, SHORT));
-  if (key === undefined) return;
-  throw new NineError(
-    "EPROTO",
-    `The node with the key ${key} may use this vault with an older lux9, which cannot open a vault that has a claim. ` +
-      `Upgrade it, and run lux9 vault sync there. If it is gone for good: lux9 vault rm VOLUME VAULT --forget ${key}`,
-  );
-}
-
 /** Sets or removes a replica's claim. */
 export function withClaim(head: Head, by: string, claim: Omit<Claim, "by"> | undefined): Head {
   return {
@@ -51,19 +34,17 @@ export function withClaim(head: Head, by: string, claim: Omit<Claim, "by"> | und
   };
 }
 
-/** Forgets the claim, or the older writer, that begins with these digits. */
+/** Forgets the claim that begins with these digits. */
 export function without(head: Head, short: string, self: string): Head {
   const isIt = (id: string) => id.slice(0, SHORT) === short;
   if (isIt(self)) {
     throw new NineError("EINVAL", `${short} is this node's claim: lux9 volume cache VOLUME none ends it`);
   }
   const claim = head.claims?.find(({ by }) => isIt(by));
-  const key = olderWriters(head).find(isIt);
   if (claim) return withClaim(head, claim.by, undefined);
-  if (key) return { ...head, upgraded: [...head.upgraded ?? [], key] };
   throw new NineError(
     "ENOENT",
-    `The vault has no claim and no older node ${JSON.stringify(short)}: see lux9 vault ls`,
+    `The vault has no claim ${JSON.stringify(short)}: see lux9 vault ls`,
   );
 }
 

@@ -76,30 +76,33 @@ export const HEAD_SCHEMA = z.object({
   claims: z.array(CLAIM).max(256).optional(),
   /** Damaged objects that stay in the catalog for the claims. */
   damaged: z.array(hex(16)).optional(),
-  /** The keys of `lineage` whose nodes read format 2. An earlier release drops this field. */
+  /** The keys of `lineage` whose nodes read format 2. It is written for 0.6.0. */
   upgraded: z.array(KEY).optional(),
-  /** Its writer shares the volume in a mesh, and so trusts only heads of members. An earlier release drops this field. */
+  /** Its writer shares the volume in a mesh, and so trusts only heads of members. */
   isShared: z.boolean().optional(),
-  /** The keys of the nodes and replicas that would read format 3. An earlier release drops this field. */
+  /** The keys of the nodes and replicas that would read format 3. It is written for 0.6.0. */
   ready: z.array(KEY).optional(),
-  /** The same for format 4. */
+  /** The keys of the nodes and replicas that would read format 4. */
   readyFor4: z.array(KEY).optional(),
   /** Writers compress the chunks that they add. Only from format 4 on. */
   compresses: z.boolean().optional(),
-  /** The longest retention of its writers. An earlier release drops this field. */
+  /** The longest retention of its writers. */
   retention: RETENTION_DAYS.optional(),
-  /** The only machine that may write, since it backs up a folder here: its key, its replica and its name. 0.3.0 drops this field. */
+  /** The only machine that may write, since it backs up a folder here: its key, its replica and its name. */
   source: z.object({
     key: KEY,
     incarnation: hex(8),
     node: z.string().max(255),
-    /** The exclusions of its folder. 0.4.0 drops this field. */
+    /** The exclusions of its folder. */
     exclusions: BACKUP_EXCLUSIONS.optional(),
   }).optional(),
   archive: ARCHIVE.optional(),
 });
 
-/** The root of a volume in a vault. It has the keys of all objects, and each change replaces it. */
+/**
+ * The root of a volume in a vault. It has the keys of all objects, and each change replaces it. A writer drops the optional
+ * fields that it does not know, so a stored head may lack one that its predecessor had.
+ */
 export type Head = z.infer<typeof HEAD_SCHEMA>;
 export type Claim = z.infer<typeof CLAIM>;
 export type Numbers = z.infer<typeof NUMBERS>;

@@ -30,7 +30,7 @@ export function takenOverBy(
   // An old head may have the mark of the machine from which this one has taken over.
   if (!isOwn(seen) || regression(head, seen) !== undefined) return undefined;
   if (head.source) return head.source.node;
-  // 0.3.0 drops the mark without knowing it, but cannot open format 4. Any later release needs --take-over to end it.
+  // Up to format 3, a writer may have dropped the mark without knowing it. From format 4 on, only --take-over ends it.
   return memory.wasSource && seen!.format >= 4 && !ownKeys.includes(by) ? "" : undefined;
 }
 

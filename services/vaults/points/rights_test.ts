@@ -102,8 +102,8 @@ Deno.test("an older vault restores privately, and after its conversion only repo
   const bytes = randomBytes(100);
   const folder = folderWith(world, bytes, 0o770);
   await put(alpha, "tool", bytes, 0o770);
-  const others = [{ key: "00", name: "old", isHolder: true, format: 3 }];
-  await alpha.update({ ...report(folder), readiness: { isOnTrial: false, others } });
+  const others = [{ key: "00", name: "old", isHolder: true, isReady: false }];
+  await alpha.update({ ...report(folder), readiness: { isOnTrial: false, others }, upgrades: true });
   assert.equal(await modeOf(world, "/tool"), "700");
   await alpha.update({ ...report(folder), upgrades: true });
   assert.equal(await modeOf(world, "/tool"), "770");

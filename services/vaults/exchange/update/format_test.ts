@@ -15,9 +15,12 @@ const sizeOf = (world: World) => sizesOf(world).reduce((sum, size) => sum + size
 const newText = (bytes: number) =>
   new Uint8Array(randomBytes(bytes / 20)).toHex().replace(/.{10}/g, "$&".repeat(10));
 
-function withPi(format?: number): Readiness {
-  return { isOnTrial: false, others: [{ key: "ab".repeat(32), name: "pi", isHolder: true, format }] };
+function withPi(isReady?: boolean): Readiness {
+  return { isOnTrial: false, others: [{ key: "ab".repeat(32), name: "pi", isHolder: true, isReady }] };
 }
+
+/** Gives a vault restore points, but not format 4. */
+const FORMAT_3 = { readiness: withPi(false), upgrades: true };
 
 /** Stores a new text, and returns whether the vault has grown by much less than its size. */
 async function compresses(copy: Copy, job: Partial<UpdateJob> = {}): Promise<boolean> {
@@ -59,12 +62,12 @@ Deno.test("a compressed pack that is mostly unused is freed", async () => {
   assert.deepEqual((await world.restore()).problems, []);
 });
 
-Deno.test("format 4 waits for older nodes and for a trial, and an existing vault compresses only on request", async () => {
+Deno.test("format 4 waits for unknown nodes and for any trial, and an existing vault compresses only on request", async () => {
   await using world = new World();
   const alpha = await world.copy();
-  assert.equal(await compresses(alpha, { readiness: withPi(3), compresses: true }), false);
-  await alpha.update({ readiness: withPi(3), upgrades: true });
-  await alpha.update({ readiness: { ...withPi(4), isOnTrial: true }, upgrades: true });
+  assert.equal(await compresses(alpha, { ...FORMAT_3, compresses: true }), false);
+  await alpha.update(FORMAT_3);
+  await alpha.update({ readiness: { ...withPi(true), isOnTrial: true }, upgrades: true });
   await alpha.update({ readiness: withPi() });
   assert.equal(alpha.memory.head!.format, 3);
   assert.match(upgradeAdvice(alpha.memory.head!, withPi(), "data", "usb"), /owners.*pi may run an older/);
@@ -78,14 +81,14 @@ Deno.test("format 4 waits for older nodes and for a trial, and an existing vault
 Deno.test("a vault that serves an old head gets neither its format nor its compression back", async () => {
   await using world = new World();
   const alpha = await world.copy();
-  for (const job of [{ readiness: withPi(3) }, { compresses: true }]) {
+  for (const job of [FORMAT_3, { compresses: true }]) {
     await compresses(alpha, job);
     const old = world.path();
     cpSync(world.folder, old, { recursive: true });
     await alpha.update({ compresses: false });
     rmSync(world.folder, { recursive: true });
     cpSync(old, world.folder, { recursive: true });
-    assert.equal(await compresses(alpha, { readiness: withPi(3) }), false);
+    assert.equal(await compresses(alpha, { readiness: withPi(false) }), false);
     assert.equal(alpha.memory.head!.format, 4);
   }
 });

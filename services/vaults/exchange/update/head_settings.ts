@@ -1,6 +1,6 @@
 import { NineError } from "../../../../os/mod.ts";
 import { type Head, longestRetention } from "../../head/mod.ts";
-import { checkNoOlderWriter, olderWriters, unitedCatalog, withClaim, without } from "../claims.ts";
+import { unitedCatalog, withClaim, without } from "../claims.ts";
 import { mayGetFormat4 } from "./update_rules.ts";
 import type { UpdateState } from "./update_state.ts";
 
@@ -14,13 +14,13 @@ export function withSource(state: UpdateState, head: Head, overrules: boolean): 
   state.isHeadDue ||= source?.incarnation !== head.source?.incarnation ||
     JSON.stringify(source?.exclusions) !== JSON.stringify(head.source?.exclusions);
   if (!overrules) return { ...head, source };
-  // As a reader, an older release would store its changes again after each update. A claimant needs its contents.
+  // A writer that does not know the mark would store its changes again while it is a reader. A claimant needs its contents.
   // And a machine that is taken over learns that from the head.
   const keepsReaders = takesOver || head.claims?.some(({ by }) => by !== incarnation);
   return { ...head, source, writers: [], readers: keepsReaders ? head.readers : [] };
 }
 
-/** The head with this node's retention, and with the news that this node reads formats 3 and 4. */
+/** The head with this node's retention, and with the news that this node reads formats 3 and 4. Only 0.6.0 looks at `ready`. */
 export function withOwnFacts(state: UpdateState, head: Head): Head {
   const { volume, prunes, upgrades, readiness } = state.job;
   if (prunes && prunes.paper !== head.paper) {
@@ -58,7 +58,9 @@ export async function withClaims(state: UpdateState, found: Head, seen: Head | u
   const { claim, forgets, volume: { incarnation } } = state.job;
   const writers = state.keys.filter((key, i) => i === 0 || found.lineage.some(([writer]) => writer === key));
   let head: Head = { ...found, upgraded: [...new Set([...found.upgraded ?? [], ...writers])] };
-  state.isHeadDue ||= olderWriters(found).some((key) => writers.includes(key));
+  // A node of 0.6.0 makes no claim in a vault of format 1 until `upgraded` has all its writers.
+  state.isHeadDue ||= found.format === 1 &&
+    found.lineage.some(([key]) => writers.includes(key) && !found.upgraded?.includes(key));
   if (forgets !== undefined) head = without(head, forgets, incarnation);
   if (claim !== "none" && state.hasLostClaim(head)) {
     if (!state.claim(head)) {
@@ -71,7 +73,6 @@ export async function withClaims(state: UpdateState, found: Head, seen: Head | u
       isStale: undefined,
     });
   } else if (typeof claim === "object" && (state.claim(head)?.isStale ?? !state.claim(head))) {
-    if (!claim.isForced) checkNoOlderWriter({ ...head, readers: readersFor(state, head) });
     head = withClaim(head, incarnation, {
       name: claim.name,
       time: Math.floor(Date.now() / 1000),

@@ -66,5 +66,5 @@ function mayRaiseFormat(state: UpdateState, head: Head): boolean {
   if (readiness.isOnTrial || !state.mayCheckpoint(head)) return false;
   // The recovery takes a while, so one that fails is not tried again after every change.
   const isTimely = audit !== undefined || head.checkpoint === undefined || state.isRebuilt;
-  return upgrades === true || isTimely && unreadyNodes(head, readiness, 3).length === 0;
+  return upgrades === true || isTimely && unreadyNodes(head, readiness).length === 0;
 }

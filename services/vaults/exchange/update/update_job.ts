@@ -56,9 +56,9 @@ export interface UpdateJob {
   readonly audit?: number;
   /** A local folder for this volume and vault. */
   readonly work: string;
-  /** Makes or keeps the replica's claim, under its node's name; or ends it. `isForced`: although older nodes have written. */
-  readonly claim?: { readonly name: string; readonly isForced?: boolean } | "none";
-  /** The first digits of a claim to remove, or of an older node that is gone. */
+  /** Makes or keeps the replica's claim, under its node's name; or ends it. */
+  readonly claim?: { readonly name: string } | "none";
+  /** The first digits of a claim to remove. */
   readonly forgets?: string;
   /** Writes a checkpoint that is not due: in any case, or if that can free contents. */
   readonly checkpoints?: "now" | "to free";

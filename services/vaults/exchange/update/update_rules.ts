@@ -55,10 +55,10 @@ export function isTrusted(
   return members?.writers.includes(by) ?? (seen?.paper === paper || seen?.readers.includes(by) === true);
 }
 
-/** `lux9 vault upgrade` vouches for the nodes whose version is unknown, but not for one that is known to be older. */
+/** `lux9 vault upgrade` vouches for the nodes whose version is unknown, but not for one whose update is on trial. */
 export function mayGetFormat4({ readiness, upgrades }: UpdateJob, head: Head): boolean {
-  return upgradeRefusal(readiness, 4) === undefined &&
-    (upgrades === true || unreadyNodes(head, readiness, 4).length === 0);
+  return upgradeRefusal(readiness) === undefined &&
+    (upgrades === true || unreadyNodes(head, readiness).length === 0);
 }
 
 /** Whether another machine has stored changes that the source of a backup must not take. Every other writer ends its mark. */
