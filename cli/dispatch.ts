@@ -17,8 +17,7 @@ const loadWebSettings = (): Promise<typeof import("./configuration/web_settings.
 /** Parses the command line with commander, runs the command, and returns the exit code. Throws the command's errors. */
 export async function dispatch(typed: readonly string[]): Promise<number> {
   const named = commandNamed(typed);
-  // Earlier releases ran a user's lux9-restore, so it still wins.
-  if (named === "restore" || named !== undefined && !COMMANDS.some(({ name }) => name === named)) {
+  if (named !== undefined && !COMMANDS.some(({ name }) => name === named)) {
     const { runExternal }: typeof import("./command_line/external.ts") = await import(
       import.meta.resolve("./command_line/external.ts")
     );

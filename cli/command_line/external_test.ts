@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { LAUNCHER } from "../../os/mod.ts";
 
-Deno.test("an unknown command runs lux9-NAME from PATH, and of the built-in ones only restore does", async () => {
+Deno.test("an unknown command runs lux9-NAME from PATH, and a built-in one never does", async () => {
   const folder = await Deno.makeTempDir();
   try {
     for (const name of ["hello", "version", "restore"]) {
@@ -19,7 +19,7 @@ Deno.test("an unknown command runs lux9-NAME from PATH, and of the built-in ones
       "ran [--home][hello][a b][--help]",
     ]);
     assert.deepEqual(await lux9("help", "hello"), [7, "ran [--help]"]);
-    assert.deepEqual(await lux9("restore", "a"), [7, "ran [a]"]);
+    assert.equal((await lux9("restore", "--help"))[0], 0);
     assert.equal((await lux9("version"))[0], 0);
     assert.deepEqual(await lux9("x/../lux9-hello"), [2, ""]);
   } finally {

@@ -1,6 +1,5 @@
 import { accessSync, constants } from "node:fs";
 import { resolve } from "node:path";
-import { kernelHas9p } from "./kernel_has_9p.ts";
 import { type Address, formatAddress } from "../../9p/mod.ts";
 import { Exit } from "../exit.ts";
 import { fuseCommand, mountInBackground } from "./background.ts";
@@ -17,7 +16,6 @@ import { isInMesh } from "../../node/home/mod.ts";
 import { homePath } from "../home.ts";
 import { note, print, shellWord, warn } from "../output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { findTool } from "../system_tools.ts";
 import { addressOf, connectToNode } from "../connect.ts";
 import { progress } from "../terminal/mod.ts";
 
@@ -41,7 +39,6 @@ export async function prepareMount(folder: string, options: MountOptions): Promi
   }
   const v9fs = way === "v9fs" ? await v9fsCommand(address, folder, options) : undefined;
   if (!v9fs && !isMounted) checkAccess(folder, constants.W_OK);
-  if (!v9fs && await standsForV9fs(options)) options = { ...options, allowOther: true };
   const announce = () => {
     progress.end();
     const how = `with ${way}. To unmount it: lux9 umount ${shellWord(folder)}`;
@@ -117,12 +114,6 @@ function wayOf(options: MountOptions): "fuse" | "9pfuse" | "v9fs" {
   const missing = fuseMissing();
   if (missing !== undefined && (needsFuse || options.with === "fuse")) throw new Exit("failed", missing);
   return missing === undefined ? "fuse" : "v9fs";
-}
-
-/** Version 0.1.0 mounts by v9fs here, which lets other users in. Scripts rely on that. */
-async function standsForV9fs(options: MountOptions): Promise<boolean> {
-  const isPlain = options.with === undefined && !options.foreground;
-  return isPlain && Deno.uid() === 0 && !findTool("9pfuse") && (await kernelHas9p()).has;
 }
 
 /** The daemon leaves the working directory. */
