@@ -1,7 +1,7 @@
 /** Connects a deployed host with the mesh by paths that outlast the ssh session. */
 import { formatAddress, parseAddress, type Tree } from "../../9p/mod.ts";
 import { pollUntil, retry } from "../../lib/async/poll.ts";
-import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
+import { reasonOf } from "../../os/mod.ts";
 import { meshStatusOf, orderMesh, readMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { meshViewOn } from "./remote.ts";
 import type { SshSession } from "./ssh_session.ts";
@@ -84,12 +84,7 @@ function sshAddress({ hostName }: SshSession, addresses: readonly string[]): str
 }
 
 async function introduce(tree: Tree, name: string, addresses: readonly string[]): Promise<void> {
-  try {
-    await orderMesh(tree, ["addresses", name, `at=${addresses.join()}`]);
-  } catch (thrown) {
-    // This node still runs an older release, so the host has to dial it.
-    if (errnoOf(thrown) !== Errno.EINVAL) throw thrown;
-  }
+  await orderMesh(tree, ["addresses", name, `at=${addresses.join()}`]);
 }
 
 async function awaitAnswer(tree: Tree, name: string, timeoutMs: number): Promise<void> {

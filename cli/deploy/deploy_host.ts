@@ -4,7 +4,7 @@ import { reasonOf } from "../../os/mod.ts";
 import type { Architecture } from "../machine/architectures.ts";
 import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
-import { isDeclared, recordDeclared, repeatedConfig } from "../init/repeated_config.ts";
+import { recordDeclared } from "../init/repeated_config.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { shellWord } from "../output.ts";
 import { connectHost } from "./connect_host.ts";
@@ -94,9 +94,9 @@ async function takeSteps(
   }
 
   await using ssh = await SshSession.open(host.host);
-  const { arch, isInstalled, isHomeLockedElsewhere, isHomeOnNetwork } = await probe(ssh);
+  const { arch, isInstalled, outdatedVersion, isHomeLockedElsewhere, isHomeOnNetwork } = await probe(ssh);
   if (isHomeLockedElsewhere) throw new Error(SHARED_HOME);
-  if (!isInstalled) {
+  if (!isInstalled || outdatedVersion) {
     if (!dryRun) {
       await checkMayExecute(ssh);
       onStep(host, `Packing Lux9 for ${arch}`);
@@ -104,31 +104,30 @@ async function takeSteps(
       onStep(host, `Uploading ${bytesText((await Deno.stat(archive)).size)}`);
       await install(ssh, archive);
     }
-    steps.push(`Install Lux9 for ${arch}`);
+    steps.push(
+      outdatedVersion
+        ? `Stop the node, and install Lux9 for ${arch} over ${outdatedVersion}, which is too old for this mesh`
+        : `Install Lux9 for ${arch}`,
+    );
     if (dryRun) {
       // Only the program can tell whether the host still has that node's home.
-      if (member) {
+      if (member && !isInstalled) {
         notes.push(
           `The name ${name} is taken: if this host has lost its data directory, first run lux9 mesh revoke ${name}`,
         );
       }
       if (host.yaml) steps.push("Apply the configuration");
-      steps.push(`Join the mesh as ${name}`, "Start the node");
+      if (!member || !isInstalled) steps.push(`Join the mesh as ${name}`);
+      steps.push("Start the node");
       return;
     }
   }
   onStep(host, "Checking its node");
-  let report = await init(ssh, { name, yaml: host.yaml }, false);
+  const declared = { name, yaml: host.yaml };
+  let report = await init(ssh, declared, false);
   // A clone gets new keys. Here those would replace the keys of the machine that shares the folder.
   if (isHomeOnNetwork && report.isCopy && report.node !== name) throw new Error(SHARED_HOME);
   checkIdentity(name, report, status);
-  // Given the same settings again, an older version would undo the changes that were made on the host.
-  const repeated = host.yaml !== undefined && report.kept === undefined
-    ? await repeatedConfig(homeFilesOn(ssh), host.yaml)
-    : undefined;
-  const declared = { name, yaml: repeated?.text ?? host.yaml };
-  if (declared.yaml !== host.yaml) report = await init(ssh, declared, false);
-  notes.push(...repeated?.notes ?? []);
   if (removed) notes.push(`It takes the place of the removed ${name}, and inherits its shares`);
   if (member && role && member.role !== role) {
     if (!dryRun) await orderMesh(tree, ["role", name, role]);
@@ -153,15 +152,11 @@ async function takeSteps(
     await using forward = member || own.length === 0 ? undefined : await tunnel.fromHost(own);
     const addresses = forward ? [...own.slice(0, OWN_ADDRESSES_MAX), forward.address] : own;
     const invitation = member ? undefined : await createInvitation(tree, { ...status, addresses }, terms);
-    report = await init(ssh, declared, true, invitation).catch(async (thrown) => {
-      // An older version records the merged text, by which the next run would take the host's entries for declared ones.
-      const files = homeFilesOn(ssh);
-      if (repeated && await isDeclared(files, repeated.text)) await recordDeclared(files, host.yaml!);
-      throw thrown;
-    });
+    report = await init(ssh, declared, true, invitation);
   }
   onStarted();
   await fleet?.save(host);
+  // `init` has not run if nothing was pending.
   if (host.yaml) await recordDeclared(homeFilesOn(ssh), host.yaml);
   steps.push(...report.steps);
   notes.push(...report.notes);

@@ -1,7 +1,7 @@
 /** The steps on a host, each a script in its ssh session. They need sh, head, tar and gzip there. */
 import { z } from "zod";
 import { pollUntil, retry } from "../../lib/async/poll.ts";
-import { compareVersions } from "../../node/releases/manifest/mod.ts";
+import { compareVersions, PREVIOUS_VERSION, VERSION_TEXT } from "../../node/releases/manifest/mod.ts";
 import type { HomeFiles } from "../init/repeated_config.ts";
 import type { Architecture } from "../machine/architectures.ts";
 import { VERSION } from "../version.ts";
@@ -21,10 +21,6 @@ const REPORT = z.object({
   node: z.string().optional(),
   key: z.string().optional(),
   isCopy: z.boolean().optional(),
-  /** Absent up to release 0.2.0, whose `init` gives withdrawn rights back. */
-  withheld: z.array(z.string()).optional(),
-  /** Absent up to release 0.4.0, whose `init` removes the entries that were added on the host. */
-  kept: z.array(z.string()).optional(),
 });
 export type InitReport = z.output<typeof REPORT>;
 
@@ -49,6 +45,8 @@ const LOOK_MS = 1000;
 export interface Probed {
   readonly arch: Architecture;
   readonly isInstalled: boolean;
+  /** The version of the host's commands, if it is too old for a mesh with this one. */
+  readonly outdatedVersion: string | undefined;
   /** The data directory is locked, and not by a process of this host. */
   readonly isHomeLockedElsewhere: boolean;
   /** The data directory is on a network file system. */
@@ -59,6 +57,8 @@ export async function probe(host: SshSession): Promise<Probed> {
   const [system, ...facts] = (await host.run([
     "uname -sm",
     `[ ! -x ${PROGRAM}/lux9 ] || echo installed`,
+    // The launcher answers with the version that an update has brought into the home.
+    `echo "version $(${PROGRAM}/lux9 --version 2>/dev/null </dev/null)"`,
     `lock=${HOME}/lock`,
     'runs() { kill -0 "$(cat "$lock")" 2>/dev/null; }',
     // The holder is looked for again, since a node may have started meanwhile. A host without flock says nothing.
@@ -67,9 +67,12 @@ export async function probe(host: SshSession): Promise<Probed> {
   ])).split("\n");
   const arch = /^Linux (x86_64|aarch64)$/.exec(system)?.[1] as Architecture | undefined;
   if (arch === undefined) throw new Error(`Lux9 runs on Linux x86_64 and aarch64, and this is ${system}`);
+  const version =
+    VERSION_TEXT.safeParse(facts.find((fact) => fact.startsWith("version "))?.split(" ")[1]).data;
   return {
     arch,
     isInstalled: facts.includes("installed"),
+    outdatedVersion: version && compareVersions(version, PREVIOUS_VERSION) < 0 ? version : undefined,
     isHomeLockedElsewhere: facts.includes("locked"),
     isHomeOnNetwork: facts.some((fact) => NETWORK_FILE_SYSTEMS.includes(fact)),
   };
@@ -114,7 +117,7 @@ export async function denoOn(host: SshSession): Promise<string | undefined> {
   return found.split("\n")[0] || undefined;
 }
 
-/** The program appears whole or not at all. */
+/** The program appears whole or not at all. It takes the place of an installed one, whose node it stops first. */
 export async function install(host: SshSession, archive: string): Promise<void> {
   const file = await Deno.open(archive);
   await host.run([
@@ -126,6 +129,7 @@ export async function install(host: SshSession, archive: string): Promise<void> 
     '"$part"/lux9/.lux9/deno-[0-9]*/deno --version',
     'sync -f "$part"',
     `[ -e "$link" ] || ln -sf ${PROGRAM}/lux9 "$link"`,
+    `if [ -x ${PROGRAM}/lux9 ]; then "$part/lux9/lux9" down </dev/null; mv -T ${PROGRAM} "$part/old"; fi`,
     `mv -T "$part/lux9" ${PROGRAM}`,
   ], { size: (await file.stat()).size, stream: () => file.readable });
 }
@@ -154,7 +158,7 @@ export async function init(
   // An unknown flag has the same exit code as a plan.
   if (output.trim() === "") {
     throw new Error(
-      "The Lux9 in ~/.local/lib/lux9 is too old for deploy: run lux9 down there, and move that folder away",
+      "The Lux9 in ~/.local/lib/lux9 does not know these options of init: run lux9 down there, and move that folder away",
     );
   }
   return REPORT.parse(JSON.parse(output));

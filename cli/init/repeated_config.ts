@@ -50,14 +50,9 @@ export async function repeatedConfig(files: HomeFiles, next: string): Promise<Re
   return { text, withheld, kept, notes };
 }
 
-/** Whether this text is the declaration that was applied last. */
-export async function isDeclared(files: HomeFiles, text: string): Promise<boolean> {
-  return await files.read(DECLARED) === text;
-}
-
 /** Call once a declaration is applied, with its whole text. */
 export async function recordDeclared(files: HomeFiles, text: string): Promise<void> {
-  if (!await isDeclared(files, text)) await files.write(DECLARED, text);
+  if (await files.read(DECLARED) !== text) await files.write(DECLARED, text);
 }
 
 export function homeFiles(home: string): HomeFiles {
@@ -68,7 +63,7 @@ export function homeFiles(home: string): HomeFiles {
   };
 }
 
-/** Releases up to 0.2.0 kept no record, but their `init` passed the text to `lux9 apply -`, which left a generation. */
+/** A home that 0.2.0 or earlier has set up stores no such record, only the generation that `lux9 apply -` left for the text. */
 async function declaredToEarlierRelease(files: HomeFiles): Promise<string> {
   const text = await files.read("generations/index.json");
   let number: number | undefined;

@@ -117,13 +117,18 @@ interopTest("a fleet", missing, (t) =>
         lux9 deploy bob@nas; [ ! -e bob/pause ]`,
         "nas: unchanged…",
       ));
-    await t.step("a node of an older version is named", () =>
-      shows(
-        `ssh bob@nas .local/bin/lux9 down
-        sed -i 's/VERSION = .*/VERSION = "0.0.1";/' bob/.local/lib/lux9/cli/version.ts
-        lux9 deploy bob@nas`,
-        "…The node still runs 0.0.1…",
-      ));
+    await t.step("an installation that is too old for the mesh is replaced, and keeps its node", async () => {
+      await shows(
+        `ssh bob@nas 'echo kept | .local/bin/lux9 put - /data/mine'
+        sed -i 's/VERSION = .*/VERSION = "0.5.0";/' bob/.local/lib/lux9/cli/version.ts
+        lux9 deploy bob@nas --dry-run; ssh bob@nas .local/bin/lux9 --version`,
+        "…over 0.5.0…Start the node…0.5.0\n",
+      );
+      await shows(
+        "lux9 deploy bob@nas; ssh bob@nas .local/bin/lux9 cat /data/mine; lux9 deploy bob@nas",
+        "…over 0.5.0…kept\nnas: unchanged…",
+      );
+    });
     await t.step("a dry run on an empty host sees that its name is taken", () =>
       shows("lux9 deploy dan@box --name gate --dry-run", "…The name gate is taken…"));
     await t.step("a noexec home and a shared home are named, before any upload", () =>
