@@ -73,7 +73,7 @@ async function isListening(options: Options): Promise<boolean> {
   }
 }
 
-/** Undefined for an older or idle node, and for others than the owner. */
+/** Undefined for an idle node, and for others than the owner. */
 function countFindings(tree: Tree): Promise<number | undefined> {
   return tree.readText("/advice.count").then((text) => text ? Number(text) : undefined, () => undefined);
 }

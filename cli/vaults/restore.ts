@@ -108,7 +108,6 @@ async function restore(
   }
   const bytes = cache === undefined ? undefined : boundIn(cache);
   const paperKey = await readPaperKey(key);
-  // An older node refuses an unknown verb, but would ignore an unknown key and restore.
   const command = {
     do: connectOptions.dryRun ? "preview" : bytes ? "restore-bounded" : "restore",
     ...bytes && { bytes, recipient: await (await loadFormat()).paperRecipient(paperKey) },
@@ -149,9 +148,7 @@ async function restore(
     return [
       `restored at ${at.join(" ")}`,
       ...retention ? [`It has the vault's retention, of up to ${counted(retention.daily, "day")}`] : [],
-      bytes
-        ? "Its contents stay in the vault until they are read. An older lux9 cannot open that vault now"
-        : `To continue backing it up: ${next}`,
+      bytes ? "Its contents stay in the vault until they are read" : `To continue backing it up: ${next}`,
       ...bytes || at.length === 0
         ? []
         : [`To get its files into an empty folder: lux9 folder add FOLDER ${shellWord(at[0])}`],

@@ -4,8 +4,8 @@ import { joinPath, replaceFile } from "../../os/mod.ts";
  * A name that is unique to this home and differs in a copy of it. It salts the qids of the tree, which the indexes of synced
  * folders and of search store, and which HTTP clients keep as ETags.
  *
- * Releases up to 0.2.0 made it from the home's device number, inode number and birth time. The form stays, so that those indexes
- * stay valid. But a reboot can change the device number, so the first name is stored and used from then on.
+ * It is made from the home's device number, inode number and birth time, as in the indexes that were stored before this name had
+ * a file. But a reboot can change the device number, so the first name is stored and used from then on.
  */
 export async function treeName(home: string): Promise<string> {
   const { dev, ino, birthtime } = Deno.statSync(home);

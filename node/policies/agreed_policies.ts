@@ -7,7 +7,7 @@ import type { PolicyReports } from "./policy_reports.ts";
 
 /**
  * Puts the final files of `/agreed/policies` in force. The ledger refuses broken texts, but takes an empty file or a directory, and
- * a node of an earlier release may put one over a policy. This node then keeps to the last valid text that it has seen there.
+ * its stored history may have one in the place of a policy. This node then keeps to the last valid text that it has seen there.
  */
 export class AgreedPolicies {
   readonly accepted: AcceptedTexts;

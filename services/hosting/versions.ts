@@ -27,7 +27,7 @@ export interface Version {
   /** The copy, and the module or program in it. */
   readonly folder: string;
   readonly main: string;
-  /** The folder that the copy was made from. Absent for a copy by Lux9 0.3.0. */
+  /** The folder that the copy was made from. Absent in a copy that Lux9 0.3.0 has stored. */
   readonly original?: string;
   /** Makes the entry run this copy from now on. Absent if it does already. */
   pin?(): Promise<void>;
@@ -39,7 +39,7 @@ interface Pin {
   readonly digest: string;
   /** Relative to the copy. */
   readonly main: string;
-  /** Absent in the pins of Lux9 0.3.0, which copied only one file of a program. */
+  /** Absent in the pins that Lux9 0.3.0 has stored, whose copies have only one file of a program. */
   readonly isWhole?: boolean;
 }
 

@@ -39,7 +39,7 @@ export class Backups {
           readBackup(`${this.host.folder}/links/${name}`),
         );
         if (file?.memory.head && !file.isRemoved) {
-          // 0.4.0 does not remember the folders, and drops that list. Its `deploy` and its rollback could remove a folder.
+          // A link that 0.4.0 has stored has no list of folders, and its folder may have left lux9.yaml by now.
           file.sources ??= sourceFolders([], await this.host.formerBackupFolders(file.volume));
         }
         if (this.#unread.delete(name) && file && !this.get(file)) this.enter(file);

@@ -46,21 +46,12 @@ export async function connect(
     );
   }
   if (!vaultsThere(mesh).includes(place.node)) throw new NineError("EHOSTUNREACH", `${name} is away`);
-  if (mesh.about(place.node)?.abilities?.includes("vault") === false) {
-    throw new NineError("EPROTO", `${name} runs a version without vaults: upgrade lux9 there`);
-  }
   const stream = await mesh.connect(
     place.node,
     "vault",
     AbortSignal.any([signal, AbortSignal.timeout(CONNECT_MS)]),
   );
   return new RemoteStore(stream, () => mesh.bytesPerSecondTo(place.node));
-}
-
-/** The lock for reading without keeping writers out. An older vault node has none. */
-export function peekMode(host: VaultsHost, place: VaultLocation): "peek" | "read" {
-  const isOlder = "node" in place && !host.mesh()?.about(place.node)?.abilities?.includes("claims");
-  return isOlder ? "read" : "peek";
 }
 
 /** The share by which this node has the local volume of that name. */

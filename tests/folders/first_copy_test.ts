@@ -6,7 +6,7 @@ import { foldersOf } from "../../services/jobs/folders/folder_files.ts";
 import { mustRun } from "../interop/command.ts";
 import { Lab } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { BUCKET_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
+import { PREVIOUS_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
 import { until } from "../support/slowness.ts";
 
 const PHOTOS = Array.from({ length: 200 }, (_, i) => `album/${i}.jpg`);
@@ -16,7 +16,7 @@ const SLOW_BYTES_PER_SECOND = 200_000;
 const ALBUM_SEC = 1_000_000_000;
 const WAIT_MS = 120_000;
 
-for (const release of [undefined, BUCKET_RELEASE]) {
+for (const release of [undefined, PREVIOUS_RELEASE]) {
   const missing = await networkMissing() ?? (release && await releaseMissing(release));
   Deno.test({
     name: `a first copy into a folder, from ${release ?? "this version"}${missing ? ` (${missing})` : ""}`,

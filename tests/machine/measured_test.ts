@@ -10,7 +10,7 @@ import { exists, PROGRAM_ROOT } from "../../os/mod.ts";
 import { mustRun, run } from "../interop/command.ts";
 import { startSwtpm, SWTPM_MISSING } from "../interop/swtpm.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { releaseMissing, unpackRelease, VAULT_RELEASE } from "../released/program.ts";
+import { PREVIOUS_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
 
 const LOG_FILE = `${PROGRAM_ROOT}/mesh/attestation/tpm/testdata/ovmf_event_log.bin`;
 const LOG = Deno.readFileSync(LOG_FILE);
@@ -26,7 +26,7 @@ interopTest("tpm2_eventlog finds the same events and PCRs", SWTPM_MISSING, async
   }
 });
 
-const missing = SWTPM_MISSING ?? await releaseMissing(VAULT_RELEASE) ?? await networkMissing();
+const missing = SWTPM_MISSING ?? await releaseMissing(PREVIOUS_RELEASE) ?? await networkMissing();
 
 interopTest("attest replays the log of a node", missing, async (t) => {
   await using lab = await Lab.start(["alpha"]);
@@ -48,7 +48,7 @@ interopTest("attest replays the log of a node", missing, async (t) => {
   await boot(LOG);
   for (const host of ["box", "old"]) await lab.network.add(host);
   const box = await lab.add("box", { yaml: `mesh: {tpm: ${folder}/tpm/tpm}\n` }, ["env", variable]);
-  const old = await lab.add("old", { launcher: await unpackRelease(VAULT_RELEASE, folder) });
+  const old = await lab.add("old", { launcher: await unpackRelease(PREVIOUS_RELEASE, folder) });
   await alpha.run("mesh", "init", "lab", "--name", "alpha");
   const line = (await alpha.run("invite", "--uses", "2")).trim();
   for (const node of [box, old]) await node.run("join", line, "--name", node.name);
@@ -63,7 +63,7 @@ interopTest("attest replays the log of a node", missing, async (t) => {
   });
 
   await t.step("the previous release verifies it, and is verified", async () => {
-    assert.match(await old.run("attest", "box", "--require", "tpm"), /pinned by alpha[^]*as they were then/);
+    assert.match(await old.run("attest", "box", "--require", "tpm"), /level TPM[^]*initramfs .* as pinned/);
     await alpha.run("attest", "old");
     await lab.drop(old);
   });

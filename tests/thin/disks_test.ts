@@ -10,7 +10,7 @@ import { guard } from "../interop/guard.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { GUEST_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
+import { PREVIOUS_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
 import { assertBytes } from "../support/assert_bytes.ts";
 import { until, within } from "../support/slowness.ts";
 import { addOnCard, LoopDisk, loopDisksMissing } from "./loop_disk.ts";
@@ -19,7 +19,7 @@ import { LAUNCHER } from "../../os/mod.ts";
 import * as fs from "node:fs";
 
 const MB = 1_000_000;
-const missing = await loopDisksMissing() ?? await networkMissing() ?? await releaseMissing(GUEST_RELEASE);
+const missing = await loopDisksMissing() ?? await networkMissing() ?? await releaseMissing(PREVIOUS_RELEASE);
 
 async function stateOf(node: LabNode): Promise<string> {
   await using tree = await node.tree();
@@ -41,7 +41,7 @@ interopTest("thin folders on real disks", missing, async (t) => {
   await using lab = await Lab.start([]);
   await using stack = new AsyncDisposableStack();
   const top = lab.network.folder;
-  const release = await unpackRelease(GUEST_RELEASE, top);
+  const release = await unpackRelease(PREVIOUS_RELEASE, top);
   const large = stack.use(await LoopDisk.make(`${top}/large`, 170));
   const { node: alpha, card: full } = await addOnCard(stack, lab, "alpha", 150, { launcher: release });
   const { node: beta, card } = await addOnCard(stack, lab, "beta", 40);

@@ -116,7 +116,7 @@ interopTest("a guest changes the files, but not their backup", await networkMiss
 });
 
 interopTest(
-  "an upgrade from 0.3.0 takes a vault back from a guest, and keeps the guest's claim",
+  "the owner takes back a vault whose key a guest has set under 0.3.0, and the guest keeps its claim",
   await networkMissing() ?? await releaseMissing(GUEST_RELEASE),
   async () => {
     await using lab = await Lab.start([]);
@@ -125,39 +125,23 @@ interopTest(
       await lab.network.add(name);
       await lab.add(name, { launcher });
     }
-    const [owner, attic, guest] = lab.nodes;
-    async function upgrade(node: LabNode): Promise<void> {
-      await node.stop();
-      node.launcher = LAUNCHER;
-      await node.start();
-      await lab.allMeet(WAIT_MS);
-    }
+    const [owner, , guest] = lab.nodes;
     const { key } = await sharePlans(lab);
     await guest.run("volume", "cache", "plans", "1MB");
     await guest.run("vault", "add", "plans", "attic", "--new-key");
     await owner.run("vault", "sync");
 
-    await upgrade(owner);
+    for (const node of lab.nodes) await node.stop();
+    for (const node of lab.nodes) {
+      node.launcher = LAUNCHER;
+      await node.start();
+    }
+    await lab.allMeet(WAIT_MS);
     const { err } = await owner.try("vault", "sync");
     assert.match(err, /The guest guest may have set its paper key.*vault add plans attic --key -/);
-    assert.match((await owner.try("status", "--check")).out, /unprotected/);
     await owner.run("vault", "add", "plans", "attic", "--key", key);
+    assert.doesNotMatch(await owner.run("vault", "ls"), /may have set/);
 
-    await upgrade(attic);
-    assert.doesNotMatch(await owner.run("vault", "ls"), /unprotected|may have set/);
-    assert.match((await guest.try("vault", "add", "plans", "attic", "--new-key")).err, /guest only read/);
-    await guest.stop();
-    await put(owner, "news", "through the vault");
-    await owner.run("vault", "sync");
-    await owner.stop();
-    await guest.start();
-    await until("the older guest reads the vault", async () => {
-      await guest.try("vault", "sync");
-      return (await guest.try("cat", "/vol/plans/news")).out === "through the vault";
-    }, WAIT_MS);
-    await owner.start();
-
-    await upgrade(guest);
     const large = Array.from({ length: 80_000 }, () => crypto.randomUUID()).join();
     await put(guest, "large", large);
     assert.ok((await backedUp(lab, key)).large === large);

@@ -18,7 +18,7 @@ interface Hashed {
 
 export interface ProgramHashes {
   readonly digest: string;
-  /** The same whichever mirror of npm brought the packages. Release 16372cea knows only `digest`. */
+  /** The same whichever mirror of npm brought the packages. */
   readonly portableDigest: string;
   readonly files: Hashed[];
   readonly changedSinceStart: number;

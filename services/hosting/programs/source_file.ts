@@ -24,7 +24,7 @@ export function programOf(home: string, { exec = [], grants }: WantedServer, sou
   };
 }
 
-/** Lux9 0.3.0 ran these programs in place. They still do, with the same measurement, until `add` or `swap` has copied them. */
+/** Entries that Lux9 0.3.0 has stored run these programs in place, with the same measurement, until `add` or `swap` has copied them. */
 export function canRunInPlace(home: string, entry: WantedServer, source: string): boolean {
   if (entry.exec === undefined) return false;
   const { read } = programOf(home, entry, source);

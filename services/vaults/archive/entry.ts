@@ -38,7 +38,7 @@ export interface RecordedRights extends FileRights {
 
 const Flag = { PLAIN: 1, HAS_TIME: 2 } as const;
 
-/** `isUnfinished` is stored as an attribute, which earlier releases can read. No file of a volume can have this one. */
+/** `isUnfinished` is stored as an attribute, so that it needs no new format. No file of a volume can have this one. */
 const UNFINISHED = "lux9.unfinished";
 
 const packer = new FixedPacker();

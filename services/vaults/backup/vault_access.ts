@@ -7,7 +7,7 @@ import { peekSignedHead } from "../peek_head.ts";
 import { runJob, type UpdateJob } from "../job/mod.ts";
 import { folderName, type VaultStore } from "../store/mod.ts";
 import type { BackupFile } from "../backup_file.ts";
-import { connect, membersOf, nameOf, peekMode, shareOf } from "../locations.ts";
+import { connect, membersOf, nameOf, shareOf } from "../locations.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 import type { VaultReaderOptions } from "./vault_reader.ts";
 import { explainAbsence } from "./vault_disk.ts";
@@ -124,7 +124,7 @@ export class VaultAccess {
     const vault = await connect(this.host, place, signal);
     try {
       if ("path" in place) await this.heads(vault);
-      await orAborted(vault.lock(folder, peekMode(this.host, place)), signal);
+      await orAborted(vault.lock(folder, "peek"), signal);
     } catch (thrown) {
       vault.close();
       throw thrown;

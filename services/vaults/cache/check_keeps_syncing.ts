@@ -5,7 +5,7 @@ import { NineError } from "../../../os/mod.ts";
 /** Another node's copy of a shared volume, by its last news. */
 export interface OtherCopy extends Holder {
   readonly node: string;
-  /** It has a bound and no vault. Only a node that is newer than 0.3.0 says so. */
+  /** It has a bound and no vault. */
   readonly needsWholeCopy: boolean;
 }
 

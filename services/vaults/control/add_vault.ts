@@ -38,7 +38,7 @@ export interface VaultPlan {
   readonly needsKey: boolean;
   /** The vault has nothing of the volume yet. */
   readonly isEmpty?: boolean;
-  /** The node knows backup folders. 0.3.0 would ignore the `source` of `add`. */
+  /** Always true. The commands of 0.6.0 back up no folder without it. */
   readonly takesSource?: boolean;
   /** For a new key: the volumes that keep their keys, and are missing from this node's list of vaults. */
   readonly others?: OtherVolumes;

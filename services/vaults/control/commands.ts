@@ -3,7 +3,7 @@ import { HEAD_SCHEMA } from "../head/mod.ts";
 import { FOLDER_ENTRY } from "../../folders/settings.ts";
 import { CHANGE } from "../guard/changes.ts";
 
-/** As typed, and as an absolute path in case it is a folder. A bucket has no path, so that an older node refuses it. */
+/** As typed, and as an absolute path in case it is a folder. A bucket has no path. */
 const VAULT = z.object({
   name: z.string(),
   path: z.string().startsWith("/").optional(),

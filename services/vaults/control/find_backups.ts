@@ -17,7 +17,7 @@ export interface FoundBackup {
   /** The machine that backs up a folder there. */
   readonly machine?: string;
   readonly isOfThisHostName: boolean;
-  /** That machine's exclusions. Backups of 0.4.0 do not record them. */
+  /** That machine's exclusions. A head that 0.4.0 has stored lacks them. */
   readonly exclusions?: BackupExclusions;
   /** A mesh stored it. */
   readonly isShared?: boolean;

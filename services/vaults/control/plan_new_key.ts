@@ -26,8 +26,6 @@ export async function checkMayReplaceKey(
   const access = vaults.backups.accessTo(file);
   const secrets = await access.secrets();
   const opened = await peekSignedHead(vaults.host, file, { secrets }, signal);
-  // An older vault node does not allow a look without its lock.
-  if (opened === undefined && "node" in file.place) return;
   const ownKeys = secrets.map((secret) => signingKey(secret).publicKey.toHex());
   if (opened && [...ownKeys, ...access.members()?.writers ?? []].includes(opened.by)) return;
   const add = `lux9 vault add ${shellWord(file.volume)} ${shellWord(access.backup.name)}`;

@@ -1,6 +1,6 @@
 import { orAborted } from "../../../lib/async/or_aborted.ts";
 import type { Command } from "./commands.ts";
-import { connect, peekMode, type VaultLocation } from "../locations.ts";
+import { connect, type VaultLocation } from "../locations.ts";
 import { HEADS, lockWhenFree } from "../store/mod.ts";
 import type { VaultsHost } from "../vaults_host.ts";
 
@@ -14,7 +14,7 @@ export async function readSealed(
   const store = await connect(host, place, signal);
   try {
     if (folder === undefined) return { names: await orAborted(store.folders(), signal) };
-    await orAborted(lockWhenFree(store, folder, isPeek ? peekMode(host, place) : "read", signal), signal);
+    await orAborted(lockWhenFree(store, folder, isPeek ? "peek" : "read", signal), signal);
     // A folder that was downloaded from a bucket finds its head only by this listing.
     const names = await orAborted(store.list(HEADS), signal);
     if (name === undefined) return { names };

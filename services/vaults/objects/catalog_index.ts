@@ -15,7 +15,7 @@ const ID_BYTES = 16;
 /** `name[16] key[32] bytes[4] number[4]` */
 const ENTRY_BYTES = 56;
 
-/** The column `length` has a chunk's plain length above this factor. So the tables are still those that 0.3.0 opens after a rollback. */
+/** The column `length` has a chunk's plain length above this factor. So stored indexes from before compression need no migration. */
 const PLAIN_STEP = 2 ** 32;
 
 /** `plainLength` is 0 unless the chunk is compressed. */

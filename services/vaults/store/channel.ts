@@ -13,7 +13,7 @@ export const REQUEST = z.discriminatedUnion("do", [
   z.object({ do: z.enum(["folders", "drop"]) }),
   z.object({ do: z.literal("lock"), name, mode: z.enum(LOCK_MODES) }),
   z.object({ do: z.enum(["heads", "get", "put", "remove"]), name }),
-  // With `withSizes`, each name of the reply is NAME:BYTES. Nodes up to 0.5.0 ignore it.
+  // With `withSizes`, each name of the reply is NAME:BYTES.
   z.object({ do: z.literal("list"), name, withSizes: z.boolean().optional() }),
 ]);
 export type Request = z.infer<typeof REQUEST>;

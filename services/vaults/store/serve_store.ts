@@ -24,7 +24,7 @@ export async function serveStore(
       if (use === "read") return;
       throw new NineError(
         "EACCES",
-        "The vault lets a guest only read, and members store the guest's changes. Upgrade lux9 on this node, which then no longer tries to write",
+        "The vault lets a guest only read, and members store the guest's changes: run this on a member",
       );
     }
     throw new NineError(
@@ -41,8 +41,7 @@ export async function serveStore(
         check(request.name, "read");
         return names(await store.heads(request.name));
       case "lock": {
-        // A guest with 0.3.0 asks to write for every exchange, and must still get the changes of the others.
-        const mode = request.mode === "write" && accessTo(request.name) === "guest" ? "read" : request.mode;
+        const { mode } = request;
         check(request.name, mode === "read" || mode === "peek" ? "read" : "write");
         await store.lock(request.name, mode);
         locked = request.name;

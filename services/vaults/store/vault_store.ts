@@ -28,7 +28,7 @@ export interface VaultStore {
   close(): void;
 }
 
-/** Objects by name. A size is undefined if the store does not tell it, as on a vault node up to 0.5.0. */
+/** Objects by name. A size is undefined if the store does not tell it. */
 export type ObjectSizes = Map<string, number | undefined>;
 
 /** `peek` reads without keeping writers out, so heads may change and objects may go. */

@@ -9,7 +9,7 @@ const SALT_DIFFERENCE_MIN = 2n ** 32n;
  * Keeps an index valid when its directory in the tree is the same, but all ids have changed.
  *
  * An id is a qid.path: the volume's inode number, XORed with a salt that depends on the home and on the volume's place in the
- * tree. In an index of 0.2.0 it also depends on a device number, which the reboot after an upgrade may change. Without its bases,
+ * tree. In an index that 0.2.0 has stored it also depends on a device number, which the reboot after an upgrade may change. Without its bases,
  * the folder would take offline edits for conflicts, and would bring deleted files back.
  */
 export async function followRenumbering(index: BaseIndex, tree: TreeCalls, root: TreeRoot): Promise<void> {

@@ -11,7 +11,7 @@ const WAL_PAGE_SIZE_AT = 8;
 const FRAME_HEADER_BYTES = 24;
 const PAGE_SIZES = [512, 1024, 2048, 4096, 8192, 16384, 32768, 65536];
 
-/** Whether the tree's database was replaced without its journal, as by `lux9 put` or by a node of an earlier release. */
+/** Whether the tree's database was replaced without its journal, as by `lux9 put`. */
 export async function isLeftBehind(
   pass: Pass,
   database: DatabaseFile,
