@@ -1,7 +1,8 @@
 /** The steps on a host, each a script in its ssh session. They need sh, head, tar and gzip there. */
 import { z } from "zod";
 import { pollUntil, retry } from "../../lib/async/poll.ts";
-import { compareVersions, PREVIOUS_VERSION, VERSION_TEXT } from "../../node/releases/manifest/mod.ts";
+import { isTooOld } from "../../lib/previous_release.ts";
+import { compareVersions, VERSION_TEXT } from "../../node/releases/manifest/mod.ts";
 import type { HomeFiles } from "../init/repeated_config.ts";
 import type { Architecture } from "../machine/architectures.ts";
 import { VERSION } from "../version.ts";
@@ -72,7 +73,7 @@ export async function probe(host: SshSession): Promise<Probed> {
   return {
     arch,
     isInstalled: facts.includes("installed"),
-    outdatedVersion: version && compareVersions(version, PREVIOUS_VERSION) < 0 ? version : undefined,
+    outdatedVersion: version && isTooOld(version) ? version : undefined,
     isHomeLockedElsewhere: facts.includes("locked"),
     isHomeOnNetwork: facts.some((fact) => NETWORK_FILE_SYSTEMS.includes(fact)),
   };

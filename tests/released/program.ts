@@ -6,8 +6,6 @@ import type { LaunchCommand } from "../../node/releases/versions/launch_command.
 import { mustRun, run, which } from "../interop/command.ts";
 import { cacheFolder, madeOnce } from "../interop/guest/cache.ts";
 
-/** The first release with a mesh. */
-export const MESH_RELEASE = "c273337";
 /** The first release with libp2p, plain folders and vaults. */
 export const VAULT_RELEASE = "16372cea";
 /** Version 0.2.0, the first release with buckets and cache limits. */
