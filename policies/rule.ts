@@ -52,6 +52,8 @@ export interface Rule {
   readonly place: string;
   /** The rule is in `/agreed/policies`, and so concerns other nodes only. */
   readonly isAgreed: boolean;
+  /** The names that its file marks as coming later, so that they need not be known yet. */
+  readonly later?: readonly string[];
 }
 
 /** The roles of the mesh's members, by the node's name. */

@@ -19,21 +19,21 @@ export function define(command: Command): void {
 A policy is a YAML file in /policies. Deny wins, and the owner always passes:
 
   rules:
-    - { deny: read, who: guest, path: /data/private, reason: not for guests }
+    - { deny: read, who: none, path: /data/private, reason: not for guests }
   expect:
-    - { who: guest, may: read, path: /data/private/plan, is: deny }
+    - { who: none, may: read, path: /data/private/plan, is: deny }
 
 Examples:
   lux9 policy test team.yaml
   lux9 policy diff team.yaml
   lux9 put team.yaml /policies/
-  lux9 policy explain guest read /data/private/plan`);
+  lux9 policy explain none read /data/private/plan`);
   const add = (name: string, summary: string, examples: readonly string[]) =>
     withConnectOptions(subcommand(command, name, summary))
       .option("--json", "as JSON")
       .details(`\nExamples:${examples.map((words) => `\n  lux9 policy ${name} ${words}`).join("")}`);
 
-  add("explain", "show which rule decides a request", ["guest read /data/plan", "node:beta sync /data"])
+  add("explain", "show which rule decides a request", ["none read /data/plan", "node:beta sync /data"])
     .argument("<who>", "a user, group:NAME, node:NAME or role:NAME")
     .argument("<action>", "walk, read, write, create, remove, setattr, bind, compute, sync, attach or borrow")
     .argument("<path>", "a path in the node's tree or inside a mount; it need not exist")

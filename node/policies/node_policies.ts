@@ -17,9 +17,13 @@ type PolicyTexts = ReadonlyMap<string, string | Uint8Array>;
 /** The facts about the mesh that rules need. */
 export interface MeshFacts {
   readonly roles: Roles;
-  /** The shared volumes, by their names on this node. */
-  readonly shared: readonly string[];
+  /** The names that present and former members have or had. */
+  readonly names: ReadonlySet<string>;
+  /** The shared volumes by their names on this node, each with the other members that may have a replica. */
+  readonly shared: ReadonlyMap<string, ReadonlyMap<string, "read" | "write">>;
 }
+
+export const NO_MESH: MeshFacts = { roles: new Map(), names: new Set(), shared: new Map() };
 
 /** The rules that are in force on a node: those of `/policies`, and the final ones of `/agreed/policies`. */
 export class NodePolicies {
@@ -31,13 +35,15 @@ export class NodePolicies {
   readonly refused = new Subscribers<[user: string, path: string, reason: string]>();
   /** A written name stands for another member than before, so `inForce` gives another result. */
   readonly holdersChanged = new Subscribers();
+  /** Throws if a text for `/agreed/policies` has a denial that would protect nothing. The service of `/policies` sets it. */
+  checkAgreed: (name: string, text: Uint8Array) => Promise<void> = () => Promise.resolve();
   #holders: RightHolders = new Map();
   #renamed: RightHolders = new Map();
   #configs = new WeakMap<Config, Config>();
   #local: PolicyFiles = new Map();
   #agreed: PolicyFiles = new Map();
   #granted: readonly Rule[] = [];
-  #mesh: MeshFacts = { roles: new Map(), shared: [] };
+  #mesh: MeshFacts = NO_MESH;
   #policy: Policy;
   readonly #lingering = new LingeringDenials(() => {
     this.renew();
@@ -124,9 +130,10 @@ export class NodePolicies {
     });
   }
 
-  setMesh({ roles, shared }: MeshFacts): void {
+  setMesh(facts: MeshFacts): void {
+    const { roles } = facts;
     const before = this.#mesh.roles;
-    this.#mesh = { roles: new Map(roles), shared };
+    this.#mesh = { ...facts, roles: new Map(roles) };
     if (roles.size !== before.size || [...roles].some(([node, role]) => before.get(node) !== role)) {
       this.renew();
     }

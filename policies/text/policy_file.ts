@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { checkedYaml } from "../../lib/yaml/mod.ts";
+import { checkedYaml, yamlText } from "../../lib/yaml/mod.ts";
 import { NineError } from "../../os/mod.ts";
 import { type Action, ACTIONS, type Rule, splitPath } from "../mod.ts";
 
@@ -106,6 +106,7 @@ export function parsePolicy(
   const schemas = !isAgreed ? LOCAL : knowsBorrow ? AGREED : FIRST_AGREED;
   const { value, place } = checkedYaml(schemas.file, text, file, POLICY_BYTES_MAX);
   const { rules = [] } = value;
+  const later = laterNames(text);
   return {
     rules: rules.map(({ allow, deny, audit, who, except = [], path, reason }, i) => ({
       effect: allow ? "allow" : deny ? "deny" : "audit",
@@ -117,10 +118,19 @@ export function parsePolicy(
       paths: path,
       reason,
       isAgreed,
+      ...later.length > 0 && { later },
       place: place(["rules", i]),
     })),
     expectations: value.expect.map((one, i) => ({ ...one, place: place(["expect", i]) })),
   };
+}
+
+/** The names in comments such as `# later: node:pi, alice`. A node of 0.6.0 would refuse a file with a new key. */
+function laterNames(text: string | Uint8Array): string[] {
+  const source = typeof text === "string" ? text : yamlText(text);
+  return [...source.matchAll(/(?<!\S)#[ \t]*later:(.*)/gi)].flatMap(([, names]) =>
+    names.match(/[^\s,"'[\]]+/g) ?? []
+  );
 }
 
 /** The length of a policy's list of rules. `parsePolicy` says what is wrong with an invalid text. */

@@ -79,6 +79,7 @@ export const agreed = declareService({
         onError,
         onPolicies: (files) => inForce.update(files),
         lastPolicy: (name) => inForce.accepted.last(name),
+        checkPolicy: (name, text) => policies.checkAgreed(name, text),
         policyReports: reports,
         onChanged: (events) => void namespace.changed(events, call).catch(onError),
       });

@@ -1,3 +1,4 @@
+import { NO_MESH } from "../../node/policies/node_policies.ts";
 import {
   errnoName,
   errnoOf,
@@ -408,7 +409,7 @@ export class NodeMesh {
     this.#unmount();
     MeshFolder.of(this.#node.home).remove();
     await this.#parts.agreed.enter(undefined);
-    this.#node.policies.setMesh({ roles: new Map(), shared: [] });
+    this.#node.policies.setMesh(NO_MESH);
   }
 
   #reportError(about: string, thrown: unknown): void {

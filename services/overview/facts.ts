@@ -7,6 +7,8 @@ import type { Line } from "./line.ts";
 
 /** A node's reports. */
 export interface Facts {
+  /** The deny rules in force that protect nothing, each as `FILE:LINE:COLUMN: correction`. */
+  readonly deadDenials?: readonly string[];
   readonly volumes?: readonly string[];
   /** The volumes of the home that are not mounted, and the served folders of the machine. */
   readonly unmounted?: readonly string[];

@@ -24,6 +24,7 @@ interface Host {
   places(): Pick<Facts, "volumes" | "unmounted" | "served">;
   servers(): Config["servers"];
   vaults(isPassive?: boolean): Promise<Facts["vaults"]>;
+  deadDenials(): Promise<string[]>;
   passiveMesh(): Promise<Facts["mesh"]>;
   passiveAdvice(): Promise<Pick<Facts, "health" | "advice">>;
 }
@@ -49,6 +50,7 @@ export class NodeOverview {
         status: await read("/status.json"),
         advice: await read("/advice.json"),
         links: await markMissing(tree, new ShareLinks(httpFolder(host.home)).list()),
+        deadDenials: await host.deadDenials(),
         succeeded: this.#succeeded,
         failures,
       });
@@ -91,6 +93,7 @@ export class NodeOverview {
         vaults: await read("/vaults.json", () => host.vaults(true)),
         ...await read("/health.json", host.passiveAdvice),
         status: await read("/status.json"),
+        deadDenials: await host.deadDenials(),
         failures,
       };
     });

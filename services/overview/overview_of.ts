@@ -63,6 +63,7 @@ export function overviewOf(facts: Facts, now: Date = new Date()): Overview {
     ...shareLines(facts),
     ...mesh ? membershipLines(mesh) : [],
     ...findingLines(facts, backups),
+    ...deadDenialLines(facts),
     ...facts.failures,
   ];
   const lines = withoutConsequences(all, facts);
@@ -115,6 +116,20 @@ function verdictOf(
   return `${all} and backed up${asOf}${
     items.some(({ except }) => except) ? ", except for local folders" : ""
   }`;
+}
+
+/** One line for each policy file, since a single change of the mesh can affect thousands of rules. */
+function deadDenialLines({ deadDenials = [] }: Facts): Line[] {
+  const byFile = Map.groupBy(deadDenials, (text) => text.replace(/:\d+:\d+: .*/s, ""));
+  return [...byFile].map(([file, [first, ...others]]) => ({
+    kind: "check",
+    name: file,
+    level: "attention",
+    text: `has a deny rule that protects nothing${
+      others.length > 0 ? `, and ${others.length} more` : ""
+    }: ${first}`,
+    command: "lux9 policy test",
+  }));
 }
 
 function findingLines({ volumes = [], health, advice }: Facts, backups: readonly Line[]): Line[] {

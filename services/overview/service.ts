@@ -6,6 +6,7 @@ import { requireUnscopedOwner } from "../../node/users/mod.ts";
 import { mesh } from "../mesh/service.ts";
 import { vaults } from "../vaults/service.ts";
 import { volumes } from "../volumes/service.ts";
+import { policyFiles } from "../policies/service.ts";
 import { advice } from "../advice/service.ts";
 
 const load = (): Promise<typeof import("./node_overview.ts")> =>
@@ -15,7 +16,7 @@ const loadRoutes = (): Promise<typeof import("./routes.ts")> => import(import.me
 /** `/overview.json`: the verdict of `lux9 status` and of the page, and `/metrics`. Nothing is loaded or measured until one is read. */
 export const overview = declareService({
   name: "overview",
-  needs: { volumes, mesh, vaults, advice },
+  needs: { volumes, mesh, vaults, advice, policyFiles },
   paths: {
     metrics: { kind: "control", givesWay: true },
     "overview.json": { kind: "control" },
@@ -23,7 +24,7 @@ export const overview = declareService({
     "routes.json": { kind: "control" },
   },
   streams: { routes: /^$/ },
-  start(node, { volumes: { volumes }, mesh, vaults, advice }) {
+  start(node, { volumes: { volumes }, mesh, vaults, advice, policyFiles }) {
     const loaded = new AtFirstUse(async () =>
       new (await load()).NodeOverview({
         home: node.home,
@@ -32,6 +33,7 @@ export const overview = declareService({
         vaults: vaults.report,
         passiveMesh: mesh.passiveStatus,
         passiveAdvice: advice.passive,
+        deadDenials: policyFiles.deadDenials,
         isInMesh: () => mesh.running !== undefined,
         servers: () => node.config.servers,
         places: () => ({

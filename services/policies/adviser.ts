@@ -3,7 +3,7 @@ import {
   Errno,
   errnoOf,
   type FileServer,
-  NOBODY,
+  NineError,
   NONUNAME,
   pathOf,
   serverSide,
@@ -12,7 +12,7 @@ import {
   ANY_NAME,
   type Decision,
   EVERYONE,
-  Policy,
+  type Policy,
   type Rule,
   splitPath,
   stemOf,
@@ -34,7 +34,8 @@ import {
 } from "../../policies/text/mod.ts";
 import { recipeName } from "../../servers/computed/mod.ts";
 import type { Exports } from "../../mesh/remote_trees/exports/mod.ts";
-import { linkedPaths, resolveLinks } from "./links.ts";
+import { resolveLinks } from "./links.ts";
+import { beyondRules, RuleFaults, startsWith, unknownName } from "./rule_faults.ts";
 import type { PolicyFiles } from "../../node/policies/node_policies.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
 import { syncLosses, type VaultsHook } from "./sync_losses.ts";
@@ -44,7 +45,7 @@ export interface Draft {
   readonly name: string;
   /** Its name in messages. */
   readonly label: string;
-  readonly text: string;
+  readonly text: string | Uint8Array;
   readonly isAgreed: boolean;
 }
 
@@ -64,6 +65,8 @@ export interface Report {
 
 /** How long a server is given to say whether the paths of rules exist, ms. */
 const LOOK_MS = 1000;
+/** Likewise for the links on those paths. A denial passes if they cannot be examined, so it has more time. */
+const LINKS_MS = 5000;
 const CLOSED: Decision = {
   effect: "deny",
   rule: 'no export includes control files, imports, or a server without "openTo: [peers]" in lux9.yaml',
@@ -90,7 +93,7 @@ export class Adviser {
     const isClosed = subject.exports && request.may !== "sync" && decision.effect === "allow" &&
       await this.#isClosed(names);
     const { effect, rule, isWritten } = isClosed ? CLOSED : decision;
-    const notes = [this.#unknown(request.who) ?? []].flat();
+    const notes = [unknownName(this.node, request.who) ?? []].flat();
     if (request.path !== asked.path) {
       notes.push(`a symbolic link is on the way, so the rules of ${request.path} decide`);
     }
@@ -99,7 +102,7 @@ export class Adviser {
     }
     if (volume) {
       const sync = decide(policy, { ...request, may: "sync", path: volume.path }, this.#surroundings);
-      notes.push(`${beyondRules(volume)}; for ${request.who} that is ${sync.effect}`);
+      notes.push(`${beyondRules(volume.name, volume.path)}; for ${request.who} that is ${sync.effect}`);
     }
     const aliases = this.#surroundings.aliases(names).slice(1).filter((one) => !one.includes(ANY_NAME));
     return { effect, rule, aliases: aliases.map(pathOf).sort(), notes };
@@ -116,11 +119,12 @@ export class Adviser {
       followed.push(await this.#followed(one, policy, signal));
     }
     const failures = failedExpectations(policy, followed, this.#surroundings);
+    const { fatal } = await this.#faults(files.flatMap(({ rules }) => rules), policy);
     return {
       files: files.length,
       rules: policy.rules.length,
       expectations: expectations.length,
-      failures: [...failures.values(), ...[...agreed.values()].flatMap(agreedFailures)],
+      failures: [...failures.values(), ...[...agreed.values()].flatMap(agreedFailures), ...fatal],
       warnings: await this.warnings(policy.rules, policy),
     };
   }
@@ -156,6 +160,22 @@ export class Adviser {
     );
   }
 
+  /** Throws EINVAL, with the corrections, if the draft has a denial that would protect nothing. */
+  async refuseDeadDenials(draft: Draft): Promise<void> {
+    const dead = await this.deadDenials(draft);
+    if (dead.length > 0) throw new NineError("EINVAL", dead.join("\n"));
+  }
+
+  /** The denials that would protect nothing in the draft, or in all files that are in force. Each line begins with the rule's place. */
+  async deadDenials(draft?: Draft): Promise<string[]> {
+    const { local, agreed, policy } = this.#with(draft ? [draft] : []);
+    const files = draft
+      ? [(draft.isAgreed ? agreed : local).get(draft.name)!]
+      : [...local.values(), ...agreed.values()];
+    const denials = files.flatMap(({ rules }) => rules).filter(({ effect }) => effect === "deny");
+    return (await this.#faults(denials, policy)).fatal;
+  }
+
   /** Why rules may not do what their author meant. The contents that they cut off come first; other lines begin with the rule's place. */
   async warnings(rules: readonly Rule[], policy: Policy): Promise<string[]> {
     const deniesSync = rules.some(({ effect, actions }) => effect === "deny" && actions.includes("sync"));
@@ -163,20 +183,30 @@ export class Adviser {
     const slice = new Slice();
     const signal = AbortSignal.timeout(LOOK_MS);
     for (const rule of rules) {
-      const found = [
-        ...warningsOf(rule, policy, this.#surroundings),
-        ...[...rule.who, ...rule.except].map((who) => this.#unknown(who)),
-      ];
-      for (const glob of rule.paths) {
-        const linked = await orAborted(this.#throughLink(rule, glob, policy, signal), signal).catch(() =>
-          undefined
-        );
-        found.push(this.#beyond(rule, glob), linked ?? await this.#missing(glob, signal));
-      }
+      const found: (string | undefined)[] = [...warningsOf(rule, policy, this.#surroundings)];
+      for (const glob of rule.paths) found.push(await this.#missing(glob, signal));
       for (const text of found) if (text !== undefined) warnings.add(`${rule.place}: ${text}`);
       await slice.yieldIfDue();
     }
-    return [...warnings];
+    const { harmless } = await this.#faults(rules, policy);
+    return [...warnings, ...harmless];
+  }
+
+  async #faults(rules: readonly Rule[], policy: Policy): Promise<{ fatal: string[]; harmless: string[] }> {
+    const signal = AbortSignal.timeout(LINKS_MS);
+    const faults = new RuleFaults(this.node, policy, this.#tree(signal), signal);
+    const fatal = new Set<string>();
+    const harmless = new Set<string>();
+    const slice = new Slice();
+    // The policy's form of a rule has the present names of renamed nodes.
+    const places = new Set(rules.map(({ place }) => place));
+    for (const rule of policy.rules.filter(({ place }) => places.has(place))) {
+      for (const { text, isFatal } of await faults.of(rule)) {
+        (isFatal ? fatal : harmless).add(`${rule.place}: ${text}`);
+      }
+      await slice.yieldIfDue();
+    }
+    return { fatal: [...fatal], harmless: [...harmless] };
   }
 
   #tree(signal: AbortSignal): CopySide {
@@ -206,20 +236,6 @@ export class Adviser {
     return closed ?? { ...request, path: resolved.path };
   }
 
-  async #throughLink(
-    rule: Rule,
-    glob: string,
-    policy: Policy,
-    signal: AbortSignal,
-  ): Promise<string | undefined> {
-    for await (const { links, path } of linkedPaths(this.#tree(signal), glob, signal)) {
-      if (policy.at(this.#surroundings.aliases(splitPath(path))).rules.includes(rule)) continue;
-      return `${
-        links[0]
-      } is a symbolic link, and rules do not follow links: to cover the files behind it, add the path ${path}`;
-    }
-  }
-
   #failures(local: PolicyFiles, policy: Policy): Map<object, string> {
     return failedExpectations(
       policy,
@@ -246,23 +262,6 @@ export class Adviser {
     return users.identify("trust", who, NONUNAME);
   }
 
-  #unknown(who: string): string | undefined {
-    const { users: { principals }, policies, config } = this.node;
-    if (who === EVERYONE || /^(none$|nobody$|role:|node:\*)/.test(who)) return undefined;
-    const name = who.replace(/^(node|group):/, "");
-    if (who.startsWith("node:")) {
-      return policies.mesh.roles.has(name) ? undefined : `the mesh has no node ${name}`;
-    }
-    if (who.startsWith("group:")) {
-      const isKnown = principals.gid(name) !== NOBODY ||
-        Object.values(config.users).some(({ groups }) => groups.includes(name));
-      return isKnown ? undefined : `neither the machine nor lux9.yaml has a group ${name}`;
-    }
-    if (principals.uid(who) === NOBODY) return `neither the machine nor lux9.yaml has a user ${who}`;
-    const known = principals.user(principals.uid(who));
-    return known === who ? undefined : `${who} goes by the name ${known} here: write that`;
-  }
-
   async #missing(glob: string, signal: AbortSignal): Promise<string | undefined> {
     const { namespace, call } = this.node;
     const isMissing = (path: string) =>
@@ -271,40 +270,18 @@ export class Adviser {
         (thrown) => errnoOf(thrown) === Errno.ENOENT,
       );
     const stem = pathOf(stemOf(glob));
+    const resolving = resolveLinks(this.#tree(signal), stem, true);
+    // A path through a link has a message of its own.
+    if ((await orAborted(resolving, signal).catch(() => undefined))?.links.length) return undefined;
     return await isMissing(stem) && await isMissing(recipeName(stem) ?? stem)
       ? `${glob} matches nothing yet`
       : undefined;
   }
 
-  /** A deny that a member gets round by its own copy. */
-  #beyond({ effect, who, actions }: Rule, glob: string): string | undefined {
-    if (effect !== "deny" || !who.some((one) => one === EVERYONE || /^(node|role):/.test(one))) {
-      return undefined;
-    }
-    const { policies } = this.node;
-    const alone = new Policy([{
-      effect,
-      who,
-      actions,
-      paths: [glob],
-      except: [],
-      place: "",
-      isAgreed: false,
-    }]);
-    const stems = this.#surroundings.aliases(stemOf(glob));
-    for (const name of policies.mesh.shared) {
-      const roots = policies.volumePaths(name);
-      const position = alone.at(roots);
-      if (position.rules.length > 0 && actions.includes("sync")) continue;
-      const isInside = stems.some((stem) => roots.some((root) => startsWith(stem, root)));
-      if (isInside || position.branches.length > 0) return beyondRules({ name, path: pathOf(roots[0]) });
-    }
-  }
-
   #sharedVolumeAt(names: readonly string[]): SharedVolume | undefined {
     const { policies } = this.node;
     const paths = this.#surroundings.aliases(names);
-    for (const name of policies.mesh.shared) {
+    for (const name of policies.mesh.shared.keys()) {
       const root = policies.volumePaths(name).find((root) => paths.some((path) => startsWith(path, root)));
       if (root) return { name, path: pathOf(root) };
     }
@@ -316,12 +293,4 @@ type Request = ReturnType<typeof parseRequest>;
 interface SharedVolume {
   readonly name: string;
   readonly path: string;
-}
-
-function beyondRules({ name, path }: SharedVolume): string {
-  return `the volume ${name} is shared, and rules on paths do not reach a member's own replica: sync on ${path} decides, for the whole volume`;
-}
-
-function startsWith(path: readonly string[], top: readonly string[]): boolean {
-  return top.every((name, i) => name === path[i]);
 }

@@ -28,11 +28,12 @@ export const policyFiles = declareService({
       log.error({ user: owned.uid, request: "policy", path, code: "warning", reason });
 
     const vaults: VaultsHook = {};
+    const adviser = async () => new (await loadPolicies()).Adviser(node, exports, vaults);
     let loaded: Promise<Server> | undefined;
     const load = () =>
-      loaded ??= loadPolicies().then(async ({ Adviser, policyFolder, StoredPolicies }) => {
+      loaded ??= loadPolicies().then(async ({ policyFolder, StoredPolicies }) => {
         const reports = new PolicyReports(owned.uid, refused.texts, warn);
-        const stored = new StoredPolicies(folder, policies, new Adviser(node, exports, vaults), reports);
+        const stored = new StoredPolicies(folder, policies, await adviser(), reports);
         await stored.load();
         return policyFolder(stored, node);
       });
@@ -41,15 +42,24 @@ export const policyFiles = declareService({
       log.error({ user, request: "sync", path, code: "EACCES", reason })
     );
     policies.written.subscribe(async (rules) => {
-      const { Adviser } = await loadPolicies();
-      const warnings = await new Adviser(node, exports, vaults).warnings(rules, policies.policy);
+      const warnings = await (await adviser()).warnings(rules, policies.policy);
       const more = warnings.splice(WARNINGS_MAX).length;
       if (more > 0) warnings.push(`${more} more: lux9 policy test lists them`);
       for (const warning of warnings) warn(rules[0].place.replace(/:\d+:\d+$/, ""), warning);
     });
 
+    policies.checkAgreed = async (name, text) =>
+      (await adviser()).refuseDeadDenials({ name, label: `/agreed/policies/${name}`, text, isAgreed: true });
+
     if (isPresent(folder)) await load();
     await mountOnDemand(node, "policies", 0o700, load);
-    return { vaults };
+    return {
+      vaults,
+      /** The denials in force that protect nothing, each with its place and correction. */
+      async deadDenials(): Promise<string[]> {
+        const hasDenials = policies.policy.rules.some(({ effect }) => effect === "deny");
+        return hasDenials ? await (await adviser()).deadDenials() : [];
+      },
+    };
   },
 });

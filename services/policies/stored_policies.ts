@@ -15,7 +15,7 @@ import type { Adviser } from "./adviser.ts";
 import type { PolicyReports } from "../../node/policies/policy_reports.ts";
 
 const RULES_MAX = 10_000;
-/** Release 0.5 moved a removed policy to this subfolder while its replacement was written, and may have stopped meanwhile. */
+/** A home that 0.5.0 stored may have a removed policy in this subfolder, whose replacement was being written. */
 const REPLACED = "replaced";
 
 /** The local policy files in the home. A change is checked, then stored, then put in force. One change at a time. */
@@ -70,7 +70,7 @@ export class StoredPolicies {
       if (isBlank(text)) throw blankRefusal(path, last !== undefined);
       file = parsed(name, text);
     } catch (thrown) {
-      // Release 0.5 could store an empty policy, and started with it.
+      // A home that 0.5.0 stored may have an empty policy.
       const inForce = last ?? (text && isBlank(text) ? text : undefined);
       if (!inForce) throw thrown;
       await this.reports.stand(path, thrown);
@@ -92,7 +92,7 @@ export class StoredPolicies {
     return headerRefusal(`/policies/${name}`, text, this.#accepted.last(name));
   }
 
-  /** Writes a file, which was called `from` if it is renamed. EINVAL for a blank or bad text, or a broken expectation. */
+  /** Writes a file, which was called `from` if it is renamed. EINVAL for a blank or bad text, a broken expectation or a dead denial. */
   async write(name: string, text: Uint8Array, from?: string): Promise<void> {
     if (isBlank(text)) throw blankRefusal(`/policies/${name}`, this.hasPolicy(name));
     const refusal = this.headerRefusal(name, text);
@@ -101,6 +101,7 @@ export class StoredPolicies {
     const files = new Map(this.policies.local);
     if (from !== undefined) files.delete(from);
     this.#check(files.set(name, file));
+    await this.adviser.refuseDeadDenials({ name, label: `/policies/${name}`, text, isAgreed: false });
     await this.#store(name, text);
     if (from !== undefined) {
       await this.#delete(from);

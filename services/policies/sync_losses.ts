@@ -15,7 +15,7 @@ export async function syncLosses(
   vaults: VaultsHook,
 ): Promise<string[]> {
   const losses: string[] = [];
-  for (const volume of policies.mesh.shared) {
+  for (const volume of policies.mesh.shared.keys()) {
     const paths = policies.volumePaths(volume);
     const denied = [...policies.mesh.roles.keys()].filter((node) => {
       const peer: Subject = { name: `node:${node}`, standing: "claimed", exports: [] };

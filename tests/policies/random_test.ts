@@ -62,7 +62,7 @@ Deno.test(`1,000 rules hold as the reference says, through every way in which a 
   // What is changed from here on has a later second.
   await nextSecond();
   await node.rule(...rules);
-  node.policies.setMesh({ roles: ROLES, shared: [] });
+  node.policies.setMesh({ roles: ROLES, names: new Set(ROLES.keys()), shared: new Map() });
   const trees = new Map<string, Tree>();
   for (const user of Object.keys(NAMES)) trees.set(user, await node.as(user));
 

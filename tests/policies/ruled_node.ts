@@ -42,6 +42,7 @@ export async function ruledNode(
     await buildTree({ home, users, config }),
     (tree) => tree.close(),
   );
+  tree.policies.setMesh(meshOf({ beta: "member" }));
   const peer = new Exports(config.export!).user("beta");
   const { address } = stack.use(
     await served(
@@ -62,6 +63,15 @@ export async function ruledNode(
     rule: (...rules) => owner.writeFile("/policies/p.yaml", JSON.stringify({ rules })),
     text: async (path) => new TextDecoder().decode(await owner.readFile(path)),
     [Symbol.asyncDispose]: () => kept.disposeAsync(),
+  };
+}
+
+/** The facts of a mesh: the members' roles, and for each shared volume the members' access. */
+export function meshOf(roles, shared = {}, formerNames = []) {
+  return {
+    roles: new Map(Object.entries(roles)),
+    names: new Set([...Object.keys(roles), ...formerNames]),
+    shared: new Map(Object.entries(shared).map(([name, access]) => [name, new Map(Object.entries(access))])),
   };
 }
 

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { O } from "../../9p/mod.ts";
 import { withdrawPolicy } from "../../cli/files/withdraw_policy.ts";
-import { fill, outcome, ruledNode, tempFolder } from "./ruled_node.ts";
+import { fill, meshOf, outcome, ruledNode, tempFolder } from "./ruled_node.ts";
 
 const is = async (expected: string, request: Promise<unknown>) =>
   assert.equal(await outcome(request), expected);
 const SECRET = { deny: "read", who: "eve", path: "/data/a/secret", reason: "not for eve" };
 
-Deno.test("policies: a rule whose path passes through a symlink is warned of, and explained as it works", async () => {
+Deno.test("policies: a rule whose path passes through a symlink is refused, unless it covers the target too", async () => {
   await using node = await ruledNode();
   await fill(node.owner, "/data/v2/", "/data/v2/private/", "/data/v2/private/key");
   await node.owner.symlink("v2", "/data/current");
@@ -19,24 +19,22 @@ Deno.test("policies: a rule whose path passes through a symlink is warned of, an
   }
   const eve = await node.as("eve");
   for (
-    const [path, effect, warned] of [
-      ["/data/current/private", "permissions", "/data/v2/private"],
-      ["/*/cur*/private/*", "permissions", "/data/v2/private/*"],
-      ["/data/current", "deny", "/data/v2"],
-      ["/data/*/private", "deny", undefined],
-      [["/data/current/private", "/data/v2/private"], "deny", undefined],
+    const [path, corrected] of [
+      ["/data/current/private", "/data/v2/private"],
+      ["/*/cur*/private/*", "/data/v2/private/*"],
+      ["/data/current", "/data/v2"],
+      ["/data/*/private", undefined],
+      [["/data/current/private", "/data/v2/private"], undefined],
     ] as const
   ) {
     const rules = [{ deny: "read", who: "eve", path }];
-    await node.rule(...rules);
-    await is(effect === "deny" ? "EACCES" : "ok", eve.readFile(key.path));
-    assert.equal((await ask({ explain: key })).effect, effect);
-    const text = JSON.stringify({ rules, expect: [{ ...key, is: "deny" }] });
-    const { warnings, failures } = await ask({
-      test: [{ name: "p.yaml", label: "p", text, isAgreed: false }],
-    });
-    assert.equal(/add the path (\S+)/.exec(warnings.join("\n"))?.[1], warned);
-    assert.equal(failures.length, effect === "deny" ? 0 : 1);
+    const text = JSON.stringify({ rules });
+    const { failures } = await ask({ test: [{ name: "p.yaml", label: "p", text, isAgreed: false }] });
+    assert.equal(/add the path (\S+)/.exec(failures.join("\n"))?.[1], corrected);
+    await is(corrected ? "EINVAL" : "ok", node.rule(...rules));
+    if (corrected) continue;
+    await is("EACCES", eve.readFile(key.path));
+    assert.equal((await ask({ explain: key })).effect, "deny");
   }
 });
 
@@ -172,7 +170,7 @@ Deno.test("policies: agreed rules govern other nodes only, and sync is decided f
   const { policies } = node;
   const agree = (...rules: object[]) => policies.setAgreed(new Map([["m.yaml", JSON.stringify({ rules })]]));
   await fill(node.owner, "/data/f");
-  policies.setMesh({ roles: new Map([["beta", "reader"]]), shared: ["data"] });
+  policies.setMesh(meshOf({ beta: "reader" }, { data: { beta: "read" } }));
   await agree({ deny: "all", who: "everyone", path: "/data/f" }, {
     allow: "all",
     who: "node:beta",
@@ -186,7 +184,7 @@ Deno.test("policies: agreed rules govern other nodes only, and sync is decided f
   assert.match(await node.text("/log/errors"), /do not reach a member's own replica: sync on \/data decides/);
   await agree({ deny: "sync", who: "role:reader", path: "/data" });
   assert.ok(!policies.maySync("beta", "data"));
-  policies.setMesh({ roles: new Map([["beta", "member"]]), shared: ["data"] });
+  policies.setMesh(meshOf({ beta: "member" }, { data: { beta: "write" } }));
   assert.ok(policies.maySync("beta", "data"));
 });
 

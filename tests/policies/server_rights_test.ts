@@ -59,7 +59,10 @@ Deno.test("a server's errors and files reach the right people", async (t) => {
   });
 
   await t.step("mesh allow names the owner-only files that no rule denies", async () => {
-    await node.write("/policies/s.yaml", 'rules: [{ deny: all, who: "node:beta", path: /s/denied }]');
+    await node.write(
+      "/policies/s.yaml",
+      'rules: [{ deny: all, who: "node:beta", path: /s/denied }] # later: node:beta',
+    );
     const lines = await ownerOnlyWarnings(owner, "beta", "/s");
     assert.deepEqual(lines.filter((line) => line.startsWith(" ")), ["  /s/session (mode 0600)"]);
   });

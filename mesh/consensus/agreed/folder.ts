@@ -28,6 +28,8 @@ export interface FolderOptions {
   refusedTexts(): Promise<RefusedTexts>;
   /** The last valid text that was final at this name in `policies`, unless its removal is more than a moment ago. */
   lastPolicy(name: string): Uint8Array | undefined;
+  /** Throws if the policy does not fit this node's users, tree or mesh. The ledger cannot ask that: all nodes must compute the same state. */
+  checkPolicy(name: string, text: Uint8Array): Promise<void>;
 }
 
 /** Turns clients' file operations into changes, and reports whether each file is final. */
@@ -198,12 +200,18 @@ export class Folder {
       } else {
         const refusal = this.#headerRefusal(path, text);
         if (refusal) throw refusal;
-        await adoptRulesFor(this.agreement, path, data, signal);
+        await this.#preparePolicy(path, data, signal);
         await this.endReport(path);
       }
     } catch (thrown) {
       throw await this.refuse(path, user, text, thrown);
     }
+  }
+
+  /** Throws if a text must not be submitted as this policy. Otherwise puts the rule set in force that it needs. */
+  async #preparePolicy(path: string, data: string, signal: AbortSignal): Promise<void> {
+    await this.#options.checkPolicy(path.split("/")[1], Buffer.from(data, "base64"));
+    await adoptRulesFor(this.agreement, path, data, signal);
   }
 
   /** Keeps the old file at a path, reports what came in its place, and returns the error for the writer. */
@@ -280,7 +288,7 @@ export class Folder {
     dentry: Dentry,
     draft: Draft | undefined,
     user: Principal,
-    isRetry = false,
+    checked?: string,
   ): MaybePromise<void> {
     if (draft?.state !== "changed" || dentry.isRemoved || draft.serial < dentry.submitted) return;
     const file = this.fileAt(dentry);
@@ -291,8 +299,12 @@ export class Folder {
     // A command that fails after `>` must not lift a policy in the whole mesh.
     if (isBlankPolicy && file) return this.#noteBlank(dentry.path, user);
     const data = draft.bytes.toString("base64");
-    const adopting = !isRetry && adoptRulesFor(this.agreement, dentry.path, data, NEVER);
-    if (adopting) return adopting.then(() => this.#submitDraft(dentry, draft, user, true));
+    // The draft may change during the check, and is then checked again.
+    if (isPolicy(dentry.path) && !isBlankPolicy && data !== checked) {
+      return this.#preparePolicy(dentry.path, data, NEVER).then(() =>
+        this.#submitDraft(dentry, draft, user, data)
+      );
+    }
     // Among the writers of one node the last one wins, as on any disk.
     const base = file?.by === this.agreement.host.identity.key ? file.stamp : draft.base;
     const { mode, time } = draft;

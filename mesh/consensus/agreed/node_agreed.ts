@@ -29,6 +29,7 @@ export interface NodeAgreedOptions {
   /** Gets all that is final at the names of policies, at the start and whenever one changes. A directory has no bytes. */
   onPolicies(files: ReadonlyMap<string, Uint8Array>): Promise<void>;
   lastPolicy: FolderOptions["lastPolicy"];
+  checkPolicy: FolderOptions["checkPolicy"];
   readonly policyReports: FolderOptions["policyReports"];
   /** Gets the changes of a mesh's files as they become final. */
   onChanged(events: readonly FileEvent[]): void;
@@ -59,6 +60,7 @@ export class NodeAgreed {
       isAlone: () => this.#links === undefined,
       refusedTexts: options.refusedTexts,
       lastPolicy: options.lastPolicy,
+      checkPolicy: options.checkPolicy,
       policyReports: options.policyReports,
       onRefused: (path, error) => options.onError(error, `/agreed/${path}`),
     });

@@ -527,9 +527,18 @@ export class MeshVolumes implements MeshPart {
   }
 
   #tellPolicies(): void {
+    const { kept } = this.#mesh;
+    const { members, volumes } = kept.membership;
+    const others = kept.members.filter(({ key }) => key !== kept.key);
+    const accessesTo = (shared: SharedVolume | undefined) =>
+      new Map(others.flatMap((member) => {
+        const access = shared && accessTo(shared, member);
+        return access ? [[member.name, access] as const] : [];
+      }));
     this.#host.setMesh({
-      roles: new Map(this.#mesh.kept.members.map(({ name, role }) => [name, role])),
-      shared: this.#volumesHere.map(([, { name }]) => name),
+      roles: new Map(kept.members.map(({ name, role }) => [name, role])),
+      names: new Set(members.values().flatMap(({ name, formerNames = [] }) => [name, ...formerNames])),
+      shared: new Map(this.#volumesHere.map(([id, { name }]) => [name, accessesTo(volumes.get(id))])),
     });
   }
 

@@ -39,5 +39,11 @@ export interface VolumeHost {
   /** The present name of the member that has the rights which lux9.yaml gives to this name. */
   holderOf(written: string): string | undefined;
   /** Tells the policies each member's role, and which volumes are shared. */
-  setMesh(facts: { roles: ReadonlyMap<string, Role>; shared: readonly string[] }): void;
+  setMesh(
+    facts: {
+      roles: ReadonlyMap<string, Role>;
+      names: ReadonlySet<string>;
+      shared: ReadonlyMap<string, ReadonlyMap<string, "read" | "write">>;
+    },
+  ): void;
 }
