@@ -3,6 +3,7 @@ import { formatAddress, type Tree } from "../../9p/client_only.ts";
 import { fieldText } from "../text/field_text.ts";
 import { socketOf } from "../../node/home/folder.ts";
 import { homeOf } from "../home.ts";
+import { refuseOldNode } from "../refuse_old_node.ts";
 import { Exit } from "../exit.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { note, print, printJson, printTable, shellWord } from "../output.ts";
@@ -41,6 +42,8 @@ async function status({ json, short, check, wait, ...options }: Options): Promis
       `Lux9 is not running: lux9 up --detach${options.home ? ` --home ${shellWord(options.home)}` : ""}`,
     );
   });
+  // At an address, only the summary relies on the server being a node.
+  if (isSummary && options.addr !== undefined) await refuseOldNode(tree);
   if (isSummary) return await (await loadSummary()).summary(tree, { json, check, wait, ...options });
   const fields: Record<string, unknown> = JSON.parse(await tree.readText("/status.json"));
   const address = addressOf(options);

@@ -63,6 +63,8 @@ interopTest(
         assert.ok(err.includes(`The node at ${attic.home} runs Lux9 0.5.0`), err);
         assert.match(err, /Install the new version over it/);
       }
+      const byAddress = await attic.try("status", "--check", "-a", `unix!${attic.home}/run/9p`);
+      assert.match(byAddress.err, /runs Lux9 0\.5\.0/);
       assert.match(await attic.run("down"), /Stopped the node/);
       await attic.node.ended;
     });
