@@ -1,4 +1,4 @@
-import type { Command } from "./command_line/command.ts";
+import type { Command } from "./base/command_line/command.ts";
 
 /** A command's line in `lux9 help --all`. Its options and its action are loaded when it is called. */
 export interface CommandRow {
@@ -34,11 +34,11 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
   volumes: [
     ["volume", "make, inspect, check and copy volumes", "./volumes/volume.ts"],
     ["history", "list the versions of a file", "./history/history.ts"],
-    ["restore", "bring back a deleted file or an earlier version", "./restore/restore.ts"],
+    ["restore", "bring back a deleted file or an earlier version", "./history/restore/restore.ts"],
     ["snapshot", "make, compare and restore snapshots of volumes", "./history/snapshot.ts"],
-    ["sync", "synchronize the replicas of volumes", "./sync/sync.ts"],
+    ["sync", "synchronize the replicas of volumes", "./volumes/sync/sync.ts"],
     ["vault", "keep encrypted copies of volumes, and restore them", "./vaults/vault.ts"],
-    ["conflicts", "list and resolve conflicts between replicas", "./conflicts/conflicts.ts"],
+    ["conflicts", "list and resolve conflicts between replicas", "./volumes/conflicts/conflicts.ts"],
   ],
   nodes: [
     ["demo", "see three nodes at work, in a temporary folder", "./demo/demo.ts"],
@@ -54,7 +54,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["unshare", "stop sharing a volume", "./sharing/unshare.ts"],
     ["subscribe", "keep a replica of a shared volume", "./sharing/subscribe.ts"],
     ["unsubscribe", "stop keeping a replica of a shared volume", "./sharing/unsubscribe.ts"],
-    ["forward", "reach a port through another node", "./net/forward.ts"],
+    ["forward", "reach a port through another node", "./forward/forward.ts"],
   ],
   computing: [
     ["translator", "write, test and install translators", "./translators/translator.ts"],
@@ -62,15 +62,15 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["compute", "make all outputs below a path now", "./translators/compute.ts"],
     ["explain", "show how a file is computed", "./translators/explain.ts"],
     ["server", "write, run and swap file servers", "./hosting/server.ts"],
-    ["dev", "show serial lines, meters, sensors and disks as files", "./devices/dev.ts"],
+    ["dev", "show serial lines, meters, sensors and disks as files", "./hosting/devices/dev.ts"],
   ],
   programs: [
-    ["exec", "run a program in a private view of the tree", "./exec/exec.ts"],
+    ["exec", "run a program in a private view of the tree", "./cpu/exec/exec.ts"],
     ["cpu", "run a command on another node, with your files", "./cpu/cpu.ts"],
-    ["enter", "run a shell or a command in this project's workspace", "./exec/enter.ts"],
+    ["enter", "run a shell or a command in this project's workspace", "./cpu/exec/enter.ts"],
     ["lock", "run a command on one node at a time", "./agreed/lock.ts"],
     ["once", "run a command at most once in the mesh", "./agreed/once.ts"],
-    ["mcp", "serve the tree to an AI agent, and undo its changes", "./mcp/mcp.ts"],
+    ["mcp", "serve the tree to an AI agent, and undo its changes", "./http/mcp/mcp.ts"],
   ],
   settings: [
     ["ask", "say what you want, and get the command for it", "./ask/ask.ts"],
@@ -82,7 +82,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["bind", "bind a path of the tree to another path", "./namespace/bind.ts"],
     ["import", "mount a remote 9P tree inside the node's tree", "./namespace/import.ts"],
     ["unmount", "remove a bind or an import", "./namespace/unmount.ts"],
-    ["completions", "print a script that completes commands in a shell", "./completion/completions.ts"],
+    ["completions", "print a script that completes commands in a shell", "./help/completion/completions.ts"],
     ["uninstall", "remove the program, and list what stays", "./installation/uninstall.ts"],
   ],
   access: [
@@ -95,12 +95,12 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ],
     ["home", "encrypt, lock and unlock the node's data directory", "./node/home.ts"],
     ["policy", "explain, compare and test policies", "./policies/policy.ts"],
-    ["quota", "show and set the limits and priorities of users", "./quotas/quota.ts"],
+    ["quota", "show and set the limits and priorities of users", "./policies/quotas/quota.ts"],
     ["audit", "check the audit log", "./policies/audit.ts"],
     ["attest", "check what a node runs, by its word or its TPM", "./mesh/attest.ts"],
   ],
   fleet: [
-    ["release", "sign and publish releases of Lux9", "./releases/release.ts"],
+    ["release", "sign and publish releases of Lux9", "./update/releases/release.ts"],
     ["update", "update the nodes of a mesh, one at a time", "./update/update.ts"],
     ["registry", "publish and install translators, servers and drivers", "./packages/registry.ts"],
     ["image", "build and run a machine that is only Lux9", "./machine/image.ts"],
@@ -110,7 +110,7 @@ const GROUPS: Readonly<Record<string, readonly (readonly [string, string, string
     ["advise", "show what needs attention, and the command for it", "./advice/advise.ts"],
     ["notify", "test the notifications about problems", "./advice/notify.ts"],
     ["why", "show the reasons for errors on a path", "./files/why.ts"],
-    ["top", "watch nodes, transfers, servers and events live", "./top/top.ts"],
+    ["top", "watch nodes, transfers, servers and events live", "./advice/top/top.ts"],
     ["ps", "list services and Workers, and why they last died", "./node/ps.ts"],
     ["trace", "print the 9P messages between a client and a server", "./trace/trace.ts"],
     ["version", "print the versions of the program and its parts", "./installation/version.ts"],

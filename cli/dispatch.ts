@@ -1,14 +1,14 @@
 import { type Command as Commander, CommanderError } from "commander";
-import { commandNamed, usualArguments } from "./command_line/arguments.ts";
+import { commandNamed, usualArguments } from "./base/command_line/arguments.ts";
 import { type CommandRow, COMMANDS } from "./commands.ts";
-import { Exit, EXITS } from "./exit.ts";
-import { Command } from "./command_line/command.ts";
-import { progress } from "./terminal/mod.ts";
+import { Exit, EXITS } from "./base/exit.ts";
+import { Command } from "./base/command_line/command.ts";
+import { progress } from "./base/terminal/mod.ts";
 import { guessText, helpText, SHORT_HELP } from "./help/help.ts";
-import { watchShares } from "./hung_shares/watch_shares.ts";
-import { print } from "./output.ts";
+import { watchShares } from "./base/hung_shares/watch_shares.ts";
+import { print } from "./base/output.ts";
 import { VERSION } from "./version.ts";
-import { subcommand } from "./command_line/subcommands.ts";
+import { subcommand } from "./base/command_line/subcommands.ts";
 import { configureWeb } from "../lib/io/http_client.ts";
 
 const loadWebSettings = (): Promise<typeof import("./configuration/web_settings.ts")> =>
@@ -18,8 +18,8 @@ const loadWebSettings = (): Promise<typeof import("./configuration/web_settings.
 export async function dispatch(typed: readonly string[]): Promise<number> {
   const named = commandNamed(typed);
   if (named !== undefined && !COMMANDS.some(({ name }) => name === named)) {
-    const { runExternal }: typeof import("./command_line/external.ts") = await import(
-      import.meta.resolve("./command_line/external.ts")
+    const { runExternal }: typeof import("./base/command_line/external.ts") = await import(
+      import.meta.resolve("./base/command_line/external.ts")
     );
     const code = await runExternal(named, typed);
     if (code !== undefined) return code;

@@ -4,19 +4,19 @@
  * Every command pays for this file's imports at its start, so modules that only some need load on demand.
  */
 import { Errno, errnoOf, surviveAbandonedPromises } from "../os/mod.ts";
-import { Exit, EXITS } from "./exit.ts";
-import { warn } from "./output.ts";
-import { plainCall } from "./command_line/plain_call.ts";
-import { readArguments } from "./command_line/raw_arguments.ts";
-import { progress } from "./terminal/mod.ts";
-import { withErrnoName } from "./on_path.ts";
+import { Exit, EXITS } from "./base/exit.ts";
+import { warn } from "./base/output.ts";
+import { plainCall } from "./base/command_line/plain_call.ts";
+import { readArguments } from "./base/command_line/raw_arguments.ts";
+import { progress } from "./base/terminal/mod.ts";
+import { withErrnoName } from "./base/on_path.ts";
 
 const loadDispatch = (): Promise<typeof import("./dispatch.ts")> =>
   import(import.meta.resolve("./dispatch.ts"));
-const loadFullDisk = (): Promise<typeof import("./full_disk.ts")> =>
-  import(import.meta.resolve("./full_disk.ts"));
-const loadSystemTools = (): Promise<typeof import("./system_tools.ts")> =>
-  import(import.meta.resolve("./system_tools.ts"));
+const loadFullDisk = (): Promise<typeof import("./base/full_disk.ts")> =>
+  import(import.meta.resolve("./base/full_disk.ts"));
+const loadSystemTools = (): Promise<typeof import("./base/system_tools.ts")> =>
+  import(import.meta.resolve("./base/system_tools.ts"));
 
 /** Runs one command and returns the exit code. Only the modules of that command are loaded. */
 async function main(args: readonly string[]): Promise<number> {

@@ -100,7 +100,7 @@ Deno.test("put and get of a large file check for space without a module of Node"
   for (const command of [["put", file, "/file"], ["get", "/file", file]]) {
     const modules = await modulesOf([...command, "--addr", formatAddress(there.address)])
       .finally(() => Deno.remove(file));
-    assert.ok(modules.includes("cli/space/transfer_space.ts"), "the coverage names the modules");
+    assert.ok(modules.includes("cli/copy/space/transfer_space.ts"), "the coverage names the modules");
     assert.deepEqual(modules.flatMap(foreignImports), []);
   }
 });

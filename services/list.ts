@@ -2,15 +2,15 @@
  * The services of a node, one line each. A service starts after those that it needs, and otherwise in the order of the
  * numbers, since JavaScript sorts a module's exports by name. An array of `await import(…)` would slow every start.
  */
-export { users as "100" } from "./users/service.ts";
-export { namespaceControl as "110" } from "./namespace/service.ts";
-export { log as "120" } from "./log/service.ts";
+export { users as "100" } from "./base/users/service.ts";
+export { namespaceControl as "110" } from "./base/namespace/service.ts";
+export { log as "120" } from "./base/log/service.ts";
 export { status as "130" } from "./status/service.ts";
-export { refused as "132" } from "./refused/service.ts";
-export { outbound as "135" } from "./outbound/service.ts";
+export { refused as "132" } from "./base/refused/service.ts";
+export { outbound as "135" } from "./base/outbound/service.ts";
 export { volumes as "140" } from "./volumes/service.ts";
 export { sync as "150" } from "./sync/service.ts";
-export { scheduler as "160" } from "./scheduler/service.ts";
+export { scheduler as "160" } from "./base/scheduler/service.ts";
 export { translators as "170" } from "./translators/service.ts";
 export { packages as "180" } from "./packages/service.ts";
 export { exported as "190" } from "./exported/service.ts";
@@ -40,5 +40,5 @@ export { advice as "370" } from "./advice/service.ts";
 export { overview as "380" } from "./overview/service.ts";
 export { notify as "390" } from "./notify/service.ts";
 // These stay last: clients must find the whole tree.
-export { listeners as "980" } from "./listeners/service.ts";
+export { listeners as "980" } from "./base/listeners/service.ts";
 export { http as "990" } from "./http/service.ts";

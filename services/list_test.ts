@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync } from "node:fs";
 import { Tree as Client } from "../9p/mod.ts";
-import { search } from "../faces/files/listing.ts";
+import { search } from "../faces/client/files/listing.ts";
 import { Policy, Zone } from "../policies/mod.ts";
 import { freePort } from "../tools/test/free_port.ts";
 import { parseConfig } from "../node/config/mod.ts";

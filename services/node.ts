@@ -4,7 +4,7 @@ import { startingConfig } from "../node/config/mod.ts";
 import { prepareHome, takeHome } from "../node/home/mod.ts";
 import type { DataSource } from "../node/mounts/mod.ts";
 import { http } from "./http/service.ts";
-import { listeners } from "./listeners/service.ts";
+import { listeners } from "./base/listeners/service.ts";
 import { mounts } from "./mounts/service.ts";
 import type { Launch } from "../node/service/declaration.ts";
 import { buildTree, type TreeOptions } from "./tree.ts";

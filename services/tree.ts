@@ -15,7 +15,7 @@ import { auditFolder, treeName } from "../node/home/mod.ts";
 import { FileServers, TopPaths } from "../node/mounts/mod.ts";
 import { NodePolicies } from "../node/policies/node_policies.ts";
 import { configuration as configurationService } from "./configuration/service.ts";
-import { listeners } from "./listeners/service.ts";
+import { listeners } from "./base/listeners/service.ts";
 import { mounts } from "./mounts/service.ts";
 import { RunningServices } from "../node/service/running_services.ts";
 import type { Server, ServiceContext } from "../node/service/declaration.ts";

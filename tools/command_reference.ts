@@ -1,8 +1,8 @@
 /** Writes the reference of commands from their help. */
-import type { Command } from "../cli/command_line/command.ts";
+import type { Command } from "../cli/base/command_line/command.ts";
 import { COMMANDS } from "../cli/commands.ts";
 import { rootCommand } from "../cli/dispatch.ts";
-import { exitsText } from "../cli/exit.ts";
+import { exitsText } from "../cli/base/exit.ts";
 import { FLAG_RULES, TOPICS } from "../cli/help/help.ts";
 
 export const PAGE: URL = new URL("../docs/reference/commands.md", import.meta.url);

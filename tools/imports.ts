@@ -74,7 +74,8 @@ function reasonAgainst({ file, specifier, target }: Import): string | undefined 
   if (target === undefined) return reasonAgainstForeign(specifier);
   if (UNCHECKED.test(file)) return undefined;
   if (UNCHECKED.test(target)) return `${target} is not shipped`;
-  return againstOrder(file, target) ?? againstLimit(file, target) ?? againstDoor(file, target);
+  return againstOrder(file, target) ?? againstBase(file, target) ?? againstLimit(file, target) ??
+    againstDoor(file, target);
 }
 
 function againstOrder(file: string, target: string): string | undefined {
@@ -84,6 +85,14 @@ function againstOrder(file: string, target: string): string | undefined {
   if (unknown) return `${unknown} is not in ORDER of tools/import_rules.ts: add it there`;
   if (order.indexOf(to) <= order.indexOf(from)) return undefined;
   return `${from}/ comes before ${to}/: move the shared code down, or pass it in`;
+}
+
+/** A folder named base has the helpers that the features beside it share, so it must know none of them. */
+function againstBase(file: string, target: string): string | undefined {
+  const base = folderOf(file, "*/base");
+  const sibling = base && folderOf(target, base.replace("/base", "/*"));
+  if (!sibling || sibling === base) return undefined;
+  return `${base} is shared by all features, and must not import the feature ${sibling}`;
 }
 
 function againstLimit(file: string, target: string): string | undefined {

@@ -1,5 +1,5 @@
 /** Writes the index by which `lux9 ask` matches requests against the help and the manual, neither of which it can read itself. */
-import type { Command } from "../cli/command_line/command.ts";
+import type { Command } from "../cli/base/command_line/command.ts";
 import { rootCommand } from "../cli/dispatch.ts";
 import { intentWords, type ManualIndex, termsOf } from "../faces/ask/mod.ts";
 

@@ -1,11 +1,11 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { type Finding, muteFinding, readAdvice } from "../../faces/client/advice/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { findingLines, withTarget } from "./finding_lines.ts";
-import { Exit } from "../exit.ts";
-import { type Level, withLevel } from "../command_line/level.ts";
-import { print, printJson, printLines, warn } from "../output.ts";
-import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { Exit } from "../base/exit.ts";
+import { type Level, withLevel } from "../base/command_line/level.ts";
+import { print, printJson, printLines, warn } from "../base/output.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 
 interface Options extends ConnectAndJsonOptions {
   readonly level: Level;

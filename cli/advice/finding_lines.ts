@@ -1,10 +1,10 @@
 import type { Finding } from "../../faces/client/advice/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
-import type { Level } from "../command_line/level.ts";
-import { shellWord, visible } from "../output.ts";
-import type { ConnectOptions } from "../connect.ts";
-import { styled } from "../terminal/mod.ts";
-import { wrapped } from "../terminal/wrap.ts";
+import type { Level } from "../base/command_line/level.ts";
+import { shellWord, visible } from "../base/output.ts";
+import type { ConnectOptions } from "../base/connect.ts";
+import { styled } from "../base/terminal/mod.ts";
+import { wrapped } from "../base/terminal/wrap.ts";
 
 interface Form {
   readonly level: Level;

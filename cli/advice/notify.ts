@@ -1,11 +1,11 @@
 import { ask } from "../../faces/client/control/mod.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 import type { TestResult } from "../../services/notify/settings.ts";
-import type { Command } from "../command_line/command.ts";
-import { subcommand } from "../command_line/subcommands.ts";
-import { Exit } from "../exit.ts";
-import { note, print, printJson, visible, warn } from "../output.ts";
-import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { subcommand } from "../base/command_line/subcommands.ts";
+import { Exit } from "../base/exit.ts";
+import { note, print, printJson, visible, warn } from "../base/output.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 
 export function define(command: Command): void {
   command.details(`

@@ -2,7 +2,7 @@ import { concatenate } from "../../lib/concatenate.ts";
 import { O, type Tree } from "../../9p/client_only.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import type { Answers, Request } from "../../mesh/consensus/agreed/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 
 const RPC = "/agreed/.rpc";
 

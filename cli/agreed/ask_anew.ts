@@ -1,8 +1,8 @@
 import type { Answers, Request } from "../../mesh/consensus/agreed/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
-import { Exit, EXITS } from "../exit.ts";
-import { type ConnectOptions, connectToNode } from "../connect.ts";
+import { Exit, EXITS } from "../base/exit.ts";
+import { type ConnectOptions, connectToNode } from "../base/connect.ts";
 import { ask } from "./ask.ts";
 
 /** Longer than a node waits for room and then for its voters. */

@@ -3,11 +3,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Subscribers } from "../../os/mod.ts";
 import { keepLeaseEnd, type LeaseEnd } from "../../mesh/home/mod.ts";
 import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
-import { homeOf } from "../home.ts";
-import { warn } from "../output.ts";
-import type { ConnectOptions } from "../connect.ts";
+import { homeOf } from "../base/home.ts";
+import { warn } from "../base/output.ts";
+import type { ConnectOptions } from "../base/connect.ts";
 import { askAnew, isPassing, Unanswered } from "./ask_anew.ts";
-import { uptimeMs } from "../held_command/mod.ts";
+import { uptimeMs } from "../base/held_command/mod.ts";
 
 const RETRY_MS = 250;
 

@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from "commander";
-import { Exit } from "../exit.ts";
-import { secondsOf } from "../command_line/option_values.ts";
+import { Exit } from "../base/exit.ts";
+import { secondsOf } from "../base/command_line/option_values.ts";
 
 /** Whole seconds, for commander. */
 export function parseTtl(text: string): number {

@@ -1,6 +1,6 @@
 import type { Tree } from "../../9p/mod.ts";
 import type { LeaseStatus } from "../../mesh/consensus/agreed/mod.ts";
-import { printJson, printLines, table, visible } from "../output.ts";
+import { printJson, printLines, table, visible } from "../base/output.ts";
 import { ask } from "./ask.ts";
 
 /** Prints all locks or all claims by name. `columns` tells the rest of a row. */

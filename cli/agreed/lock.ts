@@ -1,17 +1,17 @@
-import type { Command } from "../command_line/command.ts";
-import { waitSecondsOf } from "../command_line/option_values.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { waitSecondsOf } from "../base/command_line/option_values.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { ask } from "./ask.ts";
-import { Job, NOT_HELD, NOT_STARTED } from "../held_command/mod.ts";
+import { Job, NOT_HELD, NOT_STARTED } from "../base/held_command/mod.ts";
 import { checkedName, checkUsage, parseTtl } from "./lease_options.ts";
 import { listLeases } from "./list_leases.ts";
 import { lockText, LockWaiter } from "./lock_waiter.ts";
 import { warnOfSingleVoter } from "./voters_warning.ts";
-import { Exit } from "../exit.ts";
-import { note, print, printJson, visible, warn } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { progress } from "../terminal/mod.ts";
-import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
+import { Exit } from "../base/exit.ts";
+import { note, print, printJson, visible, warn } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { progress } from "../base/terminal/mod.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../base/command_line/dry_run.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { warnOfStaleVolumes } from "./stale_volumes.ts";
 

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { LeaseStatus } from "../../mesh/consensus/agreed/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
-import { visible, warn } from "../output.ts";
-import type { ConnectOptions } from "../connect.ts";
-import { progress } from "../terminal/mod.ts";
+import { visible, warn } from "../base/output.ts";
+import type { ConnectOptions } from "../base/connect.ts";
+import { progress } from "../base/terminal/mod.ts";
 import { askAnew, isPassing, Unanswered } from "./ask_anew.ts";
 import { HeldLease } from "./held_lease.ts";
-import { uptimeMs } from "../held_command/mod.ts";
+import { uptimeMs } from "../base/held_command/mod.ts";
 
 /** A command starts only before this part of the ttl has passed. */
 const START_AGE = 1 / 3;

@@ -1,17 +1,17 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import type { LeaseStatus } from "../../mesh/consensus/agreed/mod.ts";
 import { ask } from "./ask.ts";
 import { HeldLease } from "./held_lease.ts";
-import { callerOf, Job, NOT_STARTED, uptimeMs } from "../held_command/mod.ts";
+import { callerOf, Job, NOT_STARTED, uptimeMs } from "../base/held_command/mod.ts";
 import { checkedName, checkUsage, parseTtl } from "./lease_options.ts";
 import { listLeases } from "./list_leases.ts";
 import { warnOfSingleVoter } from "./voters_warning.ts";
-import { Exit } from "../exit.ts";
-import { secondsOf } from "../command_line/option_values.ts";
-import { note, print, printJson, visible } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
+import { Exit } from "../base/exit.ts";
+import { secondsOf } from "../base/command_line/option_values.ts";
+import { note, print, printJson, visible } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../base/command_line/dry_run.ts";
 
 const KEEP = "30d";
 const TTL = "1m";

@@ -1,10 +1,10 @@
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { O, S, splitPath, writeAll } from "../../9p/client_only.ts";
 import type { Tree } from "../../9p/mod.ts";
-import { loadControl } from "../load_control.ts";
-import { Exit } from "../exit.ts";
-import { onPath } from "../on_path.ts";
-import { visible } from "../output.ts";
+import { loadControl } from "../base/load_control.ts";
+import { Exit } from "../base/exit.ts";
+import { onPath } from "../base/on_path.ts";
+import { visible } from "../base/output.ts";
 import { nodeRemarks } from "../policies/node_remarks.ts";
 import { ask, belowAgreed } from "./ask.ts";
 

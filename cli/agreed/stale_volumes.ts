@@ -1,8 +1,8 @@
 /** A lock does not wait for volumes, so its new holder is told when it may not see the last holder's changes. */
 import { staleVolumes } from "../../services/overview/mod.ts";
 import { ignoreErrno, reasonOf } from "../../os/mod.ts";
-import { visible, warn } from "../output.ts";
-import { type ConnectOptions, connectToNode } from "../connect.ts";
+import { visible, warn } from "../base/output.ts";
+import { type ConnectOptions, connectToNode } from "../base/connect.ts";
 
 /** Never fails, since the command has begun. `lastHolder` is known only if this process had to wait. */
 export async function warnOfStaleVolumes(

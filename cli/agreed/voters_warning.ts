@@ -1,6 +1,6 @@
 import type { Tree } from "../../9p/mod.ts";
 import type { VotersStatus } from "../../mesh/consensus/agreed/mod.ts";
-import { note, visible } from "../output.ts";
+import { note, visible } from "../base/output.ts";
 
 /** Says so where the whole mesh depends on one voter. */
 export async function warnOfSingleVoter(tree: Tree): Promise<void> {

@@ -1,5 +1,5 @@
 import { Option } from "commander";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import {
   forgetChoices,
   type LocalPath,
@@ -18,12 +18,12 @@ import { type ModelName, PINS } from "./models/pins.ts";
 import { Models } from "./models/runtime.ts";
 import { transcribe } from "./models/voice.ts";
 import { runPlan } from "./run_plan.ts";
-import { Exit } from "../exit.ts";
-import { homeOf, USUAL_HOME } from "../home.ts";
-import { note, print, printJson, printTable, visible, warn } from "../output.ts";
-import { connectToNode } from "../connect.ts";
-import { momentText } from "../text/field_text.ts";
-import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
+import { Exit } from "../base/exit.ts";
+import { homeOf, USUAL_HOME } from "../base/home.ts";
+import { note, print, printJson, printTable, visible, warn } from "../base/output.ts";
+import { connectToNode } from "../base/connect.ts";
+import { momentText } from "../base/text/field_text.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../base/command_line/dry_run.ts";
 
 interface Options {
   readonly home?: string;

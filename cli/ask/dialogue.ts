@@ -1,10 +1,10 @@
-import { saysYes } from "../terminal/confirmed.ts";
+import { saysYes } from "../base/terminal/confirmed.ts";
 import type { Answer, Plan } from "../../faces/ask/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { joinPath, PROGRAM_ROOT } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
-import { print, printLines } from "../output.ts";
-import { progress } from "../terminal/mod.ts";
+import { Exit } from "../base/exit.ts";
+import { print, printLines } from "../base/output.ts";
+import { progress } from "../base/terminal/mod.ts";
 
 export function printAnswer({ question, plans, page, section }: Answer, only?: number): void {
   if (question !== undefined) print(question);

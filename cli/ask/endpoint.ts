@@ -2,7 +2,7 @@ import { z } from "zod";
 import { describeIntents, type Model } from "../../faces/ask/mod.ts";
 import { throughProxy, webFetch } from "../../lib/io/http_client.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { readAtMost } from "../../lib/io/read_at_most.ts";
 
 /** The score for the model's first, second and third choice. A verb with its object still outweighs a small model's guess. */

@@ -3,9 +3,9 @@ import type { Plan, Safeguard, VolumePath } from "../../faces/ask/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { exists, ignoreErrno, joinPath, LAUNCHER } from "../../os/mod.ts";
 import { splitCompanion } from "../../state/store/sqlite_files.ts";
-import { runAttached } from "../command_line/attached.ts";
-import { note } from "../output.ts";
-import { connectToNode } from "../connect.ts";
+import { runAttached } from "../base/command_line/attached.ts";
+import { note } from "../base/output.ts";
+import { connectToNode } from "../base/connect.ts";
 import { afterOf, Journal, type Run, volumesIn } from "./journal.ts";
 
 /** Runs a confirmed plan, and returns its exit code. The snapshots and the way back are on the disk before it starts. */

@@ -1,19 +1,19 @@
-import { confirmed } from "../terminal/confirmed.ts";
-import type { Command } from "../command_line/command.ts";
+import { confirmed } from "../base/terminal/confirmed.ts";
+import type { Command } from "../base/command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
 import { ignoreErrno, LAUNCHER } from "../../os/mod.ts";
 import { afterOf, Journal, type Run } from "./journal.ts";
 import { changesIn, generationOf } from "./run_plan.ts";
-import { runAttached } from "../command_line/attached.ts";
-import { Exit } from "../exit.ts";
-import { homeOf, USUAL_HOME } from "../home.ts";
-import { print, printJson, printLines, printTable } from "../output.ts";
+import { runAttached } from "../base/command_line/attached.ts";
+import { Exit } from "../base/exit.ts";
+import { homeOf, USUAL_HOME } from "../base/home.ts";
+import { print, printJson, printLines, printTable } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { connectToNode } from "../connect.ts";
-import { momentText } from "../text/field_text.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { connectToNode } from "../base/connect.ts";
+import { momentText } from "../base/text/field_text.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
 
 interface Options {
   readonly home?: string;

@@ -1,17 +1,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { BORROW_VARIABLE, borrowKeysIn, type BorrowStatus } from "../../9p/client_only.ts";
 import type { Tree } from "../../9p/mod.ts";
-import { Job, NOT_HELD, NOT_STARTED } from "../held_command/mod.ts";
+import { Job, NOT_HELD, NOT_STARTED } from "../base/held_command/mod.ts";
 import { checkUsage, parseTtl } from "../agreed/lease_options.ts";
 import { OpenBorrow } from "./open_borrow.ts";
-import { secondsOf, waitSecondsOf } from "../command_line/option_values.ts";
-import { locate } from "../paths/locate.ts";
-import { printJson, printLines, table, visible, warn } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { progress } from "../terminal/mod.ts";
-import { cleanPath } from "../tree_paths.ts";
-import { DRY_RUN, dryRunNeeds, refuse, would } from "../command_line/dry_run.ts";
+import { secondsOf, waitSecondsOf } from "../base/command_line/option_values.ts";
+import { locate } from "../base/paths/locate.ts";
+import { printJson, printLines, table, visible, warn } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { progress } from "../base/terminal/mod.ts";
+import { cleanPath } from "../base/tree_paths.ts";
+import { DRY_RUN, dryRunNeeds, refuse, would } from "../base/command_line/dry_run.ts";
 
 const TTL_SECONDS = 30;
 /** How long the node has to say why it has ended a borrow. */

@@ -4,7 +4,7 @@ import { O, type RemoteFile, type Tree } from "../../9p/mod.ts";
 import { reasonOnPath } from "../../faces/client/control/mod.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import { quoteWord } from "../../servers/ctl/mod.ts";
-import { uptimeMs } from "../held_command/mod.ts";
+import { uptimeMs } from "../base/held_command/mod.ts";
 
 const READ_BYTES = 16 * 1024;
 

@@ -1,11 +1,11 @@
 import { InvalidArgumentError } from "commander";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { parseDurationIn } from "../../lib/amounts.ts";
 import { printAnswer, summaryOf } from "./print_answer.ts";
 import { request } from "./request.ts";
-import { Exit } from "../exit.ts";
-import { type ConnectOptions, withConnectOptions } from "../connect.ts";
-import { DRY_RUN } from "../command_line/dry_run.ts";
+import { Exit } from "../base/exit.ts";
+import { type ConnectOptions, withConnectOptions } from "../base/connect.ts";
+import { DRY_RUN } from "../base/command_line/dry_run.ts";
 import { plan } from "./plan.ts";
 
 interface Options extends ConnectOptions {

@@ -1,8 +1,8 @@
 import { isWithin } from "../../os/mod.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
 import type { AllowedNode } from "../../services/mesh/mod.ts";
-import { type ConnectOptions, connectToNode } from "../connect.ts";
-import { shellWord, visible } from "../output.ts";
+import { type ConnectOptions, connectToNode } from "../base/connect.ts";
+import { shellWord, visible } from "../base/output.ts";
 
 /**
  * Names the nodes that can use a folder which was just served at `path`. An export belongs to a path, so it outlasts the

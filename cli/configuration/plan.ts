@@ -1,8 +1,8 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { printAnswer } from "./print_answer.ts";
 import { request } from "./request.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../base/connect.ts";
 
 export function define(command: Command): void {
   withConnectOptions(command)

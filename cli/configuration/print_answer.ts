@@ -1,4 +1,4 @@
-import { print, printJson, printLines, warn } from "../output.ts";
+import { print, printJson, printLines, warn } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
 import type { Answer } from "../../services/configuration/requests.ts";
 import { changeLines } from "../../services/configuration/descriptions.ts";

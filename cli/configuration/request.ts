@@ -4,10 +4,10 @@ import { CONFIG_BYTES_MAX } from "../../node/config/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { quoteWord } from "../../servers/ctl/mod.ts";
-import { Exit } from "../exit.ts";
-import { homeOf, isHome } from "../home.ts";
+import { Exit } from "../base/exit.ts";
+import { homeOf, isHome } from "../base/home.ts";
 import { withHome } from "../mesh/take_home.ts";
-import { type ConnectOptions, connectToNode } from "../connect.ts";
+import { type ConnectOptions, connectToNode } from "../base/connect.ts";
 import { type Answer, parseRequest } from "../../services/configuration/requests.ts";
 import { answerWithoutNode } from "../../services/configuration/stopped_node.ts";
 

@@ -1,19 +1,19 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { Generations } from "../../node/config/mod.ts";
 import { printAnswer, summaryOf } from "./print_answer.ts";
 import { request, requestWith } from "./request.ts";
-import { Exit } from "../exit.ts";
-import { homeOf } from "../home.ts";
-import { printJson, printLines } from "../output.ts";
-import { type ConnectOptions, connectToNode, isUnreachable, withConnectOptions } from "../connect.ts";
+import { Exit } from "../base/exit.ts";
+import { homeOf } from "../base/home.ts";
+import { printJson, printLines } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, isUnreachable, withConnectOptions } from "../base/connect.ts";
 import {
   changeLines,
   generationLines,
   type ListedGeneration,
   listGenerations,
 } from "../../services/configuration/descriptions.ts";
-import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
 
 interface Options extends ConnectOptions {
   list?: boolean;

@@ -1,16 +1,16 @@
 import { posix, resolve } from "node:path";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { earlierExportWarnings } from "./earlier_exports.ts";
 import { printAnswer, summaryOf } from "./print_answer.ts";
 import { request } from "./request.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import {
   type ConnectAndJsonOptions,
   type ConnectOptions,
   connectToNode,
   withConnectOptions,
-} from "../connect.ts";
+} from "../base/connect.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
 import type { Answer } from "../../services/configuration/requests.ts";
 

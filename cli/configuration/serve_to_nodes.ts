@@ -1,11 +1,11 @@
 /** `lux9 serve --allow`: serves a folder, and exports it to other nodes of the mesh. */
 import type { Answer } from "../../services/configuration/requests.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
-import type { ConnectOptions } from "../connect.ts";
-import { Exit } from "../exit.ts";
+import type { ConnectOptions } from "../base/connect.ts";
+import { Exit } from "../base/exit.ts";
 import { allow } from "../mesh/subcommands/allow.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
-import { note, print, shellWord, visible } from "../output.ts";
+import { note, print, shellWord, visible } from "../base/output.ts";
 import { printAnswer } from "./print_answer.ts";
 
 interface Wanted {

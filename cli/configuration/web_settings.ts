@@ -3,9 +3,9 @@ import type { WebSettings } from "../../lib/io/http_client.ts";
 import { checkedYaml } from "../../lib/yaml/mod.ts";
 import { CONFIG_BYTES_MAX, configFileOf, readConfigText } from "../../node/config/schema/config_file.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
-import { OUTBOUND, webSettingsOf } from "../../services/outbound/settings.ts";
-import { homePath } from "../home.ts";
-import { visible, warn } from "../output.ts";
+import { OUTBOUND, webSettingsOf } from "../../services/base/outbound/settings.ts";
+import { homePath } from "../base/home.ts";
+import { visible, warn } from "../base/output.ts";
 
 /** Other keys may be wrong, unless they look like a misspelt `outbound`. */
 const NO_PROXY_INSIDE = z.unknown().refine(

@@ -1,6 +1,6 @@
-import { withErrnoName } from "../on_path.ts";
-import { Exit, EXITS } from "../exit.ts";
-import { visible, warn } from "../output.ts";
+import { withErrnoName } from "../base/on_path.ts";
+import { Exit, EXITS } from "../base/exit.ts";
+import { visible, warn } from "../base/output.ts";
 import { COMPANIONS, splitCompanion } from "../../state/store/sqlite_files.ts";
 
 /** The arguments `SOURCE… TARGET`. */

@@ -1,12 +1,12 @@
 import { namesOf, S } from "../../9p/client_only.ts";
 import { serverSide } from "../../9p/client/copy/mod.ts";
 import type { CopyLocation, CopySide, FileServer, Source } from "../../9p/mod.ts";
-import type { Bulk } from "../../faces/bulk/mod.ts";
+import type { Bulk } from "../../faces/client/bulk/mod.ts";
 import { loadUsers } from "../../node/users/users.ts";
 import { host } from "../../servers/host/mod.ts";
 
-const loadBulk = (): Promise<typeof import("../../faces/bulk/mod.ts")> =>
-  import(import.meta.resolve("../../faces/bulk/mod.ts"));
+const loadBulk = (): Promise<typeof import("../../faces/client/bulk/mod.ts")> =>
+  import(import.meta.resolve("../../faces/client/bulk/mod.ts"));
 
 /** Kept small: a copy visits each file once, and cached entries only burden the garbage collector. */
 const PLACES_MAX = 256;

@@ -1,7 +1,7 @@
 import { S } from "../../9p/client_only.ts";
 import type { CopyLocation } from "../../9p/mod.ts";
 import { joinPath, NineError } from "../../os/mod.ts";
-import { print, visible } from "../output.ts";
+import { print, visible } from "../base/output.ts";
 
 /** For `--dry-run`: prints the files that a copy would create or replace. A new directory stands for its files. */
 export async function previewCopy(

@@ -1,6 +1,6 @@
 import type { Tree } from "../../9p/mod.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
-import { cleanPath } from "../tree_paths.ts";
+import { cleanPath } from "../base/tree_paths.ts";
 
 const loadHistory = (): Promise<typeof import("../../faces/client/history/mod.ts")> =>
   import(import.meta.resolve("../../faces/client/history/mod.ts"));

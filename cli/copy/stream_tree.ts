@@ -2,10 +2,10 @@ import { posix } from "node:path";
 import { isSameFile, S } from "../../9p/client_only.ts";
 import { copyTree } from "../../9p/client/copy/mod.ts";
 import type { CopyLocation, CopyOptions, CopyResult, Tree } from "../../9p/mod.ts";
-import type { Bulk, BulkEntry, Listed } from "../../faces/bulk/mod.ts";
+import type { Bulk, BulkEntry, Listed } from "../../faces/client/bulk/mod.ts";
 import { onAbort } from "../../lib/async/or_aborted.ts";
 import { mapConcurrently } from "../../lib/async/slots.ts";
-import { bulkOn } from "../tree_paths.ts";
+import { bulkOn } from "../base/tree_paths.ts";
 import type { MachineSide } from "./machine_side.ts";
 
 /** The two sides of `put` or `get`. */

@@ -3,7 +3,7 @@ import { served } from "../../9p/client/testing/served.ts";
 import { type CopyOptions, Errno, errnoOf, remoteSide, Tree } from "../../9p/mod.ts";
 import { liveNode } from "../../services/testing/live_node.ts";
 import { mem } from "../../servers/mem/mod.ts";
-import { removeTree } from "../tree_paths.ts";
+import { removeTree } from "../base/tree_paths.ts";
 import { machineSide } from "./machine_side.ts";
 import { streamTree } from "./stream_tree.ts";
 

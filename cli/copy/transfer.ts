@@ -1,15 +1,15 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { copyTreeWith, moveTree } from "../../9p/client/copy/mod.ts";
 import { Errno, errnoOf, joinPath, reasonOf } from "../../os/mod.ts";
 import { S } from "../../9p/client_only.ts";
 import type { CopyLocation, CopyOptions, Tree } from "../../9p/mod.ts";
 import type { Ends } from "./stream_tree.ts";
-import { Exit } from "../exit.ts";
-import { adviseIfFull } from "../full_disk.ts";
-import { note, print, shellWord, visible, warn } from "../output.ts";
-import { progress } from "../terminal/mod.ts";
-import { interruptible } from "../interrupt.ts";
-import { loggedReason } from "../on_path.ts";
+import { Exit } from "../base/exit.ts";
+import { adviseIfFull } from "../base/full_disk.ts";
+import { note, print, shellWord, visible, warn } from "../base/output.ts";
+import { progress } from "../base/terminal/mod.ts";
+import { interruptible } from "../base/interrupt.ts";
+import { loggedReason } from "../base/on_path.ts";
 import { previewCopy } from "./preview.ts";
 import { Pace } from "../../services/jobs/pace.ts";
 import { TreeSize } from "../../services/jobs/tree_size.ts";
@@ -18,8 +18,8 @@ import { DatabaseCopies } from "./database_copies.ts";
 const loadStreamTree = (): Promise<typeof import("./stream_tree.ts")> =>
   import(import.meta.resolve("./stream_tree.ts"));
 
-const loadSpace = (): Promise<typeof import("../space/transfer_space.ts")> =>
-  import(import.meta.resolve("../space/transfer_space.ts"));
+const loadSpace = (): Promise<typeof import("./space/transfer_space.ts")> =>
+  import(import.meta.resolve("./space/transfer_space.ts"));
 
 /** A smaller file fails as soon as a check for space would. */
 const CHECKED_BYTES_MIN = 4 * 1024 * 1024;

@@ -1,7 +1,7 @@
 import { S, type Tree, VIEW_CTIME_NSEC } from "../../9p/client_only.ts";
 import { NOTES_XATTR } from "../../servers/computed/xattrs.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
-import { note } from "../output.ts";
+import { note } from "../base/output.ts";
 
 interface Known {
   readonly mode: number;

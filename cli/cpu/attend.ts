@@ -2,12 +2,12 @@ import { O, type RemoteFile } from "../../9p/client_only.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Ending } from "../../services/cpu/server/mod.ts";
-import { SIGPIPE_EXIT, visible, warn } from "../output.ts";
-import { type OutputStream, standardError, standardOutput } from "../output_streams.ts";
-import { progress } from "../terminal/mod.ts";
+import { SIGPIPE_EXIT, visible, warn } from "../base/output.ts";
+import { type OutputStream, standardError, standardOutput } from "../base/output_streams.ts";
+import { progress } from "../base/terminal/mod.ts";
 import { Escapes } from "./escapes.ts";
 import { type RemoteJob, writeAll } from "./remote_job.ts";
-import { terminalSize } from "../terminal/terminal_size.ts";
+import { terminalSize } from "../base/terminal/terminal_size.ts";
 import { within } from "../../lib/async/pause.ts";
 
 /** As with ssh, the exit code for a failure that is not the command's. */
@@ -35,8 +35,8 @@ const SIGHUP_EXIT = 129;
 const INPUT_BYTES = 256 * 1024;
 const WAIT_BYTES_MAX = 16 * 1024;
 
-const loadRawMode = (): Promise<typeof import("../terminal/raw_mode.ts")> =>
-  import(import.meta.resolve("../terminal/raw_mode.ts"));
+const loadRawMode = (): Promise<typeof import("../base/terminal/raw_mode.ts")> =>
+  import(import.meta.resolve("../base/terminal/raw_mode.ts"));
 
 /** Carries the standard streams, signals and window size until the job ends or is detached. Returns the exit code. */
 export async function attend(job: RemoteJob, how: Attendance): Promise<number> {

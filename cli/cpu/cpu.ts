@@ -1,9 +1,9 @@
-import { collect } from "../command_line/arguments.ts";
-import type { Command } from "../command_line/command.ts";
+import { collect } from "../base/command_line/arguments.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { type CpuOptions, runOn } from "./run_on.ts";
-import { Exit } from "../exit.ts";
-import { withConnectOptions } from "../connect.ts";
-import { DRY_RUN, dryRunNeeds } from "../command_line/dry_run.ts";
+import { Exit } from "../base/exit.ts";
+import { withConnectOptions } from "../base/connect.ts";
+import { DRY_RUN, dryRunNeeds } from "../base/command_line/dry_run.ts";
 
 export function define(command: Command): void {
   withConnectOptions(command)

@@ -1,4 +1,4 @@
-import { lastArguments } from "../held_command/caller.ts";
+import { lastArguments } from "../base/held_command/caller.ts";
 
 /**
  * Returns a command that runs the last `count` arguments of this process byte for byte. A request is JSON, which cannot hold a name

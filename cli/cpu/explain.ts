@@ -3,7 +3,7 @@ import { Errno, errnoOf, NineError, reasonOf, type Tree } from "../../9p/mod.ts"
 import { reasonOnPath } from "../../faces/client/control/mod.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 import { whyUnconnected } from "../mesh/why_unconnected.ts";
-import { visible } from "../output.ts";
+import { visible } from "../base/output.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 
 export async function meshStatusOf(tree: Tree): Promise<MeshStatus> {

@@ -1,6 +1,6 @@
 import { Qt, type Tree } from "../../9p/client_only.ts";
 import { joinPath } from "../../os/mod.ts";
-import { shellWord, visible, warn } from "../output.ts";
+import { shellWord, visible, warn } from "../base/output.ts";
 import { meshStatusOf } from "./explain.ts";
 
 /** A folder whose computed files a job does not see. */

@@ -1,12 +1,12 @@
 /** `--jobs`, `--attach` and `--kill`. */
 import { z } from "zod";
 import type { Tree } from "../../9p/mod.ts";
-import { printJson, printTable, shellWord, visible, warn } from "../output.ts";
+import { printJson, printTable, shellWord, visible, warn } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { momentText } from "../text/field_text.ts";
+import { momentText } from "../base/text/field_text.ts";
 import { attend } from "./attend.ts";
 import { inCpuOf, RemoteJob, withdrawOffers } from "./remote_job.ts";
-import { refuse, would } from "../command_line/dry_run.ts";
+import { refuse, would } from "../base/command_line/dry_run.ts";
 
 const STATUS_BYTES_MAX = 4 * 1024 * 1024;
 

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { namesOf, NineError, pathOf, type Tree } from "../../9p/mod.ts";
 import { isWithin } from "../../os/mod.ts";
 import { whyUnconnected } from "../mesh/why_unconnected.ts";
-import { visible } from "../output.ts";
+import { visible } from "../base/output.ts";
 import { meshStatusOf } from "./explain.ts";
 import type { Target } from "./remote_job.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";

@@ -1,10 +1,10 @@
 import { isWithin, joinPath, NineError, resolvePath, statIfThere } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
-import { homePath } from "../home.ts";
-import { locate } from "../paths/locate.ts";
-import { visible, warn } from "../output.ts";
-import type { ConnectOptions } from "../connect.ts";
-import { inMount } from "../paths/in_mount.ts";
+import { Exit } from "../base/exit.ts";
+import { homePath } from "../base/home.ts";
+import { locate } from "../base/paths/locate.ts";
+import { visible, warn } from "../base/output.ts";
+import type { ConnectOptions } from "../base/connect.ts";
+import { inMount } from "../base/paths/in_mount.ts";
 
 export interface OfferOptions {
   readonly folder?: readonly string[];
@@ -26,8 +26,8 @@ export interface Offered {
   readonly directory: string | undefined;
 }
 
-const loadMeanings = (): Promise<typeof import("../paths/meanings.ts")> =>
-  import(import.meta.resolve("../paths/meanings.ts"));
+const loadMeanings = (): Promise<typeof import("../base/paths/meanings.ts")> =>
+  import(import.meta.resolve("../base/paths/meanings.ts"));
 
 /** The folders that a command line offers, and the job's working directory. */
 export async function offeredBy(options: OfferOptions & ConnectOptions): Promise<Offered> {

@@ -1,8 +1,8 @@
 import { O, type RemoteFile, type Tree } from "../../9p/client_only.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import type { Ending, JobBind, JobRequest } from "../../services/cpu/server/mod.ts";
-import { Exit } from "../exit.ts";
-import { visible } from "../output.ts";
+import { Exit } from "../base/exit.ts";
+import { visible } from "../base/output.ts";
 import type { OfferedFolder } from "./offered.ts";
 import type { OfferLine } from "../../services/cpu/mod.ts";
 

@@ -1,14 +1,14 @@
 import type { Tree } from "../../9p/client_only.ts";
 import { reasonOf } from "../../os/mod.ts";
 import type { JobBind, JobRequest } from "../../services/cpu/server/mod.ts";
-import { Exit } from "../exit.ts";
-import { print, visible, warn } from "../output.ts";
-import { type ConnectOptions, connectToNode } from "../connect.ts";
+import { Exit } from "../base/exit.ts";
+import { print, visible, warn } from "../base/output.ts";
+import { type ConnectOptions, connectToNode } from "../base/connect.ts";
 import { attend, FAILED } from "./attend.ts";
 import { type Offered, offeredBy, type OfferOptions, shellDirectory } from "./offered.ts";
 import { jobNumberOf, RemoteJob, type Target } from "./remote_job.ts";
-import { terminalSize } from "../terminal/terminal_size.ts";
-import { treePath } from "../paths/locate.ts";
+import { terminalSize } from "../base/terminal/terminal_size.ts";
+import { treePath } from "../base/paths/locate.ts";
 
 export interface CpuOptions extends ConnectOptions, OfferOptions {
   readonly near?: string;

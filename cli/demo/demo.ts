@@ -1,6 +1,6 @@
-import type { Command } from "../command_line/command.ts";
-import { Exit } from "../exit.ts";
-import { print, shellWord } from "../output.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { Exit } from "../base/exit.ts";
+import { print, shellWord } from "../base/output.ts";
 import { playScript } from "./script.ts";
 import { Stage } from "./stage.ts";
 

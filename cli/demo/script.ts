@@ -1,7 +1,7 @@
 /** The steps of `lux9 demo`. They are ordinary shell commands, and each step checks its own result. */
 import { holderOf } from "../../node/home/mod.ts";
 import { fuseMissing } from "../mount/fuse_missing.ts";
-import { findTool } from "../system_tools.ts";
+import { findTool } from "../base/system_tools.ts";
 import type { Stage } from "./stage.ts";
 
 /** The command with which beta prints a file of its tree. */

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { landlockAbi } from "../../lib/supervisor/confine/mod.ts";
 import { LAUNCHER } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
-import { temporaryFolder } from "../machine_paths.ts";
-import { print } from "../output.ts";
-import { styled } from "../terminal/style.ts";
+import { Exit } from "../base/exit.ts";
+import { temporaryFolder } from "../base/machine_paths.ts";
+import { print } from "../base/output.ts";
+import { styled } from "../base/terminal/style.ts";
 
 export const NODES = ["alpha", "beta", "gamma"] as const;
 export type NodeName = typeof NODES[number];

@@ -6,7 +6,7 @@ import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts"
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 import { recordDeclared } from "../init/repeated_config.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { shellWord } from "../output.ts";
+import { shellWord } from "../base/output.ts";
 import { connectHost } from "./connect_host.ts";
 import { type Host, isNodeOf } from "./fleet.ts";
 import type { FleetRecord } from "./fleet_record.ts";

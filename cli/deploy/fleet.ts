@@ -3,7 +3,7 @@ import { z } from "zod";
 import { type Checked, checkedYaml } from "../../lib/yaml/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { contentsOf } from "../configuration/request.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { configIn } from "../init/declaration.ts";
 import { NAME } from "../init/questions.ts";
 

@@ -1,5 +1,5 @@
 import { Serial } from "../../lib/async/serial.ts";
-import { EXITS } from "../exit.ts";
+import { EXITS } from "../base/exit.ts";
 import { type Channel, Channels, type HostRequest } from "./channels.ts";
 
 /** Room for the status of a large mesh. */

@@ -1,6 +1,6 @@
 import { formatAddress, parseAddress } from "../../9p/mod.ts";
 import { PROGRAM_ROOT } from "../../os/mod.ts";
-import { shellWord } from "../output.ts";
+import { shellWord } from "../base/output.ts";
 import {
   type Channel,
   type Channels,

@@ -1,17 +1,17 @@
 /** `lux9 cat`: prints files of the tree. Like most commands, it is an ordinary 9P client of the node. */
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { pieces, type Tree } from "../../9p/client_only.ts";
 import { NineError } from "../../os/mod.ts";
 import { checkOutput } from "../copy/standard_streams.ts";
 import { printNotes } from "../copy/translator_notes.ts";
 import { versionInstead } from "../copy/source_path.ts";
-import { Exit } from "../exit.ts";
-import { locate } from "../paths/locate.ts";
-import { printBytes, warn } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { cleanPath } from "../tree_paths.ts";
-import { failureOn } from "../on_path.ts";
-import { hidingWarning } from "../text/hidden_output.ts";
+import { Exit } from "../base/exit.ts";
+import { locate } from "../base/paths/locate.ts";
+import { printBytes, warn } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { cleanPath } from "../base/tree_paths.ts";
+import { failureOn } from "../base/on_path.ts";
+import { hidingWarning } from "../base/text/hidden_output.ts";
 
 const loadAgreed = (): Promise<typeof import("../agreed/ask.ts")> =>
   import(import.meta.resolve("../agreed/ask.ts"));

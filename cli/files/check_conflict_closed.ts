@@ -1,5 +1,5 @@
 import type { Tree } from "../../9p/mod.ts";
-import { baseName } from "../tree_paths.ts";
+import { baseName } from "../base/tree_paths.ts";
 
 /** Refuses to remove or replace a conflict file that a program has open for writing, as `conflicts resolve` does. */
 export async function checkConflictClosed(tree: Tree, path: string): Promise<void> {

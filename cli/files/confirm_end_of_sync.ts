@@ -1,8 +1,8 @@
 import type { Tree } from "../../9p/mod.ts";
 import { syncWarning } from "../../faces/client/places/mod.ts";
-import { Exit } from "../exit.ts";
-import { visible, warn } from "../output.ts";
-import { saysYes } from "../terminal/confirmed.ts";
+import { Exit } from "../base/exit.ts";
+import { visible, warn } from "../base/output.ts";
+import { saysYes } from "../base/terminal/confirmed.ts";
 
 /** Warns before a change ends a folder's sync, and asks at a terminal. A script goes on. */
 export async function confirmEndOfSync(

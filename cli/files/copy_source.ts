@@ -1,7 +1,7 @@
 import type { Tree } from "../../9p/mod.ts";
 import { hasDatabaseSize } from "../../state/store/sqlite_files.ts";
 import { sourcePath } from "../copy/source_path.ts";
-import { cleanPath } from "../tree_paths.ts";
+import { cleanPath } from "../base/tree_paths.ts";
 
 const loadDatabaseVersion = (): Promise<typeof import("./database_version.ts")> =>
   import(import.meta.resolve("./database_version.ts"));

@@ -1,13 +1,13 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { remoteSide } from "../../9p/mod.ts";
 import { eachSource, operandsOf } from "../copy/each_source.ts";
 import { copySource } from "./copy_source.ts";
 import { printNotes } from "../copy/translator_notes.ts";
-import { onPath } from "../on_path.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { onPath } from "../base/on_path.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { into, type TransferOptions, transferWithReason, withTransferFlags } from "../copy/transfer.ts";
-import { baseName, cleanPath, isDirectory } from "../tree_paths.ts";
-import { locate } from "../paths/locate.ts";
+import { baseName, cleanPath, isDirectory } from "../base/tree_paths.ts";
+import { locate } from "../base/paths/locate.ts";
 
 export function define(command: Command): void {
   withTransferFlags(withConnectOptions(command))

@@ -1,8 +1,8 @@
 import { remoteSide, type Tree } from "../../9p/mod.ts";
-import { Files } from "../../faces/files/mod.ts";
+import { Files } from "../../faces/client/files/mod.ts";
 import { databaseFiles } from "../../faces/client/databases/mod.ts";
-import { pastOf } from "../../faces/restore/mod.ts";
-import { sourceOf } from "../restore/source_of.ts";
+import { pastOf } from "../../faces/client/restore/mod.ts";
+import { sourceOf } from "../history/restore/source_of.ts";
 
 /** The source that `lux9 restore` takes for `PATH@VERSION`, if it is a database. `version` is the path of that file alone. */
 export async function databaseVersion(tree: Tree, given: string, version: string): Promise<string> {

@@ -1,10 +1,10 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { usageOf, volumesOf } from "../../faces/client/control/mod.ts";
 import type { Usage, UsageReport } from "../../state/volume/mod.ts";
-import { locate } from "../paths/locate.ts";
-import { note, printJson, printTable, visible } from "../output.ts";
+import { locate } from "../base/paths/locate.ts";
+import { note, printJson, printTable, visible } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { inVolume } from "../../services/jobs/volume_path.ts";
 

@@ -1,17 +1,17 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { Qt, type Tree } from "../../9p/client_only.ts";
 import type { RemoteAttr, RemoteEntry } from "../../9p/mod.ts";
 import { mapConcurrently } from "../../lib/async/slots.ts";
 import { reasonOf } from "../../os/mod.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
 import { printFolderNotes } from "../copy/translator_notes.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { shortSize } from "../../lib/text/bytes_text.ts";
-import { describe, longRow, nameText, typeName } from "../text/file_text.ts";
-import { note, print, printJson, printLines, table, visible, warn } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { failureOn } from "../on_path.ts";
-import { locate } from "../paths/locate.ts";
+import { describe, longRow, nameText, typeName } from "../base/text/file_text.ts";
+import { note, print, printJson, printLines, table, visible, warn } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { failureOn } from "../base/on_path.ts";
+import { locate } from "../base/paths/locate.ts";
 
 interface Options extends ConnectOptions {
   long?: boolean;

@@ -1,11 +1,11 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { namesOf, pathOf, type Tree } from "../../9p/client_only.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
-import { onPath } from "../on_path.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { isDirectory } from "../tree_paths.ts";
-import { locate } from "../paths/locate.ts";
+import { Exit } from "../base/exit.ts";
+import { onPath } from "../base/on_path.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { isDirectory } from "../base/tree_paths.ts";
+import { locate } from "../base/paths/locate.ts";
 
 interface Options extends ConnectOptions {
   parents?: boolean;

@@ -1,10 +1,10 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { Errno, errnoOf, isLinkTo, isSameLocation, Qt, remoteSide, type Tree } from "../../9p/mod.ts";
 import { eachSource, operandsOf } from "../copy/each_source.ts";
-import { Exit } from "../exit.ts";
-import { onPath } from "../on_path.ts";
-import { print, visible } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { Exit } from "../base/exit.ts";
+import { onPath } from "../base/on_path.ts";
+import { print, visible } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import {
   type CopyFlags,
   moveByCopy,
@@ -12,8 +12,8 @@ import {
   type TransferOptions,
   withCopyFlags,
 } from "../copy/transfer.ts";
-import { baseName, cleanPath, isDirectory } from "../tree_paths.ts";
-import { machinePathRefusals } from "../paths/tree_only.ts";
+import { baseName, cleanPath, isDirectory } from "../base/tree_paths.ts";
+import { machinePathRefusals } from "../base/paths/tree_only.ts";
 import { checkConflictClosed } from "./check_conflict_closed.ts";
 import { hasDatabaseSize, splitCompanion } from "../../state/store/sqlite_files.ts";
 import { loadDatabases } from "../copy/database_copies.ts";

@@ -1,21 +1,21 @@
 /** `lux9 put`: copies files of this machine, or the standard input, into the tree. */
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { ignoreErrno, reasonOf, resolvePath } from "../../os/mod.ts";
 import { Qt, splitPath } from "../../9p/client_only.ts";
 import { remoteSide, syncFile, syncTree } from "../../9p/client/copy/mod.ts";
 import type { CopyLocation, Tree } from "../../9p/mod.ts";
-import { loadControl } from "../load_control.ts";
+import { loadControl } from "../base/load_control.ts";
 import { isAgreed } from "../agreed/ask.ts";
 import { type AgreedOptions, parseFence, parseVersion, putAgreed } from "../agreed/put_agreed.ts";
 import { eachSource, operandsOf } from "../copy/each_source.ts";
 import { machineSide, machineSource } from "../copy/machine_side.ts";
 import { inputSide } from "../copy/standard_streams.ts";
-import { Exit } from "../exit.ts";
-import { onPath } from "../on_path.ts";
-import { note } from "../output.ts";
+import { Exit } from "../base/exit.ts";
+import { onPath } from "../base/on_path.ts";
+import { note } from "../base/output.ts";
 import { nodeRemarks } from "../policies/node_remarks.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { progress } from "../terminal/mod.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { progress } from "../base/terminal/mod.ts";
 import {
   INPUT_PATH,
   into,
@@ -24,8 +24,8 @@ import {
   transferWithReason,
   withTransferFlags,
 } from "../copy/transfer.ts";
-import { cleanPath, isDirectory } from "../tree_paths.ts";
-import { locate } from "../paths/locate.ts";
+import { cleanPath, isDirectory } from "../base/tree_paths.ts";
+import { locate } from "../base/paths/locate.ts";
 import { previewWrite } from "../copy/preview.ts";
 
 /** Declares the command's arguments, flags and help. */

@@ -1,12 +1,12 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { Qt } from "../../9p/client_only.ts";
 import { Errno, errnoOf, reasonOf } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
-import { print, visible, warn } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { cleanPath, removeTree } from "../tree_paths.ts";
-import { failureOn } from "../on_path.ts";
-import { machinePathRefusals } from "../paths/tree_only.ts";
+import { Exit } from "../base/exit.ts";
+import { print, visible, warn } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { cleanPath, removeTree } from "../base/tree_paths.ts";
+import { failureOn } from "../base/on_path.ts";
+import { machinePathRefusals } from "../base/paths/tree_only.ts";
 import { checkConflictClosed } from "./check_conflict_closed.ts";
 import { withdrawPolicy } from "./withdraw_policy.ts";
 

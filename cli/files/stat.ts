@@ -1,12 +1,12 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { S } from "../../9p/client_only.ts";
 import type { RemoteAttr } from "../../9p/mod.ts";
 import { sourcePath } from "../copy/source_path.ts";
-import { describe, modeText, typeName } from "../text/file_text.ts";
-import { locate } from "../paths/locate.ts";
-import { printJson, printTable, visible } from "../output.ts";
-import { onPath } from "../on_path.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { describe, modeText, typeName } from "../base/text/file_text.ts";
+import { locate } from "../base/paths/locate.ts";
+import { printJson, printTable, visible } from "../base/output.ts";
+import { onPath } from "../base/on_path.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 
 interface Options extends ConnectOptions {
   follow?: boolean;

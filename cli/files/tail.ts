@@ -1,12 +1,12 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { O, type RemoteFile } from "../../9p/client_only.ts";
 import { checkOutput } from "../copy/standard_streams.ts";
-import { Exit } from "../exit.ts";
-import { printBytes, visible, warn } from "../output.ts";
-import { onPath } from "../on_path.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { progress } from "../terminal/mod.ts";
-import { locate } from "../paths/locate.ts";
+import { Exit } from "../base/exit.ts";
+import { printBytes, visible, warn } from "../base/output.ts";
+import { onPath } from "../base/on_path.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { progress } from "../base/terminal/mod.ts";
+import { locate } from "../base/paths/locate.ts";
 
 interface Options extends ConnectOptions {
   lines: string;

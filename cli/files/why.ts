@@ -1,15 +1,15 @@
 import { readlink } from "node:fs/promises";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { type LoggedError, readErrors, volumesOf } from "../../faces/client/control/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
-import { explanationOf } from "../text/explanation.ts";
-import { type Level, withLevel } from "../command_line/level.ts";
-import { locate } from "../paths/locate.ts";
-import { print, printJson, printTable, visible } from "../output.ts";
-import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { cleanPath } from "../tree_paths.ts";
+import { explanationOf } from "../base/text/explanation.ts";
+import { type Level, withLevel } from "../base/command_line/level.ts";
+import { locate } from "../base/paths/locate.ts";
+import { print, printJson, printTable, visible } from "../base/output.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { cleanPath } from "../base/tree_paths.ts";
 import { isWithin } from "../../os/mod.ts";
 import { cacheText } from "../volumes/cache_text.ts";
 

@@ -2,7 +2,7 @@ import type { Tree } from "../../9p/mod.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { folderGap, type Gap, gapText } from "../../lib/stages/mod.ts";
 import { ignoreErrno, isWithin, reasonOf } from "../../os/mod.ts";
-import { visible, warn } from "../output.ts";
+import { visible, warn } from "../base/output.ts";
 import { type FolderRow, foldersOf, orderFolder } from "../../services/jobs/folders/folder_files.ts";
 
 /**

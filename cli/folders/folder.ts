@@ -1,8 +1,8 @@
 import { Option } from "commander";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { ignoreErrno, LAUNCHER } from "../../os/mod.ts";
-import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
-import { Exit } from "../exit.ts";
+import { addSubcommands, type SubcommandRow } from "../base/command_line/subcommands.ts";
+import { Exit } from "../base/exit.ts";
 import {
   folderOf,
   type FolderRow,
@@ -16,21 +16,21 @@ import {
   orderAndReport,
 } from "../../services/jobs/folders/sync_folder.ts";
 import { defineRemove } from "./remove_folder.ts";
-import { print, printJson, printTable, shellWord, visible, warn } from "../output.ts";
+import { print, printJson, printTable, shellWord, visible, warn } from "../base/output.ts";
 import {
   type ConnectAndJsonOptions,
   type ConnectOptions,
   connectToNode,
   withConnectOptions,
-} from "../connect.ts";
+} from "../base/connect.ts";
 import type { Tree } from "../../9p/mod.ts";
-import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
-import { runAttached } from "../command_line/attached.ts";
-import { momentText } from "../text/field_text.ts";
+import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
+import { runAttached } from "../base/command_line/attached.ts";
+import { momentText } from "../base/text/field_text.ts";
 import { THIN_HELP, thinOption } from "./thin.ts";
 import { massDeletionText } from "../../services/folders/texts/mass_deletion_text.ts";
 import { setUpFolder } from "../../services/jobs/folders/set_up_folder.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 import type { LinkStatus } from "../../services/links/mod.ts";
 
 interface AddOptions extends ConnectOptions {

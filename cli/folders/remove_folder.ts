@@ -1,12 +1,12 @@
 import { Option } from "commander";
 import type { Tree } from "../../9p/mod.ts";
 import { ignoreErrno } from "../../os/mod.ts";
-import type { Command } from "../command_line/command.ts";
-import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
-import { print, shellWord, visible, warn } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { progress } from "../terminal/mod.ts";
+import { print, shellWord, visible, warn } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { progress } from "../base/terminal/mod.ts";
 import {
   folderOf,
   type FolderRow,

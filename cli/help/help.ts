@@ -1,9 +1,9 @@
 /** The help above single commands: the first screen, topics, and pointers for guessed words. */
-import { fitted } from "../command_line/command.ts";
+import { fitted } from "../base/command_line/command.ts";
 import { COMMANDS } from "../commands.ts";
-import { exitsText } from "../exit.ts";
-import { findTool } from "../system_tools.ts";
-import { styled } from "../terminal/style.ts";
+import { exitsText } from "../base/exit.ts";
+import { findTool } from "../base/system_tools.ts";
+import { styled } from "../base/terminal/style.ts";
 
 export const TOPICS: readonly string[] = [...new Set(COMMANDS.map(({ group }) => group))];
 

@@ -1,9 +1,9 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { order, volumeOf } from "../../faces/client/control/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { flushFolders } from "../folders/flush_folders.ts";
-import { print, warn } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { print, warn } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { THIN_SNAPSHOTS } from "../../lib/text/thin_snapshots.ts";
 
 export function defineCreate(command: Command): void {

@@ -1,11 +1,11 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import type { Difference } from "../../state/store/mod.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
-import { print, printJson, visible } from "../output.ts";
-import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { print, printJson, visible } from "../base/output.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
 import { differencesOf } from "../../faces/client/history/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";
 
 export function defineDiff(command: Command): void {

@@ -1,9 +1,9 @@
-import type { Command } from "../command_line/command.ts";
-import { momentText } from "../text/field_text.ts";
-import { locate } from "../paths/locate.ts";
-import { onPath } from "../on_path.ts";
-import { printJson, printTable, shellWord, visible, warn } from "../output.ts";
-import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { momentText } from "../base/text/field_text.ts";
+import { locate } from "../base/paths/locate.ts";
+import { onPath } from "../base/on_path.ts";
+import { printJson, printTable, shellWord, visible, warn } from "../base/output.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { fullHistoryOf, historyOf, versionsOf } from "../../faces/client/history/mod.ts";
 import { Errno, errnoOf, ignoreErrno, NineError, reasonOf } from "../../os/mod.ts";

@@ -1,7 +1,7 @@
-import type { Command } from "../command_line/command.ts";
-import { momentText } from "../text/field_text.ts";
-import { print, printJson, printTable, visible, warn } from "../output.ts";
-import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { momentText } from "../base/text/field_text.ts";
+import { print, printJson, printTable, visible, warn } from "../base/output.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { type Snapshot, snapshotsOf } from "../../faces/client/control/mod.ts";
 
 export function defineList(command: Command): void {

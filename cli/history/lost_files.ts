@@ -1,5 +1,5 @@
-import { Exit } from "../exit.ts";
-import { note, visible } from "../output.ts";
+import { Exit } from "../base/exit.ts";
+import { note, visible } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
 
 /** Names the files of a thin folder that a restore has left out, and returns the command's failure. */

@@ -2,8 +2,8 @@
 import { parseDuration } from "../../lib/amounts.ts";
 import { Errno, errnoOf, type Tree } from "../../9p/mod.ts";
 import { checkSnapshot } from "../../faces/client/control/mod.ts";
-import { Exit } from "../exit.ts";
-import { momentText } from "../text/field_text.ts";
+import { Exit } from "../base/exit.ts";
+import { momentText } from "../base/text/field_text.ts";
 
 export const TIMES_HELP =
   `A time works in place of a snapshot: yesterday, "2h ago", "3 days ago", 14:30, "yesterday 14:30", 2026-11-25 or

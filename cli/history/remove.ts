@@ -1,7 +1,7 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { checkSnapshot, order, volumeOf } from "../../faces/client/control/mod.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { print, visible } from "../output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { print, visible } from "../base/output.ts";
 
 export function defineRemove(command: Command): void {
   withConnectOptions(command)

@@ -1,23 +1,23 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
 import { insideOf, restoreSnapshot, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
-import { Exit } from "../exit.ts";
-import { momentText } from "../text/field_text.ts";
-import { print, printedWord, printLines, visible } from "../output.ts";
+import { Exit } from "../base/exit.ts";
+import { momentText } from "../base/text/field_text.ts";
+import { print, printedWord, printLines, visible } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { findMoment, TIMES_HELP } from "./moment.ts";
-import { treePath } from "../paths/locate.ts";
+import { treePath } from "../base/paths/locate.ts";
 import { inVolume } from "../../services/jobs/volume_path.ts";
-import { cleanPath } from "../tree_paths.ts";
-import { confirmed } from "../terminal/confirmed.ts";
+import { cleanPath } from "../base/tree_paths.ts";
+import { confirmed } from "../base/terminal/confirmed.ts";
 import { lineOf } from "./diff.ts";
 import { checkSnapshotContents, differencesOf } from "../../faces/client/history/mod.ts";
-import { onPath } from "../on_path.ts";
+import { onPath } from "../base/on_path.ts";
 import { isWithin } from "../../os/mod.ts";
-import { Files } from "../../faces/files/mod.ts";
-import { removeLostSince } from "../../faces/restore/mod.ts";
+import { Files } from "../../faces/client/files/mod.ts";
+import { removeLostSince } from "../../faces/client/restore/mod.ts";
 import { lostFilesFailure } from "./lost_files.ts";
 
 export function defineRestore(command: Command): void {

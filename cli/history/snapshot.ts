@@ -1,5 +1,5 @@
-import type { Command } from "../command_line/command.ts";
-import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { addSubcommands, type SubcommandRow } from "../base/command_line/subcommands.ts";
 import { defineCreate } from "./create.ts";
 import { defineDiff } from "./diff.ts";
 import { defineList } from "./list.ts";

@@ -1,11 +1,11 @@
 import { Option } from "commander";
 import { BUILT_IN_SERVERS } from "../../node/config/schema/built_in_servers.ts";
-import type { Command } from "../command_line/command.ts";
-import { Exit } from "../exit.ts";
-import { secondsOf } from "../command_line/option_values.ts";
-import { print, visible } from "../output.ts";
-import { withConnectOptions } from "../connect.ts";
-import { cleanPath } from "../tree_paths.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { Exit } from "../base/exit.ts";
+import { secondsOf } from "../base/command_line/option_values.ts";
+import { print, visible } from "../base/output.ts";
+import { withConnectOptions } from "../base/connect.ts";
+import { cleanPath } from "../base/tree_paths.ts";
 import { commandServer, type Options } from "./report.ts";
 import { sourceOf } from "./source.ts";
 import {

@@ -1,5 +1,5 @@
-import type { Command } from "../command_line/command.ts";
-import { withConnectOptions } from "../connect.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { withConnectOptions } from "../base/connect.ts";
 import { commandServer, type Options } from "./report.ts";
 
 export const defineRestart = definer(

@@ -1,7 +1,7 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
-import { print, printJson, printLines, table, visible } from "../output.ts";
-import { connectToNode, withConnectOptions } from "../connect.ts";
+import { print, printJson, printLines, table, visible } from "../base/output.ts";
+import { connectToNode, withConnectOptions } from "../base/connect.ts";
 import type { Options } from "./report.ts";
 
 export function defineList(command: Command): void {

@@ -1,8 +1,8 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { pieces } from "../../9p/mod.ts";
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
-import { printBytes } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { printBytes } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 
 export function defineLogs(command: Command): void {
   withConnectOptions(command)

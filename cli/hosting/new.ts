@@ -1,8 +1,8 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { NineError } from "../../os/mod.ts";
 import { VOLUME_NAME, VOLUME_NAME_PROBLEM } from "../../node/home/mod.ts";
-import { Exit } from "../exit.ts";
-import { print, shellWord, visible } from "../output.ts";
+import { Exit } from "../base/exit.ts";
+import { print, shellWord, visible } from "../base/output.ts";
 import { linkLibrary } from "./link_library.ts";
 
 const MAIN = `import { document, files, NineError } from "lux9";

@@ -2,7 +2,7 @@ import { reasonOf, type Tree } from "../../9p/mod.ts";
 import type { ServerRow } from "../../faces/client/control/mod.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 import { serverWarnings } from "../mesh/subcommands/owner_only_files.ts";
-import { note, visible } from "../output.ts";
+import { note, visible } from "../base/output.ts";
 
 /** Names the server's owner-only files that other nodes may read. The change is made already, so this never fails the command. */
 export async function noteExposed(tree: Tree, row: ServerRow): Promise<void> {

@@ -1,10 +1,10 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
-import { print, printJson, visible } from "../output.ts";
-import { connectToNode, withConnectOptions } from "../connect.ts";
+import { print, printJson, visible } from "../base/output.ts";
+import { connectToNode, withConnectOptions } from "../base/connect.ts";
 import type { Options } from "./report.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
 
 export function defineRemove(command: Command): void {
   withConnectOptions(command)

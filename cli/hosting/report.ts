@@ -1,6 +1,6 @@
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
-import { print, printJson, visible, warn } from "../output.ts";
-import { type ConnectOptions, connectToNode } from "../connect.ts";
+import { print, printJson, visible, warn } from "../base/output.ts";
+import { type ConnectOptions, connectToNode } from "../base/connect.ts";
 import { noteExposed } from "./note_exposed.ts";
 
 export interface Options extends ConnectOptions {

@@ -1,10 +1,10 @@
 import { resolve } from "node:path";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { exists, NineError, resolvePath, statIfThere } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
-import { interruptible } from "../interrupt.ts";
-import { print, printBytes, visible, warn } from "../output.ts";
-import { progress } from "../terminal/mod.ts";
+import { Exit } from "../base/exit.ts";
+import { interruptible } from "../base/interrupt.ts";
+import { print, printBytes, visible, warn } from "../base/output.ts";
+import { progress } from "../base/terminal/mod.ts";
 import { runDenoTests } from "../../sdk/launch/mod.ts";
 import { linkLibrary } from "./link_library.ts";
 import { grantsOf, keyAndValue, more, type SettingFlags, withGrants } from "./setting_flags.ts";

@@ -1,10 +1,10 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
-import { Exit } from "../exit.ts";
-import { print, visible } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { readSecret } from "../terminal/read_secret.ts";
-import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { Exit } from "../base/exit.ts";
+import { print, visible } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { readSecret } from "../base/terminal/read_secret.ts";
+import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
 import { whereWords } from "../../services/jobs/where_words.ts";
 
 /** With its escapes, it must fit a line of a control file. */

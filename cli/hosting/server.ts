@@ -1,4 +1,4 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { defineAdd } from "./add.ts";
 import { defineRestart, defineStart, defineStop } from "./life.ts";
 import { defineList } from "./list.ts";

@@ -1,9 +1,9 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
-import { Exit } from "../exit.ts";
-import { print, printJson, visible } from "../output.ts";
-import { connectToNode, withConnectOptions } from "../connect.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
+import { Exit } from "../base/exit.ts";
+import { print, printJson, visible } from "../base/output.ts";
+import { connectToNode, withConnectOptions } from "../base/connect.ts";
 import type { Options } from "./report.ts";
 import {
   grantsOf,

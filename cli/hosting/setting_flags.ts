@@ -2,9 +2,9 @@
 import { InvalidArgumentError } from "commander";
 import type { ServerEntry } from "../../node/config/mod.ts";
 import { resolvePath } from "../../os/mod.ts";
-import type { Command } from "../command_line/command.ts";
-import { Exit } from "../exit.ts";
-import { cleanPath } from "../tree_paths.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { Exit } from "../base/exit.ts";
+import { cleanPath } from "../base/tree_paths.ts";
 
 type Lists =
   | "openTo"

@@ -1,6 +1,6 @@
 import { codeIndex } from "../../node/config/mod.ts";
 import { resolvePath } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 
 export type Source = { readonly module: string } | { readonly exec: readonly string[] };
 

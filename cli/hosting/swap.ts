@@ -1,12 +1,12 @@
 import { Option } from "commander";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { askServers, type ServerRow } from "../../faces/client/control/mod.ts";
-import { waitSecondsOf } from "../command_line/option_values.ts";
-import { print, printJson, visible, warn } from "../output.ts";
-import { connectToNode, withConnectOptions } from "../connect.ts";
+import { waitSecondsOf } from "../base/command_line/option_values.ts";
+import { print, printJson, visible, warn } from "../base/output.ts";
+import { connectToNode, withConnectOptions } from "../base/connect.ts";
 import type { Options } from "./report.ts";
 import { sourceOf } from "./source.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
 import { noteExposed } from "./note_exposed.ts";
 
 interface SwapOptions extends Options {

@@ -3,11 +3,11 @@ import { basename, dirname } from "node:path";
 import type { Tree } from "../../9p/mod.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
 import { Errno, errnoOf, ignoreErrno, NineError } from "../../os/mod.ts";
-import type { Command } from "../command_line/command.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
-import { Exit } from "../exit.ts";
-import { note, print, printJson, visible } from "../output.ts";
-import { connectToNode, withConnectOptions } from "../connect.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
+import { Exit } from "../base/exit.ts";
+import { note, print, printJson, visible } from "../base/output.ts";
+import { connectToNode, withConnectOptions } from "../base/connect.ts";
 import type { Options } from "./report.ts";
 
 const loadArchive = (): Promise<typeof import("./state_archive.ts")> =>

@@ -9,8 +9,8 @@ import { ignoreErrno } from "../../os/mod.ts";
 import { SERVICE_KEYS } from "../../services/declared.ts";
 import { foldersOf } from "../../services/hosting/mod.ts";
 import { buildTree } from "../../services/tree.ts";
-import { temporaryFolder } from "../machine_paths.ts";
-import { warn } from "../output.ts";
+import { temporaryFolder } from "../base/machine_paths.ts";
+import { warn } from "../base/output.ts";
 import { VERSION } from "../version.ts";
 
 export interface Trial {

@@ -1,10 +1,10 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { fingerprintOf, issue } from "../../faces/certificates/mod.ts";
 import { authorityIn } from "../../services/http/certificates/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import { homeOf } from "../home.ts";
-import { print, printJson } from "../output.ts";
+import { homeOf } from "../base/home.ts";
+import { print, printJson } from "../base/output.ts";
 
 export function define(command: Command): void {
   command

@@ -1,11 +1,11 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { SETUP_MINUTES, Tokens } from "../../faces/access/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import { homeOf } from "../home.ts";
-import { note, print } from "../output.ts";
-import { connectToNode } from "../connect.ts";
+import { homeOf } from "../base/home.ts";
+import { note, print } from "../base/output.ts";
+import { connectToNode } from "../base/connect.ts";
 import type { ProcStatus } from "../../services/proc/mod.ts";
 import { requestGrant } from "../../services/setup/grant_socket.ts";
 import { listenersOf, startLoopbackListener } from "./listeners.ts";

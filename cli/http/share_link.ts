@@ -1,20 +1,20 @@
 import { Option } from "commander";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { addressOf, markMissing, ShareLinks } from "../../faces/access/mod.ts";
 import { documentsToLink } from "../../faces/client/documents/mod.ts";
 import { reachableSite } from "../../lib/io/reachable.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { NineError } from "../../os/mod.ts";
-import { subcommand } from "../command_line/subcommands.ts";
-import { homeOf } from "../home.ts";
-import { secondsOf } from "../command_line/option_values.ts";
-import { note, print, printJson, printLines, table, visible } from "../output.ts";
-import { connectIfRunning, connectToNode } from "../connect.ts";
-import { cleanPath } from "../tree_paths.ts";
+import { subcommand } from "../base/command_line/subcommands.ts";
+import { homeOf } from "../base/home.ts";
+import { secondsOf } from "../base/command_line/option_values.ts";
+import { note, print, printJson, printLines, table, visible } from "../base/output.ts";
+import { connectIfRunning, connectToNode } from "../base/connect.ts";
+import { cleanPath } from "../base/tree_paths.ts";
 import { lastingListenerStep, listenersOf } from "./listeners.ts";
 import { ofPresentUsers } from "./present_users.ts";
-import { treePath } from "../paths/locate.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { treePath } from "../base/paths/locate.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
 
 interface Options {
   readonly home?: string;

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from "commander";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { NineError, reasonOf, type Scope } from "../../9p/mod.ts";
 import {
   Devices,
@@ -12,14 +12,14 @@ import {
 } from "../../faces/access/mod.ts";
 import { httpFolder, prepareHome } from "../../node/home/mod.ts";
 import { loadUsers } from "../../node/users/mod.ts";
-import { homeOf } from "../home.ts";
-import { secondsOf } from "../command_line/option_values.ts";
-import { note, print, printJson, printLines, table, visible, warn } from "../output.ts";
-import { subcommand } from "../command_line/subcommands.ts";
+import { homeOf } from "../base/home.ts";
+import { secondsOf } from "../base/command_line/option_values.ts";
+import { note, print, printJson, printLines, table, visible, warn } from "../base/output.ts";
+import { subcommand } from "../base/command_line/subcommands.ts";
 import { ofPresentUsers } from "./present_users.ts";
-import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
 import { revokeDevices } from "../../faces/client/devices/mod.ts";
-import { connectToNode } from "../connect.ts";
+import { connectToNode } from "../base/connect.ts";
 
 interface Options {
   readonly home?: string;

@@ -3,7 +3,7 @@ import { parseConfig } from "../../node/config/mod.ts";
 import { SERVICE_KEYS } from "../../services/mod.ts";
 import { yamlText } from "../../lib/yaml/mod.ts";
 import { contentsOf } from "../configuration/request.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { checkRemovalHolds, meshOf, unusedText, usesInvitation } from "../mesh/joining.ts";
 import { usualNodeName } from "../../services/jobs/mesh/node_name.ts";
 import { choicesOf, type InitChoices, NAME } from "./questions.ts";

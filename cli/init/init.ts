@@ -1,10 +1,10 @@
 import { resolve } from "node:path";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { reasonOf } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
-import { homeOf, isHome, USUAL_HOME } from "../home.ts";
+import { Exit } from "../base/exit.ts";
+import { homeOf, isHome, USUAL_HOME } from "../base/home.ts";
 import { agrees, askAtTerminal, choicesOf } from "./questions.ts";
-import { secondsOf } from "../command_line/option_values.ts";
+import { secondsOf } from "../base/command_line/option_values.ts";
 import { meshIdentityIn } from "../mesh/joining.ts";
 import { declarationOf, declaredChoices, type Flags } from "./declaration.ts";
 import { homeFiles, recordDeclared, repeatedConfig } from "./repeated_config.ts";
@@ -12,9 +12,9 @@ import { shortPath } from "./short_path.ts";
 import { plannedChanges, type Report, type Step, stepsFor } from "./steps.ts";
 import { type Survey, survey } from "./survey.ts";
 import { fuseMissing } from "../mount/fuse_missing.ts";
-import { print, printJson, printLines, printTable, shellWord, visible } from "../output.ts";
-import { progress, styled } from "../terminal/mod.ts";
-import { wrapped } from "../terminal/wrap.ts";
+import { print, printJson, printLines, printTable, shellWord, visible } from "../base/output.ts";
+import { progress, styled } from "../base/terminal/mod.ts";
+import { wrapped } from "../base/terminal/wrap.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 
 interface Options extends Flags {

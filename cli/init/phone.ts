@@ -3,8 +3,8 @@ import { Tokens } from "../../faces/access/mod.ts";
 import { fingerprintOf } from "../../faces/certificates/mod.ts";
 import { authorityIn } from "../../services/http/certificates/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
-import { printLines } from "../output.ts";
-import { styled } from "../terminal/mod.ts";
+import { printLines } from "../base/output.ts";
+import { styled } from "../base/terminal/mod.ts";
 
 const TICKET_MINUTES = 10;
 

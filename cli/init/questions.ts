@@ -1,9 +1,9 @@
 import { resolve } from "node:path";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { isWithin, statIfThere } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { usualNodeName } from "../../services/jobs/mesh/node_name.ts";
-import { print, visible } from "../output.ts";
+import { print, visible } from "../base/output.ts";
 import { shortPath } from "./short_path.ts";
 import type { Survey } from "./survey.ts";
 

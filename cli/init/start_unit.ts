@@ -1,9 +1,9 @@
 import { pause } from "../../lib/async/pause.ts";
 import { holderOf, keeperOf } from "../../node/home/mod.ts";
 import { exists } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
-import { print } from "../output.ts";
-import { connectToNode } from "../connect.ts";
+import { Exit } from "../base/exit.ts";
+import { print } from "../base/output.ts";
+import { connectToNode } from "../base/connect.ts";
 import { commandUnit, managedUnit, systemctl, type Unit } from "./unit.ts";
 
 /** A first start compiles the program, which takes minutes on a small machine. */

@@ -5,23 +5,23 @@ import { pause } from "../../lib/async/pause.ts";
 import { DECLARATION_NAME, httpAddedIn } from "../../node/config/mod.ts";
 import { errnoName, errnoOf, exists, LAUNCHER, reasonOf } from "../../os/mod.ts";
 import { requestWith } from "../configuration/request.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { freePath, meshSyncWords } from "../../services/jobs/folders/default_place.ts";
 import { parseInvitation } from "../../mesh/membership/mod.ts";
 import { joinMesh } from "../mesh/joining.ts";
 import { otherNameText } from "../../services/jobs/mesh/join_mesh.ts";
-import { note, print, shellWord, visible } from "../output.ts";
+import { note, print, shellWord, visible } from "../base/output.ts";
 import { changeLines } from "../../services/configuration/descriptions.ts";
 import type { Answer } from "../../services/configuration/requests.ts";
 import { startUnit } from "./start_unit.ts";
-import { connectToNode } from "../connect.ts";
-import { childFolder } from "../system_tools.ts";
+import { connectToNode } from "../base/connect.ts";
+import { childFolder } from "../base/system_tools.ts";
 import { printPhoneLink } from "./phone.ts";
 import type { InitChoices } from "./questions.ts";
 import { shortPath } from "./short_path.ts";
 import type { Survey } from "./survey.ts";
 import { enableLinger, installUnit } from "./unit.ts";
-import { runAttached } from "../command_line/attached.ts";
+import { runAttached } from "../base/command_line/attached.ts";
 
 /** A line of the plan. */
 export interface Step {

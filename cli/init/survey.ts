@@ -9,9 +9,9 @@ import { SERVICE_KEYS } from "../../services/mod.ts";
 import { userFolder, withUserFolder } from "../../node/users/mod.ts";
 import { exists, ignoreErrno, statIfThere } from "../../os/mod.ts";
 import { roomAt } from "../../state/disk/mod.ts";
-import { Exit } from "../exit.ts";
-import { absolute } from "../machine_paths.ts";
-import { connectToNode } from "../connect.ts";
+import { Exit } from "../base/exit.ts";
+import { absolute } from "../base/machine_paths.ts";
+import { connectToNode } from "../base/connect.ts";
 import { awaitNode, stateOf } from "./start_unit.ts";
 import { lingers, type Unit, unitFor } from "./unit.ts";
 

@@ -3,10 +3,10 @@ import { accessSync, constants, mkdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { userFolder } from "../../node/users/mod.ts";
 import { exists, isWithin, LAUNCHER, replaceFile } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
-import { absolute, dataFolder } from "../machine_paths.ts";
+import { Exit } from "../base/exit.ts";
+import { absolute, dataFolder } from "../base/machine_paths.ts";
 import { versionsFolder } from "../../node/home/folder.ts";
-import { findTool, type Outcome, run } from "../system_tools.ts";
+import { findTool, type Outcome, run } from "../base/system_tools.ts";
 
 /** The systemd unit for a home: the user's, or the system's from the Debian package. */
 export interface Unit {

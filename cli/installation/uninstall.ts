@@ -1,19 +1,19 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { isInMesh, volumesIn } from "../../node/home/mod.ts";
 import { userFolder } from "../../node/users/mod.ts";
-import { containerOf } from "../home_container.ts";
-import { Exit } from "../exit.ts";
-import { absolute } from "../machine_paths.ts";
-import { homePath, isHome, USUAL_HOME } from "../home.ts";
+import { containerOf } from "../base/home_container.ts";
+import { Exit } from "../base/exit.ts";
+import { absolute } from "../base/machine_paths.ts";
+import { homePath, isHome, USUAL_HOME } from "../base/home.ts";
 import { isCommitted, readPlacements, restoreCommand } from "../sharing/placements/mod.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
-import { print, shellWord, table, visible } from "../output.ts";
-import { findTool, run } from "../system_tools.ts";
-import { connectToAnyVersion } from "../connect.ts";
+import { print, shellWord, table, visible } from "../base/output.ts";
+import { findTool, run } from "../base/system_tools.ts";
+import { connectToAnyVersion } from "../base/connect.ts";
 import { isWithin, PROGRAM_ROOT } from "../../os/mod.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
 
 /** A path and its description. */
 type Item = readonly [path: string, what: string];

@@ -1,7 +1,7 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { DIALECTS } from "../../9p/mod.ts";
 import { findLibrary, WASMTIME_VERSION } from "../../translators/engine/mod.ts";
-import { printJson, printTable } from "../output.ts";
+import { printJson, printTable } from "../base/output.ts";
 import { VERSION } from "../version.ts";
 
 export function define(command: Command): void {

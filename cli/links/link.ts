@@ -1,21 +1,21 @@
 import { Option } from "commander";
-import { saysYes } from "../terminal/confirmed.ts";
-import type { Command } from "../command_line/command.ts";
+import { saysYes } from "../base/terminal/confirmed.ts";
+import type { Command } from "../base/command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { ask, order, volumesOf } from "../../faces/client/control/mod.ts";
 import type { LinkStatus, Review } from "../../services/links/mod.ts";
 import { DOTFILES } from "../../services/links/settings.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { ignoreErrno, isWithin, NineError, resolvePath } from "../../os/mod.ts";
-import { addSubcommands, subcommand } from "../command_line/subcommands.ts";
-import { Exit } from "../exit.ts";
+import { addSubcommands, subcommand } from "../base/command_line/subcommands.ts";
+import { Exit } from "../base/exit.ts";
 import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
-import { note, print, printJson, printLines, printTable, visible } from "../output.ts";
+import { note, print, printJson, printLines, printTable, visible } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { progress } from "../terminal/mod.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { progress } from "../base/terminal/mod.ts";
 import { escapeText } from "../../lib/text/escape.ts";
-import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
 
 interface Options extends ConnectAndJsonOptions {
   readonly from?: string;

@@ -1,18 +1,18 @@
 import { InvalidArgumentError, Option } from "commander";
 import { join, resolve } from "node:path";
-import { collect } from "../command_line/arguments.ts";
-import type { Command } from "../command_line/command.ts";
+import { collect } from "../base/command_line/arguments.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { parseSize } from "../../lib/amounts.ts";
 import { checkName, parseInvitation } from "../../mesh/membership/mod.ts";
 import { exists, NineError } from "../../os/mod.ts";
-import { asUsage, Exit } from "../exit.ts";
+import { asUsage, Exit } from "../base/exit.ts";
 import { type Architecture, ARCHITECTURES } from "./architectures.ts";
 import type { ImagePlan } from "./build_image.ts";
 import { DISK_BYTES } from "./disk.ts";
 import { FILES, USUAL_FOLDER } from "./image_folder.ts";
-import { print, printJson, printTable, shellWord } from "../output.ts";
+import { print, printJson, printTable, shellWord } from "../base/output.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { momentText } from "../text/field_text.ts";
+import { momentText } from "../base/text/field_text.ts";
 import { oneLine } from "../mesh/join.ts";
 
 interface Options {

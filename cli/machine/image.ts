@@ -1,5 +1,5 @@
-import type { Command } from "../command_line/command.ts";
-import { subcommand } from "../command_line/subcommands.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { subcommand } from "../base/command_line/subcommands.ts";
 import { defineBuild } from "./build.ts";
 import { defineRun } from "./run.ts";
 

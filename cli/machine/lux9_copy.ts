@@ -5,7 +5,7 @@ import { elfArchitecture } from "../../lib/elf.ts";
 import { exists, NineError } from "../../os/mod.ts";
 import { launchCommand } from "../../node/releases/versions/launch_command.ts";
 import { ownInstallation, packedFiles, runsBundled } from "../../node/releases/program/mod.ts";
-import { bundleModules } from "../bundler/mod.ts";
+import { bundleModules } from "./bundler/mod.ts";
 import { unpackBundle } from "../tar/unpack_bundle.ts";
 import { pinned } from "../pins.ts";
 import { type Architecture, ARCHITECTURES } from "./architectures.ts";

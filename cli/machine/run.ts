@@ -1,17 +1,17 @@
 import { InvalidArgumentError } from "commander";
 import { join } from "node:path";
-import { numberWithin } from "../command_line/option_values.ts";
-import type { Command } from "../command_line/command.ts";
+import { numberWithin } from "../base/command_line/option_values.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { parseSize } from "../../lib/amounts.ts";
 import { NineError } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
-import { temporaryFolder } from "../machine_paths.ts";
+import { Exit } from "../base/exit.ts";
+import { temporaryFolder } from "../base/machine_paths.ts";
 import { ARCHITECTURES } from "./architectures.ts";
 import { readAbout, USUAL_FOLDER } from "./image_folder.ts";
 import { canUseKvm, pressPowerButton, qemuArguments } from "./qemu.ts";
-import { note, warn } from "../output.ts";
-import { findTool } from "../system_tools.ts";
-import { progress } from "../terminal/mod.ts";
+import { note, warn } from "../base/output.ts";
+import { findTool } from "../base/system_tools.ts";
+import { progress } from "../base/terminal/mod.ts";
 
 /** With KVM, an image prints its first line within a few seconds. */
 const SILENT_SECONDS = 20;

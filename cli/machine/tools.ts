@@ -1,6 +1,6 @@
 /** The programs of the building machine. */
 import { NineError } from "../../os/mod.ts";
-import { findTool } from "../system_tools.ts";
+import { findTool } from "../base/system_tools.ts";
 
 /** Each with its Debian package. */
 const PACKAGES = {

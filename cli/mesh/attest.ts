@@ -2,17 +2,17 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { Option } from "commander";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { ask } from "../../faces/client/control/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { attestationLines, requireOption } from "./attestation_lines.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "./with_mesh.ts";
-import { onPath } from "../on_path.ts";
-import { printJson, printLines, visible } from "../output.ts";
-import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
+import { onPath } from "../base/on_path.ts";
+import { printJson, printLines, visible } from "../base/output.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../base/connect.ts";
 import type { Attestation } from "../../services/mesh/mod.ts";
-import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../base/command_line/dry_run.ts";
 import { checkAdmin } from "./check_admin.ts";
 
 interface Options extends ConnectAndJsonOptions {

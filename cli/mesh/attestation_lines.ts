@@ -1,5 +1,5 @@
 import { Option } from "commander";
-import { table, visible } from "../output.ts";
+import { table, visible } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
 import type { Attestation, MeshStatus } from "../../services/mesh/mod.ts";
 

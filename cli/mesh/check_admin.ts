@@ -1,5 +1,5 @@
-import { refuse } from "../command_line/dry_run.ts";
-import type { ConnectOptions } from "../connect.ts";
+import { refuse } from "../base/command_line/dry_run.ts";
+import type { ConnectOptions } from "../base/connect.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "./with_mesh.ts";
 import { findMember } from "../../lib/text/mesh_names.ts";

@@ -1,20 +1,20 @@
 import { Option } from "commander";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { createInvitation, USES_MAX } from "../../faces/client/invitation/mod.ts";
-import { numberWithin, secondsOf } from "../command_line/option_values.ts";
+import { numberWithin, secondsOf } from "../base/command_line/option_values.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "./with_mesh.ts";
 import { withVaultWarnings } from "./with_vault_warnings.ts";
-import { momentText } from "../text/field_text.ts";
-import { note, print, printJson } from "../output.ts";
+import { momentText } from "../base/text/field_text.ts";
+import { note, print, printJson } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { type ConnectOptions, withConnectOptions } from "../connect.ts";
-import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
+import { type ConnectOptions, withConnectOptions } from "../base/connect.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../base/command_line/dry_run.ts";
 import { checkAdmin } from "./check_admin.ts";
 import { announceLosses } from "../../services/jobs/announce_losses.ts";
 import { cancelInvitation, listInvitations } from "./open_invitations.ts";
 import { warnAfterRevocation, warnBeforeRevocation } from "./revocation_warnings.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 interface Options extends ConnectOptions {
   role: "admin" | "member" | "reader" | "relay" | "vault";

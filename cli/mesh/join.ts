@@ -1,10 +1,10 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { usualNodeName } from "../../services/jobs/mesh/node_name.ts";
 import { joinMesh } from "./joining.ts";
 import { otherNameText } from "../../services/jobs/mesh/join_mesh.ts";
-import { note, print } from "../output.ts";
-import { type ConnectOptions, withConnectOptions } from "../connect.ts";
-import { progress } from "../terminal/mod.ts";
+import { note, print } from "../base/output.ts";
+import { type ConnectOptions, withConnectOptions } from "../base/connect.ts";
+import { progress } from "../base/terminal/mod.ts";
 
 interface Options extends ConnectOptions {
   name?: string;

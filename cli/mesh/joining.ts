@@ -11,8 +11,8 @@ import {
 import type { Tree } from "../../9p/mod.ts";
 import { isInMesh, keyFileOf, volumeFolder, volumesIn } from "../../node/home/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
-import { note, print, warn } from "../output.ts";
-import { type ConnectOptions, connectToNode } from "../connect.ts";
+import { note, print, warn } from "../base/output.ts";
+import { type ConnectOptions, connectToNode } from "../base/connect.ts";
 import { VERSION } from "../version.ts";
 import { usualNodeName } from "../../services/jobs/mesh/node_name.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";

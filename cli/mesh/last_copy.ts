@@ -1,6 +1,6 @@
 import { Errno, errnoOf, type Tree } from "../../9p/mod.ts";
-import { Exit } from "../exit.ts";
-import { visible, warn } from "../output.ts";
+import { Exit } from "../base/exit.ts";
+import { visible, warn } from "../base/output.ts";
 import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { amountText, shortfalls } from "./volume_row.ts";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";

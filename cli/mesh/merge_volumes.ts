@@ -1,9 +1,9 @@
 import { Buffer } from "node:buffer";
 import { COMPANIONS } from "../../state/store/sqlite_files.ts";
 import { type CopyLocation, type CopySide, copyTree, S, type Source } from "../../9p/mod.ts";
-import { Exit } from "../exit.ts";
-import { visible } from "../output.ts";
-import { progress } from "../terminal/mod.ts";
+import { Exit } from "../base/exit.ts";
+import { visible } from "../base/output.ts";
+import { progress } from "../base/terminal/mod.ts";
 import { shown } from "../copy/transfer.ts";
 import { wholeFiles } from "./whole_files.ts";
 

@@ -1,8 +1,8 @@
 /** `lux9 invite --list` and `--cancel`. */
 import type { Tree } from "../../9p/mod.ts";
-import { print, printJson, printLines, table, visible, warn } from "../output.ts";
+import { print, printJson, printLines, table, visible, warn } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { momentText } from "../text/field_text.ts";
+import { momentText } from "../base/text/field_text.ts";
 import { meshStatusOf, orderMesh, readMesh } from "../../services/jobs/mesh/order_mesh.ts";
 
 export async function listInvitations(tree: Tree, json: boolean | undefined): Promise<void> {

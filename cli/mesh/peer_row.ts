@@ -1,5 +1,5 @@
-import { visible } from "../output.ts";
-import { momentText } from "../text/field_text.ts";
+import { visible } from "../base/output.ts";
+import { momentText } from "../base/text/field_text.ts";
 import type { MemberStatus } from "../../services/mesh/mod.ts";
 
 /** Name, role, route, and the reason why the peer is unreachable. */

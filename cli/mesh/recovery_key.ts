@@ -1,6 +1,6 @@
 import { recoverySigner } from "../../mesh/membership/mod.ts";
-import { Exit } from "../exit.ts";
-import { progress } from "../terminal/mod.ts";
+import { Exit } from "../base/exit.ts";
+import { progress } from "../base/terminal/mod.ts";
 
 /** Asks for the recovery key, and returns the words for `/mesh/ctl` that sign with it. Empty if it is not wanted. */
 export async function recoveryWords(isWanted: boolean | undefined): Promise<string[]> {

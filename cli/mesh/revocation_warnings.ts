@@ -1,9 +1,9 @@
 /** What `mesh revoke` and `invite --replace` tell the owner about a removal. */
 import type { Tree } from "../../9p/mod.ts";
 import type { VotersStatus } from "../../mesh/consensus/agreed/mod.ts";
-import { visible, warn } from "../output.ts";
+import { visible, warn } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { momentText } from "../text/field_text.ts";
+import { momentText } from "../base/text/field_text.ts";
 import { meshStatusOf, readMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { askPublishers } from "../../faces/client/modules/mod.ts";
 

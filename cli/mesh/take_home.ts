@@ -1,6 +1,6 @@
 import { prepareHome, takeHome } from "../../node/home/mod.ts";
-import { homeOf } from "../home.ts";
-import type { ConnectOptions } from "../connect.ts";
+import { homeOf } from "../base/home.ts";
+import type { ConnectOptions } from "../base/connect.ts";
 
 /**
  * Acts on the home that the options name: through its node if one runs, else directly while holding its lock. Creates a

@@ -1,4 +1,4 @@
-import { visible } from "../output.ts";
+import { visible } from "../base/output.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
 

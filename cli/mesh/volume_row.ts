@@ -1,5 +1,5 @@
 import { gapText, needsAttention, needsVault } from "../../lib/stages/mod.ts";
-import { visible } from "../output.ts";
+import { visible } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";

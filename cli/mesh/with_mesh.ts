@@ -3,9 +3,9 @@ import { pollUntil } from "../../lib/async/poll.ts";
 import { Errno, errnoOf, Tree } from "../../9p/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { machinePrincipals, processClaim } from "../../node/users/mod.ts";
-import { homeOf } from "../home.ts";
-import { note } from "../output.ts";
-import { type ConnectOptions, connectToNode, isUnreachable } from "../connect.ts";
+import { homeOf } from "../base/home.ts";
+import { note } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, isUnreachable } from "../base/connect.ts";
 import { VERSION } from "../version.ts";
 import { meshStatusOf, readMesh } from "../../services/jobs/mesh/order_mesh.ts";
 

@@ -1,8 +1,8 @@
 import type { Tree } from "../../9p/mod.ts";
 import { type LoggedError, readErrors } from "../../faces/client/control/mod.ts";
-import { visible, warn } from "../output.ts";
+import { visible, warn } from "../base/output.ts";
 import { announceLosses } from "../../services/jobs/announce_losses.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 /**
  * Runs a command that may end a node's right to write, and prints the failures of vaults meanwhile.

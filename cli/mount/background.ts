@@ -1,6 +1,6 @@
 import { type Address, formatAddress } from "../../9p/mod.ts";
 import { closeInheritedOnExec } from "../../os/libc/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import type { MountOptions } from "./options.ts";
 import { LAUNCHER } from "../../os/mod.ts";
 

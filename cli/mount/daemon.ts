@@ -3,7 +3,7 @@ import { type Address, type FileServer, formatAddress, namesOf } from "../../9p/
 import { dialPolled, IO_BYTES_MAX, Owners, Poller } from "../../faces/fuse/mod.ts";
 import { machinePrincipals, processClaim } from "../../node/users/mod.ts";
 import { remote } from "../../servers/remote/mod.ts";
-import { type ConnectOptions, connectToNode } from "../connect.ts";
+import { type ConnectOptions, connectToNode } from "../base/connect.ts";
 import { attachName, type MountOptions, waitMsOf } from "./options.ts";
 import { log } from "./log.ts";
 import { startMount } from "./running.ts";

@@ -3,7 +3,7 @@ import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { waitForMount } from "./mounts.ts";
 import { pollUntil } from "../../lib/async/poll.ts";
 import { isKept9pfuse } from "./ninepfuse/mount_entry.ts";
-import { warn } from "../output.ts";
+import { warn } from "../base/output.ts";
 
 /** A dead mount fails at once. One that takes longer than this waits for its node, ms. */
 const ANSWER_MS_MAX = 3000;

@@ -1,5 +1,5 @@
 import { reasonOf } from "../../os/mod.ts";
-import { findTool } from "../system_tools.ts";
+import { findTool } from "../base/system_tools.ts";
 
 export function findFusermount(): string | undefined {
   return findTool("fusermount3") ?? findTool("fusermount");

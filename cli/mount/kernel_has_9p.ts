@@ -1,4 +1,4 @@
-import { findTool, run } from "../system_tools.ts";
+import { findTool, run } from "../base/system_tools.ts";
 
 /** Whether the kernel has v9fs now or could load it, and why not. */
 export async function kernelHas9p(): Promise<{ readonly has: boolean; readonly why: string }> {

@@ -1,13 +1,13 @@
 import { mkdirSync } from "node:fs";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { exists } from "../../os/mod.ts";
 import { clearDeadMount } from "./dead_mount.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { type MountOptions, withListedOptions } from "./options.ts";
 import { prepareMount } from "./prepare_mount.ts";
-import { withConnectOptions } from "../connect.ts";
-import { Exit } from "../exit.ts";
-import { shellWord, visible, warn } from "../output.ts";
+import { withConnectOptions } from "../base/connect.ts";
+import { Exit } from "../base/exit.ts";
+import { shellWord, visible, warn } from "../base/output.ts";
 
 export function define(command: Command): void {
   withConnectOptions(command)

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { userFolder } from "../../node/users/mod.ts";
-import { dataFolder } from "../machine_paths.ts";
-import { homePath, isHome } from "../home.ts";
+import { dataFolder } from "../base/machine_paths.ts";
+import { homePath, isHome } from "../base/home.ts";
 import { isWithin, PROGRAM_ROOT } from "../../os/mod.ts";
 import { mountedAt, realFolder } from "../../servers/host/mounts/mount_table.ts";
 

@@ -1,5 +1,5 @@
 import { type Mounted, readMounts, realFolder } from "../../servers/host/mounts/mount_table.ts";
-import { ninePfuseAt } from "../paths/in_mount.ts";
+import { ninePfuseAt } from "../base/paths/in_mount.ts";
 
 /** This machine's mounts of the server at a Unix socket, by any client. The mounts themselves are not accessed. */
 export function mountsOfSocket(socket: string): Mounted[] {

@@ -4,10 +4,10 @@ import type { Tree } from "../../9p/mod.ts";
 import { retry } from "../../lib/async/poll.ts";
 import { Errno, errnoOf, ignoreErrno } from "../../os/mod.ts";
 import { meshStatusOf } from "../../services/jobs/mesh/order_mesh.ts";
-import { connectToNode } from "../connect.ts";
-import { Exit } from "../exit.ts";
-import { failureOn, nodeReasonIn, onPath } from "../on_path.ts";
-import { shellWord, visible } from "../output.ts";
+import { connectToNode } from "../base/connect.ts";
+import { Exit } from "../base/exit.ts";
+import { failureOn, nodeReasonIn, onPath } from "../base/on_path.ts";
+import { shellWord, visible } from "../base/output.ts";
 import type { MountOptions } from "./options.ts";
 
 export interface NodeFolder {

@@ -1,8 +1,8 @@
 import { ALLOW_STALE_SUFFIX } from "../../9p/client_only.ts";
 import { parseDurationIn } from "../../lib/amounts.ts";
-import { Exit } from "../exit.ts";
-import { warn } from "../output.ts";
-import type { ConnectOptions } from "../connect.ts";
+import { Exit } from "../base/exit.ts";
+import { warn } from "../base/output.ts";
+import type { ConnectOptions } from "../base/connect.ts";
 
 export interface MountOptions extends ConnectOptions {
   /** `NODE:PATH` as typed. `aname` is the same folder in this node's tree. */

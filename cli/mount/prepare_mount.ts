@@ -1,7 +1,7 @@
 import { accessSync, constants } from "node:fs";
 import { resolve } from "node:path";
 import { type Address, formatAddress } from "../../9p/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { fuseCommand, mountInBackground } from "./background.ts";
 import { fuseMissing } from "./fuse_missing.ts";
 import { type MountOptions, waitMsOf } from "./options.ts";
@@ -13,11 +13,11 @@ import { log } from "./log.ts";
 import { isOurs } from "./mounts.ts";
 import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { isInMesh } from "../../node/home/mod.ts";
-import { homePath } from "../home.ts";
-import { note, print, shellWord, warn } from "../output.ts";
+import { homePath } from "../base/home.ts";
+import { note, print, shellWord, warn } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { addressOf, connectToNode } from "../connect.ts";
-import { progress } from "../terminal/mod.ts";
+import { addressOf, connectToNode } from "../base/connect.ts";
+import { progress } from "../base/terminal/mod.ts";
 
 const ANSWER_MS_MAX = 10_000;
 const OTHERS_LINKS =

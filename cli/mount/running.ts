@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { FuseSession, mountDevice, type MountPoint, type SessionOptions } from "../../faces/fuse/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { unmount } from "./unmount.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
 import { findFusermount } from "./fuse_missing.ts";
 import { log } from "./log.ts";

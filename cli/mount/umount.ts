@@ -1,9 +1,9 @@
-import type { Command } from "../command_line/command.ts";
-import { Exit } from "../exit.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { Exit } from "../base/exit.ts";
 import { mountedAt, realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { unmount } from "./unmount.ts";
-import { print } from "../output.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { print } from "../base/output.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
 
 export function define(command: Command): void {
   command

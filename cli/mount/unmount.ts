@@ -1,10 +1,10 @@
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import type { Mounted } from "../../servers/host/mod.ts";
 import { findFusermount } from "./fuse_missing.ts";
 import { isFuse, isOurs, waitForMount } from "./mounts.ts";
 import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
-import { shellWord } from "../output.ts";
-import { findTool, run } from "../system_tools.ts";
+import { shellWord } from "../base/output.ts";
+import { findTool, run } from "../base/system_tools.ts";
 
 /** How long unmounting may take, ms. */
 const UMOUNT_MS_MAX = 10_000;

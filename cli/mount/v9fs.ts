@@ -4,10 +4,10 @@ import { resolve } from "node:path";
 import { kernelHas9p } from "./kernel_has_9p.ts";
 import type { Address } from "../../9p/mod.ts";
 import { processClaim } from "../../node/users/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { waitForMount } from "./mounts.ts";
-import { shellWord } from "../output.ts";
-import { findTool, runDaemon } from "../system_tools.ts";
+import { shellWord } from "../base/output.ts";
+import { findTool, runDaemon } from "../base/system_tools.ts";
 import { fuseMissing } from "./fuse_missing.ts";
 import { attachName, type MountOptions } from "./options.ts";
 

@@ -3,8 +3,8 @@ import type { RunningNode } from "../../services/mod.ts";
 import { prepareMount } from "./prepare_mount.ts";
 import { unmount } from "./unmount.ts";
 import { mountedAt, realFolder } from "../../servers/host/mounts/mount_table.ts";
-import { warn } from "../output.ts";
-import { addressOf } from "../connect.ts";
+import { warn } from "../base/output.ts";
+import { addressOf } from "../base/connect.ts";
 import { clearDeadMount } from "./dead_mount.ts";
 
 /** The mount of `lux9 up --mount`. */

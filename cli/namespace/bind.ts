@@ -1,10 +1,10 @@
 import { orderFlags, type OrderOptions } from "./order_flags.ts";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { namesOf, pathOf, type Tree } from "../../9p/client_only.ts";
 import { order } from "../../faces/client/control/mod.ts";
-import { warn } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { treePath } from "../paths/locate.ts";
+import { warn } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { treePath } from "../base/paths/locate.ts";
 
 export function define(command: Command): void {
   // As in Plan 9, -a is "after" here.

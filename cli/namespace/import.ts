@@ -1,9 +1,9 @@
 import { resolve } from "node:path";
 import { orderFlags, type OrderOptions } from "./order_flags.ts";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { formatAddress } from "../../9p/mod.ts";
-import { control } from "../control.ts";
-import { addressOf, type ConnectOptions, withConnectOptions } from "../connect.ts";
+import { control } from "../base/control.ts";
+import { addressOf, type ConnectOptions, withConnectOptions } from "../base/connect.ts";
 
 interface Options extends ConnectOptions, OrderOptions {
   tree?: string;

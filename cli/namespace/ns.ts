@@ -1,6 +1,6 @@
-import type { Command } from "../command_line/command.ts";
-import { print, printBytes, visible } from "../output.ts";
-import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { print, printBytes, visible } from "../base/output.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 
 export function define(command: Command): void {
   withConnectOptions(command)

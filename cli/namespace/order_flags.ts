@@ -1,4 +1,4 @@
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 
 export interface OrderOptions {
   readonly before?: boolean;

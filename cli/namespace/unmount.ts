@@ -1,11 +1,11 @@
-import type { Command } from "../command_line/command.ts";
-import { control } from "../control.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { control } from "../base/control.ts";
 import { isOurs } from "../mount/mounts.ts";
 import { mountedAt, realFolder } from "../../servers/host/mounts/mount_table.ts";
-import { shellWord } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
-import { cleanPath } from "../tree_paths.ts";
+import { shellWord } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
+import { cleanPath } from "../base/tree_paths.ts";
 
 export function define(command: Command): void {
   withConnectOptions(command)

@@ -16,7 +16,7 @@ import {
 } from "../../services/overview/mod.ts";
 import type { VaultRow } from "../../services/vaults/mod.ts";
 import { syncResult } from "../../services/vaults/vault_verdict.ts";
-import { note, visible, warn } from "../output.ts";
+import { note, visible, warn } from "../base/output.ts";
 
 /** A busy folder may miss one question. It gets this long to answer another. */
 const ANSWER = { timeoutMs: 10_000, intervalMs: 250 };

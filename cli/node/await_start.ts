@@ -7,7 +7,7 @@ import { exists, ignoreErrno, reasonOf } from "../../os/mod.ts";
 import { KeeperLink, Starts, VersionsFolder } from "../../node/releases/versions/mod.ts";
 import { HELD_FORMAT_VARIABLE } from "../../state/store/mod.ts";
 import { VolumeStore } from "../../state/volume/mod.ts";
-import { warn } from "../output.ts";
+import { warn } from "../base/output.ts";
 import { VERSION } from "../version.ts";
 import { checkPredecessor } from "./check_predecessor.ts";
 

@@ -1,5 +1,5 @@
 import { isTooOld, PREVIOUS_VERSION } from "../../lib/previous_release.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { VERSION } from "../version.ts";
 
 /** Refuses an update that skips a release. The keeper reports the message, and cuts it at 300 characters. */

@@ -3,9 +3,9 @@ import { copyFileSync, readFileSync, statSync, truncateSync, watch, writeFileSyn
 import { join } from "node:path";
 import { closeInheritedOnExec } from "../../os/libc/mod.ts";
 import { LAUNCHER, reasonOf } from "../../os/mod.ts";
-import { EXITS } from "../exit.ts";
-import { warn, writeOutput } from "../output.ts";
-import { progress } from "../terminal/mod.ts";
+import { EXITS } from "../base/exit.ts";
+import { warn, writeOutput } from "../base/output.ts";
+import { progress } from "../base/terminal/mod.ts";
 
 /** Marks the second process. */
 export const DETACHED = "LUX9_DETACHED";

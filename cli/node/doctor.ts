@@ -1,9 +1,9 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { type Check, CHECKS } from "./checks.ts";
-import { Exit } from "../exit.ts";
-import { print, printJson } from "../output.ts";
-import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
-import { styled } from "../terminal/mod.ts";
+import { Exit } from "../base/exit.ts";
+import { print, printJson } from "../base/output.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../base/connect.ts";
+import { styled } from "../base/terminal/mod.ts";
 
 const COLOURS = { ok: "green", warn: "yellow", fail: "red" } as const;
 

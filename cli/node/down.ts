@@ -1,15 +1,15 @@
 import { existsSync } from "node:fs";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { holderOf, isHeldBy, keeperOf, socketOf, takeHome } from "../../node/home/mod.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
-import { commandNamed } from "../command_line/arguments.ts";
-import { Exit } from "../exit.ts";
-import { homePath, USUAL_HOME } from "../home.ts";
+import { commandNamed } from "../base/command_line/arguments.ts";
+import { Exit } from "../base/exit.ts";
+import { homePath, USUAL_HOME } from "../base/home.ts";
 import { managedUnit, systemctl } from "../init/unit.ts";
 import { mountsOfSocket } from "../mount/mounts_of_socket.ts";
 import { mountedAt } from "../../servers/host/mounts/mount_table.ts";
-import { note, print, shellWord, visible, warn } from "../output.ts";
-import { connectToAnyVersion } from "../connect.ts";
+import { note, print, shellWord, visible, warn } from "../base/output.ts";
+import { connectToAnyVersion } from "../base/connect.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 
 const POLL_MS = 20;

@@ -3,9 +3,9 @@ import { pathsThatLandlockRefuses, whyUnconfinable } from "../../lib/supervisor/
 import { readConfig } from "../../node/config/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
 import { PROGRAM_ROOT, reasonOf } from "../../os/mod.ts";
-import type { ConnectOptions } from "../connect.ts";
-import { homePath } from "../home.ts";
-import { visible } from "../output.ts";
+import type { ConnectOptions } from "../base/connect.ts";
+import { homePath } from "../base/home.ts";
+import { visible } from "../base/output.ts";
 
 const NAME = "granted paths";
 const ADVICE =

@@ -1,7 +1,7 @@
 import { Option } from "commander";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { exists } from "../../os/mod.ts";
-import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
+import { addSubcommands, type SubcommandRow } from "../base/command_line/subcommands.ts";
 import {
   EncryptedHome,
   encryptHome,
@@ -13,9 +13,9 @@ import {
   recoveryKeyText,
   unlockHome,
 } from "./encryption/mod.ts";
-import { Exit } from "../exit.ts";
-import { homePath, USUAL_HOME } from "../home.ts";
-import { print, printJson, visible, warn } from "../output.ts";
+import { Exit } from "../base/exit.ts";
+import { homePath, USUAL_HOME } from "../base/home.ts";
+import { print, printJson, visible, warn } from "../base/output.ts";
 
 interface Options extends KeyOptions {
   readonly home?: string;

@@ -12,8 +12,8 @@ import {
   VersionsFolder,
   wayBack,
 } from "../../node/releases/versions/mod.ts";
-import { Exit } from "../exit.ts";
-import { homeOf } from "../home.ts";
+import { Exit } from "../base/exit.ts";
+import { homeOf } from "../base/home.ts";
 import { VERSION } from "../version.ts";
 import { detach, DETACHED } from "./detach.ts";
 import type { UpOptions } from "./up.ts";

@@ -1,7 +1,7 @@
-import type { Command } from "../command_line/command.ts";
-import { printBytes, printTable, visible } from "../output.ts";
-import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { momentText } from "../text/field_text.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { printBytes, printTable, visible } from "../base/output.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { momentText } from "../base/text/field_text.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import type { ProcStatus } from "../../services/proc/mod.ts";

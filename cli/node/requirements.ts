@@ -6,7 +6,7 @@ import { networkInterfaces } from "../../lib/io/network_interfaces.ts";
 import { canBroker, LANDLOCK_SINCE, landlockAbi, whyUnconfinable } from "../../lib/supervisor/confine/mod.ts";
 import { AF_INET6, c, errno, failure, OPEN, SOCK_STREAM } from "../../os/libc/mod.ts";
 import { exists, reasonOf } from "../../os/mod.ts";
-import { temporaryFolder } from "../machine_paths.ts";
+import { temporaryFolder } from "../base/machine_paths.ts";
 import { findFusermount, fuseMissing } from "../mount/fuse_missing.ts";
 import { unmount } from "../mount/unmount.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";

@@ -1,14 +1,14 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { formatAddress, type Tree } from "../../9p/client_only.ts";
-import { fieldText } from "../text/field_text.ts";
+import { fieldText } from "../base/text/field_text.ts";
 import { socketOf } from "../../node/home/folder.ts";
-import { homeOf } from "../home.ts";
-import { refuseOldNode } from "../refuse_old_node.ts";
-import { Exit } from "../exit.ts";
+import { homeOf } from "../base/home.ts";
+import { refuseOldNode } from "../base/refuse_old_node.ts";
+import { Exit } from "../base/exit.ts";
 import { reasonOf } from "../../os/mod.ts";
-import { note, print, printJson, printTable, shellWord } from "../output.ts";
+import { note, print, printJson, printTable, shellWord } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { addressOf, type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { addressOf, type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { VERSION } from "../version.ts";
 
 type Options = ConnectAndJsonOptions & {

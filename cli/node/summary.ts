@@ -9,10 +9,10 @@ import {
   unsentStages,
 } from "../../services/overview/mod.ts";
 import { awaitSent } from "./await_sent.ts";
-import { Exit } from "../exit.ts";
-import { print, printJson, shellWord, visible } from "../output.ts";
-import type { ConnectAndJsonOptions, ConnectOptions } from "../connect.ts";
-import { momentText } from "../text/field_text.ts";
+import { Exit } from "../base/exit.ts";
+import { print, printJson, shellWord, visible } from "../base/output.ts";
+import type { ConnectAndJsonOptions, ConnectOptions } from "../base/connect.ts";
+import { momentText } from "../base/text/field_text.ts";
 
 const MARKS = { ok: " ", working: "~", unknown: "?", attention: "!" };
 const WARNING_MARK = "*";

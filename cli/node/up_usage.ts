@@ -1,9 +1,9 @@
-import { collect } from "../command_line/arguments.ts";
-import type { Command } from "../command_line/command.ts";
+import { collect } from "../base/command_line/arguments.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { versionsFolder } from "../../node/home/folder.ts";
 import { exists, joinPath } from "../../os/mod.ts";
-import { isLocked } from "../home_container.ts";
-import { homeOf, homePath, USUAL_HOME } from "../home.ts";
+import { isLocked } from "../base/home_container.ts";
+import { homeOf, homePath, USUAL_HOME } from "../base/home.ts";
 import type { UpOptions } from "./up.ts";
 
 export function define(command: Command): void {

@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
-import { confirmed } from "../terminal/confirmed.ts";
-import type { Command } from "../command_line/command.ts";
+import { confirmed } from "../base/terminal/confirmed.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { askServers, order } from "../../faces/client/control/mod.ts";
 import { modulesOf, statusOf, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
 import { exists, reasonOf, resolvePath } from "../../os/mod.ts";
@@ -16,14 +16,14 @@ import {
   updatedRights,
 } from "../../services/packages/registry/mod.ts";
 import type { Verified } from "../../node/releases/repository/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { checkForInstall } from "../translators/modules/installed.ts";
 import { readModuleFiles } from "../translators/modules/module_files.ts";
-import { print, visible, warn } from "../output.ts";
-import { cleanPath } from "../tree_paths.ts";
+import { print, visible, warn } from "../base/output.ts";
+import { cleanPath } from "../base/tree_paths.ts";
 import { type HomeOptions, type Installed, Registries, withHomeOption } from "./registries.ts";
 import { packageFolder } from "../../node/config/schema/package_pins.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
 import { localEngine } from "../translators/modules/engine.ts";
 import { tryLoading } from "../translators/modules/try_loading.ts";
 import { keyAndValue, more } from "../hosting/setting_flags.ts";

@@ -1,14 +1,14 @@
 import { rm } from "node:fs/promises";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { askServers } from "../../faces/client/control/mod.ts";
 import { reasonOf, resolvePath } from "../../os/mod.ts";
 import { findPackage, packagesIn } from "../../services/packages/registry/mod.ts";
-import { Exit } from "../exit.ts";
-import { print, printJson, printTable, visible, warn } from "../output.ts";
-import { fingerprintOf } from "../signing/mod.ts";
+import { Exit } from "../base/exit.ts";
+import { print, printJson, printTable, visible, warn } from "../base/output.ts";
+import { fingerprintOf } from "../update/signing/mod.ts";
 import { type HomeOptions, Registries, withHomeOption } from "./registries.ts";
 import { REGISTRY_NAME } from "../../node/config/schema/package_pins.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
 
 export function defineSearch(command: Command): void {
   withHomeOption(command)

@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
-import type { Command } from "../command_line/command.ts";
-import { temporaryFolder } from "../machine_paths.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { temporaryFolder } from "../base/machine_paths.ts";
 import { exists, isWithin, NineError } from "../../os/mod.ts";
 import { hashFile, listFiles } from "../../node/releases/manifest/mod.ts";
 import {
@@ -14,12 +14,12 @@ import { checkedYaml } from "../../lib/yaml/mod.ts";
 import { checkForInstall } from "../translators/modules/installed.ts";
 import { currentModule } from "../translators/modules/current_module.ts";
 import { MANIFEST, WASM } from "../translators/modules/module_files.ts";
-import { print, printJson } from "../output.ts";
-import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../signing/mod.ts";
+import { print, printJson } from "../base/output.ts";
+import { publishing, type PublishOptions, reasonOption, withPublishOptions } from "../update/signing/mod.ts";
 import { REGISTRY } from "./registries.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
 import { localEngine } from "../translators/modules/engine.ts";
-import { homeOf } from "../home.ts";
+import { homeOf } from "../base/home.ts";
 
 const DESCRIPTOR = "package.yaml";
 const DESCRIPTOR_BYTES_MAX = 64 * 1024;

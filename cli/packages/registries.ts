@@ -1,17 +1,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { parse } from "yaml";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { SERVER_ENTRY, type ServerEntry } from "../../node/config/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { repositoryVolume } from "../../node/releases/client/mod.ts";
 import { treeStore, type Verified, verifyRepository } from "../../node/releases/repository/mod.ts";
-import { Exit } from "../exit.ts";
-import { homeOf, USUAL_HOME } from "../home.ts";
-import { connectToNode } from "../connect.ts";
-import { type RepositoryKind, sourceAt } from "../signing/mod.ts";
-import { progress } from "../terminal/mod.ts";
+import { Exit } from "../base/exit.ts";
+import { homeOf, USUAL_HOME } from "../base/home.ts";
+import { connectToNode } from "../base/connect.ts";
+import { type RepositoryKind, sourceAt } from "../update/signing/mod.ts";
+import { progress } from "../base/terminal/mod.ts";
 import { type Pin, pinIn } from "../../node/config/schema/package_pins.ts";
 
 export const REGISTRY: RepositoryKind = { command: "registry", volume: "registry" };

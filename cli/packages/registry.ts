@@ -1,6 +1,6 @@
-import type { Command } from "../command_line/command.ts";
-import { addSubcommands } from "../command_line/subcommands.ts";
-import { defineInit, defineRefresh, defineRekey } from "../signing/mod.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { addSubcommands } from "../base/command_line/subcommands.ts";
+import { defineInit, defineRefresh, defineRekey } from "../update/signing/mod.ts";
 import { defineInstall, defineUpdate } from "./install.ts";
 import { defineAdd, defineForget, defineList, defineRemove, defineSearch } from "./manage.ts";
 import { definePublish, defineWithdraw } from "./publish.ts";

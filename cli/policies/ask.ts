@@ -2,10 +2,10 @@ import { basename } from "node:path";
 import { Errno, errnoOf, NineError, O, phraseOf, pieces, type Tree } from "../../9p/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { yamlText } from "../../lib/yaml/mod.ts";
-import { Exit } from "../exit.ts";
-import { onPath } from "../on_path.ts";
-import { visible } from "../output.ts";
-import { type ConnectOptions, connectToNode } from "../connect.ts";
+import { Exit } from "../base/exit.ts";
+import { onPath } from "../base/on_path.ts";
+import { visible } from "../base/output.ts";
+import { type ConnectOptions, connectToNode } from "../base/connect.ts";
 import type { Draft } from "../../services/policies/mod.ts";
 
 const QUERY = "/policies/query";

@@ -1,13 +1,13 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { pieces } from "../../9p/mod.ts";
 import { auditFiles, verifyChain } from "../../node/audit/mod.ts";
 import { auditFolder } from "../../node/home/mod.ts";
-import { Exit } from "../exit.ts";
-import { homeOf } from "../home.ts";
-import { onPath } from "../on_path.ts";
-import { print, printJson, warn } from "../output.ts";
+import { Exit } from "../base/exit.ts";
+import { homeOf } from "../base/home.ts";
+import { onPath } from "../base/on_path.ts";
+import { print, printJson, warn } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 
 const AUDIT = "/log/audit";
 

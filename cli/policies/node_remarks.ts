@@ -1,7 +1,7 @@
 import type { Tree } from "../../9p/mod.ts";
 import type { LoggedError } from "../../faces/client/control/mod.ts";
-import { loadControl } from "../load_control.ts";
-import { warn } from "../output.ts";
+import { loadControl } from "../base/load_control.ts";
+import { warn } from "../base/output.ts";
 
 const CHECKED = /^\/(policies|agreed\/policies|quota|proc)(\/|$)/;
 

@@ -1,13 +1,13 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { escapeText } from "../../lib/text/escape.ts";
-import { Exit } from "../exit.ts";
-import { print, printJson, printTable, warn } from "../output.ts";
+import { Exit } from "../base/exit.ts";
+import { print, printJson, printTable, warn } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { type ConnectOptions, withConnectOptions } from "../connect.ts";
-import { locate } from "../paths/locate.ts";
-import { cleanPath } from "../tree_paths.ts";
+import { type ConnectOptions, withConnectOptions } from "../base/connect.ts";
+import { locate } from "../base/paths/locate.ts";
+import { cleanPath } from "../base/tree_paths.ts";
 import { ask, type DraftOptions, draftsOf } from "./ask.ts";
-import { subcommand } from "../command_line/subcommands.ts";
+import { subcommand } from "../base/command_line/subcommands.ts";
 import type { Difference, Explanation, Report } from "../../services/policies/mod.ts";
 
 interface Options extends ConnectOptions, DraftOptions {

@@ -1,15 +1,15 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { O, type Tree } from "../../9p/client_only.ts";
 import { type Hit, type Hits, HITS_MAX, search } from "../../faces/client/search/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { Exit } from "../exit.ts";
-import { note, print, printJson, visible, warn } from "../output.ts";
+import { Exit } from "../base/exit.ts";
+import { note, print, printJson, visible, warn } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { progress, styled } from "../terminal/mod.ts";
-import { cleanPath } from "../tree_paths.ts";
-import { treePath } from "../paths/locate.ts";
-import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { progress, styled } from "../base/terminal/mod.ts";
+import { cleanPath } from "../base/tree_paths.ts";
+import { treePath } from "../base/paths/locate.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../base/command_line/dry_run.ts";
 
 interface Options extends ConnectAndJsonOptions {
   readonly in?: string;

@@ -1,10 +1,10 @@
 import { resolve } from "node:path";
 import { Option } from "commander";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { remoteSide, S, type Tree } from "../../9p/mod.ts";
 import { order, volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { machineSide } from "../copy/machine_side.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { THIN_HELP, thinOption } from "../folders/thin.ts";
 import {
   homeForPlacement,
@@ -18,9 +18,9 @@ import { requireOption } from "../mesh/attestation_lines.ts";
 import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
-import { onPath } from "../on_path.ts";
-import { note, print, shellWord, visible, warn } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { onPath } from "../base/on_path.ts";
+import { note, print, shellWord, visible, warn } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { transfer } from "../copy/transfer.ts";
 import { keepLocal } from "../../services/jobs/sharing/keep_local.ts";
 import { localOption } from "../volumes/local_globs.ts";
@@ -35,7 +35,7 @@ import {
   shareSynced,
   shareVolume,
 } from "../../services/jobs/sharing/share.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 import { warnIfExposed } from "../../services/jobs/folders/privacy.ts";
 
 interface Options extends ConnectOptions, ShareOptions {

@@ -1,9 +1,9 @@
 import { Option } from "commander";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { THIN_HELP, thinOption } from "../folders/thin.ts";
-import { homeOf } from "../home.ts";
+import { homeOf } from "../base/home.ts";
 import {
   checkAdoptable,
   homeForPlacement,
@@ -17,16 +17,16 @@ import { orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { takeUpFolder, takeUpVolume } from "./placements/take_up.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
-import { print, visible } from "../output.ts";
+import { print, visible } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { connectToNode, withConnectOptions } from "../connect.ts";
-import { progress } from "../terminal/mod.ts";
+import { connectToNode, withConnectOptions } from "../base/connect.ts";
+import { progress } from "../base/terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { localOption } from "../volumes/local_globs.ts";
 import { announceLosses } from "../../services/jobs/announce_losses.ts";
 import { EXPLAIN_AFTER_MS, onDemandAdvice, pausedError, watch } from "../../services/jobs/sharing/arrival.ts";
 import { subscribeOn, type SubscribeOptions } from "../../services/jobs/sharing/subscribe.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 interface Options extends SubscribeOptions {
   yes?: boolean;

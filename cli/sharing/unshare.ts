@@ -1,18 +1,18 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
-import { Exit } from "../exit.ts";
-import { homeOf } from "../home.ts";
+import { Exit } from "../base/exit.ts";
+import { homeOf } from "../base/home.ts";
 import { placementToRestore, restoreFolder } from "./placements/mod.ts";
 import { warnOfMissing } from "../mesh/last_copy.ts";
 import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
-import { note, print, visible } from "../output.ts";
-import { type ConnectOptions, withConnectOptions } from "../connect.ts";
+import { note, print, visible } from "../base/output.ts";
+import { type ConnectOptions, withConnectOptions } from "../base/connect.ts";
 import type { VolumeStatus } from "../../services/mesh/mod.ts";
-import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
 import { announceLosses } from "../../services/jobs/announce_losses.ts";
 import { exactName, findShare } from "../../lib/text/mesh_names.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 export function define(command: Command): void {
   withConnectOptions(command)

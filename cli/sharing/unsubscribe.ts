@@ -1,16 +1,16 @@
-import type { Command } from "../command_line/command.ts";
-import { Exit } from "../exit.ts";
-import { homeOf } from "../home.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { Exit } from "../base/exit.ts";
+import { homeOf } from "../base/home.ts";
 import { placementOf, placementToRestore, removeShownFolder, restoreFolder } from "./placements/mod.ts";
 import { orderIfKept, warnOfMissing } from "../mesh/last_copy.ts";
 import { meshStatusOf, orderMesh } from "../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../mesh/with_mesh.ts";
-import { print, visible } from "../output.ts";
-import { type ConnectOptions, withConnectOptions } from "../connect.ts";
-import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { print, visible } from "../base/output.ts";
+import { type ConnectOptions, withConnectOptions } from "../base/connect.ts";
+import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
 import { announceLosses } from "../../services/jobs/announce_losses.ts";
 import { exactName, findShare } from "../../lib/text/mesh_names.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 interface Options extends ConnectOptions {
   drop?: boolean;

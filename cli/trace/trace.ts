@@ -1,14 +1,14 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { type Address, formatAddress, reasonOf } from "../../9p/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { escapeJson } from "../../lib/text/escape.ts";
-import { temporaryFolder } from "../machine_paths.ts";
-import { print, table, visible } from "../output.ts";
-import { progress } from "../terminal/mod.ts";
+import { temporaryFolder } from "../base/machine_paths.ts";
+import { print, table, visible } from "../base/output.ts";
+import { progress } from "../base/terminal/mod.ts";
 import { type Passed, Summary } from "./follower.ts";
 import { durationText } from "./latencies.ts";
 import { proxy } from "./proxy.ts";
-import { addressOf, type ConnectOptions, withConnectOptions } from "../connect.ts";
+import { addressOf, type ConnectOptions, withConnectOptions } from "../base/connect.ts";
 
 interface Options extends ConnectOptions {
   listen?: string;

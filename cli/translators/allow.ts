@@ -1,10 +1,10 @@
-import { confirmed } from "../terminal/confirmed.ts";
-import type { Command } from "../command_line/command.ts";
+import { confirmed } from "../base/terminal/confirmed.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { statusOf, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
 import { requestText } from "./modules/requests.ts";
-import { print, visible } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { print, visible } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 
 export function defineAllow(command: Command): void {
   withConnectOptions(command)

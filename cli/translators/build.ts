@@ -1,12 +1,12 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { type BuildOptions, buildTranslator } from "../../translators/sdk/mod.ts";
 import { readModuleFiles } from "./modules/module_files.ts";
 import { wasmShape } from "./modules/wasm_shape.ts";
-import { note, print, visible } from "../output.ts";
-import { progress } from "../terminal/mod.ts";
+import { note, print, visible } from "../base/output.ts";
+import { progress } from "../base/terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import type { WasmEngine } from "../../translators/engine/mod.ts";
-import { homeOf } from "../home.ts";
+import { homeOf } from "../base/home.ts";
 import { localEngine } from "./modules/engine.ts";
 
 const NEWLINE = 10;

@@ -3,19 +3,19 @@ import { pause } from "../../lib/async/pause.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
 import { exists, reasonOf } from "../../os/mod.ts";
-import type { Command } from "../command_line/command.ts";
-import { numberWithin } from "../command_line/option_values.ts";
-import { Exit } from "../exit.ts";
-import { onPath } from "../on_path.ts";
-import { print, printJson, printJsonLine, warn } from "../output.ts";
-import { locate } from "../paths/locate.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { numberWithin } from "../base/command_line/option_values.ts";
+import { Exit } from "../base/exit.ts";
+import { onPath } from "../base/on_path.ts";
+import { print, printJson, printJsonLine, warn } from "../base/output.ts";
+import { locate } from "../base/paths/locate.ts";
 import {
   type ConnectAndJsonOptions,
   type ConnectOptions,
   connectToNode,
   withConnectOptions,
-} from "../connect.ts";
-import { cleanPath } from "../tree_paths.ts";
+} from "../base/connect.ts";
+import { cleanPath } from "../base/tree_paths.ts";
 import { CACHE_BYTES, computeAll, type PassOptions, summaryOf } from "./outputs/compute_all.ts";
 import { Mirror } from "./outputs/mirror.ts";
 import { untilSettled } from "./outputs/settle.ts";

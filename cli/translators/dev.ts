@@ -1,15 +1,15 @@
 import { join } from "node:path";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { exists, NineError, reasonOf } from "../../os/mod.ts";
 import { readRecipe, scriptSources, sourceChanges } from "../../translators/sdk/mod.ts";
-import { interruptible } from "../interrupt.ts";
-import { print, visible, warn } from "../output.ts";
-import { type ConnectOptions, withConnectOptions } from "../connect.ts";
-import { progress } from "../terminal/mod.ts";
+import { interruptible } from "../base/interrupt.ts";
+import { print, visible, warn } from "../base/output.ts";
+import { type ConnectOptions, withConnectOptions } from "../base/connect.ts";
+import { progress } from "../base/terminal/mod.ts";
 import { build } from "./build.ts";
 import { installAll } from "./install.ts";
 import { test } from "./test.ts";
-import { homeOf } from "../home.ts";
+import { homeOf } from "../base/home.ts";
 import { localEngine } from "./modules/engine.ts";
 import { isScriptFile } from "./modules/module_files.ts";
 

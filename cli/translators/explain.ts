@@ -1,17 +1,17 @@
-import type { Command } from "../command_line/command.ts";
-import { Exit } from "../exit.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { Exit } from "../base/exit.ts";
 import { printDependents, printSources } from "./graph/mod.ts";
 import { differenceLines, versionDifferences } from "../../faces/client/modules/mod.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
-import { type Explanation, explanationOf } from "../text/explanation.ts";
-import { type Level, withLevel } from "../command_line/level.ts";
-import { locate, treePath } from "../paths/locate.ts";
-import { print, printJson, printTable, table, visible } from "../output.ts";
+import { type Explanation, explanationOf } from "../base/text/explanation.ts";
+import { type Level, withLevel } from "../base/command_line/level.ts";
+import { locate, treePath } from "../base/paths/locate.ts";
+import { print, printJson, printTable, table, visible } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { durationText } from "../trace/latencies.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { cleanPath } from "../tree_paths.ts";
+import { cleanPath } from "../base/tree_paths.ts";
 
 const FROM: Readonly<Record<Explanation["stages"][number]["from"], string>> = {
   cache: "from the cache",

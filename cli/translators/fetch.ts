@@ -1,11 +1,11 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { checkName, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
-import { asUsage, Exit } from "../exit.ts";
-import { visible } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { asUsage, Exit } from "../base/exit.ts";
+import { visible } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { previewInstall, reportInstalled } from "./install.ts";
-import { DRY_RUN } from "../command_line/dry_run.ts";
+import { DRY_RUN } from "../base/command_line/dry_run.ts";
 
 export function defineFetch(command: Command): void {
   withConnectOptions(command)

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { Errno, errnoOf, reasonOf } from "../../9p/mod.ts";
 import { galleryFolder } from "../../translators/gallery/mod.ts";
 import { MODULE_BYTES_MAX } from "../../translators/library/mod.ts";
@@ -9,13 +9,13 @@ import { isGalleryName } from "./modules/local_modules.ts";
 import { type ModuleFiles, readModuleFiles, WASM } from "./modules/module_files.ts";
 import { requestText } from "./modules/requests.ts";
 import { wasmShape } from "./modules/wasm_shape.ts";
-import { printJson, printTable, visible } from "../output.ts";
+import { printJson, printTable, visible } from "../base/output.ts";
 import {
   type ConnectAndJsonOptions,
   type ConnectOptions,
   connectToNode,
   withConnectOptions,
-} from "../connect.ts";
+} from "../base/connect.ts";
 import { durationText } from "../trace/latencies.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 

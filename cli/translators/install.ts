@@ -1,21 +1,21 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import type { Tree } from "../../9p/mod.ts";
 import { GALLERY, galleryFolder } from "../../translators/gallery/mod.ts";
-import { asUsage, Exit } from "../exit.ts";
+import { asUsage, Exit } from "../base/exit.ts";
 import { askPublishers, checkName, modulesOf, statusOf } from "../../faces/client/modules/mod.ts";
 import { checkForInstall, install, requireUnpinned } from "./modules/installed.ts";
 import { isGalleryName } from "./modules/local_modules.ts";
 import { currentModule } from "./modules/current_module.ts";
 import { printDeliveries } from "./modules/deliveries.ts";
 import { WASM } from "./modules/module_files.ts";
-import { note, print, visible } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { note, print, visible } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
 import type { WasmEngine } from "../../translators/engine/mod.ts";
-import { homeOf } from "../home.ts";
+import { homeOf } from "../base/home.ts";
 import { localEngine } from "./modules/engine.ts";
 import { tryLoading } from "./modules/try_loading.ts";
 

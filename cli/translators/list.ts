@@ -1,11 +1,11 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { reasonOf, type Tree } from "../../9p/mod.ts";
 import { GALLERY, galleryFolder } from "../../translators/gallery/mod.ts";
 import { modulesOf, type Origin, type Status, statusOf } from "../../faces/client/modules/mod.ts";
 import { mapConcurrently } from "../../lib/async/slots.ts";
 import { readModuleFiles } from "./modules/module_files.ts";
-import { print, printJson, printTable, visible } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { print, printJson, printTable, visible } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 
 interface Options extends ConnectOptions {

@@ -1,7 +1,7 @@
 import { Option } from "commander";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { findTool, type LanguageName, LANGUAGES, newTranslator } from "../../translators/sdk/mod.ts";
-import { print, visible } from "../output.ts";
+import { print, visible } from "../base/output.ts";
 
 interface Options {
   lang: LanguageName;

@@ -1,12 +1,12 @@
-import type { Command } from "../command_line/command.ts";
-import { Exit } from "../exit.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { Exit } from "../base/exit.ts";
 import { reasonOf } from "../../os/mod.ts";
 import { askPublishers, modulesOf } from "../../faces/client/modules/mod.ts";
 import { printDeliveries } from "./modules/deliveries.ts";
 import { uninstall } from "./modules/installed.ts";
-import { print, warn } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { print, warn } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
 
 export function defineRemove(command: Command): void {
   withConnectOptions(command)

@@ -1,9 +1,9 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { statusOf, TRANSLATORS_CTL } from "../../faces/client/modules/mod.ts";
-import { print } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { print } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
 
 export function defineRevoke(command: Command): void {
   withConnectOptions(command)

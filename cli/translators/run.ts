@@ -1,21 +1,21 @@
 import { writeAll } from "../../lib/io/write_all.ts";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { parseDuration } from "../../lib/amounts.ts";
 import type { Stdin, WasmEngine } from "../../translators/engine/mod.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { parsePipeline, type Stage, withCommaHint } from "../../translators/pipeline/mod.ts";
 import { checkOutputOf } from "../copy/standard_streams.ts";
-import { asUsage, Exit } from "../exit.ts";
-import { homeOf, USUAL_HOME } from "../home.ts";
-import { note, SIGPIPE_EXIT, visible } from "../output.ts";
-import { standardOutput } from "../output_streams.ts";
+import { asUsage, Exit } from "../base/exit.ts";
+import { homeOf, USUAL_HOME } from "../base/home.ts";
+import { note, SIGPIPE_EXIT, visible } from "../base/output.ts";
+import { standardOutput } from "../base/output_streams.ts";
 import { localEngine } from "./modules/engine.ts";
 import { runFolder } from "./modules/run_folder.ts";
 import { readFurther } from "./modules/further_inputs.ts";
 import { checkNext } from "./modules/growing_file.ts";
 import { findLocal } from "./modules/local_modules.ts";
-import { progress } from "../terminal/mod.ts";
+import { progress } from "../base/terminal/mod.ts";
 import {
   firstFailure,
   runPipeline,

@@ -1,7 +1,7 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { manifestJsonSchema } from "../../translators/manifest/mod.ts";
 import { loneDeclarations } from "../../translators/sdk/mod.ts";
-import { print, printJson } from "../output.ts";
+import { print, printJson } from "../base/output.ts";
 
 const DECLARATIONS = "lux9.d.ts";
 const REFERENCE = `/// <reference path=${JSON.stringify(`./${DECLARATIONS}`)} />`;

@@ -1,11 +1,11 @@
 import { join } from "node:path";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { escapeLines } from "../../lib/text/escape.ts";
 import type { WasmEngine } from "../../translators/engine/mod.ts";
 import { checkCase, loadCases, type RunResult } from "../../translators/gallery/mod.ts";
 import type { Environment } from "../../translators/listing/mod.ts";
-import { Exit } from "../exit.ts";
-import { homeOf } from "../home.ts";
+import { Exit } from "../base/exit.ts";
+import { homeOf } from "../base/home.ts";
 import { localEngine } from "./modules/engine.ts";
 import { runFolder } from "./modules/run_folder.ts";
 import { type FurtherFile, labelled, withFurther } from "../../translators/compute/runs/without_node.ts";
@@ -14,8 +14,8 @@ import { readFurther } from "./modules/further_inputs.ts";
 import { requestOf, type Step } from "./modules/local_run.ts";
 import { currentModule } from "./modules/current_module.ts";
 import { wasmShape } from "./modules/wasm_shape.ts";
-import { note, print, printJson, visible } from "../output.ts";
-import { styled } from "../terminal/mod.ts";
+import { note, print, printJson, visible } from "../base/output.ts";
+import { styled } from "../base/terminal/mod.ts";
 
 interface Options {
   home?: string;

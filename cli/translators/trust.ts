@@ -1,9 +1,9 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { askPublishers } from "../../faces/client/modules/mod.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
-import { Exit } from "../exit.ts";
-import { print, visible } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
+import { Exit } from "../base/exit.ts";
+import { print, visible } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { printDeliveries } from "./modules/deliveries.ts";
 
 export function defineTrust(command: Command): void {

@@ -2,10 +2,10 @@ import { lockHome } from "../../node/home/mod.ts";
 import { compareVersions } from "../../node/releases/manifest/mod.ts";
 import { convertibleVaults, retreat, VersionsFolder, wayBack } from "../../node/releases/versions/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
-import { would } from "../command_line/dry_run.ts";
-import { Exit } from "../exit.ts";
-import { print, printJson, visible, warn } from "../output.ts";
-import type { ConnectAndJsonOptions } from "../connect.ts";
+import { would } from "../base/command_line/dry_run.ts";
+import { Exit } from "../base/exit.ts";
+import { print, printJson, visible, warn } from "../base/output.ts";
+import type { ConnectAndJsonOptions } from "../base/connect.ts";
 import { VERSION } from "../version.ts";
 
 /** `update rollback` in an updated home whose node does not answer. */

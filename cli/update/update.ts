@@ -1,20 +1,20 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { order } from "../../faces/client/control/mod.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { statusLines, type UpdateStatus } from "../../services/update/roll/mod.ts";
-import { Exit } from "../exit.ts";
-import { print, printJson, visible, warn } from "../output.ts";
+import { Exit } from "../base/exit.ts";
+import { print, printJson, visible, warn } from "../base/output.ts";
 import {
   type ConnectAndJsonOptions,
   type ConnectOptions,
   connectToNode,
   withConnectOptions,
-} from "../connect.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+} from "../base/connect.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
 import { compareVersions } from "../../node/releases/manifest/mod.ts";
 import { versionsFolder } from "../../node/home/mod.ts";
 import { exists } from "../../os/mod.ts";
-import { homeOf } from "../home.ts";
+import { homeOf } from "../base/home.ts";
 import { rollBackStopped } from "./stopped_rollback.ts";
 import { updateStatus } from "./update_status.ts";
 

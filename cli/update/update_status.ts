@@ -1,5 +1,5 @@
 import type { UpdateStatus } from "../../services/update/roll/mod.ts";
-import { type ConnectOptions, connectToNode } from "../connect.ts";
+import { type ConnectOptions, connectToNode } from "../base/connect.ts";
 
 export async function updateStatus(options: ConnectOptions): Promise<UpdateStatus> {
   await using tree = await connectToNode(options);

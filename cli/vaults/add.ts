@@ -1,14 +1,14 @@
 import { Option } from "commander";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { print, printJson } from "../output.ts";
-import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
+import { print, printJson } from "../base/output.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../base/connect.ts";
 import { readPaperKey } from "./client.ts";
 import type { BucketOptions } from "../../services/jobs/vaults/bucket_settings.ts";
 import { vaultWithSettings, withBucket } from "./bucket_options.ts";
 import { THIN_HELP, thinOption } from "../folders/thin.ts";
-import { Exit } from "../exit.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { Exit } from "../base/exit.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 import type { BackupOptions } from "../../services/jobs/vaults/back_up.ts";
 import type { Source } from "../../services/jobs/vaults/find_source.ts";
 

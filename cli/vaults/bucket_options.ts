@@ -1,5 +1,5 @@
-import type { Command } from "../command_line/command.ts";
-import { Exit } from "../exit.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { Exit } from "../base/exit.ts";
 import { vaultArgument } from "../../services/jobs/vaults/client.ts";
 import { type BucketOptions, bucketSettings } from "../../services/jobs/vaults/bucket_settings.ts";
 

@@ -1,9 +1,9 @@
 import type { Point } from "../../services/vaults/head/mod.ts";
 import { idInName, LATEST, latestPoint } from "../../services/vaults/points/point_names.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { timeOf } from "../history/moment.ts";
-import { visible } from "../output.ts";
-import { momentText } from "../text/field_text.ts";
+import { visible } from "../base/output.ts";
+import { momentText } from "../base/text/field_text.ts";
 
 /**
  * The point that `--at` names, and without it the present state. `points` are in the order in which they were stored.

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Point } from "../../services/vaults/head/mod.ts";
 import { pointsByName } from "../../services/vaults/points/point_names.ts";
-import { momentText } from "../text/field_text.ts";
+import { momentText } from "../base/text/field_text.ts";
 import { choosePoint, passedOver } from "./choose_point.ts";
 
 const NOW = new Date("2031-01-02T00:00:00Z");

@@ -1,4 +1,4 @@
-import { asUsage, Exit } from "../exit.ts";
+import { asUsage, Exit } from "../base/exit.ts";
 import { parseSize } from "../../lib/amounts.ts";
 import { loadFormat } from "../../services/jobs/vaults/client.ts";
 

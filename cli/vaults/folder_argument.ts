@@ -2,15 +2,15 @@
 import type { Tree } from "../../9p/mod.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { exists, isWithin, reasonOf, resolvePath } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { volumeNameOf } from "../../services/jobs/folders/default_place.ts";
 import { foldersOf } from "../../services/jobs/folders/folder_files.ts";
-import { homeOf } from "../home.ts";
+import { homeOf } from "../base/home.ts";
 import { withNode } from "../mesh/with_mesh.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
-import { note, visible, warn } from "../output.ts";
+import { note, visible, warn } from "../base/output.ts";
 import { inVolume } from "../../services/jobs/volume_path.ts";
-import type { ConnectOptions } from "../connect.ts";
+import type { ConnectOptions } from "../base/connect.ts";
 import { vaultsOf } from "../../services/jobs/vaults/client.ts";
 
 /** These only read a vault, and also work on a machine that has never had the folder. */

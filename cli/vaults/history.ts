@@ -1,10 +1,10 @@
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { reasonOf } from "../../os/mod.ts";
-import type { Command } from "../command_line/command.ts";
-import { Exit } from "../exit.ts";
-import { note, printJson, printTable, visible, warn } from "../output.ts";
-import { withConnectOptions } from "../connect.ts";
-import { momentText } from "../text/field_text.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { Exit } from "../base/exit.ts";
+import { note, printJson, printTable, visible, warn } from "../base/output.ts";
+import { withConnectOptions } from "../base/connect.ts";
+import { momentText } from "../base/text/field_text.ts";
 import { withBucket } from "./bucket_options.ts";
 import { KEY_HELP } from "./client.ts";
 import type { PointsOptions } from "./open_points.ts";

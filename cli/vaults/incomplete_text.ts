@@ -1,7 +1,7 @@
 import type { Point } from "../../services/vaults/head/mod.ts";
 import type { IncompleteFile } from "../../services/vaults/points/mod.ts";
 import { datedName, LATEST } from "../../services/vaults/points/point_names.ts";
-import { momentText } from "../text/field_text.ts";
+import { momentText } from "../base/text/field_text.ts";
 
 const NO_EARLIER = "No earlier restore point has a complete version under this name";
 

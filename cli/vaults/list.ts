@@ -1,14 +1,14 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { gapText } from "../../lib/stages/mod.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { print, printJson, printTable, shellWord, visible } from "../output.ts";
-import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { momentText } from "../text/field_text.ts";
+import { print, printJson, printTable, shellWord, visible } from "../base/output.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { momentText } from "../base/text/field_text.ts";
 import { vaultsOf } from "../../services/jobs/vaults/client.ts";
 import { reportSynced } from "../../services/jobs/vaults/report_synced.ts";
 import { syncVaults } from "../../services/jobs/vaults/sync_vaults.ts";
 import { judgeVault } from "../../services/vaults/vault_verdict.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 export function defineList(command: Command): void {
   withConnectOptions(command)

@@ -1,5 +1,5 @@
-import type { Command } from "../command_line/command.ts";
-import { withConnectOptions } from "../connect.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { withConnectOptions } from "../base/connect.ts";
 import { withBucket } from "./bucket_options.ts";
 import { KEY_HELP } from "./client.ts";
 import type { VaultMountOptions } from "./mount_points.ts";

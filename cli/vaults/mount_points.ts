@@ -5,16 +5,16 @@ import { machinePrincipals } from "../../node/users/mod.ts";
 import { isWithin, LAUNCHER } from "../../os/mod.ts";
 import { isFileName, PointsWorker, pointTree, sealedFiles } from "../../services/vaults/browse/mod.ts";
 import { latestPoint } from "../../services/vaults/points/point_names.ts";
-import { Exit } from "../exit.ts";
-import { homeOf } from "../home.ts";
+import { Exit } from "../base/exit.ts";
+import { homeOf } from "../base/home.ts";
 import { startDaemon } from "../mount/background.ts";
 import { clearDeadMount } from "../mount/dead_mount.ts";
 import { fuseMissing } from "../mount/fuse_missing.ts";
 import { realFolder } from "../../servers/host/mounts/mount_table.ts";
 import { checkFolder } from "../mount/prepare_mount.ts";
 import { startMount } from "../mount/running.ts";
-import { print, shellWord, visible, warn } from "../output.ts";
-import { progress } from "../terminal/mod.ts";
+import { print, shellWord, visible, warn } from "../base/output.ts";
+import { progress } from "../base/terminal/mod.ts";
 import { readPaperKey } from "./client.ts";
 import {
   lastingConnector,

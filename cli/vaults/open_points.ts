@@ -14,11 +14,11 @@ import {
   retryingReader,
   type VaultStore,
 } from "../../services/vaults/store/mod.ts";
-import { homeOf } from "../home.ts";
-import { interruptible } from "../interrupt.ts";
+import { homeOf } from "../base/home.ts";
+import { interruptible } from "../base/interrupt.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { note, visible, warn } from "../output.ts";
-import { type ConnectOptions, connectToNode } from "../connect.ts";
+import { note, visible, warn } from "../base/output.ts";
+import { type ConnectOptions, connectToNode } from "../base/connect.ts";
 import type { BucketOptions } from "../../services/jobs/vaults/bucket_settings.ts";
 import { vaultWithSettings } from "./bucket_options.ts";
 import { warnOfWithheld } from "./withheld_volumes.ts";

@@ -1,12 +1,12 @@
 import { existsSync, realpathSync } from "node:fs";
 import { parse } from "yaml";
 import { ignoreErrnoSync } from "../../os/mod.ts";
-import { refuse, would } from "../command_line/dry_run.ts";
-import { Exit } from "../exit.ts";
+import { refuse, would } from "../base/command_line/dry_run.ts";
+import { Exit } from "../base/exit.ts";
 import { amountOf } from "../../services/jobs/folders/sync_folder.ts";
-import { homeOf } from "../home.ts";
-import { printJson } from "../output.ts";
-import { type ConnectOptions, connectToNode } from "../connect.ts";
+import { homeOf } from "../base/home.ts";
+import { printJson } from "../base/output.ts";
+import { type ConnectOptions, connectToNode } from "../base/connect.ts";
 import { announceVaultLosses, vaultArgument } from "../../services/jobs/vaults/client.ts";
 import {
   findSource,
@@ -16,7 +16,7 @@ import {
 } from "../../services/jobs/vaults/find_source.ts";
 import { linksOutsideTexts } from "../../services/jobs/vaults/report_source.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 /** `lux9 vault add FOLDER VAULT --dry-run`. It does not touch the vault. */
 export async function previewSource(

@@ -1,18 +1,18 @@
 import { volumeOf } from "../../faces/client/control/mod.ts";
-import type { Command } from "../command_line/command.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
-import { Exit } from "../exit.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
+import { Exit } from "../base/exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { print, printJson, visible } from "../output.ts";
+import { print, printJson, visible } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../base/connect.ts";
 import { askVaults, loadFormat, vaultArgument } from "../../services/jobs/vaults/client.ts";
 import { KEY_HELP, readPaperKey } from "./client.ts";
 import { reportSynced, type Synced } from "../../services/jobs/vaults/report_synced.ts";
 import { marksOf, pointRow, retentionText } from "./point_text.ts";
-import { momentText } from "../text/field_text.ts";
+import { momentText } from "../base/text/field_text.ts";
 import type { Point } from "../../services/vaults/head/mod.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 interface Options extends ConnectAndJsonOptions {
   key?: string;

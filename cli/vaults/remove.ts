@@ -1,11 +1,11 @@
-import type { Command } from "../command_line/command.ts";
-import { Exit } from "../exit.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { Exit } from "../base/exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { print, printJson, visible, warn } from "../output.ts";
-import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
+import { print, printJson, visible, warn } from "../base/output.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../base/connect.ts";
 import { announceVaultLosses, askVaults, vaultArgument } from "../../services/jobs/vaults/client.ts";
-import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 interface Options extends ConnectAndJsonOptions {
   drop?: boolean;

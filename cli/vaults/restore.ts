@@ -1,22 +1,22 @@
-import type { Command } from "../command_line/command.ts";
-import { collect } from "../command_line/arguments.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { collect } from "../base/command_line/arguments.ts";
 import { gapText } from "../../lib/stages/mod.ts";
 import { vaultGap } from "../../services/vaults/vault_verdict.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { print, printJson, shellWord, visible, warn } from "../output.ts";
+import { print, printJson, shellWord, visible, warn } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
-import { momentText } from "../text/field_text.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../base/connect.ts";
+import { momentText } from "../base/text/field_text.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { askVaults, loadFormat, vaultsOf } from "../../services/jobs/vaults/client.ts";
 import { boundIn, KEY_HELP, readPaperKey } from "./client.ts";
 import type { RestoreRow } from "../../services/vaults/mod.ts";
-import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
 import type { BucketOptions } from "../../services/jobs/vaults/bucket_settings.ts";
 import { vaultWithSettings, withBucket } from "./bucket_options.ts";
 import { meshStatusIfAny, warnOfWithheld } from "./withheld_volumes.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 interface Options extends ConnectAndJsonOptions, BucketOptions {
   key?: string;

@@ -17,15 +17,15 @@ import {
   type RestorePoints,
 } from "../../services/vaults/points/mod.ts";
 import { COMPANIONS } from "../../state/store/sqlite_files.ts";
-import { would } from "../command_line/dry_run.ts";
+import { would } from "../base/command_line/dry_run.ts";
 import { machineSide } from "../copy/machine_side.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { print, printJson, visible, warn } from "../output.ts";
+import { print, printJson, visible, warn } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { progress } from "../terminal/mod.ts";
+import { progress } from "../base/terminal/mod.ts";
 import { Pace } from "../../services/jobs/pace.ts";
-import { momentText } from "../text/field_text.ts";
+import { momentText } from "../base/text/field_text.ts";
 import { choosePoint, passedOver } from "./choose_point.ts";
 import { olderVersionText, unfinishedText } from "./incomplete_text.ts";
 import { type PointsOptions, withPoints } from "./open_points.ts";
@@ -34,13 +34,13 @@ import { restoreShortage } from "../../services/vaults/archive/restore_shortage.
 import { diskAt } from "../../services/space/disk_space.ts";
 import { allocatedAt } from "../../services/space/local_files.ts";
 import { reportShortage } from "../../services/jobs/report_shortage.ts";
-import { homeOf } from "../home.ts";
+import { homeOf } from "../base/home.ts";
 import { volumeFolder } from "../../node/home/mod.ts";
 import { forgetReplacedPacks } from "../../services/vaults/objects/mod.ts";
 import { pointGapText } from "../../lib/stages/mod.ts";
 import { trustIn } from "../../services/vaults/archive/restored_entry.ts";
 import { rightsForVolume, rightsWarnings } from "./restore_rights.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 const NAMES_SHOWN = 10;
 

@@ -4,9 +4,9 @@ import { isPresent } from "../../os/mod.ts";
 import type { Trust } from "../../services/vaults/archive/restored_entry.ts";
 import { saveRights } from "../../services/vaults/archive/save_rights.ts";
 import type { Extracted } from "../../services/vaults/points/mod.ts";
-import { homeOf } from "../home.ts";
+import { homeOf } from "../base/home.ts";
 import { counted } from "../../lib/text/counted.ts";
-import type { ConnectOptions } from "../connect.ts";
+import type { ConnectOptions } from "../base/connect.ts";
 
 export function rightsWarnings({ unknownRights, hasKeptTop }: Extracted, folder: string): string[] {
   return [

@@ -1,10 +1,10 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { print, printJson, visible, warn } from "../output.ts";
-import { type ConnectAndJsonOptions, withConnectOptions } from "../connect.ts";
+import { print, printJson, visible, warn } from "../base/output.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../base/connect.ts";
 import { askVaults, vaultArgument } from "../../services/jobs/vaults/client.ts";
 import { reportSynced, type Synced } from "../../services/jobs/vaults/report_synced.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 export function defineUpgrade(command: Command): void {
   withConnectOptions(command)

@@ -1,5 +1,5 @@
-import type { Command } from "../command_line/command.ts";
-import { addSubcommands } from "../command_line/subcommands.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { addSubcommands } from "../base/command_line/subcommands.ts";
 import { defineAdd } from "./add.ts";
 import { defineList, defineSync } from "./list.ts";
 import { defineRemove } from "./remove.ts";

@@ -1,7 +1,7 @@
 import type { Tree } from "../../9p/mod.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 import type { MeshStatus } from "../../services/mesh/mod.ts";
-import { visible, warn } from "../output.ts";
+import { visible, warn } from "../base/output.ts";
 
 /** A vault node hides the volumes that this node may not have. Without a warning, their backups would seem to be lost. */
 export async function warnOfWithheld(tree: Tree, vault: string, volume?: string): Promise<void> {

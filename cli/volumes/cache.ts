@@ -2,18 +2,18 @@ import type { Tree } from "../../9p/mod.ts";
 import { volumeOf, volumesOf } from "../../faces/client/control/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import type { BoundPlan } from "../../services/vaults/mod.ts";
-import type { Command } from "../command_line/command.ts";
-import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
-import { Exit } from "../exit.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
+import { Exit } from "../base/exit.ts";
 import { withNode } from "../mesh/with_mesh.ts";
-import { note, print, printJson, visible } from "../output.ts";
-import { locate } from "../paths/locate.ts";
-import { type ConnectOptions, withConnectOptions } from "../connect.ts";
-import { confirmed } from "../terminal/confirmed.ts";
+import { note, print, printJson, visible } from "../base/output.ts";
+import { locate } from "../base/paths/locate.ts";
+import { type ConnectOptions, withConnectOptions } from "../base/connect.ts";
+import { confirmed } from "../base/terminal/confirmed.ts";
 import { askVaults, vaultArgument, vaultsOf } from "../../services/jobs/vaults/client.ts";
 import { boundIn } from "../vaults/client.ts";
 import { inVolume } from "../../services/jobs/volume_path.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 interface Options extends ConnectOptions {
   vault?: string;

@@ -1,7 +1,7 @@
-import type { Command } from "../command_line/command.ts";
-import { control } from "../control.ts";
-import { print } from "../output.ts";
-import { type ConnectOptions, withConnectOptions } from "../connect.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { control } from "../base/control.ts";
+import { print } from "../base/output.ts";
+import { type ConnectOptions, withConnectOptions } from "../base/connect.ts";
 
 export function defineCreate(command: Command): void {
   withConnectOptions(command)

@@ -1,16 +1,16 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { checkSnapshot, order, volumeOf } from "../../faces/client/control/mod.ts";
 import { reasonOf } from "../../os/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { machinePrincipals } from "../../node/users/mod.ts";
-import { note, visible, warn, writeOutput } from "../output.ts";
+import { note, visible, warn, writeOutput } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { TarWriter } from "../tar/mod.ts";
-import { progress } from "../terminal/mod.ts";
+import { progress } from "../base/terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { exportTree } from "./archive/volume_export.ts";
-import { interruptible } from "../interrupt.ts";
+import { interruptible } from "../base/interrupt.ts";
 import { TreeSize } from "../../services/jobs/tree_size.ts";
 import { Pace } from "../../services/jobs/pace.ts";
 import { remoteSide, type Tree } from "../../9p/mod.ts";
@@ -20,7 +20,7 @@ import { needOn } from "../../services/space/shortage.ts";
 import { checkNeeds } from "../../services/jobs/report_shortage.ts";
 import { askSize } from "../../services/space/volume_size.ts";
 import { fstatSync } from "node:fs";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 interface Options extends ConnectOptions {
   snapshot?: string;

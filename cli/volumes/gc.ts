@@ -1,10 +1,10 @@
-import type { Command } from "../command_line/command.ts";
-import { control } from "../control.ts";
-import { print } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { control } from "../base/control.ts";
+import { print } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
 
 export function defineGc(command: Command): void {
   withConnectOptions(command)

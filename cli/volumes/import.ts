@@ -1,27 +1,27 @@
 import { fstatSync } from "node:fs";
 import { Pace } from "../../services/jobs/pace.ts";
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { order, volumesOf } from "../../faces/client/control/mod.ts";
 import { NineError, reasonOf } from "../../os/mod.ts";
 import { inputIdentity } from "../copy/standard_streams.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { machinePrincipals } from "../../node/users/mod.ts";
-import { note, visible, warn } from "../output.ts";
+import { note, visible, warn } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { decompressed, TarReader } from "../tar/mod.ts";
-import { progress } from "../terminal/mod.ts";
+import { progress } from "../base/terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { importTree } from "./archive/volume_import.ts";
-import { interruptible } from "../interrupt.ts";
-import { DRY_RUN, refuse } from "../command_line/dry_run.ts";
+import { interruptible } from "../base/interrupt.ts";
+import { DRY_RUN, refuse } from "../base/command_line/dry_run.ts";
 import { previewImport } from "./archive/preview_import.ts";
 import { VOLUME_NAME } from "../../node/home/mod.ts";
 import { diskAt } from "../../services/space/disk_space.ts";
 import { needOn } from "../../services/space/shortage.ts";
 import { checkNeeds } from "../../services/jobs/report_shortage.ts";
 import { localHomeOf } from "../../services/space/copy_space.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 interface Options extends ConnectOptions {
   over?: boolean;

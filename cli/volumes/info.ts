@@ -1,8 +1,8 @@
-import type { Command } from "../command_line/command.ts";
-import { fieldText, momentText } from "../text/field_text.ts";
-import { printJson, printTable, visible } from "../output.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { fieldText, momentText } from "../base/text/field_text.ts";
+import { printJson, printTable, visible } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import type { CopySeen } from "../../state/store/mod.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
 import { cacheText } from "./cache_text.ts";

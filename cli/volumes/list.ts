@@ -1,6 +1,6 @@
-import type { Command } from "../command_line/command.ts";
-import { print, printJson, printTable, visible } from "../output.ts";
-import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { print, printJson, printTable, visible } from "../base/output.ts";
+import { type ConnectAndJsonOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { cacheText } from "./cache_text.ts";

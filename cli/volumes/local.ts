@@ -1,10 +1,10 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { order, volumeOf } from "../../faces/client/control/mod.ts";
-import { Exit } from "../exit.ts";
+import { Exit } from "../base/exit.ts";
 import { keepLocal } from "../../services/jobs/sharing/keep_local.ts";
-import { note, print, printJson, visible } from "../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
-import { DRY_RUN, dryRunNeeds, would } from "../command_line/dry_run.ts";
+import { note, print, printJson, visible } from "../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
+import { DRY_RUN, dryRunNeeds, would } from "../base/command_line/dry_run.ts";
 
 interface Options extends ConnectOptions {
   remove?: boolean;

@@ -1,5 +1,5 @@
 import { Option } from "commander";
-import { collect } from "../command_line/arguments.ts";
+import { collect } from "../base/command_line/arguments.ts";
 
 /** `--local GLOB`, any number of times. */
 export function localOption(): Option {

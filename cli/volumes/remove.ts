@@ -1,7 +1,7 @@
-import type { Command } from "../command_line/command.ts";
-import { control } from "../control.ts";
-import { Exit } from "../exit.ts";
-import { checkHome, homeOf } from "../home.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { control } from "../base/control.ts";
+import { Exit } from "../base/exit.ts";
+import { checkHome, homeOf } from "../base/home.ts";
 import {
   checkVolumeName,
   isInMesh,
@@ -10,21 +10,21 @@ import {
   volumeFolder,
   volumesIn,
 } from "../../node/home/mod.ts";
-import { note, print, visible, warn } from "../output.ts";
+import { note, print, visible, warn } from "../base/output.ts";
 import {
   connectIfRunning,
   type ConnectOptions,
   connectToNode,
   isUnreachable,
   withConnectOptions,
-} from "../connect.ts";
-import { DRY_RUN, refuse, would } from "../command_line/dry_run.ts";
+} from "../base/connect.ts";
+import { DRY_RUN, refuse, would } from "../base/command_line/dry_run.ts";
 import { volumesOf } from "../../faces/client/control/mod.ts";
 import { hasBound } from "./has_bound.ts";
 import { announceLosses } from "../../services/jobs/announce_losses.ts";
 import { ignoreErrno, reasonOf } from "../../os/mod.ts";
 import { KEPT_DIRECTORY } from "../../state/store/thin_rows.ts";
-import { TERMINAL } from "../terminal_front_end.ts";
+import { TERMINAL } from "../base/terminal_front_end.ts";
 
 interface Options extends ConnectOptions {
   yes?: boolean;

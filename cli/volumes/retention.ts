@@ -1,10 +1,10 @@
-import type { Command } from "../command_line/command.ts";
+import type { Command } from "../base/command_line/command.ts";
 import { order, volumeOf } from "../../faces/client/control/mod.ts";
-import { note, printJson, printTable } from "../output.ts";
+import { note, printJson, printTable } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../connect.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../base/connect.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
-import { DRY_RUN, would } from "../command_line/dry_run.ts";
+import { DRY_RUN, would } from "../base/command_line/dry_run.ts";
 import { retentionBounds } from "../../services/volumes/retention_bounds.ts";
 
 const SETTINGS = ["everything", "hourly", "daily", "size"] as const;

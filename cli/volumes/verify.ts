@@ -1,10 +1,10 @@
-import type { Command } from "../command_line/command.ts";
-import { Exit } from "../exit.ts";
-import { homeOf, USUAL_HOME } from "../home.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { Exit } from "../base/exit.ts";
+import { homeOf, USUAL_HOME } from "../base/home.ts";
 import { volumeFolder } from "../../node/home/mod.ts";
-import { print, printJson, visible, warn } from "../output.ts";
+import { print, printJson, visible, warn } from "../base/output.ts";
 import { counted } from "../../lib/text/counted.ts";
-import { progress } from "../terminal/mod.ts";
+import { progress } from "../base/terminal/mod.ts";
 import { bytesText } from "../../lib/text/bytes_text.ts";
 import { reasonOf } from "../../os/mod.ts";
 import type { Verified } from "../../state/verify/mod.ts";

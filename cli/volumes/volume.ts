@@ -1,5 +1,5 @@
-import type { Command } from "../command_line/command.ts";
-import { addSubcommands, type SubcommandRow } from "../command_line/subcommands.ts";
+import type { Command } from "../base/command_line/command.ts";
+import { addSubcommands, type SubcommandRow } from "../base/command_line/subcommands.ts";
 import { defineClone } from "./clone.ts";
 import { defineCreate } from "./create.ts";
 import { defineExport } from "./export.ts";

@@ -1,7 +1,7 @@
 import type { Context, Hono } from "hono";
 import { Errno, type ErrnoName, errnoOf, NineError, phraseOf, splitPath } from "../../9p/mod.ts";
 import { bodyOf, conditionOf, faceApp, type FaceEnv, HttpError, sendFile, treePath } from "../http/mod.ts";
-import { isEvicted } from "../files/mod.ts";
+import { isEvicted } from "../client/files/mod.ts";
 import { checkKeepsSync } from "../client/places/mod.ts";
 
 export const FILES_PATH = "/api/v1/files";

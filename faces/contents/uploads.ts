@@ -1,5 +1,5 @@
 import { Errno, errnoOf, NineError, type RemoteFile, splitPath } from "../../9p/mod.ts";
-import { ConditionFailed, type Contents, Draft } from "../files/mod.ts";
+import { ConditionFailed, type Contents, Draft } from "../client/files/mod.ts";
 import { type Caller, HttpError, type PartNote, type PartNotes } from "../http/mod.ts";
 
 type Upload = NonNullable<PartNote["upload"]>;

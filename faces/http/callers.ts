@@ -1,5 +1,5 @@
 import { type Grant, isLive, type Token, type Tokens } from "../access/mod.ts";
-import type { Files } from "../files/mod.ts";
+import type { Files } from "../client/files/mod.ts";
 import { HttpError } from "./errors.ts";
 import type { Caller } from "./face.ts";
 

@@ -1,4 +1,4 @@
-import type { Condition } from "../files/mod.ts";
+import type { Condition } from "../client/files/mod.ts";
 
 /** RFC 9110, 5.6.7. `Date.parse` also takes `0` for a date. */
 const HTTP_DATES = [

@@ -1,6 +1,6 @@
 import { type ErrnoName, errnoName, errnoOf, NineError, reasonOf } from "../../9p/mod.ts";
 import { escapeJson, escapeLines } from "../../lib/text/escape.ts";
-import { ConditionFailed, SaveRefused } from "../files/mod.ts";
+import { ConditionFailed, SaveRefused } from "../client/files/mod.ts";
 
 /** An error whose status does not follow from its errno. */
 export class HttpError extends NineError {

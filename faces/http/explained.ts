@@ -1,5 +1,5 @@
 import { Errno, NineError, type Tree } from "../../9p/mod.ts";
-import { SaveRefused } from "../files/mod.ts";
+import { SaveRefused } from "../client/files/mod.ts";
 
 /** 9P answers with an errno only. This gives the error the node's reason for that very reply. */
 export async function explained(thrown: unknown, tree: Tree): Promise<unknown> {

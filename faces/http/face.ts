@@ -1,7 +1,7 @@
 import { Hono } from "hono";
 import type { Scope, Tree } from "../../9p/mod.ts";
 import type { Grant, SetupRights, Token } from "../access/mod.ts";
-import type { Files } from "../files/mod.ts";
+import type { Files } from "../client/files/mod.ts";
 import { errorResponse, HttpError } from "./errors.ts";
 import { explained } from "./explained.ts";
 import type { PartNotes } from "./part_notes.ts";

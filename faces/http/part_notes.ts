@@ -1,6 +1,6 @@
 import type { Grant } from "../access/mod.ts";
 import { Errno, errnoOf } from "../../os/mod.ts";
-import type { Condition, Files, PartJournal } from "../files/mod.ts";
+import type { Condition, Files, PartJournal } from "../client/files/mod.ts";
 
 /** An unfinished file in the tree. */
 export interface PartNote {

@@ -1,4 +1,4 @@
-import { checkCondition, type FileInfo, type Files, isRacyTag, matches } from "../files/mod.ts";
+import { checkCondition, type FileInfo, type Files, isRacyTag, matches } from "../client/files/mod.ts";
 import { conditionOf, secondsOf } from "./conditions.ts";
 import { HttpError } from "./errors.ts";
 import { mediaType } from "./media_type.ts";

@@ -8,7 +8,7 @@ import {
   isOutput,
   isUserAttribute,
   readAttributes,
-} from "../files/mod.ts";
+} from "../client/files/mod.ts";
 import { Errno, errnoOf, NineError } from "../../os/mod.ts";
 import type { Backup, Journal, Session, State } from "./journal.ts";
 

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { ignoreErrno, NineError } from "../../os/mod.ts";
 import { actionsOf, fullHistoryOf } from "../client/history/mod.ts";
-import { restoreItems } from "../restore/mod.ts";
+import { restoreItems } from "../client/restore/mod.ts";
 import { changeable, journaled } from "./change.ts";
 import { json, type Tool, tool, TreePath } from "./tool.ts";
 

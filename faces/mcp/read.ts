@@ -1,6 +1,6 @@
 /** The tool `read`: a picture, a page of text, or bytes. */
 import { NineError, O, reasonOf, type RemoteFile } from "../../9p/mod.ts";
-import type { Files } from "../files/mod.ts";
+import type { Files } from "../client/files/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { characterStart, decode, formOf, HEAD_BYTES } from "../../lib/text/saved_text.ts";
 import { type Content, json } from "./tool.ts";

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { NineError } from "../../os/mod.ts";
 import { HISTORY_TOOL } from "./history_tools.ts";
 import { search, WORDS_LENGTH_MAX } from "../client/search/mod.ts";
-import { type FileInfo, type Files, isEvicted } from "../files/mod.ts";
+import { type FileInfo, type Files, isEvicted } from "../client/files/mod.ts";
 import { read, WHOLE_BYTES_MAX } from "./read.ts";
 import { linesOf, textOf } from "../../lib/text/saved_text.ts";
 import { json, type Tool, tool, TreePath } from "./tool.ts";

@@ -13,7 +13,7 @@ import {
 } from "@modelcontextprotocol/server";
 import { z } from "zod";
 import { errnoName, errnoOf, NineError, reasonOf, type Scope } from "../../9p/mod.ts";
-import type { Files } from "../files/mod.ts";
+import type { Files } from "../client/files/mod.ts";
 import { orAborted } from "../../lib/async/or_aborted.ts";
 import { explained } from "../http/mod.ts";
 import { Serial } from "../../lib/async/serial.ts";

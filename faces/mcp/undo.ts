@@ -1,5 +1,5 @@
 /** Takes back a session's changes, and nobody else's. */
-import { ConditionFailed } from "../files/mod.ts";
+import { ConditionFailed } from "../client/files/mod.ts";
 import { explained } from "../http/mod.ts";
 import { Errno, errnoOf, NineError, reasonOf } from "../../os/mod.ts";
 import { type Agent, type Found, inspect, journaled, unchanged } from "./change.ts";

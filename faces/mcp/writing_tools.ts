@@ -5,7 +5,7 @@ import { concatenate } from "../../lib/concatenate.ts";
 import { NineError } from "../../os/mod.ts";
 import { canEncode, encode, placesOf, replaced, textOf } from "../../lib/text/saved_text.ts";
 import { FilePath, json, type Tool, tool, TreePath } from "./tool.ts";
-import { isSameTag } from "../files/mod.ts";
+import { isSameTag } from "../client/files/mod.ts";
 import { RESTORE_TOOL } from "./history_tools.ts";
 
 export const WRITING_TOOLS: readonly Tool[] = [

@@ -14,7 +14,7 @@ import { NOTES_XATTR, STDIN_NAME } from "../../servers/computed/mod.ts";
 import { parsePipeline, split } from "../../translators/pipeline/mod.ts";
 import { reasonOnPath } from "../client/control/mod.ts";
 import { HttpError, statusOf } from "../http/mod.ts";
-import { isEvicted } from "../files/mod.ts";
+import { isEvicted } from "../client/files/mod.ts";
 
 const NAME_BYTES_MAX = 255;
 const LINKS_MAX = 40;

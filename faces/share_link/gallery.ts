@@ -1,5 +1,5 @@
 import { html, raw } from "hono/html";
-import { type FileInfo, type Files, isEvicted } from "../files/mod.ts";
+import { type FileInfo, type Files, isEvicted } from "../client/files/mod.ts";
 import { mediaType, sendFile } from "../http/mod.ts";
 
 /** The same as the web UI's, so that both share the node's cache. A visitor cannot choose another. */

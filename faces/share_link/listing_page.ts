@@ -1,6 +1,6 @@
 import prettyBytes from "pretty-bytes";
 import { html } from "hono/html";
-import type { FileInfo } from "../files/mod.ts";
+import type { FileInfo } from "../client/files/mod.ts";
 import { plainPage, urlPath } from "../http/mod.ts";
 import { gallery, isPhoto } from "./gallery.ts";
 

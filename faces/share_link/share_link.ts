@@ -1,6 +1,6 @@
 import type { Context, Hono } from "hono";
 import { namesOf, NineError, pathOf, Qt } from "../../9p/mod.ts";
-import type { FileInfo } from "../files/mod.ts";
+import type { FileInfo } from "../client/files/mod.ts";
 import { faceApp, type FaceEnv, logFault, noticePage, sendFile, statusOf, treePath } from "../http/mod.ts";
 import { sendZip } from "../zip/mod.ts";
 import { listingPage } from "./listing_page.ts";

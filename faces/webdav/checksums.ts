@@ -1,7 +1,7 @@
 /** ownCloud's checksums, which rclone and sync apps compare. */
 import { createHash } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";
-import { type Files, isRacyTag, type OpenFile } from "../files/mod.ts";
+import { type Files, isRacyTag, type OpenFile } from "../client/files/mod.ts";
 import { Slots } from "../../lib/async/slots.ts";
 import { HttpError } from "../http/mod.ts";
 import { sqlitePaths } from "../../lib/sqlite_paths.ts";

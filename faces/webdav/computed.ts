@@ -1,4 +1,4 @@
-import type { FileInfo, Files } from "../files/mod.ts";
+import type { FileInfo, Files } from "../client/files/mod.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 import { STAT_XATTR } from "../../servers/computed/xattrs.ts";
 

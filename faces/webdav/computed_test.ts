@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { FileInfo, Files } from "../files/mod.ts";
+import type { FileInfo, Files } from "../client/files/mod.ts";
 import { withLength } from "./computed.ts";
 
 const OUTPUT = { type: "file", path: "/data/out", size: 0 } as FileInfo;

@@ -1,6 +1,6 @@
 /** Properties that clients set. All of a file are one extended attribute, so they change together and move with it. */
 import { Errno, errnoOf, NineError, type Tree } from "../../9p/mod.ts";
-import { inTurn } from "../files/mod.ts";
+import { inTurn } from "../client/files/mod.ts";
 import { davDocument, elementsOf, formatXml, keyOf, parseXml, type XmlElement } from "./xml.ts";
 
 const XATTR = "user.webdav.properties";

@@ -1,6 +1,6 @@
 /** The `If` header, RFC 4918 section 10.4. It holds if one of its lists does; a list holds if all its conditions do. */
 import { NineError } from "../../os/mod.ts";
-import { isSameTag } from "../files/mod.ts";
+import { isSameTag } from "../client/files/mod.ts";
 
 export interface Condition {
   readonly not: boolean;

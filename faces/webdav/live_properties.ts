@@ -1,6 +1,6 @@
 /** Properties that come from a file's attributes: RFC 4918 section 15, RFC 4331, and those of Windows and davfs2. */
 import type { StatFs } from "../../9p/mod.ts";
-import type { FileInfo } from "../files/mod.ts";
+import type { FileInfo } from "../client/files/mod.ts";
 import { mediaType } from "../http/mod.ts";
 import { activeLock, lockKind } from "./answers.ts";
 import type { Lock } from "./lock_rules.ts";

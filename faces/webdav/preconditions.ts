@@ -2,7 +2,7 @@ import { posix } from "node:path";
 /** The checks before a request changes anything: its conditions, and the locks of others. */
 import { NineError, O } from "../../9p/mod.ts";
 import { type Caller, conditionOf, HttpError, withoutBase } from "../http/mod.ts";
-import { checkCondition, type Condition, isSameTag } from "../files/mod.ts";
+import { checkCondition, type Condition, isSameTag } from "../client/files/mod.ts";
 import { ignoreErrno, isWithin } from "../../os/mod.ts";
 import { locked } from "./answers.ts";
 import { lockHolder } from "./file_lock.ts";

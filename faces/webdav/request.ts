@@ -1,5 +1,5 @@
 import { NineError } from "../../os/mod.ts";
-import type { Files } from "../files/mod.ts";
+import type { Files } from "../client/files/mod.ts";
 import { type Caller, readBody } from "../http/mod.ts";
 import type { Checksums } from "./checksums.ts";
 import type { IfList } from "./if_header.ts";

@@ -1,7 +1,7 @@
 /** Finds the file that a URL means. */
 import { posix } from "node:path";
 import { namesOf, NineError } from "../../9p/mod.ts";
-import type { FileInfo, Files } from "../files/mod.ts";
+import type { FileInfo, Files } from "../client/files/mod.ts";
 import { HttpError, treePath } from "../http/mod.ts";
 import { PREFIX } from "./answers.ts";
 import { isRclone } from "./is_rclone.ts";

@@ -1,7 +1,7 @@
 import { errnoOf, NineError, phraseOf, READS_XATTR, S } from "../../9p/mod.ts";
 import { concatenate } from "../../lib/concatenate.ts";
 import { escapeText } from "../../lib/text/escape.ts";
-import { type FileInfo, type Files, isOutput } from "../files/mod.ts";
+import { type FileInfo, type Files, isOutput } from "../client/files/mod.ts";
 import { attachment, HttpError } from "../http/mod.ts";
 import { ENTRIES_MAX, type ZipEntry, zipStream } from "./zip_stream.ts";
 

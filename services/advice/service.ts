@@ -13,7 +13,7 @@ import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 import { translators } from "../translators/service.ts";
 import { exists, replaceFile } from "../../os/mod.ts";
-import { log } from "../log/service.ts";
+import { log } from "../base/log/service.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 

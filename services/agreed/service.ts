@@ -6,8 +6,8 @@ import { agreedJournal, isJournalUsed } from "../../mesh/home/mod.ts";
 import { isInMesh } from "../../node/home/mod.ts";
 import { PolicyReports } from "../../node/policies/policy_reports.ts";
 import type { RunningMesh } from "../../mesh/runtime/mod.ts";
-import { log } from "../log/service.ts";
-import { refused } from "../refused/service.ts";
+import { log } from "../base/log/service.ts";
+import { refused } from "../base/refused/service.ts";
 import {
   declareService,
   type Server,

@@ -1,6 +1,6 @@
 import { RightsReserve } from "../../lib/rights_reserve.ts";
 import { reasonOf } from "../../os/mod.ts";
-import { log } from "../log/service.ts";
+import { log } from "../base/log/service.ts";
 import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { mounts } from "../mounts/service.ts";
 import { declareService } from "../../node/service/declaration.ts";

@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import { NineError, statIfThere } from "../../os/mod.ts";
 import { withUserFolder } from "../../node/users/mod.ts";
-import type { OutboundConfig } from "../outbound/settings.ts";
-import { verifyProxy } from "../outbound/troubles.ts";
+import type { OutboundConfig } from "../base/outbound/settings.ts";
+import { verifyProxy } from "../base/outbound/troubles.ts";
 import { type Answer, answerRequest, type Request } from "./requests.ts";
 import {
   type Change,

@@ -7,7 +7,7 @@ import { refusal } from "../../node/config/mod.ts";
 import { type FolderEntry, FOLDERS } from "./settings.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import { listChanges } from "../../node/service/changes.ts";
-import { log } from "../log/service.ts";
+import { log } from "../base/log/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { mounts } from "../mounts/service.ts";
 import { declareService } from "../../node/service/declaration.ts";

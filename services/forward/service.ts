@@ -4,7 +4,7 @@ import { requireDirectOwner } from "../../node/users/mod.ts";
 import { exported } from "../exported/service.ts";
 import { servers } from "../hosting/service.ts";
 import { mesh } from "../mesh/service.ts";
-import { scheduler } from "../scheduler/service.ts";
+import { scheduler } from "../base/scheduler/service.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 

@@ -1,7 +1,7 @@
 import { Errno, errnoOf, type User } from "../../9p/mod.ts";
 import { Slots } from "../../lib/async/slots.ts";
 import type { ServiceContext } from "../../node/service/declaration.ts";
-import type { Dispatcher } from "../scheduler/mod.ts";
+import type { Dispatcher } from "../base/scheduler/mod.ts";
 
 /** Counts bytes as one request, and returns how long the connection must then rest, ms. */
 export type Meter = (bytes: number) => number;

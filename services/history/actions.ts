@@ -1,6 +1,6 @@
 import { namesOf, S } from "../../9p/mod.ts";
 import type { Action, ActionItem, Actions } from "../../faces/client/history/mod.ts";
-import { isManagedFile } from "../../faces/restore/mod.ts";
+import { isManagedFile } from "../../faces/client/restore/mod.ts";
 import { Slice } from "../../lib/async/turns.ts";
 import { PACKABLE, splitGitPath } from "../../lib/git_layout.ts";
 import { joinPath } from "../../os/mod.ts";

@@ -8,7 +8,7 @@ import { requireUnscopedOwner } from "../../node/users/mod.ts";
 import { DEVICES } from "./devices/settings.ts";
 import { listChanges } from "../../node/service/changes.ts";
 import { Serial } from "../../lib/async/serial.ts";
-import { log } from "../log/service.ts";
+import { log } from "../base/log/service.ts";
 
 const load = (): Promise<typeof import("./mod.ts")> => import(import.meta.resolve("./mod.ts"));
 

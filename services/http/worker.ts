@@ -1,7 +1,7 @@
 /** The Worker that serves HTTP. */
 import { errnoOf, reasonOf, Tree } from "../../9p/mod.ts";
 import { type Grant, SetupRights, Tokens } from "../../faces/access/mod.ts";
-import { Files } from "../../faces/files/mod.ts";
+import { Files } from "../../faces/client/files/mod.ts";
 import { Callers, CLIENT_TIMEOUT_MS, Gate, logFault, PartNotes } from "../../faces/http/mod.ts";
 import { configureWeb } from "../../lib/io/http_client.ts";
 import { supervised } from "../../lib/supervisor/mod.ts";

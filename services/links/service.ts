@@ -3,7 +3,7 @@ import type { RequestContext } from "../../9p/mod.ts";
 import type { Links } from "./mod.ts";
 import { LINKS } from "./settings.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
-import { log } from "../log/service.ts";
+import { log } from "../base/log/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";

@@ -6,7 +6,7 @@ import { isInMesh } from "../../node/home/mod.ts";
 import { loadMesh } from "./load_mesh.ts";
 import { agreed } from "../agreed/service.ts";
 import { exported } from "../exported/service.ts";
-import { log } from "../log/service.ts";
+import { log } from "../base/log/service.ts";
 import { mounts } from "../mounts/service.ts";
 import { policyFiles } from "../policies/service.ts";
 import { servers } from "../hosting/service.ts";

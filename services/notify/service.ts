@@ -2,7 +2,7 @@ import { NineError } from "../../os/mod.ts";
 import { type Change, declareService } from "../../node/service/declaration.ts";
 import { jsonText } from "../../node/service/status_text.ts";
 import { requireDirectOwner } from "../../node/users/mod.ts";
-import { log } from "../log/service.ts";
+import { log } from "../base/log/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { overview } from "../overview/service.ts";
 import type { Notifier, NotifierHost } from "./notifier.ts";

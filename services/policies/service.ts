@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { exported } from "../exported/service.ts";
-import { log } from "../log/service.ts";
+import { log } from "../base/log/service.ts";
 import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { mounts } from "../mounts/service.ts";
 import { PolicyReports } from "../../node/policies/policy_reports.ts";
-import { refused } from "../refused/service.ts";
+import { refused } from "../base/refused/service.ts";
 import { declareService, type Server } from "../../node/service/declaration.ts";
 import type { VaultsHook } from "./sync_losses.ts";
 import { isPresent } from "../../os/mod.ts";

@@ -4,7 +4,7 @@ import { escapeText } from "../../lib/text/escape.ts";
 import { fencesText } from "../../lib/supervisor/confine/mod.ts";
 import { children, COMMANDS } from "../../lib/supervisor/mod.ts";
 import { fixedTree } from "../../node/mounts/fixed_tree.ts";
-import type { Dispatcher } from "../scheduler/mod.ts";
+import type { Dispatcher } from "../base/scheduler/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import { procDetails } from "../../node/proc/proc_details.ts";
 import { procNames, procStatus } from "../../node/proc/proc_status.ts";

@@ -1,7 +1,7 @@
 import { NineError } from "../../9p/mod.ts";
 import type { CtlTree } from "../../servers/ctl/mod.ts";
 import type { AuditLog } from "../../node/audit/mod.ts";
-import type { Dispatcher } from "../scheduler/mod.ts";
+import type { Dispatcher } from "../base/scheduler/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import type { ProcStatus } from "../../node/proc/proc_status.ts";
 import { requireUnscopedOwner, unscopedOwnerFile } from "../../node/users/mod.ts";

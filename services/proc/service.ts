@@ -1,7 +1,7 @@
 import { children } from "../../lib/supervisor/mod.ts";
 import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { mounts } from "../mounts/service.ts";
-import { scheduler } from "../scheduler/service.ts";
+import { scheduler } from "../base/scheduler/service.ts";
 import { servers } from "../hosting/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 

@@ -1,7 +1,7 @@
 import { NineError, reasonOf, type StatFs } from "../../9p/mod.ts";
 import type { Subscribers } from "../../os/mod.ts";
 import type { Amount, Usage } from "../../servers/volume/mod.ts";
-import type { Dispatcher } from "../scheduler/mod.ts";
+import type { Dispatcher } from "../base/scheduler/mod.ts";
 import { type Declared, withDeclared } from "./declared.ts";
 import { type Limits, readLimits, withSettings, writeLimits } from "./limits.ts";
 import { type Kind, type Setting, type Unit, UNITS, type Value } from "./settings.ts";

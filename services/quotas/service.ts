@@ -4,7 +4,7 @@ import { declaredChanges, declaredLimits } from "./declared.ts";
 import type { Quotas } from "./mod.ts";
 import { mountOnDemand } from "../../node/service/mount_on_demand.ts";
 import { mounts } from "../mounts/service.ts";
-import { scheduler } from "../scheduler/service.ts";
+import { scheduler } from "../base/scheduler/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";
 

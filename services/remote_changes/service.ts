@@ -1,5 +1,5 @@
 import { FollowedChanges } from "../../mesh/remote_trees/events/mod.ts";
-import { log } from "../log/service.ts";
+import { log } from "../base/log/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 
 /** Reports other nodes' changes in `/log/events`, under their local paths, while it has a reader. */

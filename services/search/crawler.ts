@@ -11,7 +11,7 @@ import {
   type Tree,
   WATCHED_XATTR,
 } from "../../9p/mod.ts";
-import { isEvicted, isOutput, isPartName } from "../../faces/files/mod.ts";
+import { isEvicted, isOutput, isPartName } from "../../faces/client/files/mod.ts";
 import { mapConcurrently } from "../../lib/async/slots.ts";
 import { joinPath } from "../../os/mod.ts";
 import { documentReader, type FileText, plainText, TEXT_BYTES_MAX } from "./file_text.ts";

@@ -11,7 +11,7 @@ import {
   type RequestContext,
 } from "../../9p/mod.ts";
 import { type Hits, HITS_MAX, type Query, WORDS_LENGTH_MAX } from "../../faces/client/search/mod.ts";
-import { infoOf } from "../../faces/files/mod.ts";
+import { infoOf } from "../../faces/client/files/mod.ts";
 import { Slice } from "../../lib/async/turns.ts";
 import type { Namespace, Owner } from "../../namespace/mod.ts";
 import { isWithin } from "../../os/mod.ts";

@@ -5,7 +5,7 @@ import { jsonText } from "../../node/service/status_text.ts";
 import type { Updater } from "./mod.ts";
 import { agreed } from "../agreed/service.ts";
 import { valueChanges } from "../../node/service/changes.ts";
-import { log } from "../log/service.ts";
+import { log } from "../base/log/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { declareService } from "../../node/service/declaration.ts";
 import { volumes } from "../volumes/service.ts";

@@ -4,7 +4,7 @@ import { unlistedServers } from "../../namespace/mod.ts";
 import { splitWords } from "../../servers/ctl/mod.ts";
 import { jsonText, statusText } from "../../node/service/status_text.ts";
 import type { NodeVaults } from "./mod.ts";
-import { log } from "../log/service.ts";
+import { log } from "../base/log/service.ts";
 import { mesh } from "../mesh/service.ts";
 import { folders } from "../folders/service.ts";
 import { links } from "../links/service.ts";

@@ -10,7 +10,7 @@ import { SettingsEditor } from "./settings_editor.ts";
 import { statusFiles } from "./status_files.ts";
 import { Volumes } from "./volumes.ts";
 import { runAll, valueChanges } from "../../node/service/changes.ts";
-import { log } from "../log/service.ts";
+import { log } from "../base/log/service.ts";
 import { declareService, DESCRIPTION, type Service } from "../../node/service/declaration.ts";
 
 /** A node without replicas does not need it. */

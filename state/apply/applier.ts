@@ -14,7 +14,7 @@ import type {
   Unlink,
 } from "../operation/mod.ts";
 import { type IndexWriter, isDirectory, isHot, newNode, type NodeRow, PAGE_BYTES_MIN } from "../store/mod.ts";
-import type { DocumentManager } from "../documents/mod.ts";
+import type { DocumentManager } from "../directories/mod.ts";
 import type { UnsettledWrites } from "./unsettled_writes.ts";
 
 const NAME_BYTES_MAX = 255;

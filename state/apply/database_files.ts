@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { S } from "../../9p/qid.ts";
 import type { Timestamp } from "../../9p/mod.ts";
-import { type DocumentManager, nodeOf, type OpenFilesOptions } from "../documents/mod.ts";
+import { type DocumentManager, nodeOf, type OpenFilesOptions } from "../directories/mod.ts";
 import { type Companion, COMPANION_BYTES_MAX, COMPANIONS, type HeldFiles, isHot } from "../store/mod.ts";
 import { type Author, conflictName, lostName, type NodeId } from "../tree/mod.ts";
 import type { Logged } from "../operation/mod.ts";

@@ -13,7 +13,7 @@ import type { NodeId } from "../tree/mod.ts";
 import { COPY_DAYS } from "../volume/for_worker.ts";
 import type { Rights, VolumeWriterOptions } from "../volume/mod.ts";
 import { Applier } from "./applier.ts";
-import { ConflictFiles, DocumentManager, keepOpenFiles, nodeOf, reconcile } from "../documents/mod.ts";
+import { ConflictFiles, DocumentManager, keepOpenFiles, nodeOf, reconcile } from "../directories/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
 import { restore } from "./restore.ts";
 import { databasesAmong } from "./sqlite_database.ts";

@@ -1,4 +1,4 @@
-import { fileId } from "../documents/mod.ts";
+import { fileId } from "../directories/mod.ts";
 import { COMPANIONS, journalModeOf, ROOT_INO, splitCompanion } from "../store/mod.ts";
 import { creatorOf, type EdgeRow, lostName, type NodeId, ROOT } from "../tree/mod.ts";
 import { DatabaseFiles, type DatabaseOptions, type Suffix, SUFFIXES, type Write } from "./database_files.ts";

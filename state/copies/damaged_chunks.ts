@@ -2,7 +2,7 @@ import { ChunkReader, decodeDescriptor } from "../chunks/mod.ts";
 import type { IndexWriter } from "../store/mod.ts";
 import type { Piece } from "../sync/mod.ts";
 import type { ContentWriter } from "../contents/mod.ts";
-import type { DocumentManager } from "../documents/mod.ts";
+import type { DocumentManager } from "../directories/mod.ts";
 import { isExternal } from "../external/mod.ts";
 
 export interface DamagedPiecesOptions {

@@ -1,7 +1,7 @@
 import { count, flag, hexKey, object, oneOf, optional, text } from "./schema.ts";
 import type { Ending, Summary } from "../sync/mod.ts";
 import { type ErrorKind, NineError } from "../../os/mod.ts";
-import type { Conflict } from "../documents/mod.ts";
+import type { Conflict } from "../directories/mod.ts";
 
 /**
  * When file contents are fetched: with the records that refer to them, or when they are read. Contents that a

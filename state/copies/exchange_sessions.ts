@@ -16,7 +16,7 @@ import {
 import type { Author } from "../tree/mod.ts";
 import { FRAME, LEFT_EXCHANGE } from "../volume/for_worker.ts";
 import type { FromWorker, ToWorker } from "../volume/mod.ts";
-import type { Conflict, RemoteState } from "../documents/mod.ts";
+import type { Conflict, RemoteState } from "../directories/mod.ts";
 import type { Rejoin } from "./rejoin.ts";
 import type { CopyOptions } from "./replica_writer.ts";
 import { type PackPosition, parseFrom, STATE, stateMessage } from "./state_messages.ts";

@@ -13,7 +13,7 @@ import {
   unpackMessage,
 } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
-import { RemoteState } from "../documents/mod.ts";
+import { RemoteState } from "../directories/mod.ts";
 import { agreedColumns } from "./exchange_format.ts";
 import type { VaultRejoin } from "./exchange_messages.ts";
 import { parseHead, STATE, stateMessage } from "./state_messages.ts";

@@ -27,7 +27,7 @@ import { STATEMENT_SEC } from "../volume/for_worker.ts";
 import { EXCHANGE_FORMAT } from "./exchange_format.ts";
 import { keyToAdmit, whyRefused } from "./rights.ts";
 import type { ContentWriter, FetchedChunks, FolderChunks } from "../contents/mod.ts";
-import { type DocumentManager, numbersOf } from "../documents/mod.ts";
+import { type DocumentManager, numbersOf } from "../directories/mod.ts";
 import type { ArrivingContents } from "./arriving_contents.ts";
 import { damagedPieces } from "./damaged_chunks.ts";
 import type { PutOffContents } from "./put_off_contents.ts";

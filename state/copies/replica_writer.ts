@@ -9,7 +9,7 @@ import {
   type DocumentManager,
   MergedFiles,
   type RemoteState,
-} from "../documents/mod.ts";
+} from "../directories/mod.ts";
 import type { ContentsChoice, VaultRejoin } from "./exchange_messages.ts";
 import { Rejoin } from "./rejoin.ts";
 import { ArrivingContents } from "./arriving_contents.ts";

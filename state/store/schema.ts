@@ -170,7 +170,7 @@ const MIGRATIONS: readonly (string | ((db: DatabaseSync) => void))[] = [
   -- Rows that name contents which are shown nowhere and are needed to merge.
   ALTER TABLE tree_node ADD COLUMN kept INTEGER;
   CREATE INDEX tree_node_kept ON tree_node(id) WHERE kept IS NOT NULL;
-  -- Documents and the rows of their tree are to be written anew: see state/documents/migrate_format_3.ts.
+  -- Documents and the rows of their tree are to be written anew: see state/directories/migrate_format_3.ts.
   INSERT INTO meta(key, value) SELECT 'isOfFormat3', 1 WHERE EXISTS (SELECT 1 FROM extent);
   `,
   // Format 5: a removed name records whether the file had other names. Older removals still count as the last
@@ -184,7 +184,7 @@ const MIGRATIONS: readonly (string | ((db: DatabaseSync) => void))[] = [
   -- When it was heard here, by the clock of this machine: that of whoever said it may be wrong.
   ALTER TABLE statement ADD COLUMN heard INTEGER NOT NULL DEFAULT 0;
   UPDATE statement SET heard = time;
-  -- Copies merge texts, and tell conflicts, by other rules: see state/documents/migrate_format_5.ts.
+  -- Copies merge texts, and tell conflicts, by other rules: see state/directories/migrate_format_5.ts.
   INSERT INTO meta(key, value) SELECT 'isOfFormat5', 1 WHERE EXISTS (SELECT 1 FROM extent);
   `,
   // Format 7: the checksum by which reads verify a chunk. See chunkSum in state/chunks.

@@ -24,7 +24,7 @@ import {
   shownTree,
   type Version,
 } from "../tree/mod.ts";
-import { fileId, FLAGS_XATTR, flagsOf } from "../documents/mod.ts";
+import { fileId, FLAGS_XATTR, flagsOf } from "../directories/mod.ts";
 import { bytesOf, mergedText } from "../contents/mod.ts";
 import type { ChunkReader } from "../chunks/mod.ts";
 

@@ -2,7 +2,7 @@ import type { VaultRejoin } from "../copies/mod.ts";
 import type { Ending } from "../sync/mod.ts";
 import type { Author } from "../tree/mod.ts";
 import type { VolumeWriter } from "./volume_writer.ts";
-import type { RemoteState } from "../documents/mod.ts";
+import type { RemoteState } from "../directories/mod.ts";
 
 /**
  * The recovery step, if any, after an exchange revealed a fork (two replicas wrote as one author) or that

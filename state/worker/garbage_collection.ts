@@ -3,7 +3,7 @@ import type { Disk } from "../disk/mod.ts";
 import type { DatabaseGuard } from "../guard/mod.ts";
 import { type IndexWriter, mayBeBehind, type ReplicaRows } from "../store/mod.ts";
 import type { Protection, Question, Reports, Retention } from "../volume/mod.ts";
-import type { DocumentManager } from "../documents/mod.ts";
+import type { DocumentManager } from "../directories/mod.ts";
 import type { Checkpoints, Transactions } from "../apply/mod.ts";
 import { type Collector, FreePages } from "../collect/mod.ts";
 import type { FetchedChunks } from "../contents/mod.ts";

@@ -1,7 +1,7 @@
 /** Finishes the migration of an older volume, with the steps that need its documents to be loaded. */
 import type { IndexWriter } from "../store/mod.ts";
 import type { NodeId } from "../tree/mod.ts";
-import type { DocumentManager } from "../documents/mod.ts";
+import type { DocumentManager } from "../directories/mod.ts";
 
 /** Nodes per transaction when migrating an older volume. */
 const RECONCILED_AT_ONCE = 1000;

@@ -12,7 +12,7 @@ export {
   receiveClone,
   type Source,
 } from "../clone/mod.ts";
-export type { Conflict } from "../documents/mod.ts";
+export type { Conflict } from "../directories/mod.ts";
 export { type ContentsChoice, type ExchangeEvent, type ExchangeRequest, nextStep } from "../copies/mod.ts";
 export { errorMessage } from "./error_message.ts";
 export { type Verified, verify } from "../verify/mod.ts";

@@ -4,7 +4,7 @@ import { type IndexWriter, newNode, ROOT_INO, run } from "../store/mod.ts";
 import { ROOT } from "../tree/mod.ts";
 import { now } from "../volume/for_worker.ts";
 import type { Owned } from "../volume/mod.ts";
-import type { DocumentManager } from "../documents/mod.ts";
+import type { DocumentManager } from "../directories/mod.ts";
 import { type ClockAndRandom, secretIn } from "../identity/mod.ts";
 
 /** Gives a new volume its id, incarnation and keys. `keyFile` is the home's key file. */

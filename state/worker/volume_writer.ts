@@ -14,7 +14,7 @@ import {
 import type { Author, NodeId } from "../tree/mod.ts";
 import type { LeftFile, LostWrite, Rights, Together, VolumeWriterOptions } from "../volume/mod.ts";
 import { type ClockAndRandom, MACHINE, startNewIncarnation } from "../identity/mod.ts";
-import { type ConflictFiles, migrateFromFormat3, yieldBranch } from "../documents/mod.ts";
+import { type ConflictFiles, migrateFromFormat3, yieldBranch } from "../directories/mod.ts";
 import {
   type AppliedBatch,
   Checkpoints,

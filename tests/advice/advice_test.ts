@@ -5,7 +5,7 @@ import { Errno, errnoOf, Tree } from "../../9p/mod.ts";
 import { issue, newAuthority, newKey } from "../../faces/certificates/mod.ts";
 import { serverCertificate } from "../../faces/certificates/signing.ts";
 import { readAdvice } from "../../faces/client/advice/mod.ts";
-import { findTool } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/base/system_tools.ts";
 import { asObserver } from "../../services/advice/observer_session.ts";
 import { keep } from "../../services/http/certificates/kept.ts";
 import { lockHome } from "../../node/home/lock.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Command } from "commander";
-import { usualArguments } from "../../cli/command_line/arguments.ts";
+import { usualArguments } from "../../cli/base/command_line/arguments.ts";
 import { rootCommand } from "../../cli/dispatch.ts";
 import { Drafter, SLOTS } from "../../faces/ask/draft.ts";
 import { INTENTS } from "../../faces/ask/intents/catalogue.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { findTool } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/base/system_tools.ts";
 import { inFolder, lux9, ok, run } from "../support/lux9_command.ts";
 import { skipUnless } from "../support/skip.ts";
 import { LAUNCHER } from "../../os/mod.ts";

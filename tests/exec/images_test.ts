@@ -1,6 +1,6 @@
 /** An image that umoci made, from its layout, from skopeo's archive, and from Debian's docker-registry. */
 import assert from "node:assert/strict";
-import { findTool } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/base/system_tools.ts";
 import { sandboxMissing } from "../../faces/sandbox/testing/sandboxed.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { inFolder, ok } from "../support/lux9_command.ts";

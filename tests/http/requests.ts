@@ -1,7 +1,7 @@
 /** Requests and checks that the tests of the HTTP core share. */
 import assert from "node:assert/strict";
 import { Tree } from "../../9p/mod.ts";
-import { type FileInfo, isPartName } from "../../faces/files/mod.ts";
+import { type FileInfo, isPartName } from "../../faces/client/files/mod.ts";
 import { within } from "../support/slowness.ts";
 import type { HttpRig, RigRequest } from "./rig.ts";
 

@@ -1,7 +1,7 @@
 /** The bundler and the real launcher, with a program of a few lines. */
 import assert from "node:assert/strict";
-import { bundleModules } from "../../cli/bundler/mod.ts";
-import { PLAIN_COMMANDS } from "../../cli/command_line/plain_call.ts";
+import { bundleModules } from "../../cli/machine/bundler/mod.ts";
+import { PLAIN_COMMANDS } from "../../cli/base/command_line/plain_call.ts";
 import { listFiles } from "../../node/releases/manifest/mod.ts";
 import { editedSources } from "../../node/releases/program/mod.ts";
 import { LAUNCHER, PROGRAM_ROOT } from "../../os/mod.ts";

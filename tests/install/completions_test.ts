@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
-import { SHELLS } from "../../cli/completion/script.ts";
+import { SHELLS } from "../../cli/help/completion/script.ts";
 import { mustRun, which } from "../interop/command.ts";
 import { startLux9 } from "../interop/fuse/rig.ts";
 import { interopTest } from "../interop/interop_test_case.ts";

@@ -1,7 +1,7 @@
 /** A whole node on the Deno that runs this test, whatever the launcher would choose: `test-aarch64` relies on that. */
 import assert from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
-import { connectToNode } from "../../cli/connect.ts";
+import { connectToNode } from "../../cli/base/connect.ts";
 import { VERSION } from "../../cli/version.ts";
 import { startNode } from "../../services/mod.ts";
 import { inFolder } from "../support/lux9_command.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { dispatch } from "../../cli/dispatch.ts";
-import { Exit } from "../../cli/exit.ts";
+import { Exit } from "../../cli/base/exit.ts";
 import { newPaperKey } from "../../services/vaults/format/mod.ts";
 import { type Files, filesIn, SyncedFolder } from "../folders/synced_folder.ts";
 import { inFolder } from "../support/lux9_command.ts";

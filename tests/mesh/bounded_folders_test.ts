@@ -1,7 +1,7 @@
 /** Synced folders on bounded copies in a mesh. */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { isEvicted } from "../../faces/files/mod.ts";
+import { isEvicted } from "../../faces/client/files/mod.ts";
 import { mustRun } from "../interop/command.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { until } from "../support/slowness.ts";

@@ -1,6 +1,6 @@
 /** Bounded copies in a mesh. */
 import assert from "node:assert/strict";
-import { isEvicted } from "../../faces/files/mod.ts";
+import { isEvicted } from "../../faces/client/files/mod.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { contentsOf, digestOf } from "../nemesis/contents.ts";
 import { until } from "../support/slowness.ts";

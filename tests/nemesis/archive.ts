@@ -1,7 +1,7 @@
 /** One machine's volume that is several times larger than its bound, with the rest in a bucket. */
 import { O, reasonOf, type Tree, writeAll } from "../../9p/mod.ts";
 import { volumeOf } from "../../faces/client/control/mod.ts";
-import { isEvicted } from "../../faces/files/mod.ts";
+import { isEvicted } from "../../faces/client/files/mod.ts";
 import type { Random } from "../fuzz/random.ts";
 import { within } from "../support/slowness.ts";
 import type { Bucket } from "./bucket.ts";

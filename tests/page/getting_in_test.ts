@@ -1,5 +1,5 @@
 /** Signing in through real proxies, and the Devices view. */
-import { findTool } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/base/system_tools.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { HttpRig } from "../http/rig.ts";
 import { skipUnless } from "../support/skip.ts";

@@ -15,7 +15,7 @@ import { offlineFiles } from "../../faces/page/offline_files.ts";
 import { isName, lostName } from "../../state/entries/mod.ts";
 import { parsePipeline } from "../../translators/pipeline/mod.ts";
 import { parseRecipe } from "../../translators/recipe/mod.ts";
-import { nameMatcher } from "../../faces/files/name_matcher.ts";
+import { nameMatcher } from "../../faces/client/files/name_matcher.ts";
 import { nameMatcher as offlineMatcher } from "../../faces/page/app/offline/name_matcher.ts";
 import { mergeEdits } from "../../faces/page/app/base/merge.ts";
 import { type Request as RestoreRequest, sendInBatches } from "../../faces/page/app/base/restore_batches.ts";

@@ -1,6 +1,6 @@
 /** Starts nginx and Caddy on loopback, with the examples of docs/how-to/proxy.md. */
 import { execFileSync } from "node:child_process";
-import { findTool } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/base/system_tools.ts";
 import { until } from "../support/slowness.ts";
 
 export const HOST = "files.example.org";

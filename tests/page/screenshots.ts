@@ -1,6 +1,6 @@
 /** `./lux9 task screenshots`: starts two nodes, and writes the manual's pictures of their web UI. */
 import { fileURLToPath } from "node:url";
-import { findTool } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/base/system_tools.ts";
 import { HttpRig } from "../http/rig.ts";
 import { labOf } from "./lab_of.ts";
 import { FOLDER } from "./tours.ts";

@@ -1,5 +1,5 @@
 /** Two fresh nodes are set up and used in Chromium. They get no command but `up` and `open`. */
-import { findTool } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/base/system_tools.ts";
 import { shellWord } from "../../lib/text/shell_word.ts";
 import { Network, networkMissing } from "../mesh/network.ts";
 import { ok } from "../support/lux9_command.ts";

@@ -1,7 +1,7 @@
 /** The page in Chromium. LUX9_SCREENSHOTS names a folder for a picture of each state that axe-core checks. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { findTool } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/base/system_tools.ts";
 import { HttpRig } from "../http/rig.ts";
 import { skipUnless, WASMTIME } from "../support/skip.ts";
 import type { Tour } from "./lab.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { copy } from "../../faces/files/transfer.ts";
-import { write } from "../../faces/files/write.ts";
+import { copy } from "../../faces/client/files/transfer.ts";
+import { write } from "../../faces/client/files/write.ts";
 import { fill, outcome, ruledNode } from "./ruled_node.ts";
 
 const utf8 = new TextEncoder();

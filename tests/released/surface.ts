@@ -4,7 +4,6 @@
  *
  *     deno run -A tests/released/surface.ts > tests/released/testdata/COMMIT.txt
  */
-import { existsSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import type { Command } from "commander";
 
@@ -20,7 +19,7 @@ interface Schema {
   readonly properties?: Readonly<Record<string, unknown>>;
 }
 
-/** `root` is a checkout, which may be older than some of these parts. */
+/** `root` is the checkout. */
 export async function surfaceOf(root: URL): Promise<Surface> {
   const load = (path: string) => import(new URL(path, root).href);
   const surface: Surface = new Map();
@@ -46,13 +45,11 @@ export async function surfaceOf(root: URL): Promise<Surface> {
       for (const name of [inner.name(), ...inner.aliases()]) addCommand(inner, `${line} ${name}`);
     }
   };
-  // The first three releases call it buildProgram.
-  const { buildProgram, rootCommand = buildProgram } = await load("cli/dispatch.ts");
+  const { rootCommand } = await load("cli/dispatch.ts");
   addCommand(await rootCommand(() => true), "lux9");
-  const exits = Object.entries<{ code: number }>((await load("cli/exit.ts")).EXITS);
+  const exits = Object.entries<{ code: number }>((await load("cli/base/exit.ts")).EXITS);
   surface.set("exit codes", exits.map(([name, { code }]) => `${name}=${code}`));
 
-  if (!existsSync(new URL("faces/api", root))) return surface;
   surface.set("faces", (await load("services/http/faces.ts")).FACES.map(({ at }: { at: string }) => at));
   const answer = await (await load("faces/api/mod.ts")).apiDocument({ version: "" }).request(
     "/api/openapi.json",

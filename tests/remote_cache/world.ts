@@ -20,7 +20,7 @@ import { parseConfig } from "../../node/config/mod.ts";
 import { FileServers } from "../../node/mounts/file_servers.ts";
 import type { Clock } from "../../servers/remote/cache/mod.ts";
 import { exported } from "../../services/exported/service.ts";
-import { listeners } from "../../services/listeners/service.ts";
+import { listeners } from "../../services/base/listeners/service.ts";
 import { buildTree, type NodeTree } from "../../services/tree.ts";
 import { ignoreErrno } from "../../os/mod.ts";
 

@@ -1,6 +1,6 @@
 /** A real terminal for tests: a shell in a tmux server of its own. */
 import assert from "node:assert/strict";
-import { findTool } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/base/system_tools.ts";
 import type { Ability } from "../support/skip.ts";
 import { until } from "../support/slowness.ts";
 

@@ -13,8 +13,8 @@ import { assertBytes } from "../support/assert_bytes.ts";
 import { lux9 } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { startNode } from "../vaults/vault_node.ts";
-import { Files } from "../../faces/files/mod.ts";
-import { restoreAsOwner } from "../../faces/restore/mod.ts";
+import { Files } from "../../faces/client/files/mod.ts";
+import { restoreAsOwner } from "../../faces/client/restore/mod.ts";
 
 const PHOTO_BYTES = 3_000_000;
 

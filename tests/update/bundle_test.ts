@@ -1,6 +1,6 @@
 /** Two nodes that were installed from a bundle take whole bundles, each with its own Deno and an empty cache. */
 import assert from "node:assert/strict";
-import { bundleModules } from "../../cli/bundler/mod.ts";
+import { bundleModules } from "../../cli/machine/bundler/mod.ts";
 import { VERSION } from "../../cli/version.ts";
 import { mustRun } from "../interop/command.ts";
 import { Lab } from "../mesh/lab.ts";

@@ -1,6 +1,6 @@
 /** The previous release updates itself to today's bundle, and finds it again at its next start. */
 import assert from "node:assert/strict";
-import { bundleModules } from "../../cli/bundler/mod.ts";
+import { bundleModules } from "../../cli/machine/bundler/mod.ts";
 import { VERSION } from "../../cli/version.ts";
 import { PREVIOUS_VERSION } from "../../lib/previous_release.ts";
 import { LAUNCHER } from "../../os/mod.ts";

@@ -14,7 +14,7 @@ const THROW = 'throw new Error("broken");';
 const BREAKS = {
   "the server idle": patch("services/hosting/server.ts", "this.#client = await", `${THROW} $&`),
   "the folder": patch("services/folders/node_folders.ts", "const { folder } = spec;", `$& ${THROW}`),
-  "the listener unix": patch("services/listeners/service.ts", "withFlags(listen, launch.listen)", "[]"),
+  "the listener unix": patch("services/base/listeners/service.ts", "withFlags(listen, launch.listen)", "[]"),
   "HTTP listener 1": patch(
     "services/http/service.ts",
     "served.texts = wanted(config);",

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { mkdirSync, readFileSync, renameSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { O } from "../../9p/mod.ts";
-import { isEvicted } from "../../faces/files/mod.ts";
+import { isEvicted } from "../../faces/client/files/mod.ts";
 import { until } from "../support/slowness.ts";
 import { bytesIn, countFetches, MB } from "./cache_gauges.ts";
 import { startNode } from "./vault_node.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { readFileSync, renameSync } from "node:fs";
 import { Tokens } from "../../faces/access/mod.ts";
-import { isEvicted } from "../../faces/files/mod.ts";
+import { isEvicted } from "../../faces/client/files/mod.ts";
 import { httpFolder } from "../../node/home/mod.ts";
 import { freePort } from "../../tools/test/free_port.ts";
 import { mustRun } from "../interop/command.ts";

@@ -12,7 +12,7 @@ import {
   utimesSync,
   writeFileSync,
 } from "node:fs";
-import { isEvicted } from "../../faces/files/mod.ts";
+import { isEvicted } from "../../faces/client/files/mod.ts";
 import { lux9 } from "../support/lux9_command.ts";
 import { until } from "../support/slowness.ts";
 import { MB } from "./cache_gauges.ts";

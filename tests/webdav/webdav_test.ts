@@ -7,7 +7,7 @@ import { skipUnless, WASMTIME } from "../support/skip.ts";
 import { until } from "../support/slowness.ts";
 import { DavClient } from "./client.ts";
 import { replay } from "./trace.ts";
-import { ConditionFailed, Files } from "../../faces/files/mod.ts";
+import { ConditionFailed, Files } from "../../faces/client/files/mod.ts";
 
 const WHOLE_FILE = { type: "write", start: 0, length: 0, procId: 1, clientId: "test" } as const;
 const utf8 = new TextEncoder();

@@ -1,7 +1,7 @@
 /** `./lux9 task test-aarch64 [PATH…]` runs tests with aarch64's Deno and wasmtime, under QEMU's user emulation. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { findTool } from "../../cli/system_tools.ts";
+import { findTool } from "../../cli/base/system_tools.ts";
 import { runtimeFor } from "../../cli/machine/runtime.ts";
 import { PROGRAM_ROOT } from "../../os/mod.ts";
 

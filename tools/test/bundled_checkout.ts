@@ -1,7 +1,7 @@
 /** A copy of the checkout with bundled modules. Its tests start its own launcher, and so test the bundled program. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { bundleModules } from "../../cli/bundler/mod.ts";
+import { bundleModules } from "../../cli/machine/bundler/mod.ts";
 
 /** Deno's caches in the copy's .lux9 are kept between runs. Sandboxes and packages need Deno's files themselves, not symlinks. */
 const COPY = `

@@ -1,5 +1,5 @@
 import { NineError } from "../../../os/mod.ts";
-import { findTool } from "../../system_tools.ts";
+import { findTool } from "../../base/system_tools.ts";
 import { SAMPLES_A_SECOND, SECONDS_MAX } from "./wav.ts";
 
 /** Each writes WAV to a named file, and completes it at SIGINT. The format on a pipe differs between versions of pw-record. */

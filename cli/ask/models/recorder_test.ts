@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { findTool } from "../../system_tools.ts";
+import { findTool } from "../../base/system_tools.ts";
 import { record } from "./recorder.ts";
 import { speechIn } from "./wav.ts";
 

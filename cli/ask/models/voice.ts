@@ -1,9 +1,9 @@
 import process from "node:process";
 import { NineError } from "../../../os/mod.ts";
-import { findTool } from "../../system_tools.ts";
-import { interruptible } from "../../interrupt.ts";
-import { note } from "../../output.ts";
-import { progress } from "../../terminal/mod.ts";
+import { findTool } from "../../base/system_tools.ts";
+import { interruptible } from "../../base/interrupt.ts";
+import { note } from "../../base/output.ts";
+import { progress } from "../../base/terminal/mod.ts";
 import { record } from "./recorder.ts";
 import type { Models } from "./runtime.ts";
 import { SAMPLES_A_SECOND, SECONDS_MAX, speechIn } from "./wav.ts";

@@ -1,20 +1,20 @@
 import { Option } from "commander";
 import { parseDocument } from "yaml";
-import type { Command } from "../../command_line/command.ts";
+import type { Command } from "../../base/command_line/command.ts";
 import { whereWords } from "../../../services/jobs/where_words.ts";
 import type { Tree } from "../../../9p/mod.ts";
 import { rightsOf, withdrawnIn } from "../../../node/config/mod.ts";
 import { Errno, errnoOf, ignoreErrno, isWithin, NineError } from "../../../os/mod.ts";
-import { Exit } from "../../exit.ts";
+import { Exit } from "../../base/exit.ts";
 import { requireOption, unattestedText } from "../attestation_lines.ts";
 import { meshStatusOf, orderMesh, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
-import { note, print, printJson, printLines, shellWord, visible } from "../../output.ts";
+import { note, print, printJson, printLines, shellWord, visible } from "../../base/output.ts";
 import { askIn } from "../../policies/ask.ts";
-import { type ConnectAndJsonOptions, type ConnectOptions, withConnectOptions } from "../../connect.ts";
+import { type ConnectAndJsonOptions, type ConnectOptions, withConnectOptions } from "../../base/connect.ts";
 import type { AllowedNode } from "../../../services/mesh/mod.ts";
 import type { Explanation } from "../../../services/policies/mod.ts";
-import { DRY_RUN, would } from "../../command_line/dry_run.ts";
+import { DRY_RUN, would } from "../../base/command_line/dry_run.ts";
 import { deniedIn } from "../../../services/mesh/export_edits.ts";
 import { dataDirectoryPaths, ownerOnlyWarnings, uncheckedWarning } from "./owner_only_files.ts";
 

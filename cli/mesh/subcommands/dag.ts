@@ -1,12 +1,12 @@
 import { Option } from "commander";
-import type { Command } from "../../command_line/command.ts";
+import type { Command } from "../../base/command_line/command.ts";
 import type { DrawnBlock } from "../../../mesh/consensus/agreed/mod.ts";
 import { dagSvg } from "../dag_svg.ts";
 import { readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
-import { print, printJson, table, visible } from "../../output.ts";
+import { print, printJson, table, visible } from "../../base/output.ts";
 import { counted } from "../../../lib/text/counted.ts";
-import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
+import { type ConnectOptions, withConnectOptions } from "../../base/connect.ts";
 
 interface Options extends ConnectOptions {
   json?: boolean;

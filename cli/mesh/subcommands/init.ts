@@ -1,9 +1,9 @@
-import type { Command } from "../../command_line/command.ts";
+import type { Command } from "../../base/command_line/command.ts";
 import { recoverySigner } from "../../../mesh/membership/mod.ts";
 import { usualNodeName } from "../../../services/jobs/mesh/node_name.ts";
 import { withHome } from "../take_home.ts";
-import { print, printJson } from "../../output.ts";
-import { type ConnectOptions, connectToNode, withConnectOptions } from "../../connect.ts";
+import { print, printJson } from "../../base/output.ts";
+import { type ConnectOptions, connectToNode, withConnectOptions } from "../../base/connect.ts";
 import { createMesh, newRecoveryKey } from "../../../services/jobs/mesh/create_mesh.ts";
 
 interface Options extends ConnectOptions {

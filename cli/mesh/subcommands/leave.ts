@@ -1,12 +1,12 @@
-import type { Command } from "../../command_line/command.ts";
-import { Exit } from "../../exit.ts";
+import type { Command } from "../../base/command_line/command.ts";
+import { Exit } from "../../base/exit.ts";
 import { meshStatusOf, orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
-import { note, print } from "../../output.ts";
-import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
-import { DRY_RUN, would } from "../../command_line/dry_run.ts";
+import { note, print } from "../../base/output.ts";
+import { type ConnectOptions, withConnectOptions } from "../../base/connect.ts";
+import { DRY_RUN, would } from "../../base/command_line/dry_run.ts";
 import { announceLosses } from "../../../services/jobs/announce_losses.ts";
-import { TERMINAL } from "../../terminal_front_end.ts";
+import { TERMINAL } from "../../base/terminal_front_end.ts";
 
 interface Options extends ConnectOptions {
   yes?: boolean;

@@ -1,9 +1,9 @@
-import type { Command } from "../../command_line/command.ts";
+import type { Command } from "../../base/command_line/command.ts";
 import { meshStatusOf, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { whyUnconnected } from "../why_unconnected.ts";
 import { withMesh } from "../with_mesh.ts";
-import { print, printBytes, visible } from "../../output.ts";
-import { type ConnectAndJsonOptions, withConnectOptions } from "../../connect.ts";
+import { print, printBytes, visible } from "../../base/output.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../../base/connect.ts";
 
 interface NetCheck {
   readonly reachable: readonly string[];

@@ -1,10 +1,10 @@
 import { S, type Tree } from "../../../9p/mod.ts";
 import { ignoreErrno, isWithin, joinPath } from "../../../os/mod.ts";
 import type { Explanation } from "../../../services/policies/mod.ts";
-import type { ConnectOptions } from "../../connect.ts";
-import { homePath } from "../../home.ts";
-import { nodeFolders } from "../../paths/in_folder.ts";
-import { realPathOf } from "../../paths/in_mount.ts";
+import type { ConnectOptions } from "../../base/connect.ts";
+import { homePath } from "../../base/home.ts";
+import { nodeFolders } from "../../base/paths/in_folder.ts";
+import { realPathOf } from "../../base/paths/in_mount.ts";
 import { askIn } from "../../policies/ask.ts";
 import type { AllowedNode } from "../../../services/mesh/mod.ts";
 import type { ServerRow } from "../../../faces/client/control/mod.ts";

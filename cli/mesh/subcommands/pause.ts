@@ -1,12 +1,12 @@
-import type { Command } from "../../command_line/command.ts";
+import type { Command } from "../../base/command_line/command.ts";
 import type { Tree } from "../../../9p/mod.ts";
 import { meshStatusOf, orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
-import { note, print, shellWord, visible } from "../../output.ts";
-import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
+import { note, print, shellWord, visible } from "../../base/output.ts";
+import { type ConnectOptions, withConnectOptions } from "../../base/connect.ts";
 import { announceLosses } from "../../../services/jobs/announce_losses.ts";
 import { findShare } from "../../../lib/text/mesh_names.ts";
-import { TERMINAL } from "../../terminal_front_end.ts";
+import { TERMINAL } from "../../base/terminal_front_end.ts";
 
 export function definePause(command: Command): void {
   withConnectOptions(command)

@@ -1,10 +1,10 @@
-import type { Command } from "../../command_line/command.ts";
+import type { Command } from "../../base/command_line/command.ts";
 import { meshStatusOf, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { peerRow } from "../peer_row.ts";
 import { whyUnconnected } from "../why_unconnected.ts";
 import { withMesh } from "../with_mesh.ts";
-import { note, print, printJson, printTable } from "../../output.ts";
-import { type ConnectAndJsonOptions, withConnectOptions } from "../../connect.ts";
+import { note, print, printJson, printTable } from "../../base/output.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../../base/connect.ts";
 import type { MemberStatus } from "../../../services/mesh/mod.ts";
 
 export function definePeers(command: Command): void {

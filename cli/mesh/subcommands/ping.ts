@@ -1,11 +1,11 @@
 import { InvalidArgumentError } from "commander";
-import type { Command } from "../../command_line/command.ts";
+import type { Command } from "../../base/command_line/command.ts";
 import { meshStatusOf, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { whyUnconnected } from "../why_unconnected.ts";
 import { withMesh } from "../with_mesh.ts";
-import { Exit } from "../../exit.ts";
-import { print, printJsonLine, visible } from "../../output.ts";
-import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
+import { Exit } from "../../base/exit.ts";
+import { print, printJsonLine, visible } from "../../base/output.ts";
+import { type ConnectOptions, withConnectOptions } from "../../base/connect.ts";
 import { findMember } from "../../../lib/text/mesh_names.ts";
 
 interface Options extends ConnectOptions {

@@ -1,6 +1,6 @@
-import type { Command } from "../../command_line/command.ts";
-import { print, visible } from "../../output.ts";
-import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
+import type { Command } from "../../base/command_line/command.ts";
+import { print, visible } from "../../base/output.ts";
+import { type ConnectOptions, withConnectOptions } from "../../base/connect.ts";
 import { orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 

@@ -1,15 +1,15 @@
-import type { Command } from "../../command_line/command.ts";
+import type { Command } from "../../base/command_line/command.ts";
 import { orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { withVaultWarnings } from "../with_vault_warnings.ts";
 import { recoveryWords } from "../recovery_key.ts";
-import { print, visible } from "../../output.ts";
+import { print, visible } from "../../base/output.ts";
 import { warnAfterRevocation, warnBeforeRevocation } from "../revocation_warnings.ts";
-import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
-import { DRY_RUN, would } from "../../command_line/dry_run.ts";
+import { type ConnectOptions, withConnectOptions } from "../../base/connect.ts";
+import { DRY_RUN, would } from "../../base/command_line/dry_run.ts";
 import { checkAdmin } from "../check_admin.ts";
 import { announceLosses } from "../../../services/jobs/announce_losses.ts";
-import { TERMINAL } from "../../terminal_front_end.ts";
+import { TERMINAL } from "../../base/terminal_front_end.ts";
 
 interface Options extends ConnectOptions {
   recovery?: boolean;

@@ -1,11 +1,11 @@
 import { Argument } from "commander";
-import type { Command } from "../../command_line/command.ts";
+import type { Command } from "../../base/command_line/command.ts";
 import { meshStatusOf, orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { withMesh } from "../with_mesh.ts";
 import { withVaultWarnings } from "../with_vault_warnings.ts";
 import { recoveryWords } from "../recovery_key.ts";
-import { print, visible, warn } from "../../output.ts";
-import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
+import { print, visible, warn } from "../../base/output.ts";
+import { type ConnectOptions, withConnectOptions } from "../../base/connect.ts";
 
 interface Options extends ConnectOptions {
   recovery?: boolean;

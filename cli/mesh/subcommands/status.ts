@@ -1,10 +1,10 @@
-import type { Command } from "../../command_line/command.ts";
+import type { Command } from "../../base/command_line/command.ts";
 import { meshStatusOf } from "../../../services/jobs/mesh/order_mesh.ts";
 import { transferRows } from "../transfer_rows.ts";
 import { volumeRow } from "../volume_row.ts";
 import { withMesh } from "../with_mesh.ts";
-import { print, printJson, table, visible } from "../../output.ts";
-import { type ConnectAndJsonOptions, withConnectOptions } from "../../connect.ts";
+import { print, printJson, table, visible } from "../../base/output.ts";
+import { type ConnectAndJsonOptions, withConnectOptions } from "../../base/connect.ts";
 import { unattestedText } from "../attestation_lines.ts";
 import { peerRow } from "../peer_row.ts";
 import type { MeshStatus } from "../../../services/mesh/mod.ts";

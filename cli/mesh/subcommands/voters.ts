@@ -1,15 +1,15 @@
 import { Argument } from "commander";
-import type { Command } from "../../command_line/command.ts";
+import type { Command } from "../../base/command_line/command.ts";
 import type { VotersStatus } from "../../../mesh/consensus/agreed/mod.ts";
-import { Exit } from "../../exit.ts";
+import { Exit } from "../../base/exit.ts";
 import { orderMesh, readMesh } from "../../../services/jobs/mesh/order_mesh.ts";
 import { recoveryWords } from "../recovery_key.ts";
 import { settledVoters } from "../settled_voters.ts";
 import { withMesh } from "../with_mesh.ts";
-import { print, printJson, table, visible } from "../../output.ts";
+import { print, printJson, table, visible } from "../../base/output.ts";
 import { counted } from "../../../lib/text/counted.ts";
-import { type ConnectOptions, withConnectOptions } from "../../connect.ts";
-import { DRY_RUN, dryRunNeeds, refuse, would } from "../../command_line/dry_run.ts";
+import { type ConnectOptions, withConnectOptions } from "../../base/connect.ts";
+import { DRY_RUN, dryRunNeeds, refuse, would } from "../../base/command_line/dry_run.ts";
 import { checkAdmin } from "../check_admin.ts";
 
 interface Options extends ConnectOptions {

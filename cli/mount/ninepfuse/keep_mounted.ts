@@ -6,7 +6,7 @@ import { pause, within } from "../../../lib/async/pause.ts";
 import { c } from "../../../os/libc/mod.ts";
 import { reasonOf } from "../../../os/mod.ts";
 import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
-import { type ConnectOptions, connectToNode } from "../../connect.ts";
+import { type ConnectOptions, connectToNode } from "../../base/connect.ts";
 import { attachName, type MountOptions } from "../options.ts";
 import { log } from "../log.ts";
 import { unmount } from "../unmount.ts";

@@ -4,8 +4,8 @@ import { pollUntil } from "../../../lib/async/poll.ts";
 import { withAppArmorAdvice } from "../../../lib/apparmor_advice.ts";
 import { userFolder } from "../../../node/users/mod.ts";
 import { mountedAt, realFolder } from "../../../servers/host/mounts/mount_table.ts";
-import { Exit } from "../../exit.ts";
-import { absolute, temporaryFolder } from "../../machine_paths.ts";
+import { Exit } from "../../base/exit.ts";
+import { absolute, temporaryFolder } from "../../base/machine_paths.ts";
 import { SOURCE_PREFIX } from "./mount_entry.ts";
 import { find9pfuse } from "./program.ts";
 

@@ -3,7 +3,7 @@ import { type Address, formatAddress } from "../../../9p/mod.ts";
 import { ALLOW_STALE_SUFFIX, MAX_READ_SUFFIX } from "../../../9p/client_only.ts";
 import { joinPath } from "../../../os/mod.ts";
 import { type Mounted, mountedAt, MOUNTINFO, readMounts } from "../../../servers/host/mounts/mount_table.ts";
-import { ninePfuseAt } from "../../paths/in_mount.ts";
+import { ninePfuseAt } from "../../base/paths/in_mount.ts";
 import type { MountOptions } from "../options.ts";
 
 /** The start of the source that `lux9 mount --with 9pfuse` gives each of its mounts. */

@@ -1,6 +1,6 @@
 import { PROGRAM_ROOT } from "../../../os/mod.ts";
-import { Exit } from "../../exit.ts";
-import { findTool } from "../../system_tools.ts";
+import { Exit } from "../../base/exit.ts";
+import { findTool } from "../../base/system_tools.ts";
 import { findFusermount, fuseMissing } from "../fuse_missing.ts";
 
 /** 9pfuse has faults that neither a server nor a mount option can prevent. */

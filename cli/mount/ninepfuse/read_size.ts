@@ -9,7 +9,7 @@ import {
   Service,
 } from "../../../9p/mod.ts";
 import { PROGRAM_ROOT } from "../../../os/mod.ts";
-import { Exit } from "../../exit.ts";
+import { Exit } from "../../base/exit.ts";
 import { unmount } from "../unmount.ts";
 import type { Launcher } from "./launcher.ts";
 

@@ -9,12 +9,12 @@ import { isInMesh, keeperOf, prepareHome, takeHome } from "../../../node/home/mo
 import { AT, c, errno, failure, listDirectory, SYS } from "../../../os/libc/mod.ts";
 import { exists, ignoreErrno, isWithin, reasonOf, syncFile } from "../../../os/mod.ts";
 import { readMounts } from "../../../servers/host/mounts/mount_table.ts";
-import { Exit } from "../../exit.ts";
-import { checkHome } from "../../home.ts";
-import { warn } from "../../output.ts";
-import { run } from "../../system_tools.ts";
-import { progress } from "../../terminal/mod.ts";
-import { containerBeside, homeIn, linkTo } from "../../home_container.ts";
+import { Exit } from "../../base/exit.ts";
+import { checkHome } from "../../base/home.ts";
+import { warn } from "../../base/output.ts";
+import { run } from "../../base/system_tools.ts";
+import { progress } from "../../base/terminal/mod.ts";
+import { containerBeside, homeIn, linkTo } from "../../base/home_container.ts";
 import { checkOutside, EncryptedHome } from "./encrypted_home.ts";
 import { fscrypt } from "./fscrypt.ts";
 import { gocryptfs } from "./gocryptfs.ts";
@@ -26,7 +26,7 @@ import { diskAt } from "../../../services/space/disk_space.ts";
 import { needOn } from "../../../services/space/shortage.ts";
 import { checkNeeds } from "../../../services/jobs/report_shortage.ts";
 import { allocatedAt } from "../../../services/space/local_files.ts";
-import { TERMINAL } from "../../terminal_front_end.ts";
+import { TERMINAL } from "../../base/terminal_front_end.ts";
 
 const RENAME_EXCHANGE = 2;
 const LIST_FILES =

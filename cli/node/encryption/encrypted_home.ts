@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { dirname } from "node:path";
 import { exists, isWithin, statIfThere } from "../../../os/mod.ts";
-import { Exit } from "../../exit.ts";
-import { containerOf, homeBeside, homeIn, linkTo } from "../../home_container.ts";
+import { Exit } from "../../base/exit.ts";
+import { containerOf, homeBeside, homeIn, linkTo } from "../../base/home_container.ts";
 import { fscrypt } from "./fscrypt.ts";
 import { gocryptfs } from "./gocryptfs.ts";
 import { readKeyFile, type Secret, type SecretSource, unseal, writeKeyFile } from "./key_file.ts";

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { hkdfSync } from "node:crypto";
 import { c, errno, failure, OPEN } from "../../../os/libc/mod.ts";
 import { Errno } from "../../../os/mod.ts";
-import { Exit } from "../../exit.ts";
+import { Exit } from "../../base/exit.ts";
 import type { Method } from "./method.ts";
 
 /** The same on x86_64 and aarch64. */

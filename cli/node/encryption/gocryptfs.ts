@@ -1,11 +1,11 @@
 /** Encryption by the FUSE file system gocryptfs, called as its Documentation/CLI_ABI.md says. */
 import { withAppArmorAdvice } from "../../../lib/apparmor_advice.ts";
 import { closeInheritedOnExec } from "../../../os/libc/mod.ts";
-import { Exit } from "../../exit.ts";
+import { Exit } from "../../base/exit.ts";
 import { fuseMissing } from "../../mount/fuse_missing.ts";
 import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
 import { unmount } from "../../mount/unmount.ts";
-import { findTool, runDaemon } from "../../system_tools.ts";
+import { findTool, runDaemon } from "../../base/system_tools.ts";
 import type { Method } from "./method.ts";
 import { recoveryKeyText } from "./recovery_key.ts";
 

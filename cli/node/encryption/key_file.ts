@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { createCipheriv, createDecipheriv, randomBytes, scryptSync } from "node:crypto";
 import { z } from "zod";
 import { reasonOf, replaceFile } from "../../../os/mod.ts";
-import { Exit } from "../../exit.ts";
+import { Exit } from "../../base/exit.ts";
 import { MASTER_KEY_BYTES } from "./recovery_key.ts";
 
 /** With r = 8 this takes 128 MiB, twice the default of gocryptfs. */

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { Exit } from "../../exit.ts";
+import { Exit } from "../../base/exit.ts";
 
 export const MASTER_KEY_BYTES = 32;
 

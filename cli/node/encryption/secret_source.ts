@@ -2,9 +2,9 @@
 import { Buffer } from "node:buffer";
 import { withUserFolder } from "../../../node/users/mod.ts";
 import { reasonOf, resolvePath } from "../../../os/mod.ts";
-import { Exit } from "../../exit.ts";
-import { progress } from "../../terminal/mod.ts";
-import { readSecret } from "../../terminal/read_secret.ts";
+import { Exit } from "../../base/exit.ts";
+import { progress } from "../../base/terminal/mod.ts";
+import { readSecret } from "../../base/terminal/read_secret.ts";
 import type { Secret, SecretSource } from "./key_file.ts";
 import { readAtMost } from "../../../lib/io/read_at_most.ts";
 

@@ -1,4 +1,4 @@
-import { isForeground } from "../../terminal/progress.ts";
+import { isForeground } from "../../base/terminal/progress.ts";
 import { finishErasing } from "./encrypt_home.ts";
 import { EncryptedHome } from "./encrypted_home.ts";
 import type { KeyOptions } from "./secret_source.ts";

@@ -1,7 +1,7 @@
 /** Notices programs that work in a folder while it is replaced. */
 import { readdirSync } from "node:fs";
-import { Exit } from "../../exit.ts";
-import { run } from "../../system_tools.ts";
+import { Exit } from "../../base/exit.ts";
+import { run } from "../../base/system_tools.ts";
 import { isWithin } from "../../../os/mod.ts";
 
 /** `STAMP/PATH` for each file below a folder. The stamp changes with the file. */

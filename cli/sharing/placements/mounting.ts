@@ -1,13 +1,13 @@
 import { closeSync, fchmodSync, lstatSync, openSync } from "node:fs";
 import { formatAddress, reasonOf, type Tree } from "../../../9p/mod.ts";
 import { unmount } from "../../mount/unmount.ts";
-import { Exit } from "../../exit.ts";
+import { Exit } from "../../base/exit.ts";
 import { mountInBackground } from "../../mount/background.ts";
 import { clearDeadMount } from "../../mount/dead_mount.ts";
 import { entriesIn } from "../../mount/mount_point.ts";
 import { mountedAt } from "../../../servers/host/mounts/mount_table.ts";
-import { print, shellWord, visible, warn } from "../../output.ts";
-import { addressOf, connectToNode } from "../../connect.ts";
+import { print, shellWord, visible, warn } from "../../base/output.ts";
+import { addressOf, connectToNode } from "../../base/connect.ts";
 import { volumeOf } from "../../../faces/client/control/mod.ts";
 import { isCommitted, type Placement, readPlacements, writePlacement } from "./placements.ts";
 

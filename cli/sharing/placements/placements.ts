@@ -2,9 +2,9 @@
 import { lstatSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Errno, errnoOf, reasonOf, replaceFileSync } from "../../../os/mod.ts";
-import { Exit } from "../../exit.ts";
+import { Exit } from "../../base/exit.ts";
 import { placementsFolder } from "../../../node/home/folder.ts";
-import { warn } from "../../output.ts";
+import { warn } from "../../base/output.ts";
 
 export interface Placement {
   /** The volume's name. */

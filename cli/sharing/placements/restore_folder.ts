@@ -3,11 +3,11 @@ import { remoteSide, type Tree } from "../../../9p/mod.ts";
 import { isInMesh } from "../../../node/home/mod.ts";
 import { unmount } from "../../mount/unmount.ts";
 import { machineSide } from "../../copy/machine_side.ts";
-import { Exit } from "../../exit.ts";
+import { Exit } from "../../base/exit.ts";
 import { meshStatusOf } from "../../../services/jobs/mesh/order_mesh.ts";
-import { print, visible, warn } from "../../output.ts";
+import { print, visible, warn } from "../../base/output.ts";
 import { counted } from "../../../lib/text/counted.ts";
-import { run } from "../../system_tools.ts";
+import { run } from "../../base/system_tools.ts";
 import { transfer } from "../../copy/transfer.ts";
 import { volumesOf } from "../../../faces/client/control/mod.ts";
 import { adviceFor, isMounted, mountPlacement, openMountPoint, pathOfVolume } from "./mounting.ts";
@@ -20,7 +20,7 @@ import {
   renameDurably,
 } from "./placements.ts";
 import type { VolumeStatus } from "../../../services/mesh/mod.ts";
-import { checkTransfer } from "../../space/transfer_space.ts";
+import { checkTransfer } from "../../copy/space/transfer_space.ts";
 
 /** The folder of a volume, by the volume's name here or in the mesh, and the share if there still is one. */
 export async function placementToRestore(

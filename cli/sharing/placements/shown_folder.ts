@@ -1,8 +1,8 @@
 import type { Tree } from "../../../9p/mod.ts";
 import { unmount } from "../../mount/unmount.ts";
-import { connectIfRunning, type ConnectOptions } from "../../connect.ts";
-import { homeOf } from "../../home.ts";
-import { Exit } from "../../exit.ts";
+import { connectIfRunning, type ConnectOptions } from "../../base/connect.ts";
+import { homeOf } from "../../base/home.ts";
+import { Exit } from "../../base/exit.ts";
 import { isMounted, mountPlacement } from "./mounting.ts";
 import {
   isCommitted,

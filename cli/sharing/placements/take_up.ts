@@ -2,7 +2,7 @@
 import { type CopyLocation, remoteSide, type Tree } from "../../../9p/mod.ts";
 import { volumeOf, volumesOf } from "../../../faces/client/control/mod.ts";
 import { adoptFolder, pathOfVolume, placementOf, whileUnmounted } from "./mod.ts";
-import { print, visible, warn } from "../../output.ts";
+import { print, visible, warn } from "../../base/output.ts";
 import { counted } from "../../../lib/text/counted.ts";
 import { mergeInto } from "../../mesh/merge_volumes.ts";
 import { meshStatusOf, orderMesh } from "../../../services/jobs/mesh/order_mesh.ts";

@@ -1,9 +1,9 @@
 import { Qt, type Tree } from "../../../9p/client_only.ts";
 import { ignoreErrno, isWithin, reasonOf } from "../../../os/mod.ts";
 import { outputName } from "../../../servers/computed/mod.ts";
-import { visible, warn } from "../../output.ts";
+import { visible, warn } from "../../base/output.ts";
 import { addSources, type Computed, type Sources } from "./sources.ts";
-import { LIKELY_CONTROL_PATHS, unsearchedPaths } from "../../../faces/files/mod.ts";
+import { LIKELY_CONTROL_PATHS, unsearchedPaths } from "../../../faces/client/files/mod.ts";
 
 /** The outputs of all recipes in a directory and below it, and their computed inputs. Directories at `first` go first. */
 export async function findRecipes(tree: Tree, top: string, first: string): Promise<Computed> {

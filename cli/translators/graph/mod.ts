@@ -4,8 +4,8 @@
  * @module
  */
 import type { Tree } from "../../../9p/client_only.ts";
-import { onPath } from "../../on_path.ts";
-import { print, printJson, printLines, visible } from "../../output.ts";
+import { onPath } from "../../base/on_path.ts";
+import { print, printJson, printLines, visible } from "../../base/output.ts";
 import { dependentsOf, findRecipes } from "./dependents.ts";
 import { dependentGraph, sourceGraph } from "./graph.ts";
 import { addSources, type Computed } from "./sources.ts";

@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Tree } from "../../../9p/client_only.ts";
 import { ignoreErrno, NineError, reasonOf } from "../../../os/mod.ts";
 import { SOURCES_XATTR } from "../../../servers/computed/mod.ts";
-import { visible } from "../../output.ts";
+import { visible } from "../../base/output.ts";
 
 /** The answer may come from another machine. */
 const text = z.string().max(100_000);

@@ -1,5 +1,5 @@
-import { visible } from "../../output.ts";
-import { widthOf } from "../../terminal/mod.ts";
+import { visible } from "../../base/output.ts";
+import { widthOf } from "../../base/terminal/mod.ts";
 import type { Vertex } from "./graph.ts";
 
 /** Pixels. A monospace character is 0.6 of the font's size. */

@@ -1,4 +1,4 @@
-import { visible } from "../../output.ts";
+import { visible } from "../../base/output.ts";
 import type { Vertex } from "./graph.ts";
 
 /** The graph as tree(1) would draw it. A vertex is expanded once. */

@@ -8,7 +8,7 @@ import {
   readRecipe,
   whyStale,
 } from "../../../translators/sdk/mod.ts";
-import { note, visible, warn } from "../../output.ts";
+import { note, visible, warn } from "../../base/output.ts";
 import { buildOptions } from "../build.ts";
 import {
   isScriptFile,

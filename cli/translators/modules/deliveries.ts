@@ -1,5 +1,5 @@
 import type { Delivery } from "../../../faces/client/modules/mod.ts";
-import { print, visible } from "../../output.ts";
+import { print, visible } from "../../base/output.ts";
 
 /** One line for each, beginning with its node or its translator. Returns false if one has failed. */
 export function printDeliveries(deliveries: readonly Delivery[], by: "node" | "name"): boolean {

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { bytesText } from "../../../lib/text/bytes_text.ts";
 import { statIfThere } from "../../../os/mod.ts";
 import { WasmEngine } from "../../../translators/engine/mod.ts";
-import { note } from "../../output.ts";
-import { progress } from "../../terminal/mod.ts";
+import { note } from "../../base/output.ts";
+import { progress } from "../../base/terminal/mod.ts";
 
 /** No built-in module is as large. */
 const ANNOUNCED_BYTES_MIN = 8 * 1024 * 1024;

@@ -12,7 +12,7 @@ import {
 } from "../../../faces/client/modules/mod.ts";
 import { readErrors } from "../../../faces/client/control/mod.ts";
 import { escapeLines } from "../../../lib/text/escape.ts";
-import { removeTree } from "../../tree_paths.ts";
+import { removeTree } from "../../base/tree_paths.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
 import { MANIFEST, type ModuleFiles, WASM } from "./module_files.ts";
 import { wasmShape } from "./wasm_shape.ts";

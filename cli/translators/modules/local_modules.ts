@@ -2,7 +2,7 @@ import { GALLERY, galleryFolder, type GalleryName } from "../../../translators/g
 import { basename, dirname, join } from "node:path";
 import { modulesFolder } from "../../../node/home/mod.ts";
 import { exists, NineError, statIfThere } from "../../../os/mod.ts";
-import { visible, warn } from "../../output.ts";
+import { visible, warn } from "../../base/output.ts";
 import { isScriptFile, type ModuleFiles, readModuleFiles, WASM } from "./module_files.ts";
 import type { WasmEngine } from "../../../translators/engine/mod.ts";
 

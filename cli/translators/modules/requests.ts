@@ -1,4 +1,4 @@
-import { visible } from "../../output.ts";
+import { visible } from "../../base/output.ts";
 
 /** Describes a capability. An unknown one is shown unchanged. */
 export function requestText(request: { readonly read: string }): string {

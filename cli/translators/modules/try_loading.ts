@@ -3,7 +3,7 @@ import { NineError } from "../../../os/mod.ts";
 import type { WasmEngine } from "../../../translators/engine/mod.ts";
 import { runLimits } from "../../../translators/manifest/mod.ts";
 import { trialRun } from "../../../translators/sdk/mod.ts";
-import { note, visible, warn } from "../../output.ts";
+import { note, visible, warn } from "../../base/output.ts";
 import type { ModuleFiles } from "./module_files.ts";
 
 /** Throws unless the engine can compile the module and start it within its limits. A script's top level runs too. */

@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { z } from "zod";
 import { Qt, type Tree } from "../../../9p/client_only.ts";
-import { LIKELY_CONTROL_PATHS, unsearchedPaths } from "../../../faces/files/mod.ts";
+import { LIKELY_CONTROL_PATHS, unsearchedPaths } from "../../../faces/client/files/mod.ts";
 import { Errno, errnoOf, joinPath } from "../../../os/mod.ts";
 import {
   MAKE_XATTR,
@@ -11,8 +11,8 @@ import {
   SOURCES_XATTR,
 } from "../../../servers/computed/mod.ts";
 import { counted } from "../../../lib/text/counted.ts";
-import { progress } from "../../terminal/mod.ts";
-import { hidingWarning } from "../../text/hidden_output.ts";
+import { progress } from "../../base/terminal/mod.ts";
+import { hidingWarning } from "../../base/text/hidden_output.ts";
 
 const CACHED = z.object({
   cached: z.array(z.tuple([z.string(), z.number()])),

@@ -3,7 +3,7 @@ import { BATCH_XATTR, type Tree } from "../../../9p/client_only.ts";
 import { pause } from "../../../lib/async/pause.ts";
 import { errnoName, errnoOf, ignoreErrno, reasonOf } from "../../../os/mod.ts";
 import { MAKE_XATTR } from "../../../servers/computed/xattrs.ts";
-import { explanationOf } from "../../text/explanation.ts";
+import { explanationOf } from "../../base/text/explanation.ts";
 
 /** The queue may be full, and an input may change while it is read. */
 const RETRIED = ["EAGAIN", "ESTALE"];

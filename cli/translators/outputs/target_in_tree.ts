@@ -2,9 +2,9 @@ import { join, relative } from "node:path";
 import { Qt, type Tree } from "../../../9p/client_only.ts";
 import { exists, ignoreErrno, isWithin, reasonOf } from "../../../os/mod.ts";
 import { COPIES_XATTR } from "../../../servers/computed/xattrs.ts";
-import { visible, warn } from "../../output.ts";
-import { nodeFolders } from "../../paths/in_folder.ts";
-import { inMount, realPathOf } from "../../paths/in_mount.ts";
+import { visible, warn } from "../../base/output.ts";
+import { nodeFolders } from "../../base/paths/in_folder.ts";
+import { inMount, realPathOf } from "../../base/paths/in_mount.ts";
 import { aliasesOf } from "./aliases.ts";
 import { parseRecord, RECORD_NAME } from "./mirror_record.ts";
 

@@ -1,8 +1,8 @@
 import { NineError, reasonOf, type RemoteFile } from "../../../9p/mod.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
-import { would } from "../../command_line/dry_run.ts";
-import { Exit } from "../../exit.ts";
-import { visible, warn } from "../../output.ts";
+import { would } from "../../base/command_line/dry_run.ts";
+import { Exit } from "../../base/exit.ts";
+import { visible, warn } from "../../base/output.ts";
 import { counted } from "../../../lib/text/counted.ts";
 import type { TarReader } from "../../tar/mod.ts";
 import { namesOf } from "./volume_import.ts";

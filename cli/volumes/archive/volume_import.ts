@@ -17,7 +17,7 @@ import {
 } from "../../../9p/mod.ts";
 import type { TarEntry, TarReader } from "../../tar/mod.ts";
 import { ignoreErrno } from "../../../os/mod.ts";
-import { type Bulk, openBulk } from "../../../faces/bulk/mod.ts";
+import { type Bulk, openBulk } from "../../../faces/client/bulk/mod.ts";
 
 export interface ImportOptions {
   readonly principals: Principals;

@@ -1,5 +1,5 @@
 import { NineError, type RemoteFile } from "../../../9p/mod.ts";
-import { isPartName } from "../../files/mod.ts";
+import { isPartName } from "../../client/files/mod.ts";
 import { escapeJson } from "../../../lib/text/escape.ts";
 import type { Caller } from "../../http/mod.ts";
 import { within } from "../../../lib/async/pause.ts";

@@ -1,7 +1,7 @@
 import { createRoute, z } from "@hono/zod-openapi";
 import { lostName } from "../../../state/entries/mod.ts";
 import { NineError } from "../../../os/mod.ts";
-import { checkCondition, type Files } from "../../files/mod.ts";
+import { checkCondition, type Files } from "../../client/files/mod.ts";
 import type { Caller } from "../../http/mod.ts";
 import { type Api, json, jsonBody, TreePath } from "../schemas.ts";
 import { load } from "./lazy.ts";

@@ -1,5 +1,5 @@
 import { Qt, type Tree } from "../../../9p/mod.ts";
-import { isPartName, LIKELY_CONTROL_PATHS, unsearchedPaths } from "../../files/mod.ts";
+import { isPartName, LIKELY_CONTROL_PATHS, unsearchedPaths } from "../../client/files/mod.ts";
 
 /** A file or folder of the tree. */
 export interface Entry {

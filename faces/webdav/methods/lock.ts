@@ -1,6 +1,6 @@
 /** LOCK and UNLOCK, RFC 4918 sections 9.10 and 9.11. */
 import { NineError } from "../../../os/mod.ts";
-import type { FileInfo } from "../../files/mod.ts";
+import type { FileInfo } from "../../client/files/mod.ts";
 import { HttpError } from "../../http/mod.ts";
 import { activeLock, DavError, locked, xmlAnswer } from "../answers.ts";
 import { grantedSeconds, type Lock } from "../lock_rules.ts";

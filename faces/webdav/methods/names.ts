@@ -6,7 +6,7 @@ import { admit, commitCondition } from "../preconditions.ts";
 import { type DavRequest, depthOf } from "../request.ts";
 import { checkParent, existing, type Resource, resourceAt } from "../resource.ts";
 import { renewFileLock } from "./lock.ts";
-import { isSameTag } from "../../files/mod.ts";
+import { isSameTag } from "../../client/files/mod.ts";
 import { checkKeepsSync } from "../../client/places/mod.ts";
 import { isRclone } from "../is_rclone.ts";
 import { members } from "./propfind.ts";

@@ -1,6 +1,6 @@
 /** PROPFIND, RFC 4918 section 9.1. */
 import { posix } from "node:path";
-import type { FileInfo, Files } from "../../files/mod.ts";
+import type { FileInfo, Files } from "../../client/files/mod.ts";
 import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { DavError, href, propstat, xmlAnswer } from "../answers.ts";
 import { CHECKSUMS_KEY, OWNCLOUD } from "../checksums.ts";

@@ -1,5 +1,5 @@
 /** PROPPATCH, RFC 4918 section 9.2: all instructions are carried out in their order, or none. */
-import type { FileInfo } from "../../files/mod.ts";
+import type { FileInfo } from "../../client/files/mod.ts";
 import { Errno, errnoOf, NineError } from "../../../os/mod.ts";
 import { href, type PropertyStatus, propstat, xmlAnswer } from "../answers.ts";
 import { CHECKSUMS_KEY } from "../checksums.ts";

@@ -1,4 +1,4 @@
-/** An installation's bundled modules. cli/bundler writes them, and the launcher decides whether they run. */
+/** An installation's bundled modules. cli/machine/bundler writes them, and the launcher decides whether they run. */
 import { ignoreErrno, PROGRAM_ROOT } from "../../../os/mod.ts";
 import type { FileEntry } from "../manifest/mod.ts";
 

@@ -1,4 +1,4 @@
-import { fileId } from "../../documents/mod.ts";
+import { fileId } from "../../directories/mod.ts";
 import { compareStamps } from "../../tree/mod.ts";
 import type { DatabaseFiles, Write } from "../database_files.ts";
 import { mayBeDatabase } from "./may_be_database.ts";

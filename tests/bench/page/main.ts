@@ -3,7 +3,7 @@
  * Then a folder of 2,000 photos scrolls from top to bottom, while the node makes their thumbnails.
  * Arguments: rounds of the first view, and pixels a frame.
  */
-import { findTool } from "../../../cli/system_tools.ts";
+import { findTool } from "../../../cli/base/system_tools.ts";
 import { HttpRig } from "../../http/rig.ts";
 import { labOf } from "../../page/lab_of.ts";
 

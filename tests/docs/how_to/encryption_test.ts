@@ -1,5 +1,5 @@
 import { fuseMissing } from "../../../cli/mount/fuse_missing.ts";
-import { findTool } from "../../../cli/system_tools.ts";
+import { findTool } from "../../../cli/base/system_tools.ts";
 import { tempFolder } from "../../policies/ruled_node.ts";
 import { checkPage, ROOT } from "../page.ts";
 

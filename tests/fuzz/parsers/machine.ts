@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { Channels } from "../../../cli/deploy/channels.ts";
-import { v9fsOf } from "../../../cli/paths/in_mount.ts";
+import { v9fsOf } from "../../../cli/base/paths/in_mount.ts";
 import { conflictRef, newlyPacked } from "../../../lib/git_refs.ts";
 import {
   exemptionsOf,

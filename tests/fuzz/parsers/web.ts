@@ -1,13 +1,13 @@
 /** The input from browsers, and from the web services that a node calls. */
 import assert from "node:assert/strict";
-import { nameMatcher } from "../../../faces/files/name_matcher.ts";
+import { nameMatcher } from "../../../faces/client/files/name_matcher.ts";
 import { treePath, urlPath } from "../../../faces/http/paths.ts";
 import { mergeEdits } from "../../../faces/page/app/base/merge.ts";
 import { SetupForm } from "../../../faces/setup/mod.ts";
 import { checkedJson } from "../../../lib/json.ts";
 import { postOf } from "../../../services/notify/formats.ts";
 import { deniesSuccess, quote } from "../../../services/notify/replies.ts";
-import { OUTBOUND, webSettingsOf } from "../../../services/outbound/settings.ts";
+import { OUTBOUND, webSettingsOf } from "../../../services/base/outbound/settings.ts";
 import { commandOf } from "../../../services/setup/form_text.ts";
 import { ofText, type Parser } from "./parsers.ts";
 import { X509Certificate } from "node:crypto";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { setTimeout as sleep } from "node:timers/promises";
-import { findTool } from "../../../cli/system_tools.ts";
+import { findTool } from "../../../cli/base/system_tools.ts";
 import { exists, LAUNCHER } from "../../../os/mod.ts";
 import { fileIdentity } from "../../../state/guard/mod.ts";
 import { inFolder, run } from "../../support/lux9_command.ts";

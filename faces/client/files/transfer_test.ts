@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { served } from "../../../9p/client/testing/served.ts";
+import { folders } from "../../../9p/client/copy/testing/folders.ts";
+import { type FileServer, Tree } from "../../../9p/mod.ts";
+import { move } from "./transfer.ts";
+
+Deno.test("repeating a move that failed halfway does not replace the copy with the remains", async () => {
+  await using both = await folders();
+  for (const name of ["precious", "log"]) await Deno.writeTextFile(`${both.folder}/sub/${name}`, name);
+  const inner = both.ns.server as FileServer;
+  await using service = await served({
+    ...inner,
+    // The copy gets its name by a rename, just before the source is removed.
+    rename(node, dir, name, ...rest) {
+      if (name === "moved") Deno.writeTextFileSync(`${both.folder}/sub/log`, "more", { append: true });
+      return inner.rename!(node, dir, name, ...rest);
+    },
+  });
+  await using tree = await Tree.dial(service.address, { uname: "owner" });
+  const attempt = () => move(tree, undefined, "/top/sub", "/mem/moved", { overwrite: true });
+  await assert.rejects(attempt(), /remain in \/top\/sub\.not-moved-/);
+  await assert.rejects(attempt(), { code: "ENOENT" });
+  assert.equal(await tree.readText("/mem/moved/precious"), "precious");
+});
+
+Deno.test("a session with scopes moves a folder between stores, but not into itself", async () => {
+  await using both = await folders();
+  await Deno.mkdir(`${both.folder}/sub/dir/inner`, { recursive: true });
+  await Deno.writeTextFile(`${both.folder}/sub/dir/file`, "text");
+  await using service = await served(both.ns.server as FileServer, {}, () => ({
+    name: "owner",
+    groups: new Set(),
+    standing: "owner",
+    scopes: ["/top/sub", "/sub/dir/inner", "/mem"].map((path) => ({ path, write: true })),
+  }));
+  await using tree = await Tree.dial(service.address);
+  await assert.rejects(move(tree, undefined, "/top/sub/dir", "/sub/dir/inner/moved", {}), { code: "EINVAL" });
+  await move(tree, undefined, "/top/sub/dir", "/mem/moved", {});
+  assert.equal(await tree.readText("/mem/moved/file"), "text");
+  await assert.rejects(tree.stat("/top/sub/dir"), { code: "ENOENT" });
+});
