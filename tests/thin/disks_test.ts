@@ -10,7 +10,7 @@ import { guard } from "../interop/guard.ts";
 import { interopTest } from "../interop/interop_test_case.ts";
 import { Lab, type LabNode } from "../mesh/lab.ts";
 import { networkMissing } from "../mesh/network.ts";
-import { PREVIOUS_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
+import { GUEST_RELEASE, PREVIOUS_RELEASE, releaseMissing, unpackRelease } from "../released/program.ts";
 import { assertBytes } from "../support/assert_bytes.ts";
 import { until, within } from "../support/slowness.ts";
 import { addOnCard, LoopDisk, loopDisksMissing } from "./loop_disk.ts";
@@ -19,7 +19,7 @@ import { LAUNCHER } from "../../os/mod.ts";
 import * as fs from "node:fs";
 
 const MB = 1_000_000;
-const missing = await loopDisksMissing() ?? await networkMissing() ?? await releaseMissing(PREVIOUS_RELEASE);
+const missing = await loopDisksMissing() ?? await networkMissing() ?? await releaseMissing(GUEST_RELEASE);
 
 async function stateOf(node: LabNode): Promise<string> {
   await using tree = await node.tree();
@@ -41,7 +41,8 @@ interopTest("thin folders on real disks", missing, async (t) => {
   await using lab = await Lab.start([]);
   await using stack = new AsyncDisposableStack();
   const top = lab.network.folder;
-  const release = await unpackRelease(PREVIOUS_RELEASE, top);
+  // It has no thin folders, and fills the disk with its copy of the folder.
+  const release = await unpackRelease(GUEST_RELEASE, top);
   const large = stack.use(await LoopDisk.make(`${top}/large`, 170));
   const { node: alpha, card: full } = await addOnCard(stack, lab, "alpha", 150, { launcher: release });
   const { node: beta, card } = await addOnCard(stack, lab, "beta", 40);
@@ -53,7 +54,7 @@ interopTest("thin folders on real disks", missing, async (t) => {
   fs.writeFileSync(`${source}/film`, randomBytes(50 * MB));
   await alpha.run("mesh", "init", "lab", "--name", "alpha");
 
-  await t.step("a folder becomes thin on a disk that the release has filled", async () => {
+  await t.step("a folder becomes thin on a disk that 0.3.0 has filled", async () => {
     assert.notEqual((await alpha.try("share", source, "--sync")).code, 0);
     await alpha.stop();
     await full.fill();
@@ -86,9 +87,9 @@ interopTest("thin folders on real disks", missing, async (t) => {
     assert.ok(sent() - before < lacking - 10 * MB, `${sent() - before} of ${lacking} bytes were sent again`);
   });
 
-  await t.step("the release subscribes, changes a file, and restores the vault", async () => {
+  await t.step("the previous release subscribes, changes a file, and restores the vault", async () => {
     await lab.network.add("old");
-    const old = await lab.add("old", { launcher: release });
+    const old = await lab.add("old", { launcher: await unpackRelease(PREVIOUS_RELEASE, top) });
     await join(old);
     await old.run("subscribe", "photos", "--sync", `${top}/of-old`);
     fs.appendFileSync(`${top}/of-old/1.jpg`, "more");
